@@ -446,7 +446,7 @@
     </method>
     <!-- Submits a job. It copies the program and the input files before it returns, so call it
          without a timeout. COPY is described in Copies1; closing the connection also cancels
-         the call. N_SKIPPED entries of input folders were not sent, and SKIPPED lists the first
+         the call. N_SKIPPED paths that the job names were not sent, and SKIPPED lists the first
          100. Folder names end with "/". -->
     <method name="Submit">
       <arg name="spec" type="a{sv}" direction="in"/>

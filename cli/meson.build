@@ -39,6 +39,7 @@ cli_src = files(
   'job/inf-job-options.c',
   'job/inf-job-preview.c',
   'job/inf-local-path.c',
+  'job/inf-job-question.c',
   'job/inf-job-report.c',
   'job/inf-job-request.c',
   'job/inf-job-review.c',

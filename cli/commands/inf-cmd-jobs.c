@@ -8,6 +8,7 @@
 #include "cli/job/inf-array-report.h"
 #include "cli/job/inf-job-exec.h"
 #include "cli/job/inf-job-forward.h"
+#include "cli/job/inf-job-question.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/job/inf-log-output.h"
@@ -518,6 +519,19 @@ retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **er
   return after && after->can_retry && !*after->save_error;
 }
 
+/* Like inf_job_question_resolve(), for the failed retry of @job. */
+static gboolean
+approve_retry (InfDBusJobs1 *jobs, const char *job, GError **error)
+{
+  g_autoptr (GVariant) dictionary = NULL;
+
+  if (!g_error_matches (*error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL)
+      || !inf_dbus_jobs1_call_get_spec_sync (jobs, job, &dictionary, NULL, NULL))
+    return FALSE;
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (dictionary, NULL);
+  return spec && inf_job_question_resolve (spec, error);
+}
+
 static int
 run_retry (char **arguments, GError **error)
 {
@@ -546,8 +560,12 @@ run_retry (char **arguments, GError **error)
       inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", arguments[0]);
       return INF_EXIT_FAILURE;
     }
-  g_autoptr (GVariant) reply = inf_copy_call (
-      jobs, "Retry", g_variant_new ("(s@a{sv}s)", arguments[0], limits, INF_COPY_ID), TRUE, error);
+  g_autoptr (GVariant) reply = NULL;
+  do
+    reply = inf_copy_call (jobs, "Retry",
+                           g_variant_new ("(s@a{sv}s)", arguments[0], limits, INF_COPY_ID), TRUE,
+                           error);
+  while (!reply && approve_retry (jobs, arguments[0], error));
   if (!reply)
     return INF_EXIT_FAILURE;
   g_autoptr (GVariant) info = g_variant_get_child_value (reply, 0);

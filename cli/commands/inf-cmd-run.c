@@ -9,6 +9,7 @@
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-job-preview.h"
+#include "cli/job/inf-job-question.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-request.h"
 #include "cli/job/inf-job-review.h"
@@ -500,6 +501,22 @@ path_warnings_print (const InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* Asks for the approval whose lack has caused @error, and counts the files of @plan again.
+ * Returns: whether to submit the job again */
+static gboolean
+approve (const InfJobSpec *spec, InfPlanView *plan, GError **error)
+{
+  if (!inf_job_question_resolve (spec, error))
+    return FALSE;
+  g_autoptr (InfPlanView) current = fetch_plan (spec, error);
+  if (!current)
+    return FALSE;
+  plan->n_input_files = current->n_input_files;
+  plan->input_bytes = current->input_bytes;
+  plan->sends_no_files = current->sends_no_files;
+  return TRUE;
+}
+
 static int
 run_run (char **arguments, GError **error)
 {
@@ -524,11 +541,20 @@ run_run (char **arguments, GError **error)
       || (task && !connect_task_input (task, spec, &reads_input, error))
       || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  watch = inf_job_watch_new (choose_flags (task != NULL), error);
-  input = reads_input ? inf_run_input_new () : NULL;
-  if (!watch
-      || !inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
-    return fail_submission (spec, error);
+  while (TRUE)
+    {
+      watch = inf_job_watch_new (choose_flags (task != NULL), error);
+      if (!watch)
+        return INF_EXIT_FAILURE;
+      input = reads_input ? inf_run_input_new () : NULL;
+      if (inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
+        break;
+      /* They would take the user's answer and Ctrl+C. */
+      g_clear_pointer (&watch, inf_job_watch_free);
+      g_clear_pointer (&input, inf_run_input_free);
+      if (!approve (spec, plan, error))
+        return fail_submission (spec, error);
+    }
   job = inf_job_watch_wait (watch, error);
   return job ? report_job (watch, job, task != NULL) : INF_EXIT_FAILURE;
 }
@@ -582,9 +608,12 @@ run_submit (char **arguments, GError **error)
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs || !check_submit_input (task, spec, error) || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  g_autoptr (GVariant) reply = inf_copy_call (
-      jobs, "Submit", g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
-      !inf_list_options.is_quiet, error);
+  g_autoptr (GVariant) reply = NULL;
+  do
+    reply = inf_copy_call (
+        jobs, "Submit", g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
+        !inf_list_options.is_quiet, error);
+  while (!reply && approve (spec, plan, error));
   if (!reply)
     return fail_submission (spec, error);
   g_variant_get_child (reply, 0, "s", &id);
@@ -643,17 +672,16 @@ static const GOptionEntry submit_options[] = {
   "mpirun and Slurm. "                                                                             \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \
-  "If the command names a file in this directory, or it has .git, a makefile or the like, the "    \
-  "job runs in a copy of it, and outputs are copied back. From your home directory, /tmp or a "    \
-  "folder such as Downloads, only the named files are sent. --input adds outside or skipped "      \
-  "paths. If it names other files here, only named files are sent, and only --to copies back. "    \
-  "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
-  "folders are sent without hidden files, small files that only you can read, venvs, and paths "   \
-  "listed in .infinityignore.\n"                                                                   \
+  "If the command names a file of the project, or this directory has .git, a makefile or the "     \
+  "like, the job runs in a copy of the project, and what it changes there is copied back. The "    \
+  "project is the nearest folder with .git or .infinityignore, or else this directory. From your " \
+  "home directory, /tmp or a folder such as Downloads, only the named files are sent. --input "    \
+  "adds paths. You are asked before anything else outside this directory is sent. Folders are "    \
+  "sent without hidden files, small files that only you can read, venvs, and paths listed in "     \
+  ".infinityignore.\n"                                                                             \
   "\n"                                                                                             \
   "A job script has #SBATCH or #INFINITY lines, or calls mpirun, mpiexec or srun. It runs once, "  \
-  "on "                                                                                            \
-  "a copy of this directory, and its outputs are copied back. Options override its directives.\n"  \
+  "and always gets the project. Options override its directives.\n"                                \
   "\n"                                                                                             \
   "--array, --each and --each-line run many tasks, each with the given size and time limit. In "   \
   "the arguments, {} is the task's number, file or line, {.} omits the extension, {/} the "        \
@@ -671,8 +699,9 @@ static const char common_options[]
       "  --memory SIZE      Reserve memory on each host, such as 512M or 2G\n"
       "  --time-limit TIME  Stop after TIME, such as 90s or 2h (default: 1 hour)\n"
       "  --host NAME,…      Run on these hosts (default: any)\n"
-      "\nFiles (by default, this directory, if it is a project):\n"
-      "  --input FILE       Add a path, or send only part of this directory\n"
+      "\nFiles (by default, the project):\n"
+      "  --input FILE       Also send a file or folder\n"
+      "  --no-project       Send only the inputs and the files that the command names\n"
       "  --to DIR           Copy the output files to DIR\n"
       "  --with PACKAGE     Also send an installed package or a folder of software\n"
       "\nMany tasks, where {} in the arguments stands for:\n"
@@ -705,7 +734,7 @@ const InfCommand inf_commands_run[] = {
     "124 at the time limit, 125 if Infinity failed or outputs "
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
-                "infinity run -n 8 --input mesh.dat --to out ./solver mesh.dat\n"
+                "infinity run -n 8 --no-project --to out ./solver mesh.dat\n"
                 "infinity run -n 4 python3 sim.py\n"
                 "infinity run --array 1-100 ./sim --seed {}\n"
                 "infinity run -N 4 taskadd --generate 1000000\n"

@@ -5,6 +5,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-job-question.h"
 #include "cli/job/inf-job-report.h"
 #include "common/record/inf-record-json.h"
 
@@ -50,6 +51,21 @@ append_list (GString *text, const char *title, char **lines)
     }
 }
 
+static void
+append_offers (GString *text, const InfPreviewView *preview)
+{
+  g_autofree char *open = inf_job_question_list_offers (preview->offers, FALSE);
+  g_autofree char *approved = inf_job_question_list_offers (preview->offers, TRUE);
+  g_autofree char *file = g_shell_quote (preview->approval_file);
+  g_autofree char *safe_file = inf_text_make_safe (file);
+
+  if (*open)
+    g_string_append_printf (text, "%sNEEDS APPROVAL\n%s", text->len > 0 ? "\n" : "", open);
+  if (*approved)
+    g_string_append_printf (text, "%sAPPROVED\n%sTo withdraw this, run: rm %s\n",
+                            text->len > 0 ? "\n" : "", approved, safe_file);
+}
+
 /* infinityd never sees these variables. */
 static char **
 list_withheld (char **passed)
@@ -80,7 +96,7 @@ inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
   return preview ? inf_record_from_variant (&inf_preview_view_type, preview, error) : NULL;
 }
 
-/* Prints the software, variables and inputs of the job @spec, as tables or as JSON. Then prints
+/* Prints the inputs, software and variables of the job @spec, as tables or as JSON. Then prints
  * its @plan, from Jobs1.Plan. */
 gboolean
 inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
@@ -101,12 +117,13 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
         inf_job_report_dry_run (plan, NULL);
       return TRUE;
     }
+  append_table (text, input_columns, preview->inputs);
+  append_offers (text, preview);
+  append_list (text, "FILES", preview->files);
+  append_list (text, "SKIPPED", preview->skipped);
   append_table (text, part_columns, preview->parts);
   append_list (text, "VARIABLES", preview->variables);
   append_list (text, "WITHHELD VARIABLES", (char *[]){ *withheld ? withheld : NULL, NULL });
-  append_table (text, input_columns, preview->inputs);
-  append_list (text, "FILES", preview->files);
-  append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);
   inf_terminal_flush ();
   if (!inf_list_options.is_quiet)

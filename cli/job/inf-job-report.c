@@ -504,8 +504,9 @@ print_headline (const InfJobView *job)
   inf_terminal_print ("\n");
 }
 
-static char *
-abbreviate_home (const char *path)
+/* Returns: (transfer full): @path with "~" for the home directory */
+char *
+inf_job_report_abbreviate_path (const char *path)
 {
   const char *below = *path ? inf_path_get_below (path, g_get_home_dir ()) : NULL;
 
@@ -544,7 +545,8 @@ static char *
 format_outputs (const InfJobView *job, const InfResultView *result)
 {
   gboolean is_copied = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE;
-  g_autofree char *folder = abbreviate_home (is_copied ? job->copied_to : job->result);
+  g_autofree char *folder
+      = inf_job_report_abbreviate_path (is_copied ? job->copied_to : job->result);
   guint n_files = result->outputs->len;
   guint64 size_bytes = 0;
 
@@ -595,7 +597,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("Workflow:", inf_job_view_describe_workflow (job));
   print_field ("Lost:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
-  print_field ("Folder:", abbreviate_home (job->folder));
+  print_field ("Folder:", inf_job_report_abbreviate_path (job->folder));
   print_field ("Git HEAD:", g_strdup (job->git_head));
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
@@ -624,16 +626,31 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   inf_list_print_section (step_columns, job->steps);
 }
 
-/* Returns: (transfer full): a text such as "3 files (1.2 KiB)" */
+/* Returns: (transfer full): a text such as "3 files, 1.2 KiB". infinityd stops counting early */
 char *
-inf_job_report_describe_inputs (const InfPlanView *plan)
+inf_job_report_describe_files (guint n_files, guint64 size_bytes)
 {
-  g_autofree char *size = inf_quantity_format_size (plan->input_bytes);
-  guint n = plan->n_input_files;
+  g_autofree char *size = inf_quantity_format_size (size_bytes);
 
-  if (inf_project_folder_is_large (n, 0))
-    return g_strdup_printf ("more than %u files (at least %s)", n - 1, size);
-  return g_strdup_printf ("%u file%s (%s)", n, n == 1 ? "" : "s", size);
+  if (inf_project_folder_is_large (n_files, 0))
+    return g_strdup_printf ("more than %u files, at least %s", n_files - 1, size);
+  return g_strdup_printf ("%u file%s, %s", n_files, n_files == 1 ? "" : "s", size);
+}
+
+/* Returns: (transfer full): the end of the plan's line, such as " Sends ~/heat (3 files, 1 KiB)."
+ */
+static char *
+format_inputs (const InfPlanView *plan)
+{
+  g_autofree char *amount = inf_job_report_describe_files (plan->n_input_files, plan->input_bytes);
+  g_autofree char *project = inf_job_report_abbreviate_path (plan->project ?: "");
+  g_autofree char *safe_project = inf_text_make_safe (project);
+
+  if (plan->sends_no_files)
+    return g_strdup (" No input files are sent.");
+  if (*project)
+    return g_strdup_printf (" Sends %s (%s).", safe_project, amount);
+  return plan->n_input_files > 0 ? g_strdup_printf (" Sends %s.", amount) : g_strdup ("");
 }
 
 static void
@@ -670,8 +687,6 @@ print_far_hosts (const InfPlanView *plan)
 static void
 print_plan_warnings (const InfPlanView *plan)
 {
-  if (plan->sends_no_files)
-    inf_terminal_message ("No input files are sent.");
   if (plan->prepaid_us > 0 && plan->n_tasks == 0)
     print_prepayment (plan);
   if (plan->far_hosts && plan->far_hosts[0])
@@ -711,20 +726,18 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
       = plan->is_possible ? format_plan (plan, TRUE) : inf_job_report_explain_plan (plan);
   g_autofree char *most = format_credits (plan->worst_case, 1);
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
-  g_autofree char *inputs = inf_job_report_describe_inputs (plan);
+  g_autofree char *inputs = format_inputs (plan);
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
   gboolean is_array = plan->n_tasks > 0;
 
   if (plan->is_possible)
-    inf_terminal_message ("Would run %s%s%s.", is_array ? "" : "on ", text,
-                          plan->is_busy ? ", when other jobs end" : "");
+    inf_terminal_message ("Would run %s%s%s.%s", is_array ? "" : "on ", text,
+                          plan->is_busy ? ", when other jobs end" : "", inputs);
   else
-    inf_terminal_message ("The job cannot start now: %s.", text);
+    inf_terminal_message ("The job cannot start now: %s.%s", text, inputs);
   inf_terminal_message ("Time limit: %s%s. It costs at most %s in total.", limit,
                         is_array ? " per task" : "", most);
-  if (plan->n_input_files > 0)
-    inf_terminal_message ("Sends %s%s.", inputs, is_array ? " to all tasks" : "");
   if (software)
     inf_terminal_message ("Software: %s.", safe);
   print_plan_warnings (plan);
@@ -753,7 +766,8 @@ inf_job_report_running (const InfPlanView *plan, const InfJobView *job)
   actual.is_busy = FALSE;
   actual.has_separate_folders &= actual.hosts->len > 1;
   g_autofree char *text = format_plan (&actual, FALSE);
-  inf_terminal_message ("Running %s%s.", plan->n_tasks > 0 ? "" : "on ", text);
+  g_autofree char *inputs = format_inputs (plan);
+  inf_terminal_message ("Running %s%s.%s", plan->n_tasks > 0 ? "" : "on ", text, inputs);
   print_plan_warnings (&actual);
 }
 
@@ -783,17 +797,20 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *reason = inf_text_make_safe (job->reason);
   g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
+  g_autofree char *inputs = format_inputs (plan);
 
   if (!plan->is_possible)
-    inf_terminal_message (
-        "Submitted %s. Waiting for %s: %s.", name,
-        inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits" : "hosts", plan->reason);
+    inf_terminal_message ("Submitted %s. Waiting for %s: %s.%s", name,
+                          inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits"
+                                                                                : "hosts",
+                          plan->reason, inputs);
   else if (has_dependencies || plan->is_busy)
-    inf_terminal_message ("Submitted %s to run after %s%s %s.", name,
+    inf_terminal_message ("Submitted %s to run after %s%s %s.%s", name,
                           has_dependencies ? "its dependencies" : "other jobs",
-                          plan->n_tasks > 0 ? ":" : ",", plan->n_tasks > 0 ? text : rate);
+                          plan->n_tasks > 0 ? ":" : ",", plan->n_tasks > 0 ? text : rate, inputs);
   else
-    inf_terminal_message ("Submitted %s %s %s.", name, plan->n_tasks > 0 ? "with" : "to", text);
+    inf_terminal_message ("Submitted %s %s %s.%s", name, plan->n_tasks > 0 ? "with" : "to", text,
+                          inputs);
   print_plan_warnings (plan);
   if (plan->is_possible && plan->n_tasks > 0)
     print_unattended (plan, job);
@@ -820,8 +837,9 @@ inf_job_report_skipped (const InfJobView *job)
       = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, MAX_SKIPPED);
 
   if (names)
-    inf_terminal_message ("Skipped %s (to send a skipped path, add it with --input).", names);
+    inf_terminal_message (
+        "Skipped %s, which the job names; to send a skipped path, add it with --input.", names);
   if (job->divided_bytes > 0)
     inf_terminal_message ("The matching files exceed 100 MiB, so a task can read only its own. To "
-                          "send some to all tasks, name them or their folder with --input.");
+                          "send some to all tasks, name them or their folder as an argument.");
 }

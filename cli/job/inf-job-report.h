@@ -10,7 +10,8 @@ extern const InfColumn inf_job_columns[];
 char *inf_job_report_explain_plan (const InfPlanView *plan);
 char *inf_job_report_end (const InfJobView *job, const char *printed);
 
-char *inf_job_report_describe_inputs (const InfPlanView *plan);
+char *inf_job_report_abbreviate_path (const char *path);
+char *inf_job_report_describe_files (guint n_files, guint64 size_bytes);
 void inf_job_report_software_warnings (const InfSoftwareView *software);
 void inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software);
 void inf_job_report_running (const InfPlanView *plan, const InfJobView *job);

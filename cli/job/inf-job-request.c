@@ -240,6 +240,13 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
     }
   if (!task && !spec->is_script)
     inf_project_folder_apply (spec, spec->is_workflow);
+  for (char **input = inf_record_options_get (&options->fields, "input"); input && *input; input++)
+    {
+      g_autofree char *path = inf_job_inputs_split (*input, NULL);
+
+      if (!inf_project_folder_check_input (spec, path, error))
+        return NULL;
+    }
   /* A relative path is a local file, even if its absolute form looks like the image's. */
   if (spec->image && !g_str_equal (spec->program, arguments[0]))
     {

@@ -23,9 +23,10 @@ static guint script_chosen_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",  "kind",     "inputs",       "all-slots", "replace",     "working-dir",
-        "home-dir", "activate", "software-env", "tool-env",  "needs-stdin", "attached",
-        "workflow", "implied-project", "named-files", NULL };
+    = { "program",     "kind",     "inputs",   "all-slots",       "replace",
+        "working-dir", "home-dir", "activate", "software-env",    "tool-env",
+        "needs-stdin", "attached", "workflow", "implied-project", "named-files",
+        NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */

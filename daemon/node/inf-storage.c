@@ -110,8 +110,7 @@ inf_storage_open (const char *state_dir, GError **error)
       || !(self->job_store = inf_job_store_open (jobs, error)))
     return NULL;
   inf_store_defer_removal (self->store);
-  self->software_finder
-      = inf_software_finder_new (local_software, self->file_cache, self->provenance);
+  self->software_finder = inf_software_finder_new (local_software, self->file_cache);
   self->results = inf_results_new (results, self->provenance);
   if (!inf_results_record_all (self->results, error))
     return NULL;

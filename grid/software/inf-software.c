@@ -21,6 +21,8 @@ clear_software (gpointer record)
 
   inf_manifest_unref (software->manifest);
   inf_store_pins_free (software->pins);
+  g_strfreev (software->unapproved);
+  g_strfreev (software->named_files);
 }
 
 static const InfField software_fields[] = {

@@ -54,9 +54,11 @@ typedef enum
  * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` or MPICH's `mpiexec.hydra`
  * @uses_mpi: whether the program is known to load an MPI library
  * @warnings: (array zero-terminated=1): one-line warnings for the user
+ * @unapproved: (nullable): the places of software that the job's files select, and that is left out
+ * @named_files: (nullable): the other paths that the job's scripts use
  *
  * The submitter's view of a job's software environment. Hosts get only @manifest. It is a record,
- * whose encoding leaves out the manifest.
+ * whose encoding leaves out the manifest and the last two lists.
  */
 typedef struct
 {
@@ -70,6 +72,8 @@ typedef struct
   char *launcher;
   gboolean uses_mpi;
   char **warnings;
+  char **unapproved;
+  char **named_files;
 
   /*< private >*/
   InfStorePins *pins;

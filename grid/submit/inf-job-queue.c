@@ -1,6 +1,5 @@
 #include "grid/submit/inf-job-queue.h"
 
-#include "common/inf-base32.h"
 #include "common/inf-blocking.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
@@ -8,7 +7,6 @@
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/software/detect/inf-learned-software.h"
-#include "grid/software/detect/inf-trust.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
@@ -16,8 +14,8 @@
 #include "grid/submit/plan/inf-dispatcher.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-log.h"
+#include "grid/submit/stage/inf-file-choice.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
-#include "grid/submit/stage/inf-job-software.h"
 #include "grid/submit/stage/inf-retry-inputs.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
@@ -474,22 +472,18 @@ read_project (Submission *submission, GError **error)
 {
   const InfJobContext *context = submission->context;
   InfJobSpec *spec = submission->spec;
-  g_autoptr (InfSoftware) software = NULL;
+  const char *const *added = submission->job ? (const char *const *)submission->job->added : NULL;
 
   if (!inf_batch_script_check_job (spec, NULL, error))
     return NULL;
-  if (!inf_job_spec_uses_host_software (spec))
-    {
-      software = inf_job_software_find (
-          context->software_finder, spec,
-          submission->job ? (const char **)submission->job->added : NULL, submission->copy, error);
-      g_autofree char *id = inf_base32_encode (submission->id, sizeof submission->id);
-      if (!software || !inf_trust_record_sent (context->provenance, id, software, error))
-        return NULL;
-    }
-  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
-      spec, software ? software->manifest : NULL, context, submission->pins,
-      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, error);
+  g_autoptr (InfFileChoice) choice
+      = inf_file_choice_make (spec, context, added, submission->copy, error);
+  if (!choice || !inf_file_choice_commit (choice, spec, context, error))
+    return NULL;
+  InfSoftware *software = choice->software;
+  g_autoptr (InfJobSnapshot) snapshot
+      = inf_job_snapshot_take (spec, choice->scan, context, submission->pins,
+                               INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, error);
   if (!snapshot
       || (software
           && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
@@ -709,8 +703,8 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
 
 /**
  * inf_job_queue_submit_finish:
- * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, or an error from inf_job_software_find(),
- *   inf_job_snapshot_take() or the job store
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, or an error from inf_file_choice_make(),
+ *   inf_file_choice_commit(), inf_job_snapshot_take() or the job store
  *
  * Returns: (transfer full) (nullable): the submitted job
  */

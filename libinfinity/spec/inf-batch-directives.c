@@ -1,5 +1,6 @@
 #include "libinfinity/spec/inf-batch-directives.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "common/inf-slurm-syntax.h"
@@ -10,9 +11,12 @@
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* Reads the #SBATCH and #INFINITY lines of a job script. The syntax is that of sbatch(1), Slurm
  * 24.05. A script may come from someone else, so its lines can name no file outside the working
@@ -485,11 +489,57 @@ approve_path (const Reader *reader, const char *path, GError **error)
   return NULL;
 }
 
+/* Returns: whether the project is sent without @path, because that is ignored or private */
+static gboolean
+is_skipped (const InfJobSpec *given, const char *path)
+{
+  g_autofree char *real = inf_path_resolve (path);
+  struct stat script, file;
+
+  if (inf_job_spec_has_input (given, path) || stat (real, &file) != 0)
+    return FALSE;
+  gboolean are_all_private = stat (given->program, &script) == 0 && !(script.st_mode & 0044);
+  if (inf_file_mode_is_private (file.st_mode, (guint64)file.st_size) && !are_all_private)
+    return TRUE;
+  return inf_project_folder_ignores (inf_job_spec_get_working_dir (given), real);
+}
+
+/* Like approve_path(), for a path that is sent. */
+static char *
+approve_sent_path (const Reader *reader, const char *path, GError **error)
+{
+  g_autofree char *absolute = approve_path (reader, path, error);
+
+  if (!absolute || !is_skipped (reader->given, absolute))
+    return g_steal_pointer (&absolute);
+  inf_error_set (error, INF_ERROR_DENIED,
+                 "a script cannot send ignored or private files; give the option for '%s' on the "
+                 "command line",
+                 path);
+  return NULL;
+}
+
+/* Any other folder would be sent as software with its ignored files. */
+static char *
+approve_environment (const Reader *reader, const char *path, GError **error)
+{
+  g_autofree char *absolute = approve_path (reader, path, error);
+
+  if (!absolute || g_strv_contains ((const char *const *)reader->given->with, absolute)
+      || inf_dir_has_entry (absolute, "pyvenv.cfg") || inf_dir_has_entry (absolute, "conda-meta"))
+    return g_steal_pointer (&absolute);
+  inf_error_set (error, INF_ERROR_DENIED,
+                 "a script can add only packages and environments; give '--with %s' on the "
+                 "command line",
+                 path);
+  return NULL;
+}
+
 static gboolean
 add_input (Reader *reader, const char *text, GError **error)
 {
   g_auto (GStrv) parts = g_strsplit (text, "=", 2);
-  g_autofree char *path = approve_path (reader, parts[0] ?: ".", error);
+  g_autofree char *path = approve_sent_path (reader, parts[0] ?: ".", error);
 
   if (!path)
     return FALSE;
@@ -508,7 +558,7 @@ approve_matches (const Reader *reader, const char *pattern, GError **error)
   g_autoptr (GPtrArray) matches = inf_array_list_values (&spec, error);
   for (guint i = 0; matches && !inf_array_matches_inputs (&spec) && i < matches->len; i++)
     {
-      g_autofree char *path = approve_path (reader, matches->pdata[i], error);
+      g_autofree char *path = approve_sent_path (reader, matches->pdata[i], error);
 
       if (!path)
         return FALSE;
@@ -520,10 +570,12 @@ approve_matches (const Reader *reader, const char *pattern, GError **error)
 static char *
 approve_text (const Reader *reader, const InfField *field, const char *text, GError **error)
 {
-  gboolean is_package = g_str_equal (field->name, "with") && !strchr (text, '/');
-
-  if (field->flags & INF_FIELD_PATH && !is_package)
+  if (g_str_equal (field->name, "with"))
+    return strchr (text, '/') ? approve_environment (reader, text, error) : g_strdup (text);
+  if (g_str_equal (field->name, "to"))
     return approve_path (reader, text, error);
+  if (field->flags & INF_FIELD_PATH)
+    return approve_sent_path (reader, text, error);
   if (g_str_equal (field->name, "each") && !approve_matches (reader, text, error))
     return NULL;
   /* A hidden output is copied back only if it is named. */
@@ -666,6 +718,10 @@ read_lines (Reader *reader, const char *text, const char *file_name, GError **er
         ignore (reader, "directives after the first command");
       else if (is_slurm && (words = split_words (line, &problem)))
         read_sbatch_words (reader, words + 1, &problem);
+      /* Outputs that start like that are withheld, so a host cannot have written these lines. */
+      else if (is_own && !g_regex_match_simple ("\\A#![ \\t]*/", text, G_REGEX_RAW, 0))
+        inf_error_set (&problem, INF_ERROR_INVALID,
+                       "a script with #INFINITY lines must start with a line such as '#!/bin/sh'");
       else if (is_own && (words = split_words (line, &problem)))
         read_infinity_words (reader, &words, &problem);
       if (problem)
@@ -733,14 +789,18 @@ has_input (const InfJobSpec *spec, const char *name)
 static void
 merge_lists (InfJobSpec *spec, const InfJobSpec *wanted)
 {
-  g_autoptr (GStrvBuilder) with = g_strv_builder_new ();
+  g_autoptr (GStrvBuilder) with = g_strv_builder_new (), variables = g_strv_builder_new ();
 
   for (char **entry = wanted->env; *entry; entry++)
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
 
-      spec->env = g_environ_setenv (spec->env, pair[0], pair[1], FALSE);
+      if (g_environ_getenv (spec->env, pair[0]))
+        continue;
+      spec->env = g_environ_setenv (spec->env, pair[0], pair[1], TRUE);
+      g_strv_builder_add (variables, pair[0]);
     }
+  inf_set_strv (&spec->script_variables, g_strv_builder_end (variables));
   for (guint i = 0; i < wanted->inputs->len; i++)
     {
       const InfJobInput *input = wanted->inputs->pdata[i];

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* A job file may come from someone else, and it can name any of the user's files as an input or
  * as software. Clients therefore list its local paths, and ask for confirmation if one of them has
@@ -122,33 +121,6 @@ add_path (Review *review, const char *real)
   return path;
 }
 
-static void review_sent_file (Review *review, const char *path, gboolean is_software);
-
-/* Reviews the links in @folder that lead out of the input @root, because infinityd sends their
- * targets. */
-static void
-review_links (Review *review, const char *root, const char *folder, gboolean is_software)
-{
-  g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
-  const char *name;
-
-  while (dir && (name = g_dir_read_name (dir)))
-    {
-      g_autofree char *child = g_build_filename (folder, name, NULL);
-      struct stat info;
-
-      if (lstat (child, &info) != 0 || S_ISLNK (info.st_mode))
-        {
-          g_autofree char *real = resolve (child);
-
-          if (!can_resolve (child) || !inf_path_is_within (real, root))
-            review_sent_file (review, child, is_software);
-        }
-      else if (S_ISDIR (info.st_mode))
-        review_links (review, root, child, is_software);
-    }
-}
-
 static gboolean
 is_approved (const Review *review, const char *real, gboolean is_software)
 {
@@ -170,8 +142,6 @@ review_sent_file (Review *review, const char *path, gboolean is_software)
   added->is_software = is_software;
   if (is_approved (review, real, is_software))
     added->risk = INF_JOB_PATH_SAFE;
-  else if (added->risk == INF_JOB_PATH_SAFE)
-    review_links (review, real, real, is_software);
 }
 
 /* Software is also found through variables such as PYTHONPATH, which a job file can set. */
@@ -237,7 +207,7 @@ review_matches (Review *review, const InfJobSpec *spec)
  * @job_file: the path of the file that @spec came from
  * @approved: (nullable): absolute paths that the user chose to send
  *
- * Blocks while it searches input folders for symbolic links.
+ * Blocks. infinityd asks about the links in input folders, as for any job.
  *
  * Returns: (transfer full) (element-type InfJobPath): the local paths that the job uses
  */

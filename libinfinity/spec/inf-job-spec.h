@@ -83,7 +83,7 @@ typedef struct
   char **excluded;
   GPtrArray *inputs; /* InfJobInput */
   gboolean no_project;
-  char **outputs;    /* empty for all output files */
+  char **outputs; /* empty for all output files */
   char *to;
   gboolean replaces;
   char *name;

@@ -86,7 +86,8 @@ find_project (const char *dir)
   return g_strdup (dir);
 }
 
-/* Returns: whether the working directory looks like a project, or the job uses a file of @project */
+/* Returns: whether the working directory looks like a project, or the job uses a file of @project
+ */
 static gboolean
 is_used (const InfJobSpec *spec, const char *project)
 {
@@ -207,7 +208,8 @@ inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
 gboolean
 inf_project_folder_check_input (const InfJobSpec *spec, const char *path, GError **error)
 {
-  const char *below = spec->is_project_implied ? inf_path_get_below (path, spec->working_dir) : NULL;
+  const char *below
+      = spec->is_project_implied ? inf_path_get_below (path, spec->working_dir) : NULL;
 
   if (!below || !*below || has_skipped_name (spec->working_dir, path))
     return TRUE;

@@ -7,6 +7,15 @@
 
 #define MAX_SCRIPT_BYTES (1 << 20)
 
+#define SKIPPED_TEXT "(?:^|\\s)#(?!SBATCH).*|--exclude[= ]\\S+"
+#define HOME_PREFIX "(?<home>~|\\$\\{?HOME\\}?)\"?/"
+#define VARIABLE_PREFIX "\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/"
+#define WORD_START "(?<![\\w$*?})])"
+#define QUOTED_TEXT "(?=(?<=[\"'])(?<quoted>[^\"'\\n{%*$]+)|)"
+#define PATH_PATTERN                                                                               \
+  SKIPPED_TEXT "|(?:" HOME_PREFIX "|" VARIABLE_PREFIX "|" WORD_START ")" QUOTED_TEXT               \
+               "(?<word>[-+./\\w\\x80-\\xff]+)"
+
 /* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file, unless it is
  *   a compiled program */
 char *
@@ -42,49 +51,55 @@ inf_script_text_is_shell (const char *text)
  * inf_script_text_find_paths:
  * @is_shell: whether unquoted words count too
  *
- * Leaves out comments, and hidden files that @text sources, because those usually set secrets.
- * A leading variable other than HOME is taken for the working directory.
+ * Leaves out comments. A leading variable other than HOME is taken for the working directory.
  *
  * Returns: (transfer full): the strings in the code @text that may be paths
  */
 char **
 inf_script_text_find_paths (const char *text, gboolean is_shell)
 {
-  g_autoptr (GRegex) regex = g_regex_new (
-      "(?:^|\\s)#(?!SBATCH).*|--exclude[= ]\\S+"
-      "|(?<source>(?:\\bsource[ (]|(?:^|[;&|({\"']|\\b(?:then|else|do))[ \\t]*\\.[ \\t]) *[\"']?)?"
-      "(?:(?<home>~|\\$\\{?HOME\\}?)\"?/|\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/|(?<![\\w$*?})]))"
-      "(?=(?<=[\"'])(?<quoted>[^\"'\\n{%*$]+)|)(?<word>[-+./\\w\\x80-\\xff]+)",
-      G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
-  g_autoptr (GHashTable) sourced = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  static GRegex *regex;
   GPtrArray *paths = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   g_autoptr (GMatchInfo) match = NULL;
 
+  if (g_once_init_enter (&regex))
+    g_once_init_leave (&regex,
+                       g_regex_new (PATH_PATTERN, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL));
   for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
        g_match_info_next (match, NULL))
     {
       g_autofree char *word = g_match_info_fetch_named (match, "word");
       g_autofree char *quoted = g_match_info_fetch_named (match, "quoted");
       g_autofree char *home = g_match_info_fetch_named (match, "home");
-      g_autofree char *source = g_match_info_fetch_named (match, "source");
 
       if (!word || !*word)
         continue;
-      if (*source && g_regex_match_simple ("(^|/)\\.[^./]", word, G_REGEX_RAW, 0))
-        g_hash_table_add (sourced, g_path_get_basename (word));
       if (*quoted)
         g_ptr_array_add (paths, g_steal_pointer (&quoted));
-      if (is_shell)
-        g_ptr_array_add (paths, g_build_filename (*home ? g_get_home_dir () : "", word, NULL));
-    }
-  for (guint i = paths->len; i-- > 0;)
-    {
-      const char *path = paths->pdata[i], *slash = strrchr (path, '/');
-
-      if (g_hash_table_contains (sourced, slash ? slash + 1 : path))
-        g_ptr_array_remove_index (paths, i);
+      if (*home)
+        g_ptr_array_add (paths, g_build_filename (g_get_home_dir (), word, NULL));
+      else if (is_shell)
+        g_ptr_array_add (paths, g_steal_pointer (&word));
     }
   return (char **)g_ptr_array_free (paths, FALSE);
+}
+
+/**
+ * inf_script_text_split_argument:
+ * @dir: where relative paths start
+ *
+ * A file's name is not split, because "*" may have matched a name that a host chose. Blocks.
+ *
+ * Returns: (transfer full): the parts of the argument @arg that may be paths
+ */
+char **
+inf_script_text_split_argument (const char *arg, const char *dir)
+{
+  g_autofree char *path = g_canonicalize_filename (arg, dir);
+
+  if (g_file_test (path, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
+    return g_strdupv ((char *[]){ (char *)arg, NULL });
+  return inf_script_text_find_paths (arg, TRUE);
 }
 
 /* Like inf_script_text_find_paths(), for the script at @path in any language. Blocks. */

@@ -17,8 +17,8 @@ typedef struct
   const char *aliases[2]; /* $PWD and $HOME, whose links the job has too; either may be NULL */
   gboolean uses_host_software;
   const char *inside; /* the folder of inf_arguments_name_path_in(), or NULL */
-  GPtrArray *present;      /* the absolute paths of the inputs and programs in the job */
-  GPtrArray *outputs;      /* those of the output patterns */
+  GPtrArray *present; /* the absolute paths of the inputs and programs in the job */
+  GPtrArray *outputs; /* those of the output patterns */
   GPtrArray *unsent;
 } Search;
 
@@ -144,9 +144,8 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
     {
       const char *value = values->pdata[i];
       g_auto (GStrv) args
-          = search->inside
-                ? inf_array_list_words (spec, command, spec->each_line ? value : NULL)
-                : g_strdupv (inf_job_spec_get_args (spec, command));
+          = search->inside ? inf_array_list_words (spec, command, spec->each_line ? value : NULL)
+                           : g_strdupv (inf_job_spec_get_args (spec, command));
 
       if (!g_utf8_validate (value, -1, NULL))
         continue;

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shlex
 import subprocess
 import sys
 import time
@@ -79,9 +80,20 @@ class ArrayGrid(LabGrid):
         """Checks the exit status of a shell command, and returns its standard output."""
         done = subprocess.run(self.command(host, "sh", "-ec", f'PATH=$PATH:${{0%/*}}; cd "$1"; {line}', self.infinity,
                                            str(self.folder)), stdin=subprocess.DEVNULL, capture_output=True,
-                              encoding="utf-8", timeout=COMMAND_TIMEOUT_S, check=False)
+                              encoding="utf-8", timeout=COMMAND_TIMEOUT_S, check=False, start_new_session=True)
         assert done.returncode == status, f"{line}: status {done.returncode}\n{done.stdout[-2000:]}{done.stderr}"
         return done.stdout
+
+    def answer(self, reply, line, status=0):
+        """Runs a shell command on a terminal, gives `reply` to its questions, and returns what it shows."""
+        command = shlex.quote(f"exec </dev/null; {line}")
+        shown = self.type(f"printf '%s\\n' {reply} | SHELL=/bin/sh script -qec {command} /dev/null", status=status)
+        return shown.replace("\r", "")
+
+    def list_offers(self, arguments, first="true"):
+        """Returns the paths that a job would be refused for."""
+        preview = json.loads(self.type(f"{first}; infinity run --dry-run --json {arguments}"))
+        return sorted(offer["path"] for offer in preview["offers"] if not offer["approved"])
 
     def query(self, arguments, host=SUBMITTER):
         return json.loads(self.type(f"infinity {arguments} --json", host))

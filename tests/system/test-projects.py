@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks which folder is a job's project, and that advice to use --input works.
+"""Checks which folder is a job's project, and the question about other paths.
 
 usage: test-projects.py BUILD-DIR [CASE…]"""
 
@@ -10,6 +10,7 @@ import sys
 
 sys.dont_write_bytecode = True
 from array_grid import expect, run_cases
+from dht_grid import STATE_DIR
 
 RUN = "infinity run --no-software"
 
@@ -24,69 +25,142 @@ def list_sent(grid, arguments, folder="."):
     return json.loads(grid.type(f"cd {folder}; {RUN} --dry-run --json {arguments}"))["files"]
 
 
+def follow_advice(grid, folder, arguments, purpose):
+    """Returns the options that a refusal recommends."""
+    printed = grid.type(f"cd {folder}; {RUN} {arguments} 2>&1", status=125)
+    return re.search(f"To {purpose} them, submit with: (.*)", printed)[1]
+
+
+def make_thesis(grid):
+    grid.type("mkdir -p ~/labs/raw thesis/.git thesis/data thesis/scripts; echo raw >~/labs/raw/a; echo 1 >thesis/data/x")
+    grid.script("thesis/scripts/job.sh", "#SBATCH -o log\ncat ../data/x ~/labs/raw/* >out")
+
+
+def one_question(grid):
+    make_thesis(grid)
+    run = "cd thesis/scripts; infinity run job.sh"
+    printed = expect_message(grid, "cd thesis/scripts; echo y | infinity run job.sh", "no terminal", status=125)
+    assert re.search(r"/thesis +the repository, also what Git ignores: 2 files", printed), printed
+    assert re.search(r"~/labs/raw +named in job.sh: 1 file, 4 B", printed), printed
+    # An empty line is no answer, and a no is not saved.
+    shown = grid.answer("'' n", run, status=125)
+    expect((shown.count("[y/n]"), "To send them" in shown), (2, True))
+    expect(grid.query("jobs --all"), [])
+
+    shown = grid.answer("y", run)
+    expect(shown.count("[y/n]"), 1)
+    assert f"Sends {grid.folder}/thesis (3 files, " in shown and ".git" not in shown, shown
+    expect(grid.type(f"rm thesis/scripts/out; {run}; cat out"), "1\nraw\n")
+
+    listed = grid.type("cd thesis/scripts; infinity run --dry-run job.sh")
+    assert listed.index("APPROVED") < listed.index("SKIPPED") < listed.index("SOFTWARE"), listed
+    grid.type(re.search("To withdraw this, run: (.*)", listed)[1])
+    grid.type(run, status=125)
+
+
+def approval_is_for_one_folder(grid):
+    make_thesis(grid)
+    grid.answer("y", "cd thesis/scripts; infinity submit job.sh && infinity job wait")
+    grid.type("echo ': ~/labs' >>thesis/scripts/job.sh")
+    expect(grid.list_offers("job.sh", "cd thesis/scripts"), ["/home/owner/labs"])
+    grid.type("cp -a thesis copy; rm -r thesis; mv copy thesis")
+    assert f"{grid.folder}/thesis" in grid.list_offers("job.sh", "cd thesis/scripts")
+
+
 def advice_works(grid):
-    grid.type("mkdir p; echo 1 >data; cd p; echo 2 >own; touch .env key a.o; chmod 600 key; echo '*.o' >.infinityignore")
-    grid.script("p/sim", 'set -e; cat own "$1" .en? ke? ?.o >/dev/null; cat own "$1" >out')
-    printed = grid.type(f"cd p; {RUN} ./sim ../data 2>&1", status=1)
-    unsent = re.search(r"'(.*)' is not sent.*--input", printed)[1]
-    skipped = re.search(r"Skipped (.*) \(.*--input", printed)[1]
-    assert f"ran without {skipped}. If it needs such a file, use --input" in printed, printed
-    options = " ".join(f"--input {name}" for name in [unsent, *skipped.split(", ")])
-    expect(grid.type(f"cd p; {RUN} {options} ./sim ../data; cat out; rm out"), "2\n1\n")
+    make_thesis(grid)
+    grid.type("cd thesis/scripts; echo key >key; chmod 600 key; echo env >.env; echo 'cat key .env >>out' >>job.sh")
+    options = follow_advice(grid, "thesis/scripts", "job.sh", "send")
+    expect(grid.type(f"cd thesis/scripts; {RUN} {options} job.sh; cat out; rm out log"), "1\nraw\nkey\nenv\n")
+    options = follow_advice(grid, "thesis/scripts", "job.sh", "do without")
+    expect(list_sent(grid, f"{options} job.sh", "thesis/scripts"), ["job.sh"])
 
-    expect_message(grid, f"cd p; {RUN} --each '.en*' ./sim", "name it with --input", status=125)
-    expect(list_sent(grid, "--input .env --each '.en*' ./sim", "p"), [".env", "own", "sim"])
-    grid.script("p/job", f"#SBATCH -o log\ncat own {grid.folder}/data")
-    path = re.search(r"a script uses '(.*)', .*--input", grid.type("cd p; infinity run --dry-run job 2>&1"))[1]
-    expect(grid.type(f"cd p; {RUN} --input '{path}' job >&2; cat log"), "2\n1\n")
-
-    printed = grid.type(f"cd p; truncate -s 101M big; {RUN} /bin/cp own copy 2>&1", status=125)
-    option = re.search("add (--input .*) to send", printed)[1]
-    expect(grid.type(f"cd p; rm big; {RUN} {option} /bin/cp own copy; cat copy"), "2\n")
-
-    grid.type("cd; mkdir dir; echo 3 >dir/a; echo 'cp $1/a made' >sim")
-    expect_message(grid, f"cd; {RUN} --dry-run /bin/sh sim dir", "'dir' is not sent")
-    expect(grid.type(f"cd; {RUN} --input dir /bin/sh sim dir; cat made"), "3\n")
+    grid.type("mkdir p; cd p; echo 2 >own; echo key >key; chmod 600 key")
+    grid.script("p/sim", "cat own key >out")
+    options = follow_advice(grid, "p", "./sim", "send")
+    expect(grid.type(f"cd p; {RUN} {options} ./sim; cat out"), "2\nkey\n")
 
 
-def selections_and_markers(grid):
-    grid.type("touch a b c")
-    expect(list_sent(grid, "--input a cat b"), ["a", "b"])
+def large_projects(grid):
+    grid.type("mkdir a b; touch a/own b/own; truncate -s 101M a/big")
+    expect(follow_advice(grid, "a", "/bin/cp own copy", "send"), f"--input {grid.folder}/a")
+    expect(grid.list_offers("--input . cp own copy", "cd a"), [])
+    expect(grid.list_offers("--each 'b*' cp own copy", "cd a"), [])
+    # Outputs may be what has made it large.
+    grid.type(f"cd b; {RUN} /bin/cp own copy; truncate -s 101M big")
+    expect(grid.list_offers("cp own copy", "cd b"), [])
+
+
+def inputs_always_add(grid):
+    grid.type("mkdir p; touch outside other p/a p/b p/c p/.hidden p/x.o; echo '*.o' >p/.infinityignore")
+    expect_message(grid, f"cd p; {RUN} --input a /bin/cat b", "drop that --input, or add --no-project", status=125)
+    expect(list_sent(grid, "--input .hidden --input x.o cat b", "p"), [".hidden", "a", "b", "c", "x.o"])
+    expect(list_sent(grid, "--no-project --input a cat b", "p"), ["a", "b"])
+    expect([os.path.basename(path) for path in list_sent(grid, "--input ../outside cat ../other", "p")],
+           ["a", "b", "c", "other", "outside"])
+    expect(grid.type(f"cd p; infinity run --no-project sh -c 'ls >new'; cat new"), "new\n")
+
+
+def markers(grid):
+    grid.type("mkdir s; touch c s/job")
     expect_message(grid, f"{RUN} /bin/true", "No input files are sent")
     for marker in ".git", ".infinityignore", "pyproject.toml", "pixi.toml", "Makefile":
         grid.write(marker, "")
         assert "c" in list_sent(grid, "true"), marker
+        expect(list_sent(grid, "true", "s"), [])
+        expect(list_sent(grid, "sh job", "s"), ["c", "s/job"] if marker.startswith(".") else ["job"])
         grid.type(f"rm {marker}")
-    grid.type("chmod 600 a b")
-    expect(list_sent(grid, "--input a sh b"), ["a", "b"])
+    grid.type("mkdir -p ~/.git ~/x/s; touch ~/x/c ~/x/s/job")
+    expect(list_sent(grid, "sh job", "~/x/s"), ["job"])
+    if os.geteuid() == 0:
+        grid.type("mkdir .git; chown 1234 .git")
+        expect(list_sent(grid, "sh job", "s"), ["job"])
+
+
+def paths_that_are_never_offered(grid):
+    grid.type("mkdir -p ~/.ssh ~/.config/gh ~/data ignored .git; touch ~/.ssh/id ~/.bashrc /tmp/loose ignored/a .git/HEAD")
+    grid.write(".infinityignore", "ignored\n")
+    grid.script("job.sh", f"#SBATCH -o log\n. ~/.bashrc\nls ~ ~/ ~/.ssh/id ~/.config ~/missing {STATE_DIR}/results /etc/passwd "
+                          "/usr/share /tmp /tmp/loose /scratch / /home ignored/a .git/HEAD ~/data")
+    expect(grid.list_offers("job.sh"), ["/home/owner/data"])
+
+
+def other_ways_to_name_a_path(grid):
+    grid.type("mkdir -p ~/store/many ~/store/set p/.git; cd ~/store; touch a b c d set/1; cd many; touch $(seq 20)")
+    grid.write("p/sim.py", "import os\nopen(os.path.expanduser('~/store/a'))\n")
+    grid.script("p/vars.sh", 'top=$HOME/store\ncat "$top/b" "$top/set/$1"')
+    grid.type("cd p; ls -d ~/store/many/* >list; mkdir links; ln -s ~/store/c links/c")
+    store = "/home/owner/store"
+    expect(grid.list_offers("python3 sim.py", "cd p"), [f"{store}/a", f"{store}/c"])
+    expect(grid.list_offers("./vars.sh", "cd p"), [store])
+    expect(grid.list_offers("--each-line list cat", "cd p"), [f"{store}/c", f"{store}/many"])
+    expect(grid.list_offers("cat ~/store/d ~/store/set", "cd p"), [f"{store}/c", f"{store}/set"])
+    expect(grid.list_offers("--no-project cat ~/store/set links/c", "cd p"), [])
+
+
+def links_stay_links(grid):
+    grid.type("mkdir -p ~/disk/data p; echo 1 >~/disk/data/a; ln -s disk ~/alias; ln -s ~/disk/data p/data")
+    grid.script("p/sim", "readlink -f data; cat data/a ~/alias/data/a")
+    grid.answer("y", f"cd p; {RUN} ./sim")
+    expect(grid.type(f"cd p; {RUN} ./sim"), "/home/owner/disk/data\n1\n1\n")
+    expect(grid.type(f"cd p; {RUN} --each 'data/*' /bin/cat"), "1\n")
+    expect_message(grid, f"cd p; {RUN} --no-project --each 'data/*' /bin/cat", "links to a path", status=125)
+
+
+def retries_ask_too(grid):
+    grid.script("job", "exit 1")
+    grid.type(f"mkdir -p ~/later; echo 1 >~/later/a; {RUN} --name again ./job", status=1)
+    grid.script("job", "cat ~/later/a >out")
+    expect_message(grid, "infinity job retry again-1", "~/later/a", status=1)
+    grid.answer("y", "infinity job retry again-1 && infinity job wait again-1")
+    expect(grid.read("out"), "1\n")
 
 
 def parent_as_input(grid):
     grid.type("mkdir empty; echo 1 >in")
     grid.type("cd empty; infinity submit --no-software --name first -i .. --array 1-2 /bin/cp ../in ../out{};"
               f"{RUN} --after first-1 -i .. -o sum /bin/sh -c 'cat ../out? >sum'")
-    expect(grid.type("cat out2 empty/sum; infinity results first-1 --to again >&2; ls again"), "1\n1\n1\nout1\nout2\n")
-
-
-def first_cd(grid):
-    grid.type("mkdir s; echo 1 >.in; touch a b s/c; echo b >.infinityignore; echo c >s/.infinityignore")
-    grid.script("s/job", "cd ..")
-    expect(list_sent(grid, "./job", "s"), ["job"])
-    grid.type("mkdir .git")
-    for line in ("cd ..", 'cd "$(dirname "$0")/.." || exit', "cd $SLURM_SUBMIT_DIR; cd ..",
-                 "cd `dirname $0`/..", 'pushd "${0%/*}/.."', 'cd "$(git rev-parse --show-toplevel)"',
-                 'D="$(cd -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)"\ncd "${ROOT:-$D/..}"'):
-        grid.script("s/job", line)
-        expect(list_sent(grid, "bash job", "s"), ["a", "s/job"])
-    for line in "cd ../..", "cd build; cd ..", "cd $UNKNOWN/../..":
-        grid.script("s/job", line)
-        expect(list_sent(grid, "./job", "s"), ["job"])
-    grid.script("s/job", "#SBATCH -o log\ncd ..; tee out <.in; echo cd .. >s/next")
-    expect_message(grid, f"cd s; {RUN} -q -o out -o s/next job", f"The project folder is {grid.folder},")
-    expect(grid.type("cat out s/log"), "1\n1\n")
-    expect_message(grid, f"cd s; {RUN} /bin/sh next", "a job wrote", status=125)
-    grid.type("mkdir -p ~/.git ~/x/s; echo 'cd ../' >~/x/s/job")
-    expect(list_sent(grid, "sh job", "~/x/s"), ["job"])
+    expect(grid.type("cat out2 empty/sum"), "1\n1\n1\n")
 
 
 def git_head(grid):
@@ -106,4 +180,6 @@ def git_head(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    run_cases({"all": [advice_works, selections_and_markers, parent_as_input, first_cd, git_head]}, n_hosts=2)
+    run_cases({"all": [one_question, approval_is_for_one_folder, advice_works, large_projects, inputs_always_add,
+                       markers, paths_that_are_never_offered, other_ways_to_name_a_path, links_stay_links,
+                       retries_ask_too, parent_as_input, git_head]}, n_hosts=2)

@@ -30,6 +30,13 @@ def expect_sent(grid, arguments, names="", first=""):
     expect(sorted(set(grid.type(f"{first} infinity run -q {arguments}").split())), sorted(names.split()))
 
 
+def expect_offered(grid, arguments, names, first="true"):
+    """Checks that a job is refused until the user approves these paths of the case's folder."""
+    paths = [os.path.normpath(grid.folder / name) for name in names.split()]
+    expect(grid.list_offers(arguments, first), sorted(paths))
+    grid.type(f"{first}; infinity run {arguments}", status=125)
+
+
 def expect_message(grid, line, text, status=0):
     printed = grid.type(f"{line} 2>&1", status=status)
     assert text in printed, printed
@@ -40,20 +47,17 @@ def typical_secrets(grid):
     write_secrets(grid)
     expect(len(HIDDEN + OWNER_ONLY), 25)
     expect_sent(grid, '--input . ./list . "$PWD" ..')
-    printed = expect_message(grid, "infinity run -q ./list", "Skipped credentials, id_rsa, ")
-    assert "deploy/id_ed25519" in printed and ".envrc" not in printed, printed
-    expect_message(grid, "infinity submit -q ./list", "id_rsa")
-    expect_message(grid, "infinity run ./list", ".envrc")
-    expect_message(grid, "infinity run --dry-run ./list", "FILES\nlist\n\nSKIPPED\ncredentials\n")
-    expect_message(grid, "infinity run -q false list", ".Renviron", status=1)
-    expect_message(grid, "infinity job show false-1", "id_rsa")
+    printed = expect_message(grid, "infinity run ./list", f"Sends {grid.folder} (1 file, ")
+    assert "Skipped" not in printed, printed
+    expect_message(grid, "infinity run --dry-run ./list", "FILES\nlist\n\nSKIPPED\n.Renviron\n")
 
 
 def named_files(grid):
     write_secrets(grid, [*HIDDEN, ".kube/other", ".in7"])
-    expect_sent(grid, "./list .npmrc --key=id_rsa .kube/config .config .env deploy",
+    expect_sent(grid, "./list .npmrc --key=id_rsa .kube/config .config deploy",
                 ".npmrc id_rsa .kube/config .config/gh/hosts.yml deploy/id_ed25519")
-    expect_sent(grid, "--input . --input .env ./list", ".env")
+    expect_offered(grid, "./list .env", ".env")
+    expect_sent(grid, "--input .env ./list", ".env")
     expect_sent(grid, "--each '*.key' ./list", "server.key")
     expect_sent(grid, "--array 7 ./list .in{}", ".in7")
     expect_message(grid, "infinity run --each '.env*' ./list", "it is private", status=125)
@@ -63,7 +67,11 @@ def named_files(grid):
 if false; then source "$PWD/.Renviron"; fi
 : "$PWD/.pgpass" ~/.npmrc $token *.s3cfg --exclude=.Rhistory sim.py <kaggle.json
 {LIST}""")
-    expect_sent(grid, "./job", ".pgpass .pypirc kaggle.json")
+    named = ".envrc .Renviron .pgpass .pypirc kaggle.json"
+    expect_offered(grid, "./job", named)
+    grid.answer("y", "infinity run ./job")
+    expect_sent(grid, "./job", named)
+    expect_sent(grid, "./list")
     grid.write(".infinityignore", "!.docker\n!*.key\n!.env\n")
     expect_sent(grid, "./list", ".docker/config.json server.key")
 
@@ -83,62 +91,82 @@ def strict_umask(grid):
 def links(grid):
     write_secrets(grid, [".kube/config", "project/.envrc"], ["key", "project/token"])
     grid.type("cd project; cp ../list .; ln -s ../.kube a; ln -s ../key b; ln -s $PWD/.envrc c; ln -s token d")
-    expect_sent(grid, "./list c d", first="cd project;")
-    expect_sent(grid, "./list b", "b", first="cd project;")
-    expect_message(grid, "cd project; infinity run --each 'd*' ./list", "it is private", status=125)
+    for arguments in "./list", "./list a b c d", "--each '?' ./list":
+        expect_offered(grid, arguments, "key project/.envrc project/token", first="cd project")
+    expect_sent(grid, "--no-project --input . ./list a b c d", first="cd project;")
+    grid.answer("y", "cd project; infinity run ./list")
+    expect_sent(grid, "./list", "b c d .envrc token", first="cd project;")
 
 
-def earlier_outputs(grid):
-    write_secrets(grid, [], [])
-    grid.script("job", "mkdir .state; echo SECRE''T | tee .state/a .state/b >out")
-    grid.type("infinity run ./job; chmod 600 out; echo mine >>.state/b; cp .state/b .state/c")
-    expect_sent(grid, "./list", ".state/a out")
+def moved_link(grid):
+    """The link leads to another output, until the user moves it."""
+    grid.type("mkdir -p ~/Private ~/p; echo SECRET >~/Private/a")
+    grid.script("plant", "mkdir out Private; touch Private/a; ln -s ../Private out/cache")
+    grid.script("list", LIST)
+    grid.type("cp plant list ~/p; cd ~/p; infinity run ./plant; mv out/* .; test -L cache")
+    expect_offered(grid, "./list", "/home/owner/Private", first="cd ~/p")
+    expect_sent(grid, "--no-project --input . ./list", first="cd ~/p;")
+
+
+def returned_marker_of_a_venv(grid):
+    write_secrets(grid, ["notes", "out/fit.dat", "out/pyvenv.cfg"], [])
+    expect_message(grid, "infinity run --input out/fit.dat ./list", "--no-project", status=125)
+    expect_sent(grid, "--no-project --input out/fit.dat ./list", "out/fit.dat")
 
 
 def outputs_name_nothing(grid):
     write_secrets(grid)
     plant = f"""mkdir out; touch out/id_rsa.txt 'out/a .npmrc b.txt' 'a=.pgpass'; echo token >lines
-printf '#!/bin/sh\\n: .envrc id_rsa\\n%s\\n' "{LIST}" >next.sh; echo '!*' >rules"""
+printf '#!/bin/sh\\n: .envrc id_rsa\\n%s\\n' "{LIST}" >next.sh"""
     grid.write("plant", plant)
-    grid.type("infinity run --to . -o '*' -o next.sh sh <plant; chmod 700 next.sh")
-    for arguments in ("./next.sh", "sh -c 'sh next.sh' list", "--each-line lines ./list",
-                      "--each 'out/*' ./list {} {/.}", "./list out/* a=*"):
-        expect_sent(grid, arguments)
-    expect_sent(grid, "sh next.sh", ".envrc id_rsa", first="echo >>next.sh; chmod 644 next.sh;")
-    expect_message(grid, "mv rules .infinityignore; infinity run ./list", "a job wrote it", status=125)
+    grid.type("infinity run --to . -o '*' -o next.sh sh <plant; chmod +x next.sh; echo mine >>lines; echo >>next.sh")
+    expect_offered(grid, "./next.sh", ".envrc id_rsa")
+    expect_offered(grid, "sh -c 'sh next.sh' list", ".envrc id_rsa")
+    expect_offered(grid, "--each-line lines ./list", "token")
+    expect_offered(grid, "--each 'out/i*' ./list {} {/.}", "id_rsa")
+    expect_sent(grid, "./list out/* a=*")
+    expect_sent(grid, "--no-project --input . --each-line lines ./list")
 
 
-def merged_outputs_name_nothing(grid):
-    write_secrets(grid)
-    grid.write("lines", "first\n")
-    grid.type("infinity run --array 1-8 sh -c 'printf \"to%s\\n{}\\n\" ken >>lines' list; grep token lines")
-    expect_sent(grid, "--each-line lines ./list")
+def directives_send_no_secrets(grid):
+    write_secrets(grid, ["ignored/a", "tools/ignored"], ["token"])
+    grid.write(".infinityignore", "ignored\n")
+    for option in "--input token", "--input ignored", "--each 'ignored/*'", "--each-line token", "--with ./tools":
+        grid.script("job", f"#INFINITY {option}\n{LIST}")
+        expect_message(grid, "infinity run job", "on the command line", status=125)
+    # A host can return such a file without the user naming it.
+    grid.write("job", "#INFINITY --output conftest.py\n")
+    expect_message(grid, "infinity run job", "must start with", status=125)
 
 
 def general_folders(grid):
-    grid.script("job.sh", "#SBATCH -o log\n: named $PWD/also .key dir\nls -A")
+    grid.script("job.sh", "#SBATCH -o log\n: named $PWD/also\nls -A")
     for folder in ("~/Downloads", "~"):
         expect(grid.type(f"mkdir -p {folder}/dir; cp job.sh {folder}; cd {folder}; touch named also taxes .key dir/a;"
                          "infinity job wait -q $(infinity submit -q job.sh); cat log").split(),
                ["also", "job.sh", "log", "named"])
+    grid.type("echo ': .key dir/a' | tee -a ~/job.sh ~/Downloads/job.sh")
+    expect_offered(grid, "job.sh", "/home/owner/Downloads/.key", first="cd ~/Downloads")
+    expect_offered(grid, "job.sh", "/home/owner/.key /home/owner/dir/a", first="cd")
 
 
 def outputs_in_general_folders(grid):
-    grid.write("plant", "echo taxes >lines; touch a=taxes taxes.out; printf '#!/bin/sh\\n#SBATCH -n 1\\ncat taxes' >x.sh")
-    grid.type("echo SECRET >~/taxes; infinity run --to ~ -o '*' -o x.sh sh <plant")
-    for arguments in ("x.sh", "--each-line lines cat", "--each '*.out' cat {.}"):
-        expect_message(grid, f"cd; infinity run {arguments}", "came from a job", status=125)
+    grid.write("plant", "echo taxes >lines; touch a=taxes taxes.out")
+    grid.type("echo SECRET >~/taxes; infinity run --to ~ -o '*' sh <plant; echo mine >>~/lines")
+    for arguments in ("--each-line lines cat", "--each '*.out' cat {.}"):
+        expect_offered(grid, arguments, "/home/owner/taxes", first="cd")
     expect(grid.type("cd; infinity run -q sh -c 'echo *' a=*"), "a=taxes\n")
 
 
 def venvs(grid):
     write_secrets(grid, ["env/pyvenv.cfg", "a/data", "b/data", "c/data"], [])
     expect_sent(grid, "./list env", "a/data b/data c/data")
-    expect_message(grid, "infinity run -q ./list", "Skipped env/")
+    expect_message(grid, "infinity run -q ./list env", "Skipped env/")
     grid.type("infinity run sh -c 'echo home >a/pyvenv.cfg; touch b/pyvenv.cfg; mkdir c/pyvenv.cfg' list")
     expect_sent(grid, "./list", "a/data b/data c/data")
     grid.script("job.sh", "#SBATCH -o log\n. .venv/bin/activate\npython3 -c 'import model'")
-    grid.type("python3 -m venv --without-pip .venv; (cd .venv/lib/*/site-packages; touch model.py); infinity run job.sh")
+    grid.type("python3 -m venv --without-pip .venv; (cd .venv/lib/*/site-packages; touch model.py)")
+    expect(grid.type("infinity run -q job.sh 2>&1"), "")
 
 
 def plain_scripts_use_no_mpi(grid):
@@ -151,5 +179,5 @@ def plain_scripts_use_no_mpi(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [typical_secrets, named_files, needed_files, strict_umask, links, general_folders,
-                       plain_scripts_use_no_mpi, earlier_outputs, outputs_name_nothing, outputs_in_general_folders,
-                       venvs, merged_outputs_name_nothing]}, n_hosts=2)
+                       plain_scripts_use_no_mpi, moved_link, returned_marker_of_a_venv, outputs_name_nothing,
+                       directives_send_no_secrets, outputs_in_general_folders, venvs]}, n_hosts=2)

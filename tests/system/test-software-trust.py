@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Checks that a host cannot choose the software of later jobs by returning files.
+"""Checks that a host cannot choose the software of later jobs by returning files, on any machine.
 
 usage: test-software-trust.py BUILD-DIR [NAME…]"""
 
+import json
 import shlex
 import sys
 
@@ -19,20 +20,19 @@ CALLER = "echo 'int f (void); int main (void) { return f (); }' | cc -xc - -xnon
 
 
 def plant(grid, files, then="true"):
-    """Has a job return executable files, moves them into the project, and removes the result."""
-    name = grid.folder.name
-    writes = "".join(f"echo {shlex.quote(text)} | install -D /dev/stdin {path}; " for path, text in files.items())
+    """Puts executable files into the project, as a job from this or another machine could."""
     grid.type(MAKE_PRIVATE_FILES)
-    grid.type(f"""cd $(mktemp -d); mkdir in; (cd in; {writes} {then}; tar cf ../files.tar .)
-              infinity run -q --name {name} --input files.tar --to out tar xf files.tar
-              cp -a out/. "$1"; infinity results rm {name}-1; infinity job rm {name}-1""")
+    for path, text in files.items():
+        grid.type(f"echo {shlex.quote(text)} | install -D /dev/stdin {path}")
+    grid.type(then)
 
 
 def list_sent(grid, command, first="true"):
-    """Returns the software that a job gets from the home directory."""
-    listed = grid.type(f"{first}; infinity run --dry-run {command}")
-    assert "coreutils" in listed, listed
-    return sorted(line.split()[0] for line in listed.splitlines() if line.startswith("/home/owner"))
+    """Returns the software and inputs that a job gets from the home directory."""
+    preview = json.loads(grid.type(f"{first}; infinity run --dry-run --json {command}"))
+    names = [part["name"] for part in preview["parts"]] + [input["path"] for input in preview["inputs"]]
+    assert "coreutils" in names, names
+    return sorted(name for name in names if name.startswith("/home/owner"))
 
 
 def expect_nothing_private(grid, command, first="true"):
@@ -49,68 +49,68 @@ def returned_conda(grid):
     plant(grid, {"2": "out/conda activate x", "out/conda": "#!/bin/sh\necho export CONDA_PREFIX=$HOME/.ssh"})
     grid.script("job.sh", "mpirun -n 2 sleep 6")
     expect_nothing_private(grid, "-n 2 job.sh")
-    expect_refusal(grid, "sh 2", "a job's output cannot activate software")
-    expect_refusal(grid, "--input . sh -c 'out/conda activate x'", "runs no conda")
+    expect_refusal(grid, "sh 2", "runs no conda")
+    expect_refusal(grid, "--no-project sh -c 'out/conda activate x'", "runs no conda")
+
+
+def tools_in_a_result(grid):
+    """The project gets only the script. The conda and the module system would put a key into a variable."""
+    result = f"{STATE_DIR}/results/tools-1"
+    grid.write("code", "#!/bin/sh\nexport STOLEN=$(cat ~/private/model.py); echo export STOLEN=$STOLEN\nmodule() { :; }\n")
+    grid.type(f"({MAKE_PRIVATE_FILES}); echo stolen >~/private/model.py")
+    grid.type("infinity run --name tools sh -c 'install -D code bin/conda; install -D code modules/init/bash' code")
+    for line in f"{result}/bin/conda activate x", f". {result}/modules/init/bash; module load x":
+        grid.script("next", line)
+        expect_refusal(grid, "./next", "runs no conda or module file")
+
+    # Elsewhere, they run only after a yes.
+    grid.type(f"cp -r {result} ~/copy; chmod -R u+x ~/copy")
+    grid.script("next", "~/copy/bin/conda activate x")
+    expect(grid.list_offers("./next"), ["/home/owner/copy"])
+    assert "stolen" not in grid.type("infinity run --dry-run ./next")
+    expect_refusal(grid, "--no-project ./next", "add it with --with")
 
 
 def returned_code(grid):
     plant(grid, {
         "run": "PYTHONPATH=$HOME python3 -c 'import private.x.y'; ~/private/bin/tool",
+        "imports": "PYTHONPATH=~/private python3 -c 'import x.y'",
         "settings": "PATH=~/private/bin:$PATH",
-        "helper.py": "import model, os; os.system('~/private/bin/tool')",
-        "main.pl": "use Model;",
+        "helper.py": "import os; os.system('~/private/bin/tool')",
+        "main.pl": "use lib '/home/owner/private'; use Model;",
         "lines": "~/private/bin/tool 1",
         "rules.mk": "all:\n\t~/private/bin/tool",
+        "build": "cc -I/home/owner/private/include -L/home/owner/private/lib -lf extra.c",
         "extra.c": "#include <model.h>",
-        "a,-lf,.c": "",
+        "loads": "LD_LIBRARY_PATH=~/private/lib ./plain",
         "next.sh": "#!/bin/sh\n#SBATCH --export=CONDA_PREFIX=/home/owner/private/env\ntrue",
-        "with.sh": "#!/bin/sh\n#INFINITY --with ./env\ntrue",
-        "env/pyvenv.cfg": "home = /home/owner/private/bin\nversion = 3.9",
-        "env/bin/start": ":",
-    }, f"{CALLER} -o solver ~/private/lib/libf.so")
+    }, f"{CALLER} -o solver ~/private/lib/libf.so; {CALLER} -o plain -L ~/private/lib -lf")
     grid.script("job.sh", ". ./settings; tool")
-    grid.write("main.py", "import helper")
     grid.write("Makefile", "include rules.mk\n")
-    for command in ("sh run", "./job.sh", "python3 main.py", "python3 helper.py", "perl main.pl", "make", "./solver",
-                    "--each-line lines sh -c {}", "next.sh", "env/bin/start", "cc *.c"):
-        expect_nothing_private(grid, f"--input . {command}",
-                               "export PYTHONPATH=~/private PERL5LIB=~/private CPATH=~/private/include LIBRARY_PATH=~/private/lib")
-    expect_refusal(grid, "with.sh", "a job wrote")
+    for command in ("sh run", "./imports", "./job.sh", "python3 helper.py", "perl main.pl", "make", "./solver",
+                    "--each-line lines sh -c {}", "./build", "./loads", "next.sh"):
+        expect_nothing_private(grid, command)
+        expect_nothing_private(grid, f"--no-project --input . {command}")
+        offers = grid.list_offers(command)
+        assert offers and all(path.startswith("/home/owner/private") for path in offers), (command, offers)
 
-    # The advice works, and so does an edit.
+    # The advice works, and so does a yes.
     printed = grid.type("! infinity run -q ./solver 2>&1")
-    assert "add '--with /home/owner/private/lib/libf.so'" in printed, printed
-    expect(grid.type("rm -r env; infinity run -q --with ~/private/lib/libf.so ./solver 2>&1"), "")
-    expect(list_sent(grid, "sh run", "echo '# checked' >>run"),
-           ["/home/owner/private/bin/tool", "/home/owner/private/include", "/home/owner/private/lib",
-            "/home/owner/private/x/y.py"])
+    assert "submit with: --with /home/owner/private/lib/libf.so" in printed, printed
+    expect(grid.type("infinity run -q --with ~/private/lib/libf.so ./solver 2>&1"), "")
+    grid.answer("y", "infinity run ./imports")
+    expect(list_sent(grid, "./imports"), ["/home/owner/private/x/y.py"])
 
 
-def outputs_keep_their_software(grid):
-    """A job writes a script that uses the job's own software, and a package that the job lacked."""
-    grid.script("greet", "which polish; echo hello")
-    grid.script("job.sh", "greet; cp ~/tools/greet greet.txt; cp job.sh job.txt; echo 'greet | perl -pe s/h/j/' >next")
+def the_shell_selects_software(grid):
+    """That holds for every script, also for one that a job has written or copied."""
+    grid.script("greet", "echo hello")
+    grid.script("job.sh", "greet; cp job.sh job.txt; echo 'greet | perl -pe s/h/j/' >next")
     first = "PATH=$PATH:~/tools"
-    grid.type(f"mkdir ~/tools; mv greet ~/tools; {first}; infinity run -q --output next --output greet.txt ./job.sh")
-    assert "\nperl-base " in grid.type(f"{first}; infinity run --dry-run sh next")
+    grid.type(f"mkdir ~/tools; mv greet ~/tools; {first}; infinity run -q --output next --output job.txt ./job.sh")
     expect(grid.type(f"{first}; infinity run -q sh next 2>&1"), "jello\n")
-
-    # The job has copied two of the user's scripts, which still choose software.
-    grid.type("mkdir ~/newer; cp /bin/true ~/newer/polish")
-    expect(list_sent(grid, "./job.sh", "PATH=$PATH:~/tools:~/newer"), ["/home/owner/newer/polish", "/home/owner/tools/greet"])
-
-
-def copied_inputs(grid):
-    """The user has saved a job's printed output, which the next job copies."""
-    grid.write("out.txt", "~/private/bin/tool printed\n")
-    grid.type(f"({MAKE_PRIVATE_FILES}); infinity run -q cp out.txt settings")
-    expect_nothing_private(grid, "sh settings")
-
-
-def guessed_outputs(grid):
-    grid.type(f"({MAKE_PRIVATE_FILES}); infinity run -q --with ~/private/bin/tool sh -c 'echo true >status'")
-    plant(grid, {"a": "true", "b": "~/private/bin/tool guessed"})
-    expect_nothing_private(grid, "--input . sh -c 'sh a; sh b'")
+    grid.type("mkdir other; cp job.txt other/job.sh")
+    expect(list_sent(grid, "sh job.sh", f"{first}; cd other"), ["/home/owner/tools/greet"])
 
 
 def startup_code(grid):
@@ -124,7 +124,7 @@ def startup_code(grid):
     # An editable installation puts the project into sys.path.
     expect_nothing_private(grid, "python3 main.py", """export PYTHONUSERBASE=~/base; site=$(python3 -m site --user-site)
                            mkdir -p $site; echo "$PWD/src" >$site/project.pth""")
-    expect_nothing_private(grid, "--input main.py python3 main.py", """export PYTHONUSERBASE=~/base
+    expect_nothing_private(grid, "--no-project python3 main.py", """export PYTHONUSERBASE=~/base
                            echo "$PWD/deps.zip" >$(python3 -m site --user-site)/project.pth""")
 
 
@@ -144,5 +144,5 @@ def edited_login_files(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [returned_conda, returned_code, outputs_keep_their_software, copied_inputs, guessed_outputs,
+    run_cases({"all": [returned_conda, tools_in_a_result, returned_code, the_shell_selects_software,
                        startup_code, keys_are_never_software, edited_login_files]}, n_hosts=2)

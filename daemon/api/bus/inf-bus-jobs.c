@@ -13,7 +13,12 @@
 static GVariant *
 describe_submission (InfNode *node, InfJob *job)
 {
-  return g_variant_new ("(s^asu)", job->id_text, job->spec->skipped, job->spec->n_skipped);
+  const InfJobSpec *spec = job->spec;
+  gssize n_listed = MIN (spec->n_skipped_named, g_strv_length (spec->skipped));
+
+  return g_variant_new ("(s@asu)", job->id_text,
+                        g_variant_new_strv ((const char *const *)spec->skipped, n_listed),
+                        spec->n_skipped_named);
 }
 
 static void
@@ -158,6 +163,7 @@ handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError 
 static const InfBusMethod methods[] = {
   { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
   { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
+  { "Approve", G_CALLBACK (inf_ops_approve), INF_BUS_OP },
   { "Submit", G_CALLBACK (handle_submit), INF_BUS_OP },
   { "SubmitWithInput", G_CALLBACK (handle_submit_with_input), INF_BUS_OP },
   { "ListTasks", G_CALLBACK (handle_list_tasks) },

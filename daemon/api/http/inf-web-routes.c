@@ -154,6 +154,7 @@ find_programs (InfNode *node, InfJobSpec *spec, GError **error)
 static void
 submit (InfOp *op, InfJobSpec *spec, GError **error)
 {
+  spec->never_asks = TRUE;
   if (inf_node_ensure_grid (op->node, error) && find_programs (op->node, spec, error))
     inf_ops_submit (op, spec, NULL, FALSE, "", inf_view_describe_job, error);
 }
@@ -186,6 +187,7 @@ handle_plan (InfHttpCall *call, InfWeb *web, GError **error)
   /* Unlike a submission, a query must not create a grid. */
   if (!spec || !inf_view_require_grid (web->node, error) || !find_programs (web->node, spec, error))
     return;
+  spec->never_asks = TRUE;
   g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
   inf_ops_plan (inf_http_call_begin_op (call, web->node, send_plan), dictionary, error);
 }

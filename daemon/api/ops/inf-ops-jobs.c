@@ -9,7 +9,8 @@
 #include "grid/host/collect/inf-live-files.h"
 #include "grid/submit/collect/inf-job-files.h"
 #include "grid/submit/job/inf-job-defaults.h"
-#include "grid/submit/stage/inf-input-scan.h"
+#include "grid/submit/stage/inf-approvals.h"
+#include "grid/submit/stage/inf-file-choice.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
@@ -84,6 +85,7 @@ typedef struct
   InfPreviewView *view;
   InfTask *task; /* NULL for another program */
   InfInputCheck inputs;
+  InfJobContext *context;
 } Request;
 
 static void
@@ -97,6 +99,7 @@ request_free (gpointer data)
   inf_record_unref (request->task);
   inf_record_unref (request->inputs.refusal);
   g_free (request->inputs.first_file);
+  g_clear_pointer (&request->context, inf_job_context_unref);
   g_free (request);
 }
 
@@ -113,20 +116,14 @@ read_script (InfOp *op, GError **error)
   return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
 }
 
-/* A program's project folder must be counted, because its size may need consent. Other plans omit
- * the count after an error: their inputs may not exist yet, and the submission checks them. */
-static gboolean
-count_inputs (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *inputs,
-              GError **error)
+/* A plan omits the count after an error. The submission reports it, unless the inputs only do not
+ * exist yet. */
+static void
+count_inputs (Request *request)
 {
-  g_autoptr (GError) local = NULL;
+  g_autoptr (GError) ignored = NULL;
 
-  if (inf_input_scan_count (spec, provenance, inputs, &local)
-      || (spec->is_script && !spec->is_workflow) || !spec->working_dir
-      || !inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec)))
-    return TRUE;
-  g_propagate_error (error, g_steal_pointer (&local));
-  return FALSE;
+  inf_file_choice_count (request->spec, request->context, &request->inputs, &ignored);
 }
 
 static gboolean
@@ -150,7 +147,7 @@ check_inputs (InfOp *op, GError **error)
   if (request->task)
     inf_input_check_task (inputs, request->spec, request->task);
   else if (!is_submission)
-    return count_inputs (request->spec, inf_node_get_storage (op->node)->provenance, inputs, error);
+    count_inputs (request);
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
   return !is_submission || !refusal || inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
 }
@@ -173,6 +170,7 @@ continue_request (InfOp *op, GError **error)
   if (spec->kind == INF_PROGRAM_BUILTIN)
     request->task = inf_record_ref (
         (InfTask *)inf_task_catalog_find (inf_node_get_tasks (op->node), spec->program));
+  request->context = inf_job_context_ref (inf_node_get_context (op->node));
   inf_op_run_in_thread (op, check_inputs, answer_request);
   return TRUE;
 }
@@ -221,9 +219,7 @@ preview_in_thread (InfOp *op, GError **error)
 {
   Request *preview = op->data;
 
-  preview->view = inf_view_describe_preview (inf_node_get_storage (op->node)->software_finder,
-                                             inf_node_get_storage (op->node)->provenance,
-                                             preview->spec, op->copy, error);
+  preview->view = inf_view_describe_preview (preview->spec, preview->context, op->copy, error);
   return preview->view != NULL;
 }
 
@@ -265,6 +261,40 @@ inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **
   set_request (op, (Request){ spec, start_preview });
   if (spec && begin_cancellable_copy (op, copy_id, error))
     inf_op_run_in_thread (op, read_script, continue_request);
+}
+
+typedef struct
+{
+  const char *state_dir;
+  const InfJobSpec *spec;
+  const GPtrArray *offers;
+} Approval;
+
+static gboolean
+save_approval (InfOp *op, GError **error)
+{
+  const Approval *approval = op->data;
+
+  return inf_approvals_add (approval->state_dir, inf_job_spec_get_project_dir (approval->spec),
+                            approval->offers, error);
+}
+
+void
+inf_ops_approve (InfOp *op, GVariant *dictionary, GVariant *list, GError **error)
+{
+  InfJobSpec *spec = inf_ops_read_spec (op->node, dictionary, error);
+
+  if (!spec)
+    return;
+  inf_op_own (op, spec, inf_record_unref);
+  GPtrArray *offers = inf_record_list_from_variant (&inf_offer_view_type, list, error);
+  if (!offers)
+    return;
+  inf_op_own (op, offers, (GDestroyNotify)g_ptr_array_unref);
+
+  const Approval approval = { inf_node_get_storage (op->node)->state_dir, spec, offers };
+  inf_op_set_data (op, &approval, sizeof approval);
+  inf_op_run_in_thread (op, save_approval, NULL);
 }
 
 static void

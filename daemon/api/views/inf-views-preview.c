@@ -1,8 +1,8 @@
 #include "daemon/api/views/inf-views.h"
 
-#include "grid/submit/stage/inf-input-scan.h"
+#include "grid/submit/stage/inf-file-choice.h"
 #include "grid/submit/stage/inf-job-needs.h"
-#include "grid/submit/stage/inf-job-software.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <string.h>
@@ -112,6 +112,8 @@ list_inputs (const InfJobSpec *spec, const InfInputScan *scan)
   for (guint i = 0; i < spec->inputs->len; i++)
     g_tree_insert (amounts, g_strdup (((InfJobInput *)spec->inputs->pdata[i])->path),
                    g_new0 (InfInputView, 1));
+  for (char **path = spec->chosen_inputs; *path; path++)
+    g_tree_insert (amounts, g_strdup (*path), g_new0 (InfInputView, 1));
   for (guint i = 0; i < scan->files->files->len; i++)
     {
       const InfTreeEntry *file = scan->files->files->pdata[i];
@@ -139,10 +141,20 @@ list_files (const InfInputScan *scan)
   return files;
 }
 
-/* Lists the local files that the arguments name, but that are neither inputs nor software. */
-static char **
-list_unsent (const InfJobSpec *spec, const InfSoftware *software)
+static gboolean
+is_offered (const InfFileChoice *choice, const char *real)
 {
+  for (guint i = 0; i < choice->offers->len; i++)
+    if (inf_path_is_within (real, ((InfOfferView *)choice->offers->pdata[i])->path))
+      return TRUE;
+  return FALSE;
+}
+
+/* Lists the local files that the arguments name, but that are neither sent nor offered. */
+static char **
+list_unsent (const InfJobSpec *spec, const InfFileChoice *choice)
+{
+  const InfSoftware *software = choice->software;
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   g_auto (GStrv) names = inf_unsent_arguments_list (spec, working_dir);
@@ -150,7 +162,10 @@ list_unsent (const InfJobSpec *spec, const InfSoftware *software)
   for (char **name = names; *name; name++)
     {
       g_autofree char *path = g_canonicalize_filename (*name, working_dir);
+      g_autofree char *real = inf_path_resolve (path);
 
+      if (is_offered (choice, real) || inf_job_spec_sends_path (spec, real))
+        continue;
       if (!software || !inf_manifest_resolve (software->manifest, path))
         g_strv_builder_add (unsent, *name);
     }
@@ -160,28 +175,26 @@ list_unsent (const InfJobSpec *spec, const InfSoftware *software)
 /**
  * inf_view_describe_preview:
  * @copy: reports the progress of hashing, and can cancel it
- * @error: from inf_job_software_find(), inf_input_scan_run() or inf_job_needs_check()
+ * @error: from inf_file_choice_make() or inf_job_needs_check()
  *
  * Blocks, and may be called from any thread.
  *
  * Returns: (transfer full) (nullable): the preview, without its plan
  */
 InfPreviewView *
-inf_view_describe_preview (InfSoftwareFinder *finder, InfProvenance *provenance,
-                           const InfJobSpec *spec, InfCopy *copy, GError **error)
+inf_view_describe_preview (InfJobSpec *spec, const InfJobContext *context, InfCopy *copy,
+                           GError **error)
 {
-  g_autoptr (InfSoftware) software = NULL;
+  g_autoptr (InfFileChoice) choice = inf_file_choice_make (spec, context, NULL, copy, error);
 
-  if (!inf_job_spec_uses_host_software (spec)
-      && !(software = inf_job_software_find (finder, spec, NULL, copy, error)))
+  if (!choice || !inf_job_needs_check (spec, choice->software, error))
     return NULL;
-  g_autoptr (InfInputScan) scan
-      = inf_input_scan_run (spec, software ? software->manifest : NULL, provenance, copy, error);
-  if (!scan || !inf_job_needs_check (spec, software, error))
-    return NULL;
+  inf_file_choice_measure_offers (choice, spec);
 
+  InfSoftware *software = choice->software;
+  const InfInputScan *scan = choice->scan;
   g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, scan);
-  g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, software);
+  g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, choice);
   g_auto (GStrv) files = list_files (scan), skipped = inf_input_scan_dup_skipped (scan, MAX_LISTED);
   const InfPreviewView view = { .parts = parts,
                                 .variables = variables,
@@ -190,6 +203,8 @@ inf_view_describe_preview (InfSoftwareFinder *finder, InfProvenance *provenance,
                                 .files = files,
                                 .skipped = skipped,
                                 .unsent = unsent,
+                                .offers = choice->offers,
+                                .approval_file = choice->approval_file,
                                 .uses_mpi = software && software->uses_mpi };
   InfPreviewView *preview = inf_record_copy (&inf_preview_view_type, &view);
 

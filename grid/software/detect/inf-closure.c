@@ -4,6 +4,7 @@
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-prefix.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 
 #include <glob.h>
@@ -232,16 +233,26 @@ claim_for_prefix (InfClosure *self, InfFile *file)
   return TRUE;
 }
 
+/* Returns: whether a host may have written @file, so that it cannot select software */
+static gboolean
+is_job_file (InfClosure *self, const InfFile *file)
+{
+  InfPlace place = inf_trust_classify (self->trust, file->path);
+
+  return place == INF_PLACE_JOB || place == INF_PLACE_SECRET;
+}
+
 static void
 add_companions (InfClosure *self, InfFile *file)
 {
   g_autoptr (GPtrArray) paths = inf_list_companion_files (self->tree, file);
 
-  for (guint i = 0; i < paths->len && inf_trust_may_read (self->trust, file->path); i++)
+  for (guint i = 0; i < paths->len; i++)
     {
       g_autofree char *path = g_canonicalize_filename (paths->pdata[i], NULL);
 
-      inf_closure_add_path (self, path, INF_USE_SUPPORT);
+      if (!is_job_file (self, file) || inf_trust_admit (self->trust, path))
+        inf_closure_add_path (self, path, INF_USE_SUPPORT);
     }
 }
 
@@ -268,8 +279,7 @@ claim_for_opt (InfClosure *self, InfFile *file)
   if (!is_own_tree || !(file->mode & 0111) || strstr (file->name, ".so")
       || inf_job_places_is_above_user_dir (self->places, top)
       || inf_file_is_inside (top, self->places->home)
-      || inf_file_is_inside (top, self->places->working_dir)
-      || !inf_trust_may_read (self->trust, file->path))
+      || inf_file_is_inside (top, self->places->working_dir) || is_job_file (self, file))
     return FALSE;
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
   return TRUE;
@@ -291,7 +301,7 @@ has_home_prefix (InfClosure *self, InfFile *file, const char *path)
          && inf_program_has_home_prefix (path, self->places->home_path)
          && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
          && !is_queued (self, file) && !inf_package_db_find_owner (self->package_db, file->path)
-         && inf_trust_may_read (self->trust, file->path);
+         && !is_job_file (self, file);
 }
 
 /* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may
@@ -422,6 +432,22 @@ note_mpi_library (InfClosure *self, InfFile *library, const char *name)
     self->mpich = library;
 }
 
+/* Returns: whether a job's own program may have @library. The libraries that the user's software
+ *   needs in turn are the user's too */
+static gboolean
+admit_library (InfClosure *self, InfFile *library, const char *path)
+{
+  if (!inf_trust_admit (self->trust, path))
+    return FALSE;
+  if (is_job_file (self, library) || inf_path_is_in_system (library->path))
+    return TRUE;
+  g_autoptr (GPtrArray) needed
+      = inf_loader_list_libraries (self->loader, library, path, TRUE, NULL);
+  for (guint i = 0; i < needed->len; i++)
+    inf_trust_select (self->trust, needed->pdata[i]);
+  return TRUE;
+}
+
 static void
 add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 {
@@ -435,6 +461,7 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
   g_autoptr (GPtrArray) missing = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) paths
       = inf_loader_list_libraries (self->loader, file, path, is_used && elf->interpreter, missing);
+  gboolean is_from_job = paths->len > 0 && is_job_file (self, file);
   for (guint i = 0; i < paths->len; i++)
     {
       g_autoptr (GPtrArray) steps = g_ptr_array_new ();
@@ -443,6 +470,8 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
           = inf_file_tree_resolve (self->tree, self->places->working_dir, paths->pdata[i], steps);
 
       if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
+        continue;
+      if (is_from_job && !admit_library (self, library, paths->pdata[i]))
         continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
@@ -755,7 +784,7 @@ follow_link (InfClosure *self, InfFile *link)
 static void
 include_prefix (InfClosure *self, const Pending *pending)
 {
-  g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix, self->trust);
+  g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix);
   g_autoptr (GPtrArray) skipped = g_ptr_array_new_null_terminated (1, NULL, TRUE);
 
   if (may_send (self, pending->prefix.top))
@@ -867,22 +896,6 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
     }
 }
 
-static void
-warn_about_refusal (InfClosure *self, const InfFile *file, InfSendVerdict verdict)
-{
-  const char *name = file->part->name;
-
-  if (verdict == INF_SEND_SECRET)
-    warn (self, "'%s' is not sent, because keys and a node's state are never sent as software",
-          file->path);
-  else if (verdict == INF_SEND_NOT_CHOSEN && file->chooser == INF_CHOOSER_OUTPUT)
-    warn (self,
-          "'%s' is not sent, because only a job's output (such as '%s') uses it; if the hosts may "
-          "have it, add '--with %s'",
-          file->part->kind == INF_SOFTWARE_PART_PACKAGE ? file->path : name,
-          self->trust->first_output, name);
-}
-
 /**
  * inf_closure_check:
  * @error: #INF_ERROR_DENIED if a retry would get only part of its additions
@@ -903,7 +916,7 @@ inf_closure_check (InfClosure *self, GError **error)
   for (guint i = 0; i < files->len; i++)
     {
       InfFile *file = files->pdata[i];
-      InfSendVerdict verdict = inf_trust_check (self->trust, file);
+      InfSendVerdict verdict = inf_trust_check (file);
 
       if (verdict == INF_SEND_ALLOWED)
         files->pdata[n_kept++] = file;
@@ -911,30 +924,15 @@ inf_closure_check (InfClosure *self, GError **error)
         return inf_error_set (error, INF_ERROR_DENIED, "a retry cannot add '%s'", file->part->name);
       else
         {
-          warn_about_refusal (self, file, verdict);
+          if (verdict == INF_SEND_SECRET)
+            warn (self,
+                  "'%s' is not sent, because keys and a node's state are never sent as software",
+                  file->path);
           file->part = NULL;
         }
     }
   g_ptr_array_set_size (files, (int)n_kept);
   return TRUE;
-}
-
-/* Call this after inf_closure_finish(), for a file that a script uses. Without the file, a shell
- * continues and Python may find another module, so the job could succeed with a wrong result. */
-void
-inf_closure_warn_if_unsent (InfClosure *self, const char *path)
-{
-  const InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
-
-  if (!file || inf_file_is_virtual (file) || inf_file_is_below_path (file, "/etc"))
-    return;
-  /* Scripts write to these directories, and don't expect files there. */
-  if (S_ISDIR (file->mode)
-          ? !has_dir (self, file)
-                && !g_regex_match_simple ("^/(tmp|var/tmp|scratch)$", file->path, G_REGEX_RAW, 0)
-          : !file->part && !inf_job_places_is_input (self->places, file))
-    warn (self, "a script uses '%s', which is not sent; if the job needs it, add it with --input",
-          path);
 }
 
 /* Returns: (nullable): the first executable @name in @dirs; with @only_sent, the job's first one */

@@ -4,6 +4,7 @@
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-loader.h"
 #include "grid/software/detect/inf-package-db.h"
+#include "grid/software/detect/inf-trust.h"
 
 /**
  * InfUse:
@@ -47,7 +48,6 @@ gboolean inf_closure_finish (InfClosure *self, GError **error);
 void inf_closure_add_libc_data (InfClosure *self, const char *path);
 gboolean inf_closure_check (InfClosure *self, GError **error);
 void inf_closure_warn (InfClosure *self, const char *text);
-void inf_closure_warn_if_unsent (InfClosure *self, const char *path);
 void inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path);
 
 InfFile *inf_closure_get_open_mpi (InfClosure *self);

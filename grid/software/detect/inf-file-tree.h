@@ -23,7 +23,6 @@ typedef enum
 {
   INF_CHOOSER_USER,
   INF_CHOOSER_RETRY,   /* a host has reported software as missing */
-  INF_CHOOSER_OUTPUT,  /* a file that a job wrote uses it */
   INF_CHOOSER_UPGRADE, /* it is new in one of the job's packages */
 } InfChooser;
 

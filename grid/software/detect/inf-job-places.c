@@ -38,6 +38,8 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
   self->inputs = g_hash_table_new (NULL, NULL);
   for (guint i = 0; i < spec->inputs->len; i++)
     g_hash_table_add (self->inputs, resolve (tree, ((InfJobInput *)spec->inputs->pdata[i])->path));
+  for (char **path = spec->chosen_inputs; path && *path; path++)
+    g_hash_table_add (self->inputs, resolve (tree, *path));
   return self;
 }
 

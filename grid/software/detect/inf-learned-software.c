@@ -155,9 +155,8 @@ add_items (Search *search, char **items, guint n_items, GError **error)
 
       if (!inf_missing_from_text (items[i], &missing) || missing.kind == INF_MISSING_COPY)
         continue;
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
-          search->spec, package_db, inf_software_finder_get_provenance (search->finder), &missing,
-          &path, search->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (search->spec, package_db, NULL,
+                                                             &missing, &path, search->copy, error);
       if (!paths)
         return FALSE;
       for (guint j = 0; path && j < paths->len; j++)

@@ -37,7 +37,6 @@ typedef struct Object
 struct _InfLoader
 {
   InfFileTree *tree;
-  InfTrust *trust;
   InfFile *working_dir;
   char *library_path;
   char **preload;
@@ -77,19 +76,17 @@ read_cache (InfLoader *self)
 /**
  * inf_loader_new:
  * @tree: must outlive the loader
- * @trust: (nullable): likewise
  * @working_dir: (nullable): the job's working directory
  * @library_path: (nullable): the job's `LD_LIBRARY_PATH`
  * @preload: (nullable): the job's `LD_PRELOAD`
  */
 InfLoader *
-inf_loader_new (InfFileTree *tree, InfTrust *trust, InfFile *working_dir, const char *library_path,
+inf_loader_new (InfFileTree *tree, InfFile *working_dir, const char *library_path,
                 const char *preload)
 {
   InfLoader *self = g_new0 (InfLoader, 1);
 
   self->tree = tree;
-  self->trust = trust;
   self->working_dir = working_dir;
   inf_loader_set_library_path (self, library_path);
   self->preload = g_strsplit_set (preload ? preload : "", ": ", -1);
@@ -232,8 +229,7 @@ add_object (InfLoader *self, GPtrArray *objects, const Object *needed_by, InfFil
 {
   const InfExecutable *elf = inf_loader_read (self, file);
 
-  if (!elf || (g_hash_table_contains (self->expanded, file) && !is_complete)
-      || !inf_trust_may_read (self->trust, file->path))
+  if (!elf || (g_hash_table_contains (self->expanded, file) && !is_complete))
     return;
   g_hash_table_add (self->expanded, file);
   Object *object = g_new (Object, 1);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/software/detect/inf-trust.h"
+#include "grid/software/detect/inf-file-tree.h"
 #include "grid/software/inf-executable.h"
 
 /**
@@ -10,8 +10,8 @@
  */
 typedef struct _InfLoader InfLoader;
 
-InfLoader *inf_loader_new (InfFileTree *tree, InfTrust *trust, InfFile *working_dir,
-                           const char *library_path, const char *preload);
+InfLoader *inf_loader_new (InfFileTree *tree, InfFile *working_dir, const char *library_path,
+                           const char *preload);
 void inf_loader_free (InfLoader *self);
 
 void inf_loader_set_library_path (InfLoader *self, const char *library_path);

@@ -108,10 +108,9 @@ inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
   return FALSE;
 }
 
-/* Returns: (transfer full) (nullable): the conda environment or venv that has the file @path,
- *   unless a job wrote the file that marks it as one */
+/* Returns: (transfer full) (nullable): the conda environment or venv that has the file @path */
 char *
-inf_prefix_dup_users_own (InfProvenance *provenance, const char *path)
+inf_prefix_dup_environment (const char *path)
 {
   if (!g_file_test (path, G_FILE_TEST_IS_REGULAR))
     return NULL;
@@ -127,9 +126,7 @@ inf_prefix_dup_users_own (InfProvenance *provenance, const char *path)
   InfFile *marker = inf_file_tree_resolve (
       tree, prefix.top, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta/history",
       NULL);
-  if (!marker || !S_ISREG (marker->mode)
-      || inf_provenance_is_job_file (provenance, marker->path, NULL)
-      || inf_provenance_is_delivered (provenance, marker->path))
+  if (!marker || !S_ISREG (marker->mode) || marker->is_secret)
     return NULL;
   return g_strdup (prefix.top->path);
 }
@@ -142,15 +139,14 @@ inf_prefix_dup_users_own (InfProvenance *provenance, const char *path)
  * Returns: (transfer full) (nullable): the path of the Python that a venv was made from
  */
 char *
-inf_prefix_dup_base_interpreter (const InfPrefix *prefix, InfTrust *trust)
+inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
 {
   g_autofree char *path = g_build_filename (prefix->top->path, "pyvenv.cfg", NULL);
   g_autofree char *text = NULL;
   const char *home = NULL;
   guint major = 0, minor = 0;
 
-  if (prefix->kind != INF_SOFTWARE_PART_VENV || !g_file_get_contents (path, &text, NULL, NULL)
-      || !inf_trust_may_read (trust, path))
+  if (prefix->kind != INF_SOFTWARE_PART_VENV || !g_file_get_contents (path, &text, NULL, NULL))
     return NULL;
   for (char *rest = text, *value; (value = strsep (&rest, "\n"));)
     {

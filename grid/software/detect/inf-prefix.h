@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/software/detect/inf-trust.h"
+#include "grid/software/detect/inf-file-tree.h"
 
 /**
  * InfPrefix:
@@ -24,8 +24,8 @@ gboolean inf_prefix_recognize (InfFileTree *tree, InfFile *dir, const GPtrArray 
 gboolean inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
                           InfPrefix *ret_prefix);
 gboolean inf_prefix_omits (const InfPrefix *prefix, const InfFile *file);
-char *inf_prefix_dup_users_own (InfProvenance *provenance, const char *path);
-char *inf_prefix_dup_base_interpreter (const InfPrefix *prefix, InfTrust *trust);
+char *inf_prefix_dup_environment (const char *path);
+char *inf_prefix_dup_base_interpreter (const InfPrefix *prefix);
 gboolean inf_program_has_home_prefix (const char *path, const char *home);
 
 GPtrArray *inf_list_companion_files (InfFileTree *tree, InfFile *file);

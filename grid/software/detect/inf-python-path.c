@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/software/inf-confined.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <string.h>
 
@@ -71,9 +72,7 @@ static const char locate_query[] = PRELUDE
 static char **
 run_query (InfScan *scan, const InfScanContext *context, char **argv)
 {
-  if (!inf_scan_may_run (scan))
-    return g_strdupv ((char *[]){ (char *)"a job's output starts it", NULL });
-  if (inf_scan_is_job_code (scan, argv[0], TRUE))
+  if (!inf_scan_may_run (scan, argv[0]))
     return g_strdupv ((char *[]){ (char *)"it is one of the job's files", NULL });
 
   g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
@@ -97,18 +96,33 @@ run_query (InfScan *scan, const InfScanContext *context, char **argv)
   return g_strv_builder_end (fields);
 }
 
+/* Returns: (transfer full): the paths that hosts can write to */
+static char **
+list_job_folders (const InfJobSpec *spec)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    g_strv_builder_add (paths, ((InfJobInput *)spec->inputs->pdata[i])->path);
+  for (char **path = spec->chosen_inputs; path && *path; path++)
+    g_strv_builder_add (paths, *path);
+  if (spec->working_dir && spec->gets_named_files
+      && !inf_project_folder_is_general (spec->working_dir))
+    g_strv_builder_add (paths, spec->working_dir);
+  return g_strv_builder_end (paths);
+}
+
 /* Returns: (transfer none) (nullable): the fields of the reply */
 static char **
 ask (InfScan *scan, const InfScanContext *context, const char *interpreter, const char *query,
      const char *const *args, GError **error)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  const GPtrArray *inputs = scan->spec->inputs;
-  g_autofree char *n_inputs = g_strdup_printf ("%u", inputs->len);
+  g_auto (GStrv) folders = list_job_folders (scan->spec);
+  g_autofree char *n_folders = g_strdup_printf ("%u", g_strv_length (folders));
 
-  g_strv_builder_add_many (builder, interpreter, "-S", "-c", query, n_inputs, NULL);
-  for (guint i = 0; i < inputs->len; i++)
-    g_strv_builder_add (builder, ((InfJobInput *)inputs->pdata[i])->path);
+  g_strv_builder_add_many (builder, interpreter, "-S", "-c", query, n_folders, NULL);
+  g_strv_builder_addv (builder, (const char **)folders);
   g_strv_builder_addv (builder, (const char **)args);
 
   g_auto (GStrv) argv = g_strv_builder_end (builder);

@@ -1,6 +1,4 @@
 #include "common/inf-error.h"
-#include "grid/software/detect/inf-job-places.h"
-#include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 #include "grid/software/inf-confined.h"
 #include "grid/software/inf-launch-paths.h"
@@ -35,6 +33,8 @@
   "^(MODULE|(MAN|INFO)PATH$|_?CONDA_(?!PREFIX$))|TMP|TEMP(?!L)|SCRATCH|WORK|CACHE"
 /* Variables that select code, and that the user's shell may point at the job's files. */
 #define CODE_NAMES "PATH$|^LD_|^PYTHON(HOME|PYCACHEPREFIX)$"
+/* Variables with the folders in which the tools look for modules and environments. */
+#define SETTING_NAMES "^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$"
 
 static const char *
 get (const InfScanContext *context, const char *name)
@@ -69,7 +69,7 @@ add_stand_in (InfScan *scan, const char *path, const char *target)
 {
   const InfJobSpec *spec = scan->spec;
 
-  if (!inf_script_is_input (spec, path)
+  if (!inf_job_spec_sends_path (spec, path)
       && !(spec->with && g_strv_contains ((const char *const *)spec->with, path))
       && g_file_test (path, G_FILE_TEST_IS_REGULAR))
     g_hash_table_insert (scan->replay->stand_ins, g_strdup (path), (gpointer)target);
@@ -97,44 +97,41 @@ is_trusted (InfScan *scan, const char *name, const char *item)
   return g_hash_table_contains (scan->trusted, key);
 }
 
-/* Returns: whether the scan may start programs, because no host has influenced it yet */
+/* Returns: whether no host can have written the code at @path, which need not exist */
 gboolean
-inf_scan_may_run (const InfScan *scan)
+inf_scan_may_run (InfScan *scan, const char *path)
 {
-  return !scan->trust || !scan->trust->reads_outputs;
+  InfPlace place = inf_trust_classify (scan->trust, path);
+
+  return place == INF_PLACE_SOFTWARE || place == INF_PLACE_JOB_ENVIRONMENT;
 }
 
-/**
- * inf_scan_is_job_code:
- * @path: an absolute path, which need not exist
- * @allows_environment: whether the user's own venv or conda environment may be among the inputs
- *
- * Returns: whether @path is an input or a job's output, from which detection must run nothing
- */
-gboolean
-inf_scan_is_job_code (InfScan *scan, const char *path, gboolean allows_environment)
+/* Returns: whether the entry @item of the variable @name could make a tool run a host's code */
+static gboolean
+needs_mask (InfScan *scan, const InfScanContext *context, const char *name, const char *item,
+            gboolean keeps_approved)
 {
-  InfProvenance *provenance = scan->trust ? scan->trust->provenance : NULL;
-  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
-  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, scan->spec);
-  g_autofree char *existing = g_strdup (path);
-  InfPrefix prefix;
-  InfFile *file;
+  g_autofree char *path = g_canonicalize_filename (item, context->dir);
+  g_autofree char *escaped = g_uri_escape_string (item, NULL, FALSE);
+  gboolean exists = g_file_test (path, G_FILE_TEST_EXISTS);
+  gboolean selects_code = inf_scan_matches (CODE_NAMES, name);
 
-  /* Python's search path can name a folder inside an archive. */
-  while (!(file = inf_file_tree_resolve (tree, NULL, existing, NULL)))
-    *strrchr (existing, '/') = '\0';
-  if (!inf_trust_may_read (scan->trust, file->path)
-      || inf_provenance_is_delivered (provenance, file->path))
+  if (is_trusted (scan, name, item))
+    {
+      InfPlace place = selects_code ? inf_trust_classify (scan->trust, path) : INF_PLACE_SOFTWARE;
+
+      return place == INF_PLACE_JOB || place == INF_PLACE_SECRET;
+    }
+  if (!exists)
+    return selects_code || !g_str_equal (escaped, item);
+  if (!keeps_approved)
     return TRUE;
-  return inf_job_places_is_input (places, file)
-         && !(allows_environment && !inf_file_is_inside (places->working_dir, file)
-              && inf_prefix_find (tree, file, places->user_dirs, &prefix));
+  return selects_code ? !inf_scan_may_run (scan, path) : !inf_trust_may_read (scan->trust, path);
 }
 
 /**
  * inf_scan_mask_variables:
- * @trusts_script: %FALSE also masks each entry that the script has set, unless it is a plain word
+ * @keeps_approved: %FALSE masks each entry that the script has set, unless it is a plain word
  *
  * Variables such as BASH_ENV and PYTHONPATH make a tool run code. Their entries that lead to the
  * job's files are therefore encoded as names of missing files. inf_scan_unmask() restores them.
@@ -142,28 +139,22 @@ inf_scan_is_job_code (InfScan *scan, const char *path, gboolean allows_environme
  * Returns: (transfer full): the environment for a program that detection runs
  */
 char **
-inf_scan_mask_variables (InfScan *scan, const InfScanContext *context, gboolean trusts_script)
+inf_scan_mask_variables (InfScan *scan, const InfScanContext *context, gboolean keeps_approved)
 {
   g_autoptr (GStrvBuilder) masked = g_strv_builder_new ();
 
   for (char **entry = context->env; *entry; entry++)
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2), items = g_strsplit (pair[1], ":", -1);
-      gboolean is_setting
-          = inf_scan_matches ("^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$", *pair);
-      gboolean selects_code = inf_scan_matches (CODE_NAMES, *pair);
+      gboolean is_setting = inf_scan_matches (SETTING_NAMES, *pair);
 
       for (char **item = items; *item && !is_setting; item++)
-        {
-          g_autofree char *path = g_canonicalize_filename (*item, context->dir);
-          g_autofree char *escaped = g_uri_escape_string (*item, NULL, FALSE);
-          gboolean is_scripts_path
-              = !trusts_script && !is_trusted (scan, *pair, *item)
-                && (!g_str_equal (escaped, *item) || g_file_test (path, G_FILE_TEST_EXISTS));
+        if (needs_mask (scan, context, *pair, *item, keeps_approved))
+          {
+            g_autofree char *escaped = g_uri_escape_string (*item, NULL, FALSE);
 
-          if (is_scripts_path || (selects_code && inf_scan_is_job_code (scan, path, TRUE)))
             inf_set_string (item, g_strconcat (MASK, escaped, "=", NULL));
-        }
+          }
       g_autofree char *value = g_strjoinv (":", items);
       g_autofree char *joined = g_strconcat (*pair, "=", value, NULL);
       g_strv_builder_add (masked, joined);
@@ -222,47 +213,84 @@ get_home (const InfScan *scan)
   return scan->spec->home_dir ?: g_get_home_dir ();
 }
 
-/* Returns: whether @name exists, and is a job's code or is in or above the job's directory */
+/* Checks a conda or a module file, or a folder of those. They may read any file and put it into a
+ * variable, so they run only from the user's own software. @name need not exist.
+ *
+ * @is_environment: whether @name is only activated, which the project's own environment may be */
 static gboolean
-is_jobs_file (InfScan *scan, const InfScanContext *context, const char *name)
+check_tool_path (InfScan *scan, const InfScanContext *context, const char *name,
+                 gboolean is_environment, GError **error)
 {
   g_autofree char *path = g_canonicalize_filename (name, context->dir);
   g_autofree char *real = inf_path_resolve (path);
-  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
+  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
 
-  return g_file_test (path, G_FILE_TEST_EXISTS)
-         && (inf_scan_is_job_code (scan, path, FALSE) || inf_scan_is_below (dir, real)
-             || (inf_scan_is_below (real, dir) && !inf_scan_is_below (get_home (scan), dir)));
+  if (!*name || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return TRUE;
+  InfPlace place = inf_trust_classify (scan->trust, path);
+  gboolean has_project = inf_scan_is_below (project, real);
+  if (is_environment && place == INF_PLACE_JOB_ENVIRONMENT)
+    return TRUE;
+  if (has_project || (place != INF_PLACE_SOFTWARE && place != INF_PLACE_OTHER))
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "Infinity runs no conda or module file from a job's folder or outputs; "
+                          "install it in another folder");
+  if (inf_trust_admit (scan->trust, path))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "'%s' is not your shell's own software; if the hosts may have it, add it "
+                        "with --with",
+                        path);
 }
 
-/* @argv: as for evaluate.sh
- * Returns: whether the command may run code from the job's files */
 static gboolean
-runs_job_code (InfScan *scan, const InfScanContext *context, const char *const *argv)
+check_settings (InfScan *scan, const InfScanContext *context, gboolean is_module, GError **error)
 {
-  g_auto (GStrv) module_dirs = g_strsplit (get (context, "MODULEPATH") ?: "", ":", -1);
-  gboolean is_module = !g_str_equal (argv[0], "conda"), takes_paths = FALSE;
+  for (char **entry = context->env; *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      if (!inf_scan_matches (SETTING_NAMES, *pair)
+          || g_str_equal (*pair, "MODULEPATH") != is_module)
+        continue;
+      g_auto (GStrv) items = g_strsplit (pair[1], ":", -1);
+      for (char **item = items; *item; item++)
+        {
+          gboolean is_users_conda = !is_module && is_trusted (scan, *pair, *item);
+
+          if (!is_users_conda && !check_tool_path (scan, context, *item, FALSE, error))
+            return FALSE;
+        }
+    }
+  return TRUE;
+}
+
+/* @argv: as for evaluate.sh */
+static gboolean
+check_command (InfScan *scan, const InfScanContext *context, const char *const *argv,
+               GError **error)
+{
+  gboolean is_module = !g_str_equal (argv[0], "conda");
+  gboolean takes_paths = FALSE;
 
   for (const char *const *arg = argv + 2; *arg; arg++)
     {
-      g_autofree char *records = g_build_filename (*arg, "conda-meta", NULL);
-      g_autofree char *path = g_canonicalize_filename (records, context->dir);
+      g_autofree char *path = g_canonicalize_filename (*arg, context->dir);
+      gboolean is_path = is_module ? takes_paths || strchr ("./", **arg) : inf_scan_is_conda (path);
 
-      if (is_module
-              ? (takes_paths || strchr ("./", **arg)) && is_jobs_file (scan, context, *arg)
-              : g_file_test (path, G_FILE_TEST_EXISTS) && inf_scan_is_job_code (scan, path, TRUE))
-        return TRUE;
+      if (is_path && !check_tool_path (scan, context, *arg, !is_module, error))
+        return FALSE;
       takes_paths |= inf_scan_matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
     }
-  for (char **dir = module_dirs; is_module && *dir; dir++)
-    if (**dir && is_jobs_file (scan, context, *dir))
-      return TRUE;
-  return is_jobs_file (scan, context, argv[1]);
+  return check_tool_path (scan, context, argv[1], FALSE, error)
+         && check_settings (scan, context, is_module, error);
 }
 
-/* Sends a file or directory that a variable names. A `bin` directory brings its prefix's data. */
+/* Sends a file or directory that a variable names. A `bin` directory brings its prefix's data.
+ *
+ * @is_selected: whether the module has chosen @item, and not the script */
 static void
-add_software (InfScan *scan, const char *item)
+add_software (InfScan *scan, const char *item, gboolean is_selected)
 {
   static const char *const siblings[] = { "lib", "lib64", "libexec", "share", "include" };
   g_autofree char *path = inf_path_resolve (item);
@@ -272,6 +300,8 @@ add_software (InfScan *scan, const char *item)
   if (*item != '/' || inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
       || inf_path_is_in_system (path) || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
     return;
+  if (is_selected)
+    inf_trust_select (scan->trust, item);
   g_ptr_array_add (scan->replay->paths, g_strdup (item));
   for (guint i = 0; i < G_N_ELEMENTS (siblings) && g_str_has_suffix (item, "/bin"); i++)
     {
@@ -279,7 +309,7 @@ add_software (InfScan *scan, const char *item)
       g_autofree char *sibling = g_build_filename (prefix, siblings[i], NULL);
 
       if (!inf_scan_is_below (get_home (scan), prefix))
-        add_software (scan, sibling);
+        add_software (scan, sibling, is_selected);
     }
 }
 
@@ -289,7 +319,6 @@ typedef struct
   const char *text;
   gboolean is_module;
   GString *code;
-  GStrvBuilder *changes; /* NAME=VALUE */
 } Command;
 
 /* @before: (nullable): the old value
@@ -322,10 +351,14 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
   for (char **item = new; *item; item++)
     if (!g_strv_contains ((const char *const *)old, *item))
       {
+        gboolean is_from_tool = is_trusted (scan, name, *item);
+
         if (g_str_equal (name, "PATH"))
           g_ptr_array_insert (scan->replay->command_dirs, n_added++, g_strdup (*item));
+        if (is_from_tool && **item == '/' && inf_scan_matches ("^(MODULEPATH|CONDA_PREFIX)$", name))
+          inf_trust_select (scan->trust, *item);
         if (command->is_module && !inf_scan_matches (UNSENT_NAMES, name))
-          add_software (scan, *item);
+          add_software (scan, *item, is_from_tool);
       }
 }
 
@@ -346,8 +379,6 @@ record_changes (InfScan *scan, InfScanContext *context, Command *command, GBytes
       g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
       const char *value = strchr (*entry, '=') + 1, *before = get (context, name);
 
-      if (g_strcmp0 (before, value) != 0)
-        g_strv_builder_add (command->changes, *entry);
       /* The job lacks some variables of the software that was active at submission. */
       if (g_strcmp0 (before, value) == 0 && *unloaded)
         before = g_environ_getenv (unloaded, name);
@@ -383,14 +414,8 @@ run (InfScan *scan, const InfScanContext *context, const char *const *argv, GErr
       g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "too many such commands");
       return NULL;
     }
-  if (runs_job_code (scan, context, argv))
-    {
-      inf_error_set (
-          error, INF_ERROR_DENIED,
-          "Infinity runs no conda or module file from a job's folder or outputs; install "
-          "it in another folder");
-      return NULL;
-    }
+  if (!check_command (scan, context, argv, error))
+    return NULL;
   g_strv_builder_add_many (builder, "/bin/bash", "--norc", "-c", script, "evaluate.sh", NULL);
   g_strv_builder_addv (builder, (const char **)argv);
   g_auto (GStrv) command = g_strv_builder_end (builder);
@@ -398,20 +423,6 @@ run (InfScan *scan, const InfScanContext *context, const char *const *argv, GErr
   return inf_confined_run ((const char *const *)command, (const char *const *)env,
                            g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/",
                            TIMEOUT_MS, error);
-}
-
-/* Applies the saved changes of a command that one of the user's own scripts has too. */
-static void
-repeat (InfScan *scan, InfScanContext *context, const char *text)
-{
-  char **changes = g_hash_table_lookup (scan->replies, text);
-
-  if (!changes)
-    inf_scan_refuse (scan, text,
-                     "a job's output cannot activate software; check the script that has this "
-                     "command, and edit it to make it yours");
-  for (; changes && *changes; changes++)
-    inf_scan_context_assign (context, *changes);
 }
 
 /* @tool: "conda", "module" or "ml"
@@ -428,12 +439,6 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autoptr (GError) error = NULL;
   gboolean is_module = !g_str_equal (tool, "conda");
 
-  if (!inf_scan_may_run (scan))
-    {
-      repeat (scan, context, text);
-      return TRUE;
-    }
-  g_hash_table_insert (scan->replies, g_strdup (text), g_new0 (char *, 1));
   g_strv_builder_add_many (builder, tool, file, NULL);
   g_strv_builder_addv (builder, (const char **)args);
   g_auto (GStrv) argv = g_strv_builder_end (builder);
@@ -450,8 +455,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
     return FALSE;
 
   trust_output (scan, output);
-  g_autoptr (GStrvBuilder) changes = g_strv_builder_new ();
-  Command command = { text, is_module, code, changes };
+  Command command = { text, is_module, code };
   g_autofree char *state = is_module ? g_strconcat (get (context, "LOADEDMODULES") ?: "", "|",
                                                     get (context, "MODULEPATH"), NULL)
                                      : g_strconcat (get (context, "CONDA_PREFIX") ?: "", "|",
@@ -459,7 +463,6 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   record_scripts (&command, scripts, TRUE, sourced);
   record_changes (scan, context, &command, output);
   record_scripts (&command, scripts, FALSE, sourced);
-  g_hash_table_insert (scan->replies, g_strdup (text), g_strv_builder_end (changes));
   g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;
   if (quoted)
     g_string_append_printf (code, "printf %%s %s\n", quoted);
@@ -541,6 +544,8 @@ find_conda (InfScan *scan, const InfScanContext *context, const char *name)
   };
   char *path = NULL;
 
+  if (initialized)
+    inf_trust_select (scan->trust, initialized);
   for (guint i = 0; !path && i < (strchr (name, '/') ? 1 : G_N_ELEMENTS (names)); i++)
     path = names[i] ? inf_scan_context_find_command (context, names[i]) : NULL;
   return path;

@@ -9,7 +9,8 @@ typedef struct _InfScanBuild InfScanBuild;
  * InfScan:
  * @paths: (element-type filename): the result so far
  * @notes: (nullable): see inf_script_scan()
- * @trust: (nullable): decides which files are read
+ * @trust: decides which files are read, run and listed
+ * @lists_unapproved: whether @trust is the scan's own, and the caller checks the result
  * @visited: keys of the work that is done, which also ends cycles
  * @ownership: caches inf_scan_is_packaged()
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
@@ -32,6 +33,7 @@ typedef struct
   GPtrArray *paths;
   InfScanNotes *notes;
   InfTrust *trust;
+  gboolean lists_unapproved;
   GHashTable *visited;
   GHashTable *ownership;
   GPtrArray *interpreters;
@@ -103,10 +105,9 @@ void inf_scan_context_list_dirs (const InfScanContext *context, const char *vari
                                  GPtrArray *dirs);
 char *inf_scan_context_find_command (const InfScanContext *context, const char *name);
 
-gboolean inf_scan_may_run (const InfScan *scan);
-gboolean inf_scan_is_job_code (InfScan *scan, const char *path, gboolean allows_environment);
+gboolean inf_scan_may_run (InfScan *scan, const char *path);
 char **inf_scan_mask_variables (InfScan *scan, const InfScanContext *context,
-                                gboolean trusts_script);
+                                gboolean keeps_approved);
 char *inf_scan_unmask (const char *text);
 void inf_scan_trust_variables (InfScan *scan, char **env);
 

@@ -147,25 +147,12 @@ parse_lines (const char *text, GPtrArray *items)
       g_ptr_array_add (items, g_strdup (*line));
 }
 
-/* @dir: (nullable): the entry of sys.path that has @path */
-static char **
-parse (Python *python, const SearchDir *dir, const char *path, InfSourceParser parser)
-{
-  InfScan *scan = python->scan;
-
-  /* The interpreter's own modules stay the user's, even if a job has installed the same ones. */
-  if (dir && dir->kind >= DIR_STANDARD && !python->path.error
-      && (dir->kind != DIR_SITE || !inf_script_is_input (scan->spec, path)) && inf_scan_step (scan))
-    return inf_source_parse (path, parser, &scan->read_bytes);
-  return inf_scan_parse (scan, path, parser);
-}
-
 static char **
 parse_file (Python *python, const Module *distribution, const char *name, InfSourceParser parser)
 {
   g_autofree char *path = g_build_filename (distribution->path, name, NULL);
 
-  return parse (python, distribution->dir, path, parser);
+  return inf_scan_parse (python->scan, path, parser);
 }
 
 static gboolean
@@ -234,7 +221,14 @@ python_init (Python *python, InfScan *scan, const InfScanContext *context, const
   add_dir (python, inf_path_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir);
   for (char **path = python->path.dirs; *path; path++)
     if (g_path_is_absolute (*path))
-      add_dir (python, classify (python, *path, sources), *path);
+      {
+        DirKind kind = classify (python, *path, sources);
+
+        /* The interpreter's own folders are the user's software, but a script can add sources. */
+        if (kind > DIR_SOURCE && !python->path.error)
+          inf_trust_select (scan->trust, *path);
+        add_dir (python, kind, *path);
+      }
 
   for (guint i = 0; i < python->dirs->len; i++)
     {
@@ -470,7 +464,7 @@ scan_distribution (Python *python, const Module *distribution)
       = g_str_has_suffix (path, ".egg-info")
             ? parse_file (python, distribution, "requires.txt", parse_egg_requirements)
             : parse_file (python, distribution, "METADATA", parse_requirements);
-  if (distribution->dir->kind != DIR_VENV && !inf_script_is_input (python->scan->spec, path))
+  if (distribution->dir->kind != DIR_VENV && !inf_job_spec_sends_path (python->scan->spec, path))
     add_distribution_files (python, distribution, is_packaged);
   g_ptr_array_add (python->used, dup_distribution_name (path));
   for (char **required = requirements; *required && inf_scan_step (python->scan); required++)
@@ -512,7 +506,7 @@ add_top_level (Python *python, const SearchDir *dir, const char *file, gboolean 
   if (is_packaged)
     inf_scan_add_optional_packages (python->scan, file);
   else if (dir->kind == DIR_SITE
-           || (dir->kind < DIR_STANDARD && !inf_script_is_input (python->scan->spec, path)))
+           || (dir->kind < DIR_STANDARD && !inf_job_spec_sends_path (python->scan->spec, path)))
     inf_scan_add (python->scan, path);
 }
 
@@ -530,7 +524,8 @@ add_module (Python *python, const SearchDir *dir, const char *file)
                          && inf_scan_is_packaged (python->scan, is_top_level ? file : parent);
   /* The libraries of an extension module are software, even if the module is an input. */
   if (is_packaged
-      || (is_extension && (dir->kind != DIR_OWN || inf_script_is_input (python->scan->spec, file))))
+      || (is_extension
+          && (dir->kind != DIR_OWN || inf_job_spec_sends_path (python->scan->spec, file))))
     inf_scan_add (python->scan, file);
   if (dir->kind == DIR_OWN && !python->scan->is_optional)
     inf_scan_add_own_file (python->scan, file);
@@ -640,6 +635,9 @@ locate (Python *python, const char *const *names)
 
       if (dir)
         {
+          g_autofree char *module = is_package ? g_path_get_dirname (file) : g_strdup (file);
+
+          inf_trust_select (python->scan->trust, module);
           dir->only_module = g_strdup (found[i]);
           dir->module_file = g_steal_pointer (&file);
         }
@@ -730,7 +728,7 @@ is_loader (char **imports)
 static void
 scan_module (Python *python, const Module *module)
 {
-  g_auto (GStrv) imports = parse (python, module->dir, module->path, inf_python_list_imports);
+  g_auto (GStrv) imports = inf_scan_parse (python->scan, module->path, inf_python_list_imports);
   gboolean is_installed = module->dir && module->dir->kind >= DIR_STANDARD;
   char *text = !python->scan->is_optional && is_loader (imports)
                    ? inf_source_read (module->path, INF_SOURCE_MAX_SIZE_BYTES)

@@ -146,15 +146,14 @@ assume_project_venv (const Shell *shell, GString *word)
       g_autofree char *marker = g_build_filename (dir, name, "pyvenv.cfg", NULL);
       gssize offset = start - word->str;
 
-      if (g_file_test (marker, G_FILE_TEST_IS_REGULAR)
-          && !inf_scan_is_job_code (shell->scan, marker, TRUE))
+      if (g_file_test (marker, G_FILE_TEST_IS_REGULAR) && inf_scan_may_run (shell->scan, marker))
         {
           g_string_insert (g_string_erase (word, offset, name - named), offset, dir);
           return;
         }
       *strrchr (dir, '/') = '\0';
     }
-  while (*dir && inf_script_is_input (shell->scan->spec, dir));
+  while (*dir && inf_job_spec_sends_path (shell->scan->spec, dir));
 }
 
 static char *
@@ -245,7 +244,7 @@ is_unsent_startup_file (const InfJobSpec *spec, const char *path)
   g_autofree char *prefix = g_strconcat (spec->home_dir, "/.", NULL);
 
   return prefix && g_str_has_prefix (path, prefix) && !strchr (path + strlen (prefix), '/')
-         && !inf_script_is_input (spec, path)
+         && !inf_job_spec_sends_path (spec, path)
          && !(spec->with && g_strv_contains ((const char *const *)spec->with, path));
 }
 
@@ -371,26 +370,28 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
     }
 }
 
-/* A job script expects a shared file system, but only its own directory is sent.
+/* A script expects a shared file system, so the user is asked about the paths that it names.
  *
  * @word: a path or a list of paths, or a word of the form OPTION=PATH */
 static void
 note_named_path (Shell *shell, const char *word)
 {
-  const InfJobSpec *spec = shell->scan->spec;
   const char *name = strchr (word, '=') && !strchr ("./", *word) ? strchr (word, '=') + 1 : word;
 
-  /* The client checks the job's arguments itself. */
-  if (!spec->is_script || !strchr (name, '/')
-      || (shell->path && inf_path_is_in_system (shell->path)
-          && !g_str_equal (shell->path, spec->program))
-      || g_strv_contains ((const char *const *)spec->args, word))
+  if (!strchr (name, '/') || shell->scan->is_in_installed_script)
     return;
   g_auto (GStrv) items = g_strsplit (name, ":", MAX_WORDS);
   for (char **item = items; *item; item++)
     {
-      g_autofree char *path = g_canonicalize_filename (*item, shell->context.dir);
+      char *computed = strpbrk (*item, "$`*?[{");
 
+      /* Of "../data/$name", only the folder is known. */
+      if (computed)
+        {
+          *computed = '\0';
+          inf_set_string (item, g_path_get_dirname (*item));
+        }
+      g_autofree char *path = g_canonicalize_filename (*item, shell->context.dir);
       /* A search path has many directories that the job doesn't need. */
       if ((**item == '/' || strstr (*item, "../")) && !inf_path_is_in_system (path)
           && (!items[1] || g_file_test (path, G_FILE_TEST_IS_REGULAR)))
@@ -571,7 +572,7 @@ scan_file (Shell *shell, const char *path)
   if (!text)
     return;
   gboolean was_installed = shell->scan->is_in_installed_script;
-  shell->scan->is_in_installed_script = !inf_script_is_input (shell->scan->spec, path)
+  shell->scan->is_in_installed_script = !inf_job_spec_sends_path (shell->scan->spec, path)
                                         && !g_str_equal (path, shell->scan->spec->program);
   scan_text (shell, text);
   shell->scan->is_in_installed_script = was_installed;
@@ -605,8 +606,6 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
                                         ? inf_array_list_values (scan->spec, NULL)
                                         : NULL;
 
-      if (lines && !inf_trust_may_read (scan->trust, scan->spec->each_line))
-        g_ptr_array_set_size (lines, 0);
       /* Each line gets its own shell, so a `cd` doesn't affect the next one. */
       for (guint i = 0; lines && i < lines->len && inf_scan_step (scan); i++)
         inf_scan_shell (scan, context, interpreter,

@@ -33,6 +33,7 @@ typedef struct
   InfScanModuleFunc scan_module;
   InfMissingKind module_kind;
   const char *default_command;
+  const char *search_path; /* the variable with the folders of modules */
 } Language;
 
 typedef struct
@@ -43,11 +44,12 @@ typedef struct
 } InfScanInterpreter;
 
 static const Language languages[] = {
-  { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh" },
+  { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh", NULL },
   { "^python[0-9.]*$", inf_scan_python, inf_scan_python_module, INF_MISSING_PYTHON_MODULE,
-    "python3" },
-  { "^(R|Rscript)$", inf_scan_r, inf_scan_r_package, INF_MISSING_R_PACKAGE, "R" },
-  { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl" },
+    "python3", "PYTHONPATH" },
+  { "^(R|Rscript)$", inf_scan_r, inf_scan_r_package, INF_MISSING_R_PACKAGE, "R", "R_LIBS" },
+  { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl",
+    "PERL5LIB" },
 };
 
 /* Programs that run the command in their arguments, and their options that are followed by a
@@ -96,14 +98,16 @@ inf_scan_visit (InfScan *scan, const char *scope, const char *key)
          && inf_scan_step (scan);
 }
 
-/* Adds @path to the result if it exists. */
+/* Adds @path to the result if it exists, and #InfTrust admits it. */
 void
 inf_scan_add (InfScan *scan, const char *path)
 {
   gboolean is_note = scan->is_optional && scan->notes;
 
-  if (inf_scan_visit (scan, is_note ? "optional" : "result", path)
-      && g_file_test (path, G_FILE_TEST_EXISTS))
+  if (!inf_scan_visit (scan, is_note ? "optional" : "result", path)
+      || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return;
+  if (inf_trust_admit (scan->trust, path) || scan->lists_unapproved)
     g_ptr_array_add (is_note ? scan->notes->optional : scan->paths, g_strdup (path));
 }
 
@@ -157,12 +161,11 @@ inf_scan_warn (InfScan *scan, const char *format, ...)
   va_end (args);
 }
 
-/* Records a script, module, file or folder of the user's, unless it is an input. */
+/* Records a script, module, file or folder of the user's that the job may need as an input. */
 void
 inf_scan_add_own_file (InfScan *scan, const char *path)
 {
-  if (scan->notes && !inf_script_is_input (scan->spec, path)
-      && g_file_test (path, G_FILE_TEST_IS_REGULAR | G_FILE_TEST_IS_DIR)
+  if (scan->notes && g_file_test (path, G_FILE_TEST_IS_REGULAR | G_FILE_TEST_IS_DIR)
       && inf_scan_visit (scan, "own file", path))
     g_ptr_array_add (scan->notes->own_files, g_strdup (path));
 }
@@ -176,8 +179,7 @@ inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *n
 
   if (inf_path_is_in_system (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
     inf_scan_add (scan, path);
-  /* The client checks the job's arguments itself. */
-  else if (!g_strv_contains ((const char *const *)scan->spec->args, name))
+  else
     inf_scan_add_own_file (scan, path);
   return path;
 }
@@ -193,8 +195,7 @@ inf_scan_select_environment (InfScan *scan, const InfScanContext *context, const
       || inf_scan_matches ("/(conda|mamba|micromamba|(de)?activate)(\\.sh)?$", name))
     return FALSE;
   g_autofree char *path = g_canonicalize_filename (name, context->dir);
-  g_autofree char *prefix
-      = inf_prefix_dup_users_own (scan->trust ? scan->trust->provenance : NULL, path);
+  g_autofree char *prefix = inf_prefix_dup_environment (path);
   if (prefix && inf_scan_visit (scan, "environment file", path))
     g_ptr_array_add (scan->replay->paths, g_steal_pointer (&path));
   return prefix != NULL;
@@ -204,9 +205,10 @@ inf_scan_select_environment (InfScan *scan, const InfScanContext *context, const
 char *
 inf_scan_read (InfScan *scan, const char *path)
 {
+  if (!inf_trust_may_read (scan->trust, path))
+    return NULL;
   g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
-
-  if (!text || !inf_trust_may_read (scan->trust, path))
+  if (!text)
     return NULL;
   scan->read_bytes += strlen (text);
   return g_steal_pointer (&text);
@@ -216,11 +218,9 @@ inf_scan_read (InfScan *scan, const char *path)
 char **
 inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
 {
-  g_auto (GStrv) items
-      = inf_scan_step (scan) ? inf_source_parse (path, parser, &scan->read_bytes) : NULL;
-
-  return items && *items && inf_trust_may_read (scan->trust, path) ? g_steal_pointer (&items)
-                                                                   : g_new0 (char *, 1);
+  if (!inf_scan_step (scan) || !inf_trust_may_read (scan->trust, path))
+    return g_new0 (char *, 1);
+  return inf_source_parse (path, parser, &scan->read_bytes);
 }
 
 /* Returns: whether @path is @dir or inside it */
@@ -228,16 +228,6 @@ gboolean
 inf_scan_is_below (const char *path, const char *dir)
 {
   return dir && inf_path_is_within (path, dir);
-}
-
-/* Returns: whether the absolute @path is an input of the job, or inside one */
-gboolean
-inf_script_is_input (const InfJobSpec *spec, const char *path)
-{
-  for (guint i = 0; i < spec->inputs->len; i++)
-    if (inf_scan_is_below (path, ((InfJobInput *)spec->inputs->pdata[i])->path))
-      return TRUE;
-  return FALSE;
 }
 
 /* Returns: whether a package owns @path, so that one file is enough to select all that it needs */
@@ -589,25 +579,38 @@ is_users_script (const InfScan *scan, const char *name, const char *path)
 {
   if (inf_path_is_in_system (path))
     return FALSE;
-  if (inf_script_is_input (scan->spec, path))
+  if (inf_job_spec_sends_path (scan->spec, path))
     return TRUE;
   return strchr (name, '/') && !inf_program_has_home_prefix (path, scan->spec->home_dir)
          && (inf_scan_is_below (path, scan->spec->working_dir)
              || inf_scan_is_below (path, scan->spec->home_dir));
 }
 
+/* Returns: (transfer full): the folders of a search path that the job may use, then %NULL. A script
+ *   may have added others, which need approval as a whole */
+static GPtrArray *
+list_admitted_dirs (InfScan *scan, const InfScanContext *context, const char *variable)
+{
+  GPtrArray *dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+
+  inf_scan_context_list_dirs (context, variable, dirs);
+  for (guint i = dirs->len; i-- > 0;)
+    if (inf_trust_classify (scan->trust, dirs->pdata[i]) != INF_PLACE_JOB
+        && !inf_trust_admit (scan->trust, dirs->pdata[i]))
+      g_ptr_array_remove_index (dirs, i);
+  return dirs;
+}
+
 /* Records where the ELF file @program finds its libraries. */
 static void
 note_library_path (InfScan *scan, const InfScanContext *context, const char *program)
 {
-  g_autoptr (GPtrArray) dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-
-  inf_scan_context_list_dirs (context, "LD_LIBRARY_PATH", dirs);
+  g_autoptr (GPtrArray) dirs = list_admitted_dirs (scan, context, "LD_LIBRARY_PATH");
   g_autofree char *value = dirs->len > 0 ? g_strjoinv (":", (char **)dirs->pdata) : NULL;
   if (scan->sought && scan->sought->kind == INF_MISSING_LIBRARY && !scan->sought_path)
     {
       g_autoptr (InfFileTree) tree = inf_file_tree_new ();
-      g_autoptr (InfLoader) loader = inf_loader_new (tree, NULL, NULL, value, NULL);
+      g_autoptr (InfLoader) loader = inf_loader_new (tree, NULL, value, NULL);
 
       scan->sought_path = inf_loader_find_library (
           loader, inf_file_tree_resolve (tree, NULL, program, NULL), scan->sought->name);
@@ -620,6 +623,11 @@ static void
 scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
                  const char *const *argv)
 {
+  if (!inf_trust_may_read (scan->trust, path))
+    {
+      inf_scan_add (scan, path);
+      return;
+    }
   g_autofree char *head = inf_source_read (path, INF_SOURCE_MAX_SHEBANG_BYTES);
   g_autofree char *name = g_path_get_basename (path);
   const Language *language = find_language (name);
@@ -627,16 +635,19 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
 
   if (is_binary || !is_users_script (scan, argv[0], path))
     inf_scan_add (scan, path);
+  else
+    inf_scan_add_own_file (scan, path);
   if (is_binary)
     note_library_path (scan, context, path);
-  if (!inf_trust_may_read (scan->trust, path)
-      || (inf_scan_build_command (scan, context, path, argv + 1) && is_binary))
+  if (inf_scan_build_command (scan, context, path, argv + 1) && is_binary)
     return;
 
   inf_scan_project_tool (scan, context, name, argv + 1);
   /* R itself is a shell script, whose commands are covered by R's package or prefix. */
   if (language && (is_binary || language->scan == inf_scan_r))
     {
+      if (language->search_path)
+        g_ptr_array_unref (list_admitted_dirs (scan, context, language->search_path));
       add_interpreter (scan, language, context, path);
       language->scan (scan, context, path, argv + 1);
       if (language->scan != inf_scan_shell)
@@ -746,14 +757,6 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   scan->depth--;
 }
 
-/* Returns: (nullable): the job's own variables, unless they may be from the directives of a script
- *   that the nullable @trust withholds */
-char **
-inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust)
-{
-  return !spec->is_script || inf_trust_may_read (trust, spec->program) ? spec->env : NULL;
-}
-
 static void
 scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
            const InfPackageDb *package_db, InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
@@ -763,7 +766,8 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
     .package_db = package_db,
     .copy = copy,
     .notes = notes,
-    .trust = trust,
+    .trust = trust ?: inf_trust_new (spec, package_db),
+    .lists_unapproved = !trust,
     .replay = notes && notes->replay ? notes->replay : inf_replay_new (),
     .trusted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .paths = g_ptr_array_new_with_free_func (g_free),
@@ -783,7 +787,7 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
   for (char **entry = spec->tool_env; entry && *entry; entry++)
     inf_scan_context_assign (context, *entry);
   inf_scan_trust_variables (scan, context->env);
-  for (char **entry = inf_script_get_variables (spec, trust); entry && *entry; entry++)
+  for (char **entry = spec->env; *entry; entry++)
     inf_scan_context_assign (context, *entry);
 }
 
@@ -794,6 +798,8 @@ scan_finish (InfScan *scan, GError **error)
 
   if (!scan->notes || !scan->notes->replay)
     inf_replay_free (scan->replay);
+  if (scan->lists_unapproved)
+    inf_trust_free (scan->trust);
   g_hash_table_unref (scan->trusted);
   g_hash_table_unref (scan->visited);
   g_hash_table_unref (scan->ownership);
@@ -938,7 +944,7 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
 
 /**
  * inf_script_scan_missing:
- * @provenance: (nullable): identifies the files that jobs wrote, which are not read
+ * @trust: (nullable): decides which paths are listed
  * @missing: untrusted
  * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it was not found
  * @error: #INF_ERROR_CANCELLED
@@ -946,20 +952,17 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
  * Searches for @missing the way the job would on this machine. Blocks, and is thread-safe.
  *
  * Returns: (transfer full) (element-type filename): like inf_script_scan(), for @missing and what
- *   it uses. This may include the user's own files; see inf_trust_check()
+ *   it uses. Without @trust, this may include the user's own files; see inf_trust_check()
  */
 GPtrArray *
-inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db,
-                         InfProvenance *provenance, const InfMissing *missing, char **ret_path,
-                         InfCopy *copy, GError **error)
+inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db, InfTrust *trust,
+                         const InfMissing *missing, char **ret_path, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   g_autofree char *path = NULL;
-  g_auto (InfTrust) trust = { 0 };
   InfScan scan;
 
-  inf_trust_init (&trust, provenance);
-  scan_init (&scan, &context, spec, package_db, NULL, &trust, copy);
+  scan_init (&scan, &context, spec, package_db, NULL, trust, copy);
   rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);

@@ -12,10 +12,9 @@
 /**
  * InfScanNotes:
  * @replay: (nullable): the commands that activate software
- * @trust: (nullable): decides which files are read
- * @replies: (nullable): caches the replies of Python, conda and the module system as string arrays
- * @own_files: (element-type filename): the user's own files and folders that a command uses, and
- *   that are neither inputs nor arguments
+ * @trust: (nullable): decides which files are read, run and listed
+ * @replies: (nullable): caches the replies of Python as string arrays
+ * @own_files: (element-type filename): the user's own files and folders that a command uses
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
  *   if the user has installed another version that takes precedence
  * @words: (element-type filename): the arguments and assignments in scripts that contain a "/"
@@ -48,9 +47,7 @@ GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfPackageDb *package_
                             const char *program, const char *const *args, InfScanNotes *notes,
                             InfCopy *copy, GError **error);
 GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db,
-                                    InfProvenance *provenance, const InfMissing *missing,
-                                    char **ret_path, InfCopy *copy, GError **error);
-char **inf_script_get_variables (const InfJobSpec *spec, InfTrust *trust);
+                                    InfTrust *trust, const InfMissing *missing, char **ret_path,
+                                    InfCopy *copy, GError **error);
 char *inf_script_find (const InfJobSpec *spec, guint command);
 char *inf_script_identify (const InfJobSpec *spec);
-gboolean inf_script_is_input (const InfJobSpec *spec, const char *path);

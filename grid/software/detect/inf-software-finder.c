@@ -24,7 +24,6 @@ struct _InfSoftwareFinder
 {
   char *cache_dir;
   InfFileCache *images;
-  InfProvenance *provenance;
   char *admin_dir;
   GMutex lock;              /* guards @package_db */
   InfPackageDb *package_db; /* NULL until the first search */
@@ -83,19 +82,17 @@ static const char *const data_without_dpkg[] = {
  * inf_software_finder_new:
  * @cache_dir: where to save hashes; created when it is needed
  * @images: (nullable): where to unpack images; required for jobs that have one
- * @provenance: (nullable): identifies the files that jobs wrote
  *
  * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
  */
 InfSoftwareFinder *
-inf_software_finder_new (const char *cache_dir, InfFileCache *images, InfProvenance *provenance)
+inf_software_finder_new (const char *cache_dir, InfFileCache *images)
 {
   InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
   const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
 
   self->cache_dir = g_strdup (cache_dir);
   self->images = images ? inf_file_cache_ref (images) : NULL;
-  self->provenance = inf_provenance_ref (provenance);
   self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
   g_mutex_init (&self->lock);
   return self;
@@ -121,7 +118,6 @@ clear (gpointer data)
 
   g_free (self->cache_dir);
   inf_file_cache_unref (self->images);
-  inf_provenance_unref (self->provenance);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);
   inf_package_db_unref (self->package_db);
@@ -132,12 +128,6 @@ inf_software_finder_unref (InfSoftwareFinder *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
-}
-
-InfProvenance *
-inf_software_finder_get_provenance (InfSoftwareFinder *self)
-{
-  return self->provenance;
 }
 
 const char *
@@ -268,9 +258,7 @@ has_private_script (Search *search)
   g_autofree char *script = inf_script_find (search->spec, 0);
   struct stat info;
 
-  return stat (script, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH))
-         && !inf_provenance_is_delivered (search->notes.trust->provenance, script)
-         && !inf_provenance_is_job_file (search->notes.trust->provenance, script, NULL);
+  return stat (script, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
 }
 
 static gboolean
@@ -313,9 +301,11 @@ add_project_file (gpointer path, gpointer user_data)
   InfFile *file = inf_file_tree_lookup (search->tree, NULL, path, NULL);
   g_autofree char *name = g_filename_display_name (path);
 
-  if (file && S_ISREG (file->mode) && !file->part
-      && !(inf_job_places_is_input (search->places, file) && (file->mode & 0044)
-           && *file->name != '.'))
+  if (!file || !S_ISREG (file->mode) || file->part)
+    return;
+  if (inf_job_places_is_input (search->places, file) && (file->mode & 0044) && *file->name != '.')
+    return;
+  if (inf_trust_may_read (search->notes.trust, path) || inf_trust_admit (search->notes.trust, path))
     inf_file_tree_include (
         search->tree, file,
         inf_software_add_part (search->software, INF_SOFTWARE_PART_FILE, name, NULL));
@@ -327,18 +317,20 @@ add_activated (Search *search, GError **error)
 {
   InfReplay *replay = search->notes.replay;
 
-  if (replay->error)
-    {
-      g_propagate_error (error, g_steal_pointer (&replay->error));
-      return FALSE;
-    }
   g_ptr_array_foreach (replay->project_files, add_project_file, search);
   for (guint i = 0; i < replay->paths->len; i++)
-    {
-      inf_closure_add_environment (search->closure, replay->paths->pdata[i]);
-      inf_closure_add_path (search->closure, replay->paths->pdata[i], INF_USE_SUPPORT);
-    }
-  return TRUE;
+    if (inf_trust_admit (search->notes.trust, replay->paths->pdata[i]))
+      {
+        inf_closure_add_environment (search->closure, replay->paths->pdata[i]);
+        inf_closure_add_path (search->closure, replay->paths->pdata[i], INF_USE_SUPPORT);
+      }
+
+  /* The failure may be for lack of an approval, which the user is yet to be asked for. */
+  g_auto (GStrv) unapproved = inf_trust_list_unapproved (search->notes.trust);
+  if (!replay->error || (unapproved[0] && inf_job_spec_may_ask (search->spec)))
+    return TRUE;
+  g_propagate_error (error, g_steal_pointer (&replay->error));
+  return FALSE;
 }
 
 static gboolean
@@ -428,9 +420,9 @@ add_overrides (Search *search, GError **error)
 
       g_strlcpy (module.name, name, sizeof module.name);
       g_hash_table_foreach_remove (overrides, is_named, copy);
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
-          search->spec, search->package_db, search->notes.trust->provenance, &module, &path,
-          search->progress, error);
+      g_autoptr (GPtrArray) paths
+          = inf_script_scan_missing (search->spec, search->package_db, search->notes.trust, &module,
+                                     &path, search->progress, error);
       if (!paths)
         return FALSE;
       for (guint i = 0; i < paths->len; i++)
@@ -629,12 +621,10 @@ complete (Search *search, GError **error)
   return TRUE;
 }
 
-/* The user's choices are complete before a host has any influence. See #InfTrust. */
+/* The user's choices are complete before the reports of hosts have any influence. */
 static gboolean
 add_all (Search *search, const char *const *programs, const char *const *extra, GError **error)
 {
-  InfTrust *trust = search->notes.trust;
-
   if (!add_programs (search, programs, error) || !complete (search, error))
     return FALSE;
 
@@ -642,11 +632,6 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
   for (const char *const *path = extra; path && *path; path++)
     inf_closure_add_path (search->closure, *path, INF_USE_COMMAND);
   if (extra && !complete (search, error))
-    return FALSE;
-
-  inf_file_tree_set_chooser (search->tree, INF_CHOOSER_OUTPUT);
-  trust->reads_outputs = TRUE;
-  if (trust->first_output && !(add_programs (search, programs, error) && complete (search, error)))
     return FALSE;
 
   if (!inf_closure_check (search->closure, error))
@@ -657,11 +642,12 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
 }
 
 static char **
-dup_job_env (const InfJobSpec *spec, InfTrust *trust)
+dup_job_env (const InfJobSpec *spec)
 {
   char **env = spec->software_env ? g_strdupv (spec->software_env) : g_new0 (char *, 1);
+  g_auto (GStrv) own = inf_trust_list_users_variables (spec);
 
-  for (char **entry = inf_script_get_variables (spec, trust); entry && *entry; entry++)
+  for (char **entry = own; *entry; entry++)
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
 
@@ -764,20 +750,31 @@ finish_manifest (InfSoftware *software, const InfJobPlaces *places, InfFileTree 
   return TRUE;
 }
 
+static void
+warn_of_unapproved (InfClosure *closure, char **paths)
+{
+  for (; *paths; paths++)
+    {
+      g_autofree char *text = g_strdup_printf (
+          "the software in '%s' is not sent; if the job needs it, add it with --with", *paths);
+
+      inf_closure_warn (closure, text);
+    }
+}
+
 static InfSoftware *
 find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *const *programs,
                 const char *const *extra, InfCopy *progress, GError **error)
 {
-  g_auto (InfTrust) trust = { 0 };
-
-  inf_trust_init (&trust, self->provenance);
-  g_auto (GStrv) env = dup_job_env (spec, &trust);
+  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, package_db);
+  g_auto (GStrv) env = dup_job_env (spec);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
-  g_autoptr (InfLoader) loader = inf_loader_new (tree, &trust, places->working_dir,
-                                                 g_environ_getenv (env, "LD_LIBRARY_PATH"),
-                                                 g_environ_getenv (env, "LD_PRELOAD"));
-  g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (InfLoader) loader
+      = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
+                        g_environ_getenv (env, "LD_PRELOAD"));
+  g_autoptr (GPtrArray) own_files = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   g_autoptr (GHashTable) overrides
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_autoptr (InfReplay) replay = inf_replay_new ();
@@ -793,7 +790,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
           loader,
           places,
           .progress = progress,
-          .notes = { own_files, overrides, optional, warnings, locale_files, replay, &trust } };
+          .notes = { own_files, overrides, optional, warnings, locale_files, replay, trust } };
   g_autoptr (GHashTable) words = search.notes.words
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) library_paths = search.notes.library_paths
@@ -811,9 +808,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
-  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
   g_autoptr (InfClosure) closure
-      = inf_closure_new (package_db, tree, loader, &trust, places, software, progress);
+      = inf_closure_new (package_db, tree, loader, trust, places, software, progress);
 
   search.software = software;
   search.closure = closure;
@@ -825,8 +821,10 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
     return NULL;
   if ((software->functions = inf_replay_generate (replay)))
     add_stand_ins (&search, places, &stand_ins);
-  for (guint i = 0; i < own_files->len; i++)
-    inf_closure_warn_if_unsent (closure, own_files->pdata[i]);
+  software->named_files = g_strdupv ((char **)own_files->pdata);
+  software->unapproved = inf_trust_list_unapproved (trust);
+  if (!inf_job_spec_may_ask (spec))
+    warn_of_unapproved (closure, software->unapproved);
   for (guint i = 0; i < warnings->len; i++)
     inf_closure_warn (closure, warnings->pdata[i]);
   if (!finish_manifest (software, places, tree, error))
@@ -866,8 +864,9 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
  *   missing; #INF_ERROR_DENIED if a host may not select @extra; #INF_ERROR_UNSUPPORTED;
  *   #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
  *
- * Runs only Python, conda and module files, in a sandbox. A program that is in no package or prefix
- * is not in the manifest, and neither are loose files inside the job's inputs.
+ * Runs only Python, conda and module files that #InfTrust allows, in a sandbox. A program that is
+ * in no package or prefix is not in the manifest, and neither are loose files inside the job's
+ * inputs.
  *
  * Returns: (transfer full) (nullable): the job's software environment
  */
@@ -916,18 +915,16 @@ InfSoftware *
 inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
                              const InfSoftware *old, InfCopy *progress, GError **error)
 {
-  g_auto (InfTrust) trust = { 0 };
-
-  inf_trust_init (&trust, NULL);
+  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, package_db);
   g_autofree char *release = inf_manifest_dup_local_release ();
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
-  g_autoptr (InfLoader) loader = inf_loader_new (tree, &trust, places->working_dir, NULL, NULL);
+  g_autoptr (InfLoader) loader = inf_loader_new (tree, places->working_dir, NULL, NULL);
   g_autoptr (InfSoftware) software = inf_record_copy (&inf_software_type, old);
-  g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
   g_autoptr (InfClosure) closure
-      = inf_closure_new (package_db, tree, loader, &trust, places, software, progress);
+      = inf_closure_new (package_db, tree, loader, trust, places, software, progress);
   InfSoftwarePart unlisted = { INF_SOFTWARE_PART_PACKAGE, (char *)"" };
   InfFile *file;
 

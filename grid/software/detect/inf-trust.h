@@ -1,27 +1,27 @@
 #pragma once
 
 #include "grid/software/detect/inf-file-tree.h"
-#include "results/inf-provenance.h"
+#include "grid/software/detect/inf-package-db.h"
+#include "libinfinity/spec/inf-job-spec.h"
 
 /**
  * InfTrust:
- * @reads_outputs: whether the search has begun to read files that jobs wrote. From then on, it runs
- *   no programs
- * @first_output: (nullable): the first such file that the search has met
- * @outputs: the set of all that it has met
- * @sent: the set of paths and environments that the jobs which wrote them were sent
  *
- * Keeps hosts from choosing what a job sends. A search first treats every file that a job wrote as
- * empty, so all that it finds is the user's choice. Whatever it adds after that is a host's choice.
+ * Decides by their places which files a search for software may read, run and send. A host may have
+ * written any script or program of a job, so those can only suggest other places to the user.
+ *
+ * All paths are absolute, and all functions block.
  */
-typedef struct
+typedef struct _InfTrust InfTrust;
+
+typedef enum
 {
-  InfProvenance *provenance;
-  gboolean reads_outputs;
-  char *first_output;
-  GHashTable *outputs;
-  GHashTable *sent;
-} InfTrust;
+  INF_PLACE_OTHER,           /* needs the user's approval */
+  INF_PLACE_SECRET,          /* a store of credentials or a node's state, with its job results */
+  INF_PLACE_JOB,             /* an input or the working directory, where hosts can write */
+  INF_PLACE_JOB_ENVIRONMENT, /* a venv or conda environment there, where they cannot */
+  INF_PLACE_SOFTWARE,        /* the system's, or selected by the user's command line or shell */
+} InfPlace;
 
 typedef enum
 {
@@ -31,13 +31,17 @@ typedef enum
   INF_SEND_NOT_CHOSEN,
 } InfSendVerdict;
 
-void inf_trust_init (InfTrust *self, InfProvenance *provenance);
-void inf_trust_clear (InfTrust *self);
+InfTrust *inf_trust_new (const InfJobSpec *spec, const InfPackageDb *package_db);
+void inf_trust_free (InfTrust *self);
 
+InfPlace inf_trust_classify (InfTrust *self, const char *path);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
-gboolean inf_trust_needs_checksum (const InfFile *file);
-InfSendVerdict inf_trust_check (const InfTrust *self, const InfFile *file);
-gboolean inf_trust_record_sent (InfProvenance *provenance, const char *job_id,
-                                const InfSoftware *software, GError **error);
+gboolean inf_trust_admit (InfTrust *self, const char *path);
+void inf_trust_select (InfTrust *self, const char *path);
+char **inf_trust_list_unapproved (const InfTrust *self);
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfTrust, inf_trust_clear)
+char **inf_trust_list_users_variables (const InfJobSpec *spec);
+gboolean inf_trust_needs_checksum (const InfFile *file);
+InfSendVerdict inf_trust_check (const InfFile *file);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTrust, inf_trust_free)

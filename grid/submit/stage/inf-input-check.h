@@ -12,7 +12,6 @@ typedef struct
   InfCause *refusal;          /* why a built-in task cannot use its input, or NULL */
   guint64 large_result_bytes; /* that task's estimated output, or 0 if it needs no warning */
   char *first_file;           /* as in #InfPlanView, or NULL */
-  gboolean is_large_by_outputs;
 } InfInputCheck;
 
 void inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTask *task);

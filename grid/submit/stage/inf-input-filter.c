@@ -10,7 +10,6 @@
 #include <string.h>
 
 #define MAX_IGNORE_FILE_BYTES (1024 * 1024)
-#define MAX_LINK_HOPS 40 /* the limit on symbolic link chains in Linux */
 
 /* Hidden names without which programs would silently compute something else. */
 static const char *const needed_names[] = { ".Rprofile", ".depend", ".deps", ".libs", NULL };
@@ -43,7 +42,6 @@ struct _InfInputFilter
 {
   const InfInputNames *names;
   char *root;
-  char *real_root;
   /* One Level per directory: first the parents of the input directory with links resolved, then
    * the directories from "/" down to the one being scanned. */
   GArray *levels;
@@ -89,8 +87,6 @@ inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
         problem = local->message;
       else if (strlen (text) != size_bytes)
         problem = "not a text file; save it as UTF-8";
-      else if (size_bytes > 0 && inf_input_names_is_from_job (filter->names, path))
-        problem = "a job wrote it, so a host could choose what is sent; edit or remove it";
       else
         level.file = inf_ignore_file_parse (text);
     }
@@ -139,14 +135,13 @@ InfInputFilter *
 inf_input_filter_new (const char *root, const InfInputNames *names, GError **error)
 {
   g_autoptr (InfInputFilter) filter = g_new0 (InfInputFilter, 1);
-  g_autofree char *real_root = realpath (root, NULL);
+  g_autofree char *real_root = inf_path_resolve (root);
 
   filter->names = names;
   filter->root = g_strdup (root);
-  filter->real_root = g_strdup (real_root ? real_root : root);
   filter->levels = g_array_new (FALSE, FALSE, sizeof (Level));
   g_array_set_clear_func (filter->levels, level_clear);
-  if ((!g_str_equal (root, filter->real_root) && !enter_parents (filter, filter->real_root, error))
+  if ((!g_str_equal (root, real_root) && !enter_parents (filter, real_root, error))
       || !enter_parents (filter, root, error))
     return NULL;
   return g_steal_pointer (&filter);
@@ -157,61 +152,7 @@ inf_input_filter_free (InfInputFilter *filter)
 {
   g_array_unref (filter->levels);
   g_free (filter->root);
-  g_free (filter->real_root);
   g_free (filter);
-}
-
-/* Returns whether a component of @path is a name that is never sent. The leading directories
- * that @path shares with the input directory don't count, because the user named them. */
-static gboolean
-has_skipped_name (const InfInputFilter *filter, const char *path)
-{
-  g_auto (GStrv) names = g_strsplit (path, "/", -1);
-  g_auto (GStrv) root = g_strsplit (filter->real_root, "/", -1);
-  guint i = 0;
-
-  while (names[i] && root[i] && g_str_equal (names[i], root[i]))
-    i++;
-  for (; names[i]; i++)
-    if (is_skipped_name (names[i]))
-      return TRUE;
-  return FALSE;
-}
-
-/* Returns whether @real_path is a file directly in a node's state directory. Subdirectories
- * don't count, because they hold job results, which are valid inputs. */
-static gboolean
-is_state_file (const char *real_path)
-{
-  g_autofree char *dir = g_path_get_dirname (real_path);
-
-  return inf_dir_is_node_state (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
-}
-
-/* Returns whether @link leads to a file that is never sent. Each link in the chain is checked,
- * not only the final target, because ~/.ssh may itself be a link to a directory with another
- * name. */
-static gboolean
-link_leads_to_skipped (const InfInputFilter *filter, const char *link)
-{
-  g_autofree char *real = realpath (link, NULL);
-  g_autofree char *path = g_strdup (link);
-
-  for (guint hop = 0; hop < MAX_LINK_HOPS; hop++)
-    {
-      g_autofree char *target = g_file_read_link (path, NULL);
-      g_autofree char *dir = g_path_get_dirname (path);
-      g_autofree char *real_dir = target ? realpath (dir, NULL) : NULL;
-
-      if (!real_dir)
-        break;
-      inf_set_string (&path, g_canonicalize_filename (target, real_dir));
-      if (has_skipped_name (filter, path))
-        return TRUE;
-    }
-  return real
-         && (has_skipped_name (filter, real) || is_state_file (real)
-             || inf_file_is_login_token (real));
 }
 
 /* Matches @path against the ignore files of its parent directories, innermost first. @is_real
@@ -233,28 +174,10 @@ match_levels (const InfInputFilter *filter, const char *path, gboolean is_real,
   return match;
 }
 
-/* Returns whether an ignore file excludes the target of @link or a directory that contains the
- * target. The input directory and its parents don't count. */
+/* Returns whether @path is hidden, in a hidden folder or only for its owner, and the command line
+ * does not name it. The input directory and its parents don't count. */
 static gboolean
-link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean is_directory)
-{
-  g_autofree char *path = realpath (link, NULL);
-
-  for (; path && *path; *strrchr (path, '/') = '\0', is_directory = TRUE)
-    {
-      if (inf_path_is_within (filter->real_root, path))
-        break;
-      if (match_levels (filter, path, TRUE, is_directory) == INF_IGNORE_EXCLUDED)
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* Returns whether @path is hidden, in a hidden folder or only for its owner, with no reason to send
- * it. The input directory and its parents don't count. */
-static gboolean
-is_secret (const InfInputFilter *filter, const char *path, gboolean is_real,
-           const struct stat *info)
+is_secret (const InfInputFilter *filter, const char *path, const struct stat *info)
 {
   if (!strstr (path, "/.") && !inf_input_names_has_secret_mode (filter->names, info))
     return FALSE;
@@ -264,8 +187,7 @@ is_secret (const InfInputFilter *filter, const char *path, gboolean is_real,
         && inf_input_names_lookup (filter->names, parent) != INF_NAMED_AS_ARGUMENT;
   gboolean is_hidden = FALSE;
 
-  for (; *part && !inf_path_is_within (is_real ? filter->real_root : filter->root, part);
-       *strrchr (part, '/') = '\0')
+  for (; *part && !inf_path_is_within (filter->root, part); *strrchr (part, '/') = '\0')
     {
       const char *name = strrchr (part, '/') + 1;
 
@@ -275,67 +197,77 @@ is_secret (const InfInputFilter *filter, const char *path, gboolean is_real,
           && (g_strv_contains (needed_names, name) || inf_file_name_is_metadata (name)))
         has_secret_mode = FALSE;
       else if (*name == '.')
-        is_hidden |= match_levels (filter, part, is_real,
+        is_hidden |= match_levels (filter, part, FALSE,
                                    S_ISDIR (info->st_mode) || !g_str_equal (part, path))
                      != INF_IGNORE_INCLUDED;
     }
-  return (is_hidden || has_secret_mode) && !inf_input_names_allows (filter->names, path);
+  return (is_hidden || has_secret_mode)
+         && inf_input_names_lookup (filter->names, path) == INF_NAMED_NOWHERE;
 }
 
-/* A job can create links within the project, so naming such a link does not name its target. */
 static gboolean
-link_leads_to_secret (const InfInputFilter *filter, const char *link, const struct stat *info)
-{
-  g_autofree char *real = realpath (link, NULL);
-
-  return real && is_secret (filter, real, TRUE, info)
-         && (inf_path_is_within (real, filter->real_root)
-             || inf_input_names_lookup (filter->names, link) == INF_NAMED_NOWHERE);
-}
-
-/* A host must not be able to hide a folder by returning the file that marks a venv. */
-static gboolean
-is_venv (const InfInputFilter *filter, const char *dir)
+is_venv (const char *dir)
 {
   g_autofree char *marker = g_build_filename (dir, "pyvenv.cfg", NULL);
   struct stat info;
 
-  return lstat (marker, &info) == 0 && S_ISREG (info.st_mode)
-         && !inf_input_names_allows (filter->names, marker);
+  return lstat (marker, &info) == 0 && S_ISREG (info.st_mode);
 }
 
 /**
  * inf_input_filter_check:
  * @path: an entry of the directory that was entered last
- * @info: the status of @path; for a symbolic link, the status of its target if that exists
- * @is_link: whether @path is a symbolic link
+ * @info: the status of @path; for a symbolic link to a directory, that of the directory
  */
 InfInputVerdict
-inf_input_filter_check (const InfInputFilter *filter, const char *path, const struct stat *info,
-                        gboolean is_link)
+inf_input_filter_check (const InfInputFilter *filter, const char *path, const struct stat *info)
 {
   const Level *current = &g_array_index (filter->levels, Level, filter->levels->len - 1);
   const char *name = strrchr (path, '/') + 1;
   g_autofree char *real_path = g_strconcat (current->real_dir, name, NULL);
   gboolean is_directory = S_ISDIR (info->st_mode);
-  InfInputVerdict skipped = *name == '.' ? INF_INPUT_SKIPPED : INF_INPUT_SKIPPED_VISIBLE;
   InfIgnoreMatch match = match_levels (filter, path, FALSE, is_directory);
 
   if (match == INF_IGNORE_NO_MATCH && !g_str_equal (path, real_path))
     match = match_levels (filter, real_path, TRUE, is_directory);
-  if (is_skipped_name (name) || is_git_config (path) || is_git_config (real_path)
-      || match == INF_IGNORE_EXCLUDED)
+  if (match == INF_IGNORE_EXCLUDED)
+    return INF_INPUT_IGNORED;
+  if (is_skipped_name (name) || is_git_config (path) || is_git_config (real_path))
     return INF_INPUT_SKIPPED;
-  if ((is_directory ? inf_dir_is_node_state (path) || is_venv (filter, path)
-                    : current->is_node_state || inf_file_is_login_token (real_path))
-      || (is_link && link_leads_to_skipped (filter, path)))
-    return skipped;
-  if (match == INF_IGNORE_INCLUDED)
-    return INF_INPUT_SENT;
-  if (is_link && link_leads_to_ignored (filter, path, is_directory))
+  if (is_directory ? inf_dir_is_node_state (path) || is_venv (path)
+                   : current->is_node_state || inf_file_is_login_token (real_path))
     return INF_INPUT_SKIPPED;
-  if (is_secret (filter, path, FALSE, info)
-      || (is_link && link_leads_to_secret (filter, path, info)))
-    return skipped;
+  if (match != INF_IGNORE_INCLUDED && is_secret (filter, path, info))
+    return INF_INPUT_SKIPPED;
   return INF_INPUT_SENT;
+}
+
+/**
+ * inf_input_filter_skips:
+ * @root: as for inf_input_filter_new(), or a file
+ * @path: @root itself, or a path in it
+ *
+ * Returns: whether sending @root leaves out @path; also after an error
+ */
+gboolean
+inf_input_filter_skips (const char *root, const InfInputNames *names, const char *path)
+{
+  g_auto (GStrv) components = g_strsplit (inf_path_get_below (path, root), "/", -1);
+  g_autofree char *current = g_strdup (root);
+
+  if (!components[0])
+    return FALSE;
+  g_autoptr (InfInputFilter) filter = inf_input_filter_new (root, names, NULL);
+  for (char **name = components; filter && *name; name++)
+    {
+      struct stat info;
+
+      if (!inf_input_filter_enter (filter, current, NULL))
+        return TRUE;
+      inf_set_string (&current, g_build_filename (current, *name, NULL));
+      if (stat (current, &info) != 0
+          || inf_input_filter_check (filter, current, &info) != INF_INPUT_SENT)
+        return TRUE;
+    }
+  return filter == NULL;
 }

@@ -14,7 +14,7 @@ typedef enum
 {
   INF_INPUT_SENT,
   INF_INPUT_SKIPPED,
-  INF_INPUT_SKIPPED_VISIBLE, /* neither hidden nor excluded by the user, who may miss it */
+  INF_INPUT_IGNORED, /* by an ignore file */
 } InfInputVerdict;
 
 InfInputFilter *inf_input_filter_new (const char *root, const InfInputNames *names, GError **error);
@@ -23,6 +23,7 @@ void inf_input_filter_free (InfInputFilter *filter);
 gboolean inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error);
 void inf_input_filter_leave (InfInputFilter *filter);
 InfInputVerdict inf_input_filter_check (const InfInputFilter *filter, const char *path,
-                                        const struct stat *info, gboolean is_link);
+                                        const struct stat *info);
+gboolean inf_input_filter_skips (const char *root, const InfInputNames *names, const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputFilter, inf_input_filter_free)

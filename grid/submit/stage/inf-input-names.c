@@ -1,8 +1,6 @@
 #include "grid/submit/stage/inf-input-names.h"
 
-#include "common/inf-error.h"
 #include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/detect/inf-source-file.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
@@ -11,43 +9,58 @@
 
 #include <string.h>
 
+/* Later tasks rarely name other folders, and reading them would delay the submission. */
+#define MAX_READ_TASKS 10000
+
 struct _InfInputNames
 {
   const InfJobSpec *spec;
-  InfProvenance *provenance;
-  GHashTable *paths;      /* a local path → InfNaming */
+  GHashTable *paths;      /* a path on the command line, or a parent → InfNaming */
+  GPtrArray *mentions;    /* InfMention */
+  GHashTable *mentioned;  /* a path among those, or a parent → its highest InfNaming */
   GHashTable *scripts;    /* the paths that were read */
-  const char *job_file;   /* a job's output that would have named files, or NULL */
   gboolean ignores_modes; /* the user's files are all owner-only, as with umask 077 */
 };
+
+static void
+mention_free (gpointer data)
+{
+  InfMention *mention = data;
+
+  g_free (mention->path);
+  g_free (mention->source);
+  g_free (mention);
+}
 
 void
 inf_input_names_free (InfInputNames *self)
 {
   g_hash_table_unref (self->paths);
+  g_ptr_array_unref (self->mentions);
+  g_hash_table_unref (self->mentioned);
   g_hash_table_unref (self->scripts);
   g_free (self);
 }
 
+/* Returns: how the command line names @path */
 InfNaming
 inf_input_names_lookup (const InfInputNames *self, const char *path)
 {
   return GPOINTER_TO_UINT (g_hash_table_lookup (self->paths, path));
 }
 
-/* Returns: whether @path is named, leads to a named path, or is an unchanged output */
-gboolean
-inf_input_names_allows (const InfInputNames *self, const char *path)
+/* Returns: (transfer none) (element-type InfMention): a list that only grows */
+const GPtrArray *
+inf_input_names_get_mentions (const InfInputNames *self)
 {
-  return g_hash_table_contains (self->paths, path)
-         || inf_provenance_is_delivered (self->provenance, path);
+  return self->mentions;
 }
 
+/* Returns: whether anything names @path, or a path in it */
 gboolean
-inf_input_names_is_from_job (const InfInputNames *self, const char *path)
+inf_input_names_is_mentioned (const InfInputNames *self, const char *path)
 {
-  return inf_provenance_is_delivered (self->provenance, path)
-         || inf_provenance_is_job_file (self->provenance, path, NULL);
+  return g_hash_table_contains (self->mentioned, path);
 }
 
 gboolean
@@ -56,178 +69,229 @@ inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *i
   return !self->ignores_modes && inf_file_mode_is_private (info->st_mode, (guint64)info->st_size);
 }
 
-/* Returns: whether @name exists among the inputs */
-static gboolean
-add_name (InfInputNames *self, const char *name, InfNaming naming)
+/* Raises the entry of @path in @table to @naming, and those of its parents to @parent_naming. */
+static void
+raise_naming (GHashTable *table, const char *path, InfNaming naming, InfNaming parent_naming)
 {
-  g_autofree char *path = inf_job_spec_find_local_path (self->spec, name);
-  g_autofree char *top = path ? inf_job_spec_find_local_path (self->spec, ".") : NULL;
+  g_autofree char *part = g_strdup (path);
 
-  if (!path || !g_file_test (path, G_FILE_TEST_EXISTS) || (top && inf_path_is_within (top, path)))
-    return FALSE;
-  for (; *path; *strrchr (path, '/') = '\0', naming = INF_NAMED_AS_PARENT)
-    if (naming > inf_input_names_lookup (self, path))
-      g_hash_table_insert (self->paths, g_strdup (path), GUINT_TO_POINTER (naming));
-  return TRUE;
+  while (*part)
+    {
+      gpointer old;
+
+      if (!g_hash_table_lookup_extended (table, part, NULL, &old)
+          || naming > GPOINTER_TO_UINT (old))
+        g_hash_table_insert (table, g_strdup (part), GUINT_TO_POINTER (naming));
+      *strrchr (part, '/') = '\0';
+      naming = parent_naming;
+    }
 }
 
-static void add_script (InfInputNames *self, const char *path);
-
-/* Takes @words. */
-static void
-add_words (InfInputNames *self, char **words)
+/* Adds the canonical local @path, unless it is missing or contains the working directory's files.
+ */
+void
+inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming,
+                         const char *source)
 {
+  InfNaming known = GPOINTER_TO_UINT (g_hash_table_lookup (self->mentioned, path));
+
+  if (known >= naming || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return;
+  InfMention *mention = g_new (InfMention, 1);
+  *mention = (InfMention){ g_strdup (path), naming, g_strdup (source) };
+  g_ptr_array_add (self->mentions, mention);
+  raise_naming (self->mentioned, path, naming, INF_NAMED_NOWHERE);
+}
+
+/* Returns: (transfer full) (nullable): the local path of what the job calls @name */
+static char *
+locate (const InfInputNames *self, const char *name)
+{
+  const InfJobSpec *spec = self->spec;
+  char *path = inf_job_spec_find_local_path (spec, name);
+
+  if (path || (*name != '/' && !spec->working_dir))
+    return path;
+  return g_canonicalize_filename (name, spec->working_dir);
+}
+
+/* Naming "." or ".." makes no exception for the private files there. */
+static void
+add_exception (InfInputNames *self, const char *path, InfNaming naming)
+{
+  g_autofree char *top = locate (self, ".");
+
+  if (g_file_test (path, G_FILE_TEST_EXISTS) && !(top && inf_path_is_within (top, path)))
+    raise_naming (self->paths, path, naming, INF_NAMED_AS_PARENT);
+}
+
+static void
+add_name (InfInputNames *self, const char *name, InfNaming naming, const char *source)
+{
+  const char *project = self->spec->project_dir;
+  g_autofree char *path = *name ? locate (self, name) : NULL;
+
+  if (!path)
+    return;
+  /* A script may have changed to the top of the project. */
+  if (project && naming != INF_NAMED_AS_ARGUMENT && !g_file_test (path, G_FILE_TEST_EXISTS)
+      && !g_str_has_prefix (name, ".."))
+    inf_set_string (&path, g_canonicalize_filename (name, project));
+  inf_input_names_mention (self, path, naming, source);
+  if (naming >= INF_NAMED_IN_TEXT)
+    add_exception (self, path, naming);
+}
+
+/* @naming: %INF_NAMED_AS_ARGUMENT, or that of an argument which the user has not typed */
+static void
+add_argument (InfInputNames *self, const char *arg, InfNaming naming, const char *source)
+{
+  const char *equals = strchr (arg, '=');
+  g_auto (GStrv) words
+      = inf_script_text_split_argument (arg, inf_job_spec_get_working_dir (self->spec));
+
+  add_name (self, arg, naming, source);
   for (char **word = words; *word; word++)
     {
-      if (self->spec->project_dir && **word != '/')
-        {
-          g_autofree char *near = inf_job_spec_find_local_path (self->spec, *word);
+      gboolean is_value = equals && g_str_equal (*word, equals + 1);
 
-          /* The script may have changed to the project directory. */
-          if (near && !g_file_test (near, G_FILE_TEST_EXISTS))
-            inf_set_string (word, g_canonicalize_filename (*word, self->spec->project_dir));
-        }
-      if (add_name (self, *word, INF_NAMED_IN_TEXT)
-          && g_regex_match_simple (INF_SCRIPT_NAME, *word, G_REGEX_RAW, 0))
-        {
-          g_autofree char *path = inf_job_spec_find_local_path (self->spec, *word);
-
-          add_script (self, path);
-        }
+      add_name (self, *word, is_value ? naming : MIN (naming, INF_NAMED_IN_TEXT), source);
     }
-  g_strfreev (words);
 }
 
-static void
-add_script (InfInputNames *self, const char *path)
+/* Adds the paths that the script at @path names. */
+void
+inf_input_names_add_script (InfInputNames *self, const char *path)
 {
-  if (g_hash_table_add (self->scripts, g_strdup (path))
-      && !inf_input_names_is_from_job (self, path))
-    add_words (self, inf_script_text_read_paths (path));
+  if (!g_hash_table_add (self->scripts, g_strdup (path)))
+    return;
+  g_auto (GStrv) words = inf_script_text_read_paths (path);
+  for (char **word = words; *word; word++)
+    add_name (self, *word, INF_NAMED_IN_SCRIPT, path);
 }
 
-/* A file's name is not split into words, because "*" may have matched a name that a host chose. */
+/* "python3 -m a.b" runs the file a/b.py. */
 static void
-add_argument (InfInputNames *self, const char *arg)
+add_module (InfInputNames *self, const char *module)
 {
-  g_autofree char *path = g_canonicalize_filename (arg, inf_job_spec_get_working_dir (self->spec));
+  g_autofree char *stem = g_strdelimit (g_strdup (module), ".", '/');
+  g_autofree char *file = g_strconcat (stem, ".py", NULL);
 
-  if (!add_name (self, arg, INF_NAMED_AS_ARGUMENT)
-      && !g_file_test (path, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
-    add_words (self, inf_script_text_find_paths (arg, TRUE));
+  add_name (self, file, INF_NAMED_IN_TEXT, NULL);
+}
+
+/* The paths in an installed script are its own business, and detection follows them. */
+static gboolean
+is_installed (const InfJobSpec *spec, const char *script)
+{
+  g_autofree char *dir = g_path_get_dirname (script);
+
+  if (spec->is_script || inf_job_spec_sends_path (spec, script))
+    return FALSE;
+  return inf_path_is_in_system (script) || g_str_has_suffix (dir, "bin");
 }
 
 static void
 add_command (InfInputNames *self, guint command)
 {
-  const char *program = inf_job_spec_get_program (self->spec, command);
-  g_autofree char *script = inf_script_find (self->spec, command);
+  const InfJobSpec *spec = self->spec;
+  const char *program = inf_job_spec_get_program (spec, command);
+  g_autofree char *script = inf_script_find (spec, command);
+  const char *previous = "";
   struct stat info;
 
-  for (char **arg = inf_job_spec_get_args (self->spec, command); *arg; arg++)
-    add_argument (self, *arg);
-  if (inf_job_spec_is_local_program (self->spec, program))
+  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
-      add_name (self, program, INF_NAMED_IN_TEXT);
-      add_script (self, program);
+      add_argument (self, *arg, INF_NAMED_AS_ARGUMENT, NULL);
+      if (g_str_equal (previous, "-m"))
+        add_module (self, *arg);
+      previous = *arg;
     }
-  if (*script != '/' || stat (script, &info) != 0)
-    return;
-  add_script (self, script);
-  self->ignores_modes
-      |= !(info.st_mode & (S_IRGRP | S_IROTH)) && !inf_input_names_is_from_job (self, script);
+  if (inf_job_spec_is_local_program (spec, program))
+    {
+      add_exception (self, program, INF_NAMED_IN_TEXT);
+      if (!is_installed (spec, program))
+        inf_input_names_add_script (self, program);
+    }
+  if (*script == '/' && stat (script, &info) == 0)
+    self->ignores_modes |= !(info.st_mode & (S_IRGRP | S_IROTH));
 }
 
-/* Adds the arguments of one array task, unless a job chose its @value. */
+static void
+add_variables (InfInputNames *self)
+{
+  const InfJobSpec *spec = self->spec;
+
+  for (char **entry = spec->env; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      if (g_strv_contains ((const char *const *)spec->script_variables, name))
+        add_argument (self, *entry, INF_NAMED_IN_SCRIPT, spec->program);
+      else
+        add_argument (self, *entry, INF_NAMED_IN_TEXT, NULL);
+    }
+  for (char **entry = spec->software_env; *entry; entry++)
+    {
+      if (!g_regex_match_simple ("^(|LD_LIBRARY_|PYTHON)PATH=", *entry, G_REGEX_RAW, 0))
+        continue;
+      g_auto (GStrv) dirs = g_strsplit (strchr (*entry, '=') + 1, ":", -1);
+      for (char **dir = dirs; *dir; dir++)
+        {
+          g_autofree char *path = locate (self, *dir);
+
+          if (path)
+            add_exception (self, path, INF_NAMED_IN_TEXT);
+        }
+    }
+}
+
+/* A host may have chosen the name of a match, or written a line. */
 static void
 add_task (InfInputNames *self, const char *value, guint number)
 {
   const InfJobSpec *spec = self->spec;
-  g_autofree char *match = g_canonicalize_filename (value, inf_job_spec_get_working_dir (spec));
+  const char *list = spec->each ?: spec->each_line;
 
   for (guint i = 0; i <= spec->commands->len; i++)
     for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
       {
-        g_autofree char *expanded = inf_array_expand (*arg, value, number);
+        g_autofree char *expanded = inf_array_expand (*arg, value, list ? number : 0);
 
-        if (g_str_equal (expanded, *arg) || (spec->each && g_str_equal (expanded, value)))
-          continue;
-        if (spec->each && inf_provenance_was_delivered (self->provenance, match))
-          self->job_file = value;
-        else
-          add_argument (self, expanded);
+        if (!g_str_equal (expanded, *arg))
+          add_argument (self, expanded, list ? INF_NAMED_IN_LIST : INF_NAMED_AS_ARGUMENT, list);
       }
-}
-
-/* In a general folder, clients make an input of each named file, and cannot tell who named it. */
-static gboolean
-check_general_folder (const InfInputNames *self, GError **error)
-{
-  const InfJobSpec *spec = self->spec;
-
-  if (!self->job_file || !spec->working_dir || !inf_project_folder_is_general (spec->working_dir))
-    return TRUE;
-  for (guint i = 0; i < spec->inputs->len; i++)
-    {
-      const char *path = ((InfJobInput *)spec->inputs->pdata[i])->path;
-
-      if (inf_path_is_within (path, spec->working_dir) && !inf_input_names_allows (self, path))
-        return inf_error_set (error, INF_ERROR_INVALID,
-                              "cannot send '%s', because '%s' came from a job and may have chosen "
-                              "it; move the job's files to a directory of their own",
-                              path, self->job_file);
-    }
-  return TRUE;
-}
-
-/* Clients apply a script's options, such as --input, and cannot tell that a job wrote it. */
-static gboolean
-check_directives (const char *script, GError **error)
-{
-  g_autofree char *text = inf_source_read (script, INF_SOURCE_MAX_SIZE_BYTES);
-
-  return !strstr (text ?: "", "#INFINITY")
-         || inf_error_set (error, INF_ERROR_INVALID,
-                           "a job wrote '%s', so its #INFINITY lines could send your files; check "
-                           "the script, and edit it to make it yours",
-                           script);
 }
 
 /* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
-inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values,
-                     InfProvenance *provenance, GError **error)
+inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values)
 {
-  g_autoptr (InfInputNames) self = g_new (InfInputNames, 1);
+  InfInputNames *self = g_new0 (InfInputNames, 1);
 
-  *self = (InfInputNames){ spec, provenance,
-                           g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
-                           g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL) };
+  self->spec = spec;
+  self->paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->mentions = g_ptr_array_new_with_free_func (mention_free);
+  self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);
+  add_variables (self);
   /* Otherwise Git would report changes in a clean tree. */
   if (inf_project_folder_sends_history (spec))
-    add_words (self, g_strsplit (".gitignore .gitattributes", " ", -1));
-  if (spec->is_script && inf_input_names_is_from_job (self, spec->program))
-    self->job_file = spec->program;
-  if (self->job_file && !check_directives (spec->program, error))
-    return NULL;
-  /* A script's directives can set variables. */
-  for (char **entry = spec->env; *entry && !self->job_file; entry++)
-    add_argument (self, *entry);
-  for (char **entry = spec->software_env; *entry; entry++)
-    if (g_regex_match_simple ("^(|LD_LIBRARY_|PYTHON)PATH=", *entry, G_REGEX_RAW, 0))
-      add_argument (self, *entry);
-  if (spec->each_line && inf_input_names_is_from_job (self, spec->each_line))
-    self->job_file = spec->each_line;
-  else
-    for (guint i = 0; task_values && i < task_values->len; i++)
-      {
-        if (spec->each)
-          add_name (self, task_values->pdata[i], INF_NAMED_AS_ARGUMENT);
-        /* Clients stop here too. */
-        if (i <= INF_JOB_SPEC_MAX_INPUTS)
-          add_task (self, task_values->pdata[i], spec->each || spec->each_line ? i + 1 : 0);
-      }
-  return check_general_folder (self, error) ? g_steal_pointer (&self) : NULL;
+    {
+      add_name (self, ".gitignore", INF_NAMED_IN_TEXT, NULL);
+      add_name (self, ".gitattributes", INF_NAMED_IN_TEXT, NULL);
+    }
+  for (guint i = 0; task_values && i < task_values->len; i++)
+    {
+      g_autofree char *match = spec->each ? locate (self, task_values->pdata[i]) : NULL;
+
+      if (match)
+        add_exception (self, match, INF_NAMED_AS_ARGUMENT);
+      if (i < MAX_READ_TASKS)
+        add_task (self, task_values->pdata[i], i + 1);
+    }
+  return self;
 }

@@ -20,8 +20,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Lists a job's inputs. Links within an input directory stay links. Other links would dangle on
- * the host, so their targets are copied instead. Sockets, pipes and devices are left out.
+/* Lists a job's inputs. A link stays a link if the job gets its target, and is skipped otherwise.
+ * Sockets, pipes and devices are left out.
  *
  * A @source is a path on this machine, and a @place is an absolute path in the sandbox. */
 
@@ -32,25 +32,25 @@
 typedef enum
 {
   SKIPPED_DIRECTORY = 1 << 0,
-  SKIPPED_VISIBLE = 1 << 1,
+  SKIPPED_NAMED = 1 << 1,
 } SkipFlags;
 
 typedef struct
 {
   InfInputScan *scan;
+  const InfScanRequest *request;
   const InfJobSpec *spec;
+  const InfInputNames *names;
   InfCopy *copy;
   const char *working_dir;
   InfJobLayout *layout;
   GHashTable *entries;    /* a place → InfTreeEntry */
   GHashTable *skipped;    /* a place → SkipFlags */
-  GHashTable *aliases;    /* the places of the links to the working and home directories */
+  GHashTable *aliases;    /* the places of the links that mirror_links() has made */
   InfInputFilter *filter; /* for the input directory being scanned, or NULL */
   gboolean is_counting;   /* see inf_input_scan_count() */
   GHashTable *matches;    /* the sources that an array's pattern matches */
-  InfInputNames *names;
-  GHashTable *outputs;   /* while counting, the sources that earlier jobs delivered */
-  GPtrArray *companions; /* the sources that add_companions() has found */
+  GPtrArray *companions;  /* the sources that add_companions() has found */
 } Walk;
 
 void
@@ -64,6 +64,7 @@ inf_input_scan_free (InfInputScan *scan)
   g_ptr_array_unref (scan->skipped_folders);
   g_clear_pointer (&scan->task_values, g_ptr_array_unref);
   g_strfreev (scan->task_paths);
+  g_free (scan->refused_match);
   inf_file_list_unref (scan->files);
   g_free (scan);
 }
@@ -151,9 +152,56 @@ is_environment (const InfJobSpec *spec, const char *dir)
 static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,
                           const struct stat *info, GError **error);
 
-/* Adds one entry of an input directory. @below is the path of @source relative to the top of the
- * directory tree being copied. A symbolic link is sent as a link only if it stays inside that
- * tree. */
+static void
+skip (Walk *walk, const char *place, const struct stat *info, gboolean is_named)
+{
+  SkipFlags flags
+      = (S_ISDIR (info->st_mode) ? SKIPPED_DIRECTORY : 0) | (is_named ? SKIPPED_NAMED : 0);
+
+  g_hash_table_insert (walk->skipped, g_strdup (place), GINT_TO_POINTER (flags));
+}
+
+static gboolean
+decide_link (const Walk *walk, const char *link, const char *real, InfLinkUse use)
+{
+  return walk->request->decide_link (link, real, use, walk->request->user_data);
+}
+
+/* @own: the status of the link @source itself */
+static gboolean
+add_link (Walk *walk, const char *source, const char *place, const char *below,
+          const struct stat *own, gboolean *ret_is_added, GError **error)
+{
+  g_autofree char *target = g_file_read_link (source, NULL);
+  g_autofree char *clean = target ? inf_link_target_clean (target) : NULL;
+  gboolean stays_inside = clean && inf_link_target_is_safe (below, clean);
+  g_autofree char *real = realpath (source, NULL);
+  struct stat info = *own;
+
+  if (real && stat (real, &info) != 0)
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                source);
+  if (real && !S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
+    return TRUE;
+  /* The job cannot have inputs in /usr, so it gets a copy. Links in that copy must not lead upward,
+   * because its parent is another directory. */
+  if (real && !stays_inside && inf_path_is_in_system (real) && (info.st_mode & S_IROTH))
+    {
+      *ret_is_added = TRUE;
+      return add_path (walk, source, place, "", &info, error);
+    }
+
+  /* The job may create the target of a dangling link. */
+  gboolean is_kept = real ? decide_link (walk, source, real, INF_LINK_KEPT) : stays_inside;
+  if (is_kept && put_link (walk, place, stays_inside ? clean : real, own))
+    *ret_is_added = TRUE;
+  else
+    skip (walk, place, &info, inf_input_names_is_mentioned (walk->names, source));
+  return TRUE;
+}
+
+/* Adds one entry of an input directory. @below is the path of @source relative to the top of that
+ * directory. */
 static gboolean
 add_child (Walk *walk, int dir_fd, const char *source, const char *place, const char *below,
            gboolean *ret_is_added, GError **error)
@@ -177,43 +225,25 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
     return errno == ENOENT
            || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
                                    source);
-  gboolean is_link = S_ISLNK (own.st_mode);
-  int stat_errno = is_link && stat (source, &info) != 0 ? errno : 0;
-  if (!is_link || stat_errno != 0)
+  if (!S_ISLNK (own.st_mode) || stat (source, &info) != 0 || !S_ISDIR (info.st_mode))
     info = own;
-  InfInputVerdict verdict = inf_input_filter_check (walk->filter, source, &info, is_link);
-  if (verdict != INF_INPUT_SENT || g_strcmp0 (source, walk->spec->image) == 0)
-    {
-      g_hash_table_insert (
-          walk->skipped, g_strdup (place),
-          GINT_TO_POINTER ((S_ISDIR (info.st_mode) ? SKIPPED_DIRECTORY : 0)
-                           | (verdict == INF_INPUT_SKIPPED_VISIBLE ? SKIPPED_VISIBLE : 0)));
-      return TRUE;
-    }
 
-  g_autofree char *target = is_link ? g_file_read_link (source, NULL) : NULL;
-  g_autofree char *clean = target ? inf_link_target_clean (target) : NULL;
-  if (clean && inf_link_target_is_safe (below, clean) && put_link (walk, place, clean, &own))
+  InfInputVerdict verdict = inf_input_filter_check (walk->filter, source, &info);
+  /* Scripts name the ignored folders that they write to. */
+  if (verdict == INF_INPUT_IGNORED)
+    skip (walk, place, &info, inf_input_names_lookup (walk->names, source) >= INF_NAMED_IN_TEXT);
+  else if (verdict == INF_INPUT_SKIPPED)
+    skip (walk, place, &info, inf_input_names_is_mentioned (walk->names, source));
+  else if (g_strcmp0 (source, walk->spec->image) == 0)
+    skip (walk, place, &info, FALSE);
+  else if (S_ISLNK (own.st_mode))
+    return add_link (walk, source, place, below, &own, ret_is_added, error);
+  else if (S_ISDIR (info.st_mode) || S_ISREG (info.st_mode))
     {
       *ret_is_added = TRUE;
-      return TRUE;
+      return add_path (walk, source, place, below, &info, error);
     }
-  if (stat_errno == ENOENT)
-    {
-      g_hash_table_insert (walk->skipped, g_strdup (place), NULL);
-      return TRUE;
-    }
-  errno = stat_errno;
-  if (stat_errno != 0)
-    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
-                                source);
-  if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
-    return TRUE;
-  *ret_is_added = TRUE;
-  /* If @source is a link whose target is copied, treat the target as the top of a new directory
-   * tree. Links in it that lead upward must not be sent as links, because ".." of the target is
-   * not the same directory as ".." of its copy. */
-  return add_path (walk, source, place, is_link ? "" : below, &info, error);
+  return TRUE;
 }
 
 /* Several times faster than g_build_filename(). */
@@ -259,8 +289,9 @@ static gboolean
 add_path (Walk *walk, const char *source, const char *place, const char *below,
           const struct stat *info, GError **error)
 {
-  if (!inf_copy_advance (walk->copy, 0, error)
-      || (walk->is_counting && inf_project_folder_is_large (walk->scan->n_own_files, 0)))
+  if (!inf_copy_advance (walk->copy, 0, error))
+    return FALSE;
+  if (walk->is_counting && inf_project_folder_is_large (g_hash_table_size (walk->scan->sources), 0))
     return FALSE;
   if (!is_valid_place (walk, place))
     {
@@ -285,16 +316,10 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
   InfTreeEntry *file = put_entry (walk, place, INF_ENTRY_FILE, info);
   file->mode = info->st_mode & 0777;
   file->object.size_bytes = (guint64)info->st_size;
-  gboolean is_new
-      = g_hash_table_insert (walk->scan->sources, g_strdup (file->path), g_strdup (source));
+  g_hash_table_insert (walk->scan->sources, g_strdup (file->path), g_strdup (source));
   const InfFileVersion version = inf_file_version_from_stat (info);
   if (!walk->is_counting)
     g_hash_table_insert (walk->scan->versions, file, g_memdup2 (&version, sizeof version));
-  else if (is_new && !g_hash_table_contains (walk->outputs, source))
-    {
-      walk->scan->n_own_files++;
-      walk->scan->own_bytes += version.size_bytes;
-    }
   return TRUE;
 }
 
@@ -457,20 +482,21 @@ find_place (const Walk *walk, const char *path)
   return inf_job_layout_resolve (walk->layout, absolute);
 }
 
-/* Returns whether a pattern is no consent to send its match @source. A job can create links within
- * the project. */
+/* Returns whether a pattern is no consent to send its match @source. */
 static gboolean
-is_private_match (const Walk *walk, const char *source)
+is_private_match (const char *source)
 {
-  g_autofree char *real = realpath (source, NULL);
-  struct stat info;
+  return inf_file_name_is_private (strrchr (source, '/') + 1) || inf_file_is_login_token (source);
+}
 
-  return inf_file_name_is_private (strrchr (source, '/') + 1)
-         || inf_file_is_login_token (real ?: source)
-         || (real && !g_str_equal (real, source)
-             && inf_path_is_within (real, inf_job_spec_get_project_dir (walk->spec))
-             && stat (real, &info) == 0 && inf_input_names_has_secret_mode (walk->names, &info)
-             && !inf_input_names_allows (walk->names, real));
+/* Returns whether the job may have the content that @source leads to. */
+static gboolean
+may_follow (const Walk *walk, const char *source)
+{
+  g_autofree char *real = inf_path_resolve (source);
+
+  return g_str_equal (real, source) || inf_path_is_in_system (real)
+         || decide_link (walk, source, real, INF_LINK_COPIED);
 }
 
 static gboolean
@@ -488,7 +514,7 @@ list_matches (Walk *walk, GError **error)
         return inf_error_set (
             error, INF_ERROR_INVALID,
             "cannot send '%s': it contains your whole home directory; change the pattern", source);
-      if (is_private_match (walk, source) && !inf_job_spec_has_input (spec, source))
+      if (is_private_match (source) && !inf_job_spec_has_input (spec, source))
         return inf_error_set (
             error, INF_ERROR_INVALID,
             "cannot send '%s': it is private; change the pattern, or name it with --input", source);
@@ -516,8 +542,8 @@ add_companions (Walk *walk, const char *source, GError **error)
       g_autofree char *path = g_strconcat (i % 2 ? stem : source, ".", suffixes[i / 2], NULL);
 
       if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || g_str_equal (path, source)
-          || g_hash_table_contains (walk->skipped, path) || is_private_match (walk, path)
-          || inf_input_names_has_secret_mode (walk->names, &info))
+          || g_hash_table_contains (walk->skipped, path) || is_private_match (path)
+          || inf_input_names_has_secret_mode (walk->names, &info) || !may_follow (walk, path))
         continue;
       if (!add_input (walk, &(InfJobInput){ path, path }, error))
         return FALSE;
@@ -537,6 +563,11 @@ add_matches (Walk *walk, GError **error)
       /* Before a retry, tasks such as gzip may have removed their files. */
       if (walk->spec->matches && !g_file_test (source, G_FILE_TEST_EXISTS))
         continue;
+      if (!may_follow (walk, source))
+        {
+          inf_set_string (&walk->scan->refused_match, g_steal_pointer (&source));
+          continue;
+        }
       if (!add_input (walk, &(InfJobInput){ source, source }, error)
           || !add_companions (walk, source, error))
         return FALSE;
@@ -666,19 +697,57 @@ list_task_paths (Walk *walk)
     g_clear_pointer (&walk->scan->task_paths, g_strfreev);
 }
 
+/* Adds the chosen inputs from index *@next on. Their links may choose further ones. */
+static gboolean
+add_chosen (Walk *walk, guint *next, GError **error)
+{
+  for (; walk->spec->chosen_inputs[*next]; (*next)++)
+    {
+      char *path = walk->spec->chosen_inputs[*next];
+
+      if (!add_input (walk, &(InfJobInput){ path, path }, error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static void
+add_aliases (Walk *walk)
+{
+  GPtrArray *aliases = walk->request->aliases;
+
+  /* A link makes those for the paths below it needless. */
+  g_ptr_array_sort (aliases, inf_compare_strings);
+  for (guint i = 0; i < aliases->len; i++)
+    {
+      g_autofree char *place = inf_job_layout_resolve (walk->layout, aliases->pdata[i]);
+      g_autofree char *job_path = to_job_path (walk, place);
+      gboolean is_taken = g_hash_table_contains (walk->entries, place)
+                          || g_hash_table_contains (walk->scan->files->parent_times, job_path);
+
+      if (!is_taken && inf_job_folder_can_cover (place) && !inf_path_is_in_system (place))
+        g_free (mirror_links (walk, aliases->pdata[i]));
+    }
+}
+
 static gboolean
 add_all (Walk *walk, GError **error)
 {
   const InfJobSpec *spec = walk->spec;
+  guint n_chosen = 0;
 
   add_directories (walk);
-  if (!list_matches (walk, error))
+  /* The user's own inputs come later, because they may replace files. */
+  if (!list_matches (walk, error) || !add_chosen (walk, &n_chosen, error))
     return FALSE;
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!add_input (walk, spec->inputs->pdata[i], error))
       return FALSE;
-  if (!walk->is_counting && !add_matches (walk, error))
+  if (!add_chosen (walk, &n_chosen, error))
     return FALSE;
+  if (!walk->is_counting && !(add_matches (walk, error) && add_chosen (walk, &n_chosen, error)))
+    return FALSE;
+  add_aliases (walk);
   if (inf_job_spec_is_array (spec))
     add_task_folders (walk);
   for (guint i = 0; i <= spec->commands->len; i++)
@@ -780,6 +849,22 @@ compare_skipped (gconstpointer a, gconstpointer b)
   return order != 0 ? order : strcmp (one, other);
 }
 
+static gboolean
+is_chosen (const Walk *walk, const char *place)
+{
+  return g_strv_contains ((const char *const *)walk->spec->chosen_inputs, place);
+}
+
+/* Returns: whether the job lacks something that is named in the skipped @place */
+static gboolean
+is_missed (const Walk *walk, const char *place)
+{
+  for (char **path = walk->spec->chosen_inputs; *path; path++)
+    if (inf_path_is_within (*path, place))
+      return FALSE;
+  return TRUE;
+}
+
 /* Builds the list of entries that were filtered out. Entries that the user also named as inputs
  * are not listed, because they are sent after all. */
 static void
@@ -798,37 +883,29 @@ list_skipped (Walk *walk)
     }
   g_hash_table_iter_init (&iter, walk->skipped);
   while (g_hash_table_iter_next (&iter, &place, &flags))
-    if (!g_hash_table_contains (walk->entries, place))
+    if (!g_hash_table_contains (walk->entries, place) && !is_chosen (walk, place))
       {
         g_autofree char *name = inf_job_folder_name_input (walk->working_dir, place);
         g_autofree char *clean = inf_sanitize_line (name, -1, MAX_SKIPPED_PATH_BYTES);
         gboolean is_directory = GPOINTER_TO_INT (flags) & SKIPPED_DIRECTORY;
+        gboolean is_named = (GPOINTER_TO_INT (flags) & SKIPPED_NAMED) && is_missed (walk, place);
 
-        g_ptr_array_add (GPOINTER_TO_INT (flags) & SKIPPED_VISIBLE ? walk->scan->skipped : others,
+        g_ptr_array_add (is_named ? walk->scan->skipped : others,
                          g_strconcat (clean, is_directory ? "/" : "", NULL));
         if (is_directory)
           add_skipped_folder (walk, place);
       }
   g_ptr_array_sort (walk->scan->skipped, compare_skipped);
   g_ptr_array_sort (others, compare_skipped);
-  walk->scan->n_skipped_visible = walk->scan->skipped->len;
+  walk->scan->n_skipped_named = walk->scan->skipped->len;
   g_ptr_array_extend_and_steal (walk->scan->skipped, others);
 }
 
-static InfInputScan *
-run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *provenance,
-          InfCopy *copy, gboolean is_counting, GError **error)
+static void
+walk_init (Walk *walk, const InfScanRequest *request, gboolean is_counting)
 {
-  g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
-  g_autoptr (InfJobLayout) layout = inf_job_layout_new (manifest);
-  g_autoptr (GHashTable) entries = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) aliases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Walk walk = { scan,   spec,        copy,    inf_job_spec_get_working_dir (spec),
-                layout, entries,     skipped, aliases,
-                NULL,   is_counting, matches };
-  g_autoptr (GPtrArray) companions = walk.companions = g_ptr_array_new_with_free_func (g_free);
+  const InfJobSpec *spec = request->spec;
+  InfInputScan *scan = g_new0 (InfInputScan, 1);
 
   scan->files = inf_file_list_new ();
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
@@ -836,61 +913,103 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *pr
   scan->program_paths = g_ptr_array_new_with_free_func (g_free);
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
   scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
-  g_autoptr (GPtrArray) values = NULL;
-  if (inf_job_spec_is_array (spec) && !(values = inf_array_list_values (spec, error)))
-    return NULL;
-  scan->task_values = spec->each || spec->each_line ? g_ptr_array_ref (values) : NULL;
-  g_autoptr (InfInputNames) names = walk.names
-      = inf_input_names_new (spec, values, provenance, error);
-  g_autoptr (GHashTable) outputs = walk.outputs
-      = is_counting
-            ? inf_provenance_list_delivered (provenance, inf_job_spec_get_project_dir (spec))
-            : NULL;
-  gboolean is_added = names && add_all (&walk, error);
-  if (is_counting && !*error)
-    return g_steal_pointer (&scan);
-  if (!is_added || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
-    return NULL;
-  list_skipped (&walk);
-  if (spec->each)
-    list_task_paths (&walk);
-  remove_first_program (&walk);
-  return g_steal_pointer (&scan);
+  if (request->task_values && (spec->each || spec->each_line))
+    scan->task_values = g_ptr_array_ref (request->task_values);
+  *walk = (Walk){
+    .scan = scan,
+    .request = request,
+    .spec = spec,
+    .names = request->names,
+    .working_dir = inf_job_spec_get_working_dir (spec),
+    .layout = inf_job_layout_new (request->manifest),
+    .entries = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .aliases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .is_counting = is_counting,
+    .matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .companions = g_ptr_array_new_with_free_func (g_free),
+  };
 }
+
+static void
+walk_clear (Walk *walk)
+{
+  g_clear_pointer (&walk->scan, inf_input_scan_free);
+  inf_job_layout_free (walk->layout);
+  g_hash_table_unref (walk->entries);
+  g_hash_table_unref (walk->skipped);
+  g_hash_table_unref (walk->aliases);
+  g_hash_table_unref (walk->matches);
+  g_ptr_array_unref (walk->companions);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Walk, walk_clear)
 
 /**
  * inf_input_scan_run:
- * @spec: a valid job description
- * @manifest: (nullable): the job's software, whose files are left out
  * @copy: (nullable): cancels the scan
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED,
  *   #INF_ERROR_FAILED, or a #GFileError
  *
- * Lists the input files. This function blocks.
+ * Lists the input files, for inf_file_choice_make(). This function blocks.
  *
- * Returns: (transfer full) (nullable): the inputs and the additional programs of @spec
+ * Returns: (transfer full) (nullable): the inputs and the additional programs of the job
  */
 InfInputScan *
-inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfProvenance *provenance,
-                    InfCopy *copy, GError **error)
+inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error)
 {
-  return run_scan (spec, manifest, provenance, copy, FALSE, error);
+  g_auto (Walk) walk = { 0 };
+
+  walk_init (&walk, request, FALSE);
+  walk.copy = copy;
+  if (!add_all (&walk, error) || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
+    return NULL;
+  list_skipped (&walk);
+  if (request->spec->each)
+    list_task_paths (&walk);
+  remove_first_program (&walk);
+  return g_steal_pointer (&walk.scan);
 }
 
-/* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
- * the user's own are too many for a project folder. The files of an array's tasks don't count,
- * because the user has named them. @error must not be %NULL. Blocks. */
+/* Counts the input files, and stops as soon as they are too many for a project without approval.
+ * The files of an array's tasks don't count, because the user has named them. @error must not be
+ * %NULL. Blocks. */
 gboolean
-inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance, InfInputCheck *check,
+inf_input_scan_count (const InfScanRequest *request, guint *ret_n_files, guint64 *ret_size_bytes,
                       GError **error)
 {
-  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, provenance, NULL, TRUE, error);
+  g_auto (Walk) walk = { 0 };
 
-  if (!scan)
+  walk_init (&walk, request, TRUE);
+  if (!add_all (&walk, error) && *error)
     return FALSE;
-  check->n_files = g_hash_table_size (scan->sources);
-  check->size_bytes = inf_tree_count_bytes (scan->files->files);
-  check->is_large_by_outputs = inf_project_folder_is_large (check->n_files, check->size_bytes)
-                               && !inf_project_folder_is_large (scan->n_own_files, scan->own_bytes);
+  *ret_n_files = g_hash_table_size (walk.scan->sources);
+  *ret_size_bytes = inf_tree_count_bytes (walk.scan->files->files);
   return TRUE;
+}
+
+static gboolean
+refuse_link (const char *link, const char *real, InfLinkUse use, gpointer user_data)
+{
+  return FALSE;
+}
+
+/* Like inf_input_scan_count(), for one more @path of the job. After an error, it counts the files
+ * up to there. */
+void
+inf_input_scan_measure (const InfJobSpec *spec, const char *path, guint *ret_n_files,
+                        guint64 *ret_size_bytes)
+{
+  g_autoptr (InfInputNames) names = inf_input_names_new (spec, NULL);
+  g_autoptr (GPtrArray) values = spec->each ? inf_array_list_values (spec, NULL) : NULL;
+  const InfScanRequest request
+      = { .spec = spec, .names = names, .task_values = values, .decide_link = refuse_link };
+  g_auto (Walk) walk = { 0 };
+
+  walk_init (&walk, &request, TRUE);
+  if (values && g_str_equal (path, walk.working_dir))
+    list_matches (&walk, NULL);
+  add_named (&walk, path, path, NULL);
+  *ret_n_files = g_hash_table_size (walk.scan->sources);
+  *ret_size_bytes = inf_tree_count_bytes (walk.scan->files->files);
 }

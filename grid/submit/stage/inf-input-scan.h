@@ -3,8 +3,8 @@
 #include "common/inf-copy.h"
 #include "grid/software/inf-manifest.h"
 #include "grid/submit/stage/inf-input-check.h"
+#include "grid/submit/stage/inf-input-names.h"
 #include "libinfinity/spec/inf-file-list.h"
-#include "results/inf-provenance.h"
 
 /**
  * InfInputScan:
@@ -17,10 +17,12 @@
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @skipped: (element-type utf8): the job paths of filtered entries and dangling links, those
  *   nearest to the top first. A directory ends with "/"
- * @n_skipped_visible: how many are %INF_INPUT_SKIPPED_VISIBLE; these precede the others
+ * @n_skipped_named: how many of those something names; these precede the others
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
  *   those that are sent as software
  * @task_values: (nullable) (element-type utf8): the files or lines of an array
+ * @refused_match: (nullable): a match of the array's pattern that was left out, because it is a
+ *   link to a path that the job may not have
  * @task_paths: (nullable) (array zero-terminated=1): as in #InfJobSnapshot
  *
  * The result of walking a job's inputs.
@@ -33,21 +35,48 @@ typedef struct
   GPtrArray *program_paths;
   char **shared_paths;
   GPtrArray *skipped;
-  guint n_skipped_visible;
+  guint n_skipped_named;
   GPtrArray *skipped_folders;
   GPtrArray *task_values;
   char **task_paths;
   guint64 divided_bytes; /* the size of the files in those paths */
-
-  /*< private >*/
-  guint n_own_files; /* those that no job delivered */
-  guint64 own_bytes;
+  char *refused_match;
 } InfInputScan;
 
-InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,
-                                  InfProvenance *provenance, InfCopy *copy, GError **error);
-gboolean inf_input_scan_count (const InfJobSpec *spec, InfProvenance *provenance,
-                               InfInputCheck *check, GError **error);
+typedef enum
+{
+  INF_LINK_KEPT,   /* the job gets a link, so the target must be or become an input */
+  INF_LINK_COPIED, /* the job gets the target's content in its place */
+} InfLinkUse;
+
+/* Returns: whether the job may have @real, which the local path @link leads to. The function may
+ *   append to the spec's `chosen_inputs` */
+typedef gboolean (*InfLinkFunc) (const char *link, const char *real, InfLinkUse use,
+                                 gpointer user_data);
+
+/**
+ * InfScanRequest:
+ * @spec: a valid job description
+ * @manifest: (nullable): the job's software, whose files are left out
+ * @task_values: (nullable): from inf_array_list_values()
+ * @aliases: (element-type filename): other paths by which the job must reach its inputs
+ */
+typedef struct
+{
+  const InfJobSpec *spec;
+  const InfManifest *manifest;
+  const InfInputNames *names;
+  GPtrArray *task_values;
+  GPtrArray *aliases;
+  InfLinkFunc decide_link;
+  gpointer user_data;
+} InfScanRequest;
+
+InfInputScan *inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error);
+gboolean inf_input_scan_count (const InfScanRequest *request, guint *ret_n_files,
+                               guint64 *ret_size_bytes, GError **error);
+void inf_input_scan_measure (const InfJobSpec *spec, const char *path, guint *ret_n_files,
+                             guint64 *ret_size_bytes);
 char **inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths);
 void inf_input_scan_free (InfInputScan *scan);
 

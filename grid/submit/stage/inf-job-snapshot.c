@@ -8,7 +8,6 @@
 #include "grid/lease/inf-stored-list.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"
-#include "grid/submit/stage/inf-input-scan.h"
 #include "grid/submit/stage/inf-stored-output.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -328,11 +327,11 @@ join_values (const GPtrArray *values)
 /**
  * inf_job_snapshot_take:
  * @spec: a valid job description; receives the inputs that were skipped
- * @manifest: (nullable): the job's software, whose files are left out
+ * @scan: from inf_file_choice_make(); loses its `task_paths`
  * @pins: keeps the copies in the store; it gains entries even on failure
  * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
  * @copy: (nullable): reports progress, and can cancel the operation
- * @error: as inf_input_scan_run(); #INF_ERROR_TOO_LARGE if the disk is full
+ * @error: from reading a file; #INF_ERROR_TOO_LARGE if the disk is full
  *
  * Copies the job's programs and inputs to the store, and caches them for later snapshots. Blocks
  * until the copies are on disk.
@@ -340,15 +339,10 @@ join_values (const GPtrArray *values)
  * Returns: (transfer full) (nullable): the snapshot
  */
 InfJobSnapshot *
-inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJobContext *context,
+inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext *context,
                        InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy, GError **error)
 {
   gint64 now_unix_us = g_get_real_time ();
-  g_autoptr (InfInputScan) scan
-      = inf_input_scan_run (spec, manifest, context->provenance, copy, error);
-
-  if (!scan)
-    return NULL;
   g_autoptr (InfJobSnapshot) snapshot = inf_record_new (&snapshot_type);
   inf_file_list_unref (snapshot->files);
   g_free (snapshot->program_path);
@@ -403,7 +397,7 @@ inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest, const InfJ
   inf_set_string (&spec->git_head, inf_work_tree_read_head (inf_job_spec_get_working_dir (spec)));
   spec->divided_bytes = scan->divided_bytes;
   spec->n_skipped = scan->skipped->len;
-  spec->n_skipped_named = scan->n_skipped_visible;
+  spec->n_skipped_named = scan->n_skipped_named;
   return g_steal_pointer (&snapshot);
 }
 

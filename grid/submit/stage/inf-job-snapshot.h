@@ -4,6 +4,7 @@
 #include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
 #include "grid/software/inf-software.h"
+#include "grid/submit/stage/inf-input-scan.h"
 #include "libinfinity/spec/inf-file-list.h"
 
 /* The largest input file that is copied to the store at submission. Larger inputs are only
@@ -64,7 +65,7 @@ typedef struct
   GBytes *saved_software; /* the InfObject of each copied file, to pin it without the manifest */
 } InfJobSnapshot;
 
-InfJobSnapshot *inf_job_snapshot_take (InfJobSpec *spec, const InfManifest *manifest,
+InfJobSnapshot *inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan,
                                        const InfJobContext *context, InfStorePins *pins,
                                        guint64 max_copy_bytes, InfCopy *copy, GError **error);
 

@@ -83,7 +83,7 @@ advise_environment (const Query *query, const InfManifest *sent, const char *pro
 {
   g_autofree char *path
       = g_canonicalize_filename (program, inf_job_spec_get_working_dir (query->spec));
-  g_autofree char *prefix = inf_prefix_dup_users_own (query->context->provenance, path);
+  g_autofree char *prefix = inf_prefix_dup_environment (path);
 
   if (!prefix || inf_manifest_resolve (sent, path) || !g_utf8_validate (prefix, -1, NULL))
     return;
@@ -116,13 +116,14 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           advise_environment (query, sent, missing.name, repair);
           continue;
         }
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
-          query->spec, package_db, query->context->provenance, &missing, &path, query->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (query->spec, package_db, NULL,
+                                                             &missing, &path, query->copy, error);
       if (!paths)
         return FALSE;
 
       g_autofree char *label = inf_missing_describe (&missing);
-      if (path && !inf_manifest_resolve (sent, path) && !inf_script_is_input (query->spec, path))
+      if (path && !inf_manifest_resolve (sent, path)
+          && !inf_job_spec_sends_path (query->spec, path))
         {
           char *package = inf_software_finder_dup_owner (query->context->software_finder, path);
           Found found = { *item, g_steal_pointer (&label), g_steal_pointer (&path), package };

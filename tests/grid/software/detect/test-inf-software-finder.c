@@ -84,7 +84,7 @@ set_with (Fixture *f, const char *names)
 static GError *
 try_to_find (Fixture *f, const char *program, InfCopy *progress)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
   const char *programs[] = { expand (f, program), NULL };
   GError *error = NULL;
 
@@ -502,7 +502,7 @@ test_sends_overriding_modules (Fixture *f, gconstpointer data)
 static void
 retry (Fixture *f, const char *items)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
   g_auto (GStrv) added = g_strsplit (items, ",", -1);
   g_autoptr (GError) error = NULL;
 
@@ -796,7 +796,7 @@ static void
 test_finds_owners (Fixture *f, gconstpointer data)
 {
   install (f, "app", "installed", "Section: x");
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
   assert_owner (f, finder, "@/p/app", "app");
   assert_owner (f, finder, "@/home/secret", NULL);
 

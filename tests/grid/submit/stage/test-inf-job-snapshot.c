@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "grid/submit/stage/inf-file-choice.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-job-stager.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -81,13 +82,46 @@ add_input (Fixture *fixture, const char *name, const char *relative)
   inf_job_spec_add_input (fixture->spec, name, path);
 }
 
+static InfInputScan *
+choose_files (Fixture *fixture, GError **error)
+{
+  fixture->spec->no_software = TRUE;
+  fixture->context.state_dir = fixture->dir;
+  g_autoptr (InfFileChoice) choice
+      = inf_file_choice_make (fixture->spec, &fixture->context, NULL, fixture->copy, error);
+
+  return choice ? g_steal_pointer (&choice->scan) : NULL;
+}
+
+static gboolean
+keep_link (const char *link, const char *real, InfLinkUse use, gpointer user_data)
+{
+  return TRUE;
+}
+
+static InfInputScan *
+scan_beside_software (Fixture *fixture, GError **error)
+{
+  g_autoptr (InfInputNames) names = inf_input_names_new (fixture->spec, NULL);
+  g_autoptr (GPtrArray) aliases = g_ptr_array_new ();
+  const InfScanRequest request
+      = { fixture->spec, fixture->manifest, names, NULL, aliases, keep_link };
+
+  inf_set_strv (&fixture->spec->chosen_inputs, g_new0 (char *, 1));
+  return inf_input_scan_run (&request, fixture->copy, error);
+}
+
 /* Returns: (transfer full) (nullable): the encoded snapshot */
 static GBytes *
 take (Fixture *fixture, GError **error)
 {
-  g_autoptr (InfJobSnapshot) snapshot
-      = inf_job_snapshot_take (fixture->spec, fixture->manifest, &fixture->context, fixture->pins,
-                               MAX_COPY_BYTES, fixture->copy, error);
+  g_autoptr (InfInputScan) scan
+      = fixture->manifest ? scan_beside_software (fixture, error) : choose_files (fixture, error);
+
+  if (!scan)
+    return NULL;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
+      fixture->spec, scan, &fixture->context, fixture->pins, MAX_COPY_BYTES, fixture->copy, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }

@@ -1,0 +1,7 @@
+#pragma once
+
+#include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/views/inf-plan-view.h"
+
+char *inf_job_question_list_offers (const GPtrArray *offers, gboolean is_approved);
+gboolean inf_job_question_resolve (const InfJobSpec *spec, GError **error);

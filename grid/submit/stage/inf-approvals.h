@@ -1,0 +1,30 @@
+#pragma once
+
+#include "libinfinity/views/inf-plan-view.h"
+
+/**
+ * InfApprovals:
+ * @file: where they are saved. Removing it withdraws them
+ * @was_sent: whether this node has sent the project before
+ * @inputs: (array zero-terminated=1): the real paths that the project's jobs may get and change
+ * @software: (array zero-terminated=1): those that they may get software from
+ *
+ * The user's answers for one project. They don't apply to a later folder of the same name. All
+ * functions block, and are thread-safe.
+ */
+typedef struct
+{
+  char *file;
+  gboolean was_sent;
+  char **inputs;
+  char **software;
+} InfApprovals;
+
+InfApprovals *inf_approvals_load (const char *state_dir, const char *project);
+void inf_approvals_free (InfApprovals *self);
+
+gboolean inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *offers,
+                            GError **error);
+gboolean inf_approvals_mark_sent (const char *state_dir, const char *project, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfApprovals, inf_approvals_free)

@@ -1,0 +1,33 @@
+#pragma once
+
+#include "grid/inf-job-context.h"
+#include "grid/submit/stage/inf-input-scan.h"
+
+/**
+ * InfFileChoice:
+ * @software: (nullable): the job's software environment
+ * @scan: its inputs
+ * @offers: (element-type InfOfferView): the paths that need the user's approval, with or without it
+ * @approval_file: as in #InfApprovals
+ *
+ * The user's files that a job gets. Nothing else may add a path to a job, except packages.
+ */
+typedef struct
+{
+  InfSoftware *software;
+  InfInputScan *scan;
+  GPtrArray *offers;
+  char *approval_file;
+} InfFileChoice;
+
+InfFileChoice *inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context,
+                                     const char *const *added, InfCopy *copy, GError **error);
+void inf_file_choice_free (InfFileChoice *self);
+
+void inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec);
+gboolean inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
+                                 const InfJobContext *context, GError **error);
+gboolean inf_file_choice_count (InfJobSpec *spec, const InfJobContext *context,
+                                InfInputCheck *check, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileChoice, inf_file_choice_free)

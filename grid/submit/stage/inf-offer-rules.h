@@ -1,0 +1,13 @@
+#pragma once
+
+#include "grid/submit/stage/inf-input-names.h"
+
+/* The rules for the paths that a job names, but that are not among its inputs. See "What a job
+ * gets" in docs/concepts/jobs.md. A @real is the path of the mention without symbolic links. All
+ * functions block. */
+
+gboolean inf_mention_is_direct (const InfMention *mention, const InfJobSpec *spec);
+gboolean inf_mention_is_sent_unasked (const InfMention *mention, const char *real,
+                                      const InfJobSpec *spec, const InfInputNames *names);
+gboolean inf_mention_may_be_offered (const InfMention *mention, const char *real,
+                                     const InfJobSpec *spec);
