@@ -1,7 +1,7 @@
 #include "results/inf-output-rule.h"
 
-/* Decides what happens when two versions of a file meet: in an array's result, in the inputs of a
- * dependent job, or in the user's folder. Nothing here performs I/O. */
+/* Decides what happens when two versions of a file meet: in an array's result, or in the user's
+ * folder. Nothing here performs I/O. */
 
 /* Returns whether a submission has read the user's file at the path of @input (nullable). Other
  * inputs have a write mode. A host chose their name and content, so they prove nothing about a

@@ -187,8 +187,8 @@ inf_provenance_add_delivered (InfProvenance *self, const char *directory, const 
 }
 
 /* Returns: whether a job wrote any file of this size; %TRUE after an error */
-gboolean
-inf_provenance_may_have_size (InfProvenance *self, gint64 size_bytes)
+static gboolean
+may_have_size (InfProvenance *self, gint64 size_bytes)
 {
   if (!self)
     return FALSE;
@@ -248,7 +248,7 @@ inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_pl
 
   if (!self || stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size == 0)
     return FALSE;
-  gboolean is_recorded = inf_provenance_may_have_size (self, info.st_size)
+  gboolean is_recorded = may_have_size (self, info.st_size)
                          && (!identify (path, &object) || may_have_output (self, &object, places));
   if (!is_recorded && !inf_provenance_is_delivered (self, path))
     return FALSE;

@@ -41,7 +41,6 @@ gboolean inf_provenance_is_scratch (InfProvenance *self, const char *path,
                                     const InfObject *content);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places);
-gboolean inf_provenance_may_have_size (InfProvenance *self, gint64 size_bytes);
 GHashTable *inf_provenance_list_delivered (InfProvenance *self, const char *directory);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);

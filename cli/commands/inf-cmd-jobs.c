@@ -203,8 +203,10 @@ run_tasks (char **arguments, GError **error)
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) rows
       = jobs ? list_rows (jobs, arguments[0], opt_failed ? "failed" : "", error) : NULL;
+  const char *if_empty
+      = opt_failed ? "No task has failed." : "The array gets its tasks after its dependencies.";
 
-  return rows ? inf_list_print (inf_array_task_columns, "index", rows, "No task has failed.", error)
+  return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
               : INF_EXIT_FAILURE;
 }
 

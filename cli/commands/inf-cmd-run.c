@@ -347,8 +347,8 @@ check_plan (InfJobSpec *spec, GError **error)
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
       return NULL;
     }
-  spec->has_max_cost = TRUE;
-  spec->max_cost_ucredits = plan->worst_case;
+  spec->has_max_cost = !plan->lists_tasks_later;
+  spec->max_cost_ucredits = spec->has_max_cost ? plan->worst_case : 0;
   return !spec->is_attached || confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
 }
 

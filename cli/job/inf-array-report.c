@@ -34,7 +34,10 @@ inf_array_report_progress (const InfJobView *job)
   GString *text = g_string_new (NULL);
   g_autofree char *left = inf_quantity_format_duration (MAX (array->left_us, G_USEC_PER_SEC));
 
-  g_string_printf (text, "%u of %u done", array->n_done, array->n_tasks);
+  if (array->n_tasks == 0)
+    g_string_assign (text, "none yet; they are listed after the job's dependencies");
+  else
+    g_string_printf (text, "%u of %u done", array->n_done, array->n_tasks);
   if (array->n_failed > 0)
     g_string_append_printf (text, ", %u failed", array->n_failed);
   if (array->n_cancelled > 0)

@@ -37,6 +37,12 @@ add_input (InfJobSpec *spec, const char *name, const char *path, GError **error)
   return TRUE;
 }
 
+static gboolean
+check_input (const InfJobSpec *spec, const char *path, GError **error)
+{
+  return inf_local_path_may_appear (spec, path) || inf_local_path_check_input (path, error);
+}
+
 /**
  * inf_job_inputs_split:
  * @text: the FILE[=NAME] argument of --input; "." means the contents of the current directory
@@ -76,8 +82,7 @@ inf_job_inputs_add (InfJobSpec *spec, char **given, const char *top, GError **er
       g_autofree char *usual
           = top ? inf_job_folder_name_input (top, path) : g_path_get_basename (path);
 
-      if (!inf_local_path_check_input (path, error)
-          || !add_input (spec, name ?: usual, path, error))
+      if (!check_input (spec, path, error) || !add_input (spec, name ?: usual, path, error))
         return FALSE;
     }
   for (guint i = 0, n_given = spec->inputs->len; i < listed->len; i++)
@@ -86,7 +91,7 @@ inf_job_inputs_add (InfJobSpec *spec, char **given, const char *top, GError **er
       g_autofree char *path = inf_local_path_make_absolute (input->path);
 
       if (!find_input (spec, input->name, n_given)
-          && (!inf_local_path_check_input (input->path, error)
+          && (!check_input (spec, input->path, error)
               || !add_input (spec, input->name, path, error)))
         return FALSE;
     }
@@ -127,13 +132,11 @@ send_file (InfJobSpec *spec, char **argument, int offset, GError **error)
   g_autofree char *path = inf_local_path_make_absolute (written),
                   *name = g_path_get_basename (path);
 
-  if (g_str_equal (written, "-") || (spec->after[0] && !g_file_test (path, G_FILE_TEST_EXISTS)))
+  if (g_str_equal (written, "-"))
     return TRUE;
-  /* An earlier job's output replaces the file only if that keeps its path. */
-  g_autofree char *dir = spec->after[0] ? inf_local_path_dup_current_dir () : NULL;
-  if (dir && *dir && inf_path_is_within (path, dir))
-    inf_set_string (&name, inf_job_folder_name_input (dir, path));
-  if (!inf_local_path_check_file (written, R_OK, error) || !add_input (spec, name, path, error))
+  if (!inf_local_path_may_appear (spec, path) && !inf_local_path_check_file (written, R_OK, error))
+    return FALSE;
+  if (!add_input (spec, name, path, error))
     return FALSE;
   inf_set_string (argument, g_strdup_printf ("%.*s%s", offset, *argument, name));
   return TRUE;

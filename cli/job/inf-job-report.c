@@ -54,7 +54,7 @@ format_progress (gconstpointer record)
   const InfJobView *job = record;
   g_autoptr (GVariant) fraction = g_variant_ref_sink (g_variant_new_double (job->progress));
 
-  if (job->is_array)
+  if (job->is_array && job->array.n_tasks > 0)
     return g_strdup_printf ("%u/%u", job->array.n_done, job->array.n_tasks);
   if (job->workflow.n_steps > 0)
     return inf_step_counts_describe (
@@ -255,10 +255,11 @@ format_rate (const InfPlanView *plan)
   g_autofree char *rate = inf_credits_format_exact ((gint64)MIN (plan->price, G_MAXINT64));
   /* These jobs get whichever hosts become free. */
   gboolean is_estimate = plan->n_tasks > 0 || plan->is_busy;
+  gboolean is_each = plan->n_tasks > 1 || plan->lists_tasks_later;
 
   if (plan->price == 0)
     return g_strdup (is_estimate && plan->worst_case > 0 ? "at the hosts' prices" : "for free");
-  return g_strdup_printf ("%sat %s%s %s per second", plan->n_tasks > 1 ? "each " : "",
+  return g_strdup_printf ("%sat %s%s %s per second", is_each ? "each " : "",
                           is_estimate ? "about " : "", rate, inf_credits_get_unit (rate));
 }
 
@@ -269,6 +270,8 @@ format_plan (const InfPlanView *plan, gboolean shows_slots)
   g_autofree char *rate = format_rate (plan);
   g_auto (GStrv) hosts = g_new0 (char *, plan->hosts->len + 1);
 
+  if (plan->lists_tasks_later)
+    return g_strdup_printf ("a task for each file or line that exists by then, %s", rate);
   if (plan->n_tasks > 0)
     return g_strdup_printf ("%u task%s, %s", plan->n_tasks, plan->n_tasks == 1 ? "" : "s", rate);
   for (guint i = 0; i < plan->hosts->len; i++)
@@ -463,7 +466,12 @@ inf_job_report_retry (const InfJobView *job)
 
   inf_terminal_message ("Retrying %sjob %s.",
                         job->is_array ? "the failed and cancelled tasks of " : "", name);
-  if (!job->is_refreshed)
+  g_autofree char *reason = inf_text_make_safe (job->reason);
+  if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))
+    inf_terminal_message ("Warning: %s.", reason);
+  else if (inf_cause_is (job->cause, INF_CAUSE_AWAITING_JOB))
+    inf_terminal_message ("It starts once its dependencies are met.");
+  else if (!job->is_refreshed)
     inf_terminal_message ("It keeps its earlier input files. To change them, submit a new job.");
   else if (!changed)
     inf_terminal_message ("No input files have changed.");
@@ -736,8 +744,9 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
                           plan->is_busy ? ", when other jobs end" : "", inputs);
   else
     inf_terminal_message ("The job cannot start now: %s.%s", text, inputs);
-  inf_terminal_message ("Time limit: %s%s. It costs at most %s in total.", limit,
-                        is_array ? " per task" : "", most);
+  inf_terminal_message ("Time limit: %s%s. It costs at most %s %s.", limit,
+                        is_array ? " per task" : "", most,
+                        plan->lists_tasks_later ? "per task" : "in total");
   if (software)
     inf_terminal_message ("Software: %s.", safe);
   print_plan_warnings (plan);
@@ -764,6 +773,8 @@ inf_job_report_running (const InfPlanView *plan, const InfJobView *job)
   actual.worst_case = job->worst_case;
   actual.is_possible = TRUE;
   actual.is_busy = FALSE;
+  actual.n_tasks = plan->lists_tasks_later ? job->array.n_tasks : plan->n_tasks;
+  actual.lists_tasks_later = FALSE;
   actual.has_separate_folders &= actual.hosts->len > 1;
   g_autofree char *text = format_plan (&actual, FALSE);
   g_autofree char *inputs = format_inputs (plan);
@@ -812,7 +823,7 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
     inf_terminal_message ("Submitted %s %s %s.%s", name, plan->n_tasks > 0 ? "with" : "to", text,
                           inputs);
   print_plan_warnings (plan);
-  if (plan->is_possible && plan->n_tasks > 0)
+  if (plan->is_possible && plan->n_tasks > 0 && !has_dependencies)
     print_unattended (plan, job);
   if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))
     inf_terminal_message ("Warning: %s.", reason);

@@ -1,5 +1,8 @@
 #include "cli/job/inf-local-path.h"
 
+#include "cli/inf-list.h"
+#include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -41,6 +44,21 @@ inf_local_path_check_encoding (const char *path, GError **error)
   g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_INVAL,
                "the path '%s' is not valid UTF-8; rename the folder", shown);
   return FALSE;
+}
+
+/* Returns: whether @path is missing, but a job that @spec depends on may create it. Says so,
+ *   because a typo would otherwise be noticed only when that job has ended */
+gboolean
+inf_local_path_may_appear (const InfJobSpec *spec, const char *path)
+{
+  if (!spec->after[0] || !g_utf8_validate (path, -1, NULL))
+    return FALSE;
+  if (access (path, F_OK) == 0 || errno != ENOENT)
+    return FALSE;
+  g_autofree char *safe = inf_text_make_safe (path);
+  if (!inf_list_options.is_quiet)
+    inf_terminal_message ("'%s' does not exist yet; an earlier job must create it.", safe);
+  return TRUE;
 }
 
 /* Checks the file here so that a wrong path is reported at once. infinityd reads it only later,

@@ -144,6 +144,8 @@ find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GEr
     return g_strdup (program);
   else if (!(absolute = find_in_path (spec, program, error)))
     return NULL;
+  if (inf_local_path_may_appear (spec, absolute))
+    return g_steal_pointer (&absolute);
   if (inf_local_path_check_file (absolute, spec->is_script ? R_OK : R_OK | X_OK, &problem))
     return g_steal_pointer (&absolute);
   if (problem->code == G_FILE_ERROR_ACCES && access (absolute, R_OK) == 0)

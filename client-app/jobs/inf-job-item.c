@@ -88,7 +88,7 @@ inf_job_item_format_reason (InfJobItem *self)
   gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host;
   char *text;
 
-  if (job->is_array && !is_queued
+  if (job->array.n_tasks > 0 && !is_queued
       && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
     return format_counts (&job->array);
   if (job->is_workflow

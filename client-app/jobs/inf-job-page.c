@@ -72,7 +72,7 @@ static gboolean
 update_details (gpointer user_data)
 {
   InfJobPage *self = user_data;
-  gboolean has_tasks = self->job->view.is_array && !self->job->is_removed;
+  gboolean has_tasks = self->job->view.array.n_tasks > 0 && !self->job->is_removed;
 
   gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
   if (has_tasks && !adw_bin_get_child (self->tasks))

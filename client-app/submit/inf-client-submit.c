@@ -702,7 +702,7 @@ submit (InfClientSubmit *self)
     inf_recent_projects_add (self->settings, project);
   spec->wait_for_hosts |= self->plan->text.queues;
   spec->no_wait &= !self->plan->text.queues;
-  spec->has_max_cost = TRUE;
+  spec->has_max_cost = !self->plan->text.lists_tasks_later;
   spec->max_cost_ucredits = self->plan->text.max_cost_ucredits;
   self->submitted_form = self->draft->form;
   self->submitting = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));

@@ -25,6 +25,7 @@ static const InfField fields[] = {
   { "is-outdated", INF_BOOLEAN (InfPlanText, is_outdated) },
   { "available", INF_STRING (InfPlanText, available) },
   { "matches", INF_STRING (InfPlanText, matches) },
+  { "tasks-later", INF_BOOLEAN (InfPlanText, lists_tasks_later) },
   { "max-cost", INF_UINT64 (InfPlanText, max_cost_ucredits) },
 };
 static const InfRecordType text_type = { "plan text", INF_FIELDS (InfPlanText, fields) };
@@ -76,6 +77,8 @@ describe_tasks (const InfPlanView *plan)
 {
   g_autofree char *count = inf_ui_format_count (plan->n_tasks);
 
+  if (plan->lists_tasks_later)
+    return g_strdup (_ ("The job will start when other jobs end"));
   return g_strdup_printf (plan->is_busy
                               ? ngettext ("Runs %s task when other jobs end",
                                           "Runs %s tasks when other jobs end", plan->n_tasks)
@@ -278,6 +281,7 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
                        .matches = matches,
                        .warning = warning,
                        .available = self->text.available,
+                       .lists_tasks_later = plan->lists_tasks_later,
                        .max_cost_ucredits = plan->worst_case };
 
   if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))

@@ -18,12 +18,13 @@ typedef struct
   const char *button_value;
   gboolean invites; /* whether that button invites nodes */
   gboolean can_run;
-  gboolean queues;           /* whether the job would wait for nodes */
-  guint n_nodes;             /* how many the job asks for or gets */
-  gboolean is_outdated;      /* the job was edited, and is being planned again */
-  const char *available;     /* what the grid has free */
-  guint64 max_cost_ucredits; /* the worst case, which binds the job */
-  const char *matches;       /* the number of files of an array and its first command, or empty */
+  gboolean queues;            /* whether the job would wait for nodes */
+  guint n_nodes;              /* how many the job asks for or gets */
+  gboolean is_outdated;       /* the job was edited, and is being planned again */
+  const char *available;      /* what the grid has free */
+  gboolean lists_tasks_later; /* as in #InfPlanView */
+  guint64 max_cost_ucredits;  /* the worst case, which binds the job */
+  const char *matches;        /* the number of files of an array and its first command, or empty */
 } InfPlanText;
 
 /**

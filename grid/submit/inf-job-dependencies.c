@@ -1,16 +1,22 @@
 #include "grid/submit/inf-job-dependencies.h"
 
-#include "grid/submit/stage/inf-job-handover.h"
+#include "grid/submit/collect/inf-job-delivery.h"
+#include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-dependency.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-result-path.h"
 
 #include <string.h>
 
-/* Holds a job until the jobs in its spec's `after` have ended, adds their outputs to its snapshot,
- * and releases it. A job can only name older ones, so there are no cycles. */
+/* Holds a job until the jobs in its spec's `after` have ended. It then reads their outputs from
+ * the user's folders, so `afterok` also requires that they have arrived there. A job can only name
+ * older ones, so there are no cycles. */
 
 #define AWAITED_KEY "awaited-jobs"
+/* A cause has little space, and a truncated command would be wrong. */
+#define MAX_NAMES_BYTES 400
 
-/* Returns whether @name has the form JOB_INDEX, for a job with several tasks. */
+/* Returns whether @name has the form JOB_INDEX, for an array. */
 static gboolean
 names_task (InfJobStore *store, const char *name)
 {
@@ -19,7 +25,7 @@ names_task (InfJobStore *store, const char *name)
       = end && g_ascii_isdigit (end[1]) ? g_strndup (name, (gsize)(end - name)) : NULL;
   g_autoptr (InfJob) job = start ? inf_job_store_get (store, start, NULL) : NULL;
 
-  return job && job->spec->n_tasks > 1;
+  return job && inf_job_is_array (job);
 }
 
 /**
@@ -65,8 +71,9 @@ inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **err
   return TRUE;
 }
 
-static gboolean
-is_held (InfJobRunner *runner)
+/* Returns: whether the job of @runner has not been released, and still can be */
+gboolean
+inf_job_dependencies_is_held (InfJobRunner *runner)
 {
   return runner->driver->job->is_held && runner->driver->job->state == INF_JOB_QUEUED
          && !runner->driver->is_suspended;
@@ -81,16 +88,71 @@ report (InfJobRunner *runner, InfCauseCode code, const char *other, const char *
                          &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY, .no_hosts.cause = &cause });
 }
 
-/* Fails the held job if it depends on another end of the finished job @earlier. */
+/* Returns whether @spec waits for the job @id with `afterok`. */
+static gboolean
+requires_success (const InfJobSpec *spec, const char *id)
+{
+  for (char **item = spec->after; *item; item++)
+    if (g_str_equal (inf_dependency_get_job (*item), id) && !inf_dependency_is_met (*item, FALSE))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: (transfer full): the command that copies all outputs of @job to @folder */
+static char *
+format_export (const InfJob *job, const char *folder)
+{
+  g_autofree char *quoted = g_shell_quote (folder);
+
+  return g_strdup_printf ("infinity results %s --to %s", job->name, quoted);
+}
+
+/* Returns: (transfer full): how to deliver the @pending outputs of @earlier, and then start @job */
+static char *
+describe_pending (const InfJob *job, const InfJob *earlier, char **pending)
+{
+  g_autofree char *export = format_export (earlier, earlier->spec->to ?: "DIR");
+  g_autoptr (GString) names = g_string_new (" --");
+
+  /* A host has chosen these names, and the user pastes them into a shell. */
+  for (char **path = pending; *path; path++)
+    {
+      g_autofree char *quoted = g_shell_quote (*path);
+
+      g_string_append_printf (names, " %s", quoted);
+    }
+  if (g_str_equal (pending[0], INF_JOB_ALL_OUTPUTS))
+    g_string_truncate (names, 0);
+  else if (names->len > MAX_NAMES_BYTES
+           || g_strv_contains ((const char *const *)pending, INF_JOB_ALL_OUTPUTS))
+    g_string_assign (names, " FILE…");
+  return g_strdup_printf ("some of its outputs were withheld or not delivered (see 'infinity job "
+                          "show %s'); if you trust them, run \"%s --force%s\", and then "
+                          "'infinity job retry %s'",
+                          earlier->name, export, names->str, job->name);
+}
+
+/* Fails the held job if it depends on another end of the finished job @earlier, or on outputs that
+ * the user does not have. */
 static gboolean
 check_end (InfJobRunner *runner, const InfJob *earlier)
 {
+  const InfJob *job = runner->driver->job;
+  const InfJobDelivery *delivery = &earlier->delivery;
   gboolean has_conflict
-      = earlier->delivery.had_conflict
-        && (earlier->delivery.has_lost_outputs || earlier->delivery.undelivered[0]);
+      = delivery->had_conflict && (delivery->has_lost_outputs || delivery->undelivered[0]);
   gboolean is_ok = earlier->state == INF_JOB_DONE && !has_conflict;
+  g_auto (GStrv) pending = inf_job_delivery_list_pending (earlier);
+  gboolean lacks_outputs = earlier->state == INF_JOB_DONE && pending[0];
 
-  for (char **item = runner->driver->job->spec->after; *item; item++)
+  if (lacks_outputs && requires_success (job->spec, earlier->id_text))
+    {
+      g_autofree char *detail = describe_pending (job, earlier, pending);
+
+      report (runner, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, detail);
+      return FALSE;
+    }
+  for (char **item = job->spec->after; *item; item++)
     if (g_str_equal (inf_dependency_get_job (*item), earlier->id_text)
         && !inf_dependency_is_met (*item, is_ok))
       {
@@ -104,64 +166,18 @@ check_end (InfJobRunner *runner, const InfJob *earlier)
   return TRUE;
 }
 
+/* `afterany` and `afternotok` accept a job whose outputs are incomplete. */
 static void
-handover_free (gpointer data)
+warn_of_pending (InfJobRunner *runner, const InfJob *earlier)
 {
-  g_autofree InfJobHandover *handover = data;
+  g_auto (GStrv) pending = inf_job_delivery_list_pending (earlier);
 
-  inf_record_unref (handover->spec);
-  g_ptr_array_unref (handover->earlier);
-  g_bytes_unref (handover->snapshot);
-  inf_store_pins_free (handover->pins);
-  g_ptr_array_unref (handover->warnings);
-}
-
-static void
-on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfJobRunner) runner = user_data;
-  InfJobHandover *handover = g_task_get_task_data (G_TASK (result));
-  InfJob *job = runner->driver->job;
-  g_autoptr (GError) error = NULL;
-
-  if (!is_held (runner))
+  if (!pending[0])
     return;
-  if (!g_task_propagate_boolean (G_TASK (result), &error)
-      || !inf_job_store_put_inputs (runner->driver->job_store, job->id_text, handover->snapshot,
-                                    &error))
-    {
-      report (runner, INF_CAUSE_DEPENDENCY_FAILED, handover->current->name, error->message);
-      return;
-    }
-  inf_result_writer_set_inputs (runner->driver->result_writer, &job->run,
-                                g_steal_pointer (&handover->pins));
-  for (guint i = 0; i < handover->warnings->len; i++)
-    inf_job_program_announce (runner->program, handover->warnings->pdata[i]);
-  inf_job_driver_handle (runner->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
-}
-
-static void
-hand_over (InfJobRunner *runner, GPtrArray *earlier)
-{
-  const InfJob *job = runner->driver->job;
-  const InfJobContext *context = runner->driver->context;
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_handed_over, g_object_ref (runner));
-  GError *error = NULL;
-  const InfJobHandover handover = {
-    .spec = inf_record_ref (job->spec),
-    .earlier = g_ptr_array_ref (earlier),
-    .snapshot = inf_job_store_get_inputs (runner->driver->job_store, job->id_text, &error),
-    .pins = inf_store_pins_new (context->store),
-    .warnings = g_ptr_array_new_with_free_func (g_free),
-    .current = earlier->pdata[0],
-  };
-
-  g_task_set_task_data (task, g_memdup2 (&handover, sizeof handover), handover_free);
-  report (runner, INF_CAUSE_AWAITING_JOB, handover.current->name, "reading its output files");
-  if (error)
-    g_task_return_error (task, error);
-  else
-    inf_job_handover_start (context->results, context->store, task);
+  g_autofree char *message = g_strdup_printf (
+      "warning: this job does not get the outputs of job %s that were withheld or not delivered",
+      earlier->name);
+  inf_job_program_announce (runner->program, message);
 }
 
 /* A job keeps its runner until its final state is on disk. */
@@ -171,45 +187,41 @@ has_ended (GHashTable *runners, const InfJob *job)
   return inf_job_is_finished (job) && !g_hash_table_contains (runners, job->id_text);
 }
 
-/* Looks up the job's dependencies and, once those have ended, theirs. */
-static void
+/* Looks up the job's dependencies, and adds those that have not ended to @awaited.
+ *
+ * Returns: whether all are met */
+static gboolean
 review (GHashTable *runners, InfJobRunner *runner, GPtrArray *awaited)
 {
-  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
-  g_autoptr (GPtrArray) earlier = inf_record_list_new ();
-  const InfJob *job = runner->driver->job;
+  g_autoptr (GPtrArray) ended = inf_record_list_new ();
 
-  for (guint i = 0; i <= earlier->len && awaited->len == 0; i++)
+  for (char **item = runner->driver->job->spec->after; *item; item++)
     {
-      const InfJob *later = i == 0 ? job : earlier->pdata[i - 1];
-      /* A job that never started passes nothing on, and the snapshot has what an old one left. */
-      gboolean is_needed
-          = i == 0 || (!later->is_held && later->ended_unix_us > job->submitted_unix_us);
+      const char *id = inf_dependency_get_job (*item);
+      g_autoptr (GError) error = NULL;
+      InfJob *earlier = inf_job_runner_find_job (runners, runner->driver->job_store, id, &error);
 
-      for (char **item = later->spec->after; *item; item++)
+      if (!earlier)
         {
-          const char *id = inf_dependency_get_job (*item);
-          g_autoptr (GError) error = NULL;
-
-          if (!g_hash_table_add (seen, (char *)id))
-            continue;
-          g_autoptr (InfJob) found
-              = inf_job_runner_find_job (runners, runner->driver->job_store, id, &error);
-          if (!found && is_needed)
-            report (runner, INF_CAUSE_DEPENDENCY_FAILED, id,
-                    inf_error_is_not_found (error) ? "it was removed" : error->message);
-          else if (found && has_ended (runners, found) && check_end (runner, found))
-            g_ptr_array_add (earlier, g_steal_pointer (&found));
-          else if (is_needed)
-            g_ptr_array_add (awaited, g_steal_pointer (&found));
-          if (!is_held (runner))
-            return;
+          report (runner, INF_CAUSE_DEPENDENCY_FAILED, id,
+                  inf_error_is_not_found (error) ? "it was removed" : error->message);
+          return FALSE;
         }
+      gboolean is_over = has_ended (runners, earlier);
+      g_ptr_array_add (is_over ? ended : awaited, earlier);
+      if (is_over && !check_end (runner, earlier))
+        return FALSE;
     }
   if (awaited->len > 0)
-    report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
-  else
-    hand_over (runner, earlier);
+    {
+      report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
+      return FALSE;
+    }
+  for (guint i = 0; i < ended->len; i++)
+    warn_of_pending (runner, ended->pdata[i]);
+  report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)ended->pdata[0])->name,
+          "reading the input files");
+  return TRUE;
 }
 
 static gboolean
@@ -218,32 +230,179 @@ is_same_job (gconstpointer a, gconstpointer b)
   return g_str_equal (((const InfJob *)a)->id_text, ((const InfJob *)b)->id_text);
 }
 
-/* Call this for a watched @runner whenever any job has changed. */
-void
+/* Call this for a watched @runner whenever any job has changed.
+ *
+ * Returns: whether that has met the last dependency */
+gboolean
 inf_job_dependencies_update (GHashTable *runners, InfJob *changed, InfJobRunner *runner)
 {
   GPtrArray *awaited = g_object_get_data (G_OBJECT (runner), AWAITED_KEY);
   guint index;
 
-  if (!awaited || !is_held (runner) || !has_ended (runners, changed)
+  if (!awaited || !inf_job_dependencies_is_held (runner) || !has_ended (runners, changed)
       || !g_ptr_array_find_with_equal_func (awaited, changed, is_same_job, &index)
       || !check_end (runner, changed))
-    return;
-  g_ptr_array_remove_index (awaited, index);
+    return FALSE;
+  /* The list may name a job more than once. */
+  do
+    g_ptr_array_remove_index (awaited, index);
+  while (g_ptr_array_find_with_equal_func (awaited, changed, is_same_job, &index));
   if (awaited->len == 0)
-    review (runners, runner, awaited);
-  else if (index == 0)
-    report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
+    return review (runners, runner, awaited);
+  report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
+  return FALSE;
 }
 
-/* Releases or fails the job of the started @runner when that is due, if the job is held. */
-void
+/* If the job of the started @runner is held, makes it fail once a dependency cannot be met.
+ *
+ * Returns: whether it is held, and its dependencies are met already */
+gboolean
 inf_job_dependencies_watch (GHashTable *runners, InfJobRunner *runner)
 {
-  if (!is_held (runner))
-    return;
+  if (!inf_job_dependencies_is_held (runner))
+    return FALSE;
   GPtrArray *awaited = inf_record_list_new ();
   g_object_set_data_full (G_OBJECT (runner), AWAITED_KEY, awaited,
                           (GDestroyNotify)g_ptr_array_unref);
-  review (runners, runner, awaited);
+  return review (runners, runner, awaited);
+}
+
+/* Returns: (transfer full) (element-type InfJob): private copies of the jobs that @spec waits for
+ *   with `afterok` */
+GPtrArray *
+inf_job_dependencies_list_required (InfJobStore *store, const InfJobSpec *spec)
+{
+  GPtrArray *required = inf_record_list_new ();
+
+  for (char **item = spec->after; *item; item++)
+    {
+      if (inf_dependency_is_met (*item, FALSE))
+        continue;
+      InfJob *job = inf_job_store_get (store, inf_dependency_get_job (*item), NULL);
+      if (job)
+        g_ptr_array_add (required, job);
+    }
+  return required;
+}
+
+/* Returns whether the job @spec gets @folder (nullable), or something in it. */
+static gboolean
+reads_folder (const InfJobSpec *spec, const char *folder)
+{
+  if (!folder)
+    return FALSE;
+  g_autofree char *path = g_canonicalize_filename (folder, "/");
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (inf_path_is_within (((InfJobInput *)spec->inputs->pdata[i])->path, path))
+      return TRUE;
+  for (char **input = spec->chosen_inputs; input && *input; input++)
+    if (inf_path_is_within (*input, path))
+      return TRUE;
+  return inf_job_spec_sends_path (spec, path);
+}
+
+/* Returns whether the job @spec would look in vain for the outputs of @earlier. If it has nothing
+ * to do with the folder of @earlier, the dependency only orders the jobs. */
+static gboolean
+misses_destination (const InfJobSpec *spec, const InfJob *earlier)
+{
+  const char *to = earlier->spec->to;
+  const char *copied_to = earlier->delivery.copied_to;
+
+  if (!to && !copied_to)
+    return TRUE;
+  if (reads_folder (spec, to) || reads_folder (spec, copied_to))
+    return FALSE;
+  return earlier->spec->working_dir && inf_job_spec_sends_path (spec, earlier->spec->working_dir);
+}
+
+/* Returns whether the job path @path could have been delivered, and would be sent from there. */
+static gboolean
+is_visible_output (const char *path)
+{
+  return !inf_job_path_is_outside (path) && inf_job_delivery_is_visible (path);
+}
+
+static gboolean
+has_visible_output (const InfResultManifest *result)
+{
+  for (guint i = 0; i < result->outputs->len; i++)
+    {
+      const InfTreeEntry *output = inf_tree_get (result->outputs, i);
+
+      if (is_visible_output (inf_result_path_get_job_path (output->path)))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results, GError **error)
+{
+  gboolean is_elsewhere = misses_destination (spec, earlier);
+
+  if (!is_elsewhere && !earlier->delivery.has_lost_outputs)
+    return TRUE;
+  g_autoptr (InfResultManifest) result = inf_results_load (results, earlier->name, NULL);
+  /* The user has removed the result, and so has no use for it. */
+  if (!result)
+    return TRUE;
+  for (guint i = 0; earlier->delivery.has_lost_outputs && i < result->missing->len; i++)
+    {
+      const InfResultManifestMissing *file = result->missing->pdata[i];
+
+      if (is_visible_output (file->path))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "the output '%s' of job %s could not be retrieved; to go on without "
+                              "it, submit this job again with afterany",
+                              file->path, earlier->name);
+    }
+  if (!is_elsewhere || !has_visible_output (result))
+    return TRUE;
+  if (!inf_held_spec_reads_later (spec))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "an uploaded job cannot get the outputs of job %s; upload them with it, "
+                          "or use afterany if it only has to wait",
+                          earlier->name);
+  g_autofree char *export
+      = format_export (earlier, spec->working_dir ? inf_job_spec_get_project_dir (spec) : "DIR");
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "the outputs of job %s are not in a folder that this job gets; copy them "
+                        "with \"%s\", or use afterany if the job only has to wait",
+                        earlier->name, export);
+}
+
+/**
+ * inf_job_dependencies_check_results:
+ * @required: from inf_job_dependencies_list_required()
+ * @error: #INF_ERROR_INVALID
+ *
+ * Refuses the job @spec if it would run without outputs that were lost, or that were copied to no
+ * folder or another one. Blocks.
+ */
+gboolean
+inf_job_dependencies_check_results (const GPtrArray *required, const InfJobSpec *spec,
+                                    InfResults *results, GError **error)
+{
+  for (guint i = 0; i < required->len; i++)
+    if (!check_result (required->pdata[i], spec, results, error))
+      return FALSE;
+  return TRUE;
+}
+
+/* Lets the held job of @runner wait for hosts, or fails it with @error (nullable). */
+void
+inf_job_dependencies_release (InfJobRunner *runner, const GError *error)
+{
+  if (!error)
+    {
+      inf_job_driver_handle (runner->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
+      return;
+    }
+  /* The advice comes first, because a long message is truncated. */
+  g_autofree char *detail
+      = g_strdup_printf ("cannot start after its dependencies ('infinity job retry %s' tries "
+                         "again): %s",
+                         runner->driver->job->name, error->message);
+  report (runner, INF_CAUSE_NODE_FAILED, NULL, detail);
 }

@@ -15,6 +15,7 @@
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-log.h"
 #include "grid/submit/stage/inf-file-choice.h"
+#include "grid/submit/stage/inf-held-spec.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-retry-inputs.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -46,6 +47,8 @@ struct _InfJobQueue
   GHashTable *arrays;       /* job id text → InfArray, for those that are arrays */
   InfTaskTable *last_table; /* of a finished array, which clients read in many pages; or NULL */
   GPtrArray *waiters;       /* GTasks of pending cancel and stop calls */
+  GQueue due;               /* the InfJobRunner of held jobs whose dependencies are met */
+  InfCopy *releasing;       /* reads the files of the first of those; or NULL */
   guint stop_timer;         /* limits the wait for active jobs at shutdown */
 };
 
@@ -58,6 +61,7 @@ inf_job_queue_finalize (GObject *object)
 
   g_clear_handle_id (&self->stop_timer, g_source_remove);
   inf_dispatcher_free (self->dispatcher);
+  g_queue_clear_full (&self->due, g_object_unref);
   g_hash_table_unref (self->arrays);
   g_clear_pointer (&self->last_table, inf_task_table_free);
   g_hash_table_unref (self->runners);
@@ -193,10 +197,19 @@ complete_waiters (InfJobQueue *self)
     }
 }
 
+/* Stops reading the files of a job that was cancelled or suspended during its release. */
+static void
+check_release (InfJobQueue *self)
+{
+  if (self->releasing && !inf_job_dependencies_is_held (g_queue_peek_head (&self->due)))
+    inf_copy_cancel (self->releasing);
+}
+
 static void
 suspend_runner (InfJobQueue *self, InfJobRunner *runner)
 {
   inf_job_runner_suspend (runner);
+  check_release (self);
   g_hash_table_remove (self->arrays, runner->driver->run->id_text);
   g_hash_table_remove (self->runners, runner->driver->run->id_text);
 }
@@ -253,6 +266,7 @@ on_finished (InfJobDriver *driver, InfJobQueue *self)
 {
   Ending *ending = g_new0 (Ending, 1);
 
+  check_release (self);
   ending->jobs = g_object_ref (self);
   ending->job = inf_record_ref (driver->job);
   inf_db_when_saved (on_end_saved, ending);
@@ -275,10 +289,13 @@ on_batch_removed (InfArray *array, InfJobRunner *runner, InfJobQueue *self)
   g_signal_emit_by_name (self, "batch-ended");
 }
 
+static void release (InfJobQueue *self, InfJobRunner *runner);
+
 static void
 update_held_job (InfJobQueue *self, InfJob *changed, InfJobRunner *runner)
 {
-  inf_job_dependencies_update (self->runners, changed, runner);
+  if (inf_job_dependencies_update (self->runners, changed, runner))
+    release (self, runner);
 }
 
 static void
@@ -305,7 +322,8 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
     inf_array_resume (array);
   if (job->is_held)
     g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), runner, 0);
-  inf_job_dependencies_watch (self->runners, runner);
+  if (inf_job_dependencies_watch (self->runners, runner))
+    release (self, runner);
 }
 
 /**
@@ -447,7 +465,9 @@ typedef struct
   InfStorePins *pins;
   GBytes *snapshot;
   GBytes *task_values;
-  InfJob *job; /* a retry starts with this and the previous two */
+  InfJob *job;         /* a retry or release starts with this and the previous two */
+  GPtrArray *required; /* only for a release; see inf_job_dependencies_list_required() */
+  gboolean is_check;   /* the job will be held, and reads its files when it is released */
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 } Submission;
 
@@ -464,6 +484,7 @@ submission_free (gpointer data)
   g_clear_pointer (&submission->snapshot, g_bytes_unref);
   g_clear_pointer (&submission->task_values, g_bytes_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
+  g_clear_pointer (&submission->required, g_ptr_array_unref);
   g_free (submission);
 }
 
@@ -481,16 +502,18 @@ read_project (Submission *submission, GError **error)
   if (!choice || !inf_file_choice_commit (choice, spec, context, error))
     return NULL;
   InfSoftware *software = choice->software;
-  g_autoptr (InfJobSnapshot) snapshot
-      = inf_job_snapshot_take (spec, choice->scan, context, submission->pins,
-                               INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, error);
+  guint64 max_copy_bytes
+      = submission->is_check ? INF_JOB_SNAPSHOT_NO_INPUTS : INF_JOB_SNAPSHOT_MAX_COPY_BYTES;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
+      spec, choice->scan, context, submission->pins, max_copy_bytes, submission->copy, error);
   if (!snapshot
-      || (software
+      || (software && !submission->is_check
           && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
                                              submission->copy, error)))
     return NULL;
-  /* The files may have changed since they were counted. */
-  if (!submission->job && snapshot->task_values
+  /* The files may have changed since they were counted. A retry keeps its tasks. */
+  gboolean gets_tasks = !submission->is_check && (!submission->job || submission->required);
+  if (gets_tasks && snapshot->task_values
       && !inf_array_count_tasks (spec, snapshot->n_task_values, error))
     return NULL;
   spec->object = *(InfObject *)snapshot->programs->pdata[0];
@@ -498,9 +521,6 @@ read_project (Submission *submission, GError **error)
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
   g_bytes_unref (submission->task_values);
   submission->task_values = g_steal_pointer (&snapshot->task_values);
-  /* They are compared with the outputs of the earlier jobs. */
-  if (spec->each && spec->after[0])
-    snapshot->task_values = g_bytes_ref (submission->task_values);
   g_auto (GStrv) learned = inf_learned_software_load (
       inf_software_finder_get_cache_dir (context->software_finder), spec);
   snapshot->needs_copy = g_strv_contains ((const char *const *)learned, INF_MISSING_COPY_ITEM);
@@ -539,11 +559,67 @@ read_project_again (Submission *retry, GError **error)
   return NULL;
 }
 
+/* Reads the project with the job script in @saved (nullable). A check ignores missing files. */
+static InfJobSnapshot *
+read_adapted_project (Submission *submission, const InfJobSnapshot *saved, GError **error)
+{
+  InfJobSpec *spec = submission->spec;
+  g_autoptr (InfJobSpec) adapted = inf_record_copy (&inf_job_spec_stored_type, spec);
+  g_autofree char *script_folder = NULL;
+  InfJobSnapshot *snapshot = NULL;
+  gboolean has_script = TRUE;
+
+  if (saved)
+    has_script = inf_held_spec_use_saved_script (adapted, saved, submission->context->store,
+                                                 &script_folder, error);
+  if (has_script)
+    {
+      if (submission->is_check)
+        inf_held_spec_omit_missing (adapted);
+      inf_held_spec_swap_paths (spec, adapted);
+      snapshot = read_project (submission, error);
+      inf_held_spec_swap_paths (spec, adapted);
+    }
+  if (script_folder)
+    inf_tree_remove (script_folder, NULL);
+  return snapshot;
+}
+
+/* Returns: (transfer full): the snapshot for the release of a held job, or for its retry */
+static InfJobSnapshot *
+read_held_job (Submission *submission, GError **error)
+{
+  g_autoptr (InfJobSnapshot) saved = inf_job_snapshot_decode (submission->snapshot, error);
+
+  if (!saved)
+    return NULL;
+  /* These must stay until the new snapshot is on disk. */
+  inf_job_snapshot_pin (saved, submission->pins);
+  if (submission->required
+      && !inf_job_dependencies_check_results (submission->required, submission->spec,
+                                              submission->context->results, error))
+    return NULL;
+  if (!inf_held_spec_reads_later (submission->spec))
+    return g_steal_pointer (&saved);
+  return read_adapted_project (submission, saved, error);
+}
+
+static InfJobSnapshot *
+read_job (Submission *submission, GError **error)
+{
+  if (submission->job && submission->job->is_held)
+    return read_held_job (submission, error);
+  if (submission->job)
+    return read_project_again (submission, error);
+  if (submission->is_check)
+    return read_adapted_project (submission, NULL, error);
+  return read_project (submission, error);
+}
+
 static gboolean
 take_snapshot (Submission *submission, GError **error)
 {
-  g_autoptr (InfJobSnapshot) snapshot
-      = (submission->job ? read_project_again : read_project) (submission, error);
+  g_autoptr (InfJobSnapshot) snapshot = read_job (submission, error);
 
   if (!snapshot)
     return FALSE;
@@ -575,6 +651,14 @@ check_open (InfJobQueue *self, GError **error)
   return !self->is_closing;
 }
 
+/* A job that is submitted again needs a new quote. */
+static void
+forget_max_cost (InfJobSpec *spec)
+{
+  spec->has_max_cost = FALSE;
+  spec->max_cost_ucredits = 0;
+}
+
 /* Names the job and saves it. The list of its input files (the snapshot) is written first, so
  * that a crash cannot leave a job without that list. */
 static gboolean
@@ -592,12 +676,11 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
     return FALSE;
   InfJob *job = submission->job = inf_job_new (submission->id, name, spec, g_get_real_time ());
   inf_job_set_avoids_submitter (job, inf_job_planner_should_avoid_submitter (self->context, spec));
-  /* A job that is submitted again needs a new quote. */
-  spec->has_max_cost = FALSE;
-  spec->max_cost_ucredits = 0;
+  gboolean has_tasks = inf_job_is_array (job) && !inf_array_awaits_tasks (job);
+  if (!inf_array_awaits_tasks (job))
+    forget_max_cost (spec);
   if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
-      || (inf_job_is_array (job)
-          && !inf_task_table_create (store, job, submission->task_values, error))
+      || (has_tasks && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
   inf_result_writer_set_inputs (self->result_writer, &job->run,
@@ -669,6 +752,108 @@ start_snapshot (GTask *task)
                     g_object_ref (task));
 }
 
+/* Gives a held job the snapshot that has just been taken. The job itself is saved last, so a
+ * restart before that only repeats the release. */
+static gboolean
+finish_release (InfJobQueue *self, Submission *submission, GError **error)
+{
+  InfJob *job = submission->job;
+  InfJobSpec *spec = submission->spec;
+  gboolean gets_tasks = inf_array_awaits_tasks (job);
+
+  if (!inf_job_store_put_inputs (self->job_store, job->id_text, submission->snapshot, error))
+    return FALSE;
+  inf_result_writer_set_inputs (self->result_writer, &job->run,
+                                g_steal_pointer (&submission->pins));
+  if (gets_tasks && !inf_task_table_create (self->job_store, job, submission->task_values, error))
+    return FALSE;
+  /* The user may have extended the job meanwhile. */
+  spec->time_limit_us = job->spec->time_limit_us;
+  inf_job_set_spec (job, spec);
+  if (gets_tasks && !spec->has_max_cost)
+    inf_job_renew_quote (job, quote (self, spec, NULL));
+  forget_max_cost (spec);
+  inf_job_set_avoids_submitter (job, inf_job_planner_should_avoid_submitter (self->context, spec));
+  return TRUE;
+}
+
+static void release_next (InfJobQueue *self);
+
+static void
+on_release_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfJobQueue *self = g_task_get_source_object (task);
+  g_autoptr (InfJobRunner) runner = g_queue_pop_head (&self->due);
+  g_autoptr (GError) error = NULL;
+  gboolean is_read = g_task_propagate_boolean (G_TASK (result), &error);
+
+  g_clear_pointer (&self->releasing, inf_copy_unref);
+  if (inf_job_dependencies_is_held (runner))
+    {
+      if (is_read)
+        finish_release (self, g_task_get_task_data (task), &error);
+      inf_job_dependencies_release (runner, error);
+    }
+  g_task_return_boolean (task, TRUE);
+  release_next (self);
+}
+
+/* Returns: (transfer full) (nullable): the job's last snapshot */
+static GBytes *
+load_held_snapshot (InfJobQueue *self, const InfJob *job, GError **error)
+{
+  /* Up to 0.10.0, a retry held a job again. Its own outputs would pass for inputs. */
+  if (inf_job_has_saved_result (job))
+    {
+      inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                     "it was retried before Infinity was upgraded; submit it again");
+      return NULL;
+    }
+  return inf_job_store_get_inputs (self->job_store, job->id_text, error);
+}
+
+/* Jobs are read one at a time, because the end of one job may release a thousand. */
+static void
+release_next (InfJobQueue *self)
+{
+  while (!self->releasing && !g_queue_is_empty (&self->due))
+    {
+      g_autoptr (InfJobRunner) runner = g_queue_pop_head (&self->due);
+      InfJob *job = runner->driver->job;
+      g_autoptr (GError) error = NULL;
+
+      if (!inf_job_dependencies_is_held (runner))
+        continue;
+      GBytes *snapshot = load_held_snapshot (self, job, &error);
+      if (!snapshot)
+        {
+          inf_job_dependencies_release (runner, error);
+          continue;
+        }
+      g_queue_push_head (&self->due, g_steal_pointer (&runner));
+      self->releasing = inf_copy_new ();
+
+      GTask *task = g_task_new (self, NULL, NULL, NULL);
+      Submission *submission = add_submission (task, self->releasing);
+      submission->job = inf_record_ref (job);
+      /* The main thread goes on using the job's own spec. */
+      submission->spec = inf_record_copy (&inf_job_spec_stored_type, job->spec);
+      submission->snapshot = snapshot;
+      submission->required = inf_job_dependencies_list_required (self->job_store, job->spec);
+      memcpy (submission->id, job->id, sizeof submission->id);
+      inf_blocking_run (take_snapshot_in_thread, submission, NULL, on_release_read, task);
+    }
+}
+
+/* Submits the held job of @runner again, now that its dependencies are met. */
+static void
+release (InfJobQueue *self, InfJobRunner *runner)
+{
+  g_queue_push_tail (&self->due, g_object_ref (runner));
+  release_next (self);
+}
+
 /**
  * inf_job_queue_submit_async:
  * @spec: the job description, which must not be modified afterwards
@@ -676,7 +861,7 @@ start_snapshot (GTask *task)
  * @copy: reports the progress of copying the files, and can cancel it
  *
  * Finds the job's software and copies its programs and inputs to the store in a thread, then queues
- * the job.
+ * the job. A job with dependencies is only checked, and keeps just its job script.
  */
 void
 inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, InfCopy *copy,
@@ -696,6 +881,9 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
       g_task_return_error (task, error);
       return;
     }
+  submission->is_check = inf_held_spec_reads_later (spec);
+  if (inf_held_spec_lists_tasks_later (spec))
+    spec->n_tasks = 0;
   if (!spec->has_max_cost)
     spec->max_cost_ucredits = quote (jobs, spec, NULL);
   start_snapshot (task);
@@ -906,7 +1094,8 @@ retry_job (InfJobQueue *jobs, InfJob *job, GError **error)
   else
     start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
   /* The event decides how much time is left. The job is planned later, from the main loop. */
-  inf_job_renew_quote (job, quote (jobs, job->spec, job));
+  if (!inf_array_awaits_tasks (job))
+    inf_job_renew_quote (job, quote (jobs, job->spec, job));
   return inf_job_store_put (jobs->job_store, job, error);
 }
 
@@ -940,8 +1129,9 @@ prepare_retry (InfJobQueue *self, Submission *retry, const InfJobLimits *limits,
   memcpy (retry->id, job->id, sizeof retry->id);
   spec->time_limit_us = limits->time_limit_us ?: spec->time_limit_us;
   spec->memory_bytes = limits->memory_bytes ?: spec->memory_bytes;
+  retry->is_check = job->is_held && inf_held_spec_reads_later (spec);
   g_autoptr (InfTaskTable) table = NULL;
-  if (spec->each && !(table = inf_task_table_load (self->job_store, job, error)))
+  if (spec->each && !job->is_held && !(table = inf_task_table_load (self->job_store, job, error)))
     return FALSE;
   retry->task_values = table ? g_bytes_ref (table->value_bytes) : NULL;
   retry->snapshot = inf_job_store_get_inputs (self->job_store, job->id_text, error);
@@ -1096,6 +1286,10 @@ open_tasks (InfJobQueue *self, InfJob *job, Tasks *tasks, GError **error)
 
   if (!inf_job_is_array (job))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s is not an array", job->name);
+  if (inf_array_awaits_tasks (job))
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "job %s has no tasks yet; it gets them after its dependencies",
+                          job->name);
   tasks->array = array && inf_array_get_table (array) ? array : NULL;
   if (!tasks->array
       && !(self->last_table && g_str_equal (self->last_table->job->id_text, job->id_text)))
@@ -1129,6 +1323,11 @@ inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, gui
 
   if (!inf_job_is_array (job))
     return inf_task_describe_only (job, state, offset, limit, ret_total);
+  if (inf_array_awaits_tasks (job))
+    {
+      *ret_total = 0;
+      return inf_record_list_new ();
+    }
   return open_tasks (jobs, job, &tasks, error)
              ? inf_task_table_describe (tasks.table, tasks.rows, state, offset, limit, ret_total)
              : NULL;

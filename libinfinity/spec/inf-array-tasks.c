@@ -212,13 +212,10 @@ add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
     if (i == 0 || !g_str_equal (all->pdata[i], all->pdata[i - 1]))
       g_ptr_array_add (values, g_strdup (all->pdata[i]));
   return values->len > 0
-         || inf_error_set (
-             error, INF_ERROR_INVALID, "no file matches '%s'%s", spec->each,
-             inf_array_matches_inputs (spec)
-                 ? " among the inputs; use an absolute pattern for local files"
-             : spec->after[0]
-                 ? " yet; files are listed at submission, so run 'infinity job wait' first"
-                 : "");
+         || inf_error_set (error, INF_ERROR_INVALID, "no file matches '%s'%s", spec->each,
+                           inf_array_matches_inputs (spec)
+                               ? " among the inputs; use an absolute pattern for local files"
+                               : "");
 }
 
 static gboolean

@@ -190,6 +190,16 @@ review_matches (Review *review, const InfJobSpec *spec)
   g_autoptr (GPtrArray) matches = inf_array_list_values (spec, NULL);
   guint n_others = review->paths->len;
 
+  /* A dependent job also gets the files that match later. */
+  if (spec->after[0])
+    {
+      g_autofree char *pattern
+          = *spec->each == '~'
+                ? g_build_filename (g_get_home_dir (), spec->each + 1, NULL)
+                : g_canonicalize_filename (spec->each, inf_job_spec_get_working_dir (spec));
+
+      review_sent_file (review, pattern, FALSE);
+    }
   for (guint i = 0; matches && i < matches->len; i++)
     {
       g_autofree char *path

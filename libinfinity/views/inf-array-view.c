@@ -4,7 +4,8 @@ const char *const inf_array_task_state_names[]
     = { "queued", "running", "done", "failed", "cancelled", NULL };
 
 static const InfField array_fields[] = {
-  { "tasks", INF_UINT32 (InfArrayView, n_tasks), .help = "The number of tasks" },
+  { "tasks", INF_UINT32 (InfArrayView, n_tasks),
+    .help = "The number of tasks; 0 until a dependent array has listed its files or lines" },
   { "running", INF_UINT32 (InfArrayView, n_running), .help = "How many are running" },
   { "done", INF_UINT32 (InfArrayView, n_done),
     .help = "How many have succeeded. It falls if a host is lost before it delivers the results" },

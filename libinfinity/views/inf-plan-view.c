@@ -48,6 +48,8 @@ static const InfField plan_fields[] = {
     .help = "The size of those files" },
   { "tasks", INF_UINT32 (InfPlanView, n_tasks),
     .help = "The number of tasks of an array, or 0. `hosts` and `price` are then for one task" },
+  { "tasks-later", INF_BOOLEAN (InfPlanView, lists_tasks_later), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether the array gets its tasks after its dependencies; `tasks` is then 1" },
   { "first-file", INF_STRING (InfPlanView, first_file),
     .help = "The first match of `--each`, unless `--array` selects among them; or empty" },
   { "unattended-us", INF_INT64 (InfPlanView, unattended_us), .unit = INF_UNIT_MICROSECONDS,

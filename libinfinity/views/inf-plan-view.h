@@ -32,6 +32,7 @@ typedef struct
   guint far_rtt_us;
   gboolean has_slow_folder;
   guint n_tasks;
+  gboolean lists_tasks_later;
   const char *first_file;
   guint n_input_files;
   guint64 input_bytes;

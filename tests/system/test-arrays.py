@@ -207,9 +207,8 @@ def retry_after_a_rollback(grid):
 
 def retry_keeps_edits(grid):
     grid.script("edit", "grep -q mine rows || { echo 1 >>rows; sleep 9; }")
-    printed = grid.type("touch data; infinity run --time-limit 1s ./edit 2>&1", status=124)
+    printed = grid.type("infinity run --time-limit 1s ./edit 2>&1", status=124)
     assert "partial output in: rows." in printed, printed
-    assert "has grown" in grid.type("truncate -s 101M data; ! infinity job retry edit-1 2>&1; : >data")
     printed = grid.type("echo mine >rows; infinity job retry --time-limit 1m edit-1 2>&1; infinity job wait edit-1")
     assert "Changed files: rows\n" in printed, printed
 
@@ -233,7 +232,7 @@ def retry_with_new_limits(grid):
 
 
 def retry_of_a_plain_job(grid):
-    grid.type("echo 0 >rows; touch gone; infinity run --name before --to ../apart sh -c 'echo 1 >given'")
+    grid.type("echo 0 >rows; touch gone; infinity run --name before --input . sh -c 'echo 1 >given'")
     grid.script("plain", "set -e; [ ! -e part ]; echo >part; rm gone; cat given >>rows; cat fix")
     grid.type("infinity submit --after before-1 --input . --to . ./plain; ! infinity job wait plain-1")
     assert "cannot retry" in grid.type("mv plain away; ! infinity job retry plain-1 2>&1; mv away plain")

@@ -26,11 +26,12 @@ test_chain_survives_restart (void)
   assert_prints ("gate g; mkdir one two; cd one; echo 1 >n\n"
                  "sub a 'echo a >log.txt; ln -s log.txt link; echo 2 >n' $held\n"
                  "sub b 'echo $(cat n)3 >n' --after a-1\n"
-                 "cd ../two; echo old >own; sub c 'cat ../one/link ../one/n own >out' --after b-1\n"
-                 "echo new >own; infinity daemon restart >/dev/null 2>&1\n"
+                 "cd ../two; echo old >own; sub c 'cat ../one/link ../one/n own >out' --after b-1 "
+                 "--input ../one\n"
+                 "echo new >own; (infinity daemon stop; infinity daemon start) >/dev/null 2>&1\n"
                  "await 'infinity job show c-1 2>&1 | grep -qi \"waiting for job b-1\"'\n"
                  "cancel g; end b; end c; cat out ../one/n",
-                 "a\n23\nold\n23\n");
+                 "a\n23\nnew\n23\n");
 }
 
 static void
@@ -39,10 +40,8 @@ test_rows (void)
   assert_prints ("gate rg; echo head >t\n"
                  "for i in 1 2 3; do sub r$i \"echo $i >>t\" $held; done\n"
                  "sub sum 'sort t >seen; echo sum >>t' -d afterok:r1-1:r3-1\n"
-                 "for i in 4 5; do sub r$i 'echo x >>t' $held --to ../rows$i; done\n"
-                 "sub all 'grep -c x t >count' --after r4-1 --after r5-1,r2-1\n"
-                 "cancel rg; end sum; end all; grep -v 2 seen; cat count; sort t | xargs",
-                 "1\n3\nhead\n2\n1 2 3 head sum\n");
+                 "cancel rg; end sum; end r2; grep -v 2 seen; sort t | xargs",
+                 "1\n3\nhead\n1 2 3 head sum\n");
 }
 
 static void
@@ -52,8 +51,9 @@ test_users_files_win (void)
                  "sub f 'cat [ekr]* >seen' --after e-1; end f; cat seen",
                  "me\njob\n");
   assert_prints ("gate sg; echo 'echo mine' >s.sh; sub evil 'echo echo theirs >s.sh' $held\n"
-                 "sub s 'sh s.sh' --after evil-1; cancel sg; end s; infinity job log s-1",
-                 "*'s.sh' of job evil-1 is not used*\nmine\n");
+                 "sub s 'sh s.sh' -d afterany:evil-1; sub strict 'sh s.sh' --after evil-1\n"
+                 "cancel sg; end strict; end s; infinity job log s-1",
+                 "*withheld or not delivered*does not get the outputs of job evil-1*\nmine\n");
 }
 
 static void
@@ -98,11 +98,11 @@ test_arrays (void)
 {
   assert_prints ("gate ag; touch 0.in; sub gen 'echo {} >{}.in' --array 1-3 $held\n"
                  "sub use 'cp {}.in {}.out' --array 1-3 --after gen-1\n"
-                 "sub few : --each '*.{in,txt}' --after gen-1\n"
+                 "sub all 'touch {}.seen' --each '*.{in,txt}' --after gen-1\n"
                  "sub enough : --each '0.*' --after gen-1\n"
                  "sub plot 'cat *.out >plot' --after use-1,enough-1\n"
-                 "cancel ag; end few; end plot; cat plot",
-                 "*it wrote '1.in', but *\n1\n2\n3\n");
+                 "cancel ag; end all; end plot; cat plot; echo *.seen",
+                 "1\n2\n3\n0.in.seen 1.in.seen 2.in.seen 3.in.seen\n");
 }
 
 static void
@@ -116,25 +116,23 @@ test_destination (void)
       "new\nnew\n");
 }
 
+/* The user's own files stay in the folder, so the next job gets them again. */
 static void
 test_removed_inputs (void)
 {
-  assert_prints ("gate mg; mkdir o p; touch o/old p/old edited 1.in\n"
-                 "sub m1 'rm -r o p/old edited; mkdir o; touch o/new mid' $held\n"
-                 "sub m2 'mv mid fin' --after m1-1; sub m3 'rm {}.in' --array 1 --after m2-1\n"
-                 "echo me >edited; sub m4 'echo * */* >seen' --after m3-1; cancel mg; end m4\n"
-                 "sub m5 'echo o/* >>seen' --after m1-1; end m5; cat seen",
-                 "edited fin o p sh o/new\no/new o/old\n");
+  assert_prints ("gate mg; touch own; sub m1 'rm own; touch mid' $held\n"
+                 "sub m2 'mv mid fin' --after m1-1; sub m3 'echo * >seen' --after m2-1\n"
+                 "cancel mg; end m3; cat seen",
+                 "fin own sh\n");
 }
 
 static void
 test_conflicts (void)
 {
   assert_prints ("touch same; sub k 'sleep 1; printf {} >same' --array 1-2\n"
-                 "sub l : -d afterany:k-1; end l\n"
-                 "cat /tmp/end; infinity job log l-1; sub x : --after k-1_1",
-                 "*Warning: the output 'same' of job k-1 has several versions*"
-                 "warning: the output 'same'*one task ('k-1_1') is not supported*");
+                 "sub l : -d afterany:k-1; sub m : --after k-1; end l; end m\n"
+                 "sub x : --after k-1_1",
+                 "*its outputs have a conflict*one task ('k-1_1') is not supported*");
 }
 
 static void

@@ -35,29 +35,37 @@ class Submitter:
         self.markers = Markers(grid, f"{HOME}/{grid.folder.name}/project")
         self.folder = os.path.normpath(os.path.join(self.markers.project, folder))
         self.controls = {}
+        self.dependents = {}
         self.markers.write(f"{self.folder}/job.sh", SCRIPT, 0o755)
 
     def type(self, line):
         return self.grid.type(f"cd {self.folder}; {self.markers.variables}; {line}").strip()
 
-    def submit(self, options="", program="job.sh"):
+    def submit(self, options="", program="job.sh", after=None, condition="afterany"):
         """Each job gets its own controls, so that those of an earlier job cannot stand in for them."""
         variable = new_marker()
-        controls = self.markers.write_controls(self.folder)
-        job = self.type(f"GREETING={variable} infinity submit --parsable {options} {program}")
+        controls = {} if after else self.markers.write_controls(self.folder)
+        dependency = f"--dependency {condition}:{after}" if after else ""
+        job = self.type(f"GREETING={variable} infinity submit --parsable {dependency} {options} {program}")
         self.controls[job] = controls | {variable: "GREETING"}
+        if after:
+            self.dependents[after] = job, self.controls[job]
         return job
 
     def submit_chain(self, condition, n_jobs, options=""):
         jobs = [self.submit(options)]
         while len(jobs) < n_jobs:
-            jobs.append(self.submit(f"{options} --dependency {condition}:{jobs[-1]}"))
+            jobs.append(self.submit(options, after=jobs[-1], condition=condition))
         return jobs
 
     def run_task(self, job, attack=":", end="kill -PIPE $pid"):
         """Searches the host once the job runs. The host's owner then types `attack` in the job's folder."""
         [task] = self.grid.await_held(1, HOST)
         self.markers.check_hosts(self.controls[job])
+        if job in self.dependents:
+            # That job reads the project when this one has ended.
+            dependent, variables = self.dependents[job]
+            self.controls[dependent] = variables | self.markers.write_controls(self.folder)
         self.grid.type(f"pid={task.pid}; (cd /proc/$pid/cwd; {attack}); {end}", HOST)
         poll(lambda: not self.markers.locate(f"/proc/{task.pid}", HOST).exists(), lambda: task)
 
@@ -189,7 +197,7 @@ def retried_dependent(grid):
     user.run(second, "touch fail; " + for_each(UNSENT, "echo >>$f"))
     user.controls[second] = user.markers.write_controls(user.folder)
     user.type(f"infinity job retry {second}")
-    third = user.submit(f"--dependency afterany:{second}")
+    third = user.submit(after=second)
     user.run_task(second, for_each(UNSENT, "echo >>$f"))
     user.run(third)
 
@@ -217,19 +225,19 @@ def ignored_output(grid):
 
 
 def file_of_another_task(grid):
-    """A batch gets links in place of the files of other tasks, even of those that a host has made."""
+    """A batch gets links in place of the files of other tasks. Its own files there are no inputs."""
     user = Submitter(grid)
     for folder in "run1", "run2":
         user.markers.write(f"{user.folder}/{folder}/data", bytes(MAX_UNDIVIDED_BYTES))
     user.markers.plant(f"{user.folder}/run1/.env")
     first = user.submit()
-    tasks = user.submit(f"--dependency afterany:{first} --each 'run?/' --array 1-2%1", "job.sh {}")
-    third = user.submit(f"--dependency afterany:{tasks}")
-    last = user.submit(f"--dependency afterany:{third}")
+    tasks = user.submit("--each 'run?/' --array 1-2%1", "job.sh {}", after=first)
+    third = user.submit(after=tasks)
+    last = user.submit(after=third)
     user.run_task(first, "mkdir run1/.env")
     user.run_task(tasks)
     user.interrupt(tasks)
-    user.run_task(tasks, "test -L run1/.env || exit 1; rm run1/.env; touch run1/.env")
+    user.run_task(tasks, "test -L run1/data || exit 1; touch run1/.env")
     user.run_task(third, "echo >>run1/.env")
     user.run(last)
 

@@ -46,7 +46,7 @@ def expect_message(grid, line, text, status=0):
 def typical_secrets(grid):
     write_secrets(grid)
     expect(len(HIDDEN + OWNER_ONLY), 25)
-    expect_sent(grid, '--input . ./list . "$PWD" ..')
+    expect_sent(grid, '--input . ./list . "$PWD"')
     printed = expect_message(grid, "infinity run ./list", f"Sends {grid.folder} (1 file, ")
     assert "Skipped" not in printed, printed
     expect_message(grid, "infinity run --dry-run ./list", "FILES\nlist\n\nSKIPPED\n.Renviron\n")
@@ -101,7 +101,7 @@ def links(grid):
 def moved_link(grid):
     """The link leads to another output, until the user moves it."""
     grid.type("mkdir -p ~/Private ~/p; echo SECRET >~/Private/a")
-    grid.script("plant", "mkdir out Private; touch Private/a; ln -s ../Private out/cache")
+    grid.script("plant", "mkdir out Private; touch Private/a; ln -s $(echo ..)/Priv$(echo ate) out/cache")
     grid.script("list", LIST)
     grid.type("cp plant list ~/p; cd ~/p; infinity run ./plant; mv out/* .; test -L cache")
     expect_offered(grid, "./list", "/home/owner/Private", first="cd ~/p")

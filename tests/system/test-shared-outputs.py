@@ -36,11 +36,11 @@ def run_tasks(grid, n_tasks, code, status=0):
 
 
 @contextlib.contextmanager
-def together(grid):
-    """Yields an option that holds jobs until all of them have their inputs."""
-    gate = submit(grid, ":", "--host oak")
-    yield f"-d afterany:{gate}"
-    grid.type(f"infinity job cancel {gate}")
+def together(grid, host="ash"):
+    """Yields an option that keeps jobs queued until the block ends, after they have read their inputs."""
+    grid.set_hosting(host, False)
+    yield f"--host {host}"
+    grid.set_hosting(host, True)
 
 
 def expect_lines(grid, names, lines):
@@ -94,24 +94,14 @@ def jobs_append(grid):
         expect_lines(grid, "empty new seen1 seen2", [1, 2, 3, 3] * n_runs)
 
 
-def jobs_meet_only_in_a_later_job(grid):
+def a_later_job_gets_only_delivered_rows(grid):
     with together(grid) as held:
         jobs = [submit(grid, "echo 1 >>new", held, to) for to in (".", "../apart", ".")]
-        later = submit(grid, "cp new seen", "--after " + ",".join(jobs))
-        rivals = [submit(grid, f"echo {i} >best", held, f"../rival{i}") for i in (1, 2)]
-        never = submit(grid, ":", "--after " + ",".join(rivals))
+        later = submit(grid, "cp new seen", "-d afterany:" + ":".join(jobs))
+        never = submit(grid, ":", "--after " + ",".join(jobs))
     wait(grid, later)
-    expect_lines(grid, "seen", [1, 1, 1])
-    wait(grid, never, "'best' conflicts with that of job", status=CONFLICT)
-
-
-def a_later_job_starts_with_delivered_rows(grid):
-    with together(grid) as held:
-        apart = submit(grid, "echo 1 >>same; echo 2 >>new", held, "../elsewhere")
-        wait(grid, first := submit(grid, "echo 1 | tee -a same >>new"))
-        later = submit(grid, "cat same new >seen", f"--after {first},{apart}")
-    wait(grid, later)
-    expect_lines(grid, "seen", [1, 1, 1, 2])
+    expect_lines(grid, "seen", [1, 1])
+    wait(grid, never, "not in a folder that this job gets", status=CONFLICT)
 
 
 def a_chain_changes_its_own_files(grid):
@@ -122,16 +112,6 @@ def a_chain_changes_its_own_files(grid):
     wait(grid, last)
     expect_lines(grid, "table", ["head", 1, 2, 3, "sum"])
     expect_lines(grid, "best latest", [2])
-
-
-def a_later_job_appends_to_an_earlier_input(grid):
-    grid.write("table", "head\n")
-    with together(grid) as held:
-        rows = [submit(grid, f"echo {i} >>table", held) for i in (1, 2)]
-        grid.write(".infinityignore", "table\n")
-        last = submit(grid, "echo sum >>table", "--after " + ",".join(rows))
-    wait(grid, last)
-    expect_lines(grid, "table", ["head", 1, 2, "sum"])
 
 
 def force_replaces_the_last_table(grid):
@@ -148,7 +128,7 @@ def jobs_conflict(grid):
         grid.write("own", "mine\n")
     wait(grid, second, ": new, own. ", "its own file", "one copy was kept: count. ", status=CONFLICT)
     expect((grid.read("new"), grid.read("own")), ("1\n", "mine\n"))
-    assert "have a conflict" in grid.type(f"! infinity run --no-software --after {second} /bin/true 2>&1")
+    assert "not delivered" in grid.type(f"! infinity run --no-software --after {second} /bin/true 2>&1")
     grid.type(f"infinity results {second} --to . --force")
     wait(grid, submit(grid, ":", f"--after {second}"))
 
@@ -171,13 +151,14 @@ def jobs_delete_only_earlier_outputs(grid):
 
 def a_write_beats_a_deletion(grid):
     wait(grid, submit(grid, "echo 1 | tee changed same late"))
-    with together(grid) as last:
+    with together(grid, "oak") as last:
         late = submit(grid, "echo 2 >late", last)
         with together(grid) as held:
             deleter = submit(grid, "rm *", held)
             wait(grid, submit(grid, "echo 2 >changed; echo 1 >same"))
         wait(grid, deleter, "deleted 1 earlier output in")
     wait(grid, late)
+    grid.set_hosting("oak", False)
     expect(grid.read_all("*"), {"changed": "2\n", "same": "1\n", "late": "2\n"})
     grid.type(f"infinity results {deleter} --to .")
     wait(grid, run_tasks(grid, 4, "rm same late; touch table.csv; [ $N != 2 ] || echo 1 >same")[1])
@@ -205,8 +186,7 @@ def only_withheld_data_stays_a_warning(grid):
 
 if __name__ == "__main__":
     run_cases({"all": [tasks_append, tasks_conflict, interrupted_tasks_append_once, jobs_append,
-                       jobs_meet_only_in_a_later_job, a_later_job_starts_with_delivered_rows,
-                       a_chain_changes_its_own_files, a_later_job_appends_to_an_earlier_input,
+                       a_later_job_gets_only_delivered_rows, a_chain_changes_its_own_files,
                        force_replaces_the_last_table, jobs_conflict, jobs_delete_only_earlier_outputs,
                        a_write_beats_a_deletion, tasks_take_the_first_free_folder,
                        only_withheld_data_stays_a_warning]}, n_hosts=3)

@@ -99,7 +99,7 @@ def returned_code(grid):
     assert "submit with: --with /home/owner/private/lib/libf.so" in printed, printed
     expect(grid.type("infinity run -q --with ~/private/lib/libf.so ./solver 2>&1"), "")
     grid.answer("y", "infinity run ./imports")
-    expect(list_sent(grid, "./imports"), ["/home/owner/private/x/y.py"])
+    expect(list_sent(grid, "./imports"), ["/home/owner/private/x"])
 
 
 def the_shell_selects_software(grid):

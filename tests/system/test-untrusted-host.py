@@ -42,8 +42,8 @@ def sent_folders_are_open(grid):
 def outputs_as_inputs_open_nothing(grid):
     grid.write("other/config", "known\n")
     grid.type(f"id=$({SUBMIT} --to . sh -c 'mkdir other; echo known >other/config; sleep 1')\n"
-              f"infinity job wait $({SUBMIT} --to . --dependency afterok:$id sh -c "
-              "'test -e other/config && echo evil | tee other/config other/x')")
+              f"infinity job wait $({SUBMIT} --to . --no-project --dependency afterok:$id sh -c "
+              "'mkdir other && echo evil | tee other/config other/x')")
     expect(grid.read_all("other/*"), {"other/config": "known\n"})
 
 

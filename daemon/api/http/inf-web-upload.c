@@ -123,6 +123,7 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
                            "the field 'spec' must hold a job spec without the key 'inputs'");
       return NULL;
     }
+  spec->never_asks = TRUE;
   g_ptr_array_extend_and_steal (spec->inputs, g_steal_pointer (&uploaded->inputs));
   for (guint i = 0; i < spec->inputs->len; i++)
     {

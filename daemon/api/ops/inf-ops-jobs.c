@@ -11,6 +11,7 @@
 #include "grid/submit/job/inf-job-defaults.h"
 #include "grid/submit/stage/inf-approvals.h"
 #include "grid/submit/stage/inf-file-choice.h"
+#include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
@@ -116,14 +117,14 @@ read_script (InfOp *op, GError **error)
   return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
 }
 
-/* A plan omits the count after an error. The submission reports it, unless the inputs only do not
- * exist yet. */
+/* A plan omits the count after an error, which the submission reports. */
 static void
 count_inputs (Request *request)
 {
+  g_autoptr (InfJobSpec) existing = inf_held_spec_dup_existing (request->spec);
   g_autoptr (GError) ignored = NULL;
 
-  inf_file_choice_count (request->spec, request->context, &request->inputs, &ignored);
+  inf_file_choice_count (existing, request->context, &request->inputs, &ignored);
 }
 
 static gboolean
@@ -133,7 +134,14 @@ check_inputs (InfOp *op, GError **error)
   InfInputCheck *inputs = &request->inputs;
   gboolean is_submission = request->describe != NULL;
 
-  if (inf_job_spec_is_array (request->spec))
+  if (inf_job_spec_is_array (request->spec) && request->in)
+    return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
+  if (inf_held_spec_lists_tasks_later (request->spec))
+    {
+      /* The plan describes one task. */
+      request->spec->n_tasks = 1;
+    }
+  else if (inf_job_spec_is_array (request->spec))
     {
       g_autoptr (GPtrArray) values = inf_array_list_values (request->spec, error);
 
@@ -141,8 +149,6 @@ check_inputs (InfOp *op, GError **error)
         return FALSE;
       if (request->spec->each && !request->spec->array)
         inputs->first_file = g_utf8_make_valid (values->pdata[0], -1);
-      if (request->in)
-        return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
     }
   if (request->task)
     inf_input_check_task (inputs, request->spec, request->task);
@@ -218,8 +224,9 @@ static gboolean
 preview_in_thread (InfOp *op, GError **error)
 {
   Request *preview = op->data;
+  g_autoptr (InfJobSpec) existing = inf_held_spec_dup_existing (preview->spec);
 
-  preview->view = inf_view_describe_preview (preview->spec, preview->context, op->copy, error);
+  preview->view = inf_view_describe_preview (existing, preview->context, op->copy, error);
   return preview->view != NULL;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
+#include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 /* Returns: (transfer container): @steps, filled with the steps that have begun */
@@ -372,6 +373,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .has_slow_folder
     = plan->far_hosts && !spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN,
     .n_tasks = spec->n_tasks,
+    .lists_tasks_later = inf_held_spec_lists_tasks_later (spec),
     .unattended_us = plan->unattended_us,
     .unattended_bytes = plan->unattended_bytes,
     .first_file = inputs->first_file,

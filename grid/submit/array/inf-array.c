@@ -4,6 +4,7 @@
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
+#include "grid/submit/stage/inf-held-spec.h"
 
 /* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
  *
@@ -102,14 +103,22 @@ fail (InfArray *self, const char *message)
           &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = message });
 }
 
-/* Returns: (nullable): the tasks, or %NULL if they cannot be read, which fails the array */
+/* Returns: whether @job is an array whose files or lines will be listed when it is released */
+gboolean
+inf_array_awaits_tasks (const InfJob *job)
+{
+  return job->is_held && inf_held_spec_lists_tasks_later (job->spec);
+}
+
+/* Returns: (nullable): the tasks, or %NULL if there are none yet, or if they cannot be read, which
+ *   fails the array */
 InfTaskTable *
 inf_array_get_table (InfArray *self)
 {
   InfJobLog *log = inf_job_program_get_log (self->runner->program);
   g_autoptr (GError) error = NULL;
 
-  if (self->table)
+  if (self->table || inf_array_awaits_tasks (self->job))
     return self->table;
   self->table = log ? inf_task_table_load (self->driver->job_store, self->job, &error) : NULL;
   if (self->table)

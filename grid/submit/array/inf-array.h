@@ -28,6 +28,7 @@ void inf_array_set_contended (InfArray *self, gboolean is_contended);
 gboolean inf_array_wants_hosts (InfArray *self);
 gboolean inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job);
 
+gboolean inf_array_awaits_tasks (const InfJob *job);
 InfTaskTable *inf_array_get_table (InfArray *self);
 void inf_array_show_reports (InfArray *self, const InfTaskRow **rows);
 const char *inf_array_find_log (InfArray *self, const InfTaskRow *row);

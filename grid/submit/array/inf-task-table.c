@@ -9,12 +9,15 @@
 
 #define MAX_REASONS 100
 
-/* Starts the journal of @job. @values is as in #InfJobSnapshot. */
+/* Starts the journal of @job, and discards one from an interrupted release.
+ * @values is as in #InfJobSnapshot. */
 gboolean
 inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values, GError **error)
 {
   g_autoptr (GBytes) none = g_bytes_new_static ("", 1);
 
+  if (!inf_job_store_remove_tasks (store, job, error))
+    return FALSE;
   return inf_job_store_append_tasks (store, job, values ?: none, error);
 }
 

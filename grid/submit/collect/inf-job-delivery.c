@@ -4,18 +4,61 @@
 
 #define MAX_PENDING 100
 
+/* Returns: whether no component of the output's @path is hidden */
+gboolean
+inf_job_delivery_is_visible (const char *path)
+{
+  g_auto (GStrv) names = g_strsplit (path, "/", -1);
+
+  for (char **name = names; *name; name++)
+    if (**name == '.' && !g_str_equal (*name, ".."))
+      return FALSE;
+  return TRUE;
+}
+
 /* Returns: (transfer full): the outputs with a note from @first to @last, in the form of
- *   InfJob.undelivered */
+ *   InfJob.undelivered. Visible ones come first, so that hidden ones cannot displace them */
 static char **
 list_pending (const InfExportReport *report, InfExportNote first, InfExportNote last)
 {
+  g_autoptr (GPtrArray) visible = g_ptr_array_new (), hidden = g_ptr_array_new ();
   g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
-  guint n = 0;
 
   for (InfExportNote note = first; note <= last; note++)
-    for (guint i = 0; i < report->paths[note]->len && n <= MAX_PENDING; i++)
-      g_strv_builder_add (paths,
-                          n++ < MAX_PENDING ? report->paths[note]->pdata[i] : INF_JOB_ALL_OUTPUTS);
+    for (guint i = 0; note != INF_EXPORT_OUTSIDE && i < report->paths[note]->len; i++)
+      {
+        char *path = report->paths[note]->pdata[i];
+
+        g_ptr_array_add (inf_job_delivery_is_visible (path) ? visible : hidden, path);
+      }
+  g_ptr_array_extend (visible, hidden, NULL, NULL);
+  for (guint i = 0; i < MIN (visible->len, MAX_PENDING); i++)
+    g_strv_builder_add (paths, visible->pdata[i]);
+  if (visible->len > MAX_PENDING)
+    g_strv_builder_add (paths, INF_JOB_ALL_OUTPUTS);
+  return g_strv_builder_end (paths);
+}
+
+/* Adds the paths before the first hidden one. These may end with %INF_JOB_ALL_OUTPUTS. */
+static void
+add_visible (GStrvBuilder *paths, char **pending)
+{
+  for (; *pending; pending++)
+    {
+      if (!g_str_equal (*pending, INF_JOB_ALL_OUTPUTS) && !inf_job_delivery_is_visible (*pending))
+        return;
+      g_strv_builder_add (paths, *pending);
+    }
+}
+
+/* Returns: (transfer full): the visible outputs that were withheld or could not be copied */
+char **
+inf_job_delivery_list_pending (const InfJob *job)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  add_visible (paths, job->delivery.undelivered);
+  add_visible (paths, job->delivery.withheld);
   return g_strv_builder_end (paths);
 }
 
@@ -52,14 +95,22 @@ remove_delivered (const InfExportReport *report, char **pending, gboolean is_all
 gboolean
 inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first)
 {
-  g_auto (GStrv) withheld = list_pending (report, INF_EXPORT_WITHHELD, INF_EXPORT_REFUSED);
+  g_auto (GStrv) withheld = list_pending (report, INF_EXPORT_REBUILT, INF_EXPORT_REFUSED);
   g_auto (GStrv) undelivered = list_pending (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED);
+  gboolean is_complete_copy = !report->is_partial && !undelivered[0];
 
+  /* A dependent job looks for the outputs there. */
+  if (is_complete_copy)
+    inf_set_string (&job->delivery.copied_to, g_strdup (report->directory));
   if (!is_first && !job->delivery.withheld[0] && !job->delivery.undelivered[0])
-    return FALSE;
+    return is_complete_copy;
   gboolean has_all = remove_delivered (report, job->delivery.undelivered, !undelivered[0]);
   gboolean has_withheld
       = remove_delivered (report, job->delivery.withheld, !undelivered[0] && !withheld[0]);
+  /* Only a copy of all outputs can tell which of the unlisted ones are left. */
+  gboolean has_unlisted
+      = g_strv_contains ((const char *const *)job->delivery.withheld, INF_JOB_ALL_OUTPUTS);
+  has_withheld |= has_unlisted && !report->is_partial;
   /* A first copy that failed altogether found nothing to withhold, so its retry is recorded too. */
   if (is_first || has_withheld || (has_all && !report->is_partial))
     {

@@ -8,7 +8,6 @@
 #include "grid/submit/collect/inf-job-delivery.h"
 #include "grid/submit/collect/inf-job-parts.h"
 #include "grid/submit/collect/inf-job-pins.h"
-#include "grid/submit/stage/inf-job-handover.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-workflow-files.h"
@@ -794,8 +793,6 @@ write_in_thread (gpointer data, GError **error)
   read_snapshot (writing);
   list_removed (writing, writing->parts);
   list_removed (writing, writing->earlier);
-  for (guint i = 0; writing->snapshot && writing->snapshot->warnings[i]; i++)
-    inf_result_notice_add (writing->notice, "Warning: %s.", writing->snapshot->warnings[i]);
   if (writing->array ? complete_array (writing, error) : write_result (writing, error))
     {
       writing->has_lost_data = writing->manifest->n_missing > writing->manifest->n_harmless;

@@ -1,8 +1,7 @@
 #pragma once
 
-#include "discovery/files/inf-store.h"
+#include "discovery/files/inf-store-pins.h"
 #include "grid/submit/job/inf-job-store.h"
-#include "grid/submit/stage/inf-job-handover.h"
 #include "results/inf-results.h"
 
 #include <glib.h>

@@ -23,7 +23,7 @@ inf_job_has_saved_result (const InfJob *job)
   return job->n_earlier_results > 0 || job->steps[INF_JOB_SAVING].began_unix_us != 0;
 }
 
-/* Replaces the spec of a finished job before it is retried. */
+/* Replaces the spec of a job before it is retried or released. */
 void
 inf_job_set_spec (InfJob *job, InfJobSpec *spec)
 {
@@ -57,8 +57,6 @@ reopen (InfJobTransition *transition)
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
   job->attempt += !job->is_held;
-  /* A new snapshot lacks the outputs of the jobs that this one depends on. */
-  job->is_held |= job->spec->is_refreshed && job->spec->after[0];
   job->n_earlier_results += job->steps[INF_JOB_SAVING].began_unix_us != 0;
   if (job->spec->n_changed > 0)
     job->reopened_round = job->run.round;

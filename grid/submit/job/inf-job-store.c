@@ -425,8 +425,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
          && delete_inputs (store, &job->run, error) && delete_parts (store, &job->run, error)
-         && inf_db_execute (store->db, error, "DELETE FROM tasks WHERE job = ?1",
-                            INF_DB_TEXT (job->id_text));
+         && inf_job_store_remove_tasks (store, job, error);
 }
 
 /* Inserts or updates a run from inf_run_new_batch(). The error is as for inf_db_fail(). */
@@ -499,6 +498,13 @@ inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *rec
 {
   return inf_db_execute (store->db, error, "INSERT INTO tasks VALUES (NULL, ?1, ?2)",
                          INF_DB_TEXT (array->id_text), INF_DB_BYTES (record));
+}
+
+gboolean
+inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error)
+{
+  return inf_db_execute (store->db, error, "DELETE FROM tasks WHERE job = ?1",
+                         INF_DB_TEXT (array->id_text));
 }
 
 /* Returns: (transfer full) (nullable) (element-type GBytes): that journal, oldest record first */

@@ -89,6 +89,7 @@ GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GEr
 
 gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record,
                                      GError **error);
+gboolean inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error);
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
 gboolean inf_job_store_put_run (InfJobStore *store, const InfRun *run, GError **error);
 GPtrArray *inf_job_store_list_runs (InfJobStore *store, const InfJob *job, GError **error);

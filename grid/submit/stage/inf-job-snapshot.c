@@ -52,22 +52,24 @@ static const InfField snapshot_fields[] = {
   { "program-mtime-unix-ns", INF_INT64 (InfJobSnapshot, program_mtime_unix_ns) },
   { "program-path", INF_STRING (InfJobSnapshot, program_path) },
   { "shared-paths", INF_STRV (InfJobSnapshot, shared_paths) },
-  { "skipped-folders", INF_STRV (InfJobSnapshot, skipped_folders) },
+  { "skipped-folders", INF_STRV (InfJobSnapshot, unused.folders) },
   { "hidden-names", INF_STRV (InfJobSnapshot, hidden_names) },
   { "shell-scripts", INF_STRV (InfJobSnapshot, shell_scripts) },
-  { "taken-unix-us", INF_INT64 (InfJobSnapshot, taken_unix_us) },
-  { "earlier-outputs", INF_BOOLEAN (InfJobSnapshot, has_earlier_outputs) },
+  { "taken-unix-us", INF_INT64 (InfJobSnapshot, unused.time) },
+  { "earlier-outputs", INF_BOOLEAN (InfJobSnapshot, unused.flag) },
   { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
   { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
   { "saved-software", INF_BYTES (InfJobSnapshot, saved_software), .flags = INF_FIELD_NULLABLE },
-  { "warnings", INF_STRV (InfJobSnapshot, warnings) },
+  { "warnings", INF_STRV (InfJobSnapshot, unused.warnings) },
   { "software-changes", INF_STRV (InfJobSnapshot, software_changes) },
   { "task-values", INF_BYTES (InfJobSnapshot, task_values), .flags = INF_FIELD_NULLABLE },
   { "task-paths", INF_STRV (InfJobSnapshot, task_paths) },
   { "sent-paths", INF_STRV (InfJobSnapshot, sent_paths), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
   { "needs-copy", INF_BOOLEAN (InfJobSnapshot, needs_copy), .flags = INF_FIELD_OPTIONAL },
+  { "program-mode", INF_UINT32 (InfJobSnapshot, program_mode), .max = 0777,
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfRecordType snapshot_type
@@ -119,14 +121,20 @@ keep_cached (const InfJobContext *context, const GArray *objects, const char *de
 }
 
 static gboolean
-link_output (Reader *reader, const InfObject *object)
+has_size_of_output (Reader *reader, guint64 size_bytes)
 {
+  if (size_bytes < INF_STORED_OUTPUT_MIN_BYTES || !reader->context->results)
+    return FALSE;
   if (!*reader->outputs)
     *reader->outputs = inf_stored_output_list (reader->context->results);
-  const char *path = g_hash_table_lookup (*reader->outputs, object);
-  return path
-         && inf_stored_output_link (path, object, reader->context->store, reader->pins,
-                                    reader->copy);
+  return g_hash_table_contains (*reader->outputs, &size_bytes);
+}
+
+static gboolean
+link_output (Reader *reader, const InfObject *object)
+{
+  return inf_stored_output_link (*reader->outputs, object, reader->context->store, reader->pins,
+                                 reader->copy);
 }
 
 static gboolean
@@ -190,9 +198,7 @@ add_file (Reader *reader, const char *source, const InfFileVersion *version, GPt
   object->size_bytes = version->size_bytes;
   file->mtime_unix_ns = inf_file_time_clamp (version->mtime_unix_ns);
   gboolean is_stored = has_hash && find_cached (reader, object);
-  gboolean may_be_output
-      = !is_stored && object->size_bytes >= INF_STORED_OUTPUT_MIN_BYTES
-        && inf_provenance_may_have_size (reader->context->provenance, (gint64)object->size_bytes);
+  gboolean may_be_output = !is_stored && has_size_of_output (reader, object->size_bytes);
   /* Large files get into the cache without a sync. */
   reader->needs_sync |= !is_stored || large_files;
 
@@ -228,15 +234,17 @@ add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, Reader *reader
       const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
       InfTreeEntry program = { 0 };
       InfFileVersion version = { 0 };
-      struct stat info;
+      struct stat info = { 0 };
 
       if (source && stat (source, &info) == 0)
         version = inf_file_version_from_stat (&info);
       if (source && !add_file (reader, source, &version, NULL, &program, error))
         return FALSE;
       g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_object_type, &program.object));
-      if (i == 0)
-        snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
+      if (i > 0)
+        continue;
+      snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
+      snapshot->program_mode = info.st_mode & 0777;
     }
   return TRUE;
 }
@@ -329,7 +337,8 @@ join_values (const GPtrArray *values)
  * @spec: a valid job description; receives the inputs that were skipped
  * @scan: from inf_file_choice_make(); loses its `task_paths`
  * @pins: keeps the copies in the store; it gains entries even on failure
- * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
+ * @max_copy_bytes: the size of the largest input that is copied, or
+ *   %INF_JOB_SNAPSHOT_NO_INPUTS; programs are always copied
  * @copy: (nullable): reports progress, and can cancel the operation
  * @error: from reading a file; #INF_ERROR_TOO_LARGE if the disk is full
  *
@@ -342,19 +351,15 @@ InfJobSnapshot *
 inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext *context,
                        InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy, GError **error)
 {
-  gint64 now_unix_us = g_get_real_time ();
   g_autoptr (InfJobSnapshot) snapshot = inf_record_new (&snapshot_type);
   inf_file_list_unref (snapshot->files);
   g_free (snapshot->program_path);
   g_strfreev (snapshot->shared_paths);
-  snapshot->taken_unix_us = now_unix_us;
   snapshot->files = inf_file_list_ref (scan->files);
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
   inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan, context->provenance));
   inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
-  if (scan->skipped_folders->len > 0)
-    inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
   inf_set_strv (&snapshot->sent_paths, list_sent_paths (scan));
   if (scan->task_values)
     {
@@ -363,6 +368,9 @@ inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext
     }
   if (scan->task_paths)
     inf_set_strv (&snapshot->task_paths, g_steal_pointer (&scan->task_paths));
+
+  if (max_copy_bytes == INF_JOB_SNAPSHOT_NO_INPUTS)
+    g_ptr_array_set_size (scan->files->files, 0);
 
   guint64 size_bytes = count_bytes (scan);
   g_autofree char *hashes_path

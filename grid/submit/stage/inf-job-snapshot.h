@@ -10,6 +10,8 @@
 /* The largest input file that is copied to the store at submission. Larger inputs are only
  * hashed then, and are copied once the job has hosts. */
 #define INF_JOB_SNAPSHOT_MAX_COPY_BYTES ((guint64)1 << 30)
+/* In place of that size: check the inputs, but leave them out of the snapshot. */
+#define INF_JOB_SNAPSHOT_NO_INPUTS 0
 
 /**
  * InfJobSnapshot:
@@ -17,14 +19,12 @@
  * @programs: (element-type InfObject): the first program, then those of the spec's commands. All
  *   zero for a program that is built in, installed or part of the software
  * @program_mtime_unix_ns: the modification time of the first program, if it is the user's own
+ * @program_mode: its permissions, or 0
  * @program_path: the job path of the first program, or "" if it is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
- * @skipped_folders: (array zero-terminated=1): as in #InfInputScan
  * @sent_paths: (array zero-terminated=1): as in #InfResultManifest
  * @hidden_names: (array zero-terminated=1): the hidden names in the command line and its scripts
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
- * @taken_unix_us: when the first file was read
- * @has_earlier_outputs: whether @files has the outputs of the jobs that this one depends on
  * @needs_copy: whether the program has failed to rename a folder of mounted inputs
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
@@ -34,23 +34,20 @@
  * @task_paths: (array zero-terminated=1): for each of those files, the job path of the file or
  * folder that only its task needs, or ""
  *
- * A job's programs and inputs as they were at submission. Every attempt starts from these. The
- * contents are objects in the store.
+ * A job's programs and inputs as they were at its submission or release. Every attempt starts from
+ * these. The contents are objects in the store.
  */
 typedef struct
 {
   InfFileList *files;
   GPtrArray *programs;
   gint64 program_mtime_unix_ns;
+  guint program_mode;
   char *program_path;
   char **shared_paths;
-  char **skipped_folders;
   char **sent_paths;
   char **hidden_names;
   char **shell_scripts;
-  gint64 taken_unix_us;
-  char **warnings; /* about the outputs of earlier jobs, for the final notice */
-  gboolean has_earlier_outputs;
   gboolean needs_copy;
   InfObject manifest;
   InfSoftware *software;
@@ -63,6 +60,14 @@ typedef struct
   GPtrArray *large_files; /* those of @files that were hashed but not copied */
   GBytes *software_fields;
   GBytes *saved_software; /* the InfObject of each copied file, to pin it without the manifest */
+  /* The saved form is positional, so these keep the places of fields that 0.10.0 wrote. */
+  struct
+  {
+    char **folders;
+    char **warnings;
+    gint64 time;
+    gboolean flag;
+  } unused;
 } InfJobSnapshot;
 
 InfJobSnapshot *inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan,

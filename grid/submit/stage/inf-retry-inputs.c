@@ -3,7 +3,6 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-project-folder.h"
 #include "results/inf-array-result.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
@@ -154,12 +153,10 @@ revert_result (Retry *self, const InfResultManifest *result, GError **error)
   return outputs != NULL;
 }
 
-/* Adds to @changed the user's changes, and refuses those that would be lost or need consent. */
+/* Adds to @changed the user's changes, and refuses those that would be lost. */
 static gboolean
 list_changes (Retry *self, const InfResultManifest *result, GPtrArray *changed, GError **error)
 {
-  guint64 n_added = 0, added_bytes = 0;
-
   for (guint i = 0; i < self->current->len; i++)
     {
       const InfTreeEntry *file = self->current->pdata[i];
@@ -175,9 +172,6 @@ list_changes (Retry *self, const InfResultManifest *result, GPtrArray *changed, 
             "it would resume from its own version of '%s', which you have changed; submit it again",
             file->path);
       g_ptr_array_add (changed, (char *)file->path);
-      n_added += !old;
-      added_bytes += file->object.size_bytes
-                     - (old ? MIN (old->object.size_bytes, file->object.size_bytes) : 0);
     }
   for (guint i = 0; i < self->old->len; i++)
     {
@@ -186,16 +180,11 @@ list_changes (Retry *self, const InfResultManifest *result, GPtrArray *changed, 
       /* A folder that was empty is not listed while it has outputs. */
       if (file->kind == INF_ENTRY_DIRECTORY && !inf_tree_lookup (self->current, file->path))
         revert (self, file->path, file);
-      /* It may be an undelivered output of an earlier job, which is added again later. */
-      if (!self->spec->after[0] && !g_hash_table_contains (self->paths, file->path)
+      if (!g_hash_table_contains (self->paths, file->path)
           && !inf_tree_lookup (self->current, file->path))
         g_ptr_array_add (changed, (char *)file->path);
     }
-  return !inf_project_folder_is_large (n_added, added_bytes)
-         || inf_project_folder_is_large (self->old->len, inf_tree_count_bytes (self->old))
-         || inf_error_set (error, INF_ERROR_DENIED,
-                           "its folder has grown by over 100 MiB or 10,000 files; exclude them in "
-                           ".infinityignore, or submit it again");
+  return TRUE;
 }
 
 /**

@@ -9,44 +9,70 @@
 /* When an output becomes an input, the store shares the result's file instead of making a third
  * copy. It never shares the file in the user's folder, which the user may edit. */
 
-/* Returns: (transfer full): InfObject → its path in the newest finished result. Blocks. */
+/* Outputs usually become inputs soon, and each result costs a submission the time to read it. */
+#define MAX_RESULTS 8
+
+static void
+add_output (GHashTable *outputs, const InfTreeEntry *file, const char *folder)
+{
+  const InfObject *object = &file->object;
+  GHashTable *paths = g_hash_table_lookup (outputs, &object->size_bytes);
+
+  if (!paths)
+    {
+      paths = g_hash_table_new_full (inf_object_hash, inf_object_equal, g_free, g_free);
+      g_hash_table_insert (outputs, g_memdup2 (&object->size_bytes, sizeof (guint64)), paths);
+    }
+  if (!g_hash_table_contains (paths, object))
+    g_hash_table_insert (paths, g_memdup2 (object, sizeof *object),
+                         g_build_filename (folder, file->path, NULL));
+}
+
+/* Lists the large outputs in the newest results. Blocks.
+ *
+ * Returns: (transfer full): a size as guint64 → (InfObject → its path in a result) */
 GHashTable *
 inf_stored_output_list (InfResults *results)
 {
-  GHashTable *paths = g_hash_table_new_full (inf_object_hash, inf_object_equal, g_free, g_free);
+  GHashTable *outputs = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free,
+                                               (GDestroyNotify)g_hash_table_unref);
   g_auto (GStrv) names = inf_results_list (results, NULL);
 
-  for (char **name = names; name && *name; name++)
+  for (guint i = 0; names && names[i] && i < MAX_RESULTS; i++)
     {
-      g_autoptr (InfResultManifest) manifest = inf_results_load (results, *name, NULL);
-      g_autofree char *folder = inf_results_get_path (results, *name);
+      g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], NULL);
+      g_autofree char *folder = inf_results_get_path (results, names[i]);
 
-      for (guint i = 0; manifest && i < manifest->outputs->len; i++)
+      for (guint k = 0; manifest && k < manifest->outputs->len; k++)
         {
-          const InfTreeEntry *file = manifest->outputs->pdata[i];
+          const InfTreeEntry *file = manifest->outputs->pdata[k];
 
-          if (file->object.size_bytes >= INF_STORED_OUTPUT_MIN_BYTES
-              && !g_hash_table_contains (paths, &file->object))
-            g_hash_table_insert (paths, g_memdup2 (&file->object, sizeof file->object),
-                                 g_build_filename (folder, file->path, NULL));
+          if (file->object.size_bytes >= INF_STORED_OUTPUT_MIN_BYTES)
+            add_output (outputs, file, folder);
         }
     }
-  return paths;
+  return outputs;
 }
 
-/* Makes a result's file read-only, verifies it, and hard-links it into @store. Blocks.
+/* If @outputs, from inf_stored_output_list(), has @object, makes the result's file read-only,
+ * verifies it, and hard-links it into @store. Blocks.
  *
  * Returns: whether @pins now has @object. If not, the caller should copy it */
 gboolean
-inf_stored_output_link (const char *path, const InfObject *object, InfStore *store,
+inf_stored_output_link (GHashTable *outputs, const InfObject *object, InfStore *store,
                         InfStorePins *pins, InfCopy *copy)
 {
+  GHashTable *paths = g_hash_table_lookup (outputs, &object->size_bytes);
+  const char *path = paths ? g_hash_table_lookup (paths, object) : NULL;
+
+  if (!path)
+    return FALSE;
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
   struct stat info;
   InfObject found;
 
-  if (object->size_bytes < INF_STORED_OUTPUT_MIN_BYTES || fd < 0 || fstat (fd, &info) != 0
-      || !S_ISREG (info.st_mode) || (info.st_nlink > 1 && (info.st_mode & S_IWUSR))
+  if (fd < 0 || fstat (fd, &info) != 0 || !S_ISREG (info.st_mode)
+      || (info.st_nlink > 1 && (info.st_mode & S_IWUSR))
       || inf_hash_cache_check_ctime (fd) == INF_CTIME_HAS_WRITER
       || fchmod (fd, info.st_mode & 0500) != 0)
     return FALSE;

@@ -7,5 +7,5 @@
 #define INF_STORED_OUTPUT_MIN_BYTES (64 * 1024)
 
 GHashTable *inf_stored_output_list (InfResults *results);
-gboolean inf_stored_output_link (const char *path, const InfObject *object, InfStore *store,
+gboolean inf_stored_output_link (GHashTable *outputs, const InfObject *object, InfStore *store,
                                  InfStorePins *pins, InfCopy *copy);

@@ -273,7 +273,7 @@ function showJob(row, job) {
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
   const answer = job.state === "done" && job.answer || "";
   const limit = job["can-extend"] && `time limit ${count(Math.ceil(job["time-limit-us"] / 60e6), "minute", "minutes")}`;
-  const counts = job.array && describeArray(job.array);
+  const counts = job.array?.tasks > 0 && describeArray(job.array);
   describe(row, job.name, [counts, message, place, limit, job.spent && credits(job.spent)].filter(Boolean).join(" · "),
            hasProgress ? `${state}, ${Math.floor(job.progress * 100)} %` : state, style);
   if (!row.querySelector(".actions"))
