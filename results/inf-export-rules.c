@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-output-filter.h"
 
@@ -11,75 +12,41 @@
  * untrusted host, so no change to an existing directory may run the host's code or disclose a file
  * without the user's consent. Nothing here performs I/O. */
 
-/* Scripts, modules and build files. They need neither "#!" nor execute permission, and many tools
- * load them from the working directory without being asked. */
 static gboolean
-has_code_name (const char *path)
+has_header (const char magic[4], InfToolKey key)
 {
-  static GRegex *regex;
-
-  if (g_once_init_enter (&regex))
-    g_once_init_leave (
-        &regex,
-        g_regex_new ("(\\.(awk|bash|[cm]?js|class|cmake|csh|egg-link|jar|jl|ksh|lua|m|mex\\w*|mk|"
-                     "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh|"
-                     "groovy|_pth|py\\.lock|infinity-job)|"
-                     "(^|/)((gnumake|make|snake|rake|just)file(\\.[^/]*)?|make\\.inc|latexmkrc|"
-                     "cmakelists\\.txt|meson\\.build|(uv|pixi)\\.(lock|toml)|\\.pixi/config\\.toml|"
-                     "(hatch|pdm|poetry|pytest)\\.(lock|toml)|pipfile(\\.lock)?|"
-                     "profiles/default/[^/]*\\.yaml|"
-                     "pylock(\\.[^/]*)?\\.toml|\\.python-versions?|"
-                     "sconstruct|nextflow\\.config|package\\.json|pyproject\\.toml|setup\\.cfg|"
-                     "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add|python\\d+\\.zip))$",
-                     G_REGEX_CASELESS, 0, NULL));
-  return g_regex_match (regex, path, 0, NULL);
+  for (const char *const *header = inf_tools_get (key); *header; header++)
+    if (strncmp (magic, *header, MIN (strlen (*header), 4)) == 0)
+      return TRUE;
+  return FALSE;
 }
 
-/* Python runs the .pth files in its package folders. PyTorch saves models as ZIP archives with the
- * same suffix. */
-static gboolean
-is_path_file (const InfExportFacts *facts)
-{
-  return g_str_has_suffix (facts->path, ".pth")
-         && (memcmp (facts->magic, "PK\3\4", 4) != 0 || strstr (facts->path, "-packages/"));
-}
-
-/* PLUMED starts its data files with "#! FIELDS". */
 static gboolean
 has_shebang (const char magic[4], gboolean is_executable)
 {
-  return memcmp (magic, "#!", 2) == 0 && (is_executable || memcmp (magic, "#! F", 4) != 0);
+  return memcmp (magic, "#!", 2) == 0
+         && (is_executable || !has_header (magic, INF_TOOL_DATA_HEADERS));
 }
 
-/* joblib never runs this copy of a function. Without it, it would not notice that the function has
- * changed, and would return old results from its cache. */
 static gboolean
-is_joblib_record (const InfExportFacts *facts)
+has_code_name (const InfExportFacts *facts)
 {
-  return g_str_has_suffix (facts->path, "/func_code.py")
-         && memcmp (facts->local == INF_LOCAL_NOTHING ? facts->magic : facts->local_magic,
-                    "# first line:", sizeof facts->magic)
-                == 0;
+  gboolean is_zip = memcmp (facts->magic, "PK\3\4", 4) == 0;
+  gboolean is_link = facts->kind == INF_ENTRY_LINK;
+
+  return inf_tools_match (INF_TOOL_CODE, facts->path)
+         || (!is_zip && inf_tools_match (INF_TOOL_CODE_UNLESS_ZIP, facts->path))
+         || (is_link && inf_tools_match (INF_TOOL_CODE_LINKS, facts->path));
 }
 
-/* Snakemake evaluates the Python in profiles/default/config.yaml. A link could give that path to a
- * file with another one. */
-static gboolean
-is_profile_link (const InfExportFacts *facts)
-{
-  return facts->kind == INF_ENTRY_LINK
-         && g_regex_match_simple ("(^|/)profiles(/default)?$", facts->path, G_REGEX_RAW, 0);
-}
-
-/* Sourced files and Tcl module files can have any name. */
+/* Sourced files can have any name. */
 static gboolean
 is_code_file (const InfExportFacts *facts)
 {
   const char *slash = strrchr (facts->path, '/');
 
-  return (has_code_name (facts->path) && !is_joblib_record (facts)) || is_path_file (facts)
-         || is_profile_link (facts) || has_shebang (facts->magic, facts->is_executable)
-         || memcmp (facts->magic, "#%Module", sizeof facts->magic) == 0
+  return has_code_name (facts) || has_shebang (facts->magic, facts->is_executable)
+         || has_header (facts->magic, INF_TOOL_CODE_HEADERS)
          || g_strv_contains ((const char **)facts->manifest->shell_scripts,
                              slash ? slash + 1 : facts->path);
 }
@@ -94,9 +61,7 @@ is_interpreted (const InfResultManifest *manifest, const char *path)
   while (*argument && **argument == '-')
     argument++;
   if (!*argument || !strstr (*argument, path)
-      || !g_regex_match_simple ("(^|/)((ba|da|k|t?c|tcl|z)?sh|gnuplot|julia|lua|node|octave|perl|"
-                                "php|python|Rscript|ruby)[\\d.]*$",
-                                manifest->program, 0, 0))
+      || !inf_tools_match (INF_TOOL_INTERPRETERS, manifest->program))
     return FALSE;
   /* The argument may be absolute, and the manifest has only job paths. */
   g_autofree char *script = g_canonicalize_filename (*argument, "/");
@@ -106,29 +71,31 @@ is_interpreted (const InfResultManifest *manifest, const char *path)
              : g_str_equal (script, suffix);
 }
 
-/* Git and R run code from these files as soon as the user starts them in the folder. */
+/* Tools run code from these files as soon as the user starts them in the folder. */
 static gboolean
 has_refused_name (const char *path)
 {
   g_auto (GStrv) components = g_strsplit (path, "/", -1);
 
   for (char **name = components; *name; name++)
-    if (inf_file_name_is_version_control (*name) || g_str_equal (*name, ".Rprofile"))
+    if (inf_file_name_is_version_control (*name) || inf_tools_match (INF_TOOL_NEVER_COPIED, *name))
       return TRUE;
   return FALSE;
 }
 
-/* Snakemake and Nextflow also keep environments, images, plugins and settings in their folders, and
- * run those. @names: the rest of a path */
+/* Some tools also keep software and settings in their metadata folder, and run those.
+ * @names: the rest of a path */
 static gboolean
 may_be_tool_software (char **names)
 {
-  static const char *const records[]
-      = { "auxiliary", "cache",    "history",     "incomplete", "locks",
-          "log",       "metadata", "metadata.db", "slurm_logs", NULL };
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    {
+      const char *const *parts = tool->values[INF_TOOL_METADATA_PARTS];
 
-  return (g_str_equal (names[0], ".snakemake") || g_str_equal (names[0], ".nextflow"))
-         && !g_strv_contains (records, names[1] ?: "");
+      if (*parts && g_str_equal (tool->values[INF_TOOL_METADATA][0], names[0]))
+        return !names[1] || !g_strv_contains (parts, names[1]);
+    }
+  return FALSE;
 }
 
 /* Whether a hidden or option-like component of the path lacks the user's consent. */
@@ -183,10 +150,12 @@ is_in_unsent_folder (const InfExportFacts *facts)
 static gboolean
 changes_folder_kind (const char *path)
 {
-  g_autofree char *enclosed = g_strconcat ("/", path, "/", NULL);
+  g_auto (GStrv) components = g_strsplit (path, "/", -1);
 
-  return strstr (enclosed, "/pyvenv.cfg/") || strstr (enclosed, "/conda-meta/")
-         || strstr (enclosed, "/jobs.db/");
+  for (char **name = components; *name; name++)
+    if (inf_tools_match (INF_TOOL_FOLDER_MARKERS, *name))
+      return TRUE;
+  return FALSE;
 }
 
 static InfExportDecision
@@ -221,6 +190,7 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
                              || changes_folder_kind (path)
                              || (is_code && !is_record && facts->local == INF_LOCAL_NOTHING)
                              || (is_link && facts->is_in_search_path));
+  is_withheld |= facts->lacks_cache_stamp;
   /* With --force, the table of a repeated job replaces that of its last run. */
   gboolean starts_over
       = facts->force && !input && !facts->was_appended && facts->delivered_bytes == 0;
@@ -300,8 +270,7 @@ inf_export_decide (const InfExportFacts *facts)
     {
     case INF_EXPORT_OUTSIDE:
       /* Tools keep their settings in the home directory. */
-      return g_regex_match_simple ("/\\.(cache|config|local|ipython|jupyter|nextflow)/",
-                                   facts->job_path, G_REGEX_RAW, 0)
+      return inf_tools_match (INF_TOOL_SETTINGS_FOLDERS, facts->job_path)
                  ? leave (INF_EXPORT_NO_NOTE)
                  : decision;
     case INF_EXPORT_CONFLICT:

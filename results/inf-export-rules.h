@@ -45,6 +45,7 @@ typedef struct
   gboolean is_requested;      /* @names has the output itself */
   gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
   gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
+  gboolean lacks_cache_stamp; /* see inf_cache_stamps_has_mismatch() */
   gboolean has_new_target;    /* a link to a file or folder that this export created */
   InfOutputVersion version;
   gboolean is_spare;

@@ -1,11 +1,9 @@
 #include "results/inf-output-filter.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
-
-/* Cache directories that programs create in their home directory. */
-static const char *const home_caches[] = { ".cache", ".ccache", ".nv", ".pytensor", NULL };
 
 /* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
  * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are
@@ -22,8 +20,8 @@ is_risky (const char *component)
 static gboolean
 is_cache (const char *component, gboolean may_be_in_home)
 {
-  return g_str_equal (component, "__pycache__")
-         || (may_be_in_home && g_strv_contains (home_caches, component));
+  return inf_tools_match (INF_TOOL_CACHES, component)
+         || (may_be_in_home && inf_tools_match (INF_TOOL_HOME_CACHES, component));
 }
 
 /* Returns whether some component of @pattern matches @component and starts with the same

@@ -7,7 +7,9 @@
 #include "common/inf-sparse.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "results/inf-append-journal.h"
+#include "results/inf-cache-stamps.h"
 #include "results/inf-export-rules.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
@@ -64,6 +66,7 @@ typedef struct
   GHashTable *created;    /* each new file, folder or link → the path that it resolves to */
   GHashTable *writable;   /* the set of sent paths, and of folders known to be from a job */
   GHashTable *planned;    /* the set of the paths and parents of all outputs */
+  InfCacheStamps *cache_stamps;
   InfAppendJournal *journal;
   InfProvenance *provenance;
 } Export;
@@ -350,6 +353,7 @@ examine_output (Export *export, Item *item)
   facts->size_bytes = output->object.size_bytes;
   facts->is_executable = inf_tree_entry_is_executable (output);
   facts->is_in_search_path = is_in_search_path (export, output->path);
+  facts->lacks_cache_stamp = inf_cache_stamps_has_mismatch (export->cache_stamps, facts);
   facts->version = inf_result_file_examine (fd, output->write_mode, input);
   facts->is_spare = item->output.is_spare;
   item->input_bytes = input ? input->object.size_bytes : 0;
@@ -868,6 +872,19 @@ open_destination (Export *export, const char *to_dir, GError **error)
   return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot use directory '%s'", to_dir);
 }
 
+static void
+add_tool_search_path (Export *export, const InfTool *tool)
+{
+  gboolean is_used = FALSE;
+
+  for (const char *const *marker = tool->values[INF_TOOL_PATH_MARKERS]; *marker; marker++)
+    is_used |= faccessat (export->to_fd, *marker, F_OK, 0) == 0;
+  if (!is_used)
+    return;
+  for (const char *const *folder = tool->values[INF_TOOL_PATH_FOLDERS]; *folder; folder++)
+    g_ptr_array_add (export->search_path, g_strdup (*folder));
+}
+
 /* Finds the folders in the user's PATH that are in the destination. They need not exist yet. */
 static void
 list_search_path (Export *export)
@@ -879,10 +896,8 @@ list_search_path (Export *export)
   /* A login shell adds ~/bin to PATH as soon as it exists. */
   if (home_below)
     g_ptr_array_add (export->search_path, g_build_filename (home_below, "bin", NULL));
-  /* Nextflow puts a pipeline's bin folder into the PATH of its tasks. */
-  if (faccessat (export->to_fd, "main.nf", F_OK, 0) == 0
-      || faccessat (export->to_fd, "nextflow.config", F_OK, 0) == 0)
-    g_ptr_array_add (export->search_path, g_strdup ("bin"));
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    add_tool_search_path (export, tool);
   for (char **entry = export->manifest->search_path; *entry; entry++)
     {
       g_autofree char *folder = g_canonicalize_filename (*entry, directory);
@@ -899,6 +914,7 @@ static gboolean
 export_items (Export *export, GPtrArray *items, GError **error)
 {
   g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
+  g_autoptr (InfCacheStamps) cache_stamps = inf_cache_stamps_new (export->from_fd, export->to_fd);
   guint64 needed_bytes = 0;
   GHashTableIter iter;
   gpointer path;
@@ -907,6 +923,7 @@ export_items (Export *export, GPtrArray *items, GError **error)
   /* An export that was killed leaves its staging folder behind. */
   remove_staging (export);
   list_search_path (export);
+  export->cache_stamps = cache_stamps;
   for (guint i = 0; i < items->len; i++)
     {
       Item *item = items->pdata[i];

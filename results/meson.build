@@ -1,6 +1,7 @@
 results_lib = static_library('inf-results',
   'inf-append-journal.c',
   'inf-array-result.c',
+  'inf-cache-stamps.c',
   'inf-export-report.c',
   'inf-export-rules.c',
   'inf-merge-journal.c',

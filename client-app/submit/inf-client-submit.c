@@ -470,7 +470,7 @@ on_guessed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (command && self->model && !*inf_job_draft_get (self->draft, "command")
       && g_str_equal (folder, inf_job_draft_get (self->draft, "folder")))
     {
-      if (g_str_has_prefix (command, "snakemake "))
+      if (inf_program_guess_is_workflow (command))
         inf_job_draft_set (self->draft, "run", "workflow");
       inf_job_draft_set (self->draft, "command", command);
     }

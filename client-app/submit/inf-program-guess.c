@@ -5,6 +5,7 @@
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <sys/stat.h>
 
@@ -37,21 +38,49 @@ classify (const char *path, const char *name, mode_t mode)
                                                                             : GUESS_SCRIPT;
 }
 
-/* Returns %NULL unless @folder has a Snakefile. Version 8 has renamed the option for Slurm. */
-static char *
-guess_snakemake (const char *folder)
+static gboolean
+has_workflow_file (const char *folder, const InfTool *tool)
 {
-  g_autofree char *top = g_build_filename (folder, "Snakefile", NULL);
-  g_autofree char *nested = g_build_filename (folder, "workflow", "Snakefile", NULL);
+  for (const char *const *name = tool->values[INF_TOOL_WORKFLOW_FILES]; *name; name++)
+    {
+      g_autofree char *path = g_build_filename (folder, *name, NULL);
 
-  if (!g_file_test (top, G_FILE_TEST_IS_REGULAR) && !g_file_test (nested, G_FILE_TEST_IS_REGULAR))
-    return NULL;
-  g_autofree char *program = g_find_program_in_path ("snakemake");
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Returns the command for the installed version of @tool. */
+static const char *
+choose_workflow_command (const InfTool *tool)
+{
+  const char *command = tool->values[INF_TOOL_WORKFLOW_COMMAND][0];
+  g_autofree char *name = g_strndup (command, strcspn (command, " "));
+  g_autofree char *program = g_find_program_in_path (name);
   g_autofree char *text = program ? inf_script_text_read (program) : NULL;
-  gboolean is_old
-      = text && (strstr (text, "snakemake==7") || strstr (text, "from snakemake import"));
-  return g_strdup_printf ("snakemake %s -j 100 --rerun-incomplete",
-                          is_old ? "--slurm" : "--executor slurm");
+
+  for (const char *const *old = tool->values[INF_TOOL_OLD_PROGRAM_TEXTS]; text && *old; old++)
+    if (strstr (text, *old))
+      return tool->values[INF_TOOL_OLD_WORKFLOW_COMMAND][0];
+  return command;
+}
+
+static char *
+guess_workflow (const char *folder)
+{
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    if (has_workflow_file (folder, tool))
+      return g_strdup (choose_workflow_command (tool));
+  return NULL;
+}
+
+/* @command: from inf_program_guess_command() */
+gboolean
+inf_program_guess_is_workflow (const char *command)
+{
+  return inf_tools_match (INF_TOOL_WORKFLOW_COMMAND, command)
+         || inf_tools_match (INF_TOOL_OLD_WORKFLOW_COMMAND, command);
 }
 
 /* Returns (transfer full) the command for the most likely program in @folder, or %NULL. Among
@@ -61,7 +90,7 @@ inf_program_guess_command (const char *folder)
 {
   g_autoptr (GDir) dir
       = inf_project_folder_is_general (folder) ? NULL : g_dir_open (folder, 0, NULL);
-  g_autofree char *program = dir ? guess_snakemake (folder) : NULL;
+  g_autofree char *program = dir ? guess_workflow (folder) : NULL;
   Guess best = GUESS_NONE;
   time_t newest = 0;
   const char *name;

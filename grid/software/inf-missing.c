@@ -1,5 +1,7 @@
 #include "grid/software/inf-missing.h"
 
+#include "libinfinity/spec/inf-tools.h"
+
 #include <string.h>
 
 /* Recognizes the messages with which shells, interpreters and the dynamic loader report missing
@@ -62,18 +64,24 @@ static const struct
   { INF_MISSING_COPY, TRUE, "-device link", "[Cc]ross-(device) link" },
 };
 
-/* Recognizes the messages of getaddrinfo(), of curl and wget, and of Hugging Face's libraries. */
+static gboolean
+has_phrase (const char *text, gsize size_bytes, const char *const *phrases)
+{
+  for (; *phrases; phrases++)
+    if (memmem (text, size_bytes, *phrases, strlen (*phrases)))
+      return TRUE;
+  return FALSE;
+}
+
+/* Recognizes the messages of getaddrinfo(), of curl and wget, and of tools in offline mode. */
 static gboolean
 has_failed_lookup (const char *text, gsize size_bytes)
 {
   static const char *const phrases[]
-      = { "failure in name resolution", "Name or service not known", " resolve host",
-          "outgoing traffic has been disabled", "OfflineModeIsEnabled" };
+      = { "failure in name resolution", "Name or service not known", " resolve host", NULL };
 
-  for (gsize i = 0; i < G_N_ELEMENTS (phrases); i++)
-    if (memmem (text, size_bytes, phrases[i], strlen (phrases[i])))
-      return TRUE;
-  return FALSE;
+  return has_phrase (text, size_bytes, phrases)
+         || has_phrase (text, size_bytes, inf_tools_get (INF_TOOL_OFFLINE_MESSAGES));
 }
 
 static gboolean

@@ -5,6 +5,7 @@
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-pyenv.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -17,58 +18,6 @@
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 #define MAX_SCRIPT_BYTES (1 << 20)
 
-static const char *const known_names[] = {
-  "PATH",
-  "LD_LIBRARY_PATH",
-  "PYTHONPATH",
-  "PYTHONHOME",
-  "PYTHONUSERBASE",
-  "PYTHONNOUSERSITE",
-  "VIRTUAL_ENV",
-  "CONDA_PREFIX",
-  "CONDA_DEFAULT_ENV",
-  "R_HOME",
-  "R_LIBS",
-  "R_LIBS_USER",
-  "R_LIBS_SITE",
-  "PERL5LIB",
-  "PERLLIB",
-  "RUBYLIB",
-  "GEM_PATH",
-  "TCLLIBPATH",
-  "OCTAVE_PATH",
-  "GUILE_LOAD_PATH",
-  "JULIA_PROJECT",
-  "JULIA_LOAD_PATH",
-  "JULIA_DEPOT_PATH",
-  "JAVA_HOME",
-  "CLASSPATH",
-  "OPAL_PREFIX",
-  "MKL_INTERFACE_LAYER",
-  "MKL_THREADING_LAYER",
-  "GSETTINGS_SCHEMA_DIR",
-  "HDF5_PLUGIN_PATH",
-  "PROJ_DATA",
-  "PROJ_LIB",
-  "GDAL_DATA",
-  "GDAL_DRIVER_PATH",
-  "UDUNITS2_XML_PATH",
-  "PETSC_DIR",
-  "PETSC_ARCH",
-  "SLEPC_DIR",
-  "LAMMPS_POTENTIALS",
-  "LAMMPS_PLUGIN_PATH",
-  "GMXLIB",
-  "GMXDATA",
-  "CP2K_DATA_DIR",
-  "ESPRESSO_PSEUDO",
-  "GPAW_SETUP_PATH",
-  "NWCHEM_BASIS_LIBRARY",
-  "WM_PROJECT_DIR",
-  "FOAM_ETC",
-  NULL,
-};
-
 /**
  * inf_activation_is_known_variable:
  * @entry: NAME=VALUE
@@ -80,7 +29,7 @@ inf_activation_is_known_variable (const char *entry)
 {
   g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
 
-  return g_strv_contains (known_names, name);
+  return inf_tools_match (INF_TOOL_SOFTWARE_VARIABLES, name);
 }
 
 /**

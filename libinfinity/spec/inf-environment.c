@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-environment.h"
 
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 
@@ -38,7 +39,7 @@ static const char local_pattern[]
       "\\w+"
       "|FI_PROVIDER\\w*|I_MPI_(?!ROOT)\\w+|OMP_(NUM_THREADS|PLACES|PROC_BIND)|(GOMP_CPU|KMP)_"
       "AFFINITY"
-      "|HDF5_USE_FILE_LOCKING|(LOKY_MAX|PYTHON)_CPU_COUNT"
+      "|(LOKY_MAX|PYTHON)_CPU_COUNT"
       /* The state of the tools that activate software */
       "|(LMOD|MODULES|MODULE_VERSION|MAMBA|PYENV)(_\\w+)?|MODULE(PATH|SHOME)\\w*|LOADEDMODULES"
       "|CONDA_(?!PREFIX=|DEFAULT_ENV=)\\w+|\\w+_BACKUP"
@@ -82,6 +83,17 @@ inf_environment_is_variable (const char *text)
 }
 
 static gboolean
+is_set_by_hosts (const char *entry)
+{
+  gsize length = strcspn (entry, "=") + 1;
+
+  for (const char *const *own = inf_tools_get (INF_TOOL_SHARED_FOLDER_SETTINGS); *own; own++)
+    if (strncmp (*own, entry, length) == 0)
+      return TRUE;
+  return FALSE;
+}
+
+static gboolean
 is_path_list (const char *value)
 {
   g_auto (GStrv) paths = g_strsplit (value, ":", -1);
@@ -110,7 +122,8 @@ InfVariableKind
 inf_environment_classify (const char *entry)
 {
   g_once (&once, compile_patterns, NULL);
-  if (!inf_environment_is_variable (entry) || g_regex_match (local, entry, 0, NULL))
+  if (!inf_environment_is_variable (entry) || g_regex_match (local, entry, 0, NULL)
+      || is_set_by_hosts (entry))
     return INF_VARIABLE_LOCAL;
   if (inf_environment_is_secret (entry))
     return INF_VARIABLE_SECRET;

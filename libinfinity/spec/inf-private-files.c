@@ -1,6 +1,8 @@
 #include "libinfinity/spec/inf-private-files.h"
 #include "common/inf-paths.h"
+#include "libinfinity/spec/inf-tools.h"
 
+#include <string.h>
 #include <sys/stat.h>
 
 #define MAX_SECRET_BYTES (64 * 1024)
@@ -8,27 +10,14 @@
 gboolean
 inf_file_name_is_version_control (const char *name)
 {
-  static const char *const names[]
-      = { ".git", ".hg", ".svn", ".bzr", ".jj", "CVS", "_darcs", NULL };
-
-  return g_strv_contains (names, name);
+  return inf_tools_match (INF_TOOL_VERSION_CONTROL, name);
 }
-
-/* The stores of keys and passwords in a home directory, which are never sent as software. */
-const char *const inf_credential_paths[] = {
-  ".aws",    ".azure",           ".config/gcloud", ".config/gh", ".config/rclone",
-  ".docker", ".git-credentials", ".gnupg",         ".kube",      ".local/share/keyrings",
-  ".netrc",  ".password-store",  ".pki",           ".ssh",       NULL,
-};
 
 /* Returns whether files or directories called @name hold credentials or a project's history. */
 gboolean
 inf_file_name_is_private (const char *name)
 {
-  static const char *const names[] = { ".env", ".ssh", ".gnupg", ".aws", ".netrc", NULL };
-
-  return inf_file_name_is_version_control (name) || g_strv_contains (names, name)
-         || g_str_has_prefix (name, ".env.");
+  return inf_file_name_is_version_control (name) || inf_tools_match (INF_TOOL_PRIVATE, name);
 }
 
 /* Returns whether @name is hidden, but belongs to a data set or to a tool's record of its work.
@@ -36,25 +25,40 @@ inf_file_name_is_private (const char *name)
 gboolean
 inf_file_name_is_metadata (const char *name)
 {
-  static const char *const names[]
-      = { ".hydra",  ".nextflow", ".pytask", ".snakemake", ".snakemake_timestamp",
-          ".zarray", ".zattrs",   ".zgroup", ".zmetadata", NULL };
-
-  return g_strv_contains (names, name);
+  return inf_tools_match (INF_TOOL_METADATA, name);
 }
 
-/* Returns whether the absolute @path holds a Hugging Face login. HF_HOME can have any name. */
+static gboolean
+has_neighbor (const char *path, const char *const *names)
+{
+  g_autofree char *dir = g_path_get_dirname (path);
+
+  for (; *names; names++)
+    {
+      g_autofree char *neighbor = g_build_filename (dir, *names, NULL);
+
+      if (g_file_test (neighbor, G_FILE_TEST_EXISTS))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Returns whether the absolute @path holds a tool's login. */
 gboolean
 inf_file_is_login_token (const char *path)
 {
-  if (!g_str_has_suffix (path, "/token"))
-    return g_str_has_suffix (path, "/stored_tokens");
-  g_autofree char *models = g_canonicalize_filename ("../hub", path);
-  g_autofree char *others = g_canonicalize_filename ("../stored_tokens", path);
-  return g_file_test (path, G_FILE_TEST_IS_REGULAR)
-         && (g_str_has_suffix (path, "huggingface/token")
-             || g_file_test (models, G_FILE_TEST_IS_DIR)
-             || g_file_test (others, G_FILE_TEST_EXISTS));
+  const char *name = basename (path);
+
+  for (const char *const *end = inf_tools_get (INF_TOOL_LOGINS); *end; end++)
+    if (g_str_has_suffix (path, *end))
+      return !g_file_test (path, G_FILE_TEST_IS_DIR);
+  if (!inf_tools_match (INF_TOOL_LOGIN_NAMES, name))
+    return FALSE;
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    if (g_strv_contains (tool->values[INF_TOOL_LOGIN_NAMES], name)
+        && has_neighbor (path, tool->values[INF_TOOL_LOGIN_NEIGHBORS]))
+      return g_file_test (path, G_FILE_TEST_IS_REGULAR);
+  return FALSE;
 }
 
 /* Returns whether a file is small, and only its owner can read it. */

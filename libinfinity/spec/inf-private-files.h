@@ -2,8 +2,6 @@
 
 #include <glib.h>
 
-extern const char *const inf_credential_paths[];
-
 /* Files that are left out when a directory is sent to hosts, as an input or as software. */
 
 gboolean inf_file_name_is_version_control (const char *name);

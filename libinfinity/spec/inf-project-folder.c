@@ -6,6 +6,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-script-text.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <stdlib.h>
@@ -91,9 +92,6 @@ find_project (const char *dir)
 static gboolean
 is_used (const InfJobSpec *spec, const char *project)
 {
-  static const char *const markers[]
-      = { ".git",     INF_IGNORE_FILE_NAME, "pyproject.toml", "pixi.toml",
-          "Makefile", "makefile",           "GNUmakefile" };
   const char *list = spec->each ?: spec->each_line;
   g_autofree char *list_path
       = list && *list != '~' ? g_canonicalize_filename (list, spec->working_dir) : NULL;
@@ -101,8 +99,8 @@ is_used (const InfJobSpec *spec, const char *project)
   /* A dependent job may name files that do not exist yet. */
   if (spec->after[0])
     return TRUE;
-  for (guint i = 0; i < G_N_ELEMENTS (markers); i++)
-    if (inf_dir_has_entry (spec->working_dir, markers[i]))
+  for (const char *const *marker = inf_tools_get (INF_TOOL_PROJECT_MARKERS); *marker; marker++)
+    if (inf_dir_has_entry (spec->working_dir, *marker))
       return TRUE;
   for (guint i = 0; i <= spec->commands->len; i++)
     if (inf_path_is_within (inf_job_spec_get_program (spec, i), project))

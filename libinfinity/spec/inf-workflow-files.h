@@ -2,10 +2,7 @@
 
 #include <glib.h>
 
-/* Has a file for each output that a step of Snakemake is still writing. */
-#define INF_WORKFLOW_MARKERS ".snakemake/incomplete"
-
-/* What a job path is to Snakemake, Nextflow, Parsl, submitit, batchtools or future. */
+/* What a job path is to the workflow tools in assets/tools.ini. */
 typedef enum
 {
   INF_WORKFLOW_FILE_OTHER,

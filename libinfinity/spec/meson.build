@@ -1,4 +1,7 @@
-spec_lib = static_library('inf-spec',
+spec_resources = gnome.compile_resources('inf-spec-resources',
+  'spec.gresource.xml', source_dir: '../../assets', c_name: 'inf_spec')
+
+spec_lib = static_library('inf-spec', spec_resources,
   'inf-activation.c',
   'inf-array-range.c',
   'inf-array-tasks.c',
@@ -23,6 +26,7 @@ spec_lib = static_library('inf-spec',
   'inf-shell-lexer.c',
   'inf-task.c',
   'inf-time-limit.c',
+  'inf-tools.c',
   'inf-unsent-arguments.c',
   'inf-work-tree.c',
   'inf-workflow-files.c',

@@ -2,6 +2,7 @@
 #include "common/record/inf-field-text.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/spec/inf-task.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/host/inf-remote.h"
 #include "libinfinity/views/host/inf-settings.h"
@@ -34,7 +35,9 @@
  *                           by hand, and are kept.
  *   key-file: RECORD        a Markdown table of the record's keys, with their limits
  *   settings: GROUP         a Markdown table of all keys in this group of a key file
- *   dictionary: RECORD      the record's D-Bus keys and types */
+ *   dictionary: RECORD      the record's D-Bus keys and types
+ *   tools: KEY...           a Markdown table of the tools that have these keys in assets/tools.ini
+ */
 
 #define WIDTH 100
 
@@ -108,6 +111,7 @@ static const InfRecordType *const records[] = {
 static const char *const paths[] = {
   "cli/infinity.1",
   "docs/reference/commands.md",
+  "docs/reference/file-rules.md",
   "docs/reference/job-file.md",
   "docs/reference/settings.md",
   "libinfinity/views/KEYS.md",
@@ -372,6 +376,29 @@ write_dictionary (GString *out, const InfRecordType *type)
     }
 }
 
+static void
+write_tools (GString *out, const char *key_names)
+{
+  g_auto (GStrv) keys = g_strsplit (key_names, " ", -1);
+
+  g_string_append (out, "| tool | entries |\n| --- | --- |\n");
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    {
+      g_autoptr (GString) values = g_string_new (NULL);
+
+      for (char **key = keys; *key; key++)
+        for (const char *const *value = tool->values[inf_tool_key_from_name (*key)]; *value;
+             value++)
+          g_string_append_printf (values, "%s`%s`", values->len > 0 ? ", " : "", *value);
+      if (values->len == 0)
+        continue;
+      g_string_append_c (out, '|');
+      append_cell (out, "%s", tool->name);
+      append_cell (out, "%s", values->str);
+      g_string_append_c (out, '\n');
+    }
+}
+
 static gboolean
 write_region (const GMatchInfo *match, GString *out, gpointer user_data)
 {
@@ -389,6 +416,8 @@ write_region (const GMatchInfo *match, GString *out, gpointer user_data)
     write_settings (out, subject);
   else if (g_str_equal (form, "dictionary"))
     write_dictionary (out, find_record (subject));
+  else if (g_str_equal (form, "tools"))
+    write_tools (out, subject);
   else
     g_error ("unknown form '%s'", form);
   g_string_append (out, parts[5]);

@@ -8,6 +8,7 @@
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/sandbox/inf-sandbox-probe.h"
 #include "grid/software/inf-file-cache.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -137,6 +138,17 @@ inf_lease_sandbox_set_controls (InfLeaseSandbox *self, GBytes *controls)
     g_debug ("cannot pass on the controls of a batch: %s", g_strerror (errno));
 }
 
+static void
+add_tool_settings (InfSandboxConfig *config, InfToolKey key)
+{
+  for (const char *const *setting = inf_tools_get (key); *setting; setting++)
+    {
+      g_auto (GStrv) parts = g_strsplit (*setting, "=", 2);
+
+      inf_sandbox_config_set_env (config, parts[0], parts[1]);
+    }
+}
+
 static InfSandbox *
 make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_sockets)
 {
@@ -188,9 +200,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
   if (prepare->shares_folder)
     {
       inf_sandbox_config_share_folder (config, terms->slots == 1);
-      /* Disable HDF5's file locking. The shared folder uses FUSE, which releases a flock() only
-       * after close() has returned, and HDF5 fails if it finds the file still locked. */
-      inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
+      add_tool_settings (config, INF_TOOL_SHARED_FOLDER_SETTINGS);
     }
   else if (prepare->participants->len > 2) /* the job has more than one host */
     {
@@ -198,9 +208,8 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
        * hangs with OMPIO, whereas with ROMIO it fails on all ranks. */
       inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
     }
-  /* Hugging Face's libraries would retry for minutes before they use their cache. */
   if (!self->internet)
-    inf_sandbox_config_set_env (config, "HF_HUB_OFFLINE", "1");
+    add_tool_settings (config, INF_TOOL_OFFLINE_SETTINGS);
   inf_launch_configure_sandbox (config, log);
   inf_sandbox_config_add_bind (config, controls_path, INF_BATCH_CONTROLS_PATH);
   if (software)

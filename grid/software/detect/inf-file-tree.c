@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <limits.h>
 #include <string.h>
@@ -76,7 +77,7 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   file->mode = info.st_mode;
   file->is_public = dir->is_public && (info.st_mode & (S_ISDIR (info.st_mode) ? S_IXOTH : S_IROTH));
   file->is_secret = dir->is_secret || inf_file_is_login_token (path)
-                    || (*file->name == '.' && g_strv_contains (inf_credential_paths, file->name))
+                    || inf_tools_match (INF_TOOL_CREDENTIALS, file->name)
                     || (S_ISDIR (info.st_mode) && inf_dir_is_node_state (path));
   file->version = inf_file_version_from_stat (&info);
   return file;

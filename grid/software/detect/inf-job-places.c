@@ -1,6 +1,6 @@
 #include "grid/software/detect/inf-job-places.h"
 
-#include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 
@@ -19,7 +19,7 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
   self->home_path = spec->home_dir ? spec->home_dir : g_get_home_dir ();
   self->home = resolve (tree, self->home_path);
   /* These may be links to folders with other names. */
-  for (const char *const *path = inf_credential_paths; self->home && *path; path++)
+  for (const char *const *path = inf_tools_get (INF_TOOL_CREDENTIALS); self->home && *path; path++)
     {
       InfFile *store = inf_file_tree_resolve (tree, self->home, *path, NULL);
 

@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-package-set.h"
 
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 
@@ -45,14 +46,12 @@ static const char *const unused_dirs[] = {
   "info/",         "lintian/",         "locale/", "man/", "menu/",     "zsh/",
 };
 
-/* Files and directories in /etc that often hold passwords or tokens although everyone can read
- * them, or that describe this machine. */
+/* The system's own files and directories in /etc that often hold passwords or tokens although
+ * everyone can read them, or that describe this machine. */
 static const char *const private_names[] = {
-  "CPAN",      "Renviron.site", "apt",      "curlrc",      "environment", "environment.d",
-  "gitconfig", "group",         "hostname", "hosts",       "machine-id",  "jmxremote.password",
-  "mtab",      "npmrc",         "odbc.ini", "passwd",      "pip.conf",    "private",
-  "profile.d", "resolv.conf",   "security", "ssh",         "wgetrc",      "settings.xml",
-  "dnf",       "sysconfig",     "yum.conf", "yum.repos.d", "zypp",        NULL,
+  "apt",        "dnf",      "environment", "environment.d", "group",     "hostname",    "hosts",
+  "machine-id", "mtab",     "passwd",      "private",       "profile.d", "resolv.conf", "security",
+  "sysconfig",  "yum.conf", "yum.repos.d", "zypp",          NULL,
 };
 
 /* The generated files outside /usr that are sent. Other settings may hold passwords. */
@@ -87,7 +86,8 @@ inf_system_file_is_shareable (const InfFile *file)
   /* Java needs its own "security" directory. */
   if (inf_file_is_below_path (file, "/etc"))
     for (const InfFile *each = file; each; each = each->parent)
-      if (g_strv_contains (private_names, each->name)
+      if ((g_strv_contains (private_names, each->name)
+           || inf_tools_match (INF_TOOL_SYSTEM_SECRETS, each->name))
           && !(g_str_equal (each->name, "security") && g_str_has_prefix (each->path, "/etc/java")))
         return FALSE;
   return TRUE;

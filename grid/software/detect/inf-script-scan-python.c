@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-python-imports.h"
 #include "grid/software/detect/inf-python-path.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 
@@ -14,17 +15,6 @@
 #define MAX_SEARCH_DIRS 512
 #define MAX_LINES 4096
 #define OPTIONAL_MARKER '?'
-
-/* Commands that modules call. Without them, a module is much slower, or fails with a message that
- * no retry recognizes. */
-static const struct
-{
-  const char *module;
-  const char *command;
-} module_tools[] = {
-  { "aesara", "g++" }, { "brian2", "g++" },   { "devito", "gcc" },   { "ffcx", "gcc" },
-  { "git", "git" },    { "graphviz", "dot" }, { "pytensor", "g++" }, { "theano", "g++" },
-};
 
 typedef enum
 {
@@ -865,21 +855,31 @@ add_path_files (Python *python, const SearchDir *dir)
 }
 
 /* In an environment, a module counts even without an import, because the scan sees only some. */
+static gboolean
+uses_module (Python *python, const char *name)
+{
+  g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
+  gboolean is_complete;
+  const SearchDir *dir = resolve (python, name, files, &is_complete);
+
+  return (dir && dir->kind >= DIR_VENV)
+         || g_ptr_array_find_with_equal_func (python->used, name, g_str_equal, NULL);
+}
+
+/* Adds the commands that the job's modules call. */
 static void
 add_tools (Python *python)
 {
-  for (guint i = 0; i < G_N_ELEMENTS (module_tools); i++)
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
     {
-      const char *name = module_tools[i].module;
-      g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
-      gboolean is_complete;
-      const SearchDir *dir = resolve (python, name, files, &is_complete);
+      gboolean is_used = FALSE;
 
-      if (((dir && dir->kind >= DIR_VENV)
-           || g_ptr_array_find_with_equal_func (python->used, name, g_str_equal, NULL))
-          && inf_scan_visit (python->scan, "module tool", name))
-        inf_scan_command (python->scan, python->context,
-                          (const char *const[]){ module_tools[i].command, NULL });
+      for (const char *const *module = tool->values[INF_TOOL_MODULES]; *module; module++)
+        is_used |= uses_module (python, *module);
+      if (!is_used || !inf_scan_visit (python->scan, "module tool", tool->name))
+        continue;
+      for (const char *const *command = tool->values[INF_TOOL_COMMANDS]; *command; command++)
+        inf_scan_command (python->scan, python->context, (const char *const[]){ *command, NULL });
     }
 }
 
@@ -971,14 +971,30 @@ parse_notebook (const char *text, GPtrArray *imports)
     inf_python_list_imports (lines->pdata[i], imports);
 }
 
-/* Adds Jupyter's kernel, and the modules of the notebooks in @args or in the working directory. */
+/* Returns: (nullable): the rest of the name of @script, if that starts with a notebook command */
+static const char *
+skip_notebook_command (const char *script)
+{
+  for (const char *const *name = inf_tools_get (INF_TOOL_NOTEBOOK_COMMANDS); *name; name++)
+    {
+      g_autofree char *start = g_strconcat ("/bin/", *name, NULL);
+      const char *found = g_strrstr (script, start);
+
+      if (found)
+        return found + strlen (start);
+    }
+  return NULL;
+}
+
+/* Adds the kernel, and the modules of the notebooks in @args or in the working directory. */
 static void
 import_notebooks (Python *python, const char *const *args)
 {
   g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
   g_autofree char *pattern = g_build_filename (python->context->dir, "*.ipynb", NULL);
 
-  import (python, NULL, "ipykernel.kernelapp");
+  for (const char *const *module = inf_tools_get (INF_TOOL_NOTEBOOK_MODULES); *module; module++)
+    import (python, NULL, *module);
   for (; *args; args++)
     if (g_str_has_suffix (*args, ".ipynb"))
       g_ptr_array_add (paths, g_canonicalize_filename (*args, python->context->dir));
@@ -996,9 +1012,6 @@ void
 inf_scan_python (InfScan *scan, const InfScanContext *context, const char *interpreter,
                  const char *const *args)
 {
-  /* Modules that run the script or module in their arguments. */
-  static const char *const runners[]
-      = { "mpi4py", "mpi4py.run", "mpi4py.futures", "cProfile", "profile", "pdb", NULL };
   const char *value;
   char mode = read_options (&args, &value);
   g_autofree char *script = !mode && value ? inf_scan_add_script (scan, context, value) : NULL;
@@ -1039,19 +1052,20 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
     }
   else if (script || context->stdin_path)
     enqueue (&python.modules, script ? script : context->stdin_path, NULL);
-  if (script && strstr (script, "/bin/jupyter-"))
+  const char *subcommand = script ? skip_notebook_command (script) : NULL;
+  if (subcommand && *subcommand == '-')
     import_notebooks (&python, args);
   python_finish (&python);
 
-  /* `jupyter lab` runs jupyter-lab. */
-  if (script && g_str_has_suffix (script, "/bin/jupyter") && args[1])
+  /* `COMMAND NAME` runs COMMAND-NAME. */
+  if (subcommand && *subcommand == '\0' && args[1])
     {
       g_auto (GStrv) argv = g_strdupv ((char **)args + 1);
 
       inf_set_string (&argv[0], g_strconcat (script, "-", args[1], NULL));
       inf_scan_command (scan, context, (const char *const *)argv);
     }
-  if (mode == 'm' && value && g_strv_contains (runners, value))
+  if (mode == 'm' && value && inf_tools_match (INF_TOOL_RUNNERS, value))
     {
       while (*args && !g_str_has_suffix (*args, ".py") && !g_str_equal (*args, "-m")
              && !g_str_equal (*args, "-c"))

@@ -10,6 +10,7 @@
 #include "grid/submit/collect/inf-job-pins.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-array-result.h"
 #include "results/inf-output-filter.h"
@@ -497,7 +498,7 @@ read_snapshot (Writing *writing)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
 }
 
-/* Lists the inputs that the job changed, removed or copied. */
+/* Lists the inputs that the job changed, removed or copied, and the stamps of its caches. */
 static void
 add_inputs (Writing *writing)
 {
@@ -519,6 +520,7 @@ add_inputs (Writing *writing)
       if (file->kind == INF_ENTRY_DIRECTORY
           || !(g_hash_table_contains (changed, file->path)
                || g_hash_table_contains (writing->removed, file->path)
+               || inf_tools_match (INF_TOOL_CACHE_STAMPS, basename (file->path))
                || (file->object.size_bytes > 0 && g_hash_table_remove (contents, &file->object))))
         continue;
       if (writing->array)

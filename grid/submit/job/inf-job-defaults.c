@@ -5,7 +5,7 @@
 #include "grid/software/inf-executable.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-workflow-files.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 
@@ -147,17 +147,21 @@ convert_paths (const InfJobSpec *spec, char **paths)
     inf_set_string (paths, inf_job_spec_to_job_path (spec, *paths));
 }
 
-/* Without its markers, Snakemake would trust the half-written files in a checkpoint. */
+/* Without its markers, a workflow tool would trust the half-written files in a checkpoint. */
 static void
 add_checkpoint_markers (InfJobSpec *spec)
 {
-  g_autofree char *markers
-      = g_build_filename (inf_job_spec_get_start_folder (spec), INF_WORKFLOW_MARKERS, NULL);
   g_autoptr (GStrvBuilder) patterns = g_strv_builder_new ();
 
   g_strv_builder_addv (patterns, (const char **)spec->checkpoint_files);
-  if (!inf_job_spec_is_checkpoint_file (spec, markers))
-    g_strv_builder_add (patterns, markers);
+  for (const char *const *folder = inf_tools_get (INF_TOOL_INCOMPLETE_MARKERS); *folder; folder++)
+    {
+      g_autofree char *path
+          = g_build_filename (inf_job_spec_get_start_folder (spec), *folder, NULL);
+
+      if (!inf_job_spec_is_checkpoint_file (spec, path))
+        g_strv_builder_add (patterns, path);
+    }
   inf_set_strv (&spec->checkpoint_files, g_strv_builder_end (patterns));
 }
 

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
@@ -708,6 +709,15 @@ inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
   return NULL;
 }
 
+static gboolean
+is_incomplete_marker (const char *path)
+{
+  for (const char *const *folder = inf_tools_get (INF_TOOL_INCOMPLETE_MARKERS); *folder; folder++)
+    if (strstr (path, *folder))
+      return TRUE;
+  return FALSE;
+}
+
 /* Removes what would mislead the next attempt of a workflow. */
 static void
 drop_stale_records (const InfJobPart *part, InfFileList *list)
@@ -715,11 +725,11 @@ drop_stale_records (const InfJobPart *part, InfFileList *list)
   /* A retry with changed files runs the command again, because the queue has the old scripts. */
   for (guint i = list->files->len; i-- > 0;)
     if ((part->is_reopened && inf_workflow_file_is_queue (inf_tree_get (list->files, i)->path))
-        || strstr (inf_tree_get (list->files, i)->path, ".snakemake/locks/"))
+        || inf_tools_match (INF_TOOL_LOCKS, inf_tree_get (list->files, i)->path))
       g_ptr_array_remove_index_fast (list->files, i);
   /* A copy may lack the finished version of a file that an earlier attempt left incomplete. */
   for (guint i = list->removed->len; part->kind == INF_JOB_PART_COPY && i-- > 0;)
-    if (strstr (list->removed->pdata[i], INF_WORKFLOW_MARKERS))
+    if (is_incomplete_marker (list->removed->pdata[i]))
       g_ptr_array_remove_index_fast (list->removed, i);
 }
 

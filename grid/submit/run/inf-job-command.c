@@ -9,6 +9,7 @@
 #include "grid/runtime/mpi/inf-thread-count.h"
 #include "grid/runtime/net/inf-job-net.h"
 #include "libinfinity/spec/inf-array-range.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <unistd.h>
 
@@ -127,6 +128,18 @@ add_cpu_counts (char **env, const InfRun *run)
 }
 
 static char **
+add_workflow_env (char **env)
+{
+  for (const char *const *setting = inf_tools_get (INF_TOOL_WORKFLOW_SETTINGS); *setting; setting++)
+    {
+      g_auto (GStrv) parts = g_strsplit (*setting, "=", 2);
+
+      env = g_environ_setenv (env, parts[0], parts[1], FALSE);
+    }
+  return env;
+}
+
+static char **
 make_rank_env (InfRun *run, gboolean has_stdin)
 {
   const InfJobSpec *spec = run->job->spec;
@@ -152,9 +165,8 @@ make_rank_env (InfRun *run, gboolean has_stdin)
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
   if (spec->is_script)
     env = add_slurm_env (env, run);
-  /* The next attempt of make would trust the target of a command that was missing. */
   if (spec->is_workflow)
-    env = g_environ_setenv (env, "GNUMAKEFLAGS", "--eval=.DELETE_ON_ERROR:", FALSE);
+    env = add_workflow_env (env);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
 }
 

@@ -4,6 +4,7 @@
 #include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,23 +12,18 @@
 
 #define MAX_IGNORE_FILE_BYTES (1024 * 1024)
 
-/* Hidden names without which programs would silently compute something else. */
-static const char *const needed_names[] = { ".Rprofile", ".depend", ".deps", ".libs", NULL };
-
 /* An ignore file cannot re-include these, because it may come from an untrusted project. */
 static gboolean
 is_skipped_name (const char *name)
 {
-  return inf_file_name_is_private (name) || g_str_equal (name, "__pycache__");
+  return inf_file_name_is_private (name) || inf_tools_match (INF_TOOL_CACHES, name);
 }
 
-/* The URL of a remote may contain a password. */
+/* Only hidden folders have such files, and most paths can skip the patterns. */
 static gboolean
-is_git_config (const char *path)
+is_tool_secret (const char *path)
 {
-  return strstr (path, "/.git/")
-         && g_regex_match_simple ("/\\.git/((modules|worktrees)/.*/)?(config|credentials)[^/]*$",
-                                  path, G_REGEX_RAW, 0);
+  return strstr (path, "/.") && inf_tools_match (INF_TOOL_SECRETS, path);
 }
 
 typedef struct
@@ -194,7 +190,7 @@ is_secret (const InfInputFilter *filter, const char *path, const struct stat *in
       if (inf_input_names_lookup (filter->names, part) >= INF_NAMED_IN_TEXT)
         break;
       if (*name == '.'
-          && (g_strv_contains (needed_names, name) || inf_file_name_is_metadata (name)))
+          && (inf_tools_match (INF_TOOL_NEEDED, name) || inf_file_name_is_metadata (name)))
         has_secret_mode = FALSE;
       else if (*name == '.')
         is_hidden |= match_levels (filter, part, FALSE,
@@ -232,7 +228,7 @@ inf_input_filter_check (const InfInputFilter *filter, const char *path, const st
     match = match_levels (filter, real_path, TRUE, is_directory);
   if (match == INF_IGNORE_EXCLUDED)
     return INF_INPUT_IGNORED;
-  if (is_skipped_name (name) || is_git_config (path) || is_git_config (real_path))
+  if (is_skipped_name (name) || is_tool_secret (path) || is_tool_secret (real_path))
     return INF_INPUT_SKIPPED;
   if (is_directory ? inf_dir_is_node_state (path) || is_venv (path)
                    : current->is_node_state || inf_file_is_login_token (real_path))

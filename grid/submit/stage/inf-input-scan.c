@@ -14,6 +14,7 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -533,11 +534,11 @@ list_matches (Walk *walk, GError **error)
 static gboolean
 add_companions (Walk *walk, const char *source, GError **error)
 {
-  static const char *const suffixes[] = { "bai", "crai", "csi", "tbi", "fai", "gzi", "idx" };
+  const char *const *suffixes = inf_tools_get (INF_TOOL_INDEX_SUFFIXES);
   g_autofree char *stem = inf_array_expand ("{.}", source, 0);
   struct stat info;
 
-  for (guint i = 0; i < 2 * G_N_ELEMENTS (suffixes); i++)
+  for (guint i = 0; suffixes[i / 2]; i++)
     {
       g_autofree char *path = g_strconcat (i % 2 ? stem : source, ".", suffixes[i / 2], NULL);
 
