@@ -1,6 +1,7 @@
 #include "results/inf-output-filter.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
@@ -140,6 +141,8 @@ inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list)
 static gboolean
 is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
 {
+  if (inf_path_is_within (path, ".git") && inf_project_folder_gets_git_stub (spec))
+    return FALSE;
   return (!use_patterns || inf_job_spec_wants_output (spec, path))
          && !is_unwanted_cache (spec, path);
 }

@@ -423,7 +423,8 @@ inf_job_report_end (const InfJobView *job, const char *printed)
     g_string_append_printf (text, " Summary: %s", summary);
   end_sentence (text);
   append_result (text, job);
-  g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped, MAX_SKIPPED);
+  g_autofree char *skipped
+      = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, MAX_SKIPPED);
   if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
     g_string_append_printf (text, "\nThe job ran without %s. If it needs such a file, use --input.",
                             skipped);

@@ -237,6 +237,14 @@ inf_project_folder_sends_history (const InfJobSpec *spec)
   return FALSE;
 }
 
+/* Returns: whether a .git at the top of the job's folder is a generated one, if there is any */
+gboolean
+inf_project_folder_gets_git_stub (const InfJobSpec *spec)
+{
+  return spec->git_head && spec->working_dir && !spec->no_project
+         && !inf_project_folder_sends_history (spec);
+}
+
 /* Returns: whether the user must confirm before a project of this size is first sent */
 gboolean
 inf_project_folder_is_large (guint64 n_files, guint64 size_bytes)

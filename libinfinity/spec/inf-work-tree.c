@@ -30,9 +30,14 @@ read_match (const char *dir, const char *name, const char *pattern)
                                                                  : NULL;
 }
 
-/* Returns: (transfer full) (nullable): the commit that is checked out in the work tree of @dir */
+/**
+ * inf_work_tree_read_head:
+ * @ret_branch: (out) (optional): such as "refs/heads/main"; unchanged if HEAD is detached
+ *
+ * Returns: (transfer full) (nullable): the commit that is checked out in the work tree of @dir
+ */
 char *
-inf_work_tree_read_head (const char *dir)
+inf_work_tree_read_head (const char *dir, char **ret_branch)
 {
   g_autofree char *top = inf_work_tree_find (dir);
 
@@ -45,6 +50,8 @@ inf_work_tree_read_head (const char *dir)
   g_autofree char *ref = read_match (git_dir, "HEAD", "^ref: (?!.*\\.\\.)(refs/[^\\\\\r\n]+)");
   g_autofree char *packed = g_strdup_printf ("^([0-9a-f]{40,64}) \\Q%s\\E$", ref ?: "HEAD");
 
+  if (ret_branch && ref && g_utf8_validate (ref, -1, NULL))
+    *ret_branch = g_strdup (ref);
   return read_match (ref ? common_dir : git_dir, ref ?: "HEAD", "^([0-9a-f]{40,64})$")
              ?: read_match (common_dir, "packed-refs", packed);
 }

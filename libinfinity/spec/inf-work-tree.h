@@ -3,4 +3,4 @@
 #include <glib.h>
 
 char *inf_work_tree_find (const char *dir);
-char *inf_work_tree_read_head (const char *dir);
+char *inf_work_tree_read_head (const char *dir, char **ret_branch);

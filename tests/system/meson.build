@@ -269,6 +269,8 @@ test('grid-dependent-jobs', find_program('test-dependent-jobs.py'), args: meson.
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-projects', find_program('test-projects.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-tool-files', find_program('test-tool-files.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 if find_program('rpmbuild', required: false).found()
   foreach group, suite : {'basic': 'long', 'programs': 'slow'}
     test('grid-without-dpkg-' + group, find_program('test-without-dpkg.py'), args: [meson.project_build_root(), group],

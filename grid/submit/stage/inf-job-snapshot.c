@@ -8,6 +8,7 @@
 #include "grid/lease/inf-stored-list.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/inf-pack.h"
+#include "grid/submit/stage/inf-git-stub.h"
 #include "grid/submit/stage/inf-stored-output.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -69,6 +70,8 @@ static const InfField snapshot_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "needs-copy", INF_BOOLEAN (InfJobSnapshot, needs_copy), .flags = INF_FIELD_OPTIONAL },
   { "program-mode", INF_UINT32 (InfJobSnapshot, program_mode), .max = 0777,
+    .flags = INF_FIELD_OPTIONAL },
+  { "git-stubs", INF_LIST (InfJobSnapshot, git_stubs, inf_git_stub_type),
     .flags = INF_FIELD_OPTIONAL },
 };
 
@@ -402,7 +405,9 @@ inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext
   g_autofree char *name = g_path_get_basename (spec->program);
   keep_cached (context, stored, name);
   inf_set_strv (&spec->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
-  inf_set_string (&spec->git_head, inf_work_tree_read_head (inf_job_spec_get_working_dir (spec)));
+  inf_set_string (&spec->git_head,
+                  inf_work_tree_read_head (inf_job_spec_get_working_dir (spec), NULL));
+  inf_git_stubs_find (snapshot, spec);
   spec->divided_bytes = scan->divided_bytes;
   spec->n_skipped = scan->skipped->len;
   spec->n_skipped_named = scan->n_skipped_named;

@@ -55,6 +55,7 @@ typedef struct
   GBytes *task_values;
   guint n_task_values; /* not encoded */
   char **task_paths;
+  GPtrArray *git_stubs; /* see inf-git-stub.c */
 
   /*< private >*/
   GPtrArray *large_files; /* those of @files that were hashed but not copied */

@@ -6,6 +6,7 @@
 #include "grid/software/inf-cached-inputs.h"
 #include "grid/software/inf-pack.h"
 #include "grid/submit/job/inf-job-store.h"
+#include "grid/submit/stage/inf-git-stub.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 
 /* Puts the files of one attempt into the submitter's store, from which hosts download them. They
@@ -150,13 +151,15 @@ hash_all (Hashing *hashing, GError **error)
       = { .keypair = hashing->keypair, .store = hashing->store, .file_cache = hashing->cache };
   if (!inf_job_snapshot_copy_large_files (snapshot, &context, staged->pins, hashing->copy, error))
     return FALSE;
+  staged->mounts_inputs
+      = !snapshot->needs_copy && inf_inputs_are_worth_mounting (snapshot->files->files);
+  if (!inf_git_stubs_add_files (snapshot, hashing->store, staged->pins, error))
+    return FALSE;
   staged->files = inf_file_list_ref (snapshot->files);
   staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
   staged->manifest = snapshot->manifest;
   staged->program_path = g_strdup (snapshot->program_path);
   staged->shared_paths = g_strdupv (snapshot->shared_paths);
-  staged->mounts_inputs
-      = !snapshot->needs_copy && inf_inputs_are_worth_mounting (snapshot->files->files);
   if (hashing->earlier && !apply_earlier_attempts (hashing, error))
     return FALSE;
   inf_tree_sort (staged->files->files);

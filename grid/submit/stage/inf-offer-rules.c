@@ -4,6 +4,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -49,10 +50,11 @@ dup_real_home (const InfJobSpec *spec)
 static gboolean
 has_credentials (const char *real, const InfJobSpec *spec)
 {
+  const char *const *stores = inf_tools_get (INF_TOOL_CREDENTIALS);
   g_autofree char *home = dup_real_home (spec);
   g_autofree char *path = g_strdup (real);
 
-  for (const char *const *name = inf_credential_paths; *name; name++)
+  for (const char *const *name = stores; *name; name++)
     {
       g_autofree char *named = g_build_filename (home, *name, NULL);
       g_autofree char *store = inf_path_resolve (named);
@@ -67,7 +69,7 @@ has_credentials (const char *real, const InfJobSpec *spec)
     {
       char *slash = strrchr (path, '/');
 
-      if (g_strv_contains (inf_credential_paths, slash + 1) || inf_dir_is_node_state (path))
+      if (g_strv_contains (stores, slash + 1) || inf_dir_is_node_state (path))
         return TRUE;
       *slash = '\0';
     }
@@ -84,8 +86,8 @@ is_tool_data (const char *real, const InfJobSpec *spec)
     {
       char *slash = strrchr (path, '/');
 
-      if (inf_file_name_is_version_control (slash + 1) || g_str_equal (slash + 1, "__pycache__")
-          || inf_dir_has_entry (path, "pyvenv.cfg"))
+      if (inf_file_name_is_version_control (slash + 1)
+          || inf_tools_match (INF_TOOL_CACHES, slash + 1) || inf_dir_has_entry (path, "pyvenv.cfg"))
         return TRUE;
       *slash = '\0';
     }
