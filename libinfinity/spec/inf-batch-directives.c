@@ -19,8 +19,8 @@
 #include <sys/stat.h>
 
 /* Reads the #SBATCH and #INFINITY lines of a job script. The syntax is that of sbatch(1), Slurm
- * 24.05. A script may come from someone else, so its lines can name no file outside the working
- * directory, and no variable that the job would not get anyway. */
+ * 24.05. A script may come from someone else, so its lines can name no file outside the job's
+ * folders, and no variable that the job would not get anyway. */
 
 #define MAX_LINE_BYTES 8192
 #define MAX_IGNORED 32
@@ -166,27 +166,17 @@ find_inside (const Reader *reader, const char *path)
   return inf_job_path_is_outside (job_path) ? NULL : g_steal_pointer (&job_path);
 }
 
-/* A log in another directory goes to the working directory instead. Its name there contains the
- * job's id, so that it replaces none of the user's files. */
+/* A log outside the working directory keeps its absolute path until place_log() has seen it. */
 static gboolean
 read_file_pattern (Reader *reader, const char *value, char **pattern, GError **error)
 {
-  g_autofree char *inside
-      = g_str_equal (value, "/dev/null") ? g_strdup (value) : find_inside (reader, value);
+  const char *dir = inf_job_spec_get_working_dir (reader->given);
+  g_autofree char *inside = find_inside (reader, value);
   g_autofree char *name = g_path_get_basename (value);
 
   if (g_strcmp0 (inside, ".") == 0 || (!inside && !name[strspn (name, "./")]))
     return inf_error_set (error, INF_ERROR_INVALID, "'%s' is a directory; name a file", value);
-  if (!inside)
-    {
-      gboolean has_id = g_regex_match_simple ("^(?!\\.)([^%]|%.)*%\\d*[jJA]", name, G_REGEX_RAW, 0);
-
-      inside = g_strconcat (has_id ? "" : "slurm-%j-", name, NULL);
-      g_autofree char *what
-          = g_strdup_printf ("the directory of %s (writing to %s)", value, inside);
-      ignore (reader, what);
-    }
-  inf_set_string (pattern, g_steal_pointer (&inside));
+  inf_set_string (pattern, inside ? g_strdup (inside) : g_canonicalize_filename (value, dir));
   return TRUE;
 }
 
@@ -847,6 +837,47 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
   return place_tasks (reader, spec, owns_nodes, error);
 }
 
+static gboolean
+is_in_job_folder (const InfJobSpec *spec, const char *path)
+{
+  g_autofree char *local = inf_job_spec_find_local_path (spec, path);
+
+  return g_strcmp0 (local, path) == 0;
+}
+
+/* Returns: (transfer full) (nullable): the absolute @path relative to the working directory, if it
+ *   is in the project or an input. The shell may reach those through a link */
+static char *
+find_in_job_folders (const InfJobSpec *spec, const char *path)
+{
+  g_autofree char *job_path = inf_job_spec_to_job_path (spec, path);
+  g_autofree char *real = inf_job_path_to_absolute (inf_job_spec_get_project_dir (spec), job_path);
+  g_autofree char *start = g_strconcat (inf_job_spec_get_working_dir (spec), "/log", NULL);
+
+  if (is_in_job_folder (spec, real))
+    return inf_path_make_relative (start, real);
+  return is_in_job_folder (spec, path) ? inf_path_make_relative (start, path) : NULL;
+}
+
+/* A log outside the job's folders would not come back, so it goes to the working directory. Its
+ * name there contains the job's id, so that it replaces none of the user's files.
+ * @wanted: (nullable): the script's own value for @pattern */
+static void
+place_log (Reader *reader, const InfJobSpec *spec, const char *wanted, char **pattern)
+{
+  if (!wanted || !g_str_equal (wanted, *pattern) || !g_path_is_absolute (wanted)
+      || g_str_equal (wanted, "/dev/null"))
+    return;
+  inf_set_string (pattern, find_in_job_folders (spec, wanted));
+  if (*pattern)
+    return;
+  g_autofree char *name = g_path_get_basename (wanted);
+  gboolean has_id = g_regex_match_simple ("^(?!\\.)([^%]|%.)*%\\d*[jJA]", name, G_REGEX_RAW, 0);
+  *pattern = g_strconcat (has_id ? "" : "slurm-%j-", name, NULL);
+  g_autofree char *what = g_strdup_printf ("the directory of %s (writing to %s)", wanted, *pattern);
+  ignore (reader, what);
+}
+
 /**
  * inf_batch_directives_apply:
  * @spec: what the user chose; its working directory is where relative paths start
@@ -855,7 +886,8 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
  * @ret_notice: (out) (nullable): one sentence that lists the ignored directives, if there are any
  * @error: %INF_ERROR_INVALID, whose message names the line
  *
- * Sets the fields that @spec leaves unset from the script's directives. Blocks to resolve paths.
+ * Sets the fields that @spec leaves unset from the script's directives, and adds the job's
+ * project, which decides where its logs may be. Blocks to resolve paths.
  */
 gboolean
 inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
@@ -872,6 +904,9 @@ inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file
       g_prefix_error (error, "%s: ", file_name);
       return FALSE;
     }
+  inf_project_folder_apply (spec, TRUE);
+  place_log (&reader, spec, wanted->output_file, &spec->output_file);
+  place_log (&reader, spec, wanted->error_file, &spec->error_file);
   g_autofree char *list = ignored->len > 0 ? g_strjoinv (", ", (char **)ignored->pdata) : NULL;
   *ret_notice = list ? g_strdup_printf ("Ignored in %s: %s.", file_name, list) : NULL;
   return TRUE;

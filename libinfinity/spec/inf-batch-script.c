@@ -387,7 +387,6 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
   if (!inf_batch_directives_apply (spec, text, name, &notice, error))
     return FALSE;
   spec->is_script = TRUE;
-  inf_project_folder_apply (spec, TRUE);
   if (spec->working_dir && !has_inputs && !inf_project_folder_is_usable (spec->working_dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script is sent with the current directory, but '%s' is a system "

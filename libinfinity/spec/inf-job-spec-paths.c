@@ -307,10 +307,8 @@ inf_job_spec_carries_over (const InfJobSpec *spec, const char *path)
 static char *
 to_glob (const InfJobSpec *spec, const char *pattern)
 {
-  GString *glob = g_string_new (inf_job_spec_get_start_folder (spec));
+  g_autoptr (GString) glob = g_string_new (NULL);
 
-  if (glob->len > 0)
-    g_string_append_c (glob, '/');
   for (const char *at = pattern; *at; at++)
     {
       gboolean is_symbol = *at == '%' && at[1 + strspn (at + 1, G_CSET_DIGITS)];
@@ -319,7 +317,9 @@ to_glob (const InfJobSpec *spec, const char *pattern)
       if (is_symbol)
         at += 1 + strspn (at + 1, G_CSET_DIGITS);
     }
-  return g_string_free (glob, FALSE);
+  if (g_str_has_prefix (pattern, "../"))
+    return inf_job_spec_to_job_path (spec, glob->str);
+  return g_build_filename (inf_job_spec_get_start_folder (spec), glob->str, NULL);
 }
 
 static gboolean

@@ -258,6 +258,20 @@ find_workflow_conflict (const InfJobSpec *spec)
   return NULL;
 }
 
+/* Returns: whether the relative @path is in the working directory or in one of the inputs */
+static gboolean
+is_valid_log (const InfJobSpec *spec, const char *path)
+{
+  const char *rest = path;
+
+  while (g_str_has_prefix (rest, "../"))
+    rest += strlen ("../");
+  if (!inf_job_path_is_safe (rest))
+    return g_str_equal (path, "/dev/null");
+  g_autofree char *local = inf_job_spec_find_local_path (spec, path);
+  return rest == path || local != NULL;
+}
+
 static gboolean
 validate_batch (const InfJobSpec *spec, GError **error)
 {
@@ -284,9 +298,10 @@ validate_batch (const InfJobSpec *spec, GError **error)
     if (files[i] && !spec->is_script)
       return inf_error_set (error, INF_ERROR_INVALID,
                             "only a job script can have an output or error file");
-    else if (files[i] && !inf_job_path_is_safe (files[i]) && !g_str_equal (files[i], "/dev/null"))
+    else if (files[i] && !is_valid_log (spec, files[i]))
       return inf_error_set (error, INF_ERROR_INVALID,
-                            "invalid output file '%s': expected a relative path without '..'",
+                            "invalid output file '%s': expected a relative path in the job's "
+                            "folders",
                             files[i]);
   return TRUE;
 }
