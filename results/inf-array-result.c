@@ -351,13 +351,18 @@ locate (InfArrayResult *self, const char *job_path)
 static gboolean
 is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
 {
-  for (const char *slash = strchr (job_path, '/'); slash; slash = strchr (slash + 1, '/'))
+  const InfResultFolder *input = inf_result_folders_find_input (self->manifest->folders, job_path);
+  const char *below = inf_result_folder_get_below (input, job_path);
+
+  if (!input && inf_job_path_is_outside (job_path))
+    return FALSE;
+  for (const char *slash = strchr (below, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *folder = g_strndup (job_path, (gsize)(slash - job_path));
 
       if (g_ascii_isdigit (slash[-1])
           && !g_strv_contains ((const char **)self->manifest->sent_paths, folder))
-        return !inf_job_path_is_outside (job_path);
+        return TRUE;
     }
   return FALSE;
 }
@@ -553,8 +558,12 @@ is_edited (InfArrayResult *self, const Output *old, const InfTreeEntry *input)
       || inf_object_equal (&input->object, &old->merge.exported)
       || inf_result_file_equal (input, inf_tree_lookup (self->manifest->inputs, input->path)))
     return FALSE;
-  inf_autofd int to_fd = open (self->spec->to, O_PATH | O_CLOEXEC);
-  return inf_result_file_check (to_fd, input, NULL) == INF_RESULT_VERIFIED;
+  const InfResultFolder *folder
+      = inf_result_folders_find_input (self->manifest->folders, input->path);
+  inf_autofd int to_fd = open (folder ? folder->path : self->spec->to, O_PATH | O_CLOEXEC);
+  InfTreeEntry local = *input;
+  local.path = inf_result_folder_get_below (folder, input->path);
+  return inf_result_file_check (to_fd, &local, NULL) == INF_RESULT_VERIFIED;
 }
 
 /* Returns whether an entry of another type keeps @file from being written at @path. */
@@ -639,6 +648,10 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     }
   else if (replaces && old->entry.object.size_bytes > 0)
     version.mode = inf_output_rule_chain (old->entry.write_mode, version.mode);
+  /* A task may have read the earlier attempt's file, and then the result has no copy of it. */
+  if (replaces && !has_rows && old->merge.attempt < manifest->attempt
+      && inf_result_file_equal (&old->entry, input))
+    merge.needs_backup = TRUE;
   if (!old && exported)
     merge.exported = *exported;
   merge.is_replaceable |= !old;
@@ -803,7 +816,10 @@ inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed
 
   g_strv_builder_addv (self->gone, inputs);
   g_auto (GStrv) paths = g_strv_builder_end (self->gone);
-  if (self->spec->to && !g_file_test (self->spec->to, G_FILE_TEST_EXISTS)
+  gboolean may_create
+      = self->spec->to
+        && !inf_result_folders_is_project_path (self->manifest->folders, self->spec->to);
+  if (may_create && !g_file_test (self->spec->to, G_FILE_TEST_EXISTS)
       && g_mkdir_with_parents (self->spec->to, 0777) == 0)
     self->manifest->creating_attempt = self->manifest->attempt;
   return inf_result_file_sync (self->dir_fd, outputs, error)
@@ -813,24 +829,19 @@ inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed
 static gboolean
 export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report, GError **error)
 {
-  InfResultManifest part = *self->manifest;
-
   for (guint i = 0; i < outputs->len; i++)
     {
       InfTreeEntry *entry = outputs->pdata[i];
 
       if (entry->kind == INF_ENTRY_FILE && !inf_object_is_known (&entry->object)
-          && !(inf_result_file_rehash (self->dir_fd, entry, error)
-               && inf_provenance_add_output (inf_results_get_provenance (self->results),
-                                             part.job_id, &entry->object, NULL, error)))
+          && !inf_result_file_rehash (self->dir_fd, entry, error))
         return FALSE;
     }
-  part.outputs = outputs;
   if (self->spec->to)
     {
       inf_export_report_free (*report);
-      *report
-          = inf_results_export_merged (self->results, &part, self->spec->to, self->spec->replaces);
+      *report = inf_results_export_merged (self->results, self->manifest, outputs, self->spec->to,
+                                           self->spec->replaces);
     }
   return outputs->len == 0 || write_record (self, 0, outputs, (char *[]){ NULL }, error);
 }
@@ -932,11 +943,15 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
       const InfObject *copy = g_hash_table_lookup (self->dropped, path);
 
       g_hash_table_add (removed, g_strdup (path));
-      /* One batch's output was delivered before it became the input that another removed. */
-      if (copy && inf_object_is_known (copy) && !inf_tree_lookup (self->manifest->inputs, path))
-        inf_array_result_add_input (
-            self,
-            &(InfTreeEntry){ path, .object = *copy, .mtime_unix_ns = g_get_real_time () * 1000 });
+      if (!copy || !inf_object_is_known (copy) || inf_tree_lookup (self->manifest->inputs, path))
+        continue;
+      /* One batch's output was delivered before it became the input that another removed. A host
+       * wrote it, so it must fail inf_output_rule_is_submitted(). */
+      const InfTreeEntry input = { .path = path,
+                                   .object = *copy,
+                                   .mtime_unix_ns = g_get_real_time () * 1000,
+                                   .write_mode = INF_WRITE_UPDATED };
+      inf_array_result_add_input (self, &input);
     }
   return record_scratch (self, error);
 }

@@ -19,17 +19,20 @@ struct _InfCacheStamps
 {
   int result_fd;
   int destination_fd;
+  const InfResultFolder *input_folder;
   GHashTable *mismatches; /* each folder that was examined → whether it lacks the job's stamp */
 };
 
-/* The descriptors must outlive the result. */
+/* @input_folder: (nullable): the destination, if that is an input outside the project
+ * All arguments must outlive the result. */
 InfCacheStamps *
-inf_cache_stamps_new (int result_fd, int destination_fd)
+inf_cache_stamps_new (int result_fd, int destination_fd, const InfResultFolder *input_folder)
 {
   InfCacheStamps *self = g_new (InfCacheStamps, 1);
 
   self->result_fd = result_fd;
   self->destination_fd = destination_fd;
+  self->input_folder = input_folder;
   self->mismatches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   return self;
 }
@@ -67,16 +70,18 @@ is_mismatch (InfCacheStamps *self, const InfExportFacts *facts, const char *path
   char **requests = facts->names[0] ? facts->names : facts->manifest->output_patterns;
   /* An array's manifest lists only the outputs of its latest tasks. */
   gboolean is_output = exists (self->result_fd, path);
+  const char *local_path = inf_result_folder_get_below (self->input_folder, path);
   InfTreeEntry stamp = { .path = path };
 
   if (!is_output && !input)
     return FALSE;
-  if (!exists (self->destination_fd, path))
+  if (!local_path || !exists (self->destination_fd, local_path))
     return !is_output || !inf_output_filter_names_exactly (requests, path);
   if (!is_output)
     stamp = *input;
   else if (!hash_output (self, path, &stamp.object))
     return TRUE;
+  stamp.path = local_path;
   return inf_result_file_check (self->destination_fd, &stamp, NULL) != INF_RESULT_VERIFIED;
 }
 

@@ -40,7 +40,7 @@ inf_export_report_free (InfExportReport *report)
  * inf_export_report_is_complete:
  *
  * Returns: whether the destination has all outputs, apart from those withheld for safety or
- *   outside the working directory
+ *   outside the job's folders
  */
 gboolean
 inf_export_report_is_complete (const InfExportReport *report)

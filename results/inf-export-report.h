@@ -4,12 +4,11 @@
 
 /**
  * InfExportNote:
- * @INF_EXPORT_REPLACED: the output replaced the input file of the same name, which the user had not
- *   changed; the old version is saved in the result
+ * @INF_EXPORT_REPLACED: the output replaced a file or link, whose old version is in the result
  * @INF_EXPORT_APPENDED: the lines that the job added to an input were appended to the local file
  * @INF_EXPORT_NOT_EXECUTABLE: the output was copied without its execute permission
- * @INF_EXPORT_REBUILT: the output was not copied, because it would replace a compiled program
- * @INF_EXPORT_OUTSIDE: the output was not copied, because it is outside the working directory
+ * @INF_EXPORT_REBUILT: the output was not copied, because it would replace the user's program
+ * @INF_EXPORT_OUTSIDE: the output was not copied, because it is outside the job's folders
  * @INF_EXPORT_WITHHELD: the output is not copied unless the user names it
  * @INF_EXPORT_REFUSED: the output is never copied
  * @INF_EXPORT_CONFLICT: the output was written under another name, because a different file exists
@@ -41,9 +40,11 @@ typedef enum
  * InfExportReport:
  * @name: the result's name
  * @directory: the directory that the outputs were copied to
- * @backup_directory: the directory that holds the old versions of replaced inputs
+ * @backup_directory: the directory that holds the old versions of replaced files
  * @is_partial: whether only some outputs were requested
- * @paths: (element-type utf8): for each #InfExportNote, the outputs that it applies to
+ * @is_project: whether @directory is the job's project, so that its input folders get outputs too
+ * @lacks_folder: whether one of the job's folders was moved, removed or replaced
+ * @paths: (element-type utf8): for each #InfExportNote, the job paths that it applies to
  * @deleted: (element-type utf8): the outputs of earlier jobs that were deleted, as in the job
  * @not_deleted: (element-type utf8): the other files that the job deleted
  * @withholds_data: whether any withheld output is neither a script nor hidden
@@ -57,6 +58,8 @@ typedef struct
   char *directory;
   char *backup_directory;
   gboolean is_partial;
+  gboolean is_project;
+  gboolean lacks_folder;
   GPtrArray *paths[INF_EXPORT_N_NOTES];
   GPtrArray *deleted;
   GPtrArray *not_deleted;

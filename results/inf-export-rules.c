@@ -146,7 +146,8 @@ is_in_unsent_folder (const InfExportFacts *facts)
          && !names_folder (manifest->log_patterns, folder, facts->path);
 }
 
-/* These names turn their folder into a venv, a conda environment or a node's state directory. */
+/* These names turn their folder into a venv, a conda environment, a node's state directory or a
+ * project. That changes what later jobs send. */
 static gboolean
 changes_folder_kind (const char *path)
 {
@@ -179,18 +180,23 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   gboolean is_trusted = is_named || facts->is_new_directory;
   gboolean is_code = !is_directory && is_code_file (facts);
   gboolean is_compiled = memcmp (facts->local_magic, "\177ELF", 4) == 0;
-  gboolean is_program = is_code || is_compiled || facts->local_is_executable
-                        || has_shebang (facts->local_magic, FALSE)
-                        || g_strcmp0 (path, manifest->program_path) == 0
-                        || is_interpreted (manifest, path);
-  gboolean is_refused
-      = facts->is_in_repository || has_refused_name (path) || (is_link && !facts->has_new_target);
-  gboolean is_withheld = !is_trusted
-                         && ((is_hidden (facts) && !is_record) || is_in_unsent_folder (facts)
-                             || changes_folder_kind (path)
-                             || (is_code && !is_record && facts->local == INF_LOCAL_NOTHING)
-                             || (is_link && facts->is_in_search_path));
-  is_withheld |= facts->lacks_cache_stamp;
+  /* A command reaches a script in an input folder by another path than its job path. */
+  const char *script_path = facts->is_input_folder ? strrchr (path, '/') + 1 : path;
+  gboolean is_script = is_code || has_shebang (facts->local_magic, FALSE)
+                       || is_interpreted (manifest, script_path);
+  gboolean is_program = is_script || is_compiled || facts->local_is_executable
+                        || g_strcmp0 (path, manifest->program_path) == 0;
+  /* The user may have reviewed a script, or made a file in PATH executable. */
+  gboolean is_rebuilt = is_program && facts->local_is_from_job
+                        && (is_named || !(is_script || facts->is_in_search_path));
+  gboolean is_refused = facts->is_in_repository || has_refused_name (path);
+  gboolean needs_trust = (is_hidden (facts) && !is_record) || is_in_unsent_folder (facts)
+                         || (is_code && !is_record && facts->local == INF_LOCAL_NOTHING)
+                         || (is_link && (facts->is_in_search_path || facts->local_is_link));
+  /* An output pattern is chosen before the host chooses the link's target. */
+  gboolean is_foreign_link = is_link && !facts->has_known_target && !facts->is_requested;
+  gboolean is_withheld = (needs_trust && !is_trusted) || (changes_folder_kind (path) && !is_named)
+                         || is_foreign_link || facts->lacks_cache_stamp;
   /* With --force, the table of a repeated job replaces that of its last run. */
   gboolean starts_over
       = facts->force && !input && !facts->was_appended && facts->delivered_bytes == 0;
@@ -207,8 +213,9 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   gboolean has_new_part
       = outcome == INF_MEETING_APPEND && !facts->was_appended
         && facts->size_bytes > (input ? input->object.size_bytes : 0) + facts->delivered_bytes;
-  gboolean may_execute
-      = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path && !is_record);
+  gboolean is_free
+      = facts->local == INF_LOCAL_NOTHING || (is_rebuilt && facts->local_is_executable);
+  gboolean may_execute = is_named || (is_free && !facts->is_in_search_path && !is_record);
   InfExportDecision write = {
     INF_EXPORT_ACTION_WRITE,
     facts->is_executable && !may_execute ? INF_EXPORT_NOT_EXECUTABLE : INF_EXPORT_NO_NOTE,
@@ -219,7 +226,7 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   if ((facts->is_spare || g_str_equal (path, ".git/index")) && !facts->is_selected)
     return leave (INF_EXPORT_NO_NOTE);
   /* Empty folders are left out silently: many programs create ~/.config/NAME. */
-  if (inf_job_path_is_outside (facts->job_path) && !facts->is_selected)
+  if (inf_job_path_is_outside (facts->job_path) && !facts->is_input_folder && !facts->is_selected)
     return leave (is_directory ? INF_EXPORT_NO_NOTE : INF_EXPORT_OUTSIDE);
   /* An identical file proves nothing about a new part: another job may have added the same. */
   if (facts->local == INF_LOCAL_SAME && !has_new_part)
@@ -245,13 +252,15 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
     return has_new_part ? (InfExportDecision){ INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED }
                         : leave (INF_EXPORT_NO_NOTE);
   /* Python recreates stale bytecode. */
-  if (is_program && !(facts->force && is_named))
+  if (is_program && !is_rebuilt && !(facts->force && is_named))
     return leave (g_str_has_suffix (path, ".pyc") ? INF_EXPORT_NO_NOTE
                   : is_compiled                   ? INF_EXPORT_REBUILT
                                                   : INF_EXPORT_PROTECTED);
-  if (facts->local == INF_LOCAL_SENT && !is_link)
+  if (facts->local == INF_LOCAL_SENT || !facts->local_is_interim)
     write.note = INF_EXPORT_REPLACED;
-  if (outcome == INF_MEETING_REPLACE || facts->force)
+  /* A build does not need the old program, which is often not sent. */
+  gboolean replaces_unsent = is_rebuilt && facts->local_is_executable && !input;
+  if (outcome == INF_MEETING_REPLACE || facts->force || replaces_unsent)
     return write;
   return (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
 }

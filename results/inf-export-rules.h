@@ -17,7 +17,7 @@ typedef enum
 /**
  * InfExportFacts:
  * @names: (array zero-terminated=1): the files and folders that the user asked to export
- * @path: relative to the destination
+ * @path: like @job_path, but in from-HOST/ if another output has that path
  * @job_path: the path in the job
  * @unsent_folder: (nullable): the existing folder around the output that was neither sent nor
  *   created by a job; the outermost one, if its parents are like that too
@@ -33,6 +33,7 @@ typedef struct
   char **names;
   gboolean force;
   gboolean is_new_directory; /* this export created the destination */
+  gboolean is_input_folder;  /* the destination is one of the job's inputs outside the project */
 
   const char *path;
   const char *job_path;
@@ -46,7 +47,7 @@ typedef struct
   gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
   gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
   gboolean lacks_cache_stamp; /* see inf_cache_stamps_has_mismatch() */
-  gboolean has_new_target;    /* a link to a file or folder that this export created */
+  gboolean has_known_target;  /* a link to a file or folder that the job got or wrote */
   InfOutputVersion version;
   gboolean is_spare;
   gboolean was_appended; /* an earlier export put the job's part into the local file */
@@ -54,8 +55,11 @@ typedef struct
   InfLocalState local;
   char local_magic[4];
   gboolean local_is_executable;
+  gboolean local_is_link;
+  gboolean local_is_from_job; /* a job created it, and only jobs have changed it */
   InfOutputVersion local_version;
   gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
+  gboolean local_is_interim;     /* the running array has delivered it, and now continues it */
   gboolean local_has_stale_part; /* it may have lines from before a retry that the output lacks */
   guint64 delivered_bytes;       /* how much of the job's part it has received before */
 } InfExportFacts;

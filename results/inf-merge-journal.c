@@ -50,6 +50,7 @@ static const InfField output_fields[] = {
   { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
   { "header", INF_BOOLEAN (Output, merge.repeats_header), .flags = INF_FIELD_OPTIONAL },
   { "failed-parts", INF_UINT32 (Output, merge.n_failed_parts), .flags = INF_FIELD_OPTIONAL },
+  { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 

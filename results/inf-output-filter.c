@@ -76,13 +76,13 @@ inf_output_filter_allows (char **patterns, const char *path, const char *compone
   return !is_risky (component) || any_names_component (patterns, path, component);
 }
 
-/* Adds the hidden names that the script @text mentions to the set @names. Comments and paths in the
- * home directory don't count. */
+/* Adds the hidden names that the argument @text mentions to the set @names. It may be a command for
+ * a shell, so comments and paths in the home directory don't count. */
 void
 inf_output_filter_find_hidden_names (const char *text, GHashTable *names)
 {
   g_autoptr (GRegex) regex
-      = g_regex_new ("(?:^|\\s)#(?!SBATCH).*|(?:~|HOME[}\"]*)/[^\\s:;]*|(?:^|(?<=[\\s\"'=/"
+      = g_regex_new ("(?:^|\\s)#.*|(?:~|HOME[}\"]*)/[^\\s:;]*|(?:^|(?<=[\\s\"'=/"
                      ">(]|:-))(\\.[A-Za-z_][-.A-Za-z0-9_]*)",
                      G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;

@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-quantity.h"
 #include "common/inf-sparse.h"
+#include "libinfinity/spec/inf-job-name.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -316,6 +317,25 @@ inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char 
   return (from >= 0 && to >= 0 && keep_permissions (from, to, base)
           && renameat (from, from_base, to, base) == 0)
          || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
+}
+
+/* Creates @link in place of any file or link. Unlike inf_tree_write(), this allows any target. */
+gboolean
+inf_result_file_write_link (int dir_fd, const InfTreeEntry *link, GError **error)
+{
+  g_autofree char *unique = g_uuid_string_random ();
+  g_autofree char *temporary = g_strconcat (INF_JOB_PATH_OWN_PREFIX, unique, NULL);
+  const char *name;
+  inf_autofd int parent = inf_tree_open_parent (dir_fd, link->path, 0777, &name);
+
+  if (parent < 0 || symlinkat (link->target, parent, temporary) != 0)
+    return fail_to_write (link->path, error);
+  inf_file_time_set (parent, temporary, link->mtime_unix_ns);
+  if (renameat (parent, temporary, parent, name) == 0)
+    return TRUE;
+  fail_to_write (link->path, error);
+  unlinkat (parent, temporary, 0);
+  return FALSE;
 }
 
 /* Returns whether both entries exist and have the same content. */

@@ -22,5 +22,6 @@ InfOutputVersion inf_result_file_examine (int fd, InfWriteMode mode, const InfTr
 gboolean inf_result_file_repeats_header (int fd, int other_fd);
 guint64 inf_result_file_count_space (int fd);
 gboolean inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError **error);
+gboolean inf_result_file_write_link (int dir_fd, const InfTreeEntry *link, GError **error);
 gboolean inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char *path,
                                GError **error);

@@ -4,6 +4,7 @@
 #include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "libinfinity/spec/inf-file-list.h"
+#include "results/inf-result-folder.h"
 
 #include <glib.h>
 
@@ -52,9 +53,10 @@ typedef struct
   gboolean is_repeated;      /* see %INF_MEETING_REPEATED */
   gboolean repeats_header;   /* all its parts begin with the same line */
   InfOutputState state;
-  guint note;           /* an #InfExportNote */
-  InfObject exported;   /* the version in the destination; for a link, the hash of its target */
-  guint n_failed_parts; /* that failed tasks have appended */
+  guint note;            /* an #InfExportNote */
+  InfObject exported;    /* the version in the destination; for a link, the hash of its target */
+  guint n_failed_parts;  /* that failed tasks have appended */
+  gboolean needs_backup; /* @exported is not just an intermediate version of this attempt */
 } InfResultMergeState;
 
 /**
@@ -106,11 +108,12 @@ typedef struct
  * @output_patterns: (array zero-terminated=1): the requested outputs; empty for all
  * @checkpoint_patterns: (array zero-terminated=1)
  * @log_patterns: (array zero-terminated=1): match a job script's output and error files
- * @hidden_names: (array zero-terminated=1): the hidden names that the job's script mentions
+ * @hidden_names: (array zero-terminated=1): the hidden names that the command line mentions
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @skipped_folders: (array zero-terminated=1): only in results of 0.9.0; ignored
  * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in
  *   other folders
+ * @linked_inputs: (array zero-terminated=1): the sent files and folders that new links lead to
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @software_changes: (array zero-terminated=1): the package upgrades since submission that it used
  * @nodes: the number of hosts
@@ -118,6 +121,7 @@ typedef struct
  * @started_unix_us: 0 if the program never started
  * @spent_ucredits: the total of all attempts
  * @hosts: (element-type InfResultManifestHost): the host of rank 0 comes first
+ * @folders: (element-type InfResultFolder): where the outputs belong
  * @inputs: the submitted versions of the files and links that the job changed, removed or copied,
  * without the program; sorted by path. See also inf_output_rule_is_submitted()
  * @removed: (array zero-terminated=1): the inputs that the job deleted or renamed
@@ -153,6 +157,7 @@ typedef struct
   char **shell_scripts;
   char **skipped_folders;
   char **sent_paths;
+  char **linked_inputs;
   char **search_path;
   char **software_changes;
   guint nodes;
@@ -162,6 +167,7 @@ typedef struct
   gint64 ended_unix_us;
   guint64 spent_ucredits;
   GPtrArray *hosts;
+  GPtrArray *folders;
   InfTree *inputs;
   char **removed;
   InfTree *outputs;

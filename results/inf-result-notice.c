@@ -21,11 +21,41 @@ inf_result_notice_add (GString *notice, const char *format, ...)
   va_end (args);
 }
 
+/* Returns: (transfer none): @job_path, or its absolute path if it is outside the project */
+static const char *
+get_shown_path (const char *job_path)
+{
+  if (g_str_has_prefix (job_path, INF_JOB_FOLDER_OUTSIDE "/"))
+    return job_path + strlen (INF_JOB_FOLDER_OUTSIDE);
+  return job_path;
+}
+
 static void
 append_names (GString *text, const GPtrArray *names)
 {
   for (guint i = 0; i < MIN (names->len, MAX_LISTED); i++)
-    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", (char *)names->pdata[i]);
+    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", get_shown_path (names->pdata[i]));
+}
+
+/* Quotes the argument, because file names come from a host and the user pastes the command into
+ * a shell. */
+static void
+append_argument (GString *text, const char *argument)
+{
+  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-./_";
+  g_autofree char *quoted
+      = strspn (argument, plain) == strlen (argument) ? NULL : g_shell_quote (argument);
+
+  g_string_append_printf (text, " %s", quoted ? quoted : argument);
+}
+
+/* Appends the command that copies a result to a directory of the user's choice. */
+static void
+append_fetch_command (GString *text, const char *name)
+{
+  g_string_append (text, "infinity results");
+  append_argument (text, name);
+  g_string_append (text, " --to DIR");
 }
 
 /* @has_lost_data: whether to report an error rather than a warning
@@ -67,7 +97,7 @@ inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifes
         has_lost_data ? "Error" : "Warning", n_others, manifest->job_name);
 }
 
-/* Names a few of @paths, the outputs outside the working directory. */
+/* Names a few of @paths, the outputs outside the destination's folders. */
 static void
 add_outside (GString *notice, const char *name, const GPtrArray *paths)
 {
@@ -76,7 +106,9 @@ add_outside (GString *notice, const char *name, const GPtrArray *paths)
     g_string_append_printf (notice, "%s%s", i > 0 ? ", " : "", (char *)paths->pdata[i]);
   if (paths->len > MAX_LISTED_OUTSIDE)
     g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED_OUTSIDE);
-  g_string_append_printf (notice, ". To list them, run: infinity results %s", name);
+  g_string_append (notice, ". To copy them, run: ");
+  append_fetch_command (notice, name);
+  g_string_append (notice, " " INF_JOB_FOLDER_OUTSIDE);
 }
 
 /* Reports the outputs that the job wrote outside its working directory. */
@@ -131,7 +163,7 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       const char *path = output->entry.path, *job_path = inf_result_path_get_job_path (path);
 
-      if (inf_job_path_is_outside (job_path))
+      if (!inf_result_folders_contain (manifest->folders, job_path))
         continue;
       if (manifest->is_array && job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS)
           && g_hash_table_add (output->is_spare ? seen_spares : seen_conflicts, (char *)job_path))
@@ -222,18 +254,6 @@ inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manife
   g_string_append_c (notice, '.');
 }
 
-/* Quotes the argument, because file names come from a host and the user pastes the command into
- * a shell. */
-static void
-append_argument (GString *text, const char *argument)
-{
-  static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-./_";
-  g_autofree char *quoted
-      = strspn (argument, plain) == strlen (argument) ? NULL : g_shell_quote (argument);
-
-  g_string_append_printf (text, " %s", quoted ? quoted : argument);
-}
-
 static gboolean
 needs_separator (const GPtrArray *files)
 {
@@ -269,6 +289,17 @@ append_command (GString *text, const InfExportReport *report, gboolean force,
     append_argument (text, files->pdata[i]);
 }
 
+/* Another directory gets the outputs for input folders only on request. Those come last in @paths.
+ */
+static void
+append_outside_argument (GString *text, const GPtrArray *paths)
+{
+  if (inf_job_path_is_outside (paths->pdata[0]))
+    g_string_append (text, " " INF_JOB_FOLDER_OUTSIDE);
+  else if (inf_job_path_is_outside (paths->pdata[paths->len - 1]))
+    g_string_append (text, ", and again with the argument " INF_JOB_FOLDER_OUTSIDE);
+}
+
 static void
 append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
 {
@@ -297,7 +328,7 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
       break;
     case INF_EXPORT_CONFLICT:
       g_string_append_printf (text, "The job's versions are beside them, as in %s. ",
-                              report->first_beside);
+                              get_shown_path (report->first_beside));
       g_string_append (text, "If jobs share a file, " INF_CONFLICT_ADVICE ". ");
       g_string_append (text, "To overwrite them, run: ");
       append_command (text, report, TRUE, report->is_partial ? paths : NULL);
@@ -308,11 +339,19 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
       append_command (text, report, TRUE, paths);
       break;
     case INF_EXPORT_BLOCKED:
-      g_string_append (text, "Choose another directory: infinity results");
-      append_argument (text, report->name);
-      g_string_append (text, " --to DIR");
+      g_string_append (text, "Choose another directory: ");
+      append_fetch_command (text, report->name);
+      append_outside_argument (text, paths);
       break;
     default:
+      if (report->lacks_folder)
+        {
+          g_string_append_printf (text, "%s. The outputs remain in the result. To copy them, run: ",
+                                  report->error->message);
+          append_fetch_command (text, report->name);
+          append_outside_argument (text, paths);
+          break;
+        }
       g_string_append_printf (text, "First error: %s. To retry, run: ", report->error->message);
       append_command (text, report, FALSE, report->is_partial ? paths : NULL);
     }
@@ -340,16 +379,14 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
                                  InfExportNote last)
 {
   static const char *const headings[INF_EXPORT_N_NOTES] = {
-    [INF_EXPORT_REPLACED] = "Inputs that the job changed were replaced in",
     [INF_EXPORT_NOT_EXECUTABLE] = "Warning: files were copied without execute permission to",
     [INF_EXPORT_APPENDED] = "The job's new lines were appended to files in",
     [INF_EXPORT_REBUILT]
     = "Programs that the job rebuilt stay in the result, and were not replaced in",
-    [INF_EXPORT_WITHHELD] = "Warning: new scripts, hidden files, option-like names and files in "
-                            "unsent folders were not copied to",
-    [INF_EXPORT_REFUSED]
-    = "Warning: version control files, .Rprofile, and links that lead to no new file or "
-      "folder, were not copied to",
+    [INF_EXPORT_WITHHELD]
+    = "Warning: new scripts, hidden files, option-like names, unsafe links and "
+      "files in unsent folders were not copied to",
+    [INF_EXPORT_REFUSED] = "Warning: version control files and .Rprofile were not copied to",
     [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",
     [INF_EXPORT_PROTECTED] = "Error: programs or scripts differ and were not overwritten in",
     [INF_EXPORT_BLOCKED] = "Error: a symbolic link, directory or file blocks these outputs in",
@@ -367,7 +404,11 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
         add_outside (notice, report->name, paths);
       if (paths->len == 0 || note == INF_EXPORT_OUTSIDE)
         continue;
-      g_autofree char *heading = g_strdup_printf ("%s %s", headings[note], report->directory);
+      g_autofree char *heading
+          = note == INF_EXPORT_REPLACED
+                ? g_strdup_printf ("The job replaced %u file%s in %s", paths->len,
+                                   paths->len == 1 ? "" : "s", report->directory)
+                : g_strdup_printf ("%s %s", headings[note], report->directory);
       add_list (notice, heading, paths, "");
       append_remedy (notice, report, note);
     }

@@ -11,6 +11,7 @@
 #include "results/inf-append-journal.h"
 #include "results/inf-cache-stamps.h"
 #include "results/inf-export-rules.h"
+#include "results/inf-result-backup.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
@@ -23,53 +24,71 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Copies a result to a directory that the user chose. This file gathers the facts about each
- * output, and does what inf_export_decide() says. */
+/* Copies a result to a directory that the user chose. If that is the job's project, each of the
+ * job's input folders gets an export of its own. This file gathers the facts about each output, and
+ * does what inf_export_decide() says. */
 
 /* The kernel does not follow longer chains of links. */
 #define MAX_LINK_DEPTH 40
 #define DESTINATION_LOCK_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 #define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
 
-/* An output to export. Its entry has the path in the destination directory. The paths belong
- * to the manifest. */
+/* An output to export. Its entry has the path in the destination directory, and its facts have
+ * the job path. The paths belong to the manifest. */
 typedef struct
 {
   InfResultManifestOutput output;
   InfResultMergeState *merge; /* in the manifest */
   const char *result_path;
+  char *linked_path;         /* the job path that a link leads to */
   const InfTreeEntry *input; /* with the same path, or NULL */
   guint64 input_bytes;
   struct stat existing; /* file at the destination; st_mode is 0 if none */
   InfExportFacts facts;
   InfExportDecision decision;
-  InfObject merged;         /* the local file with the appended part */
-  gboolean replaces_output; /* the replaced input is an unchanged output of an earlier job */
+  InfObject merged; /* the local file with the appended part */
 } Item;
 
+/* The export to one directory. */
 typedef struct
 {
+  /* These are the same for all directories. */
   const InfResultManifest *manifest;
   GPtrArray *superseded;          /* the manifests of the job's earlier results */
   GPtrArray *superseded_journals; /* in the same order */
   int from_fd;
-  int to_fd;
-  gboolean is_new;   /* this export created the destination directory */
   gboolean is_merge; /* see inf_results_export_merged() */
   gboolean force;
   InfCopy *copy;
   InfExportReport *report;
   char **names;
-  char *real_directory;
   char *staging_name;
-  GPtrArray *search_path; /* the folders in PATH, relative to the destination */
-  GHashTable *created;    /* each new file, folder or link → the path that it resolves to */
-  GHashTable *writable;   /* the set of sent paths, and of folders known to be from a job */
-  GHashTable *planned;    /* the set of the paths and parents of all outputs */
-  InfCacheStamps *cache_stamps;
+  GHashTable *known;    /* the set of the real paths that the job got or wrote, for links */
+  GHashTable *writable; /* the set of sent job paths, and of folders known to be from a job */
   InfAppendJournal *journal;
   InfProvenance *provenance;
+
+  const InfResultFolder *input_folder; /* NULL for the directory that the user chose */
+  char *top;                           /* the job path of the directory */
+  int to_fd;
+  char *real_directory;        /* NULL if the directory cannot be used */
+  GError *error;               /* why not */
+  gboolean is_new;             /* this export created the directory */
+  GPtrArray *items;            /* borrowed */
+  GPtrArray *search_path;      /* the folders in PATH, relative to the directory */
+  GHashTable *planned;         /* the set of the paths and parents of all outputs */
+  GHashTable *new_directories; /* the set of those that the export creates, or NULL */
+  InfCacheStamps *cache_stamps;
 } Export;
+
+/* The exports of one result. */
+typedef struct
+{
+  Export *chosen;             /* to the directory that the user chose */
+  GPtrArray *exports;         /* all of them, starting with @chosen */
+  GHashTable *by_folder;      /* InfResultFolder → its Export, or @chosen if it gets no outputs */
+  const InfTree *all_outputs; /* including those that an array has exported before */
+} Delivery;
 
 GMutex inf_results_destination_lock;
 
@@ -86,6 +105,28 @@ lock_directory (int fd, gint64 timeout_us, InfCopy *copy)
       g_usleep (10 * G_TIME_SPAN_MILLISECOND);
     }
   return TRUE;
+}
+
+/* Returns: (transfer full): the absolute path of the destination of @item */
+static char *
+locate (Export *export, const Item *item)
+{
+  return g_build_filename (export->real_directory, item->output.entry.path, NULL);
+}
+
+/* Returns: (transfer full): the job path of @path, which is relative to the destination */
+static char *
+to_job_path (Export *export, const char *path)
+{
+  return g_build_filename (export->top, path, NULL);
+}
+
+/* Returns whether a submission has read the local file of @item. In any other directory, the same
+ * name may belong to a file that was never sent. */
+static gboolean
+is_submitted (Export *export, const Item *item)
+{
+  return export->report->is_project && inf_output_rule_is_submitted (item->input);
 }
 
 /* Returns: whether the destination has @entry, under the name @path */
@@ -121,8 +162,9 @@ has_exported_version (Export *export, const Item *item, InfCopy *copy)
   char target[PATH_MAX] = "";
 
   if (item->facts.kind == INF_ENTRY_FILE)
-    return is_identical (export, (InfTreeEntry){ .object = *exported }, item->facts.path, copy);
-  if (readlinkat (export->to_fd, item->facts.path, target, sizeof target - 1) < 0)
+    return is_identical (export, (InfTreeEntry){ .object = *exported }, item->output.entry.path,
+                         copy);
+  if (readlinkat (export->to_fd, item->output.entry.path, target, sizeof target - 1) < 0)
     return FALSE;
   const InfObject found = hash_target (target);
   return inf_object_equal (&found, exported);
@@ -133,24 +175,25 @@ has_exported_version (Export *export, const Item *item, InfCopy *copy)
 static gboolean
 is_unsent_own_file (Export *export, const Item *item)
 {
-  if (item->facts.kind == INF_ENTRY_DIRECTORY || inf_output_rule_is_submitted (item->input))
+  if (item->facts.kind == INF_ENTRY_DIRECTORY || is_submitted (export, item))
     return FALSE;
-  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  g_autofree char *path = locate (export, item);
   return export->provenance && !inf_provenance_was_delivered (export->provenance, path);
 }
 
-/* Returns whether the input of @item came from a host, while the local file is the user's. Such an
- * input is only a guess, and gives no right to replace the file or to append to it.
+/* Returns whether the input of @item came from a host or another directory, while the local file is
+ * the user's. Such an input is only a guess, and gives no right to replace the file or append to
+ * it.
  * @content: (nullable): that of the local file, if it is known */
 static gboolean
 has_guessed_input (Export *export, const Item *item, const InfObject *content)
 {
-  if (!item->input || inf_output_rule_is_submitted (item->input))
+  if (!item->input || is_submitted (export, item))
     return FALSE;
-  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
-  /* Links are not recorded, so one that leads to a delivered file counts as a job's. */
+  /* Links are not recorded, so each counts as the user's. */
   if (item->input->kind == INF_ENTRY_LINK)
-    return !inf_provenance_was_delivered (export->provenance, path);
+    return TRUE;
+  g_autofree char *path = locate (export, item);
   if (inf_provenance_is_created (export->provenance, path, content))
     return FALSE;
   return inf_provenance_get_write_mode (export->provenance, path) != INF_WRITE_APPENDED;
@@ -167,7 +210,7 @@ is_superseded (Export *export, const Item *item, InfCopy *copy)
           = inf_result_manifest_find_output (export->superseded->pdata[i], item->result_path);
 
       if (earlier && earlier->entry.kind == item->facts.kind
-          && is_identical (export, earlier->entry, item->facts.path, copy))
+          && is_identical (export, earlier->entry, item->output.entry.path, copy))
         return !is_unsent_own_file (export, item);
     }
   return FALSE;
@@ -188,7 +231,7 @@ find_delivered_part (Export *export, Item *item, int fd)
       const InfAppendJournal *journal
           = i > 0 ? export->superseded_journals->pdata[i - 1] : export->journal;
       const InfObject *delivered
-          = inf_append_journal_find (journal, export->real_directory, facts->path, fd);
+          = inf_append_journal_find (journal, export->real_directory, item->output.entry.path, fd);
 
       if (!delivered)
         continue;
@@ -225,40 +268,61 @@ is_in_repository (Export *export, const char *path)
   return FALSE;
 }
 
+/* Returns whether only jobs have written the local file of @item. That matters only for programs,
+ * so other files are not hashed to find out. */
+static gboolean
+is_program_from_job (Export *export, const Item *item)
+{
+  InfLocalState local = item->facts.local;
+  g_autofree char *path = locate (export, item);
+
+  if (!S_ISREG (item->existing.st_mode) || item->facts.kind != INF_ENTRY_FILE)
+    return FALSE;
+  if (local == INF_LOCAL_SENT)
+    return inf_provenance_is_created (export->provenance, path, &item->input->object);
+  return local == INF_LOCAL_DIFFERENT && item->facts.local_is_executable
+         && inf_provenance_is_created (export->provenance, path, NULL);
+}
+
 /* Examines the destination of @item, and decides what to do. */
 static void
 decide (Export *export, Item *item, InfCopy *copy)
 {
   InfExportFacts *facts = &item->facts;
   const InfTreeEntry *input = item->input;
-  gboolean is_reachable = inf_tree_stat (export->to_fd, facts->path, &item->existing);
+  const char *path = item->output.entry.path;
+  gboolean is_reachable = inf_tree_stat (export->to_fd, path, &item->existing);
   mode_t mode = item->existing.st_mode;
-  inf_autofd int fd = S_ISREG (mode) ? inf_result_file_open (export->to_fd, facts->path, NULL) : -1;
+  inf_autofd int fd = S_ISREG (mode) ? inf_result_file_open (export->to_fd, path, NULL) : -1;
 
   if (mode == 0)
     facts->local = is_reachable ? INF_LOCAL_NOTHING : INF_LOCAL_BLOCKED;
-  else if (is_identical (export, item->output.entry, facts->path, copy))
+  else if (is_identical (export, item->output.entry, path, copy))
     facts->local = INF_LOCAL_SAME;
   else if (facts->kind == INF_ENTRY_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
     facts->local = INF_LOCAL_BLOCKED;
-  else if (input && input->kind == facts->kind && is_identical (export, *input, input->path, copy)
+  else if (input && input->kind == facts->kind && is_identical (export, *input, path, copy)
            && !has_guessed_input (export, item, &input->object))
     facts->local = INF_LOCAL_SENT;
   else
     facts->local = INF_LOCAL_DIFFERENT;
-  facts->is_in_repository = is_in_repository (export, facts->path);
+  facts->is_in_repository = is_in_repository (export, path);
   facts->local_is_superseded = is_superseded (export, item, copy);
+  facts->local_is_interim = facts->local_is_superseded && !item->merge->needs_backup
+                            && inf_object_is_known (&item->merge->exported);
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
+  facts->local_is_link = S_ISLNK (mode);
+  facts->local_is_from_job = is_program_from_job (export, item);
   facts->local_version = (InfOutputVersion){ 0 };
   facts->was_appended = FALSE;
   if (fd >= 0 && inf_output_rule_is_appended (facts->version, input)
       && !has_guessed_input (export, item, NULL))
     {
-      g_autofree char *path = g_build_filename (export->real_directory, facts->path, NULL);
+      g_autofree char *absolute = locate (export, item);
 
       facts->local_version = inf_result_file_examine (
-          fd, inf_provenance_get_write_mode (export->provenance, path), input);
+          fd, inf_provenance_get_write_mode (export->provenance, absolute), input);
       find_delivered_part (export, item, fd);
     }
   item->decision = inf_export_decide (facts);
@@ -282,13 +346,15 @@ is_in_search_path (Export *export, const char *path)
 static gboolean
 is_writable (Export *export, const char *folder)
 {
-  if (g_hash_table_contains (export->writable, folder))
+  g_autofree char *job_path = to_job_path (export, folder);
+
+  if (g_hash_table_contains (export->writable, job_path))
     return TRUE;
   g_autofree char *path = g_build_filename (export->real_directory, folder, NULL);
   /* Another export may have created the folder, and not yet recorded it. */
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_results_destination_lock);
   return inf_provenance_is_delivered (export->provenance, path)
-         && g_hash_table_add (export->writable, g_strdup (folder));
+         && g_hash_table_add (export->writable, g_steal_pointer (&job_path));
 }
 
 /* Returns whether @folder has the software of a venv or conda environment. The rest of an
@@ -301,15 +367,14 @@ is_environment_folder (Export *export, const char *folder)
 
   return (faccessat (export->to_fd, venv, F_OK, 0) == 0
           || faccessat (export->to_fd, conda, F_OK, 0) == 0)
-         && (strchr (folder, '/')
-             || g_regex_match_simple ("^(s?bin|lib\\w*|etc|share|include)$", folder, G_REGEX_RAW,
-                                      0));
+         && (strchr (folder, '/') || inf_result_folder_has_software_name (folder));
 }
 
-/* Returns: (transfer full) (nullable): see #InfExportFacts */
+/* Returns: (transfer full) (nullable): see #InfExportFacts, but relative to the destination */
 static char *
-find_unsent_folder (Export *export, const char *path)
+find_unsent_folder (Export *export, const Item *item)
 {
+  const char *path = item->output.entry.path;
   char *unsent = NULL;
   struct stat info;
 
@@ -321,7 +386,8 @@ find_unsent_folder (Export *export, const char *path)
         break;
       if (is_environment_folder (export, folder))
         return unsent ?: strchr (folder, '/') ? g_path_get_dirname (folder) : g_strdup (folder);
-      if (g_hash_table_contains (export->writable, path) || is_writable (export, folder))
+      if (g_hash_table_contains (export->writable, item->facts.path)
+          || is_writable (export, folder))
         g_clear_pointer (&unsent, g_free);
       else if (!unsent)
         unsent = g_steal_pointer (&folder);
@@ -336,24 +402,26 @@ examine_output (Export *export, Item *item)
 {
   const InfTreeEntry *output = &item->output.entry;
   const InfTreeEntry *input = item->input
-      = inf_tree_lookup (export->manifest->inputs, output->path);
+      = inf_tree_lookup (export->manifest->inputs, item->facts.path);
   InfExportFacts *facts = &item->facts;
   inf_autofd int fd = inf_result_file_open (export->from_fd, item->result_path, NULL);
+  g_autofree char *unsent_folder = find_unsent_folder (export, item);
+  gboolean is_made_by_array
+      = export->is_merge && export->manifest->creating_attempt == export->manifest->attempt;
 
   facts->manifest = export->manifest;
   facts->names = export->names;
   facts->force = export->force;
-  facts->is_new_directory
-      = export->is_new
-        || (export->is_merge && export->manifest->creating_attempt == export->manifest->attempt);
-  facts->path = output->path;
+  facts->is_input_folder = export->input_folder != NULL;
+  facts->is_new_directory = export->is_new || (is_made_by_array && !export->report->is_project);
   facts->job_path = inf_result_path_get_job_path (item->result_path);
-  facts->unsent_folder = find_unsent_folder (export, output->path);
+  facts->unsent_folder = unsent_folder ? to_job_path (export, unsent_folder) : NULL;
   facts->kind = output->kind;
   facts->size_bytes = output->object.size_bytes;
   facts->is_executable = inf_tree_entry_is_executable (output);
   facts->is_in_search_path = is_in_search_path (export, output->path);
-  facts->lacks_cache_stamp = inf_cache_stamps_has_mismatch (export->cache_stamps, facts);
+  facts->lacks_cache_stamp
+      = export->cache_stamps && inf_cache_stamps_has_mismatch (export->cache_stamps, facts);
   facts->version = inf_result_file_examine (fd, output->write_mode, input);
   facts->is_spare = item->output.is_spare;
   item->input_bytes = input ? input->object.size_bytes : 0;
@@ -378,25 +446,20 @@ is_to_be_written (const Item *item)
 }
 
 static gboolean
-copy_file (const InfResultManifestOutput *output, int from_dir_fd, const char *from_path,
-           int to_dir_fd, InfCopy *copy, GError **error)
-{
-  gboolean is_file = output->entry.kind == INF_ENTRY_FILE;
-  inf_autofd int fd = is_file ? inf_result_file_open (from_dir_fd, from_path, error) : -1;
-  const InfTreeSource source = { fd, copy, output->verified_ctime_ns };
-
-  return (!is_file || fd >= 0)
-         && inf_tree_write (to_dir_fd, INF_TREE_RESULT, &output->entry, &source, error);
-}
-
-static gboolean
 copy_to_staging (Export *export, GPtrArray *items, int staging_fd, GError **error)
 {
   for (guint i = 0; i < items->len; i++)
     {
       const Item *item = items->pdata[i];
-      if (!copy_file (&item->output, export->from_fd, item->result_path, staging_fd, export->copy,
-                      error))
+      const InfResultManifestOutput *output = &item->output;
+      gboolean is_file = output->entry.kind == INF_ENTRY_FILE;
+      inf_autofd int fd
+          = is_file ? inf_result_file_open (export->from_fd, item->result_path, error) : -1;
+      const InfTreeSource source = { fd, export->copy, output->verified_ctime_ns };
+
+      if (is_file && fd < 0)
+        return FALSE;
+      if (!inf_tree_write (staging_fd, INF_TREE_RESULT, &output->entry, &source, error))
         return FALSE;
     }
   return inf_result_file_sync (staging_fd, items, error);
@@ -416,42 +479,71 @@ has_changed (Export *export, const Item *item)
          || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec;
 }
 
-/* Before outputs overwrite the user's input files, copies those inputs into the result's folder
- * as a backup. */
+/* Copies the local file or link that @item replaces into the result.
+ * @unsynced: receives the copy */
 static gboolean
-back_up_inputs (Export *export, GPtrArray *items, GError **error)
+back_up (Export *export, const Item *item, InfCopy *copy, InfTree *unsynced, GError **error)
+{
+  InfTreeEntry old = { .path = item->facts.path,
+                       .mode = item->existing.st_mode & 0777,
+                       .mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim) };
+
+  if (S_ISLNK (item->existing.st_mode))
+    {
+      g_autofree char *path = locate (export, item);
+      g_autofree char *target = g_file_read_link (path, error);
+
+      old.kind = INF_ENTRY_LINK;
+      old.target = target;
+      return target && inf_result_backup_save (export->from_fd, &old, -1, copy, unsynced, error);
+    }
+  inf_autofd int fd = inf_result_file_open (export->to_fd, item->output.entry.path, error);
+  if (fd < 0)
+    return FALSE;
+  if (item->facts.local == INF_LOCAL_SENT)
+    old.object = item->input->object;
+  else if (!inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, old.object.id.bytes, &old.object.size_bytes,
+                             error))
+    return FALSE;
+  return inf_result_backup_save (export->from_fd, &old, fd, copy, unsynced, error);
+}
+
+/* Saves the old versions of all @items, before the destination is locked. */
+static gboolean
+back_up_all (Export *export, GPtrArray *items, GError **error)
 {
   g_autoptr (InfTree) backups = inf_tree_new ();
 
   for (guint i = 0; i < items->len; i++)
     {
-      Item *item = items->pdata[i];
+      const Item *item = items->pdata[i];
       g_autoptr (GError) local = NULL;
 
       if (item->decision.note != INF_EXPORT_REPLACED)
         continue;
-      g_autofree char *old
-          = g_build_filename (export->real_directory, item->output.entry.path, NULL);
-      item->replaces_output = inf_provenance_is_delivered (export->provenance, old);
-      g_autofree char *path = g_build_filename (INF_RESULTS_BACKUP, item->output.entry.path, NULL);
-      InfTreeEntry *backup = inf_tree_add (backups, &(InfTreeEntry){ .path = path });
-      backup->object = item->input->object;
-      backup->mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim);
-      inf_copy_expect (export->copy, backup->object.size_bytes);
-      if (copy_file (&(InfResultManifestOutput){ *backup }, export->to_fd, item->output.entry.path,
-                     export->from_fd, export->copy, &local))
+      gboolean is_saved = back_up (export, item, export->copy, backups, &local);
+      /* If another export was faster, prepare_move() decides again. */
+      if (is_saved || has_changed (export, item))
         continue;
-      if (!has_changed (export, item))
-        {
-          g_propagate_prefixed_error (error, g_steal_pointer (&local),
-                                      "cannot save the old version of an input: ");
-          return FALSE;
-        }
-      /* Another export was faster. prepare_move() decides again. */
-      item->decision.note = INF_EXPORT_NO_NOTE;
-      g_ptr_array_remove (backups, backup);
+      g_propagate_prefixed_error (error, g_steal_pointer (&local), "cannot save an old version: ");
+      return FALSE;
     }
   return inf_result_file_sync (export->from_fd, backups, error);
+}
+
+/* Decides about @item while the destination is locked, and saves any version that it replaces. */
+static void
+decide_finally (Export *export, Item *item)
+{
+  g_autoptr (InfTree) backups = inf_tree_new ();
+  GError *error = NULL;
+
+  decide (export, item, NULL);
+  if (item->decision.note != INF_EXPORT_REPLACED)
+    return;
+  if (!back_up (export, item, NULL, backups, &error)
+      || !inf_result_file_sync (export->from_fd, backups, &error))
+    fail (export, item, error);
 }
 
 /* Replaces the staged output with the local file, followed by the part that the job added. */
@@ -474,20 +566,17 @@ stage_appended (Export *export, const Item *item, int staging_fd, GError **error
 static gboolean
 record_appended (Export *export, Item *item, int fd, GError **error)
 {
-  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  g_autofree char *path = locate (export, item);
   gboolean is_merged = item->decision.action == INF_EXPORT_ACTION_APPEND;
   gboolean is_all_appended = item->facts.local_version.mode == INF_WRITE_APPENDED
                              || (!is_merged && item->input_bytes == 0);
   InfObject content = item->output.entry.object;
 
-  /* A merged file differs from the output, but is the host's work too. */
   if (is_merged
-      && !(inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, content.id.bytes, &content.size_bytes, error)
-           && inf_provenance_add_output (export->provenance, export->manifest->job_id, &content,
-                                         NULL, error)))
+      && !inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, content.id.bytes, &content.size_bytes, error))
     return FALSE;
   item->merged = content;
-  inf_append_journal_add (export->journal, export->real_directory, item->facts.path,
+  inf_append_journal_add (export->journal, export->real_directory, item->output.entry.path,
                           &item->output.entry.object, &content);
   return !is_all_appended
          || inf_provenance_add_appended (export->provenance, path, &content, error);
@@ -500,12 +589,11 @@ prepare_move (Export *export, Item *item, int staging_fd)
   InfExportDecision before = item->decision;
   GError *error = NULL;
 
-  if (has_changed (export, item) || is_in_repository (export, item->facts.path))
-    decide (export, item, NULL);
-  /* The backup and the staged file's mode follow the first decision. */
-  if ((item->decision.note == INF_EXPORT_REPLACED && before.note != INF_EXPORT_REPLACED)
-      || (is_to_be_written (item) && before.is_executable != item->decision.is_executable
-          && item->decision.action != INF_EXPORT_ACTION_WRITE_BESIDE))
+  if (has_changed (export, item) || is_in_repository (export, item->output.entry.path))
+    decide_finally (export, item);
+  /* The staged file's mode follows the first decision. */
+  if (is_to_be_written (item) && before.is_executable != item->decision.is_executable
+      && item->decision.action != INF_EXPORT_ACTION_WRITE_BESIDE)
     item->decision = (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
 
   gboolean appends = item->decision.action == INF_EXPORT_ACTION_APPEND;
@@ -538,7 +626,7 @@ choose_path_beside (Export *export, const Item *item)
                                                  export->report->name, number, suffix);
 
       inf_tree_stat (export->to_fd, beside, &info);
-      if (!inf_result_manifest_find_output (export->manifest, beside)
+      if (!g_hash_table_contains (export->planned, beside)
           && (info.st_mode == 0 || is_identical (export, item->output.entry, beside, NULL)))
         return g_steal_pointer (&beside);
     }
@@ -557,64 +645,20 @@ move_into_place (Export *export, Item *item, int staging_fd)
   if (!is_to_be_written (item))
     return;
   output.path = beside ?: output.path;
-  if (output.kind != INF_ENTRY_FILE)
+  if (output.kind == INF_ENTRY_DIRECTORY)
     inf_tree_write (export->to_fd, INF_TREE_RESULT, &output, NULL, &error);
   else if (!beside && has_changed (export, item))
     inf_error_set (&error, INF_ERROR_FAILED, "'%s' is being changed", output.path);
+  else if (output.kind == INF_ENTRY_LINK)
+    inf_result_file_write_link (export->to_fd, &output, &error);
   else
     inf_result_file_move (staging_fd, item->output.entry.path, export->to_fd, output.path, &error);
   if (error)
     fail (export, item, error);
-  else if (action == INF_EXPORT_ACTION_WRITE && output.kind != INF_ENTRY_LINK)
-    g_hash_table_insert (export->created, g_strdup (output.path), g_strdup (output.path));
+  else if (!beside && output.kind == INF_ENTRY_FILE)
+    g_hash_table_add (export->known, locate (export, item));
   else if (beside && !export->report->first_beside)
-    export->report->first_beside = g_steal_pointer (&beside);
-}
-
-/* Returns: (transfer full) (nullable): the path that @link resolves to, if this export created it
- */
-static char *
-resolve_link (Export *export, const InfTreeEntry *link)
-{
-  g_autofree char *destination = inf_link_get_destination (link->path, link->target);
-  g_auto (GStrv) names = g_strsplit (destination + 1, "/", -1);
-  g_autofree char *path = g_strdup ("");
-
-  for (char **name = names; *name; name++)
-    {
-      g_autofree char *next = g_build_filename (path, *name, NULL);
-
-      g_free (path);
-      path = g_strdup (g_hash_table_lookup (export->created, next) ?: next);
-    }
-  return g_hash_table_contains (export->created, path) ? g_steal_pointer (&path) : NULL;
-}
-
-/* Creates the links whose targets are now known to be new. A target may be another such link. */
-static void
-write_links (Export *export, GPtrArray *items)
-{
-  gboolean has_new = TRUE;
-
-  for (guint depth = 0; has_new && depth < MAX_LINK_DEPTH; depth++)
-    {
-      has_new = FALSE;
-      for (guint i = 0; i < items->len; i++)
-        {
-          Item *item = items->pdata[i];
-          g_autofree char *target = NULL;
-
-          if (item->output.entry.kind != INF_ENTRY_LINK || item->facts.has_new_target
-              || !(target = resolve_link (export, &item->output.entry)))
-            continue;
-          has_new = item->facts.has_new_target = TRUE;
-          decide (export, item, NULL);
-          move_into_place (export, item, -1);
-          if (item->decision.action == INF_EXPORT_ACTION_WRITE)
-            g_hash_table_insert (export->created, g_strdup (item->output.entry.path),
-                                 g_steal_pointer (&target));
-        }
-    }
+    export->report->first_beside = to_job_path (export, beside);
 }
 
 /* Returns: (transfer full): the set of directories that writing @items will create */
@@ -642,8 +686,9 @@ list_new_directories (Export *export, GPtrArray *items)
 /* Sets the modification times of the files that were skipped as identical, and of the
  * directories that the export created. */
 static void
-set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directories)
+set_remaining_times (Export *export)
 {
+  const GPtrArray *items = export->items;
   GHashTableIter iter;
   gpointer path;
   struct stat info;
@@ -655,20 +700,24 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
         inf_file_time_set (export->to_fd, item->output.entry.path,
                            item->output.entry.mtime_unix_ns);
     }
-  g_hash_table_iter_init (&iter, new_directories);
+  g_hash_table_iter_init (&iter, export->new_directories);
   while (g_hash_table_iter_next (&iter, &path, NULL))
-    if (fstatat (export->from_fd, path, &info, AT_SYMLINK_NOFOLLOW) == 0)
-      inf_tree_set_directory_time (export->to_fd, path,
-                                   inf_file_time_from_timespec (&info.st_mtim));
+    {
+      g_autofree char *job_path = to_job_path (export, path);
+
+      if (fstatat (export->from_fd, job_path, &info, AT_SYMLINK_NOFOLLOW) == 0)
+        inf_tree_set_directory_time (export->to_fd, path,
+                                     inf_file_time_from_timespec (&info.st_mtim));
+    }
 }
 
 /* Lists the file that @item is about to become; without content if the user had a part in it */
 static void
 list_created (Export *export, const Item *item, InfTree *created)
 {
-  g_autofree char *path = g_build_filename (export->real_directory, item->facts.path, NULL);
+  g_autofree char *path = locate (export, item);
   const InfObject *old = item->facts.local == INF_LOCAL_SENT ? &item->input->object : NULL;
-  InfTreeEntry file = { item->facts.path };
+  InfTreeEntry file = { item->output.entry.path };
 
   if (item->facts.local == INF_LOCAL_NOTHING
       || inf_provenance_is_created (export->provenance, path, old))
@@ -689,7 +738,8 @@ record_delivery (Export *export, GPtrArray *items, GError **error)
     {
       const Item *item = items->pdata[i];
       gboolean is_file = item->facts.kind == INF_ENTRY_FILE;
-      g_autofree char *path = g_strconcat (item->facts.path, is_file ? "" : "/", NULL);
+      const char *end = item->facts.kind == INF_ENTRY_DIRECTORY ? "/" : "";
+      g_autofree char *path = g_strconcat (item->output.entry.path, end, NULL);
 
       if (is_file && is_to_be_written (item) && item->decision.note != INF_EXPORT_CONFLICT)
         list_created (export, item, created);
@@ -701,9 +751,11 @@ record_delivery (Export *export, GPtrArray *items, GError **error)
           const InfTreeEntry folder = { name, .kind = INF_ENTRY_DIRECTORY,
                                         .mtime_unix_ns = item->output.entry.mtime_unix_ns };
 
-          if (inf_tree_stat (export->to_fd, name, &info) && info.st_mode == 0
-              && inf_tree_write (export->to_fd, INF_TREE_RESULT, &folder, NULL, NULL))
-            inf_tree_add (entries, &folder);
+          if (!inf_tree_stat (export->to_fd, name, &info) || info.st_mode != 0
+              || !inf_tree_write (export->to_fd, INF_TREE_RESULT, &folder, NULL, NULL))
+            continue;
+          inf_tree_add (entries, &folder);
+          g_hash_table_add (export->known, g_build_filename (export->real_directory, name, NULL));
         }
       if (is_file)
         inf_tree_add (entries, &item->output.entry);
@@ -756,9 +808,9 @@ write_items (Export *export, GPtrArray *items, GError **error)
 
   if (staging_fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to '%s'",
-                                export->report->directory);
+                                export->real_directory);
   gboolean ok
-      = copy_to_staging (export, items, staging_fd, error) && back_up_inputs (export, items, error);
+      = copy_to_staging (export, items, staging_fd, error) && back_up_all (export, items, error);
   /* Another node may export to the same directory. Any program can hold this lock, and then
    * has_changed() must do. */
   lock_directory (export->to_fd, ok ? DESTINATION_LOCK_TIMEOUT_US : 0, NULL);
@@ -778,6 +830,7 @@ item_free (gpointer data)
 
   g_free ((char *)item->output.entry.target);
   g_free ((char *)item->facts.unsent_folder);
+  g_free (item->linked_path);
 }
 
 /* Returns: (transfer full) (element-type Item): one for each output */
@@ -795,6 +848,17 @@ list_items (const InfResultManifest *manifest)
       g_ptr_array_add (items, g_memdup2 (&item, sizeof item));
     }
   inf_result_path_restore (manifest, items);
+  for (guint i = 0; i < items->len; i++)
+    {
+      Item *item = items->pdata[i];
+      const InfTreeEntry *entry = &item->output.entry;
+
+      item->facts.path = entry->path;
+      if (entry->kind != INF_ENTRY_LINK)
+        continue;
+      g_autofree char *destination = inf_link_get_destination (entry->path, entry->target);
+      item->linked_path = g_strdup (destination + 1);
+    }
   return items;
 }
 
@@ -812,7 +876,7 @@ select_directory (GPtrArray *items, const char *directory)
     {
       Item *item = items->pdata[i];
 
-      if (g_str_has_prefix (item->output.entry.path, prefix)
+      if (g_str_has_prefix (item->facts.path, prefix)
           || g_str_has_prefix (item->result_path, prefix))
         is_found = item->facts.is_selected = TRUE;
     }
@@ -828,6 +892,23 @@ trim_name (const char *name)
   return g_strndup (name, strlen (name) - (g_str_has_suffix (name, "/") ? 1 : 0));
 }
 
+/* Messages show the files in an input folder by their absolute paths, so those are names too.
+ * Returns: (transfer full): the job paths for @names (nullable) */
+static char **
+list_requested_paths (const char *const *names)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  for (; names && *names; names++)
+    {
+      g_autofree char *path
+          = g_strconcat (g_path_is_absolute (*names) ? INF_JOB_FOLDER_OUTSIDE : "", *names, NULL);
+
+      g_strv_builder_add (paths, path);
+    }
+  return g_strv_builder_end (paths);
+}
+
 static gboolean
 mark_requested (GPtrArray *items, const char *result, const char *const *names, GError **error)
 {
@@ -836,7 +917,7 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
   for (guint i = 0; i < items->len; i++)
     {
       Item *item = items->pdata[i];
-      g_hash_table_insert (by_path, (char *)item->output.entry.path, item);
+      g_hash_table_insert (by_path, (char *)item->facts.path, item);
       /* One output's path in the result can be another's destination, which takes precedence. */
       if (!g_hash_table_contains (by_path, item->result_path))
         g_hash_table_insert (by_path, (char *)item->result_path, item);
@@ -855,21 +936,155 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
   return TRUE;
 }
 
-static gboolean
-open_destination (Export *export, const char *to_dir, GError **error)
+static void
+export_free (gpointer data)
 {
-  g_autofree char *path = g_canonicalize_filename (to_dir, NULL);
+  g_autofree Export *export = data;
+
+  inf_fd_clear (&export->to_fd);
+  g_free (export->top);
+  g_free (export->real_directory);
+  g_clear_error (&export->error);
+  g_ptr_array_unref (export->items);
+  g_ptr_array_unref (export->search_path);
+  g_hash_table_unref (export->planned);
+  g_clear_pointer (&export->new_directories, g_hash_table_unref);
+  g_clear_pointer (&export->cache_stamps, inf_cache_stamps_free);
+}
+
+/* @shared: has the fields that are the same for all directories
+ * Returns: (transfer none): an export whose directory is not open yet */
+static Export *
+add_export (Delivery *delivery, const Export *shared, const InfResultFolder *input_folder)
+{
+  Export *export = g_memdup2 (shared, sizeof *shared);
+
+  export->input_folder = input_folder;
+  if (input_folder && input_folder->is_file)
+    export->top = g_path_get_dirname (input_folder->job_path);
+  else
+    export->top = g_strdup (input_folder ? input_folder->job_path : "");
+  export->to_fd = -1;
+  export->real_directory = NULL;
+  export->error = NULL;
+  export->is_new = FALSE;
+  export->new_directories = NULL;
+  export->cache_stamps = NULL;
+  export->items = g_ptr_array_new ();
+  export->search_path = g_ptr_array_new_with_free_func (g_free);
+  export->planned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_ptr_array_add (delivery->exports, export);
+  return export;
+}
+
+/* Opens the very folder that the job got. If it is gone, its outputs will fail. */
+static void
+open_job_folder (Export *export, const InfResultFolder *folder)
+{
+  export->to_fd = inf_result_folder_open (folder, &export->error);
+  if (export->to_fd >= 0)
+    export->real_directory = inf_path_resolve (folder->path);
+}
+
+/* @is_automatic: whether the directory was chosen at submission, rather than now */
+static gboolean
+open_chosen_directory (Export *export, gboolean is_automatic, GError **error)
+{
+  const GPtrArray *folders = export->manifest->folders;
+  const InfResultFolder *project = inf_result_folders_get_project (folders);
+  InfExportReport *report = export->report;
+  g_autofree char *path = g_canonicalize_filename (report->directory, NULL);
   g_autofree char *parent = g_path_get_dirname (path);
 
+  if (is_automatic && inf_result_folders_is_project_path (folders, report->directory))
+    {
+      report->is_project = TRUE;
+      open_job_folder (export, project);
+      return TRUE;
+    }
   if (g_mkdir_with_parents (parent, 0777) == 0)
     {
       export->is_new = g_mkdir (path, 0777) == 0;
       if (export->is_new || errno == EEXIST)
         export->to_fd = open (path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
-  if (export->to_fd >= 0 && (export->real_directory = realpath (path, NULL)))
-    return TRUE;
-  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot use directory '%s'", to_dir);
+  if (export->to_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot use directory '%s'",
+                                report->directory);
+  export->real_directory = inf_path_resolve (path);
+  report->is_project = project && !export->is_new && inf_result_folder_is_at (project, path);
+  return TRUE;
+}
+
+/* Returns: (transfer none): the export whose directory has the place of @job_path */
+static Export *
+find_export (Delivery *delivery, const char *job_path)
+{
+  Export *chosen = delivery->chosen;
+  const InfResultFolder *folder
+      = inf_result_folders_find_input (chosen->manifest->folders, job_path);
+
+  if (!folder || !chosen->report->is_project)
+    return chosen;
+  Export *export = g_hash_table_lookup (delivery->by_folder, folder);
+  if (export)
+    return export;
+  export = inf_result_folder_is_protected (folder) ? chosen : add_export (delivery, chosen, folder);
+  if (export != chosen)
+    open_job_folder (export, folder);
+  g_hash_table_insert (delivery->by_folder, (gpointer)folder, export);
+  return export;
+}
+
+/* Returns: (transfer full) (nullable): the local path of @job_path, unless its folder is gone */
+static char *
+locate_job_path (Delivery *delivery, const char *job_path)
+{
+  Export *export = find_export (delivery, job_path);
+  const char *below = inf_result_folder_get_below (export->input_folder, job_path);
+
+  return export->real_directory ? g_build_filename (export->real_directory, below, NULL) : NULL;
+}
+
+/* Gives the link @item the target that it needs in the directory of @export. A link into another
+ * folder is absolute, so that moving it cannot make it lead to something else. */
+static void
+retarget (Delivery *delivery, Export *export, Item *item)
+{
+  InfTreeEntry *link = &item->output.entry;
+  char *target = NULL;
+
+  if (find_export (delivery, item->linked_path) != export)
+    target = locate_job_path (delivery, item->linked_path);
+  else if (!inf_link_stays_inside (link->path, link->target))
+    target = inf_path_make_relative (
+        link->path, inf_result_folder_get_below (export->input_folder, item->linked_path));
+  if (target)
+    inf_set_string ((char **)&link->target, target);
+}
+
+/* Adds @item to the export of the directory that it belongs in. */
+static void
+assign (Delivery *delivery, Item *item)
+{
+  Export *export = find_export (delivery, item->facts.path);
+  const InfResultFolder *folder = export->input_folder;
+  InfTreeEntry *entry = &item->output.entry;
+
+  /* Nothing takes the place of an input itself, except a new version of a file. */
+  gboolean is_input_itself = folder && g_str_equal (item->facts.path, folder->job_path);
+  if (is_input_itself && !(folder->is_file && entry->kind == INF_ENTRY_FILE))
+    export = delivery->chosen;
+  /* Naming an output copies it even if its own folder is gone. */
+  if (export->error && item->facts.is_selected)
+    export = delivery->chosen;
+  entry->path = inf_result_folder_get_below (export->input_folder, item->facts.path);
+  if (entry->kind == INF_ENTRY_LINK)
+    retarget (delivery, export, item);
+  for (char *path = g_strdup (entry->path); g_hash_table_add (export->planned, path);)
+    path = g_path_get_dirname (path);
+  if (!export->report->is_partial || item->facts.is_selected)
+    g_ptr_array_add (export->items, item);
 }
 
 static void
@@ -889,18 +1104,20 @@ add_tool_search_path (Export *export, const InfTool *tool)
 static void
 list_search_path (Export *export)
 {
-  g_autofree char *directory = g_canonicalize_filename (export->report->directory, NULL);
-  g_autofree char *home = realpath (g_get_home_dir (), NULL);
-  const char *home_below = home ? inf_path_get_below (home, export->real_directory) : NULL;
+  g_autofree char *chosen = g_canonicalize_filename (export->report->directory, NULL);
+  const char *directory = export->input_folder ? export->input_folder->path : chosen;
+  g_autofree char *home = inf_path_resolve (g_get_home_dir ());
+  g_autofree char *home_bin = g_build_filename (home, "bin", NULL);
+  const char *bin_below = inf_path_get_below (home_bin, export->real_directory);
 
   /* A login shell adds ~/bin to PATH as soon as it exists. */
-  if (home_below)
-    g_ptr_array_add (export->search_path, g_build_filename (home_below, "bin", NULL));
+  if (bin_below)
+    g_ptr_array_add (export->search_path, g_strdup (bin_below));
   for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
     add_tool_search_path (export, tool);
   for (char **entry = export->manifest->search_path; *entry; entry++)
     {
-      g_autofree char *folder = g_canonicalize_filename (*entry, directory);
+      g_autofree char *folder = g_canonicalize_filename (*entry, chosen);
       g_autofree char *real = realpath (folder, NULL);
       const char *below = inf_path_get_below (real ?: folder, export->real_directory)
                               ?: inf_path_get_below (folder, directory);
@@ -908,66 +1125,6 @@ list_search_path (Export *export)
       if (below)
         g_ptr_array_add (export->search_path, g_strdup (below));
     }
-}
-
-static gboolean
-export_items (Export *export, GPtrArray *items, GError **error)
-{
-  g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
-  g_autoptr (InfCacheStamps) cache_stamps = inf_cache_stamps_new (export->from_fd, export->to_fd);
-  guint64 needed_bytes = 0;
-  GHashTableIter iter;
-  gpointer path;
-  struct stat info;
-
-  /* An export that was killed leaves its staging folder behind. */
-  remove_staging (export);
-  list_search_path (export);
-  export->cache_stamps = cache_stamps;
-  for (guint i = 0; i < items->len; i++)
-    {
-      Item *item = items->pdata[i];
-      guint64 space_bytes = examine_output (export, item);
-
-      decide (export, item, export->copy);
-      if (!is_to_be_written (item))
-        continue;
-      g_ptr_array_add (to_write, item);
-      inf_copy_expect (export->copy, item->output.entry.object.size_bytes);
-      needed_bytes += space_bytes;
-      if (item->decision.action == INF_EXPORT_ACTION_APPEND)
-        needed_bytes += (guint64)item->existing.st_size + space_bytes;
-    }
-  g_autoptr (GHashTable) new_directories = list_new_directories (export, to_write);
-  /* Check for cancellation first. If decide() was cancelled while it compared two files, it has
-   * wrongly found a conflict. */
-  if (!inf_copy_advance (export->copy, 0, error)
-      || !inf_result_file_check_space (export->real_directory, needed_bytes, error)
-      || (to_write->len > 0 && !write_items (export, to_write, error)))
-    return FALSE;
-  g_hash_table_iter_init (&iter, new_directories);
-  while (g_hash_table_iter_next (&iter, &path, NULL))
-    if (inf_tree_stat (export->to_fd, path, &info) && S_ISDIR (info.st_mode))
-      g_hash_table_insert (export->created, g_strdup (path), g_strdup (path));
-  g_mutex_lock (&inf_results_destination_lock);
-  write_links (export, items);
-  g_mutex_unlock (&inf_results_destination_lock);
-  set_remaining_times (export, items, new_directories);
-  return TRUE;
-}
-
-static void
-note_export (InfResultManifestOutput *output, InfExportNote note)
-{
-  InfResultMergeState *merge = &output->merge;
-
-  /* That an input was replaced is still worth reporting after later batches. */
-  if (note != INF_EXPORT_NO_NOTE || merge->note > INF_EXPORT_NOT_EXECUTABLE)
-    merge->note = note;
-  merge->state = note > INF_EXPORT_NOT_EXECUTABLE ? INF_OUTPUT_DEFERRED : INF_OUTPUT_EXPORTED;
-  if (merge->state == INF_OUTPUT_EXPORTED)
-    merge->exported
-        = output->entry.target ? hash_target (output->entry.target) : output->entry.object;
 }
 
 static gboolean
@@ -982,59 +1139,249 @@ protect_installation (Export *export, const char *program)
 {
   g_autofree char *path = inf_paths_helper (program), *folder = g_path_get_dirname (path);
   const char *below = inf_path_get_below (folder, export->real_directory);
+  g_autofree char *job_path = below ? to_job_path (export, below) : NULL;
 
-  if (below)
-    g_hash_table_foreach_remove (export->writable, is_within, (char *)below);
+  if (job_path)
+    g_hash_table_foreach_remove (export->writable, is_within, job_path);
 }
 
+/* Exports everything except links, whose targets may be in a later directory. */
 static gboolean
-run_export (Export *export, GError **error)
+export_files (Export *export, GError **error)
 {
-  InfExportReport *report = export->report;
-  g_autoptr (GPtrArray) all = list_items (export->manifest);
-  g_autoptr (GPtrArray) items = g_ptr_array_new ();
-  g_autoptr (GHashTable) writable = export->writable
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) planned = export->planned
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  GPtrArray *items = export->items;
+  g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
+  guint64 needed_bytes = 0;
 
-  for (char **path = export->manifest->sent_paths; *path; path++)
-    g_hash_table_add (writable, g_strdup (*path));
-  for (guint i = 0; i < all->len; i++)
-    for (char *path = g_strdup (inf_tree_get (all, i)->path); g_hash_table_add (planned, path);)
-      path = g_path_get_dirname (path);
-  report->is_partial = export->names[0] != NULL;
-  if (!mark_requested (all, report->name, (const char *const *)export->names, error)
-      || !open_destination (export, report->directory, error))
-    return FALSE;
+  /* An export that was killed leaves its staging folder behind. */
+  remove_staging (export);
+  list_search_path (export);
+  export->cache_stamps
+      = inf_cache_stamps_new (export->from_fd, export->to_fd, export->input_folder);
   protect_installation (export, "infinityd");
   protect_installation (export, "infinity-sandbox");
-  for (guint i = 0; i < all->len; i++)
-    if (!report->is_partial || ((Item *)all->pdata[i])->facts.is_selected)
-      g_ptr_array_add (items, all->pdata[i]);
-  if (!export_items (export, items, error))
-    {
-      if (export->is_new)
-        g_rmdir (report->directory);
-      return FALSE;
-    }
   for (guint i = 0; i < items->len; i++)
     {
-      const Item *item = items->pdata[i];
-      gboolean is_expected = item->replaces_output && item->decision.note == INF_EXPORT_REPLACED;
-      InfExportNote note = is_expected ? INF_EXPORT_NO_NOTE : item->decision.note;
+      Item *item = items->pdata[i];
+      guint64 space_bytes = examine_output (export, item);
 
-      g_ptr_array_add (report->paths[note], g_strdup (item->output.entry.path));
-      report->withholds_data |= item->decision.withholds_data;
-      if (!item->input || !inf_object_equal (&item->input->object, &item->output.entry.object))
-        item->merge->is_repeated |= item->decision.is_repeated;
-      if (export->is_merge)
-        note_export (export->manifest->outputs->pdata[i], note);
-      if (export->is_merge && item->facts.local == INF_LOCAL_SAME
-          && is_unsent_own_file (export, item))
-        item->merge->exported = (InfObject){ 0 };
+      decide (export, item, export->copy);
+      if (!is_to_be_written (item) || item->facts.kind == INF_ENTRY_LINK)
+        continue;
+      g_ptr_array_add (to_write, item);
+      inf_copy_expect (export->copy, item->output.entry.object.size_bytes);
+      needed_bytes += space_bytes;
+      if (item->decision.action == INF_EXPORT_ACTION_APPEND)
+        needed_bytes += (guint64)item->existing.st_size + space_bytes;
+    }
+  export->new_directories = list_new_directories (export, to_write);
+  /* Check for cancellation first. If decide() was cancelled while it compared two files, it has
+   * wrongly found a conflict. */
+  if (!inf_copy_advance (export->copy, 0, error)
+      || !inf_result_file_check_space (export->real_directory, needed_bytes, error)
+      || (to_write->len > 0 && !write_items (export, to_write, error)))
+    return FALSE;
+  return TRUE;
+}
+
+/* Reports the outputs for a directory that cannot be used, except those that would stay anyway. */
+static void
+fail_export (Export *export)
+{
+  for (guint i = 0; i < export->items->len; i++)
+    {
+      Item *item = export->items->pdata[i];
+
+      if (!export->real_directory)
+        examine_output (export, item);
+      item->facts.local = INF_LOCAL_BLOCKED;
+      item->facts.has_known_target = TRUE;
+      item->decision = inf_export_decide (&item->facts);
+      if (item->decision.note != INF_EXPORT_BLOCKED)
+        continue;
+      fail (export, item, g_error_copy (export->error));
+      export->report->lacks_folder |= export->real_directory == NULL;
+    }
+}
+
+/* Returns whether an earlier export of this job has delivered the file that @link leads to. */
+static gboolean
+leads_to_earlier_output (Delivery *delivery, const Item *link)
+{
+  const InfTreeEntry *output = inf_tree_lookup (delivery->all_outputs, link->linked_path);
+  Export *export = find_export (delivery, link->linked_path);
+  const char *below = inf_result_folder_get_below (export->input_folder, link->linked_path);
+  g_autofree char *path = locate_job_path (delivery, link->linked_path);
+
+  return output && output->kind == INF_ENTRY_FILE
+         && inf_provenance_was_delivered (export->provenance, path)
+         && is_identical (export, *output, below, NULL);
+}
+
+/* The local files decide, because a link on the way may lead elsewhere than it did on the host. */
+static gboolean
+has_known_target (Delivery *delivery, const Item *link)
+{
+  g_autofree char *path = locate_job_path (delivery, link->linked_path);
+  g_autofree char *real = path ? realpath (path, NULL) : NULL;
+
+  if (!real)
+    return FALSE;
+  return g_hash_table_contains (delivery->chosen->known, real)
+         || leads_to_earlier_output (delivery, link);
+}
+
+static void
+write_links (Export *export, GPtrArray *links)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_results_destination_lock);
+  g_autoptr (GError) error = NULL;
+
+  for (guint i = 0; i < links->len; i++)
+    decide_finally (export, links->pdata[i]);
+  gboolean is_recorded = record_delivery (export, links, &error);
+  for (guint i = 0; i < links->len; i++)
+    if (is_recorded)
+      move_into_place (export, links->pdata[i], -1);
+    else
+      fail (export, links->pdata[i], g_error_copy (error));
+}
+
+/* Handles the links whose targets have become known. Returns whether there were any. */
+static gboolean
+export_links (Delivery *delivery, Export *export)
+{
+  g_autoptr (GPtrArray) links = g_ptr_array_new ();
+
+  for (guint i = 0; i < export->items->len; i++)
+    {
+      Item *item = export->items->pdata[i];
+
+      if (item->facts.kind != INF_ENTRY_LINK || item->facts.has_known_target || export->error)
+        continue;
+      if (!item->facts.is_requested && !has_known_target (delivery, item))
+        continue;
+      item->facts.has_known_target = TRUE;
+      g_ptr_array_add (links, item);
+    }
+  if (links->len > 0)
+    write_links (export, links);
+  return links->len > 0;
+}
+
+/* A link may lead through another one, so this takes several rounds. */
+static void
+export_all_links (Delivery *delivery)
+{
+  Export *chosen = delivery->chosen;
+  gboolean has_progress = TRUE;
+
+  for (char **input = chosen->manifest->linked_inputs; *input && chosen->report->is_project;
+       input++)
+    {
+      char *path = locate_job_path (delivery, *input);
+
+      if (path)
+        g_hash_table_add (chosen->known, path);
+    }
+  for (guint depth = 0; has_progress && depth < MAX_LINK_DEPTH; depth++)
+    {
+      has_progress = FALSE;
+      for (guint i = 0; i < delivery->exports->len; i++)
+        has_progress |= export_links (delivery, delivery->exports->pdata[i]);
+    }
+}
+
+/* @entry: the output as it is in the destination */
+static void
+note_export (InfResultMergeState *merge, const InfTreeEntry *entry, InfExportNote note)
+{
+  /* That a file was replaced is still worth reporting after later batches. */
+  if (note != INF_EXPORT_NO_NOTE || merge->note > INF_EXPORT_NOT_EXECUTABLE)
+    merge->note = note;
+  merge->state = note > INF_EXPORT_NOT_EXECUTABLE ? INF_OUTPUT_DEFERRED : INF_OUTPUT_EXPORTED;
+  if (merge->state == INF_OUTPUT_EXPORTED)
+    merge->exported = entry->target ? hash_target (entry->target) : entry->object;
+}
+
+static void
+report_item (Export *export, const Item *item)
+{
+  InfExportNote note = item->decision.note;
+  InfResultMergeState *merge = item->merge;
+
+  g_ptr_array_add (export->report->paths[note], g_strdup (item->facts.path));
+  export->report->withholds_data |= item->decision.withholds_data;
+  if (!item->input || !inf_object_equal (&item->input->object, &item->output.entry.object))
+    merge->is_repeated |= item->decision.is_repeated;
+  if (!export->is_merge)
+    return;
+  note_export (merge, &item->output.entry, note);
+  if (note == INF_EXPORT_REPLACED)
+    merge->needs_backup = FALSE;
+  if (item->facts.local != INF_LOCAL_SAME || item->facts.local_is_superseded)
+    return;
+  /* The file was there before the array, so a later batch cannot simply continue it. */
+  merge->needs_backup = TRUE;
+  if (item->facts.kind == INF_ENTRY_LINK || is_unsent_own_file (export, item))
+    merge->exported = (InfObject){ 0 };
+}
+
+/* Fails only if the chosen directory can get no file, which leaves all directories unchanged. */
+static gboolean
+run_exports (Delivery *delivery, GError **error)
+{
+  Export *chosen = delivery->chosen;
+
+  if (!chosen->error && !export_files (chosen, error))
+    {
+      if (chosen->is_new)
+        g_rmdir (chosen->report->directory);
+      return FALSE;
+    }
+  for (guint i = 0; i < delivery->exports->len; i++)
+    {
+      Export *export = delivery->exports->pdata[i];
+
+      if (export != chosen && !export->error && export->items->len > 0)
+        export_files (export, &export->error);
+      if (export->error)
+        fail_export (export);
+    }
+  export_all_links (delivery);
+  for (guint i = 0; i < delivery->exports->len; i++)
+    {
+      Export *export = delivery->exports->pdata[i];
+
+      if (export->new_directories && !export->error)
+        set_remaining_times (export);
+      for (guint k = 0; k < export->items->len; k++)
+        report_item (export, export->items->pdata[k]);
     }
   return TRUE;
+}
+
+/* @shared: as for add_export()
+ * @all_outputs: those of the whole result */
+static gboolean
+deliver (const Export *shared, const InfTree *all_outputs, gboolean is_automatic, GError **error)
+{
+  InfExportReport *report = shared->report;
+  g_autoptr (GPtrArray) items = list_items (shared->manifest);
+  g_autoptr (GPtrArray) exports = g_ptr_array_new_with_free_func (export_free);
+  g_autoptr (GHashTable) by_folder = g_hash_table_new (NULL, NULL);
+  Delivery delivery = { .exports = exports, .by_folder = by_folder, .all_outputs = all_outputs };
+
+  for (char **path = shared->manifest->sent_paths; *path; path++)
+    g_hash_table_add (shared->writable, g_strdup (*path));
+  report->is_partial = shared->names[0] != NULL;
+  delivery.chosen = add_export (&delivery, shared, NULL);
+  if (!mark_requested (items, report->name, (const char *const *)shared->names, error)
+      || !open_chosen_directory (delivery.chosen, is_automatic, error))
+    return FALSE;
+  for (guint i = 0; i < items->len; i++)
+    assign (&delivery, items->pdata[i]);
+  return run_exports (&delivery, error);
 }
 
 /* Returns: the descriptor of the result's folder, which holds its lock, or -1 */
@@ -1079,54 +1426,68 @@ new_report (InfResults *results, const char *name, const char *to_dir)
   return inf_export_report_new (name, to_dir, backup);
 }
 
-static InfExportReport *
-export_result (InfResults *results, const char *name, const InfResultManifest *manifest,
-               const char *const *outputs, const char *to_dir, gboolean force, gboolean is_merge,
-               InfCopy *copy, GError **error)
+/* What a caller asks for. */
+typedef struct
 {
-  inf_autofd int from_fd = lock_result (results, name, copy, error);
+  const char *to_dir;
+  gboolean force;
+  gboolean is_automatic;    /* @to_dir was chosen at submission */
+  const char *const *names; /* the outputs that the user named, or NULL */
+  InfTree *merged;          /* the outputs that are due in an unfinished array, or NULL */
+  InfCopy *copy;
+} Request;
+
+static InfExportReport *
+export_result (InfResults *results, const InfResultManifest *manifest, const Request *request,
+               GError **error)
+{
+  const char *name = manifest->job_name;
+  inf_autofd int from_fd = lock_result (results, name, request->copy, error);
+  InfResultManifest part = *manifest;
 
   if (from_fd < 0)
     return NULL;
+  if (request->merged)
+    part.outputs = request->merged;
   g_autofree char *folder = inf_results_get_path (results, name);
   g_autofree char *staging_name
       = g_strdelimit (g_strconcat (INF_JOB_PATH_OWN_PREFIX, manifest->job_id, NULL), "/", '-');
-  g_autoptr (InfExportReport) report = new_report (results, name, to_dir);
+  g_autoptr (InfExportReport) report = new_report (results, name, request->to_dir);
   g_autoptr (InfAppendJournal) journal = inf_append_journal_open (folder, staging_name, error);
-  g_autoptr (GPtrArray) search_path = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GHashTable) created = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_auto (GStrv) names = list_requested_paths (request->names);
+  g_autoptr (GHashTable) known = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) writable = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GPtrArray) superseded = inf_results_load_superseded (results, manifest);
   g_autoptr (GPtrArray) journals = inf_record_list_new ();
-  Export export = { .manifest = manifest,
+  Export shared = { .manifest = &part,
                     .superseded = superseded,
                     .superseded_journals = journals,
                     .from_fd = from_fd,
-                    .to_fd = -1,
-                    .is_merge = is_merge,
-                    .force = force,
-                    .copy = copy,
+                    .is_merge = request->merged != NULL,
+                    .force = request->force,
+                    .copy = request->copy,
                     .report = report,
-                    .names = outputs ? (char **)outputs : (char *[]){ NULL },
+                    .names = names,
                     .staging_name = staging_name,
-                    .search_path = search_path,
-                    .created = created,
+                    .known = known,
+                    .writable = writable,
                     .journal = journal,
                     .provenance = inf_results_get_provenance (results) };
-  gboolean ok = journal && open_superseded_journals (&export, results, error)
-                && run_export (&export, error);
 
   report->job_id = g_strdup (manifest->job_id);
-  inf_fd_clear (&export.to_fd);
-  free (export.real_directory);
-  return ok ? g_steal_pointer (&report) : NULL;
+  if (!journal || !open_superseded_journals (&shared, results, error)
+      || !deliver (&shared, manifest->outputs, request->is_automatic, error))
+    return NULL;
+  return g_steal_pointer (&report);
 }
 
 /**
  * inf_results_export:
  * @name: a job's name
- * @outputs: (nullable) (array zero-terminated=1): the relative paths to copy; %NULL or empty for
+ * @outputs: (nullable) (array zero-terminated=1): the job paths to copy; %NULL or empty for
  *   all. Naming an output consents to it, as inf_export_decide() describes
- * @to_dir: the destination directory, created if it does not exist
+ * @to_dir: the destination directory, created if it does not exist. If it is the job's project,
+ *   the outputs in the job's input folders return to those
  * @force: whether to overwrite files that differ. A program or script is overwritten only if it is
  *   also named explicitly.
  * @copy: (nullable): receives the progress
@@ -1144,9 +1505,8 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
                     const char *to_dir, gboolean force, InfCopy *copy, GError **error)
 {
   g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
-  InfExportReport *report = manifest ? export_result (results, name, manifest, outputs, to_dir,
-                                                      force, FALSE, copy, error)
-                                     : NULL;
+  const Request request = { to_dir, force, .names = outputs, .copy = copy };
+  InfExportReport *report = manifest ? export_result (results, manifest, &request, error) : NULL;
 
   if (report && !report->is_partial)
     inf_results_apply_deletions (results, manifest, report);
@@ -1159,40 +1519,44 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
  *
  * Like inf_results_export() for all outputs, but hashes only those that have changed since
  * inf_results_add() wrote them. Sets the warnings in their #InfResultMergeState. Deletes nothing.
+ * If @to_dir is the name of the job's project, no other folder of that name gets the outputs.
  */
 InfExportReport *
 inf_results_export_new (InfResults *results, const InfResultManifest *manifest, const char *to_dir,
                         gboolean force, GError **error)
 {
-  return export_result (results, manifest->job_name, manifest, NULL, to_dir, force, FALSE, NULL,
-                        error);
+  const Request request = { to_dir, force, .is_automatic = TRUE };
+
+  return export_result (results, manifest, &request, error);
 }
 
 /**
  * inf_results_export_merged:
- * @part: the manifest of an unfinished array, with only the outputs to copy
+ * @manifest: of an unfinished array
+ * @outputs: those of its outputs that are to be copied
  *
  * Like inf_results_export_new(), but updates the #InfResultMergeState of the outputs.
  *
  * Returns: (transfer full): the report, which also has any error
  */
 InfExportReport *
-inf_results_export_merged (InfResults *results, InfResultManifest *part, const char *to_dir,
-                           gboolean force)
+inf_results_export_merged (InfResults *results, const InfResultManifest *manifest, InfTree *outputs,
+                           const char *to_dir, gboolean force)
 {
+  const Request request = { to_dir, force, .is_automatic = TRUE, .merged = outputs };
   GError *error = NULL;
-  InfExportReport *report
-      = export_result (results, part->job_name, part, NULL, to_dir, force, TRUE, NULL, &error);
+  InfExportReport *report = export_result (results, manifest, &request, &error);
 
   if (report)
     return report;
-  report = new_report (results, part->job_name, to_dir);
+  report = new_report (results, manifest->job_name, to_dir);
   report->error = error;
-  for (guint i = 0; i < part->outputs->len; i++)
+  for (guint i = 0; i < outputs->len; i++)
     {
-      g_ptr_array_add (report->paths[INF_EXPORT_FAILED],
-                       g_strdup (inf_tree_get (part->outputs, i)->path));
-      note_export (part->outputs->pdata[i], INF_EXPORT_FAILED);
+      InfResultManifestOutput *output = outputs->pdata[i];
+
+      g_ptr_array_add (report->paths[INF_EXPORT_FAILED], g_strdup (output->entry.path));
+      note_export (&output->merge, &output->entry, INF_EXPORT_FAILED);
     }
   return report;
 }

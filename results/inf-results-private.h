@@ -8,8 +8,8 @@ InfResultManifestOutput *inf_results_write (int dir_fd, InfResultManifest *manif
                                             const InfResultManifestHost *host,
                                             const InfTreeEntry *file, const char *result_path,
                                             int fd, gboolean is_verified, GError **error);
-InfExportReport *inf_results_export_merged (InfResults *results, InfResultManifest *part,
-                                            const char *to_dir, gboolean force);
+InfExportReport *inf_results_export_merged (InfResults *results, const InfResultManifest *manifest,
+                                            InfTree *outputs, const char *to_dir, gboolean force);
 
 /* Held while files are renamed into a destination, or deleted there. Otherwise two concurrent
  * exports could both read or replace the same file, and one would overwrite the other. */

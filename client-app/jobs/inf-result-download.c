@@ -72,18 +72,16 @@ format_report (const InfExportView *report)
     { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
     { report->failed, N_ ("These files could not be written:") },
     { report->withheld,
-      N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in unsent "
-          "folders are not saved to an existing folder. These files remain in the result:") },
-    { report->refused,
-      N_ ("Version control files, “.Rprofile”, and links that lead to no new file or folder, "
-          "are never saved:") },
+      N_ ("For safety, new scripts, hidden files, names such as “-rf”, unsafe links, and files in "
+          "unsent folders are not saved. These files remain in the result:") },
+    { report->refused, N_ ("Version control files and “.Rprofile” are never saved:") },
     { report->rebuilt,
       N_ ("The job rebuilt these programs. The new versions remain in the result:") },
     { report->appended, N_ ("The job’s new lines were appended to these files:") },
     { report->outside, N_ ("These files were written outside the working folder, and remain in the "
                            "result:") },
     { report->not_executable, N_ ("These files were saved without execute permission:") },
-    { report->replaced, N_ ("The job modified these input files. The originals are in the result’s "
+    { report->replaced, N_ ("These files were replaced. The old versions are in the result’s "
                             "“replaced-inputs” folder:") },
     { report->deleted, N_ ("The job deleted these earlier outputs. They are now in the result’s "
                            "“replaced-inputs” folder:") },

@@ -57,21 +57,21 @@ static const InfField export_fields[] = {
   { "notice", INF_STRING (InfExportView, notice),
     .help = "The lists below as messages, one per line" },
   { "replaced", INF_STRV (InfExportView, replaced),
-    .help = "Unchanged input files that were overwritten; the originals are in the result's "
+    .help = "Files and links that were overwritten; the old versions are in the result's "
             "replaced-inputs/" },
   { "appended", INF_STRV (InfExportView, appended),
     .help = "Files to which the job's new lines were appended" },
   { "rebuilt", INF_STRV (InfExportView, rebuilt),
-    .help = "Not copied because the job rebuilt an existing program" },
+    .help = "Not copied because the job rebuilt the user's own program" },
   { "refused", INF_STRV (InfExportView, refused),
-    .help = "Version control files, .Rprofile, and links to anything that the export did not "
-            "create; never copied" },
+    .help = "Version control files and .Rprofile; never copied" },
   { "not-executable", INF_STRV (InfExportView, not_executable),
     .help = "Copied without the execute permission" },
   { "withheld", INF_STRV (InfExportView, withheld),
-    .help = "Hidden files, new scripts and files in unsent folders; copied only if named" },
+    .help = "Hidden files, new scripts, unsafe links and files in unsent folders; copied only if "
+            "named" },
   { "outside", INF_STRV (InfExportView, outside),
-    .help = "Outputs outside the working directory, which were not copied" },
+    .help = "Outputs outside the destination and the job's input folders, which were not copied" },
   { "conflicts", INF_STRV (InfExportView, conflicts),
     .help = "Written under a name with the job's name, because a different file exists" },
   { "protected", INF_STRV (InfExportView, protected),

@@ -3,6 +3,7 @@
 
 #define NONE INF_EXPORT_ACTION_NONE
 #define WRITE INF_EXPORT_ACTION_WRITE
+#define REPLACED WRITE, INF_EXPORT_REPLACED
 #define APPEND INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED
 #define CONFLICT INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT
 #define WITHHELD NONE, INF_EXPORT_WITHHELD
@@ -16,8 +17,11 @@
 #define SAME .local = INF_LOCAL_SAME
 #define SENT .local = INF_LOCAL_SENT
 #define NAMED .is_selected = TRUE, .is_requested = TRUE
+#define PROGRAM                                                                                    \
+  .is_executable = TRUE, .local_is_executable = TRUE, .local_magic = { 127, 'E', 'L', 'F' }
+#define FROM_JOB .local_is_from_job = TRUE
 #define LINK .kind = INF_ENTRY_LINK
-#define NEW_LINK LINK, .has_new_target = TRUE
+#define NEW_LINK LINK, .has_known_target = TRUE
 
 static const struct
 {
@@ -27,18 +31,23 @@ static const struct
 } cases[] = {
   { "new", { WRITE } },
   { "table", { INF_EXPORT_ACTION_SET_TIME }, { SAME } },
-  { "table", { WRITE, INF_EXPORT_REPLACED }, { SENT } },
+  { "table", { REPLACED }, { SENT } },
   { "table", { CONFLICT }, { DIFFERENT } },
-  { "table", { WRITE }, { DIFFERENT, .force = TRUE } },
+  { "table", { REPLACED }, { DIFFERENT, .force = TRUE } },
+  { "table", { REPLACED }, { SENT, FROM_JOB } },
+  { "table", { REPLACED }, { DIFFERENT, .local_is_superseded = TRUE } },
+  { "table", { WRITE }, { DIFFERENT, .local_is_superseded = TRUE, .local_is_interim = TRUE } },
   { "table", { NONE, INF_EXPORT_BLOCKED }, { .local = INF_LOCAL_BLOCKED, .force = TRUE } },
   { "outside-workdir/x", { NONE, INF_EXPORT_OUTSIDE } },
+  { "outside-workdir/x", { WRITE }, { .is_input_folder = TRUE } },
+  { "outside-workdir/.ssh/x", { WITHHELD }, { .is_input_folder = TRUE } },
 
   { "table", { APPEND }, { DIFFERENT, EXTENDED } },
   { "table", { APPEND }, { DIFFERENT, EXTENDED, .force = TRUE } },
   { "table", { APPEND }, { SAME, EXTENDED } },
   { "table", { NONE }, { DIFFERENT, EXTENDED, .was_appended = TRUE } },
   { "table", { INF_EXPORT_ACTION_SET_TIME }, { SAME, EXTENDED, .was_appended = TRUE } },
-  { "table", { WRITE, INF_EXPORT_REPLACED }, { SENT, EXTENDED, .was_appended = TRUE } },
+  { "table", { REPLACED }, { SENT, EXTENDED, .was_appended = TRUE } },
   { "table", { CONFLICT }, { DIFFERENT, .version.growth = INF_GROWTH_LINES } },
   { "table", { CONFLICT }, { DIFFERENT, .local_version.growth = INF_GROWTH_LINES } },
   { "table", { PROTECTED }, { DIFFERENT, EXTENDED, .local_magic = "#!" } },
@@ -52,11 +61,13 @@ static const struct
   { "restart", { CONFLICT }, { DIFFERENT, EXTENDED } },
 
   { "latest", { WRITE }, { NEW_LINK } },
-  { "latest", { WRITE }, { NEW_LINK, SENT } },
+  { "latest", { WITHHELD }, { NEW_LINK, SENT, .local_is_link = TRUE, .force = TRUE } },
+  { "latest", { REPLACED }, { NEW_LINK, SENT, NAMED, .local_is_link = TRUE } },
   { "latest", { CONFLICT }, { NEW_LINK, DIFFERENT } },
   { "json.py", { WITHHELD }, { NEW_LINK } },
   { "bin/ls", { WITHHELD }, { NEW_LINK, .is_in_search_path = TRUE } },
-  { "state", { REFUSED }, { LINK, NAMED, .force = TRUE, .is_new_directory = TRUE } },
+  { "state", { WITHHELD }, { LINK, .force = TRUE, .is_new_directory = TRUE } },
+  { "state", { WRITE }, { LINK, NAMED } },
 
   { ".envrc", { WITHHELD } },
   { "-rf", { WITHHELD } },
@@ -100,7 +111,14 @@ static const struct
     { SAME, NAMED, .is_executable = TRUE, .is_in_search_path = TRUE } },
   { "tool", { NONE, INF_EXPORT_REBUILT }, { SENT, .local_magic = { 127, 'E', 'L', 'F' } } },
   { "job.sh", { PROTECTED }, { SENT, .force = TRUE } },
-  { "job.sh", { WRITE }, { DIFFERENT, NAMED, .force = TRUE } },
+  { "job.sh", { REPLACED }, { DIFFERENT, NAMED, .force = TRUE } },
+  { "job.sh", { PROTECTED }, { SENT, FROM_JOB } },
+  { "job.sh", { REPLACED }, { SENT, FROM_JOB, NAMED } },
+  { "tool", { REPLACED, .is_executable = TRUE }, { SENT, PROGRAM, FROM_JOB } },
+  { "tool", { REPLACED, .is_executable = TRUE }, { DIFFERENT, PROGRAM, FROM_JOB } },
+  { "bin/ls",
+    { NONE, INF_EXPORT_REBUILT },
+    { SENT, PROGRAM, FROM_JOB, .is_in_search_path = TRUE } },
 
   { "json.py", { WITHHELD }, { .force = TRUE } },
   { "json.py", { WRITE }, { NAMED } },
@@ -116,6 +134,11 @@ static const struct
   { "site-packages/x.pth", { WITHHELD }, { .magic = { 'P', 'K', 3, 4 } } },
   { "venv/pyvenv.cfg", { WITHHELD } },
   { "conda-meta", { WITHHELD } },
+  { "pyvenv.cfg", { WITHHELD }, { .is_new_directory = TRUE } },
+  { "a/conda-meta/history", { WITHHELD }, { .is_new_directory = TRUE, .is_selected = TRUE } },
+  { "jobs.db", { WITHHELD }, { .is_new_directory = TRUE } },
+  { "a/.infinityignore", { WITHHELD }, { .is_new_directory = TRUE } },
+  { "jobs.db", { WRITE }, { NAMED } },
   { "2", { WITHHELD }, { .magic = "#!" } },
   { "a/config", { REFUSED }, { NAMED, .is_in_repository = TRUE } },
   { "venv/x", { WITHHELD }, { .unsent_folder = "venv" } },
@@ -158,7 +181,7 @@ test_hidden_names (void)
 {
   g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
-  inf_output_filter_find_hidden_names ("# .no\n#SBATCH -o .a/%j\nmkdir \"$PWD/.b\" ${D:-.c} # .no\n"
+  inf_output_filter_find_hidden_names ("# .no\nls .a/x\nmkdir \"$PWD/.b\" ${D:-.c} # .no\n"
                                        ". ~/.no \"$HOME\"/.no ../x.no *.no f().no",
                                        names);
   g_assert_cmpuint (g_hash_table_size (names), ==, 3);

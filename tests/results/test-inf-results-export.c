@@ -24,15 +24,24 @@ typedef struct
 } Fixture;
 
 static void
+add_folder (Fixture *f, const char *job_path, const char *name, gboolean is_file)
+{
+  g_autofree char *path = g_build_filename (f->dir, name, NULL);
+
+  g_assert_no_errno (g_mkdir_with_parents (path, 0700));
+  inf_result_folders_add (f->manifest->folders, job_path, path, is_file);
+}
+
+static void
 set_up (Fixture *f, gconstpointer data)
 {
   f->dir = g_dir_make_tmp ("inf-export-XXXXXX", NULL);
   g_assert_no_errno (g_chdir (f->dir));
-  g_assert_no_errno (g_mkdir ("to", 0700));
   g_autoptr (InfProvenance) provenance = inf_provenance_open ("provenance.db", NULL);
   f->results = inf_results_new (f->dir, provenance);
   f->manifest = inf_result_manifest_new ("abcdefgh", "job", "done", "solver");
   f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+  add_folder (f, "", "to", FALSE);
   g_free (inf_results_prepare (f->results, "job", NULL));
 }
 
@@ -217,7 +226,7 @@ test_first_host_gets_a_reserved_name (Fixture *f, gconstpointer data)
   add_output (f, "x", 0644);
   add_output (f, "log.txt", 0644);
   export(f, NULL, FALSE);
-  assert_noted (f, INF_EXPORT_REFUSED, "from-oak/from-ash/x log.txt x");
+  assert_noted (f, INF_EXPORT_WITHHELD, "from-oak/from-ash/x log.txt x");
   assert_content ("to/from-ash/x", "new");
   assert_content ("to/from-ash/log.txt", "new");
 }
@@ -316,8 +325,8 @@ test_wildcards_name_nothing_dangerous (Fixture *f, gconstpointer data)
     {
       set_patterns (f, patterns[i]);
       export(f, NULL, TRUE);
-      assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
-      assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit out/link");
+      assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc out/link");
+      assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit");
       assert_noted (f, INF_EXPORT_NOT_EXECUTABLE, "out/tool");
       g_assert_true (inf_export_report_is_complete (f->report));
       g_assert_false (g_file_test ("to/.git", G_FILE_TEST_EXISTS));
@@ -333,9 +342,11 @@ test_named_outputs_are_written (Fixture *f, gconstpointer data)
   add_dangerous_outputs (f);
   set_patterns (f, ".git ./out/tool out/link");
   export(f, NULL, FALSE);
-  assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
+  assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc out/link");
   g_assert_true (is_executable ("to/out/tool"));
-  assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit out/link");
+  assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit");
+  export(f, "out/link", FALSE);
+  g_assert_true (g_file_test ("to/out/link", G_FILE_TEST_IS_SYMLINK));
   export(f, "out/.envrc", FALSE);
   assert_content ("to/out/.envrc", "new");
 }
@@ -372,6 +383,8 @@ test_local_links_are_not_followed (Fixture *f, gconstpointer data)
   assert_content ("to/file", "new");
   assert_content ("outside/file", "own");
   assert_content ("outside/more", NULL);
+  g_autofree char *saved = g_file_read_link ("job/replaced-inputs/file", NULL);
+  g_assert_cmpstr (saved, ==, "../outside/file");
 }
 
 static void
@@ -386,7 +399,7 @@ test_commands_are_quoted (Fixture *f, gconstpointer data)
 }
 
 static void
-test_links_need_new_targets (Fixture *f, gconstpointer data)
+test_links_need_known_targets (Fixture *f, gconstpointer data)
 {
   write_local (".env", "new", 0600);
   add_output (f, ".env", 0600);
@@ -398,7 +411,7 @@ test_links_need_new_targets (Fixture *f, gconstpointer data)
   add_link (f, "top", ".");
   export(f, NULL, FALSE);
   assert_content ("to/a", "new");
-  assert_noted (f, INF_EXPORT_REFUSED, "loop state top");
+  assert_noted (f, INF_EXPORT_WITHHELD, "loop state top");
 }
 
 static void
@@ -496,6 +509,7 @@ test_equal_rows_arrive_once_each (Fixture *f, gconstpointer data)
       inf_record_unref (f->manifest);
       f->manifest = inf_result_manifest_new (names[i], names[i], "done", "solver");
       f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+      add_folder (f, "", "to", FALSE);
       g_free (inf_results_prepare (f->results, names[i], NULL));
       add_extended (f, "table", "n\n", "n\n1\n");
       g_assert_true (inf_results_finish (f->results, names[i], f->manifest, NULL));
@@ -552,22 +566,13 @@ static void
 test_outputs_are_recognized (Fixture *f, gconstpointer data)
 {
   InfProvenance *provenance = inf_results_get_provenance (f->results);
-  const char *sent[] = { "/opt/a", "/opt/b c", NULL };
-  g_auto (GStrv) places = NULL;
 
   add_output (f, "out/x", 0644);
-  add_text (f, "empty", 0644, "");
   export(f, NULL, FALSE);
-  g_assert_true (inf_results_record_all (f->results, NULL));
-  g_assert_true (inf_provenance_add_software (provenance, f->manifest->job_id, sent, NULL));
   write_local ("copy", "new", 0644);
-  g_assert_true (inf_provenance_is_job_file (provenance, "to/copy", &places));
-  g_assert_cmpstrv (places, sent);
-  g_assert_false (inf_provenance_is_job_file (provenance, "to/empty", NULL));
   g_assert_false (inf_provenance_is_delivered (provenance, "to/copy"));
   g_assert_true (inf_provenance_is_delivered (provenance, "to/out/x"));
   write_local ("out/x", "own", 0644);
-  g_assert_false (inf_provenance_is_job_file (provenance, "to/out/x", NULL));
   g_assert_false (inf_provenance_is_delivered (provenance, "to/out/x"));
   g_assert_true (inf_provenance_is_delivered (provenance, "to/out"));
 }
@@ -583,6 +588,112 @@ test_installation_is_protected (Fixture *f, gconstpointer data)
   export(f, NULL, FALSE);
   g_unsetenv ("INFINITY_LIBEXEC_DIR");
   assert_noted (f, INF_EXPORT_WITHHELD, "portable/bwrap");
+}
+
+static void
+test_each_old_version_is_kept (Fixture *f, gconstpointer data)
+{
+  add_output (f, "a", 0644);
+  write_local ("a", "first", 0644);
+  export(f, NULL, TRUE);
+  write_local ("a", "second", 0644);
+  export(f, NULL, TRUE);
+  assert_noted (f, INF_EXPORT_REPLACED, "a");
+  assert_content ("job/replaced-inputs/a", "first");
+  assert_content ("job/replaced-inputs/version-2/a", "second");
+}
+
+static void
+test_host_chooses_no_private_mode (Fixture *f, gconstpointer data)
+{
+  mode_t mask = umask (022);
+  struct stat info;
+
+  add_output (f, "data", 0600);
+  add_output (f, "tool", 0700);
+  export(f, NULL, FALSE);
+  umask (mask);
+  g_assert_no_errno (stat ("to/data", &info));
+  g_assert_cmpint (info.st_mode & 0777, ==, 0644);
+  g_assert_no_errno (stat ("to/tool", &info));
+  g_assert_cmpint (info.st_mode & 0777, ==, 0755);
+}
+
+/* A host has guessed the content of the files in a directory that was not sent. */
+static void
+test_inputs_prove_nothing_elsewhere (Fixture *f, gconstpointer data)
+{
+  g_assert_no_errno (g_rename ("to", "project"));
+  g_assert_no_errno (g_mkdir ("to", 0700));
+  add_changed_input (f, "state", "old", 0644);
+  add_extended (f, "table", "", "1\n");
+  write_local ("table", "own\n", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_CONFLICT, "state table");
+  assert_content ("to/table", "own\n");
+}
+
+static void
+test_links_are_not_redirected (Fixture *f, gconstpointer data)
+{
+  const InfTreeEntry guess = { "mine", "out", INF_ENTRY_LINK, .write_mode = INF_WRITE_UPDATED };
+
+  add_output (f, "out", 0644);
+  export(f, NULL, FALSE);
+  g_assert_no_errno (symlink ("out", "to/mine"));
+  inf_result_manifest_add_input (f->manifest, &guess);
+  add_output (f, "tool", 0755);
+  add_link (f, "mine", "tool");
+  export(f, NULL, TRUE);
+  assert_noted (f, INF_EXPORT_WITHHELD, "mine");
+  export(f, "mine", FALSE);
+  assert_noted (f, INF_EXPORT_CONFLICT, "mine");
+}
+
+static void
+test_input_folders_are_protected (Fixture *f, gconstpointer data)
+{
+  static const char *const paths[] = {
+    "bare/hooks/x",  "data/.envrc", "data/a.py",  "data/b/HEAD", "data/b/refs/x",
+    "data/unsent/x", "data/x",      "one/beside", "one/file",    "venv/lib/site/x",
+  };
+
+  add_folder (f, "outside-workdir/bare/hooks", "bare/hooks", FALSE);
+  add_folder (f, "outside-workdir/data", "data", FALSE);
+  add_folder (f, "outside-workdir/one/file", "one", TRUE);
+  add_folder (f, "outside-workdir/venv/lib/site", "venv/lib/site", FALSE);
+  g_assert_no_errno (g_mkdir ("bare/refs", 0700));
+  g_assert_no_errno (g_mkdir ("data/unsent", 0700));
+  write_local ("../bare/HEAD", "", 0644);
+  write_local ("../venv/pyvenv.cfg", "", 0644);
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    {
+      g_autofree char *job_path = g_strconcat ("outside-workdir/", paths[i], NULL);
+
+      add_output (f, job_path, 0644);
+    }
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_NO_NOTE, "outside-workdir/data/x outside-workdir/one/file");
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    {
+      gboolean is_delivered
+          = g_str_equal (paths[i], "data/x") || g_str_equal (paths[i], "one/file");
+
+      assert_content (paths[i], is_delivered ? "new" : NULL);
+    }
+}
+
+/* The project is also in an input folder, where its files would have another job path. */
+static void
+test_project_has_one_name (Fixture *f, gconstpointer data)
+{
+  g_autofree char *top = g_strconcat ("outside-workdir", f->dir, NULL);
+  g_autofree char *second_name = g_strconcat (top, "/to/x", NULL);
+
+  add_folder (f, top, "", FALSE);
+  add_output (f, second_name, 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_OUTSIDE, second_name);
 }
 
 #define ADD(path, func) g_test_add ("/export/" path, Fixture, NULL, set_up, func, tear_down)
@@ -604,7 +715,7 @@ main (int argc, char **argv)
   ADD ("directory", test_a_directory_selects_its_outputs);
   ADD ("new-directory", test_a_new_directory_gets_hidden_files);
   ADD ("local-links", test_local_links_are_not_followed);
-  ADD ("link-targets", test_links_need_new_targets);
+  ADD ("link-targets", test_links_need_known_targets);
   ADD ("beside", test_conflict_is_written_once);
   ADD ("append", test_only_lines_are_appended);
   ADD ("append-elsewhere", test_other_directories_do_not_count);
@@ -614,6 +725,12 @@ main (int argc, char **argv)
               tear_down);
   ADD ("provenance", test_outputs_are_recognized);
   ADD ("installation", test_installation_is_protected);
+  ADD ("old-versions", test_each_old_version_is_kept);
+  ADD ("private-mode", test_host_chooses_no_private_mode);
+  ADD ("other-directory", test_inputs_prove_nothing_elsewhere);
+  ADD ("changed-link", test_links_are_not_redirected);
+  ADD ("input-folders", test_input_folders_are_protected);
+  ADD ("second-name", test_project_has_one_name);
   ADD ("quoting", test_commands_are_quoted);
   g_test_add_func ("/export/caches", test_caches_must_be_named);
   return g_test_run ();

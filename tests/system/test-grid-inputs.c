@@ -267,15 +267,16 @@ test_tasks_check_their_input (void)
 }
 
 static void
-test_outside_outputs_stay_in_the_result (void)
+test_only_inputs_get_outside_outputs (void)
 {
   grid_write_script (grid, "spread",
                      "mkdir ~/results ~/.cache; echo 1 >~/results/e; echo 2 >~/.cache/x\n"
                      "echo 3 >>../data/x; echo 4 >here");
-  grid_assert_prints (grid,
-                      "mkdir case data; touch data/x; cd case;"
-                      "infinity run -q -i ../data --to . ../spread; echo $? $(ls; cat ../data/x)",
-                      "Files written outside the working directory are in the result: *\n0 here\n");
+  grid_assert_prints (
+      grid,
+      "mkdir case data; touch data/x; cd case;"
+      "infinity run -q -i ../data --to . ../spread; echo $? $(ls; cat ../data/x)",
+      "*Files written outside the working directory are in the result: *\n0 here 3\n");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "spread-1");
   g_autofree char *script
       = g_strdup_printf ("out='%s/outside-workdir'; cat $out$HOME/results/e $out$PWD/data/x;"
@@ -336,7 +337,7 @@ add_tests (void)
   g_test_add_func ("/inputs/project", test_the_project_folder_is_implied);
   g_test_add_func ("/inputs/large-project", test_a_large_folder_needs_consent);
   g_test_add_func ("/inputs/task", test_tasks_check_their_input);
-  g_test_add_func ("/inputs/outside-outputs", test_outside_outputs_stay_in_the_result);
+  g_test_add_func ("/inputs/outside-outputs", test_only_inputs_get_outside_outputs);
   g_test_add_func ("/inputs/scratch", test_scratch_is_writable);
   g_test_add_func ("/inputs/outside-checkpoint", test_a_checkpoint_may_be_outside);
   g_test_add_func ("/inputs/retry", test_a_retry_has_the_same_inputs_and_checkpoint_times);

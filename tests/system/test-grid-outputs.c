@@ -55,11 +55,11 @@ test_second_run (void)
       grid,
       "job 'mkdir -p __pycache__; echo $$ $(date +%N) | tee __pycache__/a.pyc >b.pyc\n"
       "echo step >>state; echo same >same'; echo start >state\n"
-      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'replaced in .*: state'\n"
+      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'replaced 1 file in .*: state'\n"
       "infinity run -q --name second -i . --to . ./job >/tmp/second.log 2>&1; echo $?\n"
       "grep -c replaced /tmp/second.log; cat state; echo\n"
       "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
-      "1\n0\n0\nstart\nstep\nstep\n\nstart\nstep\n");
+      "1\n0\n1\nstart\nstep\nstep\n\nstart\nstep\n");
 }
 
 static void
@@ -107,9 +107,11 @@ test_next_job_continues (void)
                      "echo begins at $step $(cat .state/last 2>/dev/null); step=$((step + 1))\n"
                      "mkdir -p ckpt/$step .state; echo $step | tee .state/last >ckpt/$step/step\n"
                      "ln -sfn $step ckpt/latest");
-  grid_assert_prints (grid,
-                      "for n in 1 2 3; do infinity run -q continue.sh 2>/dev/null || echo $?; done",
-                      "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
+  grid_assert_prints (
+      grid,
+      "for n in 1 2 3; do infinity run -q -o ckpt -o ckpt/latest -o .state continue.sh "
+      "2>/dev/null || echo $?; done",
+      "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
 }
 
 static void
@@ -123,12 +125,12 @@ test_host_cannot_plant_code (void)
       "PATH=$PATH:$PWD/bin infinity run -q --name code -i . -o '*' -o state --to . ./job; echo $?\n"
       "find * -type l -o -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
       "withheld'",
-      "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, venv/cfg. *not copied*: state. *\n"
+      "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, state, venv/cfg. *\n"
       "0\njob\n1\n");
   grid_assert_prints (grid,
                       "infinity results code --to . venv json.py 2>/dev/null; ls *.py venv/*\n"
                       "infinity job show code | grep -c 'outputs withheld\\|not copied'",
-                      "json.py\nvenv/cfg\n3\n");
+                      "json.py\nvenv/cfg\n2\n");
   grid_assert_prints (grid,
                       "job '. ./params; echo evil | tee params >local'\n"
                       "echo '[ ! -e local ] || . $PWD/local' >params\n"
@@ -194,8 +196,8 @@ test_host_cannot_plant_a_hook (void)
       "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp /bin/sh tool; ln -s job l'\n"
       "mkdir -p .git/hooks; infinity run -q --name hook -o '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
-      "*not copied*: .git/hooks/pre-commit, l. *\n"
-      "0\njob*\ntool*\npre-commit*\n");
+      "*not copied*: .git/hooks/pre-commit. *\n"
+      "0\njob*\nl@\ntool*\npre-commit*\n");
 }
 
 static void

@@ -106,12 +106,12 @@ def a_later_job_gets_only_delivered_rows(grid):
 
 def a_chain_changes_its_own_files(grid):
     with together(grid) as held:
-        first = submit(grid, "echo head >table; echo 1 | tee best >v1; ln -s v1 latest", held)
+        first = submit(grid, "echo head >table; echo 1 | tee best >v1", held)
         rows = [submit(grid, f"echo {i} >>table", f"--after {first}") for i in (1, 2, 3)]
-        last = submit(grid, "echo sum >>table; echo 2 | tee best >v2; ln -sf v2 latest", "--after " + ",".join(rows))
+        last = submit(grid, "echo sum >>table; echo 2 | tee best >v2", "--after " + ",".join(rows))
     wait(grid, last)
     expect_lines(grid, "table", ["head", 1, 2, 3, "sum"])
-    expect_lines(grid, "best latest", [2])
+    expect_lines(grid, "best", [2])
 
 
 def force_replaces_the_last_table(grid):

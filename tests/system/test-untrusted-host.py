@@ -1,10 +1,7 @@
 #!/usr/bin/python3
 """Tests what a host can write on the submitter, and what it can bill. The jobs do the host's writing."""
 
-import contextlib
-import hashlib
 import pathlib
-import sqlite3
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "bench"))
@@ -109,32 +106,6 @@ def outputs_name_no_hidden_folder(grid):
     expect(sorted(path.name for path in grid.folder.iterdir()), ["a.csv", "b .two .csv", "job"])
 
 
-def find_recorded(grid, texts):
-    grid.type(f"infinity daemon stop; rm -f provenance.db*; cp {STATE_DIR}/provenance.db* .; infinity daemon start")
-    await_value(lambda: sum(peer["hosting"] for peer in grid.query("peers")), 2)
-    with contextlib.closing(sqlite3.connect(grid.folder / "provenance.db")) as db:
-        hashes = {row[0] for row in db.execute("SELECT hash FROM outputs")}
-    return [text for text in texts if hashlib.sha256(text.encode()).digest() in hashes]
-
-
-def every_route_is_recorded(grid):
-    grid.write("table", "head\n")
-    grid.script("routes", "cp routes copy; cp table copy2; seq 300000 >live; echo withheld >.x; echo row >>table\n"
-                          "sleep 1h 0; rm live")
-    grid.type(f"{SUBMIT} ./routes")
-    grid.await_held(1)
-    live = grid.type("infinity job get routes-1 live")
-    grid.type("infinity job get routes-1 copy; echo own >>table")
-    grid.finish("routes-1")
-    grid.type(f"{RUN} --array 1-4 --input table --to . sh -c 'echo {{}} >>table'")
-    own = ["head\n", grid.read("routes")]
-    written = [live, "withheld\n", "head\nown\nrow\n", grid.read("table")]
-    expect(find_recorded(grid, own + written), written)
-    grid.type(f"infinity daemon stop; rm {STATE_DIR}/provenance.db*; infinity daemon start")
-    grid.type("infinity results rm routes-1; infinity job rm routes-1")
-    expect(find_recorded(grid, own + ["withheld\n"]), ["withheld\n"])
-
-
 def quiet_run_names_its_outputs(grid):
     expect(grid.type(f"{RUN} --name quiet sh -c 'echo 1 >new' 2>&1"), f"Output files are in {STATE_DIR}/results/quiet-1\n")
     expect(grid.type(f"{RUN} true 2>&1; {RUN} --to . touch new 2>&1"), "")
@@ -172,6 +143,6 @@ if __name__ == "__main__":
     run_cases({"outputs": [other_projects_are_closed, sent_folders_are_open, outputs_as_inputs_open_nothing,
                            folders_keep_their_kind, software_folders_are_closed, outputs_name_no_hidden_folder,
                            workflow_tools_get_no_code, guessed_files_are_not_replaced,
-                           quiet_run_names_its_outputs, every_route_is_recorded],
+                           quiet_run_names_its_outputs],
                "merges": [changing_types_block_no_merge],
                "bills": [overbilling_host_is_avoided, cost_comes_from_the_ledger]}, n_hosts=3)

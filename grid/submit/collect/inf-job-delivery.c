@@ -71,7 +71,10 @@ remove_delivered (const InfExportReport *report, char **pending, gboolean is_all
   for (i = 0; pending[i]; i++)
     {
       char *path = g_steal_pointer (&pending[i]);
-      gboolean is_delivered = is_all_delivered && !report->is_partial;
+      /* An output for an input folder is left out of a copy to another directory. */
+      gboolean is_left_out = g_ptr_array_find_with_equal_func (report->paths[INF_EXPORT_OUTSIDE],
+                                                               path, g_str_equal, NULL);
+      gboolean is_delivered = is_all_delivered && !report->is_partial && !is_left_out;
 
       for (InfExportNote note = 0; note <= INF_EXPORT_NOT_EXECUTABLE; note++)
         is_delivered

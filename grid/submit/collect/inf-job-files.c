@@ -1,8 +1,6 @@
 #include "grid/submit/collect/inf-job-files.h"
 
-#include "common/inf-blocking.h"
 #include "common/inf-error.h"
-#include "grid/submit/stage/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/views/inf-job-view.h"
 
@@ -155,79 +153,6 @@ inf_job_files_list_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
-/* A file that a client has read to its end. */
-typedef struct
-{
-  InfProvenance *provenance;
-  char *job_id;
-  GBytes *snapshot;
-  InfObject content;
-} Download;
-
-static void
-record_in_thread (gpointer data, GError **error)
-{
-  g_autofree Download *download = data;
-  g_autoptr (InfProvenance) provenance = download->provenance;
-  g_autofree char *job_id = download->job_id;
-  g_autoptr (GBytes) bytes = download->snapshot;
-  g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
-  g_autoptr (InfTree) sent = inf_job_snapshot_list_contents (snapshot);
-
-  inf_provenance_add_output (provenance, job_id, &download->content, sent, error);
-}
-
-static void
-on_recorded (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  GError *error = NULL;
-
-  if (g_task_propagate_boolean (G_TASK (result), &error))
-    g_task_return_pointer (task, g_bytes_new (NULL, 0), (GDestroyNotify)g_bytes_unref);
-  else
-    g_task_return_error (task, error);
-}
-
-/* The client may save the file anywhere, so its hash is recorded before the client sees its end. */
-static void
-return_chunk (GTask *task, GBytes *chunk)
-{
-  InfJobHosts *self = g_task_get_source_object (task);
-  const InfJobContext *context = self->driver->context;
-  const InfJob *job = self->driver->job;
-  const FileRequest *request = g_task_get_task_data (task);
-  gsize size_bytes = g_bytes_get_size (chunk);
-  g_autofree char *key
-      = g_strdup_printf ("%" G_GUINT64_FORMAT "/%s", request->offset, request->path);
-  g_autofree gpointer old_key = NULL;
-  g_autoptr (InfSha256) hash = request->offset == 0 ? inf_sha256_new () : NULL;
-
-  if (!hash)
-    g_hash_table_steal_extended (self->downloads, key, &old_key, (gpointer *)&hash);
-  if (hash && size_bytes == 0)
-    {
-      Download download = { inf_provenance_ref (context->provenance),
-                            g_strdup (job->id_text),
-                            inf_job_store_get_inputs (self->driver->job_store, job->id_text, NULL),
-                            { .size_bytes = request->offset } };
-
-      inf_sha256_finish (hash, download.content.id.bytes);
-      inf_blocking_run (record_in_thread, g_memdup2 (&download, sizeof download), NULL, on_recorded,
-                        g_object_ref (task));
-      return;
-    }
-  if (hash)
-    {
-      inf_sha256_update (hash, g_bytes_get_data (chunk, NULL), size_bytes);
-      g_hash_table_insert (
-          self->downloads,
-          g_strdup_printf ("%" G_GUINT64_FORMAT "/%s", request->offset + size_bytes, request->path),
-          g_steal_pointer (&hash));
-    }
-  g_task_return_pointer (task, g_bytes_ref (chunk), (GDestroyNotify)g_bytes_unref);
-}
-
 static void try_next_host (GTask *task);
 
 static void
@@ -241,7 +166,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (bytes)
     {
-      return_chunk (task, bytes);
+      g_task_return_pointer (task, g_steal_pointer (&bytes), (GDestroyNotify)g_bytes_unref);
       return;
     }
   note_error (request, INF_LEASE_CLIENT (source), error);

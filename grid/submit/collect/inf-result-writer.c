@@ -3,6 +3,7 @@
 #include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-symlink.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-job-delivery.h"
@@ -18,7 +19,6 @@
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -457,29 +457,6 @@ is_written (Writing *writing)
   return TRUE;
 }
 
-/* A host chose the names of the inputs that earlier jobs delivered. In a destination other than the
- * project, such a name may be that of a file that was not sent. */
-static void
-mark_delivered_inputs (Writing *writing)
-{
-  g_autofree char *project = realpath (inf_job_spec_get_project_dir (writing->spec), NULL);
-  g_autofree char *to = writing->spec->to ? realpath (writing->spec->to, NULL) : NULL;
-  const InfTree *files = writing->snapshot->files->files;
-
-  if (!project || !to || g_str_equal (project, to))
-    return;
-  g_autoptr (GHashTable) delivered
-      = inf_provenance_list_delivered (inf_results_get_provenance (writing->results), project);
-  for (guint i = 0; i < files->len; i++)
-    {
-      InfTreeEntry *file = files->pdata[i];
-      g_autofree char *path = g_build_filename (project, file->path, NULL);
-
-      if (g_hash_table_contains (delivered, path))
-        file->write_mode = INF_WRITE_UPDATED;
-    }
-}
-
 /* A lost input list is ignored, so that the outputs are still saved. */
 static void
 read_snapshot (Writing *writing)
@@ -489,7 +466,8 @@ read_snapshot (Writing *writing)
 
   if (!snapshot)
     return;
-  mark_delivered_inputs (writing);
+  g_ptr_array_unref (writing->manifest->folders);
+  writing->manifest->folders = g_ptr_array_ref (snapshot->folders);
   inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
   inf_set_strv (&writing->manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
   inf_set_strv (&writing->manifest->sent_paths, g_strdupv (snapshot->sent_paths));
@@ -528,6 +506,54 @@ add_inputs (Writing *writing)
       else
         inf_result_manifest_add_input (writing->manifest, file);
     }
+}
+
+static const char *
+read_job_link (const char *path, gboolean is_parent, gpointer user_data)
+{
+  const Writing *writing = user_data;
+  const InfTreeEntry *output = inf_tree_lookup (writing->manifest->outputs, path + 1);
+  const InfTreeEntry *entry = output ? output : find_input (writing, path + 1);
+
+  return entry ? entry->target : NULL;
+}
+
+/* Returns whether the submission read the file or folder @path. Outputs that became the inputs of
+ * later tasks don't count, and neither does the folder around a single file. */
+static gboolean
+was_submitted (const Writing *writing, const char *path)
+{
+  const InfJobSnapshot *snapshot = writing->snapshot;
+  const InfTreeEntry *input = find_input (writing, path);
+
+  if (input)
+    return inf_output_rule_is_submitted (input);
+  if (g_hash_table_contains (snapshot->files->parent_times, path))
+    return g_strv_contains ((const char **)snapshot->sent_paths, path);
+  return *path && g_str_equal (path, snapshot->program_path);
+}
+
+/* Lists the inputs that the job's links lead to, because the manifest does not have all inputs. */
+static void
+list_linked_inputs (Writing *writing)
+{
+  InfResultManifest *manifest = writing->manifest;
+  g_autoptr (GHashTable) paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; writing->snapshot && i < manifest->outputs->len; i++)
+    {
+      const InfTreeEntry *link = manifest->outputs->pdata[i];
+
+      if (link->kind != INF_ENTRY_LINK)
+        continue;
+      g_autofree char *destination = inf_link_get_destination (link->path, link->target);
+      g_autofree char *real = inf_symlink_resolve (destination, read_job_link, writing, NULL);
+      const char *path = inf_result_path_get_job_path (real + 1);
+      if (was_submitted (writing, path))
+        g_hash_table_add (paths, g_strdup (path));
+    }
+  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (paths, NULL);
+  inf_set_strv (&manifest->linked_inputs, g_strdupv ((char **)keys));
 }
 
 static gboolean
@@ -596,29 +622,6 @@ count_space (const Writing *writing)
   return total_bytes;
 }
 
-/* Files that the result leaves out count too, because a later batch may get them as inputs. */
-static gboolean
-record_parts (Writing *writing, const GPtrArray *parts, GError **error)
-{
-  if (parts->len == 0)
-    return TRUE;
-  /* Without this, a copy of the user's software would make the original count as an output. */
-  if (writing->snapshot)
-    inf_job_snapshot_load_software (writing->snapshot, writing->store, NULL);
-  g_autoptr (InfTree) sent = inf_job_snapshot_list_contents (writing->snapshot);
-
-  for (guint i = 0; i < parts->len; i++)
-    {
-      g_autoptr (InfFileList) list = inf_job_part_decode (parts->pdata[i], writing->spec, error);
-
-      if (!list
-          || !inf_provenance_add_outputs (inf_results_get_provenance (writing->results),
-                                          writing->manifest->job_id, list->files, sent, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
 static gboolean
 fill_result (Writing *writing, GError **error)
 {
@@ -626,9 +629,6 @@ fill_result (Writing *writing, GError **error)
   g_autoptr (GPtrArray) lists
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
 
-  if (!record_parts (writing, writing->parts, error)
-      || !record_parts (writing, writing->earlier, error))
-    return FALSE;
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfResultManifestHost *host = manifest->hosts->pdata[i];
@@ -640,6 +640,7 @@ fill_result (Writing *writing, GError **error)
    * host of the last attempt win. */
   for (guint i = lists->len; i-- > 0;)
     inf_results_set_parent_times (writing->results, manifest->job_name, lists->pdata[i]);
+  list_linked_inputs (writing);
   return TRUE;
 }
 
@@ -777,11 +778,12 @@ merge_in_thread (gpointer data, GError **error)
 static gboolean
 complete_array (Writing *writing, GError **error)
 {
-  gboolean ok
-      = inf_array_result_open (writing->array, writing->manifest, writing->spec, error)
-        && inf_array_result_complete (writing->array, &writing->report, writing->removed, error)
-        && finish_result (writing, error);
+  gboolean ok = inf_array_result_open (writing->array, writing->manifest, writing->spec, error);
 
+  if (ok)
+    list_linked_inputs (writing);
+  ok = ok && inf_array_result_complete (writing->array, &writing->report, writing->removed, error)
+       && finish_result (writing, error);
   inf_array_result_close (writing->array);
   return ok;
 }

@@ -20,7 +20,6 @@ inf_job_hosts_finalize (GObject *object)
 
   g_clear_handle_id (&self->status_timer, g_source_remove);
   g_hash_table_unref (self->clients);
-  g_hash_table_unref (self->downloads);
   g_object_unref (self->driver);
   G_OBJECT_CLASS (inf_job_hosts_parent_class)->finalize (object);
 }
@@ -36,8 +35,6 @@ inf_job_hosts_init (InfJobHosts *self)
 {
   self->clients
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_object_unref);
-  self->downloads
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)inf_sha256_free);
 }
 
 /* Passes the cost and running time so far to the job, and the job's figure to the balance. */

@@ -17,7 +17,6 @@ struct _InfJobHosts
   GObject parent;
 
   InfJobDriver *driver;
-  GHashTable *downloads; /* for inf-job-files.c: "OFFSET/PATH" → InfSha256 of the bytes so far */
 
   /*< private >*/
   GHashTable *clients; /* InfPeerId → InfLeaseClient */

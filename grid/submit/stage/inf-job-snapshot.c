@@ -15,6 +15,7 @@
 #include "libinfinity/spec/inf-work-tree.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-output-rule.h"
+#include "results/inf-result-folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +23,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAX_SCRIPT_BYTES (256 * 1024)
 #define MAX_SKIPPED 100
 /* This many inputs are cached however small they are. */
 #define MIN_CACHED_FILES 500
@@ -72,6 +72,8 @@ static const InfField snapshot_fields[] = {
   { "program-mode", INF_UINT32 (InfJobSnapshot, program_mode), .max = 0777,
     .flags = INF_FIELD_OPTIONAL },
   { "git-stubs", INF_LIST (InfJobSnapshot, git_stubs, inf_git_stub_type),
+    .flags = INF_FIELD_OPTIONAL },
+  { "folders", INF_LIST (InfJobSnapshot, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
 };
 
@@ -268,32 +270,41 @@ count_bytes (const InfInputScan *scan)
   return size_bytes;
 }
 
-/* Searches the arguments, and the program or else the script that it interprets. */
+static void
+add_hidden_components (GHashTable *names, const char *path)
+{
+  g_auto (GStrv) components = g_strsplit (path, "/", -1);
+
+  for (char **name = components; *name; name++)
+    if (**name == '.' && !g_str_equal (*name, ".") && !g_str_equal (*name, ".."))
+      g_hash_table_add (names, g_strdup (*name));
+}
+
+/* A host may have written a script, so only the command line and the current folder count. */
 static char **
-list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan, InfProvenance *provenance)
+list_hidden_names (const InfJobSpec *spec)
 {
   g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  const char *script = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[0]);
-  g_autofree char *text = g_malloc0 (MAX_SCRIPT_BYTES + 1);
 
+  add_hidden_components (names, inf_job_spec_get_start_folder (spec));
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (g_file_test (input->path, G_FILE_TEST_IS_DIR))
+        add_hidden_components (names, input->name);
+    }
   for (char **argument = spec->args; *argument; argument++)
     {
       g_autofree char *local
           = g_canonicalize_filename (*argument, inf_job_spec_get_working_dir (spec));
-      g_autofree char *path = inf_job_spec_to_job_path (spec, local);
       g_autofree char *word = g_strdup (*argument);
 
       /* The shell's "*" may have matched a name that a host chose, such as "a .config .csv". */
       if (g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
         g_strcanon (word, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-./", '_');
       inf_output_filter_find_hidden_names (word, names);
-      script = script ?: g_hash_table_lookup (scan->sources, path);
     }
-  /* The text of a compiled program ends within its header. */
-  inf_autofd int fd = script ? open (script, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
-  if (fd >= 0 && read (fd, text, MAX_SCRIPT_BYTES) > 0
-      && !inf_provenance_is_job_file (provenance, script, NULL))
-    inf_output_filter_find_hidden_names (text, names);
   g_autofree gpointer *keys = g_hash_table_get_keys_as_array (names, NULL);
   return g_strdupv ((char **)keys);
 }
@@ -323,6 +334,73 @@ list_sent_paths (const InfInputScan *scan)
     }
   g_autofree gpointer *keys = g_hash_table_get_keys_as_array (paths, NULL);
   return g_strdupv ((char **)keys);
+}
+
+/* Returns: whether the destination has each input that the job gets in its working directory */
+static gboolean
+reads_from_destination (const InfJobSpec *spec)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *path = g_canonicalize_filename (input->name, spec->to);
+
+      if (!g_str_equal (path, input->path))
+        return FALSE;
+    }
+  return spec->inputs->len > 0;
+}
+
+/* Adds the input at @path if it is outside the project. Software was not scanned, so it is left
+ * out. */
+static void
+add_input_folder (InfJobSnapshot *snapshot, const InfJobSpec *spec, const InfInputScan *scan,
+                  const char *path)
+{
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *parent = g_path_get_dirname (path);
+  gboolean is_directory = g_file_test (path, G_FILE_TEST_IS_DIR);
+  /* The job may reach an input through a link, such as that to the home directory. */
+  const char *places[] = { path, real };
+
+  /* An export would not follow a link to a file. */
+  if (!is_directory && g_file_test (path, G_FILE_TEST_IS_SYMLINK))
+    return;
+  for (guint i = 0; i < G_N_ELEMENTS (places); i++)
+    {
+      g_autofree char *job_path = inf_job_spec_to_job_path (spec, places[i]);
+      gboolean is_sent = is_directory
+                             ? g_strv_contains ((const char **)snapshot->sent_paths, job_path)
+                             : g_hash_table_contains (scan->sources, job_path);
+
+      if (!is_sent || !inf_job_path_is_outside (job_path))
+        continue;
+      inf_result_folders_add (snapshot->folders, job_path, is_directory ? path : parent,
+                              !is_directory);
+      return;
+    }
+}
+
+static void
+list_folders (InfJobSnapshot *snapshot, const InfJobSpec *spec, const InfInputScan *scan)
+{
+  if (spec->working_dir)
+    inf_result_folders_add (snapshot->folders, "", inf_job_spec_get_project_dir (spec), FALSE);
+  else if (spec->to && reads_from_destination (spec))
+    inf_result_folders_add (snapshot->folders, "", spec->to, FALSE);
+  if (!spec->working_dir || snapshot->folders->len == 0)
+    return;
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *place = g_canonicalize_filename (input->name, spec->working_dir);
+
+      /* A renamed input is a copy, which the job may change freely. */
+      if (g_str_equal (place, input->path))
+        add_input_folder (snapshot, spec, scan, input->path);
+    }
+  for (char **path = spec->chosen_inputs; path && *path; path++)
+    add_input_folder (snapshot, spec, scan, *path);
 }
 
 static GBytes *
@@ -361,9 +439,10 @@ inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext
   snapshot->files = inf_file_list_ref (scan->files);
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
-  inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan, context->provenance));
+  inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec));
   inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
   inf_set_strv (&snapshot->sent_paths, list_sent_paths (scan));
+  list_folders (snapshot, spec, scan);
   if (scan->task_values)
     {
       snapshot->task_values = join_values (scan->task_values);
@@ -690,22 +769,4 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
                          "the list of the job's inputs is damaged; submit the job again");
   return snapshot;
-}
-
-/* Returns: (transfer full): the inputs, programs and loaded software of @snapshot (nullable) */
-InfTree *
-inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot)
-{
-  InfTree *contents = inf_tree_new ();
-  const InfSoftware *software = snapshot ? snapshot->software : NULL;
-
-  for (guint i = 0; software && i < software->manifest->entries->len; i++)
-    if (!inf_software_is_from_system (software, i))
-      inf_tree_add (contents, software->manifest->entries->pdata[i]);
-  for (guint i = 0; snapshot && i < snapshot->files->files->len; i++)
-    inf_tree_add (contents, snapshot->files->files->pdata[i]);
-  for (guint i = 0; snapshot && i < snapshot->programs->len; i++)
-    inf_tree_add (contents,
-                  &(InfTreeEntry){ "", .object = *(InfObject *)snapshot->programs->pdata[i] });
-  return contents;
 }

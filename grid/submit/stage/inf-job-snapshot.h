@@ -23,7 +23,8 @@
  * @program_path: the job path of the first program, or "" if it is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @sent_paths: (array zero-terminated=1): as in #InfResultManifest
- * @hidden_names: (array zero-terminated=1): the hidden names in the command line and its scripts
+ * @folders: (element-type InfResultFolder): the folders that the outputs return to
+ * @hidden_names: (array zero-terminated=1): the hidden names in the command line
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @needs_copy: whether the program has failed to rename a folder of mounted inputs
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
@@ -46,6 +47,7 @@ typedef struct
   char *program_path;
   char **shared_paths;
   char **sent_paths;
+  GPtrArray *folders;
   char **hidden_names;
   char **shell_scripts;
   gboolean needs_copy;
@@ -81,7 +83,6 @@ gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *s
 gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error);
 
 void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
-InfTree *inf_job_snapshot_list_contents (const InfJobSnapshot *snapshot);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
 gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot,
                                             const InfJobContext *context, InfStorePins *pins,

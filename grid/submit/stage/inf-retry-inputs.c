@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-array-result.h"
+#include "results/inf-result-backup.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
@@ -57,7 +58,9 @@ revert_to_input (Retry *self, const InfResultManifest *result, const InfTreeEntr
                  const InfTreeEntry *input, GError **error)
 {
   g_autofree char *folder = inf_results_get_path (self->context->results, result->job_name);
-  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, input->path, NULL);
+  inf_autofd int result_fd = open (folder, O_PATH | O_CLOEXEC);
+  g_autofree char *saved = inf_result_backup_find (result_fd, input);
+  g_autofree char *backup = g_build_filename (folder, saved, NULL);
   g_autofree char *stored = inf_store_get_path (self->context->store, &input->object.id);
   inf_autofd int fd
       = open (inf_store_owns (self->context->store, &input->object.id) ? stored : backup,

@@ -9,6 +9,7 @@
 #include <glib/gstdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 /* Output files end up in the job's result, no matter when the node is killed. */
@@ -296,6 +297,31 @@ renameat (int from_fd, const char *from, int to_fd, const char *to)
   return (int)syscall (SYS_renameat2, from_fd, from, to_fd, to, 0);
 }
 
+/* Without birth times, a copy of the destination at the same path counts as the same folder. */
+int
+statx (int dir_fd, const char *path, int flags, unsigned mask, struct statx *info)
+{
+  int status = (int)syscall (SYS_statx, dir_fd, path, flags, mask, info);
+
+  info->stx_mask &= ~STATX_BTIME;
+  return status;
+}
+
+/* Returns: (transfer full): the snapshot of @job_id, which has read @files from the destination */
+static GBytes *
+put_snapshot (Fixture *f, const char *job_id, InfFileList *files)
+{
+  g_autoptr (GPtrArray) programs = g_ptr_array_new ();
+  g_autoptr (GPtrArray) folders = inf_record_list_new ();
+
+  g_ptr_array_add (programs, &(InfObject){ 0 });
+  inf_result_folders_add (folders, "", f->array->spec->to, FALSE);
+  GBytes *bytes = inf_job_snapshot_encode (
+      &(InfJobSnapshot){ .files = files, .programs = programs, .folders = folders });
+  g_assert_true (inf_job_store_put_inputs (f->job_store, job_id, bytes, NULL));
+  return bytes;
+}
+
 static void
 start_array (Fixture *f)
 {
@@ -306,6 +332,8 @@ start_array (Fixture *f)
   spec->array = g_strdup ("1-9");
   spec->to = g_build_filename (f->dir, "to", NULL);
   f->array = inf_job_new ((guint8 *)"the-array's-id.", "sim-1", spec, 1);
+  g_autoptr (InfFileList) files = inf_file_list_new ();
+  g_bytes_unref (put_snapshot (f, f->array->id_text, files));
 }
 
 static InfFileList *
@@ -334,7 +362,6 @@ static void
 merge (Fixture *f, guint number, const char *inputs, const char *outputs)
 {
   g_autoptr (InfFileList) sent = store_files (f, inputs), made = store_files (f, outputs);
-  g_autoptr (GPtrArray) programs = g_ptr_array_new ();
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
   g_auto (JobFixture) j;
@@ -355,10 +382,7 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   f->has_failed_task = FALSE;
   if (f->removed)
     g_ptr_array_add (made->removed, g_strdup (g_steal_pointer (&f->removed)));
-  g_ptr_array_add (programs, &(InfObject){ 0 });
-  g_autoptr (GBytes) bytes
-      = inf_job_snapshot_encode (&(InfJobSnapshot){ .files = sent, .programs = programs });
-  g_assert_true (inf_job_store_put_inputs (f->job_store, j.job->id_text, bytes, NULL));
+  g_autoptr (GBytes) bytes = put_snapshot (f, j.job->id_text, sent);
   g_assert_true (inf_result_writer_add_outputs (f->writer, &j.job->run, j.job->run.hosts->pdata[0],
                                                 made, bytes, NULL));
   inf_result_writer_merge (f->writer, f->array, &j.job->run, 0, parts,
@@ -401,6 +425,23 @@ finish_array (Fixture *f, const char *files)
       = inf_results_export (f->results, "sim-1", NULL, "to", FALSE, NULL, NULL);
   g_assert_true (inf_export_report_is_complete (report));
   g_assert_cmpuint (report->paths[INF_EXPORT_APPENDED]->len, ==, 0);
+}
+
+/* The array did not get "a", which is an earlier job's output. Its own "b" needs no backup. */
+static void
+test_guessed_output_is_backed_up (Fixture *f, gconstpointer data)
+{
+  start_array (f);
+  g_autoptr (InfFileList) earlier = store_files (f, "a=1");
+  g_autofree char *to = realpath ("to", NULL);
+  shell ("printf 1 >to/a");
+  g_assert_true (inf_provenance_add_delivered (f->provenance, to, earlier->files, NULL, NULL));
+  merge (f, 1, "", "a=1 b=1");
+  merge (f, 2, "a=1 b=1", "a=2 b=2");
+  finish_array (f, "a=2 b=2");
+  assert_files ("to", "a=2 b=2");
+  assert_files ("results/sim-1/replaced-inputs", "a=1");
+  g_assert_nonnull (strstr (f->array->delivery.export_notice, "replaced 1 file in"));
 }
 
 /* Another program appends to "u" too. A different batch may come before the repetition. */
@@ -596,6 +637,7 @@ main (int argc, char **argv)
   ADD ("no-outputs", test_result_without_outputs);
   ADD ("earlier-attempt", test_an_earlier_attempt_does_not_count);
   ADD ("array/crash", test_merge_survives_a_crash);
+  ADD ("array/guessed-output", test_guessed_output_is_backed_up);
   ADD ("array/conflicts", test_merge_conflicts);
   ADD ("array/retry", test_merge_after_retry);
   ADD ("array/retry-conflict", test_retry_keeps_good_outputs);

@@ -1,0 +1,169 @@
+#include "results/inf-result-folder.h"
+
+#include "common/inf-dir.h"
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-paths.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-private-files.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+static const InfField fields[] = {
+  { "job-path", INF_STRING (InfResultFolder, job_path) },
+  { "path", INF_STRING (InfResultFolder, path), .is_valid = g_path_is_absolute },
+  { "id", INF_STRING (InfResultFolder, id) },
+  { "file", INF_BOOLEAN (InfResultFolder, is_file) },
+};
+const InfRecordType inf_result_folder_type = { "job folder", INF_FIELDS (InfResultFolder, fields) };
+
+/* Adds the directory that is at @path now, if there is one. Add the project first. Blocks. */
+void
+inf_result_folders_add (GPtrArray *folders, const char *job_path, const char *path,
+                        gboolean is_file)
+{
+  g_autofree char *id = inf_dir_identify (AT_FDCWD, path);
+  const InfResultFolder folder = { (char *)job_path, (char *)path, id, is_file };
+
+  if (id && g_utf8_validate (path, -1, NULL))
+    inf_record_list_add (folders, &inf_result_folder_type, &folder);
+}
+
+/* Returns: (nullable): the folder that job paths are relative to, unless the job has none here */
+const InfResultFolder *
+inf_result_folders_get_project (const GPtrArray *folders)
+{
+  return folders->len > 0 ? folders->pdata[0] : NULL;
+}
+
+/* Returns: (nullable): the innermost input outside the project that is or contains @job_path */
+const InfResultFolder *
+inf_result_folders_find_input (const GPtrArray *folders, const char *job_path)
+{
+  const InfResultFolder *project = inf_result_folders_get_project (folders);
+  const InfResultFolder *found = NULL;
+
+  if (!project || !inf_job_path_is_outside (job_path))
+    return NULL;
+  /* With a second name for a file of the project, a host could evade the rules for the first. */
+  if (inf_path_is_within (job_path + strlen (INF_JOB_FOLDER_OUTSIDE), project->path))
+    return NULL;
+  for (guint i = 1; i < folders->len; i++)
+    {
+      const InfResultFolder *folder = folders->pdata[i];
+      const char *below = inf_path_get_below (job_path, folder->job_path);
+
+      if (!below || (folder->is_file && *below))
+        continue;
+      if (!found || strlen (folder->job_path) > strlen (found->job_path))
+        found = folder;
+    }
+  return found;
+}
+
+/* Returns: whether the project had the name @path at submission */
+gboolean
+inf_result_folders_is_project_path (const GPtrArray *folders, const char *path)
+{
+  const InfResultFolder *project = inf_result_folders_get_project (folders);
+
+  return project && g_str_equal (project->path, path);
+}
+
+/* Returns: whether @job_path is in the project or in one of the inputs */
+gboolean
+inf_result_folders_contain (const GPtrArray *folders, const char *job_path)
+{
+  return !inf_job_path_is_outside (job_path) || inf_result_folders_find_input (folders, job_path);
+}
+
+/**
+ * inf_result_folder_get_below:
+ * @folder: (nullable): from inf_result_folders_find_input(), or %NULL for the project
+ *
+ * Returns: (transfer none): the end of @job_path that is relative to the folder's directory
+ */
+const char *
+inf_result_folder_get_below (const InfResultFolder *folder, const char *job_path)
+{
+  if (!folder)
+    return job_path;
+  if (folder->is_file)
+    return strrchr (job_path, '/') + 1;
+  return inf_path_get_below (job_path, folder->job_path);
+}
+
+/* Returns: whether the directory at @path is @folder, which may have been moved there. Blocks. */
+gboolean
+inf_result_folder_is_at (const InfResultFolder *folder, const char *path)
+{
+  g_autofree char *id = inf_dir_identify (AT_FDCWD, path);
+
+  if (g_strcmp0 (id, folder->id) != 0)
+    return FALSE;
+  if (g_ascii_isdigit (*id))
+    return TRUE;
+  /* On a file system without birth times, only the name tells directories apart. */
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *own = inf_path_resolve (folder->path);
+  return g_str_equal (real, own);
+}
+
+/* Returns: the descriptor of @folder, or -1 if it is no longer at its path. Blocks. */
+int
+inf_result_folder_open (const InfResultFolder *folder, GError **error)
+{
+  inf_autofd int fd = open (folder->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  g_autofree char *id = fd >= 0 ? inf_dir_identify (fd, "") : NULL;
+
+  if (g_strcmp0 (id, folder->id) == 0)
+    return g_steal_fd (&fd);
+  inf_error_set (error, INF_ERROR_NOT_FOUND,
+                 "'%s' was moved, removed or replaced after the job was submitted", folder->path);
+  return -1;
+}
+
+/* Returns: whether a folder of this @name has the software of a venv or conda environment */
+gboolean
+inf_result_folder_has_software_name (const char *name)
+{
+  return g_regex_match_simple ("^(s?bin|lib\\w*|etc|share|include)$", name, G_REGEX_RAW, 0);
+}
+
+static gboolean
+is_in_installation (const char *path, const char *program)
+{
+  g_autofree char *helper = inf_paths_helper (program);
+  g_autofree char *folder = g_path_get_dirname (helper);
+
+  return inf_path_is_within (path, folder);
+}
+
+/* An export examines only the folders below its directory. Returns whether an input's directory
+ * itself is, or is in, one that would be protected there, and so gets no outputs. Blocks. */
+gboolean
+inf_result_folder_is_protected (const InfResultFolder *folder)
+{
+  g_autofree char *path = inf_path_resolve (folder->path);
+
+  if (!inf_job_folder_can_cover (path) || is_in_installation (path, "infinityd")
+      || is_in_installation (path, "infinity-sandbox"))
+    return TRUE;
+  while (!g_str_equal (path, "/"))
+    {
+      g_autofree char *name = g_path_get_basename (path);
+      g_autofree char *parent = g_path_get_dirname (path);
+      gboolean is_repository
+          = inf_dir_has_entry (path, "HEAD")
+            && (inf_dir_has_entry (path, "refs") || inf_dir_has_entry (path, "commondir"));
+      gboolean is_in_environment
+          = inf_dir_has_entry (parent, "pyvenv.cfg") || inf_dir_has_entry (parent, "conda-meta");
+
+      if (is_repository || inf_dir_is_node_state (path)
+          || (is_in_environment && inf_result_folder_has_software_name (name)))
+        return TRUE;
+      inf_set_string (&path, g_steal_pointer (&parent));
+    }
+  return FALSE;
+}

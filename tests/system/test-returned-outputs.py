@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""Checks that outputs return to the very folders that a job got, and that old versions are kept.
+
+usage: test-returned-outputs.py BUILD-DIR [CASE…]"""
+
+import re
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import HOLD, expect, run_cases
+from dht_grid import STATE_DIR
+
+RUN = "infinity run --no-software"
+SUBMIT = "infinity submit --no-software"
+
+
+def make_project(grid):
+    grid.type("mkdir p data; touch p/.infinityignore; echo 1 >data/x")
+
+
+def run_script(grid, text, options="", status=0):
+    """Runs a script in the project, and returns all that the command printed."""
+    grid.script("p/job", text)
+    return grid.type(f"cd p; {RUN} {options} ./job 2>&1", status=status)
+
+
+def sibling_log(grid):
+    grid.type("mkdir .git scripts data logs; echo 1 >data/x")
+    grid.script("scripts/sibling.sh", "#SBATCH --output=../logs/sibling.out\nmkdir -p ../results\n"
+                "cat ../data/x >../results/y\necho finished")
+    grid.type(f"cd scripts; {RUN} -i .. sibling.sh")
+    expect(grid.type("cat results/y logs/sibling.out; ls scripts"), "1\nfinished\nsibling.sh\n")
+
+
+def log_in_input(grid):
+    make_project(grid)
+    printed = run_script(grid, "#SBATCH -o ../data/%x.out -e ../x.err\necho 2 >new; echo done",
+                         "--name logger -i ../data -o new")
+    assert "the directory of" in printed, printed
+    expect(grid.type("cat data/*.out; ls p | grep -c 'slurm-.*-x.err'"), "done\n1\n")
+
+
+def input_folders(grid):
+    make_project(grid)
+    grid.type("mkdir one; echo 1 >one/file")
+    printed = run_script(grid, "cd ..; echo 2 | tee data/x data/new data/a.py one/file one/beside",
+                         "-q --name writer -i ../data -i ../one/file")
+    expect(grid.type("cat data/x data/new one/file; ls data one"), "2\n2\n2\ndata:\nnew\nx\n\none:\nfile\n")
+    backups = re.search(r"replaced 2 files .*old versions are in (.*)", printed)[1]
+    expect(grid.type(f"cat {backups}/outside-workdir$PWD/data/x"), "1\n")
+    fetch = re.search(r"one/beside. To copy them, run: (.*)", printed)[1]
+    expect(grid.type(f"{fetch}; cat DIR/outside-workdir$PWD/one/beside"), "2\n")
+
+    grid.type("rm data/new; infinity results writer-1 --to other; test ! -e data/new")
+    expect(grid.type("infinity results writer-1 --to p; cat data/new"), "2\n")
+    grid.type("infinity results writer-1 --to p $PWD/data/a.py; rm data/a.py")
+
+    run_script(grid, "rm ../data/new ../data/x; touch ../data/later", "-i ../data --to ../other")
+    expect(grid.type("ls data"), "new\nx\n")
+    run_script(grid, "rm ../data/new ../data/x", "-i ../data")
+    expect(grid.type("ls data"), "x\n")
+
+
+def array_in_input_folder(grid):
+    make_project(grid)
+    run_script(grid, "cd ../data; n=$SLURM_ARRAY_TASK_ID; echo $n >>x; echo $n >out$n; mkdir -p l; ln -s ../x l/$n",
+               "-i ../data --array 2-7")
+    expect(grid.type("sort data/x | xargs; cat data/out? | xargs; ls data/l | xargs"),
+           "1 2 3 4 5 6 7\n2 3 4 5 6 7\n2 3 4 5 6 7\n")
+    grid.type(f"cd p; {SUBMIT} --name clash -i ../data --array 1-2 /bin/sh -c "
+              f"'{HOLD}; echo $SLURM_ARRAY_TASK_ID >../data/x'")
+    grid.await_held(2)
+    grid.finish("clash-1", status=125)
+
+
+def links(grid):
+    make_project(grid)
+    grid.type("cd p; mkdir in; echo 2 >in/y; echo secret >.env; ln -s in/y mine; ln -s .env alias")
+    printed = run_script(grid, "echo 3 >new; ln -s in/y file; ln -s in folder; ln -s mine chain; ln -s ../data/x far;"
+                         "ln -s ../p/new ../data/back; ln -s .env bad1; ln -s alias bad2; ln -s ~ bad3;"
+                         "ln -s . bad4", "-i ../data")
+    expect(grid.type("cd p; cat file folder/y chain far ../data/back"), "2\n2\n2\n1\n3\n")
+    assert "bad1, bad2, bad3, bad4." in printed, printed
+    grid.type("cd p; rm far ../data/back")
+    assert "mine" in run_script(grid, "ln -sf new mine", "--force --name changer")
+    expect(grid.type("cat p/mine; infinity results changer-1 --to p mine; cat p/mine;"
+                     f"readlink {STATE_DIR}/results/changer-1/replaced-inputs/mine"), "2\n3\nin/y\n")
+
+
+def moved_folders(grid):
+    make_project(grid)
+    grid.script("p/job", f"{HOLD.replace('$SLURM_ARRAY_TASK_ID', '1')}; echo 2 | tee out ../data/out")
+    for name, options in ("moved", ""), ("gone", "--array 1-1"):
+        grid.type(f"cd p; {SUBMIT} --name {name} {options} -i ../data ./job")
+        grid.await_held(1)
+        grid.type("mv p old; mv data old-data" + ("; mkdir p data" if name == "moved" else ""))
+        grid.finish(f"{name}-1", status=125)
+        job = grid.query(f"job show {name}-1")
+        expect(job["delivery"], "incomplete")
+        assert f"run: infinity results {name}-1 --to DIR" in job["notice"], job["notice"]
+        expect(grid.type("find . -name out; ls -d p data 2>&- | wc -l"), "2\n" if name == "moved" else "0\n")
+
+        expect(grid.type(f"infinity results {name}-1 --to p; cat p/out"), "2\n")
+        expect(grid.query(f"job show {name}-1")["delivery"], "incomplete")
+        grid.type(f"infinity results {name}-1 --to p outside-workdir")
+        expect(grid.query(f"job show {name}-1")["delivery"], "complete")
+        grid.type("rm -rf p data; mv old p; mv old-data data")
+
+
+def earlier_results_and_programs(grid):
+    make_project(grid)
+    grid.type("cp /bin/true p/own")
+    run_script(grid, "echo 1 >answer; cp /bin/false tool")
+    printed = run_script(grid, "echo 2 >answer; cp /bin/true tool; cp /bin/false own", "-q")
+    backups = re.search(r"replaced 2 files .*: answer, tool. The old versions are in (.*)", printed)[1]
+    expect(grid.type(f"p/tool; p/own; cat {backups}/answer p/answer"), "1\n2\n")
+
+
+def current_folder(grid):
+    make_project(grid)
+    grid.type(f"mkdir p/.work; cd p/.work; {RUN} -i .. /bin/sh -c 'echo 1 >a'; cd ..;"
+              f"{RUN} --no-project /bin/sh -c 'echo 2 >b'; cd ../data; {RUN} /bin/sh -c 'echo 3 >c'")
+    expect(grid.type("cat p/.work/a p/b data/c"), "1\n2\n3\n")
+    assert ".state/x" in run_script(grid, "mkdir .state; touch .state/x")
+    grid.type("test ! -e p/.state")
+
+
+run_cases({"all": [sibling_log, log_in_input, input_folders, array_in_input_folder, links, moved_folders,
+                   earlier_results_and_programs, current_folder]}, n_hosts=2)
