@@ -8,9 +8,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* Separates the places in a list. No canonical path contains it. */
-#define SEPARATOR "/./"
-
 struct _InfProvenance
 {
   GMutex lock;
@@ -18,19 +15,20 @@ struct _InfProvenance
 };
 
 static const char tables[]
-    = "CREATE TABLE outputs (size INTEGER, hash BLOB, job TEXT, PRIMARY KEY (size, hash, job))"
-      "  WITHOUT ROWID;"
-      "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
+    = "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
-      "CREATE TABLE scratch (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
-      "CREATE TABLE complete (flag INTEGER);"
-      "CREATE TABLE lists (id INTEGER PRIMARY KEY, places TEXT NOT NULL UNIQUE);"
-      "CREATE TABLE software (job TEXT, list INTEGER, PRIMARY KEY (job, list)) WITHOUT ROWID;";
+      "CREATE TABLE scratch (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;";
+
+static const InfDbMigration migrations[] = {
+  { "DROP TABLE outputs; DROP TABLE complete; DROP TABLE lists; DROP TABLE software;" },
+  { NULL },
+};
 
 const InfDbSchema inf_provenance_schema = { .label = "record of job outputs",
                                             .application_id = 0x496e6650 /* "InfP" */,
-                                            .sql = tables };
+                                            .sql = tables,
+                                            .migrations = migrations };
 
 /* Returns: (transfer full) (nullable): the record in the file @path; see inf_db_open() */
 InfProvenance *
@@ -63,80 +61,6 @@ inf_provenance_unref (InfProvenance *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
-}
-
-/* Returns: whether inf_provenance_mark_complete() was ever called; %FALSE after an error */
-gboolean
-inf_provenance_is_complete (InfProvenance *self)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  g_auto (InfDbQuery) query = inf_db_query (self->db, NULL, "SELECT 1 FROM complete");
-
-  return inf_db_next (&query);
-}
-
-/* Records that the outputs of all results that are older than the database were added. */
-gboolean
-inf_provenance_mark_complete (InfProvenance *self, GError **error)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-
-  return inf_db_run (self->db, "INSERT INTO complete VALUES (1)", error);
-}
-
-/* Records the canonical paths @places as the unpackaged software of a job. Equal lists
- * are stored once. */
-gboolean
-inf_provenance_add_software (InfProvenance *self, const char *job_id, const char *const *places,
-                             GError **error)
-{
-  if (!self || !places[0])
-    return TRUE;
-  g_autofree char *list = g_strjoinv (SEPARATOR, (char **)places);
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO lists (places) VALUES (?)",
-                         INF_DB_TEXT (list))
-         && inf_db_execute (self->db, error,
-                            "INSERT OR IGNORE INTO software SELECT ?, id FROM lists"
-                            " WHERE places = ?",
-                            INF_DB_TEXT (job_id), INF_DB_TEXT (list));
-}
-
-/* Records the content of @outputs, except for copies of @inputs (nullable), which the job did not
- * write. Call this before the files become visible. */
-gboolean
-inf_provenance_add_outputs (InfProvenance *self, const char *job_id, const InfTree *outputs,
-                            const InfTree *inputs, GError **error)
-{
-  if (!self)
-    return TRUE;
-  g_autoptr (GHashTable) sent = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
-  for (guint i = 0; inputs && i < inputs->len; i++)
-    g_hash_table_add (sent, &inf_tree_get (inputs, i)->object.id);
-
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  gboolean ok = inf_db_begin (self->db, error);
-  for (guint i = 0; ok && i < outputs->len; i++)
-    {
-      const InfObject *object = &inf_tree_get (outputs, i)->object;
-
-      if (object->size_bytes > 0 && !g_hash_table_contains (sent, &object->id))
-        ok = inf_db_execute (self->db, error, "INSERT OR IGNORE INTO outputs VALUES (?, ?, ?)",
-                             INF_DB_UINT (object->size_bytes), INF_DB_ID (object->id),
-                             INF_DB_TEXT (job_id));
-    }
-  return inf_db_end (self->db, ok, error);
-}
-
-/* Like inf_provenance_add_outputs(), for one file. */
-gboolean
-inf_provenance_add_output (InfProvenance *self, const char *job_id, const InfObject *content,
-                           const InfTree *inputs, GError **error)
-{
-  g_autoptr (InfTree) outputs = inf_tree_new ();
-
-  inf_tree_add (outputs, &(InfTreeEntry){ "", .object = *content });
-  return inf_provenance_add_outputs (self, job_id, outputs, inputs, error);
 }
 
 /* Hashes a file's content, or what distinguishes a folder from a later one at the same path. */
@@ -184,77 +108,6 @@ inf_provenance_add_delivered (InfProvenance *self, const char *directory, const 
                            INF_DB_TEXT (path), INF_DB_ID (inf_tree_get (created, i)->object.id));
     }
   return inf_db_end (self->db, ok, error);
-}
-
-/* Returns: whether a job wrote any file of this size; %TRUE after an error */
-static gboolean
-may_have_size (InfProvenance *self, gint64 size_bytes)
-{
-  if (!self)
-    return FALSE;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  g_auto (InfDbQuery) query = inf_db_query (self->db, NULL, "SELECT 1 FROM outputs WHERE size = ?",
-                                            INF_DB_INT (size_bytes));
-
-  return inf_db_next (&query) || query.has_failed;
-}
-
-/* @places: receives what all jobs with this output were sent. A host could otherwise obtain the
- *   software of another job by guessing one of its outputs */
-static gboolean
-may_have_output (InfProvenance *self, const InfObject *object, GStrvBuilder *places)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  g_auto (InfDbQuery) query
-      = inf_db_query (self->db, NULL,
-                      "SELECT DISTINCT places FROM outputs LEFT JOIN software USING (job)"
-                      " LEFT JOIN lists ON id = list WHERE size = ? AND hash = ?",
-                      INF_DB_UINT (object->size_bytes), INF_DB_ID (object->id));
-  g_autoptr (GHashTable) common = NULL;
-
-  for (char *list; inf_db_next (&query, INF_DB_INTO (list)); g_free (list))
-    {
-      g_auto (GStrv) paths = g_strsplit (list ?: "", SEPARATOR, -1);
-      g_autoptr (GHashTable) earlier = common;
-
-      common = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-      for (char **path = paths; *path; path++)
-        if (!earlier || g_hash_table_contains (earlier, *path))
-          g_hash_table_add (common, g_strdup (*path));
-    }
-  if (!common || query.has_failed)
-    return query.has_failed;
-  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (common, NULL);
-  g_strv_builder_addv (places, (const char **)keys);
-  return TRUE;
-}
-
-/**
- * inf_provenance_is_job_file:
- * @path: symbolic links are followed
- * @ret_places: (out) (optional): the software that every job which wrote the file was sent.
- *   Set only if the result is %TRUE
- *
- * Returns: whether @path is a regular file with content that a job wrote, under any name. A copy
- *   of an input counts only where it was delivered, and an empty file never.
- *   After an error, the file counts as a job's
- */
-gboolean
-inf_provenance_is_job_file (InfProvenance *self, const char *path, GStrv *ret_places)
-{
-  g_autoptr (GStrvBuilder) places = g_strv_builder_new ();
-  InfObject object = { 0 };
-  struct stat info;
-
-  if (!self || stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size == 0)
-    return FALSE;
-  gboolean is_recorded = may_have_size (self, info.st_size)
-                         && (!identify (path, &object) || may_have_output (self, &object, places));
-  if (!is_recorded && !inf_provenance_is_delivered (self, path))
-    return FALSE;
-  if (ret_places)
-    *ret_places = g_strv_builder_end (places);
-  return TRUE;
 }
 
 static gboolean

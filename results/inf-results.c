@@ -77,31 +77,6 @@ inf_results_get_provenance (InfResults *results)
   return results->provenance;
 }
 
-/* Adds the outputs of all readable results to the #InfProvenance, unless an earlier call has
- * finished doing so. The database is new after an upgrade from 0.9.0, or if it was damaged. Blocks.
- */
-gboolean
-inf_results_record_all (InfResults *results, GError **error)
-{
-  if (inf_provenance_is_complete (results->provenance))
-    return TRUE;
-  g_auto (GStrv) names = inf_results_list (results, NULL);
-  for (char **name = names; name && *name; name++)
-    {
-      g_autoptr (InfResultManifest) manifest = inf_results_load (results, *name, NULL);
-      InfTreeEntry program = { "" };
-
-      if (!manifest)
-        continue;
-      if (inf_sha256_from_hex (manifest->program_sha256 ?: "", program.object.id.bytes))
-        inf_result_manifest_add_input (manifest, &program);
-      if (!inf_provenance_add_outputs (results->provenance, manifest->job_id, manifest->outputs,
-                                       manifest->inputs, error))
-        return FALSE;
-    }
-  return inf_provenance_mark_complete (results->provenance, error);
-}
-
 /**
  * inf_results_get_path:
  *

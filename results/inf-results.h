@@ -21,7 +21,6 @@ InfResults *inf_results_ref (InfResults *results);
 void inf_results_unref (InfResults *results);
 
 InfProvenance *inf_results_get_provenance (InfResults *results);
-gboolean inf_results_record_all (InfResults *results, GError **error);
 char *inf_results_get_path (InfResults *results, const char *name);
 void inf_results_supersede (InfResults *results, const InfResultManifest *manifest);
 char *inf_results_prepare (InfResults *results, const char *name, GError **error);

@@ -112,8 +112,6 @@ inf_storage_open (const char *state_dir, GError **error)
   inf_store_defer_removal (self->store);
   self->software_finder = inf_software_finder_new (local_software, self->file_cache);
   self->results = inf_results_new (results, self->provenance);
-  if (!inf_results_record_all (self->results, error))
-    return NULL;
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
