@@ -22,8 +22,8 @@ static const struct
                       "'infinity grid join'") },
   { "ledger-", N_ ("The balance is rebuilt from the records of the grid") },
   { "jobs.db", N_ ("Earlier jobs, including unfinished ones, are lost; their results are kept") },
-  { "provenance.db", N_ ("The outputs of earlier jobs now count as your own files: delete any that "
-                         "you do not trust") },
+  { "provenance.db", N_ ("The outputs of earlier jobs now count as your own files, so later jobs "
+                         "no longer delete them") },
   { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them, then run "
                         "'infinity host start'") },
   { "invites", N_ ("Unused invites no longer work") },

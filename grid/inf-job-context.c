@@ -23,7 +23,6 @@ inf_job_context_new (const InfJobContext *parts)
     .grid_id = parts->grid_id,
     .pair_sync = inf_pair_sync_ref (parts->pair_sync),
     .balances = inf_balance_checker_ref (parts->balances),
-    .provenance = inf_provenance_ref (parts->provenance),
     .results = inf_results_ref (parts->results),
     .software_finder = inf_software_finder_ref (parts->software_finder),
     .file_cache = inf_file_cache_ref (parts->file_cache),
@@ -49,7 +48,6 @@ clear (gpointer data)
   inf_file_cache_unref (context->file_cache);
   inf_software_finder_unref (context->software_finder);
   inf_results_unref (context->results);
-  inf_provenance_unref (context->provenance);
   inf_balance_checker_unref (context->balances);
   inf_pair_sync_unref (context->pair_sync);
   inf_ledger_unref (context->ledger);

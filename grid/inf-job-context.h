@@ -18,7 +18,6 @@
  * @files: file transfer to and from peers
  * @net: the job networks that this node takes part in
  * @ledger: the node's account
- * @provenance: the files that this node's jobs wrote
  * @software_finder: finds the software of the jobs that this node submits
  * @file_cache: the software environments of the jobs that this node hosts
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
@@ -41,7 +40,6 @@ typedef struct
   InfGridId grid_id;
   InfPairSync *pair_sync;
   InfBalanceChecker *balances;
-  InfProvenance *provenance;
   InfResults *results;
   InfSoftwareFinder *software_finder;
   InfFileCache *file_cache;

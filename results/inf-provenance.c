@@ -120,24 +120,6 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
   return inf_db_next (&query, INF_DB_INTO_ID (*ret_id));
 }
 
-/* Returns: (transfer full): the set of paths that exports wrote below the real path @directory */
-GHashTable *
-inf_provenance_list_delivered (InfProvenance *self, const char *directory)
-{
-  GHashTable *paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-
-  if (!self)
-    return paths;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  /* In ASCII, '0' follows '/'. */
-  g_auto (InfDbQuery) query = inf_db_query (
-      self->db, NULL, "SELECT path FROM delivered WHERE path > ?1 || '/' AND path < ?1 || '0'",
-      INF_DB_TEXT (directory));
-  for (char *path; inf_db_next (&query, INF_DB_INTO (path));)
-    g_hash_table_add (paths, path);
-  return paths;
-}
-
 /* Returns: whether an export wrote what @path resolves to, even if it has changed since */
 gboolean
 inf_provenance_was_delivered (InfProvenance *self, const char *path)

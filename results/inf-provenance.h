@@ -28,7 +28,6 @@ gboolean inf_provenance_is_created (InfProvenance *self, const char *path,
 gboolean inf_provenance_is_scratch (InfProvenance *self, const char *path,
                                     const InfObject *content);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
-GHashTable *inf_provenance_list_delivered (InfProvenance *self, const char *directory);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);
 

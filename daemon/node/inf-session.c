@@ -75,7 +75,6 @@ create_context (InfSession *self)
     .grid_id = inf_membership_get_grid (self->parts.membership)->id,
     .pair_sync = self->pair_sync,
     .balances = self->balances,
-    .provenance = storage->provenance,
     .results = storage->results,
     .software_finder = storage->software_finder,
     .file_cache = storage->file_cache,

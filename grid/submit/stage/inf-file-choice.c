@@ -31,6 +31,7 @@
 /* Nobody reads a longer question. */
 #define MAX_OFFERS 100
 #define MAX_NAMED_IN_ERROR 5
+#define SEARCH_PATHS "^(|LD_LIBRARY_|MODULE|PYTHON)PATH="
 
 typedef struct
 {
@@ -143,9 +144,9 @@ is_in_search_path (char **env, const char *path)
 {
   for (; env && *env; env++)
     {
-      const char *value = strstr (*env, "PATH=");
-      g_auto (GStrv) dirs = g_strsplit (value ? strchr (value, '=') + 1 : "", ":", -1);
-
+      if (!g_regex_match_simple (SEARCH_PATHS, *env, G_REGEX_RAW, 0))
+        continue;
+      g_auto (GStrv) dirs = g_strsplit (strchr (*env, '=') + 1, ":", -1);
       if (g_strv_contains ((const char *const *)dirs, path))
         return TRUE;
     }
