@@ -105,16 +105,20 @@ request_free (gpointer data)
 }
 
 static gboolean
-read_script (InfOp *op, GError **error)
+apply_script (InfJobSpec *spec, GError **error)
 {
-  InfJobSpec *spec = ((Request *)op->data)->spec;
-
   if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
       || !g_path_is_absolute (spec->program)
       || (spec->image && inf_activation_is_image_path (spec->program))
       || !inf_batch_script_is_script (spec->program))
     return TRUE;
   return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
+}
+
+static gboolean
+read_script (InfOp *op, GError **error)
+{
+  return apply_script (((Request *)op->data)->spec, error);
 }
 
 /* A plan omits the count after an error, which the submission reports. */
@@ -273,7 +277,7 @@ inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **
 typedef struct
 {
   const char *state_dir;
-  const InfJobSpec *spec;
+  InfJobSpec *spec;
   const GPtrArray *offers;
 } Approval;
 
@@ -282,6 +286,9 @@ save_approval (InfOp *op, GError **error)
 {
   const Approval *approval = op->data;
 
+  /* As for Preview, a job script's project may be known only after this. */
+  if (!apply_script (approval->spec, error))
+    return FALSE;
   return inf_approvals_add (approval->state_dir, inf_job_spec_get_project_dir (approval->spec),
                             approval->offers, error);
 }
