@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-job-actions.h"
 
 #include "client-app/jobs/inf-extend-dialog.h"
+#include "client-app/submit/inf-job-question.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-result-view.h"
@@ -89,14 +90,83 @@ remove_earlier_results (GObject *proxy, GAsyncResult *result, gpointer user_data
     }
 }
 
-static void
-on_retried (GObject *proxy, GAsyncResult *result, gpointer user_data)
+/* A retry or a new submission of a job, which is repeated after each approval. */
+typedef struct
 {
-  g_autoptr (InfJobActions) self = user_data;
-  g_autoptr (GVariant) reply = finish_call (self, proxy, result);
-  g_autoptr (GVariant) info = reply ? g_variant_get_child_value (reply, 0) : NULL;
-  g_autoptr (InfJobView) job
-      = info ? inf_record_from_variant (&inf_job_view_type, info, NULL) : NULL;
+  InfJobActions *actions;
+  char *retried_id; /* NULL for a new submission */
+  InfJobSpec *spec; /* NULL until a retry needs approval */
+} Start;
+
+static void
+start_free (Start *start)
+{
+  g_object_unref (start->actions);
+  g_free (start->retried_id);
+  inf_record_unref (start->spec);
+  g_free (start);
+}
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Start, start_free)
+
+static void call_retry (Start *start);
+static void call_submit (Start *start);
+
+static void
+on_answered (gboolean is_approved, gpointer user_data)
+{
+  g_autoptr (Start) start = user_data;
+
+  if (!is_approved || !inf_client_model_is_up (start->actions->model))
+    return;
+  if (start->retried_id)
+    call_retry (g_steal_pointer (&start));
+  else
+    call_submit (g_steal_pointer (&start));
+}
+
+/* The first progress report means that the job will not appear at once. */
+static void
+on_copy_progress (InfCopyOp *copy, InfClientModel *model)
+{
+  g_signal_handlers_disconnect_by_func (copy, on_copy_progress, model);
+  inf_client_model_show_toast (model, _ ("Preparing files"));
+}
+
+/* Takes @start. */
+static void
+ask (Start *start)
+{
+  InfJobActions *self = start->actions;
+
+  if (!start->spec || !self->widget || !inf_client_model_is_up (self->model))
+    {
+      start_free (start);
+      return;
+    }
+  g_autoptr (InfCopyOp) copy
+      = inf_job_question_begin (self->widget, self->model, start->spec, on_answered, start);
+
+  g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), self->model, 0);
+}
+
+static void
+on_spec_to_approve (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  Start *start = user_data;
+  g_autoptr (GVariant) reply = finish_call (start->actions, proxy, result);
+  g_autoptr (GVariant) dictionary = reply ? g_variant_get_child_value (reply, 0) : NULL;
+
+  inf_record_unref (start->spec);
+  start->spec = reply ? inf_reply_decode (&inf_job_spec_type, dictionary) : NULL;
+  ask (start);
+}
+
+static void
+report_retry (InfJobActions *self, GVariant *reply)
+{
+  g_autoptr (GVariant) info = g_variant_get_child_value (reply, 0);
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, info, NULL);
 
   if (!job || job->state == INF_JOB_SAVING)
     return;
@@ -111,14 +181,46 @@ on_retried (GObject *proxy, GAsyncResult *result, gpointer user_data)
 }
 
 static void
+on_retried (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Start) start = user_data;
+  InfJobActions *self = start->actions;
+  const char *id = start->retried_id;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, &error);
+
+  if (reply)
+    report_retry (self, reply);
+  else if (inf_job_question_is_needed (error))
+    inf_dbus_jobs1_call_get_spec (INF_DBUS_JOBS1 (proxy), id,
+                                  inf_client_model_get_cancellable (self->model),
+                                  on_spec_to_approve, g_steal_pointer (&start));
+  else
+    inf_client_model_show_error (self->model, error);
+}
+
+/* Takes @start. */
+static void
+call_retry (Start *start)
+{
+  InfJobActions *self = start->actions;
+
+  g_dbus_proxy_call (G_DBUS_PROXY (inf_service_get_jobs (get_service (self))), "Retry",
+                     g_variant_new ("(sa{sv}s)", start->retried_id, NULL, ""),
+                     G_DBUS_CALL_FLAGS_NONE, G_MAXINT,
+                     inf_client_model_get_cancellable (self->model), on_retried, start);
+}
+
+static void
 retry (InfJobActions *self, InfJobItem *job)
 {
-  gpointer jobs = inf_service_get_jobs (get_service (self));
+  if (!inf_client_model_is_up (self->model))
+    return;
+  Start *start = g_new0 (Start, 1);
 
-  if (jobs)
-    g_dbus_proxy_call (
-        jobs, "Retry", g_variant_new ("(sa{sv}s)", job->view.id, NULL, ""), G_DBUS_CALL_FLAGS_NONE,
-        G_MAXINT, inf_client_model_get_cancellable (self->model), on_retried, g_object_ref (self));
+  start->actions = g_object_ref (self);
+  start->retried_id = g_strdup (job->view.id);
+  call_retry (start);
 }
 
 static void
@@ -224,19 +326,28 @@ activate_retry (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 {
-  g_autoptr (InfJobActions) self = user_data;
+  g_autoptr (Start) start = user_data;
+  InfJobActions *self = start->actions;
+
+  if (inf_job_question_is_needed (error))
+    {
+      ask (g_steal_pointer (&start));
+      return;
+    }
   const char *id = inf_submit_call_report (self->model, reply, error);
 
   if (id && self->widget)
     gtk_widget_activate_action (self->widget, "win.show-job", "s", id);
 }
 
-/* The first progress report means that the job will not appear at once. */
+/* Takes @start. */
 static void
-on_copy_progress (InfCopyOp *copy, InfClientModel *model)
+call_submit (Start *start)
 {
-  g_signal_handlers_disconnect_by_func (copy, on_copy_progress, model);
-  inf_client_model_show_toast (model, _ ("Preparing files"));
+  InfClientModel *model = start->actions->model;
+  g_autoptr (InfCopyOp) copy = inf_submit_call_begin (model, start->spec, on_submitted, start);
+
+  g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), model, 0);
 }
 
 static void
@@ -245,7 +356,6 @@ use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean su
   g_autoptr (GVariant) reply = finish_call (self, proxy, result);
   g_autoptr (GVariant) dictionary = reply ? g_variant_get_child_value (reply, 0) : NULL;
   g_autoptr (InfJobSpec) spec = reply ? inf_reply_decode (&inf_job_spec_type, dictionary) : NULL;
-  g_autoptr (InfCopyOp) copy = NULL;
 
   if (!spec || !self->widget)
     return;
@@ -256,8 +366,10 @@ use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean su
       return;
     }
   spec->is_attached = FALSE;
-  copy = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));
-  g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), self->model, 0);
+  Start *start = g_new0 (Start, 1);
+  start->actions = g_object_ref (self);
+  start->spec = g_steal_pointer (&spec);
+  call_submit (start);
 }
 
 static void

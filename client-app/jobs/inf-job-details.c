@@ -362,12 +362,12 @@ format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
   if (*counts && job->state >= INF_JOB_DONE
       && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", counts);
-  g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped, 10);
+  g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, 10);
   if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
     g_string_append_printf (
         g_string_append (text, text->len ? "\n" : ""),
-        ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", job->n_skipped), job->n_skipped,
-        skipped);
+        ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", job->n_skipped_named),
+        job->n_skipped_named, skipped);
   return g_string_free (text, FALSE);
 }
 

@@ -1,7 +1,10 @@
 #include "client-app/submit/inf-client-submit.h"
 
+#include "client-app/submit/inf-files-row.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
+#include "client-app/submit/inf-job-question.h"
+#include "client-app/submit/inf-offer-text.h"
 #include "client-app/submit/inf-planner.h"
 #include "client-app/submit/inf-program-guess.h"
 #include "client-app/submit/inf-recent-projects.h"
@@ -15,7 +18,6 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-file-prompt.h"
-#include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -41,6 +43,7 @@ struct _InfClientSubmit
   InfTaskTiles *tiles;
   GtkListBox *parameter_list;
   InfSoftwareRow *software_row;
+  InfFilesRow *files_row;
   GtkListBox *input_list;
   GtkListBox *generator_list;
   GtkWidget *choose_button;
@@ -58,10 +61,10 @@ struct _InfClientSubmit
   InfPlanner *planner;
   GCancellable *loading;      /* NULL while infinityd is not running */
   InfJobSpec *pending;        /* a specification to load once the tasks are known */
-  InfCopyOp *submitting;      /* NULL unless a job is being submitted */
+  InfCopyOp *submitting;      /* NULL unless a job is being submitted, or asked about */
+  InfJobSpec *submitted_spec; /* that job */
   InfJobForm *submitted_form; /* the form of that job */
   gboolean runs_when_planned; /* Run was pressed before the plan or the preview arrived */
-  gboolean sends_large_folder;
 };
 
 G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
@@ -122,6 +125,63 @@ on_plan_changed (InfClientSubmit *self)
     inf_client_submit_run (self);
 }
 
+/* The preview is otherwise kept while the job stays the same. */
+static void
+reload_preview (InfClientSubmit *self)
+{
+  inf_software_row_set_request (self->software_row, inf_client_model_get_service (self->model),
+                                NULL);
+  update_software (self);
+}
+
+static void
+on_withdraw (InfClientSubmit *self)
+{
+  const InfPreviewView *preview = inf_software_row_get_preview (self->software_row);
+  g_autoptr (GFile) file = g_file_new_for_path (preview->approval_file);
+  g_autoptr (GError) error = NULL;
+
+  g_file_delete (file, NULL, &error);
+  if (error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
+    {
+      inf_client_model_show_error (self->model, error);
+      return;
+    }
+  inf_client_model_show_toast (self->model, _ ("Approvals withdrawn for this project"));
+  gtk_widget_grab_focus (self->choose_button);
+  reload_preview (self);
+}
+
+/* Returns: (transfer full) (nullable): a text such as "Sends ~/heat (3 files, 1 KiB)" */
+static char *
+describe_files (const InfJobSpec *spec, const InfPreviewView *preview)
+{
+  const char *project = inf_job_spec_get_project_dir (spec);
+  guint64 size_bytes = 0;
+  guint n_files = 0;
+
+  for (guint i = 0; i < preview->inputs->len; i++)
+    {
+      const InfInputView *input = preview->inputs->pdata[i];
+
+      /* A program from another folder, such as an interpreter, is not one of the project's files.
+       */
+      if (g_str_equal (input->path, spec->program) && !inf_path_is_within (input->path, project))
+        continue;
+      n_files += input->n_files;
+      size_bytes += input->size_bytes;
+    }
+  if (n_files == 0)
+    return NULL;
+  g_autofree char *amount = inf_offer_text_format_amount (n_files, size_bytes);
+  g_autofree char *path = inf_offer_text_format_path (project);
+
+  if (!inf_job_spec_has_input (spec, project))
+    return g_strdup_printf (_ ("Sends %s"), amount);
+  /* Translators: a folder, and a text such as “3 files, 1 KiB” */
+  return g_strdup_printf (_ ("Sends %s (%s)"), path, amount);
+}
+
 static void
 on_preview_changed (InfClientSubmit *self)
 {
@@ -129,45 +189,18 @@ on_preview_changed (InfClientSubmit *self)
   gboolean is_pending = inf_software_row_is_pending (self->software_row);
   const char *unsent = preview ? preview->unsent[0] : NULL;
   const InfJobSpec *spec = inf_job_draft_get_spec (self->draft);
-  guint64 size_bytes = 0;
-  guint n_files = 0;
-
-  for (guint i = 0; spec && preview && i < preview->inputs->len; i++)
-    {
-      const InfInputView *input = preview->inputs->pdata[i];
-
-      /* A program from another folder, such as an interpreter, is not one of the project's files.
-       */
-      if (g_str_equal (input->path, spec->program)
-          && !inf_path_is_within (input->path, inf_job_spec_get_project_dir (spec)))
-        continue;
-      n_files += input->n_files;
-      size_bytes += input->size_bytes;
-    }
-  self->sends_large_folder = *inf_job_draft_get (self->draft, "folder")
-                             && inf_project_folder_is_large (n_files, size_bytes);
-  g_autofree char *count = inf_ui_format_count (n_files), *size = inf_ui_format_size (size_bytes);
-  /* Translators: number of files, their size */
-  g_autofree char *files = g_strdup_printf (
-      ngettext ("Sends %s file (%s)", "Sends %s files (%s)", n_files), count, size);
+  g_autofree char *files = spec && preview ? describe_files (spec, preview) : NULL;
   g_autofree char *warning
       /* Translators: %s is a file name */
       = g_strdup_printf (_ ("“%s” is not sent. Add it if the program reads it."), unsent ?: "");
 
-  g_autofree char *skipped
-      = preview ? inf_job_view_join_skipped (preview->skipped, g_strv_length (preview->skipped), 5)
-                : NULL;
-  if (skipped)
-    /* Translators: “Sends 3 files (1 KiB)”, and a list of files */
-    inf_set_string (&files, g_strdup_printf (_ ("%s, but not %s"), files, skipped));
-  if (spec && spec->project_dir)
-    inf_set_string (&files, g_strdup_printf ("%s: %s", spec->project_dir, files));
+  inf_files_row_set_preview (self->files_row, preview);
   gboolean sends_history = spec && inf_project_folder_sends_history (spec);
   if (sends_history)
     inf_set_string (&warning, g_strjoin ("\n", _ ("“.git” sends the project’s whole history."),
                                          unsent ? warning : NULL, NULL));
   g_object_set (self->files_label, "label", is_pending ? _ ("Checking files…") : files, "visible",
-                is_pending || n_files > 0, NULL);
+                is_pending || files, NULL);
   g_object_set (self->unsent_label, "label", warning, "visible", unsent || sends_history, NULL);
   /* The user must see the warning before the job runs. */
   self->runs_when_planned &= !unsent && !sends_history;
@@ -549,6 +582,7 @@ inf_client_submit_dispose (GObject *object)
   g_clear_object (&self->model);
   g_clear_object (&self->settings);
   g_clear_pointer (&self->pending, inf_record_unref);
+  g_clear_pointer (&self->submitted_spec, inf_record_unref);
   G_OBJECT_CLASS (inf_client_submit_parent_class)->dispose (object);
 }
 
@@ -561,6 +595,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   g_signal_new ("changed", INF_TYPE_CLIENT_SUBMIT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 0);
   g_type_ensure (GDK_TYPE_FILE_LIST);
+  g_type_ensure (INF_TYPE_FILES_ROW);
   g_type_ensure (INF_TYPE_FORM_ROW);
   g_type_ensure (INF_TYPE_JOB_DRAFT);
   g_type_ensure (INF_TYPE_PLAN_SUMMARY);
@@ -576,6 +611,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, tiles);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, parameter_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, software_row);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, files_row);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, input_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, generator_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, choose_button);
@@ -600,6 +636,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_plan_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_retry_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_script_chosen);
+  gtk_widget_class_bind_template_callback (widget_class, on_withdraw);
   gtk_widget_class_bind_template_callback (widget_class, update_planner);
   gtk_widget_class_bind_template_callback (widget_class, on_folder_chosen);
   gtk_widget_class_install_action (widget_class, "project.open", "a{ss}", open_project);
@@ -659,25 +696,6 @@ inf_client_submit_load_spec (InfClientSubmit *self, InfJobSpec *spec)
 }
 
 static void
-on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
-{
-  g_autoptr (InfClientSubmit) self = user_data;
-
-  g_signal_handlers_disconnect_by_data (copy, self);
-  g_clear_object (&self->submitting);
-  if (!self->model)
-    return;
-  inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
-  on_draft_edited (self);
-  const char *id = inf_submit_call_report (self->model, reply, error);
-  if (id && self->submitted_form->is_loaded)
-    inf_job_draft_clear (self->draft, self->submitted_form);
-  if (id)
-    gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
-  update_planner (self);
-}
-
-static void
 on_copy_progress (InfCopyOp *copy, InfClientSubmit *self)
 {
   g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copy));
@@ -688,11 +706,87 @@ on_copy_progress (InfCopyOp *copy, InfClientSubmit *self)
     inf_plan_summary_set_message (self->plan, _ ("Preparing files"), amount, _ ("Cancel"));
 }
 
+/* Takes @copy, which is the next step of a submission. */
+static void
+begin_step (InfClientSubmit *self, InfCopyOp *copy, const char *title)
+{
+  self->submitting = copy;
+  g_signal_connect (copy, "changed", G_CALLBACK (on_copy_progress), self);
+  update_planner (self);
+  inf_plan_summary_set_message (self->plan, title, "", _ ("Cancel"));
+}
+
+static void
+end_step (InfClientSubmit *self)
+{
+  g_signal_handlers_disconnect_by_data (self->submitting, self);
+  g_clear_object (&self->submitting);
+}
+
+/* @id: (nullable): of the new job */
+static void
+end_submission (InfClientSubmit *self, const char *id)
+{
+  inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
+  on_draft_edited (self);
+  if (id && self->submitted_form->is_loaded)
+    inf_job_draft_clear (self->draft, self->submitted_form);
+  if (id)
+    gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
+  update_planner (self);
+}
+
+static void call_submit (InfClientSubmit *self);
+
+static void
+on_answered (gboolean is_approved, gpointer user_data)
+{
+  g_autoptr (InfClientSubmit) self = user_data;
+
+  end_step (self);
+  if (!self->model)
+    return;
+  if (is_approved && inf_client_model_is_up (self->model))
+    {
+      call_submit (self);
+      reload_preview (self);
+    }
+  else
+    end_submission (self, NULL);
+}
+
+static void
+on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
+{
+  g_autoptr (InfClientSubmit) self = user_data;
+
+  end_step (self);
+  if (!self->model)
+    return;
+  if (inf_job_question_is_needed (error) && inf_client_model_is_up (self->model))
+    {
+      InfCopyOp *question = inf_job_question_begin (
+          GTK_WIDGET (self), self->model, self->submitted_spec, on_answered, g_object_ref (self));
+
+      begin_step (self, question, _ ("Checking files…"));
+    }
+  else
+    end_submission (self, inf_submit_call_report (self->model, reply, error));
+}
+
+static void
+call_submit (InfClientSubmit *self)
+{
+  InfCopyOp *copy = inf_submit_call_begin (self->model, self->submitted_spec, on_submitted,
+                                           g_object_ref (self));
+
+  begin_step (self, copy, _ ("Submitting the job…"));
+}
+
 static void
 submit (InfClientSubmit *self)
 {
-  /* The plan may have changed while a dialog was open. */
-  if (!self->model || !inf_client_submit_can_run (self) || !inf_client_model_is_up (self->model))
+  if (!self->model || !inf_client_model_is_up (self->model))
     return;
   g_autoptr (InfJobSpec) spec
       = inf_record_copy (&inf_job_spec_type, inf_planner_get_spec (self->planner));
@@ -705,22 +799,9 @@ submit (InfClientSubmit *self)
   spec->has_max_cost = !self->plan->text.lists_tasks_later;
   spec->max_cost_ucredits = self->plan->text.max_cost_ucredits;
   self->submitted_form = self->draft->form;
-  self->submitting = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));
-  g_signal_connect (self->submitting, "changed", G_CALLBACK (on_copy_progress), self);
-  update_planner (self);
-  inf_plan_summary_set_message (self->plan, _ ("Submitting the job…"), "", _ ("Cancel"));
-}
-
-static void
-confirm_large_folder (InfClientSubmit *self)
-{
-  AdwMessageDialog *dialog = inf_message_dialog_new_question (
-      GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))), _ ("Send This Large Project?"),
-      gtk_label_get_text (self->files_label), _ ("_Send"), ADW_RESPONSE_SUGGESTED);
-
-  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (submit), self,
-                           G_CONNECT_SWAPPED);
-  gtk_window_present (GTK_WINDOW (dialog));
+  inf_record_unref (self->submitted_spec);
+  self->submitted_spec = g_steal_pointer (&spec);
+  call_submit (self);
 }
 
 /* Submits the job if it can run, and then opens its page. After an edit, waits for the new plan. */
@@ -731,8 +812,6 @@ inf_client_submit_run (InfClientSubmit *self)
     return;
   if (self->plan->text.is_outdated || inf_software_row_is_pending (self->software_row))
     set_runs_when_planned (self, TRUE);
-  else if (self->sends_large_folder)
-    confirm_large_folder (self);
   else
     submit (self);
 }

@@ -23,10 +23,14 @@ static guint script_chosen_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",     "kind",     "inputs",   "all-slots",       "replace",
-        "working-dir", "home-dir", "activate", "software-env",    "tool-env",
-        "needs-stdin", "attached", "workflow", "implied-project", "named-files",
-        NULL };
+    = { "program",  "kind",     "inputs",       "all-slots", "replace",     "working-dir",
+        "home-dir", "activate", "software-env", "tool-env",  "needs-stdin", "attached",
+        "workflow", NULL };
+/* A loaded job keeps these, which say who chose its files. The user can neither see nor reset them.
+ */
+static const char *const kept_settings[]
+    = { "implied-project",  "named-files", "no-project", "never-asks",
+        "script-variables", "project-dir", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */
@@ -77,7 +81,8 @@ static gboolean
 has_advanced_setting (InfJobDraft *self, const char *field)
 {
   return g_hash_table_contains (self->form->values, field) && !g_strv_contains (not_settings, field)
-         && !g_strv_contains (basic_settings, field) && !inf_job_draft_is_array_field (field);
+         && !g_strv_contains (kept_settings, field) && !g_strv_contains (basic_settings, field)
+         && !inf_job_draft_is_array_field (field);
 }
 
 /* Returns whether @field makes the job an array. */
@@ -367,6 +372,20 @@ write_array (InfJobDraft *self, InfJobSpec *spec)
     add_error (self, field, g_strdup (_ ("Select a project folder, or enter a full path.")));
 }
 
+static void
+write_project (InfJobDraft *self, InfJobSpec *spec)
+{
+  /* The folder decides on the project again, also for a loaded job. */
+  if (*inf_job_draft_get (self, "folder"))
+    {
+      spec->gets_named_files = FALSE;
+      inf_project_folder_apply (spec, TRUE);
+    }
+  /* The user may have removed it from the inputs. */
+  if (!inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec)))
+    spec->is_project_implied = FALSE;
+}
+
 static InfJobSpec *
 build_spec (InfJobDraft *self)
 {
@@ -405,8 +424,7 @@ build_spec (InfJobDraft *self)
     spec->ranks = 1;
   g_strv_builder_addv (args, (const char **)spec->args);
   inf_set_strv (&spec->args, g_strv_builder_end (args));
-  if (*folder)
-    inf_project_folder_apply (spec, TRUE);
+  write_project (self, spec);
   if (!self->problem && !inf_record_validate (&inf_job_spec_type, spec, &error))
     add_error (self, NULL, g_strdup (error->message));
   return is_checked && !self->problem ? g_steal_pointer (&spec) : NULL;
@@ -871,7 +889,9 @@ inf_job_draft_add_input (InfJobDraft *self, const char *path)
 
   if (inf_job_draft_get_task (self))
     remove_all_inputs (self->form);
-  if (*project || count_inputs (self) == 0)
+  gboolean keeps_working_dir
+      = self->is_program && self->form->is_loaded && *inf_job_draft_get (self, "working-dir");
+  if (*project || (count_inputs (self) == 0 && !keeps_working_dir))
     set_value (self, "working-dir", *project ? project : folder);
   const char *working_dir = inf_job_draft_get (self, "working-dir");
   g_autofree char *name = inf_job_folder_name_input (*working_dir ? working_dir : folder, path);
@@ -991,16 +1011,56 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *s
 }
 
 /* Returns whether selecting the working directory of @spec as the project folder has the same
- * effect. A working directory alone must never be sent; only inputs are reviewed. */
+ * effect. That is never so for a job file, of which only the inputs are reviewed. */
 static gboolean
 has_project_folder (const InfJobSpec *spec)
 {
-  const InfJobInput *first = spec->inputs->len > 0 ? spec->inputs->pdata[0] : NULL;
+  return spec->working_dir && spec->gets_named_files && inf_job_spec_may_ask (spec)
+         && inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec));
+}
 
-  return first && spec->to && g_path_is_absolute (spec->to)
-         && g_strcmp0 (spec->working_dir, spec->to) == 0 && g_strcmp0 (first->path, spec->to) == 0
-         && g_strcmp0 (first->name, INF_JOB_INPUT_TOP) == 0
-         && !inf_project_folder_is_general (spec->to);
+/* Returns whether the project folder brings @input. As a row, it would count as named by the user,
+ * and be sent without a question. */
+static gboolean
+is_implied_input (const InfJobSpec *spec, const InfJobInput *input)
+{
+  gboolean is_project = g_strcmp0 (input->path, inf_job_spec_get_project_dir (spec)) == 0;
+  gboolean is_working_dir = g_strcmp0 (input->path, spec->working_dir) == 0
+                            && g_strcmp0 (input->name, INF_JOB_INPUT_TOP) == 0;
+
+  return spec->is_project_implied && (is_project || is_working_dir);
+}
+
+/* A submitted job's @patterns are relative to its project, but the form's to its folder. */
+static void
+make_patterns_absolute (char **patterns, const char *project)
+{
+  for (; *patterns; patterns++)
+    if (**patterns != '*' && **patterns != '/')
+      inf_set_string (patterns, inf_job_path_to_absolute (project, *patterns));
+}
+
+/* Returns: (transfer full): @spec without what inf_project_folder_apply() will add again */
+static InfJobSpec *
+dup_without_project (const InfJobSpec *spec)
+{
+  InfJobSpec *copy = inf_record_copy (&inf_job_spec_type, spec);
+  const char *project = inf_job_spec_get_project_dir (spec);
+
+  for (guint i = copy->inputs->len; i-- > 0;)
+    if (is_implied_input (spec, copy->inputs->pdata[i]))
+      g_ptr_array_remove_index (copy->inputs, i);
+  if (g_strcmp0 (spec->to, project) == 0)
+    g_clear_pointer (&copy->to, g_free);
+  if (spec->project_dir)
+    {
+      make_patterns_absolute (copy->outputs, project);
+      make_patterns_absolute (copy->checkpoint_files, project);
+    }
+  g_clear_pointer (&copy->project_dir, g_free);
+  copy->is_project_implied = FALSE;
+  copy->gets_named_files = FALSE;
+  return copy;
 }
 
 /* Returns the program's bare name if the job's environment finds it by that, or else its path.
@@ -1019,13 +1079,15 @@ shorten_program (const InfJobSpec *spec)
 }
 
 static void
-read_spec (InfJobDraft *self, const InfJobSpec *spec)
+read_spec (InfJobDraft *self, const InfJobSpec *given)
 {
-  select_form (self, read_id (self, spec));
+  select_form (self, read_id (self, given));
   g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
   const InfTask *task = inf_job_draft_get_task (self);
-  gboolean has_folder = !task && has_project_folder (spec);
-  const char *below = has_folder ? inf_path_get_below (spec->program, spec->to) : NULL;
+  gboolean has_folder = !task && has_project_folder (given);
+  g_autoptr (InfJobSpec) stripped = has_folder ? dup_without_project (given) : NULL;
+  const InfJobSpec *spec = stripped ?: given;
+  const char *below = has_folder ? inf_path_get_below (spec->program, spec->working_dir) : NULL;
   const char *program = has_folder && !below ? shorten_program (spec) : spec->program;
   g_autofree char *shown = below ? g_strconcat ("./", below, NULL) : g_strdup (program);
 
@@ -1034,7 +1096,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *spec)
   if (!task)
     set_value (self, "run", "mpi");
   self->form->loaded_program = g_strdup (program);
-  self->form->script_notice = g_strdup (spec->script_notice);
+  self->form->script_notice = g_strdup (given->script_notice);
   if (g_str_equal (self->id, "own"))
     set_value (self, "program", shown);
   if (spec->software_env[0])
@@ -1051,8 +1113,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *spec)
     {
       const InfField *field = &inf_job_spec_type.fields[i];
 
-      if (g_strv_contains (not_settings, field->name)
-          || (has_folder && g_str_equal (field->name, "to")))
+      if (g_strv_contains (not_settings, field->name))
         continue;
       g_autoptr (GVariant) value = inf_field_get (field, spec);
       g_autoptr (GVariant) initial = inf_field_get (field, defaults);
@@ -1064,7 +1125,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *spec)
     }
   if (spec->array && (spec->each || spec->each_line))
     set_value (self, "run-also", "array");
-  for (guint i = has_folder ? 1 : 0; i < spec->inputs->len; i++)
+  for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
 

@@ -26,12 +26,13 @@ typedef struct
  *
  * The contents of the New Job form, as typed, and the job specification that results from them.
  *
- * A field is a field of the job spec, "parameter:NAME", or "folder", the project folder. "program"
- * is the name or path of the user's own program, and "activate" is its conda environment or venv.
- * "command" is "program" and "args" in one line; setting either side updates the other.
- * The value of a task's main input is the name of one of the inputs; other file
- * parameters hold a local path. "run" is "once", "mpi", "workflow", or the field that makes the job
- * an array. Its default for a program is "suggested-run".
+ * A field is a field of the job spec, "parameter:NAME", or "folder", the project folder: the job
+ * starts there, and its project is that folder or the repository above it. "program" is the name or
+ * path of the user's own program, and "activate" is its conda environment or venv. "command" is
+ * "program" and "args" in one line; setting either side updates the other. The value of a task's
+ * main input is the name of one of the inputs; other file parameters hold a local path. "run" is
+ * "once", "mpi", "workflow", or the field that makes the job an array. Its default for a program is
+ * "suggested-run".
  *
  * Emits "edited" after every change, "script-chosen" when "program" is set to a job script, and
  * "folder-chosen" when a project folder is set and there is no program yet.

@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-paths.h"
 #include "widgets/inf-message-dialog.h"
 
@@ -41,6 +42,15 @@ read_job (const char *path, const char *folder, GError **error)
                                                                           : NULL;
 }
 
+/* A job script's project is covered by the question of inf_job_question_begin(). */
+static gboolean
+is_project_of_script (const InfJobSpec *spec, const InfJobPath *path)
+{
+  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (spec));
+
+  return spec->gets_named_files && spec->is_project_implied && g_str_equal (path->path, project);
+}
+
 static void
 read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *cancellable)
 {
@@ -62,7 +72,10 @@ read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *canc
     {
       const InfJobPath *path = paths->pdata[i];
 
-      if (path->risk == INF_JOB_PATH_SAFE || n_risks++ >= MAX_LISTED)
+      if (path->risk == INF_JOB_PATH_SAFE || is_project_of_script (opening->spec, path))
+        continue;
+      n_risks++;
+      if (n_risks > MAX_LISTED)
         continue;
       g_autofree char *name = g_strdelimit (g_filename_display_name (path->path), "\n\r", ' ');
       /* Translators: %s is a file or folder */

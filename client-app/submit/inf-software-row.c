@@ -242,6 +242,13 @@ select_fields (const InfJobSpec *spec)
   selected.tool_env = spec->tool_env;
   selected.working_dir = spec->working_dir;
   selected.home_dir = spec->home_dir;
+  selected.is_script = spec->is_script;
+  selected.script_variables = spec->script_variables;
+  selected.project_dir = spec->project_dir;
+  selected.is_project_implied = spec->is_project_implied;
+  selected.gets_named_files = spec->gets_named_files;
+  selected.no_project = spec->no_project;
+  selected.never_asks = spec->never_asks;
   return g_variant_ref_sink (inf_job_spec_to_dictionary (&selected));
 }
 

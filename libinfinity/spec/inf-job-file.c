@@ -142,6 +142,8 @@ read_groups (GKeyFile *file, const char *folder, InfJobSpec *spec, GError **erro
       is_valid = read_command (file, *group, folder, spec, error);
     else if (!g_str_equal (*group, GROUP))
       is_valid = refuse_entry (*group, error);
+  /* Saving a job must not turn the repository above its folder into an input that needs no yes. */
+  spec->is_project_implied = spec->project_dir && inf_job_spec_has_input (spec, spec->project_dir);
   return is_valid
          && (*spec->program
              || inf_field_reject (error, _ ("The job file does not specify a program.")));

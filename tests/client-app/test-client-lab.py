@@ -2,13 +2,14 @@
 """Drives the client app through AT-SPI on a grid of four nodes.
 
 Registers and runs a job alone. Then invites a node, whose host app joins with nothing but the code.
-Runs a job file on the other three nodes, checks the notification and the result, and checks that
-the jobs are still listed after the app is killed.
+Runs a job file on the other three nodes, checks the notification and the result, approves a
+script's repository, and checks that the jobs are still listed after the app is killed.
 
 usage: test-client-lab.py INFINITY-CLIENT INFINITY INFINITY-HOST"""
 
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -82,6 +83,24 @@ def add_a_million(app, folder):
     app.press("Run")
 
 
+def run_in_repository(app, infinity_client, folder):
+    """Runs a job file whose script reads a file of the repository above it."""
+    run = pathlib.Path(folder, "thesis", "run")
+    run.mkdir(parents=True)
+    (run.parent / ".git").mkdir()
+    (run.parent / "data.txt").write_text("42\n")
+    (run / "copy.sh").write_text("#!/bin/sh\n#SBATCH -t 1\nread x <../data.txt\necho $x >copy.txt\n")
+    (run / "copy.sh").chmod(0o755)
+    (run / "copy.infinity-job").write_text("[Infinity Job]\nVersion=1\nProgram=./copy.sh\n")
+    subprocess.run([infinity_client, run / "copy.infinity-job"], check=True, timeout=30)
+    app.wait_shows("3 files, ")
+    app.press("Run")
+    app.wait_shows("The repository, also what Git ignores")
+    app.press("Send")
+    copy = run / "copy.txt"
+    wait_for("the script's output", lambda: copy.exists() and copy.read_text() == "42\n")
+
+
 def drive(infinity_client, infinity, infinity_host):
     """Runs the test on oak."""
     steps = Steps()
@@ -117,6 +136,8 @@ def drive(infinity_client, infinity, infinity_host):
             with steps.step("shows the result"):
                 app.select("Pages", "My Jobs")
                 app.wait_shows("my-sum")
+            with steps.step("asks before it sends a repository"):
+                run_in_repository(app, infinity_client, folder)
             with steps.step("is killed"):
                 app.process.kill()
                 app.process.wait()

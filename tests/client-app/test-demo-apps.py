@@ -109,10 +109,10 @@ def submit(lab, client, button="Run"):
 
 
 def run_projects(lab, client, steps):
-    with steps.step("a Python project runs in its folder, after a warning about a file outside it"):
+    with steps.step("a Python project runs in its folder, with a file outside it that the command names"):
         folder = choose_project(client, "python", "sim.py", {"sim.py": "import model\n", "model.py": COPY_PY})
         client.type("Command", "python3 sim.py ../numbers.txt")
-        client.wait_shows("“../numbers.txt” is not sent")
+        client.wait_shows("python (4 files, ")
         assert not client.shows("Number of Nodes")
         assert submit(lab, client) == "sim.py-1"
         lab.on("oak", "job", "wait", "sim.py-1")
@@ -120,7 +120,7 @@ def run_projects(lab, client, steps):
         assert [host["slots"] for host in lab.json_on("oak", "job", "show", "sim.py-1")["usage"]] == [1]
     with steps.step("an MPI project runs in its folder, without the previous arguments"):
         folder = choose_project(client, "mpi", "solver", {"solver.c": COPY_C})
-        client.wait_shows("Sends 3 files (")
+        client.wait_shows("mpi (3 files, ")
         client.wait_shows("Number of Nodes")
         lab.on("oak", "job", "wait", submit(lab, client))
         assert (folder / "out.txt").read_text() == "mpi"

@@ -155,6 +155,8 @@ static void
 submit (InfOp *op, InfJobSpec *spec, GError **error)
 {
   spec->never_asks = TRUE;
+  /* The token's holder has named every input of a job file. */
+  spec->is_project_implied = FALSE;
   if (inf_node_ensure_grid (op->node, error) && find_programs (op->node, spec, error))
     inf_ops_submit (op, spec, NULL, FALSE, "", inf_view_describe_job, error);
 }

@@ -370,16 +370,17 @@ test_custom_program (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer data)
+test_plan_describes_the_project (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *program = make_file (fixture, "sim.sh", "echo\n");
   g_autofree char *bash = g_find_program_in_path ("bash");
-  GtkWidget *dialog;
+  g_autofree char *line = g_strdup_printf ("Sends %s (20,000 files, 4", fixture->dir);
 
   inf_desktop_node_answer (
       fixture->node, "Jobs1.Preview",
       g_variant_new_parsed ("({'inputs': <[{'files': <@u 20000>, 'size-bytes': <@t 4096>},"
-                            " {'path': <%s>, 'files': <@u 1>}]>},)",
+                            " {'path': <%s>, 'files': <@u 1>}]>,"
+                            " 'skipped': <['__pycache__/']>},)",
                             bash));
   open_ready (fixture);
   select_task (fixture, "own");
@@ -399,13 +400,51 @@ test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer 
   g_assert_cmpstr (inf_job_draft_get_spec (draft)->program, ==, spec->program);
   g_assert_cmpstrv (inf_job_draft_get_spec (draft)->args, spec->args);
 
-  INF_GUI_WAIT (can_run (fixture));
-  inf_gui_test_click (fixture->root, "_Run");
-  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
-  g_assert_true (inf_gui_test_shows (dialog, "Sends 20,000 files (4"));
-  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
-  inf_gui_test_click (dialog, "_Send");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, line));
+  g_assert_false (inf_gui_test_shows (fixture->root, "__pycache__"));
+  expand (fixture, "File Details");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "__pycache__"));
+}
+
+static void
+test_script_in_repository_opens_without_question (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "--partition=short");
+
+  g_free (make_file (fixture, ".git", ""));
+  open_ready (fixture);
+  drop (fixture, script);
+  INF_GUI_WAIT (has_planned (fixture, "'implied-project': <true>"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Preview"));
+  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Preview"),
+                            "'implied-project': <true>"));
+}
+
+static void
+test_approvals_can_be_withdrawn (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *approvals = make_file (fixture, "approvals", "");
+
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Preview",
+      g_variant_new_parsed ("({'offers': <[{'path': <'/data/<b>raw'>, 'approved': <true>},"
+                            " {'path': <'/data/new'>}]>, 'approval-file': <%s>},)",
+                            approvals));
+  open_ready (fixture);
+  select_task (fixture, "own");
+  type (fixture, "Command", "true");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "File Details"));
+  expand (fixture, "File Details");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "/data/<b>raw"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "/data/new"));
+  gtk_widget_grab_focus (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Withdraw"));
+  inf_client_fixture_shoot (fixture, "submit-approved");
+  inf_desktop_node_answer (fixture->node, "Jobs1.Preview", g_variant_new_parsed ("(@a{sv} {},)"));
+  inf_desktop_node_forget_calls (fixture->node);
+  inf_gui_test_click (fixture->root, "Withdraw");
+  g_assert_false (g_file_test (approvals, G_FILE_TEST_EXISTS));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Preview"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "File Details"));
 }
 
 static void
@@ -661,7 +700,7 @@ test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gcon
   g_autofree char *direct = make_file (fixture, "job/direct.infinity-job", absolute);
   g_autofree char *linked
       = make_file (fixture, "job/linked.infinity-job",
-                   "[Infinity Job]\nVersion=1\nProgram=true\n[Input 1]\nPath=data\n");
+                   "[Infinity Job]\nVersion=1\nProgram=true\n[Input 1]\nPath=data/harmless\n");
 
   open_ready (fixture);
   drop (fixture, direct);
@@ -674,7 +713,7 @@ test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gcon
   drop (fixture, linked);
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
   g_assert_true (inf_gui_test_shows (dialog, secret));
-  g_assert_null (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "data"));
+  g_assert_null (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "data/harmless"));
   inf_gui_test_click (dialog, "_Allow");
   INF_GUI_WAIT (has_planned (fixture, folder));
 }
@@ -737,7 +776,10 @@ main (int argc, char **argv)
   ADD ("job-script-fills-the-form", test_job_script_fills_the_form);
   ADD ("job-script-is-refused", test_job_script_is_refused);
   ADD ("custom-program", test_custom_program);
-  ADD ("large-project-needs-confirmation", test_large_project_needs_confirmation);
+  ADD ("plan-describes-the-project", test_plan_describes_the_project);
+  ADD ("script-in-repository-opens-without-question",
+       test_script_in_repository_opens_without_question);
+  ADD ("approvals-can-be-withdrawn", test_approvals_can_be_withdrawn);
   ADD ("snakefile-selects-workflow", test_snakefile_selects_workflow);
   ADD ("recent-project", test_recent_project);
   ADD ("software-is-shown", test_software_is_shown);

@@ -460,6 +460,95 @@ test_command_is_guessed (Fixture *fixture, gconstpointer data)
     }
 }
 
+/* Returns: (transfer full): the job of a form whose folder is "run", in a repository */
+static InfJobSpec *
+start_in_repository (Fixture *fixture)
+{
+  g_autofree char *folder = g_build_filename (fixture->dir, "run", NULL);
+
+  g_assert_no_errno (g_mkdir (folder, 0700));
+  g_free (make_file (fixture, ".git", "", -1));
+  inf_job_draft_select (fixture->draft, "own");
+  inf_job_draft_set (fixture->draft, "command", "/bin/echo");
+  inf_job_draft_set (fixture->draft, "folder", folder);
+  return inf_record_copy (&inf_job_spec_type, wait_for_spec (fixture));
+}
+
+static void
+assert_implies_repository (Fixture *fixture)
+{
+  const InfJobSpec *spec = wait_for_spec (fixture);
+
+  g_assert_true (spec->is_project_implied);
+  g_assert_cmpstr (spec->project_dir, ==, fixture->dir);
+  g_assert_cmpstr (spec->to, ==, fixture->dir);
+  g_assert_cmpuint (spec->inputs->len, ==, 1);
+  g_assert_true (inf_job_spec_has_input (spec, fixture->dir));
+}
+
+static void
+test_project_stays_implied (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfJobSpec) spec = start_in_repository (fixture);
+
+  assert_implies_repository (fixture);
+  inf_job_draft_load (fixture->draft, spec);
+  assert_implies_repository (fixture);
+  g_assert_cmpstr (inf_job_draft_get (fixture->draft, "folder"), ==, spec->working_dir);
+  g_assert_false (fixture->draft->has_inputs);
+
+  g_autoptr (GVariant) recent = g_variant_ref_sink (inf_job_draft_save_project (fixture->draft));
+  inf_job_draft_load_project (fixture->draft, recent);
+  assert_implies_repository (fixture);
+
+  g_autofree char *text = inf_job_file_format (spec, fixture->dir);
+  g_autoptr (InfJobSpec) saved = inf_job_file_parse (text, strlen (text), fixture->dir, NULL);
+  inf_job_draft_load (fixture->draft, saved);
+  inf_job_draft_reset_advanced (fixture->draft);
+  g_assert_true (wait_for_spec (fixture)->is_project_implied);
+  g_assert_false (wait_for_spec (fixture)->gets_named_files);
+  inf_job_draft_clear_inputs (fixture->draft);
+  g_assert_false (wait_for_spec (fixture)->is_project_implied);
+}
+
+static void
+test_patterns_of_submitted_job_keep_their_place (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfJobSpec) spec = start_in_repository (fixture);
+
+  inf_set_strv (&spec->outputs, g_strsplit ("run/a.txt logs *.png", " ", -1));
+  inf_job_draft_load (fixture->draft, spec);
+  const InfJobSpec *edited = wait_for_spec (fixture);
+  for (guint i = 0; spec->outputs[i]; i++)
+    {
+      g_autofree char *path = inf_job_spec_to_job_path (edited, edited->outputs[i]);
+
+      g_assert_cmpstr (path, ==, spec->outputs[i]);
+    }
+}
+
+static void
+test_edited_job_gains_no_project (Fixture *fixture, gconstpointer data)
+{
+  g_free (make_file (fixture, ".git", "", -1));
+  g_variant_unref (load (fixture, "{'program': <'/a'>, 'working-dir': <'DIR'>, 'to': <'DIR'>,"
+                                  " 'no-project': <true>, 'named-files': <true>,"
+                                  " 'script-variables': <['A']>}"));
+  g_assert_null (strstr (fixture->draft->summary, "project"));
+  inf_job_draft_reset_advanced (fixture->draft);
+  assert_key (fixture, "inputs", "[]");
+  assert_key (fixture, "no-project", "true");
+  assert_key (fixture, "named-files", "true");
+  assert_key (fixture, "script-variables", "['A']");
+
+  /* Nor does it lose a folder that was named. */
+  g_variant_unref (load (fixture, "{'program': <'/a'>, 'working-dir': <'DIR'>, 'to': <'DIR'>,"
+                                  " 'inputs': <[('.', 'DIR')]>, 'no-project': <true>,"
+                                  " 'named-files': <true>}"));
+  g_assert_true (inf_job_spec_has_input (wait_for_spec (fixture), fixture->dir));
+  assert_key (fixture, "implied-project", NULL);
+}
+
 #define ADD(path, function)                                                                        \
   g_test_add ("/job-draft/" path, Fixture, NULL, set_up, function, tear_down)
 
@@ -487,5 +576,9 @@ main (int argc, char **argv)
   ADD ("command", test_command);
   ADD ("command-is-guessed", test_command_is_guessed);
   ADD ("array", test_array);
+  ADD ("project-stays-implied", test_project_stays_implied);
+  ADD ("patterns-of-submitted-job-keep-their-place",
+       test_patterns_of_submitted_job_keep_their_place);
+  ADD ("edited-job-gains-no-project", test_edited_job_gains_no_project);
   return g_test_run ();
 }

@@ -1,0 +1,209 @@
+#include "common/inf-error.h"
+#include "tests/client-app/inf-client-fixture.h"
+#include "tests/client-app/inf-jobs-scenario.h"
+
+#define JOB "job5running23456723456723456"
+#define REFUSAL "the job would also get something"
+
+/* Refuses the job until the next approval. @offers is in GVariant text; "~" is the home folder. */
+static void
+offer (InfDesktopNode *node, const char *offers)
+{
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  g_string_printf (text, "({'offers': <[%s]>},)", offers);
+  g_string_replace (text, "~", g_get_home_dir (), 0);
+  inf_desktop_node_answer (node, "Jobs1.Preview", g_variant_new_parsed (text->str));
+  inf_desktop_node_fail_with (node, "Jobs1.Submit", INF_ERROR_NEEDS_APPROVAL, REFUSAL);
+  inf_desktop_node_fail_with (node, "Jobs1.Retry", INF_ERROR_NEEDS_APPROVAL, REFUSAL);
+}
+
+static void
+offer_thesis (InfDesktopNode *node)
+{
+  offer (node, "{'path': <'~/thesis'>, 'kind': <'repository'>, 'files': <@u 212>,"
+               " 'size-bytes': <@t 14680064>},"
+               " {'path': <'~/labs/raw'>, 'kind': <'named'>, 'source': <'~/thesis/run/job.sh'>,"
+               " 'files': <@u 15>, 'size-bytes': <@t 2254857830>},"
+               " {'path': <'/data/earlier'>, 'kind': <'named'>, 'approved': <true>}");
+}
+
+static void
+accept_jobs (InfDesktopNode *node)
+{
+  inf_desktop_node_fail (node, "Jobs1.Submit", NULL);
+  inf_desktop_node_fail (node, "Jobs1.Retry", NULL);
+}
+
+static GtkWidget *
+await_dialog (void)
+{
+  GtkWidget *dialog = NULL;
+
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
+  inf_gui_test_settle (dialog);
+  return dialog;
+}
+
+static gboolean
+can_run (InfClientFixture *fixture)
+{
+  GtkWidget *button = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run");
+
+  return button && gtk_widget_is_sensitive (button);
+}
+
+static GtkWidget *
+run (InfClientFixture *fixture)
+{
+  inf_client_scenario_ready (fixture->node);
+  inf_client_fixture_open (fixture, "submit");
+  INF_GUI_WAIT (can_run (fixture));
+  inf_gui_test_click (fixture->root, "_Run");
+  return await_dialog ();
+}
+
+/* Returns: (transfer none): the call that has saved the yes */
+static const char *
+approve (InfClientFixture *fixture, GtkWidget *dialog)
+{
+  inf_desktop_node_forget_calls (fixture->node);
+  inf_gui_test_click (dialog, "_Send");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+  return inf_desktop_node_find_call (fixture->node, "Jobs1.Approve");
+}
+
+static void
+test_yes_saves_the_list_and_submits (InfClientFixture *fixture, gconstpointer data)
+{
+  offer_thesis (fixture->node);
+  GtkWidget *dialog = run (fixture);
+
+  g_assert_true (inf_gui_test_shows (dialog, "Send 2 Paths?"));
+  g_assert_true (inf_gui_test_shows (dialog, "~/labs/raw"));
+  g_assert_true (inf_gui_test_shows (dialog, "Named in “job.sh”\n15 files, 2.1"));
+  g_assert_false (inf_gui_test_shows (dialog, "earlier"));
+  g_assert_null (adw_message_dialog_get_default_response (ADW_MESSAGE_DIALOG (dialog)));
+  g_assert_false (GTK_IS_BUTTON (gtk_window_get_focus (GTK_WINDOW (dialog))));
+  inf_gui_test_screenshots (GTK_WINDOW (dialog), "client-question");
+
+  /* The approved script names more. */
+  offer (fixture->node, "{'path': <'/data/more'>, 'kind': <'named'>}");
+  const char *call = approve (fixture, dialog);
+  g_assert_nonnull (strstr (call, "/thesis'"));
+  g_assert_nonnull (strstr (call, "/labs/raw'"));
+  g_assert_null (strstr (call, "/data/"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Preview"));
+  dialog = await_dialog ();
+  g_assert_true (inf_gui_test_shows (dialog, "/data/more"));
+
+  accept_jobs (fixture->node);
+  approve (fixture, dialog);
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "Number of Nodes"));
+}
+
+static void
+test_no_saves_and_submits_nothing (InfClientFixture *fixture, gconstpointer data)
+{
+  offer_thesis (fixture->node);
+  GtkWidget *dialog = run (fixture);
+
+  inf_desktop_node_forget_calls (fixture->node);
+  inf_gui_test_click (dialog, "_Cancel");
+  INF_GUI_WAIT (can_run (fixture));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  g_assert_false (inf_gui_test_shows (fixture->root, REFUSAL));
+
+  inf_gui_test_click (fixture->root, "_Run");
+  gtk_window_close (GTK_WINDOW (await_dialog ()));
+  INF_GUI_WAIT (can_run (fixture));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+
+  /* The window is closed while it asks. */
+  inf_gui_test_click (fixture->root, "_Run");
+  await_dialog ();
+}
+
+static void
+test_hostile_names_are_shown_whole (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *filler = g_strnfill (200, 'w');
+  g_autofree char *long_path = g_strconcat ("/data/", filler, "/secret", NULL);
+  g_autoptr (GString) offers
+      = g_string_new ("{'path': <'/data/<span size=\"1\">a_b</span>&'>, 'kind': <'linked'>,"
+                      " 'source': <'~/x\\nThe project\\u202e\\u2028'>, 'files': <@u 10001>}");
+
+  g_string_append_printf (offers, ", {'path': <'%s'>, 'kind': <'software'>}", long_path);
+  for (guint i = 2; i < 100; i++)
+    g_string_append_printf (offers, ", {'path': <'/data/%u'>, 'kind': <'named'>}", i);
+  offer (fixture->node, offers->str);
+  GtkWidget *dialog = run (fixture);
+
+  g_assert_true (inf_gui_test_shows (dialog, "Send 100 Paths?"));
+  g_assert_true (inf_gui_test_shows (dialog, "/data/<span size=\"1\">a_b</span>&"));
+  g_assert_true (inf_gui_test_shows (dialog, "“~/x\\u000aThe project\\u202e\\u2028”"));
+  g_assert_true (inf_gui_test_shows (dialog, "More than 10,000 files"));
+  GtkLabel *label = GTK_LABEL (inf_gui_test_find (dialog, GTK_TYPE_LABEL, long_path));
+  g_assert_cmpint (gtk_label_get_ellipsize (label), ==, PANGO_ELLIPSIZE_NONE);
+  int min_width;
+  gtk_widget_measure (dialog, GTK_ORIENTATION_HORIZONTAL, -1, &min_width, NULL, NULL, NULL);
+  g_assert_cmpint (min_width, <=, 360);
+  g_assert_cmpint (gtk_widget_get_height (dialog), <=, 600);
+  inf_gui_test_screenshots (GTK_WINDOW (dialog), "client-question-hostile");
+}
+
+static void
+check_job_action (InfClientFixture *fixture, const char *action, const char *method)
+{
+  inf_client_scenario_ready (fixture->node);
+  inf_jobs_scenario_some (fixture->node);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.GetSpec",
+      g_variant_new_parsed ("({'program': <'/a/job.sh'>, 'implied-project': <true>},)"));
+  offer_thesis (fixture->node);
+  inf_client_fixture_open (fixture, "jobs");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
+  gtk_widget_activate_action (fixture->root, "win.show-job", "s", JOB);
+  inf_jobs_scenario_tell (fixture->node, JOB, "{'state': <'failed'>, 'can-retry': <true>}");
+  GtkWidget *button;
+  INF_GUI_WAIT ((button = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try")));
+
+  gtk_widget_activate_action (button, action, NULL);
+  inf_gui_test_click (await_dialog (), "_Cancel");
+  INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
+  gtk_widget_activate_action (button, action, NULL);
+  GtkWidget *dialog = await_dialog ();
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+
+  accept_jobs (fixture->node);
+  g_assert_nonnull (strstr (approve (fixture, dialog), "'implied-project': <true>"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, method));
+}
+
+static void
+test_retry_asks (InfClientFixture *fixture, gconstpointer data)
+{
+  check_job_action (fixture, "job.retry", "Jobs1.Retry ('" JOB);
+}
+
+static void
+test_run_again_asks (InfClientFixture *fixture, gconstpointer data)
+{
+  check_job_action (fixture, "job.run-again", "Jobs1.Submit");
+}
+
+#define ADD(path, function) INF_CLIENT_TEST ("/job-question/" path, function)
+
+int
+main (int argc, char **argv)
+{
+  inf_client_fixture_init (&argc, &argv);
+  ADD ("yes-saves-the-list-and-submits", test_yes_saves_the_list_and_submits);
+  ADD ("no-saves-and-submits-nothing", test_no_saves_and_submits_nothing);
+  ADD ("hostile-names-are-shown-whole", test_hostile_names_are_shown_whole);
+  ADD ("retry-asks", test_retry_asks);
+  ADD ("run-again-asks", test_run_again_asks);
+  return g_test_run ();
+}
