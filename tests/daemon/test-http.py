@@ -13,11 +13,13 @@ import http.server
 import itertools
 import json
 import os
+import pathlib
 import re
 import select
 import ssl
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -151,6 +153,32 @@ def test_arrays(node):
         assert node.call("DELETE", f"{path}/tasks?indices=2")[0] == 204
         assert [task["index"] for task in node.get(f"{path}/tasks?state=cancelled")] == [2]
         assert node.call("DELETE", path)[0] == 204
+
+
+def test_a_script_gets_only_its_folder_and_its_inputs(node):
+    with tempfile.TemporaryDirectory() as folder:
+        repository = pathlib.Path(folder).resolve()
+        (repository / ".git").mkdir()
+        run = repository / "run"
+        run.mkdir()
+        for name in ("run/own", "input", "sibling", "named", "linked"):
+            (repository / name).write_text(f"content of {name}\n")
+            (repository / name).chmod(0o644)
+        (run / "link").symlink_to("../linked")
+        script = run / "job.sh"
+        script.write_text(f"#!/bin/sh\n#SBATCH -t 1\ncat own link ../input ../sib* {repository}/named\necho end\n")
+        inputs = [[str(repository / "input")] * 2]
+        node.run("host", "start")
+        status, headers, job = node.post("/api/jobs", {"program": str(script), "inputs": inputs, "wait-for-hosts": True})
+        assert status == 201, job
+        deadline = time.monotonic() + TIMEOUT_S
+        while job["state"] not in ("done", "failed"):
+            assert time.monotonic() < deadline, job
+            time.sleep(0.1)
+            job = node.get(headers["Location"])
+        log = node.get(f"{headers['Location']}/log").decode()
+        assert job["state"] == "done", (job, log)
+        assert re.findall(r"content of (.*)", log) == ["run/own", "input"], log
 
 
 def test_foreign_pages(node):
@@ -674,7 +702,7 @@ TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
          test_repeated_parameters, test_search_takes_the_stated_number_of_hashes, test_certificate_covers_the_address,
-         test_ambiguous_length, test_a_file_shrinks, test_arrays)
+         test_ambiguous_length, test_a_file_shrinks, test_arrays, test_a_script_gets_only_its_folder_and_its_inputs)
 
 
 def main():
