@@ -111,6 +111,8 @@ build_file_spec (char **arguments, InfTask **ret_task, GError **error)
           && !inf_job_review_confirm (arguments[0], spec, &inf_job_options,
                                       inf_list_options.is_quiet, error)))
     return NULL;
+  /* The user has not typed these arguments, and the review does not cover them. */
+  spec->gets_named_files = FALSE;
   return g_steal_pointer (&spec);
 }
 

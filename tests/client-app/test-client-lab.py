@@ -91,11 +91,13 @@ def run_in_repository(app, infinity_client, folder):
     (run.parent / "data.txt").write_text("42\n")
     (run / "copy.sh").write_text("#!/bin/sh\n#SBATCH -t 1\nread x <../data.txt\necho $x >copy.txt\n")
     (run / "copy.sh").chmod(0o755)
-    (run / "copy.infinity-job").write_text("[Infinity Job]\nVersion=1\nProgram=./copy.sh\n")
+    (run / "copy.infinity-job").write_text("[Infinity Job]\nVersion=1\nProgram=./copy.sh\nArguments=../../numbers.txt;\n")
     subprocess.run([infinity_client, run / "copy.infinity-job"], check=True, timeout=30)
     app.wait_shows("3 files, ")
     app.press("Run")
     app.wait_shows("The repository, also what Git ignores")
+    # The user has not typed a job file's arguments.
+    app.wait_shows("Named in the command")
     app.press("Send")
     copy = run / "copy.txt"
     wait_for("the script's output", lambda: copy.exists() and copy.read_text() == "42\n")

@@ -112,7 +112,14 @@ apply_script (InfJobSpec *spec, GError **error)
       || (spec->image && inf_activation_is_image_path (spec->program))
       || !inf_batch_script_is_script (spec->program))
     return TRUE;
-  return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
+
+  /* The arguments may come from a job file, so they send nothing that needs the user's approval. */
+  gboolean gets_named_files = spec->gets_named_files || spec->never_asks;
+  if (!inf_batch_script_apply (spec, spec->program, &spec->script_notice, error))
+    return FALSE;
+  if (!gets_named_files)
+    spec->gets_named_files = FALSE;
+  return TRUE;
 }
 
 static gboolean
