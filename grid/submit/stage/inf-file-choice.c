@@ -109,6 +109,15 @@ is_input (const Chooser *self, const char *real)
          || find_root (self, (char **)self->chosen->pdata, real);
 }
 
+/* A script may name itself. The job always gets its program. */
+static gboolean
+is_program (const Chooser *self, const char *real)
+{
+  g_autofree char *program = realpath (self->spec->program, NULL);
+
+  return g_strcmp0 (program, real) == 0;
+}
+
 /* A folder counts if the job gets any software from it, as with "PATH=~/tools/bin". */
 static gboolean
 is_software (const Chooser *self, const InfMention *mention, const char *real)
@@ -224,7 +233,8 @@ consider (Chooser *self, const InfMention *mention, gboolean is_final)
     return;
   if (!is_input (self, real))
     {
-      if (is_software (self, mention, real) || !decide (self, mention, real, is_final))
+      if (is_program (self, real) || is_software (self, mention, real)
+          || !decide (self, mention, real, is_final))
         return;
     }
   if (!g_str_equal (real, mention->path))
