@@ -283,7 +283,7 @@ inf_export_decide (const InfExportFacts *facts)
                  ? leave (INF_EXPORT_NO_NOTE)
                  : decision;
     case INF_EXPORT_CONFLICT:
-      /* The hidden log of a run on this machine was not sent. */
+      /* The log of a run on this machine may be ignored, and then it was not sent. */
       return kind == INF_WORKFLOW_FILE_RECORD ? leave (INF_EXPORT_NO_NOTE) : decision;
     case INF_EXPORT_NOT_EXECUTABLE:
     case INF_EXPORT_WITHHELD:

@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-job-actions.h"
 
 #include "client-app/jobs/inf-extend-dialog.h"
-#include "client-app/submit/inf-job-question.h"
+#include "client-app/submit/inf-offer-dialog.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-result-view.h"
@@ -145,7 +145,7 @@ ask (Start *start)
       return;
     }
   g_autoptr (InfCopyOp) copy
-      = inf_job_question_begin (self->widget, self->model, start->spec, on_answered, start);
+      = inf_offer_dialog_begin (self->widget, self->model, start->spec, on_answered, start);
 
   g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), self->model, 0);
 }
@@ -191,7 +191,7 @@ on_retried (GObject *proxy, GAsyncResult *result, gpointer user_data)
 
   if (reply)
     report_retry (self, reply);
-  else if (inf_job_question_is_needed (error))
+  else if (inf_offer_dialog_is_needed (error))
     inf_dbus_jobs1_call_get_spec (INF_DBUS_JOBS1 (proxy), id,
                                   inf_client_model_get_cancellable (self->model),
                                   on_spec_to_approve, g_steal_pointer (&start));
@@ -329,7 +329,7 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
   g_autoptr (Start) start = user_data;
   InfJobActions *self = start->actions;
 
-  if (inf_job_question_is_needed (error))
+  if (inf_offer_dialog_is_needed (error))
     {
       ask (g_steal_pointer (&start));
       return;

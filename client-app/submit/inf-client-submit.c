@@ -3,7 +3,7 @@
 #include "client-app/submit/inf-files-row.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
-#include "client-app/submit/inf-job-question.h"
+#include "client-app/submit/inf-offer-dialog.h"
 #include "client-app/submit/inf-offer-text.h"
 #include "client-app/submit/inf-planner.h"
 #include "client-app/submit/inf-program-guess.h"
@@ -763,9 +763,9 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
   end_step (self);
   if (!self->model)
     return;
-  if (inf_job_question_is_needed (error) && inf_client_model_is_up (self->model))
+  if (inf_offer_dialog_is_needed (error) && inf_client_model_is_up (self->model))
     {
-      InfCopyOp *question = inf_job_question_begin (
+      InfCopyOp *question = inf_offer_dialog_begin (
           GTK_WIDGET (self), self->model, self->submitted_spec, on_answered, g_object_ref (self));
 
       begin_step (self, question, _ ("Checking files…"));

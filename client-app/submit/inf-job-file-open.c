@@ -42,7 +42,7 @@ read_job (const char *path, const char *folder, GError **error)
                                                                           : NULL;
 }
 
-/* A job script's project is covered by the question of inf_job_question_begin(). */
+/* A job script's project is covered by the question of inf_offer_dialog_begin(). */
 static gboolean
 is_project_of_script (const InfJobSpec *spec, const InfJobPath *path)
 {

@@ -16,7 +16,7 @@
 /* A cause has little space, and a truncated command would be wrong. */
 #define MAX_NAMES_BYTES 400
 
-/* Returns whether @name has the form JOB_INDEX, for an array. */
+/* Returns whether @name has the form JOB_INDEX. */
 static gboolean
 names_task (InfJobStore *store, const char *name)
 {
@@ -25,7 +25,7 @@ names_task (InfJobStore *store, const char *name)
       = end && g_ascii_isdigit (end[1]) ? g_strndup (name, (gsize)(end - name)) : NULL;
   g_autoptr (InfJob) job = start ? inf_job_store_get (store, start, NULL) : NULL;
 
-  return job && inf_job_is_array (job);
+  return job != NULL;
 }
 
 /**

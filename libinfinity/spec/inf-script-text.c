@@ -7,7 +7,8 @@
 
 #define MAX_SCRIPT_BYTES (1 << 20)
 
-#define SKIPPED_TEXT "(?:^|\\s)#(?!SBATCH).*|--exclude[= ]\\S+"
+/* Of all comments and directives, only that for the standard input names a file to be read. */
+#define SKIPPED_TEXT "(?:^|\\s)#(?!SBATCH.*\\s(?:-i|--input)).*|--exclude[= ]\\S+"
 #define HOME_PREFIX "(?<home>~|\\$\\{?HOME\\}?)\"?/"
 #define VARIABLE_PREFIX "\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/"
 #define WORD_START "(?<![\\w$*?})])"

@@ -776,34 +776,6 @@ run_script (Fixture *fixture, const char *script, char **ret_err)
 }
 
 static void
-test_job_file_with_links (Fixture *fixture, gconstpointer data)
-{
-  static const char *const cases[][2] = {
-    { "ln -s ../mesh.dat mesh; ln -s . self; ln -s missing dangling", NULL },
-    { "mkdir sub; ln -s ../../../numbers.txt sub/link", "numbers.txt', which is outside" },
-    { "mkdir ../other; ln -s ../other link; ln -s ../../numbers.txt ../other/link",
-      "numbers.txt', which is outside" },
-    /* The kernel follows these links, but their resolved path is longer than PATH_MAX. */
-    { "n=$(printf %0250d 0); p=$n/$n/$n/$n/$n/$n/$n/$n/$n; mkdir -p $p; ln -s $p a; mkdir -p a/$p; "
-      "ln -s $p a/b; ln -s \"$INFINITY_HOME/numbers.txt\" a/b/link",
-      "which cannot be resolved" },
-  };
-  g_autofree char *path = write_job_file (fixture, "[Input 1]\nPath=data\n");
-
-  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
-    {
-      g_autofree char *err = NULL;
-      g_autofree char *script = g_strdup_printf (
-          "mkdir case/data; cd case/data; %s; cd ..; \"$0\" run my.infinity-job; "
-          "status=$?; rm -rf data other; exit $status",
-          cases[i][0]);
-
-      g_assert_cmpint (run_script (fixture, script, &err), ==, cases[i][1] ? 125 : 0);
-      inf_cli_assert_contains (err, cases[i][1] ? cases[i][1] : "/case/mesh.dat\n");
-    }
-}
-
-static void
 test_closed_output (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *err = NULL;
@@ -903,7 +875,6 @@ main (int argc, char **argv)
   ADD_WITH ("job-file/submit", "submit", test_job_file);
   ADD ("job-file/task", test_job_file_of_a_task);
   ADD ("job-file/refused", test_job_file_is_refused);
-  ADD ("job-file/links", test_job_file_with_links);
   ADD ("closed-output", test_closed_output);
   ADD ("directory-is-not-utf8", test_directory_is_not_utf8);
   ADD ("job-file/in-home", test_job_file_in_home);

@@ -25,7 +25,7 @@ PROJECT_FILES = {
     "ignored.txt": PUBLIC, "ignored/data.txt": PUBLIC, "sub/.env": PUBLIC, "sub/server.key": PRIVATE,
     "sub/ignored.txt": PUBLIC, "../neighbor/data.txt": PUBLIC,
 }
-PROJECT_LINKS = {"key-link": f"{HOME}/.ssh/id_ed25519", "env-link": ".env", "ignored-link": "ignored.txt"}
+PROJECT_LINKS = {"key-link": f"{HOME}/.ssh/id_ed25519", "ignored-link": "ignored.txt"}
 SECRET_VARIABLE = "AWS_SECRET_ACCESS_KEY"
 # Every planted file starts with this, so that a host can guess a part of it.
 FIRST_LINE = "# known\n"

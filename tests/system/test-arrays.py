@@ -113,7 +113,8 @@ def files_go_to_one_host(grid):
         grid.write(f"data/{i}.fa", f"sequence-{i}\n")
     grid.write("data/common", "")
     grid.script("staged", f"{HOLD}; echo $(find data -type f | sort) $(find data -xtype l | wc -l)")
-    assert "--input" in grid.type("truncate -s 26M data/*.fa; infinity submit -q --each 'data/*.fa' ./staged {} 2>&1")
+    printed = grid.type("truncate -s 26M data/*.fa; infinity submit -q --each 'data/*.fa' ./staged {} 2>&1")
+    assert "a task can read only its own" in printed, printed
     hosts = [task.host for task in grid.await_held(4)]
     for host in "elm", "ash":
         stored = grid.type(f"grep -rahoE 'sequence-[0-9]' {STATE_DIR} | sort -u", host).split()

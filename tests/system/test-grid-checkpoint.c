@@ -45,7 +45,7 @@ test_removed_files_stay_removed (void)
                      "esac\n"
                      "echo $INFINITY_HOST up; exec sleep 1000");
   grid_assert_prints (grid,
-                      "touch state.0; infinity submit -q -N 1 --host elm,ash,fir --input state.0 "
+                      "touch state.0; infinity submit -q -N 1 --host elm,ash,fir "
                       "--to out --checkpoint-files 'state.*' --retries 2 ./rotate",
                       "*");
   grid_poll_log (grid, "oak", "rotate-1", "elm up\n");

@@ -83,7 +83,7 @@ expect_done (const char *out, const char *const *done)
 }
 
 /* The job has a home directory of its own, at the same path as the owner's. Of the source tree, it
- * sees only the empty parents of its program. */
+ * sees only the empty parents of its program. An argument does not send a hidden file there. */
 static void
 test_file_isolation (void)
 {
@@ -92,22 +92,22 @@ test_file_isolation (void)
   g_autofree char *home = inf_lab_dup_home (grid->lab, "elm");
   g_autofree char *path = g_build_filename (home, "secret", NULL);
   g_autofree char *tmp = grid_path (grid, "elm", "of-the-owner");
-  g_autofree char *source = g_test_build_filename (G_TEST_DIST, "README.md", NULL);
+  g_autofree char *source = g_test_build_filename (G_TEST_DIST, "..", ".gitignore", NULL);
   g_autoptr (GError) error = NULL;
   g_autoptr (GridResult) run = NULL;
   g_autofree char *after = NULL;
 
   g_assert_true (g_file_set_contents (path, "secret", -1, &error));
   g_assert_true (g_file_set_contents (tmp, "owner's", -1, &error));
-  run = RUN_BESIDE (payload, "try", "read", "/home/owner/secret", "write", "/home/owner/secret",
-                    "read", "/home/owner/infinity", "read", "/home/owner/infinity/identity", "read",
-                    "/home/owner/infinity/settings.ini", "read", source, "read", "/etc/shadow",
-                    "read", "/tmp/of-the-owner", "read", "/run", "read", "/var", "read",
-                    "/proc/1/root/home/owner/infinity", "write", "/x", "write", "/usr/x", "write",
-                    "/etc/x", "write", "/app/x", "write", "/dev/x", "write",
-                    "/proc/sys/kernel/hostname", "write", "/sys/x", "read", "/dev/mem", "read",
-                    "/dev/kmsg", "write", "../x", "write", "mine", "read", "/usr/bin", "write",
-                    "/tmp/own", NULL);
+  run = RUN_BESIDE ("--no-project", payload, "try", "read", "/home/owner/secret", "write",
+                    "/home/owner/secret", "read", "/home/owner/infinity", "read",
+                    "/home/owner/infinity/identity", "read", "/home/owner/infinity/settings.ini",
+                    "read", source, "read", "/etc/shadow", "read", "/tmp/of-the-owner", "read",
+                    "/run", "read", "/var", "read", "/proc/1/root/home/owner/infinity", "write",
+                    "/x", "write", "/usr/x", "write", "/etc/x", "write", "/app/x", "write",
+                    "/dev/x", "write", "/proc/sys/kernel/hostname", "write", "/sys/x", "read",
+                    "/dev/mem", "read", "/dev/kmsg", "write", "../x", "write", "mine", "read",
+                    "/usr/bin", "write", "/tmp/own", NULL);
   g_assert_cmpint (run->status, ==, 0);
   expect_done (run->out, done);
   g_assert_true (g_file_get_contents (path, &after, NULL, &error));

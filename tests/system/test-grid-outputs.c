@@ -68,7 +68,7 @@ test_conflicts (void)
   grid_assert_prints (
       grid,
       "job 'echo new | tee \"my sum\" >more'; echo mine >'my sum'\n"
-      "infinity submit -q --name sums -i job --to . ./job >/dev/null\n"
+      "infinity submit -q --name sums --no-project --to . ./job >/dev/null\n"
       "infinity job wait sums 2>log; echo $?; cat 'my sum' 'my sum.sums-1' more\n"
       "infinity jobs --all | grep -c 'sums-1 .* done .*outputs not delivered'\n"
       "warnings () { infinity jobs 2>&1 | grep -c 'outputs of sums-1.* not delivered'; }\n"
@@ -76,7 +76,7 @@ test_conflicts (void)
       "eval \"$(sed -n 's/.*: my sum. .* To overwrite them, run: //p' log)\" 2>/dev/null\n"
       "echo $?; cat 'my sum'; infinity job show sums | grep -c 'not delivered\\|Error'\n"
       "infinity job wait -q sums; echo $?; warnings",
-      "125\nmine\nnew\nnew\n1\n1\n125\n0\nnew\n0\n0\n0\n");
+      "125\nmine\nnew\nnew\n1\n1\n125\n0\nnew\n0\nThe job replaced 1 file *: my sum. *\n0\n0\n");
 }
 
 /* The hosts are stopped until all jobs have their inputs. */
@@ -109,7 +109,8 @@ test_next_job_continues (void)
                      "ln -sfn $step ckpt/latest");
   grid_assert_prints (
       grid,
-      "for n in 1 2 3; do infinity run -q -o ckpt -o ckpt/latest -o .state continue.sh "
+      "mkdir .state\n"
+      "for n in 1 2 3; do infinity run -q -o ckpt -o ckpt/latest -i .state -o .state continue.sh "
       "2>/dev/null || echo $?; done",
       "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
 }
@@ -122,7 +123,8 @@ test_host_cannot_plant_code (void)
       "job 'mkdir venv bin; touch json.py GNUmakefile venv/cfg; "
       "echo : >bin/ls; chmod +x bin/ls; ln -sf .env state'\n"
       "mkdir venv; echo venv >.infinityignore; echo 1 | tee state >.env\n"
-      "PATH=$PATH:$PWD/bin infinity run -q --name code -i . -o '*' -o state --to . ./job; echo $?\n"
+      "PATH=$PATH:$PWD/bin infinity run -q --name code --no-project -i . -o '*' -o state ./job; "
+      "echo $?\n"
       "find * -type l -o -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
       "withheld'",
       "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, state, venv/cfg. *\n"
@@ -203,14 +205,16 @@ test_host_cannot_plant_a_hook (void)
 static void
 test_unusual_names (void)
 {
-  grid_assert_prints (grid,
-                      "job 'cp ./-in ./-1.5.dat; cp ./-in ./-rf; cp ./-in a\\\\b'; echo 1 >-in\n"
-                      "infinity run -q -i ./-in --to new ./job; echo $?; LC_ALL=C ls new",
-                      "0\n-1.5.dat\n-rf\na\\b\n");
-  grid_assert_prints (grid,
-                      "mkdir old; infinity run -q --name dash -i ./-in --to old ./job; echo $?\n"
-                      "LC_ALL=C ls old; infinity results dash --to old -- -rf; cat old/-rf",
-                      "Warning: *not copied*: -rf. * -- FILE\n0\n-1.5.dat\na\\b\n*\n1\n");
+  grid_assert_prints (
+      grid,
+      "job 'cp ./-in ./-1.5.dat; cp ./-in ./-rf; cp ./-in a\\\\b'; echo 1 >-in\n"
+      "infinity run -q --no-project -i ./-in --to new ./job; echo $?; LC_ALL=C ls new",
+      "0\n-1.5.dat\n-rf\na\\b\n");
+  grid_assert_prints (
+      grid,
+      "mkdir old; infinity run -q --name dash --no-project -i ./-in --to old ./job; echo $?\n"
+      "LC_ALL=C ls old; infinity results dash --to old -- -rf; cat old/-rf",
+      "Warning: *not copied*: -rf. * -- FILE\n0\n-1.5.dat\na\\b\n*\n1\n");
 }
 
 static void

@@ -100,13 +100,12 @@ test_output_locations (void)
                       "*The log is in */results/true-1\n");
 
   grid_write_script (grid, "scan", "mkdir -p res/deep; cp case/-0.5 res/deep/-180; touch core");
-  grid_assert_prints (
-      grid,
-      "mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 -i case -o res/ -o typo "
-      "--to scanned ./scan; find scanned -type f",
-      "*no file matches the output pattern 'typo'.\nscanned/res/deep/-180\n");
   grid_assert_prints (grid,
-                      "mkdir linked; ln -s ../case linked/res; infinity run -q -i case --to linked "
+                      "mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 -o res/ -o typo "
+                      "--to scanned ./scan; find scanned -type f",
+                      "*no file matches the output pattern 'typo'.\nscanned/res/deep/-180\n");
+  grid_assert_prints (grid,
+                      "mkdir linked; ln -s ../case linked/res; infinity run -q --to linked "
                       "--force ./scan; ls linked",
                       "*blocks these outputs*res/deep/-180*\ncore\nres\n");
 }
@@ -158,11 +157,13 @@ test_libraries (void)
                       "*linked with MPICH*125\n");
   grid_assert_prints (grid, "infinity run ./plain; echo $?",
                       "*needs libfoo.so.3, which cannot be found on this machine*125\n");
-  grid_assert_prints (grid, "infinity run --no-software --host ash -i origin ./origin; echo $?",
+  grid_assert_prints (grid, "infinity run --no-software --host ash --no-project ./origin; echo $?",
                       "*libfoo.so.3: cannot open shared object*127\n");
-  grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
+  grid_assert_prints (grid, "infinity run -q --no-project -i libfoo.so.3 ./origin; echo $?", "0\n");
   grid_assert_prints (
-      grid, "infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=$PWD ./plain; echo $?", "0\n");
+      grid,
+      "infinity run -q --no-project -i libfoo.so.3 --env LD_LIBRARY_PATH=$PWD ./plain; echo $?",
+      "0\n");
 }
 
 /* The program writes a checkpoint and keeps running until the grace period ends. No other host

@@ -43,7 +43,7 @@ def log_in_input(grid):
 def input_folders(grid):
     make_project(grid)
     grid.type("mkdir one; echo 1 >one/file")
-    printed = run_script(grid, "cd ..; echo 2 | tee data/x data/new data/a.py one/file one/beside",
+    printed = run_script(grid, "echo 2 | tee ../data/x ../data/new ../data/a.py ../one/file ../one/beside",
                          "-q --name writer -i ../data -i ../one/file")
     expect(grid.type("cat data/x data/new one/file; ls data one"), "2\n2\n2\ndata:\nnew\nx\n\none:\nfile\n")
     backups = re.search(r"replaced 2 files .*old versions are in (.*)", printed)[1]
@@ -75,7 +75,7 @@ def array_in_input_folder(grid):
 
 def links(grid):
     make_project(grid)
-    grid.type("cd p; mkdir in; echo 2 >in/y; echo secret >.env; ln -s in/y mine; ln -s .env alias")
+    grid.type("cd p; mkdir in; echo 2 >in/y; echo secret >.env; echo .env >.infinityignore; ln -s in/y mine; ln -s .env alias")
     printed = run_script(grid, "echo 3 >new; ln -s in/y file; ln -s in folder; ln -s mine chain; ln -s ../data/x far;"
                          "ln -s ../p/new ../data/back; ln -s .env bad1; ln -s alias bad2; ln -s ~ bad3;"
                          "ln -s . bad4", "-i ../data")

@@ -88,8 +88,7 @@ def libraries(case):
               "cc -shared -fPIC -Wl,-soname,libscale.so.1 -o ~/opt/lib/libscale.so.1.0 scale.c; "
               "ln -sf libscale.so.1.0 ~/opt/lib/libscale.so.1; "
               "mpicc -o solver solver.c ~/opt/lib/libscale.so.1; "
-              "mpicc -o ~/opt/bin/solver solver.c ~/opt/lib/libscale.so.1 -Wl,-rpath,'$ORIGIN/../lib'; "
-              "ln -s ~/opt/bin/solver linked")
+              "mpicc -o ~/opt/bin/solver solver.c ~/opt/lib/libscale.so.1 -Wl,-rpath,'$ORIGIN/../lib'")
     # A retry could add the library too, so check that it is found before the job runs.
     listed = case.type("LD_LIBRARY_PATH=~/opt/lib infinity run --dry-run -n 4 ./solver")
     assert "libscale.so.1.0" in listed, listed
@@ -97,6 +96,7 @@ def libraries(case):
     assert seen.split() == ["libscale.so.1", "libscale.so.1.0"], seen
     expected = ["42"] * 4
     assert case.compare("-n 4 ./solver", r"sum (\d+)", first="export LD_LIBRARY_PATH=~/opt/lib") == expected
+    case.type("ln -s ~/opt/bin/solver linked")
     assert case.compare("-n 4 ./linked", r"sum (\d+)") == expected
     assert case.compare("-n 4 solver", r"sum (\d+)", first="PATH=~/opt/bin:$PATH") == expected
 

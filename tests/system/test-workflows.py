@@ -65,7 +65,7 @@ def refusals(grid):
                               ("--separate-folders ./chain", "shared folder"), ("taskadd --generate 9", "built-in")]:
         expect_in(grid.type(f"infinity run --workflow {arguments} 2>&1", status=125), reason)
     expect_in(grid.type("cd /usr; infinity run --workflow true 2>&1", status=125), "directory of its own")
-    expect_in(grid.type("truncate -s 101M large; infinity run --workflow true 2>&1", status=125), "--input .")
+    expect_in(grid.type("truncate -s 101M large; infinity run --workflow true 2>&1", status=125), "would also get")
 
 
 def cpu_counts(grid):

@@ -298,7 +298,7 @@ decide_link (const char *link, const char *real, InfLinkUse use, gpointer user_d
 
   if (use == INF_LINK_COPIED && inf_mention_is_direct (&(InfMention){ (char *)link }, self->spec))
     return TRUE;
-  if (is_input (self, real) || is_software (self, &mention, real))
+  if (is_input (self, real) || is_program (self, real) || is_software (self, &mention, real))
     return TRUE;
   if (use == INF_LINK_KEPT)
     return decide (self, &mention, real, TRUE);

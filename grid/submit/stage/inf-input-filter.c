@@ -233,7 +233,8 @@ inf_input_filter_check (const InfInputFilter *filter, const char *path, const st
   if (is_directory ? inf_dir_is_node_state (path) || is_venv (path)
                    : current->is_node_state || inf_file_is_login_token (real_path))
     return INF_INPUT_SKIPPED;
-  if (match != INF_IGNORE_INCLUDED && is_secret (filter, path, info))
+  if (match != INF_IGNORE_INCLUDED && is_secret (filter, path, info)
+      && !inf_input_names_is_record (filter->names, path, is_directory))
     return INF_INPUT_SKIPPED;
   return INF_INPUT_SENT;
 }

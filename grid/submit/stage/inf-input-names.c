@@ -6,6 +6,7 @@
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -67,6 +68,18 @@ gboolean
 inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info)
 {
   return !self->ignores_modes && inf_file_mode_is_private (info->st_mode, (guint64)info->st_size);
+}
+
+/* Returns: whether the job is a workflow whose tool needs @path to resume, or a file in it */
+gboolean
+inf_input_names_is_record (const InfInputNames *self, const char *path, gboolean is_directory)
+{
+  InfWorkflowFile kind = is_directory ? INF_WORKFLOW_FILE_GENERATED : INF_WORKFLOW_FILE_RECORD;
+
+  if (!self->spec->is_workflow)
+    return FALSE;
+  g_autofree char *job_path = inf_job_spec_to_job_path (self->spec, path);
+  return inf_workflow_file_classify (job_path, FALSE) == kind;
 }
 
 /* Raises the entry of @path in @table to @naming, and those of its parents to @parent_naming. */

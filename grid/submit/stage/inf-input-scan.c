@@ -749,7 +749,7 @@ add_all (Walk *walk, GError **error)
   if (!walk->is_counting && !(add_matches (walk, error) && add_chosen (walk, &n_chosen, error)))
     return FALSE;
   add_aliases (walk);
-  if (inf_job_spec_is_array (spec))
+  if (walk->request->task_values)
     add_task_folders (walk);
   for (guint i = 0; i <= spec->commands->len; i++)
     {

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SYSTEM_PATHS "^/(boot|dev(?!/shm/)|etc|proc|run(?!/media/)|snap|sys)(/|$)"
+#define SYSTEM_PATHS "^/(boot|dev(?!/shm/)|etc|proc|run(?!/media/)|snap|sys|var/log)(/|$)"
 #define STARTUP_FILES "/\\.(bashrc|bash_profile|profile|zshrc)$"
 
 static const char *const scratch_dirs[]

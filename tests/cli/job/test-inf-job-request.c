@@ -311,7 +311,8 @@ test_arrays_find_the_project_folder (Fixture *fixture, gconstpointer data)
     {
       g_autoptr (GVariant) spec = build (cases[i][0], NULL, "true", cases[i][1], NULL);
 
-      g_assert_cmpint (g_variant_lookup (spec, "to", "&s", NULL), ==, cases[i][2] != NULL);
+      g_assert_cmpint (g_variant_lookup (spec, "implied-project", "b", NULL), ==,
+                       cases[i][2] != NULL);
       if (g_str_has_prefix (cases[i][0], "--each"))
         assert_key (spec, "args", "['-k', '{}']");
     }

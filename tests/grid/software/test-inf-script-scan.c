@@ -196,7 +196,8 @@ test_own_scripts_are_not_software (void)
   put ("private/secret.py", "import a\n");
   put (SITE "a.py", "");
   assert_scan ("opt/bin/sh -c '~/private/tool.sh'", NULL, "awk");
-  assert_scan ("opt/bin/python3.9 ../private/main.py", NULL, "site/a.py");
+  /* The command names only main.py, so its neighbor is not read. */
+  assert_scan ("opt/bin/python3.9 ../private/main.py", NULL, "");
   put (".bashrc", "jq\n");
   assert_scan ("opt/bin/sh -c '. ~/.bashrc; . ~/private/tool.sh'", NULL, "awk");
 }

@@ -233,7 +233,7 @@ def readers_keep_up_with_a_writer(trial):
 
 @test
 def hostile_client(trial):
-    assert trial.run(2, "--output", "0", trial.program(HERE / "intruder.py")).count("confined") == 2
+    assert trial.run(2, "--no-project", "--output", "0", trial.program(HERE / "intruder.py")).count("confined") == 2
 
 
 @test

@@ -212,6 +212,7 @@ test_matches_are_inputs (Fixture *fixture, gconstpointer data)
   shell (fixture, "cd case; mkdir d.fa out; touch ./-a.fa 'b c.fa' d.fa/x ref.fa t.fa out/old;"
                   "ln -s ref.fa l.fa; ln -s t.fa latest; printf 'b*\\nout\\n' >.infinityignore");
   spec->working_dir = g_build_filename (fixture->dir, "case", NULL);
+  spec->gets_named_files = TRUE;
   spec->each = g_strdup ("{*.fa,b*}");
   inf_set_strv (&spec->args, g_strsplit ("--ref=ref.fa {} out/{/}", " ", -1));
   assert_sends (fixture, "-a.fa b c.fa d.fa/x l.fa out/ ref.fa t.fa", "");
@@ -319,13 +320,12 @@ test_a_changed_large_file_fails (Fixture *fixture, gconstpointer data)
 static void
 test_a_folder_is_as_the_program_sees_it (Fixture *fixture, gconstpointer data)
 {
-  shell (fixture, "mkdir -p case/0 case/system far/lib; echo 3 >mesh-3; echo 4 >far/up; cd case;"
+  shell (fixture, "mkdir -p case/0 case/system far/lib; echo 3 >mesh-3; touch far/lib/x; cd case;"
                   "touch mesh system/help; chmod +x system/help; mkfifo pipe;"
-                  "ln -s system latest; ln -s ../mesh-3 shared; ln -s /no/such/file gone;"
-                  "ln -s ../far/lib lib; ln -s ../up ../far/lib/up");
+                  "ln -s system latest; ln -s /no/such/file gone; ln -s ../far/lib lib");
   add_input (fixture, ".", "case");
   add_input (fixture, "mesh", "mesh-3");
-  assert_sends (fixture, "0/ latest->system lib/up mesh shared system/help*", "gone");
+  assert_sends (fixture, "0/ latest->system mesh system/help*", "gone lib/");
 }
 
 static void
@@ -352,7 +352,7 @@ test_links_disclose_nothing (Fixture *fixture, gconstpointer data)
          "ln -s ../hop c; ln -s .env d; ln -s ../other e; ln -s ../state f;"
          "ln -s ../state/identity g");
   add_input (fixture, ".", "case");
-  assert_sends (fixture, "e/kept", "a/ b c d f/ g node/ .env e/.git/");
+  assert_sends (fixture, "", ".env a/ b c d e/ f/ g node/");
 }
 
 static void
@@ -388,7 +388,7 @@ test_links_bypass_no_ignore_file (Fixture *fixture, gconstpointer data)
                   "touch kept old a.key .env.local; ln -s $PWD/a.key a; ln -s ../private/x b;"
                   "ln -s ../ok c; ln -s ../private/x wanted");
   add_input (fixture, ".", "shortcut");
-  assert_sends (fixture, "c kept wanted", ".env.local a a.key b old");
+  assert_sends (fixture, "kept", ".env.local a a.key b c old wanted");
 }
 
 static void

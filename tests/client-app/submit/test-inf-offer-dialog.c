@@ -194,7 +194,7 @@ test_run_again_asks (InfClientFixture *fixture, gconstpointer data)
   check_job_action (fixture, "job.run-again", "Jobs1.Submit");
 }
 
-#define ADD(path, function) INF_CLIENT_TEST ("/job-question/" path, function)
+#define ADD(path, function) INF_CLIENT_TEST ("/offer-dialog/" path, function)
 
 int
 main (int argc, char **argv)

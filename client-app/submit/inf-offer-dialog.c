@@ -1,4 +1,4 @@
-#include "client-app/submit/inf-job-question.h"
+#include "client-app/submit/inf-offer-dialog.h"
 
 #include "client-app/submit/inf-offer-text.h"
 #include "common/inf-error.h"
@@ -21,7 +21,7 @@ typedef struct
   InfJobSpec *spec;
   GPtrArray *offers; /* those that the dialog lists */
   gboolean is_approved;
-  InfJobQuestionDone done;
+  InfOfferDialogDone done;
   gpointer user_data;
 } Question;
 
@@ -177,13 +177,13 @@ on_previewed (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
 
 /* @error: (nullable): of Jobs1.Submit or Jobs1.Retry */
 gboolean
-inf_job_question_is_needed (const GError *error)
+inf_offer_dialog_is_needed (const GError *error)
 {
   return g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL);
 }
 
 /**
- * inf_job_question_begin:
+ * inf_offer_dialog_begin:
  * @model: infinityd must be running
  * @done: called once, after this function has returned
  *
@@ -193,8 +193,8 @@ inf_job_question_is_needed (const GError *error)
  * Returns: (transfer full): the progress of finding those paths
  */
 InfCopyOp *
-inf_job_question_begin (GtkWidget *parent, InfClientModel *model, const InfJobSpec *spec,
-                        InfJobQuestionDone done, gpointer user_data)
+inf_offer_dialog_begin (GtkWidget *parent, InfClientModel *model, const InfJobSpec *spec,
+                        InfOfferDialogDone done, gpointer user_data)
 {
   InfService *service = inf_client_model_get_service (model);
   InfCopyOp *copy = inf_copy_op_new (service);
