@@ -195,8 +195,10 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
                          || (is_link && (facts->is_in_search_path || facts->local_is_link));
   /* An output pattern is chosen before the host chooses the link's target. */
   gboolean is_foreign_link = is_link && !facts->has_known_target && !facts->is_requested;
+  /* Infinity runs an environment's Python, and a pattern may be from a script that a host wrote. */
+  gboolean changes_environment = facts->is_in_environment && !facts->is_selected;
   gboolean is_withheld = (needs_trust && !is_trusted) || (changes_folder_kind (path) && !is_named)
-                         || is_foreign_link || facts->lacks_cache_stamp;
+                         || is_foreign_link || changes_environment || facts->lacks_cache_stamp;
   /* With --force, the table of a repeated job replaces that of its last run. */
   gboolean starts_over
       = facts->force && !input && !facts->was_appended && facts->delivered_bytes == 0;

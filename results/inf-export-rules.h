@@ -46,6 +46,7 @@ typedef struct
   gboolean is_requested;      /* @names has the output itself */
   gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
   gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
+  gboolean is_in_environment; /* in the software of a venv or conda environment */
   gboolean lacks_cache_stamp; /* see inf_cache_stamps_has_mismatch() */
   gboolean has_known_target;  /* a link to a file or folder that the job got or wrote */
   InfOutputVersion version;

@@ -120,6 +120,13 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
   return inf_db_next (&query, INF_DB_INTO_ID (*ret_id));
 }
 
+/* Returns: whether an export ever wrote a file or folder at the real path @path */
+gboolean
+inf_provenance_has_path (InfProvenance *self, const char *path)
+{
+  return self && find_delivered (self, path, &(InfObjectId){ 0 });
+}
+
 /* Returns: whether an export wrote what @path resolves to, even if it has changed since */
 gboolean
 inf_provenance_was_delivered (InfProvenance *self, const char *path)

@@ -370,9 +370,10 @@ is_environment_folder (Export *export, const char *folder)
          && (strchr (folder, '/') || inf_result_folder_has_software_name (folder));
 }
 
-/* Returns: (transfer full) (nullable): see #InfExportFacts, but relative to the destination */
+/* Also sets `is_in_environment`.
+ * Returns: (transfer full) (nullable): see #InfExportFacts, but relative to the destination */
 static char *
-find_unsent_folder (Export *export, const Item *item)
+find_unsent_folder (Export *export, Item *item)
 {
   const char *path = item->output.entry.path;
   char *unsent = NULL;
@@ -384,7 +385,8 @@ find_unsent_folder (Export *export, const Item *item)
 
       if (!inf_tree_stat (export->to_fd, folder, &info) || !S_ISDIR (info.st_mode))
         break;
-      if (is_environment_folder (export, folder))
+      item->facts.is_in_environment = is_environment_folder (export, folder);
+      if (item->facts.is_in_environment)
         return unsent ?: strchr (folder, '/') ? g_path_get_dirname (folder) : g_strdup (folder);
       if (g_hash_table_contains (export->writable, item->facts.path)
           || is_writable (export, folder))
@@ -1220,12 +1222,17 @@ leads_to_earlier_output (Delivery *delivery, const Item *link)
 
 /* The local files decide, because a link on the way may lead elsewhere than it did on the host. */
 static gboolean
-has_known_target (Delivery *delivery, const Item *link)
+has_known_target (Delivery *delivery, Export *export, const Item *link)
 {
+  g_autofree char *place = locate (export, link);
   g_autofree char *path = locate_job_path (delivery, link->linked_path);
   g_autofree char *real = path ? realpath (path, NULL) : NULL;
 
   if (!real)
+    return FALSE;
+  /* Older links may lead through a folder that a job has created here, and deleted since. They
+   * would now lead to any file in the target. */
+  if (g_file_test (real, G_FILE_TEST_IS_DIR) && inf_provenance_has_path (export->provenance, place))
     return FALSE;
   return g_hash_table_contains (delivery->chosen->known, real)
          || leads_to_earlier_output (delivery, link);
@@ -1259,7 +1266,7 @@ export_links (Delivery *delivery, Export *export)
 
       if (item->facts.kind != INF_ENTRY_LINK || item->facts.has_known_target || export->error)
         continue;
-      if (!item->facts.is_requested && !has_known_target (delivery, item))
+      if (!item->facts.is_requested && !has_known_target (delivery, export, item))
         continue;
       item->facts.has_known_target = TRUE;
       g_ptr_array_add (links, item);
