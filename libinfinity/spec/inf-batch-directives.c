@@ -13,6 +13,7 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -486,7 +487,7 @@ is_skipped (const InfJobSpec *given, const char *path)
   g_autofree char *real = inf_path_resolve (path);
   struct stat script, file;
 
-  if (inf_job_spec_has_input (given, path) || stat (real, &file) != 0)
+  if (stat (real, &file) != 0)
     return FALSE;
   gboolean are_all_private = stat (given->program, &script) == 0 && !(script.st_mode & 0044);
   if (inf_file_mode_is_private (file.st_mode, (guint64)file.st_size) && !are_all_private)
@@ -498,15 +499,30 @@ is_skipped (const InfJobSpec *given, const char *path)
 static char *
 approve_sent_path (const Reader *reader, const char *path, GError **error)
 {
+  const InfJobSpec *given = reader->given;
   g_autofree char *absolute = approve_path (reader, path, error);
 
-  if (!absolute || !is_skipped (reader->given, absolute))
+  if (!absolute || inf_job_spec_has_input (given, absolute))
     return g_steal_pointer (&absolute);
-  inf_error_set (error, INF_ERROR_DENIED,
-                 "a script cannot send ignored or private files; give the option for '%s' on the "
-                 "command line",
-                 path);
+  if (given->no_project || inf_project_folder_is_general (inf_job_spec_get_working_dir (given)))
+    inf_error_set (error, INF_ERROR_DENIED,
+                   "a script can send only files of its project, and this job has none; give the "
+                   "option for '%s' on the command line",
+                   path);
+  else if (is_skipped (given, absolute))
+    inf_error_set (error, INF_ERROR_DENIED,
+                   "a script cannot send ignored or private files; give the option for '%s' on the "
+                   "command line",
+                   path);
+  else
+    return g_steal_pointer (&absolute);
   return NULL;
+}
+
+static gboolean
+is_environment (const char *dir)
+{
+  return inf_dir_has_entry (dir, "pyvenv.cfg") || inf_dir_has_entry (dir, "conda-meta");
 }
 
 /* Any other folder would be sent as software with its ignored files. */
@@ -516,13 +532,54 @@ approve_environment (const Reader *reader, const char *path, GError **error)
   g_autofree char *absolute = approve_path (reader, path, error);
 
   if (!absolute || g_strv_contains ((const char *const *)reader->given->with, absolute)
-      || inf_dir_has_entry (absolute, "pyvenv.cfg") || inf_dir_has_entry (absolute, "conda-meta"))
+      || is_environment (absolute))
     return g_steal_pointer (&absolute);
   inf_error_set (error, INF_ERROR_DENIED,
                  "a script can add only packages and environments; give '--with %s' on the "
                  "command line",
                  path);
   return NULL;
+}
+
+/* A new destination gets code too, and Infinity runs the Python of an environment. */
+static char *
+approve_destination (const Reader *reader, const char *path, GError **error)
+{
+  g_autofree char *absolute = approve_path (reader, path, error);
+  g_autofree char *top = inf_path_resolve (inf_job_spec_get_working_dir (reader->given));
+  g_autofree char *dir = g_strdup (absolute);
+
+  if (!absolute)
+    return NULL;
+  while (!g_file_test (dir, G_FILE_TEST_EXISTS))
+    inf_set_string (&dir, g_path_get_dirname (dir));
+  inf_set_string (&dir, inf_path_resolve (dir));
+  for (; *dir && inf_path_is_within (dir, top); *strrchr (dir, '/') = '\0')
+    if (is_environment (dir))
+      {
+        inf_error_set (
+            error, INF_ERROR_DENIED,
+            "a script cannot write to an environment; give '--to %s' on the command line", path);
+        return NULL;
+      }
+  return g_steal_pointer (&absolute);
+}
+
+/* The job counts as having got the local file @name, so it could change that. An argument @name
+ * would name @path, which sends the private files of a folder. */
+static gboolean
+check_new_name (const Reader *reader, const char *path, const char *name, GError **error)
+{
+  g_autofree char *place = approve_sent_path (reader, name, error);
+
+  if (!place)
+    return FALSE;
+  if (g_file_test (path, G_FILE_TEST_IS_DIR) && !g_str_equal (place, path))
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "a script cannot rename a folder; give the option for '%s' on the "
+                          "command line",
+                          name);
+  return TRUE;
 }
 
 static gboolean
@@ -532,6 +589,8 @@ add_input (Reader *reader, const char *text, GError **error)
   g_autofree char *path = approve_sent_path (reader, parts[0] ?: ".", error);
 
   if (!path)
+    return FALSE;
+  if (parts[0] && parts[1] && !check_new_name (reader, path, parts[1], error))
     return FALSE;
   g_autofree char *name
       = inf_job_folder_name_input (inf_job_spec_get_working_dir (reader->given), path);
@@ -556,6 +615,22 @@ approve_matches (const Reader *reader, const char *pattern, GError **error)
   return matches != NULL;
 }
 
+/* Returns: whether the output @pattern has a name that is hidden, or changes a folder's kind */
+static gboolean
+names_special_file (const char *pattern)
+{
+  g_auto (GStrv) names = g_strsplit (pattern, "/", -1);
+
+  for (char **name = names; *name; name++)
+    {
+      gboolean is_hidden = **name == '.' && !g_str_equal (*name, ".");
+
+      if (is_hidden || inf_tools_match (INF_TOOL_FOLDER_MARKERS, *name))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Returns: (transfer full) (nullable): what the spec stores for one string of @field */
 static char *
 approve_text (const Reader *reader, const InfField *field, const char *text, GError **error)
@@ -563,17 +638,18 @@ approve_text (const Reader *reader, const InfField *field, const char *text, GEr
   if (g_str_equal (field->name, "with"))
     return strchr (text, '/') ? approve_environment (reader, text, error) : g_strdup (text);
   if (g_str_equal (field->name, "to"))
-    return approve_path (reader, text, error);
+    return approve_destination (reader, text, error);
   if (field->flags & INF_FIELD_PATH)
     return approve_sent_path (reader, text, error);
   if (g_str_equal (field->name, "each") && !approve_matches (reader, text, error))
     return NULL;
-  /* A hidden output is copied back only if it is named. */
-  if (g_str_equal (field->name, "outputs")
-      && g_regex_match_simple ("(^|/)\\.[^/]", text, G_REGEX_RAW, 0))
+  /* Such an output is copied back only if it is named. */
+  if (g_str_equal (field->name, "outputs") && names_special_file (text))
     {
-      inf_error_set (error, INF_ERROR_DENIED,
-                     "a script cannot request hidden files; give --output on the command line");
+      inf_error_set (
+          error, INF_ERROR_DENIED,
+          "a script cannot request hidden files, or those that mark an environment; give "
+          "--output on the command line");
       return NULL;
     }
   return g_strdup (text);
@@ -708,7 +784,7 @@ read_lines (Reader *reader, const char *text, const char *file_name, GError **er
         ignore (reader, "directives after the first command");
       else if (is_slurm && (words = split_words (line, &problem)))
         read_sbatch_words (reader, words + 1, &problem);
-      /* Outputs that start like that are withheld, so a host cannot have written these lines. */
+      /* Outputs that start like that are code, which no host can add to an existing folder. */
       else if (is_own && !g_regex_match_simple ("\\A#![ \\t]*/", text, G_REGEX_RAW, 0))
         inf_error_set (&problem, INF_ERROR_INVALID,
                        "a script with #INFINITY lines must start with a line such as '#!/bin/sh'");
