@@ -105,6 +105,8 @@ static const InfField fields[] = {
   { "project-id", INF_STRING (InfJobSpec, project_id), .flags = UNSET },
   { "chosen-inputs", INF_STRV (InfJobSpec, chosen_inputs), .flags = INF_FIELD_OPTIONAL },
   { "chosen-software", INF_STRV (InfJobSpec, chosen_software), .flags = INF_FIELD_OPTIONAL },
+  { "file-arguments", INF_STRV (InfJobSpec, file_arguments), .max = G_MAXINT32,
+    .flags = INF_FIELD_OPTIONAL },
 
   { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
   { "named-files", INF_BOOLEAN (InfJobSpec, gets_named_files), .flags = INF_FIELD_OPTIONAL },
@@ -298,6 +300,7 @@ clear_stored_only (gpointer record)
   g_clear_pointer (&((InfJobSpec *)record)->project_id, g_free);
   g_clear_pointer (&((InfJobSpec *)record)->chosen_inputs, g_strfreev);
   g_clear_pointer (&((InfJobSpec *)record)->chosen_software, g_strfreev);
+  g_clear_pointer (&((InfJobSpec *)record)->file_arguments, g_strfreev);
 }
 
 const InfRecordType inf_job_spec_stored_type

@@ -135,10 +135,11 @@ typedef struct
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
   char **script_variables;     /* the names in @env that a job script's directives have set */
 
-  /* Set by inf_file_choice_make(). The lists have absolute paths. */
+  /* Set by inf_file_choice_make(). The chosen paths are absolute. */
   char *project_id;       /* from inf_dir_identify() */
   char **chosen_inputs;   /* sent in addition to @inputs, each to its own path */
   char **chosen_software; /* the approved places outside the shell's own software */
+  char **file_arguments;  /* see inf_file_arguments_note() */
 
   char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
   char *activate;       /* consumed by inf_activation_put() */

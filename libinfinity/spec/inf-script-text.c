@@ -85,24 +85,6 @@ inf_script_text_find_paths (const char *text, gboolean is_shell)
   return (char **)g_ptr_array_free (paths, FALSE);
 }
 
-/**
- * inf_script_text_split_argument:
- * @dir: where relative paths start
- *
- * A file's name is not split, because "*" may have matched a name that a host chose. Blocks.
- *
- * Returns: (transfer full): the parts of the argument @arg that may be paths
- */
-char **
-inf_script_text_split_argument (const char *arg, const char *dir)
-{
-  g_autofree char *path = g_canonicalize_filename (arg, dir);
-
-  if (g_file_test (path, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
-    return g_strdupv ((char *[]){ (char *)arg, NULL });
-  return inf_script_text_find_paths (arg, TRUE);
-}
-
 /* Like inf_script_text_find_paths(), for the script at @path in any language. Blocks. */
 char **
 inf_script_text_read_paths (const char *path)

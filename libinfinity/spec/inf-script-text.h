@@ -7,5 +7,4 @@
 char *inf_script_text_read (const char *path);
 gboolean inf_script_text_is_shell (const char *text);
 char **inf_script_text_find_paths (const char *text, gboolean is_shell);
-char **inf_script_text_split_argument (const char *arg, const char *dir);
 char **inf_script_text_read_paths (const char *path);

@@ -72,7 +72,7 @@ static const char locate_query[] = PRELUDE
 static char **
 run_query (InfScan *scan, const InfScanContext *context, char **argv)
 {
-  if (!inf_scan_may_run (scan, argv[0]))
+  if (!inf_trust_may_run (scan->trust, argv[0]))
     return g_strdupv ((char *[]){ (char *)"it is one of the job's files", NULL });
 
   g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);

@@ -97,15 +97,6 @@ is_trusted (InfScan *scan, const char *name, const char *item)
   return g_hash_table_contains (scan->trusted, key);
 }
 
-/* Returns: whether no host can have written the code at @path, which need not exist */
-gboolean
-inf_scan_may_run (InfScan *scan, const char *path)
-{
-  InfPlace place = inf_trust_classify (scan->trust, path);
-
-  return place == INF_PLACE_SOFTWARE || place == INF_PLACE_JOB_ENVIRONMENT;
-}
-
 /* Returns: whether the entry @item of the variable @name could make a tool run a host's code */
 static gboolean
 needs_mask (InfScan *scan, const InfScanContext *context, const char *name, const char *item,
@@ -126,7 +117,8 @@ needs_mask (InfScan *scan, const InfScanContext *context, const char *name, cons
     return selects_code || !g_str_equal (escaped, item);
   if (!keeps_approved)
     return TRUE;
-  return selects_code ? !inf_scan_may_run (scan, path) : !inf_trust_may_read (scan->trust, path);
+  return selects_code ? !inf_trust_may_run (scan->trust, path)
+                      : !inf_trust_may_read (scan->trust, path);
 }
 
 /**
@@ -235,7 +227,7 @@ check_tool_path (InfScan *scan, const InfScanContext *context, const char *name,
     return inf_error_set (error, INF_ERROR_DENIED,
                           "Infinity runs no conda or module file from a job's folder or outputs; "
                           "install it in another folder");
-  if (inf_trust_admit (scan->trust, path))
+  if (inf_trust_admit (scan->trust, path) && inf_trust_may_run (scan->trust, path))
     return TRUE;
   return inf_error_set (error, INF_ERROR_DENIED,
                         "'%s' is not your shell's own software; if the hosts may have it, add it "

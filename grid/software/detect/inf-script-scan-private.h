@@ -105,7 +105,6 @@ void inf_scan_context_list_dirs (const InfScanContext *context, const char *vari
                                  GPtrArray *dirs);
 char *inf_scan_context_find_command (const InfScanContext *context, const char *name);
 
-gboolean inf_scan_may_run (InfScan *scan, const char *path);
 char **inf_scan_mask_variables (InfScan *scan, const InfScanContext *context,
                                 gboolean keeps_approved);
 char *inf_scan_unmask (const char *text);

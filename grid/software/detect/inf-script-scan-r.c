@@ -118,7 +118,7 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
   inf_scan_context_list_dirs (context, "R_LIBS_SITE", r->libraries);
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "site-library", NULL));
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "library", NULL));
-  if (inf_scan_may_run (scan, interpreter))
+  if (inf_trust_may_run (scan->trust, interpreter))
     inf_trust_select (scan->trust, r->libraries->pdata[r->libraries->len - 1]);
 }
 

@@ -146,7 +146,8 @@ assume_project_venv (const Shell *shell, GString *word)
       g_autofree char *marker = g_build_filename (dir, name, "pyvenv.cfg", NULL);
       gssize offset = start - word->str;
 
-      if (g_file_test (marker, G_FILE_TEST_IS_REGULAR) && inf_scan_may_run (shell->scan, marker))
+      if (g_file_test (marker, G_FILE_TEST_IS_REGULAR)
+          && inf_trust_may_run (shell->scan->trust, marker))
         {
           g_string_insert (g_string_erase (word, offset, name - named), offset, dir);
           return;

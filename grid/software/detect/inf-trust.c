@@ -3,8 +3,8 @@
 #include "grid/software/detect/inf-job-places.h"
 #include "grid/software/detect/inf-prefix.h"
 #include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-script-text.h"
 
 #include <string.h>
 
@@ -28,6 +28,7 @@ struct _InfTrust
   InfFileTree *tree;
   InfJobPlaces *places;
   GHashTable *selected;   /* each InfFile that is the user's software, with all that is in it */
+  GHashTable *named;      /* likewise, but a job may have written there, so it is never run */
   GHashTable *unapproved; /* each InfFile that the job would use */
 };
 
@@ -101,6 +102,14 @@ is_selected (InfTrust *self, InfFile *file)
   return covers (self->selected, file);
 }
 
+/* Returns: whether @file counts as software only because the command names it */
+static gboolean
+is_only_named (InfTrust *self, InfFile *file)
+{
+  return covers (self->named, file) && !is_selected (self, file) && !is_system_file (self, file)
+         && !is_in_environment (self, file);
+}
+
 static InfPlace
 classify_file (InfTrust *self, InfFile *file)
 {
@@ -108,11 +117,20 @@ classify_file (InfTrust *self, InfFile *file)
 
   if (file->is_secret)
     return INF_PLACE_SECRET;
-  if (!is_input && is_selected (self, file))
+  if (!is_input && (is_selected (self, file) || covers (self->named, file)))
     return INF_PLACE_SOFTWARE;
   if (is_input || is_in_working_dir (self, file))
     return is_in_environment (self, file) ? INF_PLACE_JOB_ENVIRONMENT : INF_PLACE_JOB;
   return is_system_file (self, file) ? INF_PLACE_SOFTWARE : INF_PLACE_OTHER;
+}
+
+/* Returns: whether no host can have written @file, which is in @place */
+static gboolean
+is_out_of_reach (InfTrust *self, InfFile *file, InfPlace place)
+{
+  if (place == INF_PLACE_SOFTWARE)
+    return !is_only_named (self, file);
+  return place == INF_PLACE_JOB_ENVIRONMENT;
 }
 
 /* Returns: (nullable): the last symbolic link in the result of inf_file_tree_resolve() */
@@ -148,9 +166,7 @@ classify_path (InfTrust *self, const char *path, InfFile **ret_file)
     return place;
   /* No host has made a link that is part of the user's software. */
   InfPlace link_place = classify_file (self, link);
-  if (link_place == INF_PLACE_SOFTWARE || link_place == INF_PLACE_JOB_ENVIRONMENT)
-    return INF_PLACE_SOFTWARE;
-  return INF_PLACE_OTHER;
+  return is_out_of_reach (self, link, link_place) ? INF_PLACE_SOFTWARE : INF_PLACE_OTHER;
 }
 
 InfPlace
@@ -159,6 +175,16 @@ inf_trust_classify (InfTrust *self, const char *path)
   InfFile *file;
 
   return classify_path (self, path, &file);
+}
+
+/* Returns: whether no host can have written the code at @path, which need not exist */
+gboolean
+inf_trust_may_run (InfTrust *self, const char *path)
+{
+  InfFile *file;
+  InfPlace place = classify_path (self, path, &file);
+
+  return is_out_of_reach (self, file, place);
 }
 
 gboolean
@@ -190,24 +216,24 @@ find_installation (InfTrust *self, InfFile *file)
 }
 
 static void
-select_installation (InfTrust *self, InfFile *top)
+select_installation (InfTrust *self, InfFile *top, GHashTable *set)
 {
   InfPrefix prefix;
 
   /* A conda also has its other environments. */
   if (inf_prefix_recognize (self->tree, top, self->places->user_dirs, &prefix) && !prefix.is_mixed)
     {
-      g_hash_table_add (self->selected, top);
+      g_hash_table_add (set, top);
       return;
     }
   g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, top);
   for (guint i = 0; i < children->len; i++)
     if (matches (INSTALLED_NAMES, ((InfFile *)children->pdata[i])->name))
-      g_hash_table_add (self->selected, children->pdata[i]);
+      g_hash_table_add (set, children->pdata[i]);
 }
 
 static void
-select_file (InfTrust *self, InfFile *file)
+select_file (InfTrust *self, InfFile *file, GHashTable *set)
 {
   InfPrefix prefix;
 
@@ -218,14 +244,13 @@ select_file (InfTrust *self, InfFile *file)
       = inf_prefix_recognize (self->tree, file, self->places->user_dirs, &prefix);
 
   if (installation)
-    select_installation (self, installation);
+    select_installation (self, installation, set);
   if (!is_environment && !is_above_home (self, file) && file != self->places->working_dir)
-    g_hash_table_add (self->selected, file);
+    g_hash_table_add (set, file);
 }
 
-/* Makes @path and its installation the user's software. @path must not come from a job's files. */
-void
-inf_trust_select (InfTrust *self, const char *path)
+static void
+select_path (InfTrust *self, const char *path, GHashTable *set)
 {
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
@@ -239,7 +264,14 @@ inf_trust_select (InfTrust *self, const char *path)
       if (step->target && classify_file (self, step) == INF_PLACE_JOB)
         return;
     }
-  select_file (self, file);
+  select_file (self, file, set);
+}
+
+/* Makes @path and its installation the user's software. @path must not come from a job's files. */
+void
+inf_trust_select (InfTrust *self, const char *path)
+{
+  select_path (self, path, self->selected);
 }
 
 /* The working directory need not be an input. Its programs and libraries are sent anyway. */
@@ -267,8 +299,8 @@ inf_trust_admit (InfTrust *self, const char *path)
 
   if (!g_file_test (path, G_FILE_TEST_EXISTS))
     return FALSE;
-  if (place == INF_PLACE_SOFTWARE)
-    select_file (self, file);
+  if (place == INF_PLACE_SOFTWARE && !is_only_named (self, file))
+    select_file (self, file, self->selected);
   if (place == INF_PLACE_SOFTWARE || place == INF_PLACE_JOB_ENVIRONMENT)
     return TRUE;
   if (place == INF_PLACE_SECRET)
@@ -334,9 +366,10 @@ select_variables (InfTrust *self, const InfJobSpec *spec, char **env)
     }
 }
 
-/* Below the working directory, the user may be naming an earlier job's output. */
+/* Below the working directory, or with a file as an argument, the user may be naming an earlier
+ * job's output. */
 static void
-select_word (InfTrust *self, const InfJobSpec *spec, const char *word)
+select_word (InfTrust *self, const InfJobSpec *spec, const char *word, gboolean is_file_argument)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   g_autofree char *path = g_canonicalize_filename (word, working_dir);
@@ -344,21 +377,29 @@ select_word (InfTrust *self, const InfJobSpec *spec, const char *word)
 
   if (!file || inf_job_places_is_above_user_dir (self->places, file))
     return;
-  if (!inf_file_is_inside (file, self->places->working_dir) || find_installation (self, file))
-    inf_trust_select (self, path);
+  gboolean is_nearby = inf_file_is_inside (file, self->places->working_dir);
+  gboolean is_installed = find_installation (self, file) != NULL;
+  gboolean may_be_output = is_in_working_dir (self, file) || (is_file_argument && !is_installed);
+
+  if (is_nearby && !is_installed)
+    return;
+  if (may_be_output && !is_in_environment (self, file))
+    select_path (self, path, self->named);
+  else
+    select_path (self, path, self->selected);
 }
 
 static void
 select_command (InfTrust *self, const InfJobSpec *spec, guint command)
 {
-  select_word (self, spec, inf_job_spec_get_program (spec, command));
+  select_word (self, spec, inf_job_spec_get_program (spec, command), FALSE);
   for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
-      g_auto (GStrv) words
-          = inf_script_text_split_argument (*arg, inf_job_spec_get_working_dir (spec));
+      g_auto (GStrv) words = inf_file_arguments_split (spec, *arg);
+      gboolean is_file = inf_file_arguments_contain (spec, *arg);
 
       for (char **word = words; *word; word++)
-        select_word (self, spec, *word);
+        select_word (self, spec, *word, is_file);
     }
 }
 
@@ -373,6 +414,7 @@ inf_trust_new (const InfJobSpec *spec, const InfPackageDb *package_db)
   self->tree = inf_file_tree_new ();
   self->places = inf_job_places_new (self->tree, spec);
   self->selected = g_hash_table_new (NULL, NULL);
+  self->named = g_hash_table_new (NULL, NULL);
   self->unapproved = g_hash_table_new (NULL, NULL);
 
   for (const char *const *name = usual_folders; *name; name++)
@@ -398,6 +440,7 @@ void
 inf_trust_free (InfTrust *self)
 {
   g_hash_table_unref (self->selected);
+  g_hash_table_unref (self->named);
   g_hash_table_unref (self->unapproved);
   inf_job_places_free (self->places);
   inf_file_tree_free (self->tree);

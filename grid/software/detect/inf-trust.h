@@ -35,6 +35,7 @@ InfTrust *inf_trust_new (const InfJobSpec *spec, const InfPackageDb *package_db)
 void inf_trust_free (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
+gboolean inf_trust_may_run (InfTrust *self, const char *path);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
 gboolean inf_trust_admit (InfTrust *self, const char *path);
 void inf_trust_select (InfTrust *self, const char *path);

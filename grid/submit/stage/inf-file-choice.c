@@ -8,6 +8,7 @@
 #include "grid/submit/stage/inf-job-software.h"
 #include "grid/submit/stage/inf-offer-rules.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -446,6 +447,7 @@ chooser_init (Chooser *self, InfJobSpec *spec, const char *state_dir, const GPtr
   inf_set_strv (&spec->chosen_software, inf_job_spec_may_ask (spec)
                                             ? g_strdupv (self->approvals->software)
                                             : g_new0 (char *, 1));
+  inf_file_arguments_note (spec);
   self->names = inf_input_names_new (spec, task_values);
 }
 
@@ -527,6 +529,28 @@ inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context, const char
   return choice;
 }
 
+/* Software is sent with its private and ignored files. Stops once there are too many. */
+static void
+measure_software (const char *path, InfOfferView *offer)
+{
+  struct stat info;
+
+  if (inf_project_folder_is_large (offer->n_files, 0) || lstat (path, &info) != 0)
+    return;
+  if (S_ISREG (info.st_mode))
+    {
+      offer->n_files++;
+      offer->size_bytes += (guint64)info.st_size;
+    }
+  g_autoptr (GDir) dir = S_ISDIR (info.st_mode) ? g_dir_open (path, 0, NULL) : NULL;
+  for (const char *name; dir && (name = g_dir_read_name (dir));)
+    {
+      g_autofree char *child = g_build_filename (path, name, NULL);
+
+      measure_software (child, offer);
+    }
+}
+
 /* Fills in the sizes of the offers, for the question. Reads no file's content. Blocks. */
 void
 inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec)
@@ -535,7 +559,10 @@ inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec)
     {
       InfOfferView *offer = self->offers->pdata[i];
 
-      inf_input_scan_measure (spec, offer->path, &offer->n_files, &offer->size_bytes);
+      if (offer->kind == INF_OFFER_SOFTWARE)
+        measure_software (offer->path, offer);
+      else
+        inf_input_scan_measure (spec, offer->path, &offer->n_files, &offer->size_bytes);
     }
 }
 
@@ -577,8 +604,8 @@ inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
     return refuse_unapproved (self->offers, error);
   if (self->scan->refused_match)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "cannot send '%s', because it links to a path that is not sent; change "
-                          "the pattern, or name the link's target with --input",
+                          "cannot send '%s', because it links to a path that is not sent; leave "
+                          "it out, or name the link's target with --input",
                           self->scan->refused_match);
   if (!spec->working_dir || !inf_job_spec_has_input (spec, project))
     return TRUE;

@@ -1,7 +1,9 @@
 #include "grid/submit/stage/inf-input-names.h"
 
 #include "grid/software/detect/inf-script-scan.h"
+#include "grid/submit/stage/inf-offer-rules.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -160,8 +162,7 @@ static void
 add_argument (InfInputNames *self, const char *arg, InfNaming naming, const char *source)
 {
   const char *equals = strchr (arg, '=');
-  g_auto (GStrv) words
-      = inf_script_text_split_argument (arg, inf_job_spec_get_working_dir (self->spec));
+  g_auto (GStrv) words = inf_file_arguments_split (self->spec, arg);
 
   add_name (self, arg, naming, source);
   for (char **word = words; *word; word++)
@@ -226,7 +227,9 @@ add_command (InfInputNames *self, guint command)
       if (!is_installed (spec, program))
         inf_input_names_add_script (self, program);
     }
-  if (*script == '/' && stat (script, &info) == 0)
+  /* A host could otherwise return a link to some file that only the user can read. */
+  if (*script == '/' && inf_mention_is_direct (&(InfMention){ script }, spec)
+      && stat (script, &info) == 0)
     self->ignores_modes |= !(info.st_mode & (S_IRGRP | S_IROTH));
 }
 
@@ -271,7 +274,7 @@ add_task (InfInputNames *self, const char *value, guint number)
       {
         g_autofree char *expanded = inf_array_expand (*arg, value, list ? number : 0);
 
-        if (!g_str_equal (expanded, *arg))
+        if (!g_str_equal (expanded, *arg) && !inf_file_arguments_contain (spec, *arg))
           add_argument (self, expanded, list ? INF_NAMED_IN_LIST : INF_NAMED_AS_ARGUMENT, list);
       }
 }

@@ -556,6 +556,11 @@ add_companions (Walk *walk, const char *source, GError **error)
 static gboolean
 add_matches (Walk *walk, GError **error)
 {
+  const char *list = walk->spec->each_line;
+
+  /* The hosts get its lines. */
+  if (list && !may_follow (walk, list))
+    inf_set_string (&walk->scan->refused_match, g_strdup (list));
   for (guint i = 0; g_hash_table_size (walk->matches) > 0 && i < walk->scan->task_values->len; i++)
     {
       g_autofree char *source

@@ -21,8 +21,8 @@
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
  *   those that are sent as software
  * @task_values: (nullable) (element-type utf8): the files or lines of an array
- * @refused_match: (nullable): a match of the array's pattern that was left out, because it is a
- *   link to a path that the job may not have
+ * @refused_match: (nullable): an array's list, or a match of its pattern, that is a link to a path
+ *   that the job may not have
  * @task_paths: (nullable) (array zero-terminated=1): as in #InfJobSnapshot
  *
  * The result of walking a job's inputs.

@@ -11,6 +11,7 @@
 #include "grid/submit/stage/inf-git-stub.h"
 #include "grid/submit/stage/inf-stored-output.h"
 #include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-work-tree.h"
 #include "results/inf-output-filter.h"
@@ -296,12 +297,10 @@ list_hidden_names (const InfJobSpec *spec)
     }
   for (char **argument = spec->args; *argument; argument++)
     {
-      g_autofree char *local
-          = g_canonicalize_filename (*argument, inf_job_spec_get_working_dir (spec));
       g_autofree char *word = g_strdup (*argument);
 
       /* The shell's "*" may have matched a name that a host chose, such as "a .config .csv". */
-      if (g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
+      if (inf_file_arguments_contain (spec, *argument))
         g_strcanon (word, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-./", '_');
       inf_output_filter_find_hidden_names (word, names);
     }
