@@ -15,6 +15,8 @@
  * option that answers it, because a host can make a path appear in the list. */
 
 #define MAX_PATH_COLUMNS 40
+/* A reason may have a name from a host, which must not fill the screen. */
+#define MAX_REASON_COLUMNS 100
 
 static char *
 describe_reason (const InfOfferView *offer)
@@ -31,7 +33,7 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_LINKED:
       return g_strconcat ("linked from ", link, NULL);
     case INF_OFFER_SOFTWARE:
-      return g_strdup ("software that the job uses");
+      return g_strdup ("software that the job uses, also private files");
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)
@@ -72,10 +74,11 @@ inf_job_question_list_offers (const GPtrArray *offers, gboolean is_approved)
       g_autofree char *path = show_path (offer->path);
       g_autofree char *reason = describe_reason (offer);
       g_autofree char *safe_reason = inf_text_make_safe (reason);
+      g_autofree char *short_reason = inf_text_fit (safe_reason, MAX_REASON_COLUMNS);
       g_autofree char *amount = inf_job_report_describe_files (offer->n_files, offer->size_bytes);
       int padding = (int)(n_columns - MIN (n_columns, inf_text_get_width (path)));
 
-      g_string_append_printf (text, "  %s%*s  %s: %s\n", path, padding, "", safe_reason, amount);
+      g_string_append_printf (text, "  %s%*s  %s: %s\n", path, padding, "", short_reason, amount);
     }
   return g_string_free (text, FALSE);
 }

@@ -65,7 +65,7 @@ describe_reason (const InfOfferView *offer)
       /* Translators: %s is the path of a symbolic link */
       return g_strdup_printf (_ ("Linked from “%s”"), source);
     case INF_OFFER_SOFTWARE:
-      return g_strdup (_ ("Software that the job uses"));
+      return g_strdup (_ ("Software that the job uses, also private files"));
     case INF_OFFER_NAMED:
     default:
       if (!*source)
