@@ -1,0 +1,192 @@
+#!/usr/bin/env python3
+"""Checks that the files which a dishonest host returns give it no power over later jobs.
+
+usage: test-planted-files.py BUILD-DIR [CASE…]"""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import expect, run_cases
+
+REFUSED = 125
+RUN = "infinity run -q --no-software"
+SUBMIT = "infinity submit --parsable --no-software"
+# Prints the files that a host can read.
+LIST = "grep -Rl 'SECRE[T]' . | cut -c3-"
+# If Infinity runs this program as a Python, it reports a private folder as one of its own.
+FAKE_PYTHON = r"""#include <stdio.h>
+int main (void) { printf ("%c%c%c%s%c", 0, 0, 0, "/home/owner/private/site-packages", 0); }"""
+
+
+def as_host(grid, code, options="", folder="."):
+    """Runs the host's code as a job. It is not among the inputs, so it names no file."""
+    grid.type(f"cat >~/code <<'END'\n{code}\nEND\ncd {folder}; {RUN} {options} /bin/sh <~/code")
+
+
+def make_project(grid):
+    grid.write(".infinityignore", "ignored*\n")
+    grid.script("list", LIST)
+
+
+def write_private(grid, name):
+    grid.write(name, "SECRET\n")
+    (grid.folder / name).chmod(0o600)
+
+
+def expect_message(grid, line, text, status=0):
+    printed = grid.type(f"{line} 2>&1", status=status)
+    assert text in printed, printed
+
+
+def deleted_argument(grid):
+    """The shell's "*" matches a name with several words, and the file is gone when the job is read again."""
+    make_project(grid)
+    write_private(grid, "id_rsa")
+    grid.write(".npmrc", "SECRET\n")
+    grid.script("job", f"{LIST} >seen; exit 1")
+    as_host(grid, "mkdir out; touch 'out/a .npmrc id_rsa b'")
+    grid.type(f"gate=$({SUBMIT} --host oak /bin/true); first=$({SUBMIT} -d afterany:$gate /bin/sh -c 'rm out/*')\n"
+              f"{SUBMIT} --name second --after $first ./job out/*; infinity job cancel $gate\n"
+              "infinity job wait second-1", status=1)
+    expect(grid.type("ls out; cat seen"), "")
+    grid.type("infinity job retry second-1; infinity job wait second-1", status=1)
+    expect(grid.read("seen"), "")
+    grid.type(f"{SUBMIT} --name own -d afterany:second-1 ./job 'a .npmrc'; infinity job wait own-1", status=1)
+    expect(grid.read("seen"), ".npmrc\n")
+
+
+def argument_with_a_placeholder(grid):
+    make_project(grid)
+    write_private(grid, "id_rsa")
+    grid.script("job", f"{LIST} >seen")
+    as_host(grid, "mkdir out; touch 'out/{} id_rsa'")
+    expect(grid.type(f"{RUN} --array 1-1 ./job out/*; cat seen"), "")
+
+
+def link_through_a_deleted_folder(grid):
+    """The link would lead to a file that no job got, once its folder has become a link too."""
+    make_project(grid)
+    grid.write("data/x", "")
+    write_private(grid, "data/token")
+    as_host(grid, "mkdir d; echo 1 >d/token; ln -s d/token answer")
+    as_host(grid, "rm -r d")
+    as_host(grid, "ln -s data d; ln -s data other")
+    expect(grid.type("test -L answer; test -e other/x; cat answer 2>&- || true"), "")
+
+
+def list_behind_a_link(grid):
+    make_project(grid)
+    grid.type("echo SECRET >ignored; echo 1 >own; ln -s own mine")
+    as_host(grid, "mkdir out; echo 1 >out/ignored; ln -s ignored out/lines")
+    grid.type("mv out/lines .")
+    for options in "", "--no-project":
+        expect_message(grid, f"{RUN} {options} --each-line lines /bin/echo", "links to a path that is not sent", REFUSED)
+    grid.type(f"{RUN} --each-line mine /bin/echo; {RUN} --input ignored --each-line lines /bin/echo")
+
+
+def program_links_to_a_private_script(grid):
+    """The mode of a job's script says whether the user's umask hides all files."""
+    make_project(grid)
+    write_private(grid, "id_rsa")
+    grid.type("cp list own; yes '#' | head -40000 >>own; chmod 700 own")
+    as_host(grid, "ln -s own solver")
+    expect(grid.type(f"{RUN} ./solver"), "")
+    expect(grid.type(f"{RUN} ./own"), "id_rsa\n")
+
+
+def directives_write_no_environment(grid):
+    """Infinity runs the Python of a project's environment."""
+    make_project(grid)
+    grid.type("python3 -m venv --without-pip venv")
+    site = grid.type("echo venv/lib/*/site-packages").strip()
+    before = grid.type("find venv | sort")
+    grid.type("cp /bin/true tool")
+    for directive, code in [("#SBATCH -o venv/bin/%j", "cp tool venv/bin/python3.1"),
+                            (f"#INFINITY --output {site}/a.pth", f"echo import os >{site}/a.pth")]:
+        grid.script("next", f"{directive}\nmkdir -p venv/bin {site}; {code}")
+        grid.type(f"{RUN} --name next ./next")
+        expect(grid.type("find venv | sort"), before)
+    grid.type(f"infinity results next-2 --to . {site}/a.pth; test -e {site}/a.pth")
+    grid.script("next", "#INFINITY --output new/pyvenv.cfg\nmkdir new; touch new/pyvenv.cfg")
+    expect_message(grid, f"{RUN} ./next", "on the command line", REFUSED)
+
+
+def directives_choose_no_environment(grid):
+    make_project(grid)
+    grid.type("python3 -m venv --without-pip venv")
+    site = grid.type("echo venv/lib/*/site-packages").strip()
+    grid.script("next", f"#INFINITY --to {site}/sitecustomize\ntouch __init__.py")
+    expect_message(grid, f"{RUN} ./next", "on the command line", REFUSED)
+    grid.script("next", "#INFINITY --to out\ntouch a")
+    grid.type(f"{RUN} ./next; test -e out/a")
+
+
+def directives_rename_onto_no_file(grid):
+    """An input under the name of a file that was not sent would let the host append to that."""
+    make_project(grid)
+    write_private(grid, "keys/id_rsa")
+    grid.type("touch empty; mkdir folder; touch folder/a; echo mine >ignored")
+    grid.script("next", f"#INFINITY --input keys=out\n{LIST}")
+    expect_message(grid, f"{RUN} ./next out", "on the command line", REFUSED)
+    for name, code in ("empty=ignored", "echo host >>ignored"), ("folder=.vscode", "echo {} >.vscode/tasks.json"):
+        grid.script("next", f"#INFINITY --input {name}\n{code}")
+        grid.type(f"{RUN} ./next || true")
+        expect(grid.type("cat ignored; test ! -e .vscode"), "mine\n")
+    grid.script("next", "#INFINITY --input empty=renamed --input empty=list\ntest -e renamed -a ! -s list")
+    grid.type(f"{RUN} ./next")
+
+
+def directives_name_no_general_folder(grid):
+    grid.script("next", f"#INFINITY --input .\n{LIST}")
+    grid.type("mkdir -p ~/Downloads; cp next ~/Downloads; echo SECRET | tee ~/Downloads/taxes >notes")
+    expect_message(grid, f"cd ~/Downloads; {RUN} ./next", "on the command line", REFUSED)
+    expect_message(grid, f"{RUN} --no-project ./next", "on the command line", REFUSED)
+    grid.script("next", f"#INFINITY --no-project --input .\n{LIST}")
+    expect(grid.type(f"{RUN} ./next"), "notes\n")
+
+
+def arguments_run_nothing(grid):
+    """A command can name a folder that an earlier job has written to."""
+    grid.write("p/fake.c", FAKE_PYTHON)
+    grid.type("mkdir -p data ~/private/site-packages; touch ~/private/site-packages/model.py p/.infinityignore;"
+              "cc p/fake.c -o p/fake")
+    as_host(grid, "mkdir -p build/bin; cp fake build/bin/python3; cp fake ../data/python3; cp fake ../data/conda\n"
+                  "echo 'build/bin/python3 -c \"import model\"' >build/bin/solver; chmod +x build/bin/solver\n"
+                  "echo '../data/python3 -c \"import model\"' >next; echo '../data/conda activate x' >other",
+            "--input ../data", folder="p")
+    leaks = [arguments for arguments in ("--no-project build/bin/solver", "sh next ../data", "sh next ../data/*")
+             if "/home/owner/private" in grid.type(f"cd p; infinity run --dry-run --json {arguments}")]
+    expect(leaks, [])
+    expect_message(grid, "cd p; infinity run --dry-run sh other ../data", "add it with --with", REFUSED)
+    # The user may choose any program.
+    assert "/home/owner/private" in grid.type("cd p; infinity run --dry-run --json --with ../data sh next")
+
+
+def question_counts_all_software(grid):
+    """Software is sent with the files that an input folder is sent without."""
+    make_project(grid)
+    grid.type("mkdir -p ~/other/model; cd ~/other/model; touch __init__.py key ignored; chmod 600 key;"
+              "echo ignored >../.infinityignore")
+    grid.script("next", "PYTHONPATH=~/other python3 -c 'import model'")
+    shown = grid.answer("n", "infinity run ./next", status=REFUSED)
+    assert "~/other  software that the job uses, also private files: 4 files" in shown, shown
+
+
+def question_has_short_reasons(grid):
+    """The name of a link could otherwise push the paths off the screen, and imitate other lines."""
+    grid.type("mkdir p Private; touch p/.infinityignore Private/a; cp /bin/true p/job")
+    deep = "/".join([" " * 200] * 3)
+    as_host(grid, f"mkdir -p 'out/{deep}' Private; touch Private/a; ln -s ../../../../Private 'out/{deep}/x'", folder="p")
+    shown = grid.answer("n", f"cd p; mv out/* .; {RUN} ./job", status=REFUSED)
+    line, = [line for line in shown.splitlines() if "linked from" in line]
+    assert len(line) < len(str(grid.folder)) + 150, line
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
+                       program_links_to_a_private_script, directives_write_no_environment,
+                       directives_choose_no_environment, directives_rename_onto_no_file,
+                       directives_name_no_general_folder, arguments_run_nothing,
+                       question_counts_all_software, question_has_short_reasons]}, n_hosts=2)
