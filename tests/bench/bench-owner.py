@@ -47,7 +47,7 @@ def share(programs):
 @contextlib.contextmanager
 def job(lab, program, kind):
     process = subprocess.Popen(lab.command(SUBMITTER, lab.infinity, "run", "--quiet", "--nodes", "2",
-                                           "--input", program, program, kind),
+                                           "--no-project", program, kind),
                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
     try:
         if process.stdout.readline().strip() != "busy":

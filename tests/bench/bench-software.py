@@ -162,7 +162,7 @@ def measure_repeated_run(options):
         full = cleanup.enter_context(LabGrid(options.build_dir, 3, name=f"{bare.name}-full", policy=["--offers", "lmp"]))
         for lab in bare, full:
             shutil.copy(MELT, lab.directory)
-        job = ["--nodes", "2", "--input", MELT.name, "lmp", "-in", MELT.name]
+        job = ["--nodes", "2", "--no-project", "lmp", "-in", MELT.name]
         yield compare_repeated_runs("LAMMPS", options.rounds, lambda: time_job(bare, *job),
                                     lambda: time_job(full, "--no-software", *job))
         if prefix:
@@ -178,11 +178,10 @@ def measure_short_jobs(options):
         return
     with LabGrid(options.build_dir) as full, LabGrid(options.build_dir, name=f"{full.name}-bare", bare=True) as bare, \
             LabGrid(options.baseline, name=f"{full.name}-baseline") as baseline:
-        for lab in full, bare, baseline:
-            shutil.copy(os.path.join(options.build_dir, "tests", "bench", "trivial-mpi"), lab.directory)
+        # Outside the current folder, the program brings no project with it.
+        program = os.path.join(os.path.abspath(options.build_dir), "tests", "bench", "trivial-mpi")
         for what, nodes, command in (("taskadd", [], ["taskadd", "--generate", "1000"]),
-                                     ("trivial MPI program, 4 nodes", ["--nodes", "4"],
-                                      ["--input", "trivial-mpi", "./trivial-mpi"])):
+                                     ("trivial MPI program, 4 nodes", ["--nodes", "4"], [program])):
             sides = [functools.partial(time_job, lab, *nodes, *command) for lab in (full, bare, baseline)]
             # Fill every host's cache, because the planner may choose any.
             for lab in full, bare, baseline:

@@ -80,9 +80,9 @@ def make_project(lab, name, script, sizes):
 
 
 def measure_job(lab, count, folder, *options):
-    """Runs the folder's job. Returns by how much `count()` has grown."""
+    """Runs the folder's job, whose size would otherwise need a yes. Returns by how much `count()` has grown."""
     before = count()
-    lab.on(SUBMITTER, "env", "-C", str(folder), lab.infinity, "run", *options, "./job.sh")
+    lab.on(SUBMITTER, "env", "-C", str(folder), lab.infinity, "run", "--input", ".", *options, "./job.sh")
     await_idle(lab)
     return count() - before
 
@@ -94,7 +94,7 @@ def check_counted(written_mib, input_mib):
 
 def reference(lab, _):
     folder = make_project(lab, "case", "test $(head -c 9 reference | wc -c) = 9", {"reference": REFERENCE_MIB * MIB})
-    mib = measure_job(lab, lambda: count_written_mib(lab, [HOST]), folder, "--input", "reference", "--array", f"1-{N_TASKS}")
+    mib = measure_job(lab, lambda: count_written_mib(lab, [HOST]), folder, "--array", f"1-{N_TASKS}")
     check_counted(mib, REFERENCE_MIB)
     return rows.Row(f"{N_TASKS} tasks on four slots with a {REFERENCE_MIB} MiB reference: written on the host",
                     "MiB", mib, None, None, "<= 700")
@@ -102,7 +102,7 @@ def reference(lab, _):
 
 def unchanged_input(lab, _):
     folder = make_project(lab, "case", f"test $(wc -c <data) = {UNCHANGED_MIB * MIB}", {"data": UNCHANGED_MIB * MIB})
-    first, second = (measure_job(lab, lambda: count_written_mib(lab, lab.hosts), folder, "--input", "data") for _ in range(2))
+    first, second = (measure_job(lab, lambda: count_written_mib(lab, lab.hosts), folder) for _ in range(2))
     check_counted(first, UNCHANGED_MIB)
     return rows.Row(f"a second job with an unchanged input of {UNCHANGED_MIB} MiB: written; the first job",
                     "MiB", second, first, None, "<= 100")
@@ -115,7 +115,7 @@ def own_output(lab, _):
     folder = make_project(lab, "case", f"test -e data || head -c {OUTPUT_MIB}M /dev/urandom >data", {})
     measure_job(lab, count_mib, folder)
     return rows.Row(f"a job after one that wrote {OUTPUT_MIB} MiB: sent to that host",
-                    "MiB", measure_job(lab, count_mib, folder, "--input", "data"), None, None, "<= 50")
+                    "MiB", measure_job(lab, count_mib, folder), None, None, "<= 50")
 
 
 def many_files(lab, rounds):

@@ -96,7 +96,7 @@ def drive(infinity_host, infinity, payload):
             app.await_window()
         with steps.step("shows the job of an allowed submitter"):
             lab.infinity_on("oak", "host", "set", "--submitters", "listed", "--allow", "elm")
-            lab.infinity_on("elm", "submit", "--no-requeue", "--name", "visit", "--nodes", "1", "--input", payload,
+            lab.infinity_on("elm", "submit", "--no-requeue", "--name", "visit", "--nodes", "1", "--no-project",
                             payload, "wait")
             app.wait_shows("Running 1 Job")
             app.wait_shows("visit-1")

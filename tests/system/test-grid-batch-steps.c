@@ -69,10 +69,10 @@ test_working_directory_is_searched (void)
 {
   grid_write_script (grid, "hostname", "echo local");
   grid_assert_prints (grid,
-                      "mkdir -p ../solver-lib; echo 'int value (void) { return 7; }' >lib.c\n"
+                      "mkdir -p ~/.local/lib; echo 'int value (void) { return 7; }' >lib.c\n"
                       "echo 'int value (void); int main (void) { return value () - 7; }' >main.c\n"
-                      "cc -shared -fPIC -o ../solver-lib/libvalue.so lib.c\n"
-                      "cc -o solver main.c -L../solver-lib -lvalue -Wl,-rpath,${PWD%/*}/solver-lib",
+                      "cc -shared -fPIC -o ~/.local/lib/libvalue.so lib.c\n"
+                      "cc -o solver main.c -L ~/.local/lib -lvalue -Wl,-rpath,$HOME/.local/lib",
                       "");
   assert_script ("srun solver && srun -n1 solver && mpirun solver && srun -n1 hostname\n"
                  "mpirun -n 1 --path $PWD hostname",

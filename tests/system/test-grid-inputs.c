@@ -28,7 +28,7 @@ test_queued_jobs_keep_their_files_through_a_restart (void)
   grid_write_script (grid, "copy", "cat p.txt >used");
   grid_assert_prints (grid,
                       "for t in 1 2; do echo T=$t >p.txt;"
-                      "infinity submit -q --input p.txt --to run$t ./copy >/dev/null; done",
+                      "infinity submit -q --no-project --input p.txt --to run$t ./copy >/dev/null; done",
                       "");
   grid_assert_prints (
       grid,
@@ -92,7 +92,7 @@ test_inputs_keep_their_times (void)
                       "mkdir -p d/empty; echo x | tee d/a >d/b; ln -s a d/link;"
                       "touch -d @1.000000001 show; touch -d @3.5 d/a; touch -d @3.25 d/b;"
                       "touch -hd @4 d/link; touch -d @5 d/empty; touch -d @2 d;"
-                      "infinity run -q -N 2 --input d ./show | sort | uniq -c | tr -s ' '",
+                      "infinity run -q -N 2 ./show | sort | uniq -c | tr -s ' '",
                       " 2 d 2.000000000\n 2 d/a 3.500000000\n 2 d/b 3.250000000\n"
                       " 2 d/empty 5.000000000\n 2 d/link 4.000000000\n 2 show 1.000000001\n");
 }
@@ -105,7 +105,7 @@ test_outputs_keep_their_times (void)
                      "touch -d @3.000000001 d/a; touch -d @3.25 d/b; touch -hd @4 d/link;"
                      "touch -d @5 d/empty; touch -d @2 d; touch -d @6 stamp");
   grid_assert_prints (grid,
-                      "touch stamp same; infinity run -q -i stamp -i same --to out ./make &&"
+                      "touch stamp same; infinity run -q --to out ./make &&"
                       "infinity results make-1 --archive r.tar.gz >/dev/null 2>&1 &&"
                       "tar xf r.tar.gz --warning=no-timestamp; ls out",
                       "d\nstamp\n");
@@ -121,7 +121,7 @@ test_outputs_keep_their_times (void)
     }
   grid_assert_prints (grid, "stat -c %Y out/d", "2\n");
   grid_assert_prints (
-      grid, "infinity run -q -i stamp --to . ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
+      grid, "infinity run -q ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
 }
 
 /* Both hosts have a file "data" and the same links to it. Only ash has "own". */
@@ -151,7 +151,7 @@ test_a_retry_has_the_same_inputs_and_checkpoint_times (void)
                      "mkdir state; touch -d @9.5 state/10; touch -d @9.1 state/9\n"
                      "touch -d @8 state; echo up; exec sleep 1000");
   grid_assert_prints (grid,
-                      "echo old >in; infinity submit -q -N 1 --host elm,ash --input in --to out "
+                      "echo old >in; infinity submit -q -N 1 --host elm,ash --to out "
                       "--checkpoint-files state ./solve",
                       "*");
   grid_poll_log (grid, "oak", "solve-1", "up\n");
@@ -164,15 +164,14 @@ test_a_retry_has_the_same_inputs_and_checkpoint_times (void)
 }
 
 static void
-test_skipped_inputs_are_reported (void)
+test_only_a_dry_run_lists_skipped_inputs (void)
 {
   grid_assert_prints (grid,
                       "mkdir .git; touch .git/config .env a.o a.c; echo '*.o' >.infinityignore;"
-                      "infinity run --input . /bin/ls -A1 >/tmp/sent; cat /tmp/sent",
-                      "*Skipped .env, .git/, .infinityignore, a.o (*\na.c\n");
-  grid_assert_prints (grid, "infinity submit --input . --input .env /bin/true",
-                      "*Skipped .git/, .infinityignore, a.o (*");
-  g_assert_cmpint (grid_wait (grid, "oak", "true-1"), ==, 0);
+                      "infinity run /bin/ls -A1 2>/tmp/said; grep Skipped /tmp/said",
+                      "a.c\n");
+  grid_assert_prints (grid, "infinity run --dry-run --input .env /bin/true",
+                      "*\nSKIPPED\n.git/\n.infinityignore\na.o\n\n*");
 }
 
 /* Runs on two hosts, so that one of them mounts the folder where that is possible. */
@@ -184,7 +183,7 @@ test_paths_are_the_submitters (void)
                       "mkdir 'my case' data far; echo 1 >'my case/in'; echo 2 >data/x;"
                       "echo 3 >far/y; ln -s 'my case' short; top=$PWD; cd short;"
                       "set -- ../where \"$PWD/in\" $top/far/y;"
-                      "infinity run -q -N 2 -i in -i ../data -i $top/far/y \"$@\" | uniq -c |"
+                      "infinity run -q -N 2 -i ../data -i $top/far/y \"$@\" | uniq -c |"
                       "sed \"s|$top|@|g; s|$HOME|~|; s/^ *//\"",
                       "2 @/my case ~ @/where 1 2 3\n");
   grid_assert_prints (grid, "cd /tmp; infinity run -q -N 2 /bin/sh -c 'pwd -P' | uniq", "/tmp\n");
@@ -194,7 +193,7 @@ test_paths_are_the_submitters (void)
 static void
 test_unsent_arguments_are_reported (void)
 {
-  grid_assert_prints (grid, "touch a; mkdir b; infinity run -q -i a /bin/true a --mesh=b /bin/sh",
+  grid_assert_prints (grid, "touch a; mkdir b; infinity run -q --no-project /bin/true a --mesh=b /bin/sh",
                       "Warning: 'b' is not sent to the hosts. *");
 }
 
@@ -204,10 +203,10 @@ test_the_project_folder_is_implied (void)
   grid_assert_prints (grid,
                       "mkdir build; job 'cat in >out'; mv job build/sim; echo 1 >in;"
                       "infinity run --dry-run build/sim >log; infinity run build/sim >log; cat out",
-                      "*Sends 3 files (24 B).*\n1\n");
+                      "*Sends /tmp/inputs/project (3 files, 24 B).*\n1\n");
   grid_assert_prints (grid, "echo 2 >in; infinity run -q sh build/sim; cat out", "*2\n");
-  grid_assert_prints (grid, "infinity run -q ls; infinity run -q -i in sh -c 'ls; : >x' in; ls",
-                      "in\nOutput files are in *\nbuild\nin\nlog\nout\n");
+  grid_assert_prints (grid, "infinity run -q ls; infinity run -q --no-project sh -c 'ls; : >x' in; rm x",
+                      "in\n");
   grid_assert_prints (grid,
                       "touch .netrc build/a.py; infinity run -q ls -1A .;"
                       "infinity run -q sh -c 'ls -1 build' -m build.a",
@@ -218,9 +217,12 @@ test_the_project_folder_is_implied (void)
                       "*\n-rw-*");
   grid_assert_prints (grid,
                       "cd; mkdir dir; echo 3 | tee named other >.key;"
-                      "infinity run -q sh -c 'ls -A; cp named made' if=named .key dir; cat made",
+                      "set -- sh -c 'ls -A; cp named made' if=named .key dir; infinity run -q \"$@\";"
+                      "infinity run -q --no-project \"$@\"; cat made",
+                      "*  ~/.key *  ~/dir *no terminal*\n"
                       "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
-  grid_assert_prints (grid, "cd; infinity run -q sh -c 'echo 4 >made' named; cat made",
+  /* The job would get the file if the command had its whole name. */
+  grid_assert_prints (grid, "cd; infinity run -q sh -c 'echo 4 >$0de' ma named; cat made",
                       "*To overwrite them, run: infinity results * --force\n*3\n");
   grid_assert_prints (
       grid, "mkdir ~/.app; cd ~/.app; touch named key; infinity run -q sh -c ls named", "named\n");
@@ -235,16 +237,16 @@ static void
 test_a_large_folder_needs_consent (void)
 {
   grid_assert_prints (grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
-                      "*has 2 files (101.0 MiB); *--input .*\n1\n");
+                      "*the project: 2 files, 101.0 MiB\n*--input /tmp/inputs/large-project\n*\n1\n");
   grid_assert_prints (grid, "ln -s $PWD/loop loop; infinity submit ./job; rm loop",
-                      "*cannot read input '*/loop'*");
-  grid_assert_prints (grid, "echo y | script -qec 'infinity run -q ./job' /dev/null",
-                      "*Send the current directory*ran*");
+                      "*the project: *nothing was submitted*");
+  grid_assert_prints (grid, "echo y | script -qec 'infinity run -q ./job </dev/null' /dev/null",
+                      "*Send them, now and for later jobs*ran*");
   grid_assert_prints (
       grid,
-      "echo big >.infinityignore; mkdir env; (cd env; mkdir conda-meta; touch $(seq 10000));"
+      "mkdir new; cp job new; cd new; mkdir env; (cd env; mkdir conda-meta; touch $(seq 10000));"
       "infinity run -q ./job; CONDA_PREFIX=$PWD/env infinity run --dry-run ./job",
-      "*has more than 10000 files*Sends 1 file (19 B).*");
+      "*the project: more than 10000 files*Sends */new (1 file, 19 B).*");
 }
 
 static void
@@ -331,7 +333,7 @@ add_tests (void)
   g_test_add_func ("/inputs/input-times", test_inputs_keep_their_times);
   g_test_add_func ("/inputs/output-times", test_outputs_keep_their_times);
   g_test_add_func ("/inputs/output-links", test_links_keep_their_targets);
-  g_test_add_func ("/inputs/skipped", test_skipped_inputs_are_reported);
+  g_test_add_func ("/inputs/skipped", test_only_a_dry_run_lists_skipped_inputs);
   g_test_add_func ("/inputs/paths", test_paths_are_the_submitters);
   g_test_add_func ("/inputs/unsent", test_unsent_arguments_are_reported);
   g_test_add_func ("/inputs/project", test_the_project_folder_is_implied);

@@ -38,7 +38,6 @@ def outputs_as_inputs(grid):
 def large_outputs_need_no_consent(grid):
     grid.script("grow", "[ -e out ] || truncate -s 101M out")
     grid.type(f"{RUN} ./grow; {RUN} ./grow")
-    assert "the current directory has" in grid.type(f"truncate -s 101M own; ! {RUN} ./grow 2>&1")
 
 
 run_cases({"all": [outputs_as_inputs, large_outputs_need_no_consent]}, 2)

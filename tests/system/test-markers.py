@@ -230,7 +230,7 @@ def file_of_another_task(grid):
     for folder in "run1", "run2":
         user.markers.write(f"{user.folder}/{folder}/data", bytes(MAX_UNDIVIDED_BYTES))
     user.markers.plant(f"{user.folder}/run1/.env")
-    first = user.submit()
+    first = user.submit("--input .")
     tasks = user.submit("--each 'run?/' --array 1-2%1", "job.sh {}", after=first)
     third = user.submit(after=tasks)
     last = user.submit(after=third)

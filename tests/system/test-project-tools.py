@@ -45,7 +45,7 @@ def uv(case):
     expect(case, "infinity run -n 4 uv run python scripts/sim.py", four * 4)
     expect(case, "infinity run job.sh", four * 4, "skipped 'uv sync'")
     expect(case, "infinity run sh -ec 'uv sync; uv run scripts/sim.py'", one, "skipped 'uv sync'")
-    expect(case, "cd scripts; infinity run uv run -m sim sim.py", one)
+    expect(case, "cd scripts; infinity run --input .. uv run -m sim sim.py", one)
     expect(case, "infinity run -q uv run --no-dev model", "main 17", "--no-dev is not applied")
     expect(case, "infinity run --array 1-2 uv run scripts/sim.py", one)
 
@@ -59,7 +59,7 @@ def pixi(case):
     case.write("job.sh", "#!/bin/bash -e\n#SBATCH -n 4\npixi install\nsrun pixi run -q --locked fit\n")
     result = f"17 {case.folder}/.pixi/envs/default/bin/jq\n"
     expect(case, "infinity run --input . pixi run fit", result, "fit-", "No output files")
-    expect(case, "cd scripts; infinity run -n 4 pixi run sh fit.sh", result * 4)
+    expect(case, "cd scripts; infinity run --input .. -n 4 pixi run sh fit.sh", result * 4)
     expect(case, "infinity run --array 1-2 pixi run sh scripts/fit.sh", result)
     expect(case, "infinity run job.sh", result, "skipped 'pixi install'")
 

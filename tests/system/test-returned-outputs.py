@@ -61,6 +61,17 @@ def input_folders(grid):
     expect(grid.type("ls data"), "x\n")
 
 
+def approved_folders(grid):
+    """The script names one folder, and a link leads to the other. The second run has the saved yes."""
+    make_project(grid)
+    grid.type("mkdir ~/store; echo 1 >~/store/x; ln -s ~/store p/linked")
+    grid.script("p/job", "for dir in ../data linked; do echo $1 >$dir/new$1; echo $1 >$dir/x; done")
+    expect(grid.answer("y", f"cd p; {RUN} ./job 2").count("[y/n]"), 1)
+    expect(grid.type("cat data/* ~/store/* | xargs"), "2 2 2 2\n")
+    grid.type(f"cd p; {RUN} ./job 3")
+    expect(grid.type("cat data/* ~/store/* | xargs; test -L p/linked"), "2 3 3 2 3 3\n")
+
+
 def array_in_input_folder(grid):
     make_project(grid)
     run_script(grid, "cd ../data; n=$SLURM_ARRAY_TASK_ID; echo $n >>x; echo $n >out$n; mkdir -p l; ln -s ../x l/$n",
@@ -125,5 +136,5 @@ def current_folder(grid):
     grid.type("test ! -e p/.state")
 
 
-run_cases({"all": [sibling_log, log_in_input, input_folders, array_in_input_folder, links, moved_folders,
-                   earlier_results_and_programs, current_folder]}, n_hosts=2)
+run_cases({"all": [sibling_log, log_in_input, input_folders, approved_folders, array_in_input_folder, links,
+                   moved_folders, earlier_results_and_programs, current_folder]}, n_hosts=2)

@@ -33,7 +33,8 @@ def newest_job(grid):
     grid.script("count", "seq 5; echo '@infinity progress 1'; echo 1 >out")
     for number in 1, 2:
         expect(show(grid, "submit --host elm ./count"),
-               f"Submitted count-{number} to elm, at 0.5 credits per second.\nFollow it with 'infinity job log -f'.\n")
+               f"Submitted count-{number} to elm, at 0.5 credits per second. Sends {grid.folder} (1 file, 58 B).\n"
+               "Follow it with 'infinity job log -f'.\n")
         assert f"Job count-{number} finished" in grid.type("infinity job wait 2>&1; rm out")
     shown = show(grid, "job show")
     assert re.match(r"count-2: done in .* on elm.*\nCommand:  .*count\n", shown), shown
@@ -51,7 +52,7 @@ def array_rate(grid):
     """The submitter's own slots are free, but most tasks run elsewhere."""
     grid.set_hosting("oak", True)
     printed = grid.type("infinity run --array 3-4 seq {} 2>&1")
-    assert "Running 2 tasks, each at about 0.5 credits per second.\n" in printed and "at most" not in printed, printed
+    assert "Running 2 tasks, each at about 0.5 credits per second. No input" in printed and "at most" not in printed, printed
     expect(grid.type("infinity job log --tail 1 seq-1_4"), "4\n")
     grid.set_hosting("oak", False)
 

@@ -70,7 +70,7 @@ def nothing_else_leaves_or_returns(grid):
     expect(json.loads(grid.type("infinity run --dry-run --json ./search"))["files"], ["search", "sub/job"])
     before = grid.read(".git/config")
     printed = grid.type("infinity run --name search ./search 2>&1")
-    assert not any(text in printed for text in ("Warning", "private-", ".git/")), printed
+    assert not any(text in printed for text in ("Warning", "private-", ".git/config")), printed
     expect(grid.read(".git/config"), before)
     expect(grid.type(f"git status --short; find {STATE_DIR}/results/search-1 -name .git"), "?? out\n?? search\n")
     for host in grid.hosts[1:]:

@@ -20,11 +20,11 @@ def other_projects_are_closed(grid):
     grid.type("mkdir -p other/venv/bin portable/bin")
     grid.script("hello", "for f in other/venv/bin/ls other/new/x portable/bin/infinity-sandbox new/deep/$1 $1; do\n"
                          "mkdir -p $(dirname $f); cp /bin/true $f; done")
-    assert "other/venv/bin/ls" in grid.type(f"HOME=$PWD {RUN} ./hello a 2>&1")
-    grid.type(f"infinity results rm hello-1; HOME=$PWD {RUN} ./hello b")
+    assert "other/venv/bin/ls" in grid.type(f"HOME=$PWD {RUN} --no-project ./hello a 2>&1")
+    grid.type(f"infinity results rm hello-1; HOME=$PWD {RUN} --no-project ./hello b")
     expect(list_files(grid), ["a", "b", "hello", "new/deep/a", "new/deep/b"])
     # The user's own folder has replaced the job's.
-    grid.type(f"mkdir own; rm -r a b new; mv own new; HOME=$PWD {RUN} ./hello c")
+    grid.type(f"mkdir own; rm -r a b new; mv own new; HOME=$PWD {RUN} --no-project ./hello c")
     grid.type("infinity results hello-3 --to . other/new")
     expect(list_files(grid), ["c", "hello", "other/new/x"])
 
@@ -38,8 +38,8 @@ def sent_folders_are_open(grid):
 
 def outputs_as_inputs_open_nothing(grid):
     grid.write("other/config", "known\n")
-    grid.type(f"id=$({SUBMIT} --to . sh -c 'mkdir other; echo known >other/config; sleep 1')\n"
-              f"infinity job wait $({SUBMIT} --to . --no-project --dependency afterok:$id sh -c "
+    grid.type(f"id=$({SUBMIT} --no-project sh -c 'mkdir other; echo known >other/config; sleep 1')\n"
+              f"infinity job wait $({SUBMIT} --no-project --dependency afterany:$id sh -c "
               "'mkdir other && echo evil | tee other/config other/x')")
     expect(grid.read_all("other/*"), {"other/config": "known\n"})
 
@@ -107,8 +107,9 @@ def outputs_name_no_hidden_folder(grid):
 
 
 def quiet_run_names_its_outputs(grid):
-    expect(grid.type(f"{RUN} --name quiet sh -c 'echo 1 >new' 2>&1"), f"Output files are in {STATE_DIR}/results/quiet-1\n")
-    expect(grid.type(f"{RUN} true 2>&1; {RUN} --to . touch new 2>&1"), "")
+    expect(grid.type(f"cd /; {RUN} --name quiet sh -c 'echo 1 >new' 2>&1"),
+           f"Output files are in {STATE_DIR}/results/quiet-1\n")
+    expect(grid.type(f"{RUN} true 2>&1; {RUN} touch new 2>&1; test -e new"), "")
 
 
 def cost_comes_from_the_ledger(grid):

@@ -21,6 +21,7 @@ typedef struct
   InfJobSpec *spec;
   InfSoftware *software;
   GStringChunk *strings;
+  gboolean says_yes; /* whether the user approves all software that needs it */
 } Fixture;
 
 static char *cache_dir;
@@ -81,6 +82,21 @@ set_with (Fixture *f, const char *names)
   f->spec->with = g_strsplit (expand (f, names), " ", -1);
 }
 
+static void
+approve (Fixture *f)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (char **path = f->spec->chosen_software; path && *path; path++)
+    {
+      if (g_strv_contains ((const char *const *)f->software->unapproved, *path))
+        g_error ("the user is asked about %s again", *path);
+      g_strv_builder_add (builder, *path);
+    }
+  g_strv_builder_addv (builder, (const char **)f->software->unapproved);
+  inf_set_strv (&f->spec->chosen_software, g_strv_builder_end (builder));
+}
+
 static GError *
 try_to_find (Fixture *f, const char *program, InfCopy *progress)
 {
@@ -93,7 +109,10 @@ try_to_find (Fixture *f, const char *program, InfCopy *progress)
   inf_record_unref (f->software);
   f->software = inf_software_finder_find (finder, f->spec, programs, NULL, progress, &error);
   g_assert_true (!f->software != !error);
-  return error;
+  if (error || !f->says_yes || !f->software->unapproved[0])
+    return error;
+  approve (f);
+  return try_to_find (f, program, progress);
 }
 
 static void
@@ -123,6 +142,22 @@ assert_sent (Fixture *f, const char *paths)
   for (char **path = each; *path; path++)
     if (!inf_manifest_resolve (f->software->manifest, *path + (**path == '!')) != (**path == '!'))
       g_error ("expected %s", *path);
+}
+
+/* Checks the files that scripts name, about which the user may be asked. */
+static void
+assert_named (Fixture *f, const char *paths)
+{
+  g_auto (GStrv) each = g_strsplit (expand (f, paths), " ", -1);
+
+  for (char **path = each; *path; path++)
+    {
+      gboolean is_expected = **path != '!';
+      const char *name = is_expected ? *path : *path + 1;
+
+      if (g_strv_contains ((const char *const *)f->software->named_files, name) != is_expected)
+        g_error ("expected %s", *path);
+    }
 }
 
 static void
@@ -248,6 +283,7 @@ test_hydra_launches_only_mpich (Fixture *f, gconstpointer data)
   assert_sent (f, "@/bin/hydra_pmi_proxy");
   set_variable (f, "PATH", "/usr/bin");
   f->spec->is_script = TRUE;
+  f->says_yes = TRUE;
   inf_set_string (&f->spec->program, g_strdup (expand (f, "@/job.sh")));
   find (f, "@/job.sh");
   g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/bin/mpiexec.hydra"));
@@ -344,7 +380,7 @@ test_with (Fixture *f, gconstpointer data)
 }
 
 static void
-test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
+test_lists_unsent_scripts (Fixture *f, gconstpointer data)
 {
   shell (f, "cd home; touch settings.sh named.sh; "
             "printf '#!/bin/sh\\n. ~/settings.sh; . ~/named.sh; . ~/absent.sh' >work/job; "
@@ -352,8 +388,7 @@ test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
   set_with (f, "@/home/named.sh");
   find (f, "@/home/work/job");
   assert_sent (f, "!@/home/settings.sh");
-  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
-  g_assert_nonnull (strstr (f->software->warnings[0], "/home/settings.sh', which is not sent"));
+  assert_named (f, "@/home/settings.sh");
 }
 
 /* Returns: the path of the script */
@@ -386,8 +421,10 @@ test_words_select_environments (Fixture *f, gconstpointer data)
 
   shell (f, "for e in home/env home/work/.venv; do mkdir -p $e/bin $e/lib; "
             "touch $e/pyvenv.cfg $e/notes; cp /bin/true $e/bin/tool; done");
+  f->says_yes = TRUE;
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
+      g_clear_pointer (&f->spec->chosen_software, g_strfreev);
       find (f, write_job (f, cases[i][0]));
       assert_sent (f, cases[i][1]);
     }
@@ -400,8 +437,9 @@ test_uv (Fixture *f, gconstpointer data)
             "echo [tool.uv.workspace] >pyproject.toml; echo [project] >work/pyproject.toml; "
             "touch uv.lock; echo '# /// script' >work/inline.py");
   set_variable (f, "PATH", "@/bin:/usr/bin");
+  f->says_yes = TRUE;
   assert_fails (f, write_job (f, "uv run a.py $X"), INF_ERROR_NOT_FOUND, "run 'uv sync' first");
-  shell (f, "mkdir home/.venv; touch home/.venv/pyvenv.cfg");
+  shell (f, "mkdir -p home/.venv/bin; touch home/.venv/pyvenv.cfg");
   find (f, write_job (f, "uv sync; srun uv -q run --frozen true --with x"));
   assert_sent (f, "@/home/.venv/pyvenv.cfg @/home/pyproject.toml @/home/uv.lock !@/home/secret");
   g_assert_null (f->software->warnings[0]);
@@ -429,7 +467,7 @@ test_pixi (Fixture *f, gconstpointer data)
 }
 
 static void
-test_warns_about_unsent_data (Fixture *f, gconstpointer data)
+test_lists_unsent_data (Fixture *f, gconstpointer data)
 {
   shell (f,
          "cd home; mkdir data; touch mesh; printf '#!/bin/sh\\n"
@@ -437,9 +475,7 @@ test_warns_about_unsent_data (Fixture *f, gconstpointer data)
   f->spec->is_script = TRUE;
   find (f, "@/home/work/job");
   assert_sent (f, "!@/home/data !@/home/mesh");
-  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 2);
-  g_assert_nonnull (strstr (f->software->warnings[0], "/home/data', which is not sent"));
-  g_assert_nonnull (strstr (f->software->warnings[1], "/home/mesh', which is not sent"));
+  assert_named (f, "@/home/data @/home/mesh !@/home/absent !@/home/secret");
 }
 
 static void
@@ -654,8 +690,7 @@ test_named_files_bring_their_packages (Fixture *f, gconstpointer data)
   f->spec->is_script = TRUE;
   find (f, "@/job");
   assert_sent (f, "@/p/a2 @/p/b @/p/c @/p/d @/p/e !@/p/f !@/p/unowned !@/home");
-  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
-  g_assert_nonnull (strstr (f->software->warnings[0], "/home/secret', which is not sent"));
+  assert_named (f, "@/home/secret");
   f->spec->is_script = FALSE;
   find (f, "/bin/true");
   assert_sent (f, "@/p/a2 @/p/c !@/p/d");
@@ -712,6 +747,7 @@ test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
             "printf 'X = @/home/x\\nCFLAGS = -I$(X)/include -I@/home `pkg-config --cflags zlib`\\n"
             "a: src/a.c\\n\\t$(CC) $< -L$(X)/lib -lx\\n' >Makefile");
   inf_job_spec_add_input (f->spec, ".", f->spec->working_dir);
+  f->says_yes = TRUE;
   find (f, "/usr/bin/make");
   assert_sent (f, "/usr/bin/cc /usr/bin/ld /usr/include/stdio.h /usr/include/zstd.h "
                   "/usr/include/zlib.h @/home/x/include/x.h @/home/x/lib/libx.a "
@@ -739,6 +775,9 @@ test_script_sets_the_library_path (Fixture *f, gconstpointer data)
   shell (
       f,
       "printf '#!/bin/sh\\nexport LD_LIBRARY_PATH=~/x:$LD_LIBRARY_PATH; @/a' >job; chmod +x job");
+  find (f, "@/job");
+  assert_sent (f, "!@/home/x/libf.so");
+  f->says_yes = TRUE;
   find (f, "@/job");
   assert_sent (f, "@/home/x/libf.so");
   g_assert_null (f->software->warnings[0]);
@@ -843,8 +882,8 @@ main (int argc, char **argv)
     { "/software-finder/with", test_with },
     { "/software-finder/sends-overriding-libraries", test_sends_overriding_libraries },
     { "/software-finder/sends-overriding-modules", test_sends_overriding_modules },
-    { "/software-finder/warns-about-unsent-scripts", test_warns_about_unsent_scripts },
-    { "/software-finder/warns-about-unsent-data", test_warns_about_unsent_data },
+    { "/software-finder/lists-unsent-scripts", test_lists_unsent_scripts },
+    { "/software-finder/lists-unsent-data", test_lists_unsent_data },
     { "/software-finder/sends-locale-and-zone", test_sends_locale_and_zone },
     { "/software-finder/warns-about-overriding-commands", test_warns_about_overriding_commands },
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
