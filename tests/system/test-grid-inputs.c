@@ -26,10 +26,11 @@ test_queued_jobs_keep_their_files_through_a_restart (void)
 {
   set_hosting (FALSE);
   grid_write_script (grid, "copy", "cat p.txt >used");
-  grid_assert_prints (grid,
-                      "for t in 1 2; do echo T=$t >p.txt;"
-                      "infinity submit -q --no-project --input p.txt --to run$t ./copy >/dev/null; done",
-                      "");
+  grid_assert_prints (
+      grid,
+      "for t in 1 2; do echo T=$t >p.txt;"
+      "infinity submit -q --no-project --input p.txt --to run$t ./copy >/dev/null; done",
+      "");
   grid_assert_prints (
       grid,
       "infinity web address --plain all >/dev/null 2>&1; echo T=3 >p.txt;"
@@ -120,8 +121,7 @@ test_outputs_keep_their_times (void)
                           "6.000000000\n");
     }
   grid_assert_prints (grid, "stat -c %Y out/d", "2\n");
-  grid_assert_prints (
-      grid, "infinity run -q ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
+  grid_assert_prints (grid, "infinity run -q ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
 }
 
 /* Both hosts have a file "data" and the same links to it. Only ash has "own". */
@@ -193,7 +193,8 @@ test_paths_are_the_submitters (void)
 static void
 test_unsent_arguments_are_reported (void)
 {
-  grid_assert_prints (grid, "touch a; mkdir b; infinity run -q --no-project /bin/true a --mesh=b /bin/sh",
+  grid_assert_prints (grid,
+                      "touch a; mkdir b; infinity run -q --no-project /bin/true a --mesh=b /bin/sh",
                       "Warning: 'b' is not sent to the hosts. *");
 }
 
@@ -205,8 +206,8 @@ test_the_project_folder_is_implied (void)
                       "infinity run --dry-run build/sim >log; infinity run build/sim >log; cat out",
                       "*Sends /tmp/inputs/project (3 files, 24 B).*\n1\n");
   grid_assert_prints (grid, "echo 2 >in; infinity run -q sh build/sim; cat out", "*2\n");
-  grid_assert_prints (grid, "infinity run -q ls; infinity run -q --no-project sh -c 'ls; : >x' in; rm x",
-                      "in\n");
+  grid_assert_prints (
+      grid, "infinity run -q ls; infinity run -q --no-project sh -c 'ls; : >x' in; rm x", "in\n");
   grid_assert_prints (grid,
                       "touch .netrc build/a.py; infinity run -q ls -1A .;"
                       "infinity run -q sh -c 'ls -1 build' -m build.a",
@@ -215,12 +216,13 @@ test_the_project_folder_is_implied (void)
                       "cd; echo 'mkdir bin; cp /bin/true bin/x' >plant; infinity run -q sh plant;"
                       "stat -c %A bin/x; rm -r bin",
                       "*\n-rw-*");
-  grid_assert_prints (grid,
-                      "cd; mkdir dir; echo 3 | tee named other >.key;"
-                      "set -- sh -c 'ls -A; cp named made' if=named .key dir; infinity run -q \"$@\";"
-                      "infinity run -q --no-project \"$@\"; cat made",
-                      "*  ~/.key *  ~/dir *no terminal*\n"
-                      "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
+  grid_assert_prints (
+      grid,
+      "cd; mkdir dir; echo 3 | tee named other >.key;"
+      "set -- sh -c 'ls -A; cp named made' if=named .key dir; infinity run -q \"$@\";"
+      "infinity run -q --no-project \"$@\"; cat made",
+      "*  ~/.key *  ~/dir *no terminal*\n"
+      "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
   /* The job would get the file if the command had its whole name. */
   grid_assert_prints (grid, "cd; infinity run -q sh -c 'echo 4 >$0de' ma named; cat made",
                       "*To overwrite them, run: infinity results * --force\n*3\n");
@@ -236,8 +238,9 @@ test_the_project_folder_is_implied (void)
 static void
 test_a_large_folder_needs_consent (void)
 {
-  grid_assert_prints (grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
-                      "*the project: 2 files, 101.0 MiB\n*--input /tmp/inputs/large-project\n*\n1\n");
+  grid_assert_prints (
+      grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
+      "*the project: 2 files, 101.0 MiB\n*--input /tmp/inputs/large-project\n*\n1\n");
   grid_assert_prints (grid, "ln -s $PWD/loop loop; infinity submit ./job; rm loop",
                       "*the project: *nothing was submitted*");
   grid_assert_prints (grid, "echo y | script -qec 'infinity run -q ./job </dev/null' /dev/null",

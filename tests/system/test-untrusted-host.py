@@ -38,9 +38,10 @@ def sent_folders_are_open(grid):
 
 def outputs_as_inputs_open_nothing(grid):
     grid.write("other/config", "known\n")
-    grid.type(f"id=$({SUBMIT} --no-project sh -c 'mkdir other; echo known >other/config; sleep 1')\n"
-              f"infinity job wait $({SUBMIT} --no-project --dependency afterany:$id sh -c "
-              "'mkdir other && echo evil | tee other/config other/x')")
+    grid.script("guess", "mkdir other; echo known >other/config")
+    grid.script("attack", "mkdir other && echo evil | tee other/config other/x")
+    first = grid.type(f"{SUBMIT} --no-project ./guess").strip()
+    grid.type(f"infinity job wait $({SUBMIT} --no-project --dependency afterany:{first} ./attack)")
     expect(grid.read_all("other/*"), {"other/config": "known\n"})
 
 
