@@ -344,6 +344,15 @@ inf_trust_list_users_variables (const InfJobSpec *spec)
   return env;
 }
 
+/* Returns: (transfer full): the absolute path of an item of a search path. R expands "~" itself */
+static char *
+locate_item (const InfTrust *self, const InfJobSpec *spec, const char *item)
+{
+  if (g_str_has_prefix (item, "~/"))
+    return g_build_filename (self->places->home_path, item + strlen ("~/"), NULL);
+  return g_canonicalize_filename (item, inf_job_spec_get_working_dir (spec));
+}
+
 static void
 select_variables (InfTrust *self, const InfJobSpec *spec, char **env)
 {
@@ -357,8 +366,7 @@ select_variables (InfTrust *self, const InfJobSpec *spec, char **env)
       g_auto (GStrv) items = g_strsplit (equals + 1, ":", -1);
       for (char **item = items; *item; item++)
         {
-          g_autofree char *path
-              = g_canonicalize_filename (*item, inf_job_spec_get_working_dir (spec));
+          g_autofree char *path = locate_item (self, spec, *item);
 
           if (strchr (*item, '/'))
             inf_trust_select (self, path);
