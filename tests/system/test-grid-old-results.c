@@ -7,15 +7,16 @@
 
 static Grid *grid;
 
-/* Starts a job that writes @size to a file, and waits for finish_jobs(). */
+/* Starts a job that writes @size to a file, and waits for finish_jobs(). Each job has its own file,
+ * because an earlier job's would become its input. */
 static void
 start_job (const char *name, const char *submitter, const char *size)
 {
   g_autofree char *job = grid_submit (grid, submitter, "--name", name, "--host", "elm",
                                       "--no-software", "--retries", "0", "/bin/sh", "-c",
-                                      "head -c $0 /dev/urandom >data; touch gate; echo waiting; "
+                                      "head -c $0 /dev/urandom >$1.out; touch gate; echo waiting; "
                                       "while test -e gate; do sleep 0.1; done",
-                                      size, NULL);
+                                      size, name, NULL);
 
   grid_poll_log (grid, submitter, job, "waiting\n");
   grid_assert_prints_on (
