@@ -89,6 +89,9 @@ static const struct
   /* A job that uses one of the tool's Python modules gets its commands. */
   [INF_TOOL_MODULES] = { "Modules" },
   [INF_TOOL_COMMANDS] = { "Commands" },
+  /* R functions that compile the file in their first argument, and the command lines they need. */
+  [INF_TOOL_R_COMPILERS] = { "RCompilers" },
+  [INF_TOOL_R_BUILD_COMMANDS] = { "RBuildCommands" },
   /* Python modules that run the script or module in their arguments. */
   [INF_TOOL_RUNNERS] = { "Runners" },
   /* `COMMAND NAME` runs COMMAND-NAME, which imports the modules and runs notebooks. */

@@ -1,12 +1,14 @@
 #include "grid/software/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 
 /* Finds the packages that R code loads, and their dependencies. The search path is described under
  * ".libPaths" in R's reference manual. */
 
-#define SOURCE_MARKER '<' /* starts an item that is a file for source(), and not a package */
+#define SOURCE_MARKER '<'  /* starts an item that is a file for source(), and not a package */
+#define COMPILE_MARKER '!' /* starts an item that is compiled; the file's name may be empty */
 #define MAX_DEPTH 32
 
 typedef struct
@@ -21,14 +23,17 @@ typedef struct
 static void
 parse_code (const char *text, GPtrArray *items)
 {
+  g_autofree char *compilers = g_strjoinv ("|", (char **)inf_tools_get (INF_TOOL_R_COMPILERS));
   /* The first two alternatives skip comments, and strings that may contain "#". */
-  g_autoptr (GRegex) regex = g_regex_new (
+  g_autofree char *pattern = g_strdup_printf (
       "#.*|\"[^\"\\n]*+\"|'[^'\\n]*+'"
       "|(?<![\\w.])(?:(?:library|require|requireNamespace|loadNamespace)\\s*+\\(\\s*+"
       "(?:package\\s*+=\\s*+)?[\"']?([A-Za-z][\\w.]*+)"
       "|([A-Za-z][\\w.]*+)::"
-      "|source\\s*+\\(\\s*+[\"']([^\"'\\n]++))",
-      G_REGEX_RAW, 0, NULL);
+      "|source\\s*+\\(\\s*+[\"']([^\"'\\n]++)"
+      "|(?:%s)\\s*+\\(\\s*+(?=[\"']?([^\"'\\n]*+)))",
+      compilers);
+  g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
 
   for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
@@ -37,11 +42,24 @@ parse_code (const char *text, GPtrArray *items)
       int group = g_match_info_get_match_count (match) - 1;
       g_autofree char *name = g_match_info_fetch (match, group);
 
-      if (group == 3)
+      if (group == 4)
+        g_ptr_array_add (items, g_strdup_printf ("%c%s", COMPILE_MARKER, name));
+      else if (group == 3)
         g_ptr_array_add (items, g_strdup_printf ("%c%s", SOURCE_MARKER, name));
       else if (group > 0)
         g_ptr_array_add (items, g_steal_pointer (&name));
     }
+}
+
+/* Lists the packages in attributes of C++ code, such as "// [[NAME::depends(a, b)]]". */
+static void
+parse_attributes (const char *text, GPtrArray *items)
+{
+  g_autoptr (GPtrArray) lists = g_ptr_array_new_with_free_func (g_free);
+
+  inf_source_list_matches ("\\[\\[\\w++::depends\\(([^)\\n]++)", text, NULL, lists);
+  for (guint i = 0; i < lists->len; i++)
+    inf_source_list_matches ("([A-Za-z][\\w.]*+)", lists->pdata[i], NULL, items);
 }
 
 /* Returns: (transfer full): the value of a field in a DESCRIPTION file, or "" */
@@ -181,6 +199,22 @@ scan_file (R *r, const char *name)
     }
 }
 
+/* Adds the build tools, and the packages whose headers the file @name uses. */
+static void
+scan_compiled_file (R *r, const char *name)
+{
+  static const char *const no_args[] = { NULL };
+  g_autofree char *path = g_canonicalize_filename (name, r->context->dir);
+
+  if (!inf_scan_visit (r->scan, "R compiler", path))
+    return;
+  for (const char *const *line = inf_tools_get (INF_TOOL_R_BUILD_COMMANDS); *line; line++)
+    inf_scan_split_command (r->scan, r->context, *line, NULL, no_args);
+
+  g_auto (GStrv) packages = inf_scan_parse (r->scan, path, parse_attributes);
+  scan_items (r, packages);
+}
+
 static void
 scan_items (R *r, char **items)
 {
@@ -190,6 +224,8 @@ scan_items (R *r, char **items)
   for (; *items && inf_scan_step (r->scan); items++)
     if (**items == SOURCE_MARKER)
       scan_file (r, *items + 1);
+    else if (**items == COMPILE_MARKER)
+      scan_compiled_file (r, *items + 1);
     else
       scan_package (r, *items);
   r->depth--;

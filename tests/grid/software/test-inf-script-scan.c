@@ -340,6 +340,15 @@ test_r (void)
   assert_scan ("opt/bin/R -f fit.R", NULL, expected);
   assert_scan ("opt/bin/Rscript -e 'require(b); c.d:::f'", NULL, expected);
   assert_scan ("opt/bin/Rscript fit.R", "R_LIBS_USER=~/elsewhere", "");
+
+  put ("opt/bin/g++", ELF);
+  put ("opt/bin/make", ELF);
+  put ("work/build.R", "Rcpp::sourceCpp(\"fit.cpp\")\n");
+  put ("work/fit.cpp", "// [[Rcpp::depends(a, c.d)]]\nunused::f ();\n");
+  g_autofree char *with_tools = g_strconcat (expected, " g++ make", NULL);
+  assert_scan ("opt/bin/Rscript build.R", NULL, with_tools);
+  assert_scan ("opt/bin/Rscript -e 'cppFunction(code)'", NULL, "g++ make");
+  assert_scan ("opt/bin/Rscript -e '# sourceCpp(name)'", NULL, "");
 }
 
 static void
