@@ -45,7 +45,7 @@ typedef struct
   GHashTable *options;        /* name -> value, or "" */
   const char *const *command; /* the words after the options */
   char *root;                 /* NULL outside a project */
-  char *manifest;             /* its text; NULL if a job wrote it */
+  char *manifest;             /* its text; NULL if it cannot be read */
 } Call;
 
 static void
@@ -280,8 +280,8 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
     scan_call (&call);
   else
     inf_scan_refuse (scan, text,
-                     "the manifest in '%s' is unreadable, or a job wrote it; check it, and edit it "
-                     "to make it yours",
+                     "the manifest in '%s' is unreadable, or outside the job's folders; submit the "
+                     "job from there, or add that folder with --input",
                      call.root);
   inf_scan_context_clear (&call.context);
   g_free (call.root);
