@@ -6,7 +6,6 @@
 #include "cli/job/inf-job-preview.h"
 #include "cli/job/inf-job-report.h"
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
 #include <string.h>

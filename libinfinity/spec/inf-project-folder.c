@@ -87,8 +87,7 @@ find_project (const char *dir)
   return g_strdup (dir);
 }
 
-/* Returns: whether the working directory looks like a project, or the job uses a file of @project
- */
+/* Returns: whether the working directory looks like a project, or the job uses @project */
 static gboolean
 is_used (const InfJobSpec *spec, const char *project)
 {

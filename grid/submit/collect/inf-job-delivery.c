@@ -2,18 +2,15 @@
 
 #include "results/inf-result-notice.h"
 
+#include <string.h>
+
 #define MAX_PENDING 100
 
 /* Returns: whether no component of the output's @path is hidden */
 gboolean
 inf_job_delivery_is_visible (const char *path)
 {
-  g_auto (GStrv) names = g_strsplit (path, "/", -1);
-
-  for (char **name = names; *name; name++)
-    if (**name == '.' && !g_str_equal (*name, ".."))
-      return FALSE;
-  return TRUE;
+  return *path != '.' && !strstr (path, "/.");
 }
 
 /* Returns: (transfer full): the outputs with a note from @first to @last, in the form of

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/inf-job-context.h"
+#include "grid/submit/stage/inf-input-check.h"
 #include "grid/submit/stage/inf-input-scan.h"
 
 /**

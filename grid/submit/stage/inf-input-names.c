@@ -102,8 +102,7 @@ raise_naming (GHashTable *table, const char *path, InfNaming naming, InfNaming p
     }
 }
 
-/* Adds the canonical local @path, unless it is missing or contains the working directory's files.
- */
+/* Adds the canonical local @path, unless it is missing. */
 void
 inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming,
                          const char *source)

@@ -2,7 +2,6 @@
 
 #include "common/inf-copy.h"
 #include "grid/software/inf-manifest.h"
-#include "grid/submit/stage/inf-input-check.h"
 #include "grid/submit/stage/inf-input-names.h"
 #include "libinfinity/spec/inf-file-list.h"
 
