@@ -4,7 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
 /* Does not follow @name if it is a link. Sets errno on failure. */
 DIR *
@@ -36,6 +38,15 @@ inf_dir_has_entry (const char *dir, const char *name)
   return g_file_test (path, G_FILE_TEST_EXISTS);
 }
 
+static gboolean
+is_on_overlay (int dir_fd, const char *path)
+{
+  inf_autofd int fd = openat (dir_fd, *path ? path : ".", O_PATH | O_CLOEXEC);
+  struct statfs info;
+
+  return fd >= 0 && fstatfs (fd, &info) == 0 && info.f_type == OVERLAYFS_SUPER_MAGIC;
+}
+
 /**
  * inf_dir_identify:
  * @dir_fd: where a relative @path starts, or `AT_FDCWD`
@@ -57,6 +68,9 @@ inf_dir_identify (int dir_fd, const char *path)
     return NULL;
   if (!(info.stx_mask & STATX_BTIME))
     return g_strdup ("unknown");
+  /* In a container, the first write to a directory of the image gives it a new birth time. */
+  if (is_on_overlay (dir_fd, path))
+    return g_strdup_printf ("%llu", (unsigned long long)info.stx_ino);
   return g_strdup_printf ("%llu-%lld.%09u", (unsigned long long)info.stx_ino,
                           (long long)info.stx_btime.tv_sec, info.stx_btime.tv_nsec);
 }

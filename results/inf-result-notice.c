@@ -406,7 +406,7 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
         continue;
       g_autofree char *heading
           = note == INF_EXPORT_REPLACED
-                ? g_strdup_printf ("The job replaced %u file%s in %s", paths->len,
+                ? g_strdup_printf ("The job changed %u file%s in %s", paths->len,
                                    paths->len == 1 ? "" : "s", report->directory)
                 : g_strdup_printf ("%s %s", headings[note], report->directory);
       add_list (notice, heading, paths, "");

@@ -988,6 +988,20 @@ open_job_folder (Export *export, const InfResultFolder *folder)
     export->real_directory = inf_path_resolve (folder->path);
 }
 
+/* Returns: (transfer full) (nullable): the project, if @path is its subfolder where the job started
+ */
+static char *
+find_project_above (const InfResultManifest *manifest, const char *path)
+{
+  const InfResultFolder *project = inf_result_folders_get_project (manifest->folders);
+  g_autofree char *suffix = g_strconcat ("/", manifest->start_folder, NULL);
+
+  if (!project || !manifest->start_folder || !g_str_has_suffix (path, suffix))
+    return NULL;
+  g_autofree char *top = g_strndup (path, strlen (path) - strlen (suffix));
+  return inf_result_folder_is_at (project, top) ? g_steal_pointer (&top) : NULL;
+}
+
 /* @is_automatic: whether the directory was chosen at submission, rather than now */
 static gboolean
 open_chosen_directory (Export *export, gboolean is_automatic, GError **error)
@@ -1003,6 +1017,21 @@ open_chosen_directory (Export *export, gboolean is_automatic, GError **error)
       report->is_project = TRUE;
       open_job_folder (export, project);
       return TRUE;
+    }
+  /* A destination in the project must not be created in a folder that has taken its name. */
+  if (is_automatic && project && inf_path_is_within (path, project->path))
+    {
+      inf_autofd int project_fd = inf_result_folder_open (project, &export->error);
+
+      if (project_fd < 0)
+        return TRUE;
+    }
+  /* "--to ." means the project there, as it does at submission. */
+  g_autofree char *top = find_project_above (export->manifest, path);
+  if (top)
+    {
+      inf_set_string (&path, g_strdup (top));
+      inf_set_string (&report->directory, g_strdup (top));
     }
   if (g_mkdir_with_parents (parent, 0777) == 0)
     {

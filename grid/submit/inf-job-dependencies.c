@@ -1,11 +1,14 @@
 #include "grid/submit/inf-job-dependencies.h"
 
+#include "common/inf-fd.h"
 #include "grid/submit/collect/inf-job-delivery.h"
 #include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
+#include <fcntl.h>
 #include <string.h>
 
 /* Holds a job until the jobs in its spec's `after` have ended. It then reads their outputs from
@@ -336,14 +339,53 @@ has_visible_output (const InfResultManifest *result)
   return FALSE;
 }
 
+/* Returns whether the job @spec gets the local @path of @output, but with other content. */
+static gboolean
+is_stale (const InfJobSpec *spec, const InfTreeEntry *output, const char *path)
+{
+  g_autofree char *folder = g_path_get_dirname (path);
+  g_autofree char *name = g_path_get_basename (path);
+
+  if (*name == '.' || !inf_job_spec_sends_path (spec, path))
+    return FALSE;
+  inf_autofd int folder_fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const InfTreeEntry expected = { .path = name, .object = output->object };
+  return inf_result_file_check (folder_fd, &expected, NULL) != INF_RESULT_VERIFIED;
+}
+
+/* Jobs often write to places that nobody reads, so an output outside their folders counts only if
+ * the job @spec would get that place. */
+static gboolean
+check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
+                       const InfJobSpec *spec, GError **error)
+{
+  const char *to = earlier->spec->to;
+  gboolean went_to_folders = to && inf_result_folders_is_project_path (result->folders, to);
+
+  for (guint i = 0; i < result->outputs->len; i++)
+    {
+      const InfTreeEntry *output = inf_tree_get (result->outputs, i);
+
+      if (output->kind != INF_ENTRY_FILE || !inf_job_path_is_outside (output->path))
+        continue;
+      if (went_to_folders && inf_result_folders_contain (result->folders, output->path))
+        continue;
+      const char *path = output->path + strlen (INF_JOB_FOLDER_OUTSIDE);
+      if (is_stale (spec, output, path))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "job %s wrote '%s', which stayed in its result; copy it from there, "
+                              "or give that job the folder with --input",
+                              earlier->name, path);
+    }
+  return TRUE;
+}
+
 static gboolean
 check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results, GError **error)
 {
   gboolean is_elsewhere = misses_destination (spec, earlier);
-
-  if (!is_elsewhere && !earlier->delivery.has_lost_outputs)
-    return TRUE;
   g_autoptr (InfResultManifest) result = inf_results_load (results, earlier->name, NULL);
+
   /* The user has removed the result, and so has no use for it. */
   if (!result)
     return TRUE;
@@ -357,6 +399,8 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results
                               "it, submit this job again with afterany",
                               file->path, earlier->name);
     }
+  if (!check_outside_outputs (earlier, result, spec, error))
+    return FALSE;
   if (!is_elsewhere || !has_visible_output (result))
     return TRUE;
   if (!inf_held_spec_reads_later (spec))

@@ -211,7 +211,20 @@ def replaced_project(grid):
     expect(grid.read_all("*/seen"), {})
 
 
+def output_beside_an_input(grid):
+    """The first job gets only one file of the folder, so its output there stays in the result."""
+    grid.type("mkdir p data; echo new >data/raw")
+    first = grid.type(f"cd p; {SUBMIT} --name prepare /bin/cp ../data/raw ../data/clean").strip()
+    wait(grid, first)
+    grid.type("echo old >data/clean")
+    grid.type(f"cd p; {SUBMIT} --name stale -d afterok:{first} /bin/cp ../data/clean seen")
+    await_refusal(grid, "stale-1", "stayed in its result")
+    grid.type(f"cp {STATE_DIR}/results/prepare-1/outside-workdir$PWD/data/clean data; infinity job retry stale-1")
+    wait(grid, "stale-1")
+    expect(grid.read("p/seen"), "new\n")
+
+
 if __name__ == "__main__":
     run_cases({"all": [generated_tasks, explicit_limit, build_then_run, own_program_is_not_run_stale, future_input,
                        inputs_are_not_copied_early, saved_script, withheld_outputs, outputs_elsewhere, outputs_nowhere,
-                       ignored_table, build_then_run_twice, replaced_project]}, n_hosts=2)
+                       ignored_table, build_then_run_twice, replaced_project, output_beside_an_input]}, n_hosts=2)

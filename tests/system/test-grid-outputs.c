@@ -55,7 +55,7 @@ test_second_run (void)
       grid,
       "job 'mkdir -p __pycache__; echo $$ $(date +%N) | tee __pycache__/a.pyc >b.pyc\n"
       "echo step >>state; echo same >same'; echo start >state\n"
-      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'replaced 1 file in .*: state'\n"
+      "infinity run -q -i . --to . ./job 2>&1 | grep -c 'changed 1 file in .*: state'\n"
       "infinity run -q --name second -i . --to . ./job >/tmp/second.log 2>&1; echo $?\n"
       "grep -c replaced /tmp/second.log; cat state; echo\n"
       "cat $INFINITY_HOME/results/second-1/replaced-inputs/state",
@@ -76,7 +76,7 @@ test_conflicts (void)
       "eval \"$(sed -n 's/.*: my sum. .* To overwrite them, run: //p' log)\" 2>/dev/null\n"
       "echo $?; cat 'my sum'; infinity job show sums | grep -c 'not delivered\\|Error'\n"
       "infinity job wait -q sums; echo $?; warnings",
-      "125\nmine\nnew\nnew\n1\n1\n125\n0\nnew\n0\nThe job replaced 1 file *: my sum. *\n0\n0\n");
+      "125\nmine\nnew\nnew\n1\n1\n125\n0\nnew\n0\nThe job changed 1 file *: my sum. *\n0\n0\n");
 }
 
 /* The hosts are stopped until all jobs have their inputs. */

@@ -46,7 +46,7 @@ def input_folders(grid):
     printed = run_script(grid, "echo 2 | tee ../data/x ../data/new ../data/a.py ../one/file ../one/beside",
                          "-q --name writer -i ../data -i ../one/file")
     expect(grid.type("cat data/x data/new one/file; ls data one"), "2\n2\n2\ndata:\nnew\nx\n\none:\nfile\n")
-    backups = re.search(r"replaced 2 files .*old versions are in (.*)", printed)[1]
+    backups = re.search(r"changed 2 files .*old versions are in (.*)", printed)[1]
     expect(grid.type(f"cat {backups}/outside-workdir$PWD/data/x"), "1\n")
     fetch = re.search(r"one/beside. To copy them, run: (.*)", printed)[1]
     expect(grid.type(f"{fetch}; cat DIR/outside-workdir$PWD/one/beside"), "2\n")
@@ -118,12 +118,48 @@ def moved_folders(grid):
         grid.type("rm -rf p data; mv old p; mv old-data data")
 
 
+def destination_in_moved_project(grid):
+    make_project(grid)
+    grid.script("p/job", f"{HOLD.replace('$SLURM_ARRAY_TASK_ID', '1')}; echo 2 >out")
+    grid.type(f"cd p; {SUBMIT} --name inner --to runs/1 ./job")
+    grid.await_held(1)
+    grid.type("mv p old; mkdir p")
+    grid.finish("inner-1", status=125)
+    expect(grid.type("ls -A p"), "")
+
+
+def paths_from_subfolder(grid):
+    grid.type("mkdir .git scripts; echo top >log")
+    grid.script("scripts/job", f"echo own >log; touch new.py; {HOLD.replace('$SLURM_ARRAY_TASK_ID', '1')} || true")
+    grid.type(f"cd scripts; {SUBMIT} --name below -i .. ./job")
+    grid.await_held(1)
+    expect(grid.type("for f in log ./log scripts/log ../log; do infinity job get below-1 $f; done"),
+           "top\nown\nown\ntop\n")
+    grid.finish("below-1")
+    expect(grid.type("cd scripts; infinity results below-1 --to . scripts/new.py; ls"), "job\nlog\nnew.py\n")
+
+
+def project_on_overlay(grid):
+    """As in a container, where the first output gives the project a new birth time."""
+    grid.type("mkdir -p lower/p upper work merged; touch lower/p/.infinityignore;"
+              "mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged")
+    try:
+        grid.type(f"cd merged/p; {SUBMIT} --name layered /bin/sh -c "
+                  f"'{HOLD.replace('$SLURM_ARRAY_TASK_ID', '1')}; echo 1 >out'")
+        grid.await_held(1)
+        grid.type("touch merged/p/first")
+        grid.finish("layered-1")
+        expect(grid.type("cat merged/p/out"), "1\n")
+    finally:
+        grid.type("umount -l merged; rm -rf work")
+
+
 def earlier_results_and_programs(grid):
     make_project(grid)
     grid.type("cp /bin/true p/own")
     run_script(grid, "echo 1 >answer; cp /bin/false tool")
     printed = run_script(grid, "echo 2 >answer; cp /bin/true tool; cp /bin/false own", "-q")
-    backups = re.search(r"replaced 2 files .*: answer, tool. The old versions are in (.*)", printed)[1]
+    backups = re.search(r"changed 2 files .*: answer, tool. The old versions are in (.*)", printed)[1]
     expect(grid.type(f"p/tool; p/own; cat {backups}/answer p/answer"), "1\n2\n")
 
 
@@ -137,4 +173,5 @@ def current_folder(grid):
 
 
 run_cases({"all": [sibling_log, log_in_input, input_folders, approved_folders, array_in_input_folder, links,
+                   destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder]}, n_hosts=2)

@@ -585,6 +585,15 @@ void
 inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char *file,
                        guint64 offset, GError **error)
 {
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, NULL);
+
+  /* As in Git, a path starts at the top of the project, unless it starts with "./" or "../". */
+  if (job && g_str_has_prefix (file, "./"))
+    {
+      const char *start = inf_job_spec_get_start_folder (job->spec);
+
+      file = inf_op_own (op, g_build_filename (start, file + 2, NULL), g_free);
+    }
   if (serve_array_files (op, text, file, offset))
     return;
   InfJobRunner *runner = find_runner (op->node, text, error);

@@ -39,8 +39,7 @@ file_request_new (InfJobHosts *self, const InfPeerId *host, const char *path, gu
 
   request->host
       = host && self->driver->job->spec->separate_folders ? inf_peer_id_copy (host) : NULL;
-  request->path = inf_job_spec_to_job_path (self->driver->job->spec,
-                                            g_str_has_prefix (path, "./") ? path + 2 : path);
+  request->path = inf_job_spec_to_job_path (self->driver->job->spec, path);
   request->offset = offset;
   request->files = inf_record_list_new ();
   g_task_set_task_data (task, request, file_request_free);

@@ -441,7 +441,7 @@ test_guessed_output_is_backed_up (Fixture *f, gconstpointer data)
   finish_array (f, "a=2 b=2");
   assert_files ("to", "a=2 b=2");
   assert_files ("results/sim-1/replaced-inputs", "a=1");
-  g_assert_nonnull (strstr (f->array->delivery.export_notice, "replaced 1 file in"));
+  g_assert_nonnull (strstr (f->array->delivery.export_notice, "changed 1 file in"));
 }
 
 /* Another program appends to "u" too. A different batch may come before the repetition. */
