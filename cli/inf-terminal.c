@@ -170,7 +170,7 @@ inf_terminal_ask (const char *details, const char *question)
   fputs (details, stderr);
   if (fd < 0)
     return INF_ANSWER_NO_TERMINAL;
-  if (!inf_terminal_is_stderr ())
+  if (!isatty (STDERR_FILENO))
     dprintf (fd, "%s", details);
   while (TRUE)
     {

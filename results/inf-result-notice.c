@@ -101,7 +101,7 @@ inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifes
 static void
 add_outside (GString *notice, const char *name, const GPtrArray *paths)
 {
-  inf_result_notice_add (notice, "Files written outside the working directory are in the result: ");
+  inf_result_notice_add (notice, "Files written outside the job's folders are in the result: ");
   for (guint i = 0; i < MIN (paths->len, MAX_LISTED_OUTSIDE); i++)
     g_string_append_printf (notice, "%s%s", i > 0 ? ", " : "", (char *)paths->pdata[i]);
   if (paths->len > MAX_LISTED_OUTSIDE)

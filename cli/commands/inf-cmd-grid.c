@@ -210,7 +210,7 @@ confirm_join (const char *grid_name, const char *inviter, GError **error)
 {
   char answer[64] = "";
 
-  if (!isatty (STDIN_FILENO) || !inf_terminal_is_stderr ())
+  if (!isatty (STDIN_FILENO) || !isatty (STDERR_FILENO))
     return TRUE;
   g_printerr ("Join the grid '%s'%s%s? [Y/n] ", grid_name, *inviter ? ", invited by " : "",
               inviter);

@@ -658,7 +658,8 @@ format_inputs (const InfPlanView *plan)
   if (plan->sends_no_files)
     return g_strdup (" No input files are sent.");
   if (*project)
-    return g_strdup_printf (" Sends %s (%s).", safe_project, amount);
+    return g_strdup_printf (" Sends %s%s (%s).", safe_project,
+                            plan->has_outside_inputs ? " and other paths" : "", amount);
   return plan->n_input_files > 0 ? g_strdup_printf (" Sends %s.", amount) : g_strdup ("");
 }
 

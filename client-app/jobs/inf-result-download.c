@@ -78,7 +78,7 @@ format_report (const InfExportView *report)
     { report->rebuilt,
       N_ ("The job rebuilt these programs. The new versions remain in the result:") },
     { report->appended, N_ ("The job’s new lines were appended to these files:") },
-    { report->outside, N_ ("These files were written outside the working folder, and remain in the "
+    { report->outside, N_ ("These files were written outside the job’s folders, and remain in the "
                            "result:") },
     { report->not_executable, N_ ("These files were saved without execute permission:") },
     { report->replaced, N_ ("These files were replaced. The old versions are in the result’s "

@@ -950,7 +950,9 @@ place_log (Reader *reader, const InfJobSpec *spec, const char *wanted, char **pa
   g_autofree char *name = g_path_get_basename (wanted);
   gboolean has_id = g_regex_match_simple ("^(?!\\.)([^%]|%.)*%\\d*[jJA]", name, G_REGEX_RAW, 0);
   *pattern = g_strconcat (has_id ? "" : "slurm-%j-", name, NULL);
-  g_autofree char *what = g_strdup_printf ("the directory of %s (writing to %s)", wanted, *pattern);
+  g_autofree char *what = g_strdup_printf (
+      "the directory of %s, which is not in the project or an --input (writing to %s)", wanted,
+      *pattern);
   ignore (reader, what);
 }
 

@@ -61,6 +61,8 @@ static const InfField plan_fields[] = {
     .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
   { "project", INF_STRING (InfPlanView, project), .flags = INF_FIELD_OPTIONAL,
     .help = "The project folder; empty if the job has none" },
+  { "outside-inputs", INF_BOOLEAN (InfPlanView, has_outside_inputs), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether the job gets files outside the project" },
   { "sends-no-files", INF_BOOLEAN (InfPlanView, sends_no_files), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether the user's program starts in an empty folder" },
 };

@@ -37,6 +37,7 @@ typedef struct
   guint n_input_files;
   guint64 input_bytes;
   const char *project;
+  gboolean has_outside_inputs;
   gboolean sends_no_files;
   guint64 large_result_bytes;
   gint64 unattended_us;

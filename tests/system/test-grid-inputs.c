@@ -277,11 +277,10 @@ test_only_inputs_get_outside_outputs (void)
   grid_write_script (grid, "spread",
                      "mkdir ~/results ~/.cache; echo 1 >~/results/e; echo 2 >~/.cache/x\n"
                      "echo 3 >>../data/x; echo 4 >here");
-  grid_assert_prints (
-      grid,
-      "mkdir case data; touch data/x; cd case;"
-      "infinity run -q -i ../data --to . ../spread; echo $? $(ls; cat ../data/x)",
-      "*Files written outside the working directory are in the result: *\n0 here 3\n");
+  grid_assert_prints (grid,
+                      "mkdir case data; touch data/x; cd case;"
+                      "infinity run -q -i ../data --to . ../spread; echo $? $(ls; cat ../data/x)",
+                      "*Files written outside the job's folders are in the result: *\n0 here 3\n");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "spread-1");
   g_autofree char *script
       = g_strdup_printf ("out='%s/outside-workdir'; cat $out$HOME/results/e $out$PWD/data/x;"
@@ -297,7 +296,7 @@ test_scratch_is_writable (void)
                      "test $USER-$LOGNAME = ada-$(whoami) && cd /scratch/$USER &&\n"
                      "mkdir -p 7 && echo 1 >7/$INFINITY_HOST");
   grid_assert_prints (grid, "USER=ada infinity run -q -N 2 --export=NONE ./scratch",
-                      "*outside the working directory*outside-workdir/scratch/ada/7/ash, "
+                      "*outside the job's folders*outside-workdir/scratch/ada/7/ash, "
                       "outside-workdir/scratch/ada/7/elm.*");
 }
 

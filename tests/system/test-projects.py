@@ -49,7 +49,7 @@ def one_question(grid):
 
     shown = grid.answer("y", run)
     expect(shown.count("[y/n]"), 1)
-    assert f"Sends {grid.folder}/thesis (3 files, " in shown and ".git" not in shown, shown
+    assert f"Sends {grid.folder}/thesis and other paths (3 files, " in shown and ".git" not in shown, shown
     expect(grid.type(f"rm thesis/scripts/out; {run}; cat out"), "1\nraw\n")
 
     listed = grid.type("cd thesis/scripts; infinity run --dry-run job.sh")

@@ -52,6 +52,12 @@ def typical_secrets(grid):
     expect_message(grid, "infinity run --dry-run ./list", "FILES\nlist\n\nSKIPPED\n.Renviron\n")
 
 
+def private_file_of_a_pattern(grid):
+    grid.type("mkdir data; touch data/a.txt data/b.txt data/.hidden; chmod 600 data/b.txt")
+    grid.script("job", "cat data/*.txt")
+    expect_message(grid, "infinity run ./job", "Skipped data/b.txt, which")
+
+
 def named_files(grid):
     write_secrets(grid, [*HIDDEN, ".kube/other", ".in7"])
     expect_sent(grid, "./list .npmrc --key=id_rsa .kube/config .config deploy",
@@ -180,4 +186,5 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [typical_secrets, named_files, needed_files, strict_umask, links, general_folders,
                        plain_scripts_use_no_mpi, moved_link, returned_marker_of_a_venv, outputs_name_nothing,
-                       directives_send_no_secrets, outputs_in_general_folders, venvs]}, n_hosts=2)
+                       directives_send_no_secrets, outputs_in_general_folders, venvs,
+                       private_file_of_a_pattern]}, n_hosts=2)

@@ -66,6 +66,16 @@ inf_input_names_is_mentioned (const InfInputNames *self, const char *path)
   return g_hash_table_contains (self->mentioned, path);
 }
 
+/* Returns: whether @path is a visible entry of a folder that is named, so that "*" matches it */
+gboolean
+inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *path)
+{
+  g_autofree char *folder = g_path_get_dirname (path);
+  InfNaming naming = GPOINTER_TO_UINT (g_hash_table_lookup (self->mentioned, folder));
+
+  return naming != INF_NAMED_NOWHERE && strrchr (path, '/')[1] != '.';
+}
+
 gboolean
 inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info)
 {

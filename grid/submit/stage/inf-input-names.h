@@ -41,6 +41,7 @@ const GPtrArray *inf_input_names_get_mentions (const InfInputNames *self);
 gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *path);
 
 InfNaming inf_input_names_lookup (const InfInputNames *self, const char *path);
+gboolean inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_record (const InfInputNames *self, const char *path,
                                     gboolean is_directory);
 gboolean inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info);

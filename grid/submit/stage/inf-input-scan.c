@@ -201,6 +201,15 @@ add_link (Walk *walk, const char *source, const char *place, const char *below,
   return TRUE;
 }
 
+/* Returns: whether the user should hear that @source is skipped */
+static gboolean
+may_be_missed (const Walk *walk, const char *source, const struct stat *info)
+{
+  if (inf_input_names_is_mentioned (walk->names, source))
+    return TRUE;
+  return !S_ISDIR (info->st_mode) && inf_input_names_is_in_mentioned_folder (walk->names, source);
+}
+
 /* Adds one entry of an input directory. @below is the path of @source relative to the top of that
  * directory. */
 static gboolean
@@ -234,7 +243,7 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
   if (verdict == INF_INPUT_IGNORED)
     skip (walk, place, &info, inf_input_names_lookup (walk->names, source) >= INF_NAMED_IN_TEXT);
   else if (verdict == INF_INPUT_SKIPPED)
-    skip (walk, place, &info, inf_input_names_is_mentioned (walk->names, source));
+    skip (walk, place, &info, may_be_missed (walk, source, &info));
   else if (g_strcmp0 (source, walk->spec->image) == 0)
     skip (walk, place, &info, FALSE);
   else if (S_ISLNK (own.st_mode))
