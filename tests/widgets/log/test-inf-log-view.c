@@ -256,8 +256,9 @@ test_colors_are_kept (Fixture *fixture, gconstpointer data)
 {
   append (fixture, "\033[32mgone\r\033[mok \033[1;38;2;25");
   append (fixture, "5;0;0mred\nstill\033[0m plain\n");
-  INF_GUI_WAIT (sees (fixture, "still plain"));
-  g_assert_true (sees (fixture, "ok red\n") && !sees (fixture, "gone"));
+  /* Until the view has its size, it may show only the last line. */
+  INF_GUI_WAIT (sees (fixture, "ok red\nstill plain"));
+  g_assert_false (sees (fixture, "gone"));
   g_assert_false (is_red (fixture, 2));
   g_assert_true (is_red (fixture, 3) && is_red (fixture, 11));
   g_assert_false (is_red (fixture, 12));
