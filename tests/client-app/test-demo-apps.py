@@ -183,7 +183,8 @@ def fix_the_sweep(lab, client, steps):
         client.wait("the traceback", lambda: any("NameError" in (client.read_entry(node) or "") for node in walk(client.root)))
     with steps.step("the fixed sweep replaces its images without a warning"):
         script.write_text(source.replace("SIZE = 256", "SIZE = 128"))
-        assert lab.json_on("oak", "job", "show", run_sweep("done"))["notice"] == ""
+        notice = lab.json_on("oak", "job", "show", run_sweep("done"))["notice"]
+        assert notice.startswith("The job changed ") and "\n" not in notice.strip(), notice
         client.wait_shows("Results · 4 files")
     with steps.step("For Each File shows the matches and the first command"):
         client.select("Pages", "New Job")

@@ -38,9 +38,9 @@ def sent_folders_are_open(grid):
 
 def outputs_as_inputs_open_nothing(grid):
     grid.write("other/config", "known\n")
-    grid.script("guess", "mkdir other; echo known >other/config")
+    grid.script("imitate", "mkdir other; echo known >other/config")
     grid.script("attack", "mkdir other && echo evil | tee other/config other/x")
-    first = grid.type(f"{SUBMIT} --no-project ./guess").strip()
+    first = grid.type(f"{SUBMIT} --no-project ./imitate").strip()
     grid.type(f"infinity job wait $({SUBMIT} --no-project --dependency afterany:{first} ./attack)")
     expect(grid.read_all("other/*"), {"other/config": "known\n"})
 

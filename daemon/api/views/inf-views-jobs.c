@@ -340,24 +340,6 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   return inf_record_to_variant (&inf_job_view_type, &view);
 }
 
-static gboolean
-has_outside_inputs (const InfJobSpec *spec)
-{
-  const char *project = inf_job_spec_get_project_dir (spec);
-
-  for (guint i = 0; i < spec->inputs->len; i++)
-    {
-      const InfJobInput *input = spec->inputs->pdata[i];
-
-      if (input->path && !inf_path_is_within (input->path, project))
-        return TRUE;
-    }
-  for (char **path = spec->chosen_inputs; path && *path; path++)
-    if (!inf_path_is_within (*path, project))
-      return TRUE;
-  return FALSE;
-}
-
 GVariant *
 inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfInputCheck *inputs)
 {
@@ -398,7 +380,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
     .project = spec->working_dir && inf_job_spec_has_input (spec, project) ? project : NULL,
-    .has_outside_inputs = has_outside_inputs (spec),
+    .has_outside_inputs = inputs->has_outside_inputs,
     .sends_no_files = spec->kind != INF_PROGRAM_BUILTIN && spec->inputs->len == 0
                       && inputs->n_files == 0 && !spec->each && !spec->after[0],
     .large_result_bytes = inputs->large_result_bytes,

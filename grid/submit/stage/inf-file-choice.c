@@ -612,6 +612,24 @@ inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
   return inf_approvals_mark_sent (context->state_dir, project, error);
 }
 
+static gboolean
+has_outside_inputs (const InfJobSpec *spec)
+{
+  const char *project = inf_job_spec_get_project_dir (spec);
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (input->path && !inf_path_is_within (input->path, project))
+        return TRUE;
+    }
+  for (char **path = spec->chosen_inputs; path && *path; path++)
+    if (!inf_path_is_within (*path, project))
+      return TRUE;
+  return FALSE;
+}
+
 /* Counts the input files for a plan, without the cost of detecting the software. @error must not
  * be %NULL. Blocks. */
 gboolean
@@ -627,5 +645,7 @@ inf_file_choice_count (InfJobSpec *spec, const InfJobContext *context, InfInputC
   consider_mentions (&self, TRUE);
 
   const InfScanRequest request = describe_scan (&self, task_values);
-  return inf_input_scan_count (&request, &check->n_files, &check->size_bytes, error);
+  gboolean is_counted = inf_input_scan_count (&request, &check->n_files, &check->size_bytes, error);
+  check->has_outside_inputs = has_outside_inputs (spec);
+  return is_counted;
 }

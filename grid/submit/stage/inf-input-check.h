@@ -7,11 +7,12 @@
 /* What a plan reports about a job's inputs. */
 typedef struct
 {
-  guint n_files;              /* of a program; see inf_input_scan_count() */
-  guint64 size_bytes;         /* of those files */
-  InfCause *refusal;          /* why a built-in task cannot use its input, or NULL */
-  guint64 large_result_bytes; /* that task's estimated output, or 0 if it needs no warning */
-  char *first_file;           /* as in #InfPlanView, or NULL */
+  guint n_files;               /* of a program; see inf_input_scan_count() */
+  guint64 size_bytes;          /* of those files */
+  gboolean has_outside_inputs; /* whether some are outside the project */
+  InfCause *refusal;           /* why a built-in task cannot use its input, or NULL */
+  guint64 large_result_bytes;  /* that task's estimated output, or 0 if it needs no warning */
+  char *first_file;            /* as in #InfPlanView, or NULL */
 } InfInputCheck;
 
 void inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTask *task);

@@ -73,6 +73,9 @@ inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *p
   g_autofree char *folder = g_path_get_dirname (path);
   InfNaming naming = GPOINTER_TO_UINT (g_hash_table_lookup (self->mentioned, folder));
 
+  /* Scripts say "." and ".." for many reasons. */
+  if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), folder))
+    return FALSE;
   return naming != INF_NAMED_NOWHERE && strrchr (path, '/')[1] != '.';
 }
 
