@@ -71,7 +71,8 @@ test_collecting (void)
   g_autofree char *job = NULL;
 
   set_rate ("elm", SLOW_MBIT);
-  job = grid_submit (grid, "oak", "--host", "elm,ash", payload, "output", "8", NULL);
+  job = grid_submit (grid, "oak", "--host", "elm,ash", "--to", "/tmp/collecting", payload, "output",
+                     "8", NULL);
   grid_await_state (grid, "oak", job, "collecting");
   kill_submitter ();
   set_rate ("elm", 0);
@@ -88,7 +89,7 @@ test_stopped_while_queued (void)
 
   grid_set_hosting (grid, "elm", FALSE);
   grid_set_hosting (grid, "ash", FALSE);
-  job = grid_submit (grid, "oak", payload, "output", "1", NULL);
+  job = grid_submit (grid, "oak", "--to", "/tmp/queued", payload, "output", "1", NULL);
   grid_await_state (grid, "oak", job, "queued");
   grid_must (grid, "oak", "daemon", "stop", NULL);
   grid_await_state (grid, "oak", job, "queued");
