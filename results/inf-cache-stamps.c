@@ -67,7 +67,8 @@ static gboolean
 is_mismatch (InfCacheStamps *self, const InfExportFacts *facts, const char *path)
 {
   const InfTreeEntry *input = inf_tree_lookup (facts->manifest->inputs, path);
-  char **requests = facts->names[0] ? facts->names : facts->manifest->output_patterns;
+  char **requests
+      = facts->names[0] ? facts->names : inf_result_manifest_get_users_patterns (facts->manifest);
   /* An array's manifest lists only the outputs of its latest tasks. */
   gboolean is_output = exists (self->result_fd, path);
   const char *local_path = inf_result_folder_get_below (self->input_folder, path);

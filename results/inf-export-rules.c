@@ -103,6 +103,7 @@ static gboolean
 is_hidden (const InfExportFacts *facts)
 {
   g_auto (GStrv) components = g_strsplit (facts->job_path, "/", -1);
+  char **patterns = inf_result_manifest_get_users_patterns (facts->manifest);
 
   for (char **name = components; *name; name++)
     {
@@ -113,7 +114,7 @@ is_hidden (const InfExportFacts *facts)
               name > components && g_str_equal (*name, ".gitignore") ? name[-1] : *name)
           && !may_be_tool_software (name))
         continue;
-      if (!inf_output_filter_allows (facts->manifest->output_patterns, facts->job_path, *name)
+      if (!inf_output_filter_allows (patterns, facts->job_path, *name)
           && !inf_output_filter_allows (facts->names, facts->job_path, *name)
           && !(is_folder && !inf_file_name_is_private (*name)
                && g_strv_contains ((const char **)facts->manifest->hidden_names, *name)))
@@ -174,9 +175,9 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   const InfTreeEntry *input = inf_tree_lookup (manifest->inputs, path);
   gboolean is_link = facts->kind == INF_ENTRY_LINK;
   gboolean is_directory = facts->kind == INF_ENTRY_DIRECTORY;
-  gboolean is_named
-      = facts->is_requested
-        || inf_output_filter_names_exactly (manifest->output_patterns, facts->job_path);
+  gboolean is_named = facts->is_requested
+                      || inf_output_filter_names_exactly (
+                          inf_result_manifest_get_users_patterns (manifest), facts->job_path);
   gboolean is_trusted = is_named || facts->is_new_directory;
   gboolean is_code = !is_directory && is_code_file (facts);
   gboolean is_compiled = memcmp (facts->local_magic, "\177ELF", 4) == 0;
@@ -195,7 +196,7 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
                          || (is_link && (facts->is_in_search_path || facts->local_is_link));
   /* An output pattern is chosen before the host chooses the link's target. */
   gboolean is_foreign_link = is_link && !facts->has_known_target && !facts->is_requested;
-  /* Infinity runs an environment's Python, and a pattern may be from a script that a host wrote. */
+  /* Infinity runs an environment's Python, so a pattern is not enough. */
   gboolean changes_environment = facts->is_in_environment && !facts->is_selected;
   gboolean is_withheld = (needs_trust && !is_trusted) || (changes_folder_kind (path) && !is_named)
                          || is_foreign_link || changes_environment || facts->lacks_cache_stamp;

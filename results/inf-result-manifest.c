@@ -248,6 +248,9 @@ static const InfField manifest_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "folders", INF_LIST (Manifest, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
+  { "script-outputs", INF_BOOLEAN (Manifest, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "script-destination", INF_BOOLEAN (Manifest, has_script_destination),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_result_manifest_type
     = { "manifest", INF_FIELDS (Manifest, manifest_fields), .check = check_manifest };
@@ -364,4 +367,14 @@ inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
   missing->host = *host;
   inf_set_string (&missing->reason, g_strdup (reason));
   g_ptr_array_add (manifest->missing, missing);
+}
+
+/* Returns: (transfer none): the output patterns that the user gave, which can name code and hidden
+ *   files. Those of a job script only select outputs */
+char **
+inf_result_manifest_get_users_patterns (const InfResultManifest *manifest)
+{
+  static char *none[] = { NULL };
+
+  return manifest->has_script_outputs ? none : manifest->output_patterns;
 }

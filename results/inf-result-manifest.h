@@ -177,6 +177,8 @@ typedef struct
   guint64 n_harmless;
   gboolean is_array;
   gboolean is_workflow;
+  gboolean has_script_outputs; /* as in #InfJobSpec, like the next */
+  gboolean has_script_destination;
 
   /* These are not in manifest.json. */
   gboolean has_match;     /* an output pattern matches a file */
@@ -190,6 +192,8 @@ extern const InfRecordType inf_result_missing_type, inf_output_part_type;
 
 InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
                                             const char *state, const char *program);
+
+char **inf_result_manifest_get_users_patterns (const InfResultManifest *manifest);
 
 InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,
                                                      const InfPeerId *peer_id, const char *name);

@@ -842,7 +842,7 @@ inf_job_report_json (const InfJobView *job)
   inf_terminal_print (json);
 }
 
-/* Prints the skipped inputs that the command or a script names. */
+/* Prints the skipped inputs that the command or a script names, and a log that has moved. */
 void
 inf_job_report_skipped (const InfJobView *job)
 {
@@ -852,6 +852,12 @@ inf_job_report_skipped (const InfJobView *job)
   if (names)
     inf_terminal_message (
         "Skipped %s, which the job names; to send a skipped path, add it with --input.", names);
+  if (job->script_notice)
+    {
+      g_autofree char *notice = inf_text_make_safe (job->script_notice);
+
+      inf_terminal_message ("%s", notice);
+    }
   if (job->divided_bytes > 0)
     inf_terminal_message ("The matching files exceed 100 MiB, so a task can read only its own. To "
                           "send some to all tasks, name them or their folder as an argument.");

@@ -362,6 +362,8 @@ format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
   if (*counts && job->state >= INF_JOB_DONE
       && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", counts);
+  if (job->script_notice)
+    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", job->script_notice);
   g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, 10);
   if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
     g_string_append_printf (

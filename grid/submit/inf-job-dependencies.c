@@ -321,19 +321,26 @@ misses_destination (const InfJobSpec *spec, const InfJob *earlier)
 
 /* Returns whether the job path @path could have been delivered, and would be sent from there. */
 static gboolean
-is_visible_output (const char *path)
+is_visible_output (const InfJob *job, const char *path)
 {
-  return !inf_job_path_is_outside (path) && inf_job_delivery_is_visible (path);
+  if (inf_job_path_is_outside (path))
+    {
+      g_autofree char *local = inf_job_path_to_absolute ("/", path);
+
+      if (!inf_job_spec_sends_path (job->spec, local))
+        return FALSE;
+    }
+  return inf_job_delivery_is_visible (job->spec, path);
 }
 
 static gboolean
-has_visible_output (const InfResultManifest *result)
+has_visible_output (const InfJob *job, const InfResultManifest *result)
 {
   for (guint i = 0; i < result->outputs->len; i++)
     {
       const InfTreeEntry *output = inf_tree_get (result->outputs, i);
 
-      if (is_visible_output (inf_result_path_get_job_path (output->path)))
+      if (is_visible_output (job, inf_result_path_get_job_path (output->path)))
         return TRUE;
     }
   return FALSE;
@@ -393,7 +400,7 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results
     {
       const InfResultManifestMissing *file = result->missing->pdata[i];
 
-      if (is_visible_output (file->path))
+      if (is_visible_output (earlier, file->path))
         return inf_error_set (error, INF_ERROR_INVALID,
                               "the output '%s' of job %s could not be retrieved; to go on without "
                               "it, submit this job again with afterany",
@@ -401,7 +408,7 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results
     }
   if (!check_outside_outputs (earlier, result, spec, error))
     return FALSE;
-  if (!is_elsewhere || !has_visible_output (result))
+  if (!is_elsewhere || !has_visible_output (earlier, result))
     return TRUE;
   if (!inf_held_spec_reads_later (spec))
     return inf_error_set (error, INF_ERROR_INVALID,

@@ -18,6 +18,7 @@
 #include "grid/submit/stage/inf-held-spec.h"
 #include "grid/submit/stage/inf-job-snapshot.h"
 #include "grid/submit/stage/inf-retry-inputs.h"
+#include "grid/submit/stage/inf-script-logs.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-batch-script.h"
 
@@ -501,6 +502,8 @@ read_project (Submission *submission, GError **error)
       = inf_file_choice_make (spec, context, added, submission->copy, error);
   if (!choice || !inf_file_choice_commit (choice, spec, context, error))
     return NULL;
+  if (!submission->is_check)
+    inf_script_logs_place (spec);
   InfSoftware *software = choice->software;
   guint64 max_copy_bytes
       = submission->is_check ? INF_JOB_SNAPSHOT_NO_INPUTS : INF_JOB_SNAPSHOT_MAX_COPY_BYTES;

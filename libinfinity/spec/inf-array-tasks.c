@@ -172,6 +172,26 @@ is_glob_error (const char *path, int number)
   return number != ENOENT && number != ENOTDIR;
 }
 
+/* A shell's loop may put the names of folders into the pattern, and a host may have
+ * chosen one such as "~" or "{..,a}" to make it match files elsewhere. */
+static gboolean
+check_pattern_folders (const InfJobSpec *spec, GError **error)
+{
+  for (const char *slash = strchr (spec->each, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *folder = g_strndup (spec->each, (gsize)(slash - spec->each));
+      g_autofree char *path = g_canonicalize_filename (folder, spec->working_dir ?: "/");
+      gboolean is_special = *folder == '~' || strpbrk (folder, "*?[{\\");
+
+      if (is_special && g_file_test (path, G_FILE_TEST_IS_DIR))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "'%s' is both a pattern and the name of a folder; rename the folder, "
+                              "or put a backslash before its special characters",
+                              folder);
+    }
+  return TRUE;
+}
+
 static gboolean
 add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
 {
@@ -180,6 +200,8 @@ add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
   g_autoptr (GString) pattern = g_string_new (NULL);
   glob_t found = { 0 };
 
+  if (!check_pattern_folders (spec, error))
+    return FALSE;
   for (const char *c = dir; *c; c++)
     g_string_append_printf (pattern, "%s%c", strchr ("*?[\\{}", *c) ? "\\" : "", *c);
   g_string_append (pattern, spec->each);

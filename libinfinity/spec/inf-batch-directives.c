@@ -13,7 +13,6 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
-#include "libinfinity/spec/inf-tools.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -167,7 +166,7 @@ find_inside (const Reader *reader, const char *path)
   return inf_job_path_is_outside (job_path) ? NULL : g_steal_pointer (&job_path);
 }
 
-/* A log outside the working directory keeps its absolute path until place_log() has seen it. */
+/* A log outside the working directory keeps its absolute path; see inf_script_logs_place(). */
 static gboolean
 read_file_pattern (Reader *reader, const char *value, char **pattern, GError **error)
 {
@@ -541,7 +540,7 @@ approve_environment (const Reader *reader, const char *path, GError **error)
   return NULL;
 }
 
-/* A new destination gets code too, and Infinity runs the Python of an environment. */
+/* Infinity runs the Python of an environment. */
 static char *
 approve_destination (const Reader *reader, const char *path, GError **error)
 {
@@ -615,22 +614,6 @@ approve_matches (const Reader *reader, const char *pattern, GError **error)
   return matches != NULL;
 }
 
-/* Returns: whether the output @pattern has a name that is hidden, or changes a folder's kind */
-static gboolean
-names_special_file (const char *pattern)
-{
-  g_auto (GStrv) names = g_strsplit (pattern, "/", -1);
-
-  for (char **name = names; *name; name++)
-    {
-      gboolean is_hidden = **name == '.' && !g_str_equal (*name, ".");
-
-      if (is_hidden || inf_tools_match (INF_TOOL_FOLDER_MARKERS, *name))
-        return TRUE;
-    }
-  return FALSE;
-}
-
 /* Returns: (transfer full) (nullable): what the spec stores for one string of @field */
 static char *
 approve_text (const Reader *reader, const InfField *field, const char *text, GError **error)
@@ -643,15 +626,6 @@ approve_text (const Reader *reader, const InfField *field, const char *text, GEr
     return approve_sent_path (reader, text, error);
   if (g_str_equal (field->name, "each") && !approve_matches (reader, text, error))
     return NULL;
-  /* Such an output is copied back only if it is named. */
-  if (g_str_equal (field->name, "outputs") && names_special_file (text))
-    {
-      inf_error_set (
-          error, INF_ERROR_DENIED,
-          "a script cannot request hidden files, or those that mark an environment; give "
-          "--output on the command line");
-      return NULL;
-    }
   return g_strdup (text);
 }
 
@@ -896,6 +870,8 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
   wanted->all_slots &= !spec->has_slots && spec->ranks == 0;
   if (spec->all_slots)
     wanted->ranks = 0;
+  spec->has_script_outputs = wanted->outputs[0] && !spec->outputs[0];
+  spec->has_script_destination = wanted->to && !spec->to;
   merge_lists (spec, wanted);
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     {
@@ -913,49 +889,6 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
   return place_tasks (reader, spec, owns_nodes, error);
 }
 
-static gboolean
-is_in_job_folder (const InfJobSpec *spec, const char *path)
-{
-  g_autofree char *local = inf_job_spec_find_local_path (spec, path);
-
-  return g_strcmp0 (local, path) == 0;
-}
-
-/* Returns: (transfer full) (nullable): the absolute @path relative to the working directory, if it
- *   is in the project or an input. The shell may reach those through a link */
-static char *
-find_in_job_folders (const InfJobSpec *spec, const char *path)
-{
-  g_autofree char *job_path = inf_job_spec_to_job_path (spec, path);
-  g_autofree char *real = inf_job_path_to_absolute (inf_job_spec_get_project_dir (spec), job_path);
-  g_autofree char *start = g_strconcat (inf_job_spec_get_working_dir (spec), "/log", NULL);
-
-  if (is_in_job_folder (spec, real))
-    return inf_path_make_relative (start, real);
-  return is_in_job_folder (spec, path) ? inf_path_make_relative (start, path) : NULL;
-}
-
-/* A log outside the job's folders would not come back, so it goes to the working directory. Its
- * name there contains the job's id, so that it replaces none of the user's files.
- * @wanted: (nullable): the script's own value for @pattern */
-static void
-place_log (Reader *reader, const InfJobSpec *spec, const char *wanted, char **pattern)
-{
-  if (!wanted || !g_str_equal (wanted, *pattern) || !g_path_is_absolute (wanted)
-      || g_str_equal (wanted, "/dev/null"))
-    return;
-  inf_set_string (pattern, find_in_job_folders (spec, wanted));
-  if (*pattern)
-    return;
-  g_autofree char *name = g_path_get_basename (wanted);
-  gboolean has_id = g_regex_match_simple ("^(?!\\.)([^%]|%.)*%\\d*[jJA]", name, G_REGEX_RAW, 0);
-  *pattern = g_strconcat (has_id ? "" : "slurm-%j-", name, NULL);
-  g_autofree char *what = g_strdup_printf (
-      "the directory of %s, which is not in the project or an --input (writing to %s)", wanted,
-      *pattern);
-  ignore (reader, what);
-}
-
 /**
  * inf_batch_directives_apply:
  * @spec: what the user chose; its working directory is where relative paths start
@@ -965,7 +898,7 @@ place_log (Reader *reader, const InfJobSpec *spec, const char *wanted, char **pa
  * @error: %INF_ERROR_INVALID, whose message names the line
  *
  * Sets the fields that @spec leaves unset from the script's directives, and adds the job's
- * project, which decides where its logs may be. Blocks to resolve paths.
+ * project. Blocks to resolve paths.
  */
 gboolean
 inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
@@ -983,8 +916,6 @@ inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file
       return FALSE;
     }
   inf_project_folder_apply (spec, TRUE);
-  place_log (&reader, spec, wanted->output_file, &spec->output_file);
-  place_log (&reader, spec, wanted->error_file, &spec->error_file);
   g_autofree char *list = ignored->len > 0 ? g_strjoinv (", ", (char **)ignored->pdata) : NULL;
   *ret_notice = list ? g_strdup_printf ("Ignored in %s: %s.", file_name, list) : NULL;
   return TRUE;

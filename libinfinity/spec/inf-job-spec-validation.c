@@ -258,18 +258,15 @@ find_workflow_conflict (const InfJobSpec *spec)
   return NULL;
 }
 
-/* Returns: whether the relative @path is in the working directory or in one of the inputs */
+/* See inf_script_logs_place() for a @path outside the working directory. */
 static gboolean
-is_valid_log (const InfJobSpec *spec, const char *path)
+is_valid_log (const char *path)
 {
-  const char *rest = path;
-
-  while (g_str_has_prefix (rest, "../"))
-    rest += strlen ("../");
-  if (!inf_job_path_is_safe (rest))
-    return g_str_equal (path, "/dev/null");
-  g_autofree char *local = inf_job_spec_find_local_path (spec, path);
-  return rest == path || local != NULL;
+  if (*path == '/')
+    return inf_job_path_is_safe (path + 1);
+  while (g_str_has_prefix (path, "../"))
+    path += strlen ("../");
+  return inf_job_path_is_safe (path);
 }
 
 static gboolean
@@ -298,11 +295,9 @@ validate_batch (const InfJobSpec *spec, GError **error)
     if (files[i] && !spec->is_script)
       return inf_error_set (error, INF_ERROR_INVALID,
                             "only a job script can have an output or error file");
-    else if (files[i] && !is_valid_log (spec, files[i]))
+    else if (files[i] && !is_valid_log (files[i]))
       return inf_error_set (error, INF_ERROR_INVALID,
-                            "invalid output file '%s': expected a relative path in the job's "
-                            "folders",
-                            files[i]);
+                            "invalid output file '%s': expected the path of a file", files[i]);
   return TRUE;
 }
 

@@ -86,7 +86,7 @@ const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NU
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
 #define N_STORED_ONLY 16
-#define N_INTERNAL (N_STORED_ONLY + 10)
+#define N_INTERNAL (N_STORED_ONLY + 13)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
@@ -112,6 +112,9 @@ static const InfField fields[] = {
   { "named-files", INF_BOOLEAN (InfJobSpec, gets_named_files), .flags = INF_FIELD_OPTIONAL },
   { "never-asks", INF_BOOLEAN (InfJobSpec, never_asks), .flags = INF_FIELD_OPTIONAL },
   { "script-variables", INF_STRV (InfJobSpec, script_variables), .max = INF_JOB_SPEC_MAX_ENV,
+    .flags = INF_FIELD_OPTIONAL },
+  { "script-outputs", INF_BOOLEAN (InfJobSpec, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "script-destination", INF_BOOLEAN (InfJobSpec, has_script_destination),
     .flags = INF_FIELD_OPTIONAL },
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },

@@ -134,6 +134,9 @@ typedef struct
   gboolean gets_named_files;   /* the job also gets the files that its command names */
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
   char **script_variables;     /* the names in @env that a job script's directives have set */
+  /* A host may have written a job script, so these directives are not the user's consent. */
+  gboolean has_script_outputs;     /* @outputs are from directives */
+  gboolean has_script_destination; /* @to is from a directive */
 
   /* Set by inf_file_choice_make(). The chosen paths are absolute. */
   char *project_id;       /* from inf_dir_identify() */
@@ -141,7 +144,7 @@ typedef struct
   char **chosen_software; /* the approved places outside the shell's own software */
   char **file_arguments;  /* see inf_file_arguments_note() */
 
-  char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
+  char *script_notice;  /* about the directives that infinityd has ignored or changed */
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */

@@ -174,6 +174,14 @@ def withheld_outputs(grid):
     expect(grid.read("seen"), "made\n")
 
 
+def withheld_outputs_in_hidden_folders(grid):
+    grid.type("mkdir -p p/.git p/.work .data; touch .data/x")
+    for folder, output in ("p/.work", "made.sh"), ("p", "../.data/made.sh"):
+        start = f"cd {folder}; {SUBMIT} -i {grid.folder}/p -i {grid.folder}/.data"
+        first = grid.type(f"{start} /bin/touch {output}").strip()
+        await_refusal(grid, grid.type(f"{start} --after {first} /bin/true").strip(), "withheld or not delivered")
+
+
 def outputs_elsewhere(grid):
     grid.write("p/answer", "stale\n")
     first = grid.type(f"cd p; {SUBMIT} --to ../apart /bin/sh -c 'echo new >answer' answer").strip()
@@ -226,5 +234,6 @@ def output_beside_an_input(grid):
 
 if __name__ == "__main__":
     run_cases({"all": [generated_tasks, explicit_limit, build_then_run, own_program_is_not_run_stale, future_input,
-                       inputs_are_not_copied_early, saved_script, withheld_outputs, outputs_elsewhere, outputs_nowhere,
+                       inputs_are_not_copied_early, saved_script, withheld_outputs, withheld_outputs_in_hidden_folders,
+                       outputs_elsewhere, outputs_nowhere,
                        ignored_table, build_then_run_twice, replaced_project, output_beside_an_input]}, n_hosts=2)

@@ -98,7 +98,7 @@ test_options_of_sbatch (void)
   assert_prints ("job '#SBATCH -o /var/log/%x-%j.out\nprintenv A B SEED; true'\n"
                  "id=$(A=a SEED=7 infinity submit --parsable -J sb -p short --export=A,B=b ./job)\n"
                  "wait_for $id; cat sb-$id.out",
-                 "Ignored --partition*\nIgnored in job: the directory of *\na\nb\n");
+                 "Ignored --partition*\nThe job does not get the folder of /var/log/*\na\nb\n");
 }
 
 static void

@@ -108,8 +108,33 @@ def directives_write_no_environment(grid):
         grid.type(f"{RUN} --name next ./next")
         expect(grid.type("find venv | sort"), before)
     grid.type(f"infinity results next-2 --to . {site}/a.pth; test -e {site}/a.pth")
-    grid.script("next", "#INFINITY --output new/pyvenv.cfg\nmkdir new; touch new/pyvenv.cfg")
-    expect_message(grid, f"{RUN} ./next", "on the command line", REFUSED)
+
+
+def directives_name_no_code(grid):
+    make_project(grid)
+    for option, path in (("--output conftest.py", "conftest.py"), ("--output new/pyvenv.cfg", "new/pyvenv.cfg"),
+                         ("--output .envrc", ".envrc"), ("--to numpy", "numpy/__init__.py")):
+        output = path.removeprefix("numpy/")
+        grid.script("next", f"#INFINITY {option}\nmkdir -p new; touch {output}")
+        expect_message(grid, f"{RUN} ./next", output)
+        grid.type(f"test ! -e {path}; rm -rf numpy; {RUN} {option} ./next; test -e {path}")
+
+
+def moved_link_as_input(grid):
+    grid.type("mkdir p Private; touch p/.infinityignore; echo SECRET >Private/a")
+    as_host(grid, "mkdir out Private; touch Private/a; ln -s ../Private/a out/fit; ln -s ../Private out/cache", folder="p")
+    grid.type("cd p; mv out/* .; ln -s Private latest")
+    for arguments in "--no-project -i fit", "--no-project -i cache/a", "-i . -i cache=data":
+        expect_message(grid, f"cd p; {RUN} {arguments} /bin/true", f"links to '{grid.folder}/Private", REFUSED)
+    expect(grid.type(f"cd p; {RUN} --no-project -i fit -i ../Private/a -i latest /bin/sh -c 'cat f?t l*/a'"), "SECRET\n")
+
+
+def folder_names_in_a_pattern(grid):
+    grid.type("mkdir p; touch p/.infinityignore; echo SECRET | tee a.csv >~/a.csv")
+    for name in "~", "{..,a}":
+        as_host(grid, f"mkdir '{name}'; echo 1 >'{name}/a.csv'", folder="p")
+        expect_message(grid, f'cd p; for d in */; do {RUN} --each "$d*.csv" /bin/cat; done', "both a pattern", REFUSED)
+        expect(grid.type(f"cd p; {RUN} --each '\\{name}/*.csv' /bin/cat; rm -r ./'{name}'"), "1\n")
 
 
 def directives_choose_no_environment(grid):
@@ -151,11 +176,13 @@ def arguments_run_nothing(grid):
     grid.write("p/fake.c", FAKE_PYTHON)
     grid.type("mkdir -p data ~/private/site-packages; touch ~/private/site-packages/model.py p/.infinityignore;"
               "cc p/fake.c -o p/fake")
-    as_host(grid, "mkdir -p build/bin; cp fake build/bin/python3; cp fake ../data/python3; cp fake ../data/conda\n"
+    as_host(grid, "mkdir -p ../data/bin; cp fake ../data/bin/python3; echo '../data/bin/python3 -c \"import model\"' >third\n"
+                  "mkdir -p build/bin; cp fake build/bin/python3; cp fake ../data/python3; cp fake ../data/conda\n"
                   "echo 'build/bin/python3 -c \"import model\"' >build/bin/solver; chmod +x build/bin/solver\n"
                   "echo '../data/python3 -c \"import model\"' >next; echo '../data/conda activate x' >other",
             "--input ../data", folder="p")
-    leaks = [arguments for arguments in ("--no-project build/bin/solver", "sh next ../data", "sh next ../data/*")
+    leaks = [arguments for arguments in ("--no-project build/bin/solver", "sh next ../data", "sh next ../data/*",
+                                         "sh third ../data/*")
              if "/home/owner/private" in grid.type(f"cd p; infinity run --dry-run --json {arguments}")]
     expect(leaks, [])
     expect_message(grid, "cd p; infinity run --dry-run sh other ../data", "add it with --with", REFUSED)
@@ -187,6 +214,7 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
                        program_links_to_a_private_script, directives_write_no_environment,
+                       directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
                        directives_choose_no_environment, directives_rename_onto_no_file,
                        directives_name_no_general_folder, arguments_run_nothing,
                        question_counts_all_software, question_has_short_reasons]}, n_hosts=2)

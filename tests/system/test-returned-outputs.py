@@ -36,8 +36,17 @@ def log_in_input(grid):
     make_project(grid)
     printed = run_script(grid, "#SBATCH -o ../data/%x.out -e ../x.err\necho 2 >new; echo done",
                          "--name logger -i ../data -o new")
-    assert "the directory of" in printed, printed
+    assert "does not get the folder of" in printed, printed
     expect(grid.type("cat data/*.out; ls p | grep -c 'slurm-.*-x.err'"), "done\n1\n")
+
+
+def log_in_approved_folder(grid):
+    make_project(grid)
+    grid.type("ln -s $PWD/data ~/data-link")
+    grid.script("p/job", "#SBATCH -o ../data/out -e /home/owner/data-link/err\ncat ../data/*x; ls ../data >&2")
+    assert "does not get" not in grid.answer("y", f"cd p; {RUN} ./job")
+    grid.type(f"rm data/out; cd p; {RUN} ./job")
+    expect(grid.type("cat data/out; grep x data/err; ls p"), "1\nx\njob\n")
 
 
 def input_folders(grid):
@@ -172,6 +181,7 @@ def current_folder(grid):
     grid.type("test ! -e p/.state")
 
 
-run_cases({"all": [sibling_log, log_in_input, input_folders, approved_folders, array_in_input_folder, links,
+run_cases({"all": [sibling_log, log_in_input, log_in_approved_folder, input_folders, approved_folders,
+                   array_in_input_folder, links,
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder]}, n_hosts=2)

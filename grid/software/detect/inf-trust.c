@@ -387,7 +387,9 @@ select_word (InfTrust *self, const InfJobSpec *spec, const char *word, gboolean 
     return;
   gboolean is_nearby = inf_file_is_inside (file, self->places->working_dir);
   gboolean is_installed = find_installation (self, file) != NULL;
-  gboolean may_be_output = is_in_working_dir (self, file) || (is_file_argument && !is_installed);
+  gboolean is_installed_program = is_installed && !S_ISDIR (file->mode);
+  gboolean may_be_output
+      = is_in_working_dir (self, file) || (is_file_argument && !is_installed_program);
 
   if (is_nearby && !is_installed)
     return;

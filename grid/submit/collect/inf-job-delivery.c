@@ -1,22 +1,56 @@
 #include "grid/submit/collect/inf-job-delivery.h"
 
+#include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-notice.h"
 
 #include <string.h>
 
 #define MAX_PENDING 100
 
-/* Returns: whether no component of the output's @path is hidden */
-gboolean
-inf_job_delivery_is_visible (const char *path)
+static gboolean
+has_hidden_name (const char *path)
 {
-  return *path != '.' && !strstr (path, "/.");
+  return *path == '.' || strstr (path, "/.");
+}
+
+static gboolean
+is_visible_in (const char *place, const char *folder)
+{
+  return g_str_equal (place, folder)
+         || !has_hidden_name (inf_path_get_below (place, folder) ?: ".");
+}
+
+/* Returns: whether the output with the job path @path has no hidden name below the folder where the
+ *   job starts, or below one of its inputs. Those folders may be hidden themselves */
+gboolean
+inf_job_delivery_is_visible (const InfJobSpec *spec, const char *path)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+
+  if (!has_hidden_name (path))
+    return TRUE;
+  g_autofree char *place = inf_job_path_to_absolute (inf_job_spec_get_project_dir (spec), path);
+  if (is_visible_in (place, working_dir))
+    return TRUE;
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      g_autofree char *folder = g_canonicalize_filename (input->name, working_dir);
+
+      if (is_visible_in (place, folder))
+        return TRUE;
+    }
+  for (char **input = spec->chosen_inputs; input && *input; input++)
+    if (is_visible_in (place, *input))
+      return TRUE;
+  return FALSE;
 }
 
 /* Returns: (transfer full): the outputs with a note from @first to @last, in the form of
  *   InfJob.undelivered. Visible ones come first, so that hidden ones cannot displace them */
 static char **
-list_pending (const InfExportReport *report, InfExportNote first, InfExportNote last)
+list_pending (const InfJob *job, const InfExportReport *report, InfExportNote first,
+              InfExportNote last)
 {
   g_autoptr (GPtrArray) visible = g_ptr_array_new (), hidden = g_ptr_array_new ();
   g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
@@ -26,7 +60,7 @@ list_pending (const InfExportReport *report, InfExportNote first, InfExportNote 
       {
         char *path = report->paths[note]->pdata[i];
 
-        g_ptr_array_add (inf_job_delivery_is_visible (path) ? visible : hidden, path);
+        g_ptr_array_add (inf_job_delivery_is_visible (job->spec, path) ? visible : hidden, path);
       }
   g_ptr_array_extend (visible, hidden, NULL, NULL);
   for (guint i = 0; i < MIN (visible->len, MAX_PENDING); i++)
@@ -38,11 +72,12 @@ list_pending (const InfExportReport *report, InfExportNote first, InfExportNote 
 
 /* Adds the paths before the first hidden one. These may end with %INF_JOB_ALL_OUTPUTS. */
 static void
-add_visible (GStrvBuilder *paths, char **pending)
+add_visible (GStrvBuilder *paths, const InfJobSpec *spec, char **pending)
 {
   for (; *pending; pending++)
     {
-      if (!g_str_equal (*pending, INF_JOB_ALL_OUTPUTS) && !inf_job_delivery_is_visible (*pending))
+      if (!g_str_equal (*pending, INF_JOB_ALL_OUTPUTS)
+          && !inf_job_delivery_is_visible (spec, *pending))
         return;
       g_strv_builder_add (paths, *pending);
     }
@@ -54,8 +89,8 @@ inf_job_delivery_list_pending (const InfJob *job)
 {
   g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
 
-  add_visible (paths, job->delivery.undelivered);
-  add_visible (paths, job->delivery.withheld);
+  add_visible (paths, job->spec, job->delivery.undelivered);
+  add_visible (paths, job->spec, job->delivery.withheld);
   return g_strv_builder_end (paths);
 }
 
@@ -95,8 +130,8 @@ remove_delivered (const InfExportReport *report, char **pending, gboolean is_all
 gboolean
 inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first)
 {
-  g_auto (GStrv) withheld = list_pending (report, INF_EXPORT_REBUILT, INF_EXPORT_REFUSED);
-  g_auto (GStrv) undelivered = list_pending (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED);
+  g_auto (GStrv) withheld = list_pending (job, report, INF_EXPORT_REBUILT, INF_EXPORT_REFUSED);
+  g_auto (GStrv) undelivered = list_pending (job, report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED);
   gboolean is_complete_copy = !report->is_partial && !undelivered[0];
 
   /* A dependent job looks for the outputs there. */

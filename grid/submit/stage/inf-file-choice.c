@@ -428,6 +428,76 @@ check_project (InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* Returns: whether @link is a relative link, and leads to something that its own folder would be
+ *   sent without */
+static gboolean
+leaves_its_folder (const Chooser *self, const char *link)
+{
+  g_autofree char *target = g_file_read_link (link, NULL);
+
+  if (!target || g_path_is_absolute (target))
+    return FALSE;
+  g_autofree char *folder = g_path_get_dirname (link);
+  g_autofree char *real_folder = inf_path_resolve (folder);
+  g_autofree char *real = inf_path_resolve (link);
+  return !find_root (self, (char *[]){ real_folder, NULL }, real) && !inf_path_is_in_system (real);
+}
+
+/* Returns: (transfer full) (nullable): @path or the parent of it that leaves_its_folder() */
+static char *
+find_leaving_link (const Chooser *self, const char *path)
+{
+  g_autofree char *link = g_strdup (path);
+
+  /* The user has reached the job's own folder, whatever links lead there. */
+  while (!inf_path_is_within (inf_job_spec_get_working_dir (self->spec), link))
+    {
+      if (leaves_its_folder (self, link))
+        return g_steal_pointer (&link);
+      inf_set_string (&link, g_path_get_dirname (link));
+    }
+  return NULL;
+}
+
+/* Returns: whether an input without such a link has @real */
+static gboolean
+is_direct_input (const Chooser *self, const char *real)
+{
+  for (guint i = 0; i < self->spec->inputs->len; i++)
+    {
+      const InfJobInput *input = self->spec->inputs->pdata[i];
+      char *roots[] = { self->real_inputs->pdata[i], NULL };
+
+      if (!find_root (self, roots, real))
+        continue;
+      g_autofree char *link = find_leaving_link (self, input->path);
+      if (!link)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* A host can return a relative link that leads to a private file once the user has moved it. */
+static gboolean
+check_linked_inputs (const Chooser *self, GError **error)
+{
+  for (guint i = 0; i < self->spec->inputs->len; i++)
+    {
+      const InfJobInput *input = self->spec->inputs->pdata[i];
+      const char *real = self->real_inputs->pdata[i];
+      g_autofree char *link = find_leaving_link (self, input->path);
+
+      if (!link || is_direct_input (self, real))
+        continue;
+      g_autofree char *shown = g_filename_display_name (real);
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "input '%s' links to '%s'; if you expect that, add that path with "
+                            "--input too",
+                            input->name, shown);
+    }
+  return TRUE;
+}
+
 static void
 chooser_init (Chooser *self, InfJobSpec *spec, const char *state_dir, const GPtrArray *task_values)
 {
@@ -481,7 +551,7 @@ describe_scan (Chooser *self, GPtrArray *task_values)
  * @added: (nullable): the items of #InfJob.added
  * @copy: (nullable): reports the progress of hashing, and can cancel it
  * @error: from inf_job_software_find() or inf_input_scan_run(); #INF_ERROR_INVALID if another
- *   folder has taken the name of the project of an earlier call
+ *   folder has taken the name of the project of an earlier call, or an input links elsewhere
  *
  * Applies the rules of "What a job gets" in docs/concepts/jobs.md. Nothing may be sent until
  * inf_file_choice_commit() has succeeded. Blocks.
@@ -498,6 +568,8 @@ inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context, const char
   if (!check_project (spec, error) || !list_task_values (spec, &task_values, error))
     return NULL;
   chooser_init (&self, spec, context->state_dir, task_values);
+  if (!check_linked_inputs (&self, error))
+    return NULL;
   offer_project (&self);
   consider_mentions (&self, FALSE);
   if (!inf_job_spec_uses_host_software (spec)

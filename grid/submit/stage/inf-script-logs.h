@@ -1,0 +1,5 @@
+#pragma once
+
+#include "libinfinity/spec/inf-job-spec.h"
+
+void inf_script_logs_place (InfJobSpec *spec);
