@@ -249,8 +249,6 @@ static const InfField manifest_fields[] = {
   { "folders", INF_LIST (Manifest, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
   { "script-outputs", INF_BOOLEAN (Manifest, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
-  { "script-destination", INF_BOOLEAN (Manifest, has_script_destination),
-    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_result_manifest_type
     = { "manifest", INF_FIELDS (Manifest, manifest_fields), .check = check_manifest };

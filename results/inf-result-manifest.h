@@ -177,8 +177,7 @@ typedef struct
   guint64 n_harmless;
   gboolean is_array;
   gboolean is_workflow;
-  gboolean has_script_outputs; /* as in #InfJobSpec, like the next */
-  gboolean has_script_destination;
+  gboolean has_script_outputs; /* as in #InfJobSpec */
 
   /* These are not in manifest.json. */
   gboolean has_match;     /* an output pattern matches a file */

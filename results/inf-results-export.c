@@ -59,7 +59,6 @@ typedef struct
   int from_fd;
   gboolean is_merge; /* see inf_results_export_merged() */
   gboolean force;
-  gboolean is_users_choice; /* the user has named the directory, and not a job script */
   InfCopy *copy;
   InfExportReport *report;
   char **names;
@@ -411,13 +410,12 @@ examine_output (Export *export, Item *item)
   g_autofree char *unsent_folder = find_unsent_folder (export, item);
   gboolean is_made_by_array
       = export->is_merge && export->manifest->creating_attempt == export->manifest->attempt;
-  gboolean is_new = export->is_new || (is_made_by_array && !export->report->is_project);
 
   facts->manifest = export->manifest;
   facts->names = export->names;
   facts->force = export->force;
   facts->is_input_folder = export->input_folder != NULL;
-  facts->is_new_directory = is_new && export->is_users_choice;
+  facts->is_new_directory = export->is_new || (is_made_by_array && !export->report->is_project);
   facts->job_path = inf_result_path_get_job_path (item->result_path);
   facts->unsent_folder = unsent_folder ? to_job_path (export, unsent_folder) : NULL;
   facts->kind = output->kind;
@@ -1503,7 +1501,6 @@ export_result (InfResults *results, const InfResultManifest *manifest, const Req
                     .from_fd = from_fd,
                     .is_merge = request->merged != NULL,
                     .force = request->force,
-                    .is_users_choice = !request->is_automatic || !manifest->has_script_destination,
                     .copy = request->copy,
                     .report = report,
                     .names = names,

@@ -29,8 +29,8 @@ static const char *const not_settings[]
 /* A loaded job keeps these, which say who chose its files. The user can neither see nor reset them.
  */
 static const char *const kept_settings[]
-    = { "implied-project",  "named-files", "no-project", "never-asks",
-        "script-variables", "project-dir", NULL };
+    = { "implied-project",  "named-files",    "no-project",  "never-asks",
+        "script-variables", "script-outputs", "project-dir", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */

@@ -150,7 +150,7 @@ inf_array_complete_args (InfJobSpec *spec)
 gboolean
 inf_array_matches_inputs (const InfJobSpec *spec)
 {
-  return spec->each && !spec->working_dir && !strchr ("/~", *spec->each);
+  return spec->each && !spec->working_dir && *spec->each != '/';
 }
 
 /* A program would take a leading dash for an option, and a final slash would leave {/} empty. */
@@ -172,22 +172,38 @@ is_glob_error (const char *path, int number)
   return number != ENOENT && number != ENOTDIR;
 }
 
-/* A shell's loop may put the names of folders into the pattern, and a host may have
- * chosen one such as "~" or "{..,a}" to make it match files elsewhere. */
-static gboolean
-check_pattern_folders (const InfJobSpec *spec, GError **error)
+static guint
+count_steps_upward (const char *path)
 {
-  for (const char *slash = strchr (spec->each, '/'); slash; slash = strchr (slash + 1, '/'))
-    {
-      g_autofree char *folder = g_strndup (spec->each, (gsize)(slash - spec->each));
-      g_autofree char *path = g_canonicalize_filename (folder, spec->working_dir ?: "/");
-      gboolean is_special = *folder == '~' || strpbrk (folder, "*?[{\\");
+  g_auto (GStrv) names = g_strsplit (path, "/", -1);
+  guint n = 0;
 
-      if (is_special && g_file_test (path, G_FILE_TEST_IS_DIR))
+  for (char **name = names; *name; name++)
+    if (g_str_equal (*name, ".."))
+      n++;
+  return n;
+}
+
+/* A shell's loop may put a name that a host chose into the pattern, such as "~" or "{..,a}". So
+ * only a plain "/" or ".." may lead out of the working directory. */
+static gboolean
+check_matches (const char *pattern, const GPtrArray *matches, GError **error)
+{
+  guint max_steps = count_steps_upward (pattern);
+
+  if (matches->len == 0 && *pattern == '~')
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "no file matches '%s'; for your home directory, put ~/ before the quotes",
+                          pattern);
+  for (guint i = 0; i < matches->len; i++)
+    {
+      const char *match = matches->pdata[i];
+
+      if (strstr (match, "..") && count_steps_upward (match) > max_steps)
         return inf_error_set (error, INF_ERROR_INVALID,
-                              "'%s' is both a pattern and the name of a folder; rename the folder, "
-                              "or put a backslash before its special characters",
-                              folder);
+                              "'%s' matches files in a parent folder; if you expect that, start "
+                              "the pattern with ../",
+                              pattern);
     }
   return TRUE;
 }
@@ -196,23 +212,22 @@ static gboolean
 add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
 {
   g_autofree char *dir
-      = strchr ("/~", *spec->each) ? g_strdup ("") : g_strconcat (spec->working_dir, "/", NULL);
+      = *spec->each == '/' ? g_strdup ("") : g_strconcat (spec->working_dir, "/", NULL);
   g_autoptr (GString) pattern = g_string_new (NULL);
   glob_t found = { 0 };
 
-  if (!check_pattern_folders (spec, error))
-    return FALSE;
   for (const char *c = dir; *c; c++)
     g_string_append_printf (pattern, "%s%c", strchr ("*?[\\{}", *c) ? "\\" : "", *c);
   g_string_append (pattern, spec->each);
-  int status = glob (pattern->str, GLOB_BRACE | GLOB_TILDE | GLOB_NOSORT, is_glob_error, &found);
+  int status = glob (pattern->str, GLOB_BRACE | GLOB_NOSORT, is_glob_error, &found);
   for (gsize i = 0; status == 0 && i < found.gl_pathc; i++)
     add_match (values,
                found.gl_pathv[i] + (g_str_has_prefix (found.gl_pathv[i], dir) ? strlen (dir) : 0));
   globfree (&found);
-  return status == 0 || status == GLOB_NOMATCH
-         || inf_error_set (error, INF_ERROR_INVALID, "cannot read all folders that '%s' matches",
-                           spec->each);
+  if (status != 0 && status != GLOB_NOMATCH)
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot read all folders that '%s' matches",
+                          spec->each);
+  return check_matches (spec->each, values, error);
 }
 
 static gboolean

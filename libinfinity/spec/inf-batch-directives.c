@@ -463,7 +463,7 @@ approve_path (const Reader *reader, const char *path, GError **error)
   if (g_strv_contains ((const char *const *)given->with, absolute))
     return g_steal_pointer (&absolute);
 
-  /* A destination need not exist yet. */
+  /* An earlier job may still create it. */
   while (*parent && !g_file_test (parent, G_FILE_TEST_EXISTS)
          && !g_file_test (parent, G_FILE_TEST_IS_SYMLINK))
     *strrchr (parent, '/') = '\0';
@@ -540,30 +540,6 @@ approve_environment (const Reader *reader, const char *path, GError **error)
   return NULL;
 }
 
-/* Infinity runs the Python of an environment. */
-static char *
-approve_destination (const Reader *reader, const char *path, GError **error)
-{
-  g_autofree char *absolute = approve_path (reader, path, error);
-  g_autofree char *top = inf_path_resolve (inf_job_spec_get_working_dir (reader->given));
-  g_autofree char *dir = g_strdup (absolute);
-
-  if (!absolute)
-    return NULL;
-  while (!g_file_test (dir, G_FILE_TEST_EXISTS))
-    inf_set_string (&dir, g_path_get_dirname (dir));
-  inf_set_string (&dir, inf_path_resolve (dir));
-  for (; *dir && inf_path_is_within (dir, top); *strrchr (dir, '/') = '\0')
-    if (is_environment (dir))
-      {
-        inf_error_set (
-            error, INF_ERROR_DENIED,
-            "a script cannot write to an environment; give '--to %s' on the command line", path);
-        return NULL;
-      }
-  return g_steal_pointer (&absolute);
-}
-
 /* The job counts as having got the local file @name, so it could change that. An argument @name
  * would name @path, which sends the private files of a folder. */
 static gboolean
@@ -620,8 +596,6 @@ approve_text (const Reader *reader, const InfField *field, const char *text, GEr
 {
   if (g_str_equal (field->name, "with"))
     return strchr (text, '/') ? approve_environment (reader, text, error) : g_strdup (text);
-  if (g_str_equal (field->name, "to"))
-    return approve_destination (reader, text, error);
   if (field->flags & INF_FIELD_PATH)
     return approve_sent_path (reader, text, error);
   if (g_str_equal (field->name, "each") && !approve_matches (reader, text, error))
@@ -640,6 +614,12 @@ set_field (Reader *reader, const InfField *field, GVariant *value, GError **erro
            || inf_error_set (error, INF_ERROR_DENIED,
                              "a script cannot overwrite your files; give --force on the command "
                              "line");
+  /* A new destination gets code too, and its own name can make it part of an environment. */
+  if (g_str_equal (field->name, "to"))
+    return reader->given->to
+           || inf_error_set (error, INF_ERROR_DENIED,
+                             "a script cannot choose where its outputs go; give --to on the "
+                             "command line");
   if (g_str_equal (field->name, "unencrypted"))
     return reader->given->is_unencrypted
            || inf_error_set (error, INF_ERROR_DENIED,
@@ -871,7 +851,6 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
   if (spec->all_slots)
     wanted->ranks = 0;
   spec->has_script_outputs = wanted->outputs[0] && !spec->outputs[0];
-  spec->has_script_destination = wanted->to && !spec->to;
   merge_lists (spec, wanted);
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     {

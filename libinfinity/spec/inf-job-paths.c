@@ -194,9 +194,7 @@ review_matches (Review *review, const InfJobSpec *spec)
   if (spec->after[0])
     {
       g_autofree char *pattern
-          = *spec->each == '~'
-                ? g_build_filename (g_get_home_dir (), spec->each + 1, NULL)
-                : g_canonicalize_filename (spec->each, inf_job_spec_get_working_dir (spec));
+          = g_canonicalize_filename (spec->each, inf_job_spec_get_working_dir (spec));
 
       review_sent_file (review, pattern, FALSE);
     }

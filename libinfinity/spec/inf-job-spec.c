@@ -86,7 +86,7 @@ const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NU
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
 #define N_STORED_ONLY 16
-#define N_INTERNAL (N_STORED_ONLY + 13)
+#define N_INTERNAL (N_STORED_ONLY + 12)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
@@ -114,8 +114,6 @@ static const InfField fields[] = {
   { "script-variables", INF_STRV (InfJobSpec, script_variables), .max = INF_JOB_SPEC_MAX_ENV,
     .flags = INF_FIELD_OPTIONAL },
   { "script-outputs", INF_BOOLEAN (InfJobSpec, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
-  { "script-destination", INF_BOOLEAN (InfJobSpec, has_script_destination),
-    .flags = INF_FIELD_OPTIONAL },
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
   { "activate", INF_STRING (InfJobSpec, activate), .flags = UNSET | INF_FIELD_PATH,

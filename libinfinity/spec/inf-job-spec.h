@@ -134,9 +134,7 @@ typedef struct
   gboolean gets_named_files;   /* the job also gets the files that its command names */
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
   char **script_variables;     /* the names in @env that a job script's directives have set */
-  /* A host may have written a job script, so these directives are not the user's consent. */
-  gboolean has_script_outputs;     /* @outputs are from directives */
-  gboolean has_script_destination; /* @to is from a directive */
+  gboolean has_script_outputs; /* @outputs are from directives, which a host may have written */
 
   /* Set by inf_file_choice_make(). The chosen paths are absolute. */
   char *project_id;       /* from inf_dir_identify() */

@@ -92,8 +92,7 @@ static gboolean
 is_used (const InfJobSpec *spec, const char *project)
 {
   const char *list = spec->each ?: spec->each_line;
-  g_autofree char *list_path
-      = list && *list != '~' ? g_canonicalize_filename (list, spec->working_dir) : NULL;
+  g_autofree char *list_path = list ? g_canonicalize_filename (list, spec->working_dir) : NULL;
 
   /* A dependent job may name files that do not exist yet. */
   if (spec->after[0])

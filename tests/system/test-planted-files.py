@@ -112,39 +112,36 @@ def directives_write_no_environment(grid):
 
 def directives_name_no_code(grid):
     make_project(grid)
-    for option, path in (("--output conftest.py", "conftest.py"), ("--output new/pyvenv.cfg", "new/pyvenv.cfg"),
-                         ("--output .envrc", ".envrc"), ("--to numpy", "numpy/__init__.py")):
-        output = path.removeprefix("numpy/")
-        grid.script("next", f"#INFINITY {option}\nmkdir -p new; touch {output}")
-        expect_message(grid, f"{RUN} ./next", output)
-        grid.type(f"test ! -e {path}; rm -rf numpy; {RUN} {option} ./next; test -e {path}")
+    for path in "conftest.py", "new/pyvenv.cfg", ".envrc":
+        grid.script("next", f"#INFINITY --output {path}\nmkdir -p new; touch {path}")
+        expect_message(grid, f"{RUN} ./next", path)
+        grid.type(f"test ! -e {path}; {RUN} --output {path} ./next; test -e {path}")
 
 
 def moved_link_as_input(grid):
     grid.type("mkdir p Private; touch p/.infinityignore; echo SECRET >Private/a")
     as_host(grid, "mkdir out Private; touch Private/a; ln -s ../Private/a out/fit; ln -s ../Private out/cache", folder="p")
     grid.type("cd p; mv out/* .; ln -s Private latest")
-    for arguments in "--no-project -i fit", "--no-project -i cache/a", "-i . -i cache=data":
-        expect_message(grid, f"cd p; {RUN} {arguments} /bin/true", f"links to '{grid.folder}/Private", REFUSED)
+    for arguments in "--no-project -i fit", "--no-project -i cache/a", "-i . -i cache=data", "--no-project --with ./cache":
+        expect_message(grid, f"cd p; infinity run {arguments} /bin/true", f"links to '{grid.folder}/Private", REFUSED)
     expect(grid.type(f"cd p; {RUN} --no-project -i fit -i ../Private/a -i latest /bin/sh -c 'cat f?t l*/a'"), "SECRET\n")
 
 
 def folder_names_in_a_pattern(grid):
     grid.type("mkdir p; touch p/.infinityignore; echo SECRET | tee a.csv >~/a.csv")
-    for name in "~", "{..,a}":
-        as_host(grid, f"mkdir '{name}'; echo 1 >'{name}/a.csv'", folder="p")
-        expect_message(grid, f'cd p; for d in */; do {RUN} --each "$d*.csv" /bin/cat; done', "both a pattern", REFUSED)
-        expect(grid.type(f"cd p; {RUN} --each '\\{name}/*.csv' /bin/cat; rm -r ./'{name}'"), "1\n")
+    for name, reason in ("~", "no file matches"), ("{..,a}", "in a parent folder"):
+        as_host(grid, f"touch '{name}.txt'", folder="p")
+        loop = f'cd p; for f in *.txt; do rm "$f"; {RUN} --each "${{f%.txt}}/*.csv" /bin/cat; done'
+        expect_message(grid, loop, reason, REFUSED)
+    expect(grid.type(f"cd p; {RUN} --each ~/'*.csv' /bin/cat; {RUN} --each '../*.csv' /bin/cat"), "SECRET\n" * 2)
 
 
-def directives_choose_no_environment(grid):
+def directives_choose_no_destination(grid):
+    """This one would make a folder pass for an environment, which is sent with its private files."""
     make_project(grid)
-    grid.type("python3 -m venv --without-pip venv")
-    site = grid.type("echo venv/lib/*/site-packages").strip()
-    grid.script("next", f"#INFINITY --to {site}/sitecustomize\ntouch __init__.py")
+    grid.script("next", "#INFINITY --to data/conda-meta\ntouch a")
     expect_message(grid, f"{RUN} ./next", "on the command line", REFUSED)
-    grid.script("next", "#INFINITY --to out\ntouch a")
-    grid.type(f"{RUN} ./next; test -e out/a")
+    grid.type(f"{RUN} --to out ./next; test -e out/a -a ! -e data")
 
 
 def directives_rename_onto_no_file(grid):
@@ -215,6 +212,6 @@ if __name__ == "__main__":
     run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
                        program_links_to_a_private_script, directives_write_no_environment,
                        directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
-                       directives_choose_no_environment, directives_rename_onto_no_file,
+                       directives_choose_no_destination, directives_rename_onto_no_file,
                        directives_name_no_general_folder, arguments_run_nothing,
                        question_counts_all_software, question_has_short_reasons]}, n_hosts=2)

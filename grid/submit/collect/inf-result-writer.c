@@ -271,7 +271,6 @@ describe_job (InfJob *job)
   manifest->is_array = inf_job_is_array (job);
   manifest->is_workflow = spec->is_workflow;
   manifest->has_script_outputs = spec->has_script_outputs;
-  manifest->has_script_destination = spec->has_script_destination;
   manifest->n_earlier_results = manifest->is_array ? 0 : job->n_earlier_results;
   manifest->nodes = job->run.hosts->len;
   manifest->slots = spec->slots;

@@ -479,22 +479,33 @@ is_direct_input (const Chooser *self, const char *real)
 
 /* A host can return a relative link that leads to a private file once the user has moved it. */
 static gboolean
-check_linked_inputs (const Chooser *self, GError **error)
+check_link (const Chooser *self, const char *path, const char *option, GError **error)
+{
+  g_autofree char *link = find_leaving_link (self, path);
+  g_autofree char *real = inf_path_resolve (path);
+
+  if (!link || is_direct_input (self, real)
+      || g_strv_contains ((const char *const *)self->spec->with, real))
+    return TRUE;
+  g_autofree char *shown = g_filename_display_name (real);
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' links to '%s'; if you expect that, add that path with %s too", path,
+                        shown, option);
+}
+
+static gboolean
+check_links (const Chooser *self, GError **error)
 {
   for (guint i = 0; i < self->spec->inputs->len; i++)
     {
       const InfJobInput *input = self->spec->inputs->pdata[i];
-      const char *real = self->real_inputs->pdata[i];
-      g_autofree char *link = find_leaving_link (self, input->path);
 
-      if (!link || is_direct_input (self, real))
-        continue;
-      g_autofree char *shown = g_filename_display_name (real);
-      return inf_error_set (error, INF_ERROR_INVALID,
-                            "input '%s' links to '%s'; if you expect that, add that path with "
-                            "--input too",
-                            input->name, shown);
+      if (!check_link (self, input->path, "--input", error))
+        return FALSE;
     }
+  for (char **path = self->spec->with; *path; path++)
+    if (g_path_is_absolute (*path) && !check_link (self, *path, "--with", error))
+      return FALSE;
   return TRUE;
 }
 
@@ -568,7 +579,7 @@ inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context, const char
   if (!check_project (spec, error) || !list_task_values (spec, &task_values, error))
     return NULL;
   chooser_init (&self, spec, context->state_dir, task_values);
-  if (!check_linked_inputs (&self, error))
+  if (!check_links (&self, error))
     return NULL;
   offer_project (&self);
   consider_mentions (&self, FALSE);

@@ -189,8 +189,8 @@ test_own_options (void)
   static const char *const cases[][3] = {
     { "#INFINITY --checkpoint-files 'a.*' --retries=2\n#INFINITY --checkpoint-files b --internet",
       "", "*retries: <2>, checkpoint-files: <[a.*, b]>*internet: <*>*" },
-    { "#INFINITY --slots all -x A=b --with git --to new/out -i job.sh=b", "",
-      "*all-slots: <true>, inputs: <[(., DIR), (b, DIR/job.sh)]>*to: <DIR/new/out>*env: <[A=b]>*"
+    { "#INFINITY --slots all -x A=b --with git -i job.sh=b", "",
+      "*all-slots: <true>, inputs: <[(., DIR), (b, DIR/job.sh)]>*env: <[A=b]>*"
       "with: <[git]>*" },
   };
 
