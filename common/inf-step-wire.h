@@ -24,7 +24,7 @@
  *   output, and an empty frame ends each. The exit status is 1 if nothing listens there
  * @INF_STEP_SUBMIT: to a workflow's queue: a part of a submission. Queries are %INF_STEP_COMMAND
  * @INF_STEP_WAIT: to the queue: the id of a submission, whose end the reply waits for
- * @INF_STEP_START: from the queue to a step server; see inf-step-allocation.h
+ * @INF_STEP_START: from the queue to a step server; see inf-workflow-step.h
  * @INF_STEP_CANCEL: likewise, without data
  */
 typedef enum

@@ -5,11 +5,11 @@
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/link/inf-links.h"
+#include "grid/cache/inf-file-cache.h"
 #include "grid/credits/inf-balance-checker.h"
 #include "grid/credits/inf-ledger.h"
+#include "grid/detect/inf-software-finder.h"
 #include "grid/runtime/net/inf-job-net.h"
-#include "grid/software/detect/inf-software-finder.h"
-#include "grid/software/inf-file-cache.h"
 #include "results/inf-results.h"
 
 /**

@@ -1,15 +1,18 @@
 # A module may depend on those listed before it. host/ and submit/ must not depend on each other.
 subdir('software')
+subdir('cache')
+subdir('image')
+subdir('detect')
 subdir('runtime')
 subdir('lease')
 subdir('credits')
 
 job_context_lib = static_library('inf-job-context', 'inf-job-context.c',
-  dependencies: [grid_credits_dep, grid_net_dep, gossip_dep, files_dep])
+  dependencies: [grid_credits_dep, grid_detect_dep, grid_net_dep, gossip_dep, files_dep])
 
 job_context_dep = declare_dependency(
   link_with: job_context_lib,
-  dependencies: [grid_credits_dep, grid_net_dep, gossip_dep, files_dep])
+  dependencies: [grid_credits_dep, grid_detect_dep, grid_net_dep, gossip_dep, files_dep])
 
 subdir('host')
 subdir('submit')
@@ -52,7 +55,7 @@ infinity_step = executable('infinity-step', step_sources, write_mark_source, '..
   install: true, install_dir: libexec_dir)
 
 infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c',
-  'runtime/mpi/step/inf-step-frame.c', 'runtime/mpi/step/inf-step-hosts.c', include_directories: root_inc,
+  'runtime/step/inf-step-frame.c', 'runtime/step/inf-step-hosts.c', include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_mpi],
   install: true, install_dir: libexec_dir)
 

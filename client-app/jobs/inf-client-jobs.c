@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-client-jobs.h"
 
-#include "client-app/jobs/inf-job-actions.h"
+#include "client-app/jobs/inf-actions.h"
 #include "client-app/jobs/inf-job-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-list-view.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/jobs/inf-job-result.h"
+#include "client-app/jobs/inf-result-panel.h"
 
 #include <adwaita.h>
 

@@ -2,11 +2,11 @@
 
 #include "client-app/jobs/inf-array-panel.h"
 #include "client-app/jobs/inf-client-log.h"
+#include "client-app/jobs/inf-details.h"
 #include "client-app/jobs/inf-gallery.h"
-#include "client-app/jobs/inf-job-details.h"
-#include "client-app/jobs/inf-job-result.h"
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-result-download.h"
+#include "client-app/jobs/inf-result-panel.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 

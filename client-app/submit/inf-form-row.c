@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-form-row.h"
 
-#include "client-app/submit/inf-job-field.h"
+#include "client-app/submit/inf-draft-field.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-accessible.h"

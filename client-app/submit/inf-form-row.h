@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/submit/inf-job-draft.h"
+#include "client-app/submit/inf-draft.h"
 
 #include <adwaita.h>
 

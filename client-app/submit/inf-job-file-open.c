@@ -3,7 +3,7 @@
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-path-review.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>

@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-plan-summary.h"
 
-#include "client-app/submit/inf-job-field.h"
+#include "client-app/submit/inf-draft-field.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "widgets/inf-ui-format.h"
 

@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-program-guess.h"
 
-#include "client-app/submit/inf-job-draft.h"
-#include "client-app/submit/inf-job-field.h"
+#include "client-app/submit/inf-draft-field.h"
+#include "client-app/submit/inf-draft.h"
 #include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"

@@ -3,8 +3,8 @@
 #include "daemon/node/inf-copy-tracker.h"
 #include "discovery/files/inf-shared-folders.h"
 #include "discovery/files/inf-transfer-queue.h"
-#include "grid/software/detect/inf-software-finder.h"
-#include "grid/software/inf-file-cache.h"
+#include "grid/cache/inf-file-cache.h"
+#include "grid/detect/inf-software-finder.h"
 #include "grid/submit/collect/inf-result-writer.h"
 #include "results/inf-provenance.h"
 

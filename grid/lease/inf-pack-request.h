@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
-#include "grid/software/inf-pack.h"
+#include "grid/cache/inf-pack.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "libinfinity/spec/inf-job-id.h"
 

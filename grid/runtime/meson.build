@@ -3,3 +3,34 @@ subdir('internet')
 subdir('sandbox')
 subdir('mpi')
 subdir('net')
+
+step_sources = files(
+  '../../common/inf-slurm-syntax.c',
+  'array/inf-placeholders.c',
+  'array/inf-task-agent.c',
+  'array/inf-task-report.c',
+  'array/inf-task-runner.c',
+  'array/inf-task-writes.c',
+  'slurm/inf-sbatch.c',
+  'slurm/inf-script-runner.c',
+  'slurm/inf-srun-options.c',
+  'slurm/inf-srun-output.c',
+  'slurm/inf-srun-rank.c',
+  'slurm/inf-srun.c',
+  'step/inf-step-access.c',
+  'step/inf-step-client.c',
+  'step/inf-step-frame.c',
+  'step/inf-step-hosts.c',
+  'step/inf-step-input.c',
+  'step/inf-step-launcher.c',
+  'step/inf-step-mpirun.c',
+  'step/inf-step-processes.c',
+  'step/inf-step-ranks.c',
+  'step/inf-step-server.c',
+  'step/inf-step-shell.c',
+  'step/inf-step-slots.c',
+  'workflow/inf-workflow-query.c',
+  'workflow/inf-workflow-queue.c',
+  'workflow/inf-workflow-step.c',
+  'workflow/inf-workflow.c',
+  'infinity-step.c')

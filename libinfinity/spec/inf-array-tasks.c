@@ -12,7 +12,7 @@
 
 /* Each task of an array has a value: its index, file or line. The value replaces the placeholders
  * in the arguments, which are those of GNU parallel. The submitter expands them only to find the
- * files that a task names; the hosts use inf-step-placeholders.c, which cannot link GLib. */
+ * files that a task names; the hosts use inf-placeholders.c, which cannot link GLib. */
 
 #define MAX_LINE_BYTES 8192
 #define MAX_LIST_MIB 64

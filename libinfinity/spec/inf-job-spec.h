@@ -199,7 +199,7 @@ gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
 gboolean inf_job_spec_may_ask (const InfJobSpec *spec);
 
-/* inf-job-spec-paths.c */
+/* inf-spec-paths.c */
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
@@ -221,7 +221,7 @@ gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *pa
 char **inf_job_spec_list_log_patterns (const InfJobSpec *spec);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
 
-/* inf-job-spec-validation.c */
+/* inf-spec-validation.c */
 gboolean inf_job_spec_check (const InfJobSpec *spec, GError **error);
 gboolean inf_job_spec_validate (const InfJobSpec *spec, GError **error);
 

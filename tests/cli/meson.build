@@ -5,7 +5,7 @@ cli_test_dep = declare_dependency(link_with: cli_test_lib, dependencies: cli_dep
 
 foreach path : ['inf-completion', 'inf-exit', 'inf-progress',
     'inf-table', 'inf-text', 'infinity-manual', 'chat/inf-chat-text',
-    'job/inf-job-request', 'job/inf-job-status']
+    'job/inf-request', 'job/inf-status-line']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: cli_test_dep),

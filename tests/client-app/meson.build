@@ -1,6 +1,6 @@
 # Tests that need no display.
-foreach path : ['jobs/inf-job-details',
-    'submit/inf-job-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
+foreach path : ['jobs/inf-details',
+    'submit/inf-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: client_dep),
@@ -28,7 +28,7 @@ client_long = ['inf-client-chat', 'inf-client-credits', 'inf-client-files', 'inf
 if xvfb_run.found()
   foreach path : ['inf-client-chat', 'inf-client-dialogs', 'inf-client-keyboard', 'inf-client-window',
       'credits/inf-client-credits', 'files/inf-client-files', 'jobs/inf-client-jobs', 'jobs/inf-job-page',
-      'jobs/inf-job-result', 'submit/inf-client-submit', 'submit/inf-offer-dialog']
+      'jobs/inf-result-panel', 'submit/inf-client-submit', 'submit/inf-offer-dialog']
     name = fs.name(path)
     test(name, xvfb_run,
       args: [gui_command,

@@ -1,5 +1,5 @@
 #include "common/record/inf-message.h"
-#include "grid/submit/job/inf-job-defaults.h"
+#include "grid/submit/job/inf-defaults.h"
 #include "grid/submit/job/inf-job.h"
 
 /* Fuzzes a job's spec and record as stored on disk, and a spec as sent over D-Bus. The first

@@ -1,4 +1,7 @@
 subdir('software')
+subdir('cache')
+subdir('image')
+subdir('detect')
 subdir('runtime')
 subdir('lease')
 subdir('credits')

@@ -27,7 +27,7 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | transfer\ progress""", re.VERBOSE)
 # The messages of removed features. A node refuses the methods and channels that carried them.
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
-# inf-job-fields.c converts these, which saved_state() checks.
+# inf-fields.c converts these, which saved_state() checks.
 REMOVED |= {"job record", "job run", "batch"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.

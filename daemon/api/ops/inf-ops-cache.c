@@ -1,6 +1,6 @@
 #include "daemon/api/ops/inf-ops.h"
 
-#include "grid/software/detect/inf-learned-software.h"
+#include "grid/detect/inf-learned-software.h"
 
 /* Listing and clearing the cache read the disk, so they run in a thread. */
 

@@ -1,7 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "grid/submit/stage/inf-file-choice.h"
-#include "grid/submit/stage/inf-job-needs.h"
+#include "grid/submit/stage/inf-needs.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 

@@ -2,12 +2,12 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "grid/cache/inf-file-cache.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/sandbox/inf-sandbox-probe.h"
-#include "grid/software/inf-file-cache.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>

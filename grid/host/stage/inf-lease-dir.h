@@ -1,9 +1,9 @@
 #pragma once
 
 #include "discovery/files/inf-store-pins.h"
+#include "grid/cache/inf-cached-inputs.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease-prepare.h"
-#include "grid/software/inf-cached-inputs.h"
 
 #include <gio/gio.h>
 

@@ -5,7 +5,7 @@
  *
  *   If INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there. With
  *   INFINITY_STDIN_ALL, every rank does. With INFINITY_OUTPUT, the output goes to the srun at that
- *   address (inf-step-output.c).
+ *   address (inf-srun-output.c).
  *
  *   It records the rank's start and exit for the supervisor of mpiexec (inf-step-launcher.c).
  *
@@ -29,7 +29,7 @@
 
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
-#include "grid/runtime/mpi/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-frame.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

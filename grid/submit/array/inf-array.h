@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/array/inf-task-table.h"
-#include "grid/submit/inf-job-runner.h"
+#include "grid/submit/inf-runner.h"
 #include "grid/submit/plan/inf-schedule.h"
 
 #define INF_TYPE_ARRAY (inf_array_get_type ())

@@ -2,7 +2,7 @@
 
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
-#include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/plan/inf-plan-maker.h"
 
 /* A host that runs a batch replies every second. */
 #define MAX_REPORT_AGE_US (5 * G_TIME_SPAN_SECOND)

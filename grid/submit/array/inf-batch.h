@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/array/inf-batch-report.h"
-#include "grid/submit/inf-job-runner.h"
+#include "grid/submit/inf-runner.h"
 
 typedef enum
 {

@@ -24,21 +24,21 @@ void inf_job_transition_save (InfJobTransition *transition);
 void inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
                              const InfCause *cause);
 
-/* Defined in inf-job-array.c. */
+/* Defined in inf-array-transition.c. */
 gboolean inf_job_transition_in_array (InfJobTransition *transition, const InfJobEvent *event);
 
-/* Defined in inf-job-cost.c. */
+/* Defined in inf-cost.c. */
 guint64 inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us);
 guint64 inf_run_get_max_cost_ucredits (const InfRun *run);
 void inf_job_scale_quote (InfJob *job, guint64 old_limit_us);
 
-/* Defined in inf-job-retry.c. */
+/* Defined in inf-user-retry.c. */
 void inf_job_transition_retry (InfJobTransition *transition);
 
 /* Defined in inf-retry-policy.c. */
 gboolean inf_job_is_requeued (const InfJob *job);
 
-/* Defined in inf-job-fields.c. */
+/* Defined in inf-fields.c. */
 void inf_run_attach (InfRun *run, const InfJob *job, const guint8 id[INF_JOB_ID_SIZE_BYTES]);
 InfJob *inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec);
 

@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-times.h"
-#include "grid/submit/job/inf-job-event.h"
-#include "grid/submit/job/inf-job-host.h"
+#include "grid/submit/job/inf-event.h"
+#include "grid/submit/job/inf-leased-host.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-array-view.h"
 #include "libinfinity/views/inf-cause.h"

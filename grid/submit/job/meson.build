@@ -1,11 +1,11 @@
 grid_job_lib = static_library('inf-grid-job',
-  'inf-job-array.c',
-  'inf-job-cost.c',
-  'inf-job-defaults.c',
-  'inf-job-event.c',
-  'inf-job-fields.c',
-  'inf-job-host.c',
-  'inf-job-retry.c',
+  'inf-array-transition.c',
+  'inf-cost.c',
+  'inf-defaults.c',
+  'inf-event.c',
+  'inf-fields.c',
+  'inf-leased-host.c',
+  'inf-user-retry.c',
   'inf-job-store.c',
   'inf-job.c',
   'inf-retry-policy.c',
@@ -18,8 +18,8 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-task-catalog.c',
   'inf-task-form.c',
   c_pch: '../../..' / gio_pch,
-  dependencies: grid_software_dep)
+  dependencies: grid_detect_dep)
 
 grid_job_dep = declare_dependency(
   link_with: grid_job_lib,
-  dependencies: grid_software_dep)
+  dependencies: grid_detect_dep)

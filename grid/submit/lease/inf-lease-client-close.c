@@ -3,7 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/lease/inf-voucher.h"
-#include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/plan/inf-plan-maker.h"
 
 /* Closes a lease on the submitter's side: determines the final amount, records it in the ledger,
  * and notifies the host. */

@@ -4,7 +4,7 @@
 #include "common/inf-clock.h"
 #include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-host-offers.h"
-#include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/plan/inf-plan-maker.h"
 #include "grid/submit/plan/inf-schedule.h"
 
 /* Assigns hosts to this node's jobs by running the scheduler over the queue (a pass). A pass

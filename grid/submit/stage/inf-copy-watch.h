@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "grid/submit/lease/inf-job-hosts.h"
+#include "grid/submit/lease/inf-lease-clients.h"
 
 /**
  * InfCopyWatch:

@@ -2,11 +2,11 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
-#include "grid/software/detect/inf-script-scan.h"
+#include "grid/detect/inf-script-scan.h"
 #include "grid/submit/stage/inf-approvals.h"
 #include "grid/submit/stage/inf-input-filter.h"
-#include "grid/submit/stage/inf-job-software.h"
 #include "grid/submit/stage/inf-offer-rules.h"
+#include "grid/submit/stage/inf-software-search.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-snapshot.h"
 
 extern const InfRecordType inf_git_stub_type;
 

@@ -1,6 +1,6 @@
 #include "grid/submit/stage/inf-input-names.h"
 
-#include "grid/software/detect/inf-script-scan.h"
+#include "grid/detect/inf-script-scan.h"
 #include "grid/submit/stage/inf-offer-rules.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-file-arguments.h"

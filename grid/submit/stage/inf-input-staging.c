@@ -3,7 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/submit/stage/inf-copy-watch.h"
-#include "grid/submit/stage/inf-job-stager.h"
+#include "grid/submit/stage/inf-stager.h"
 #include "grid/submit/stage/inf-tree-upload.h"
 
 #include <string.h>

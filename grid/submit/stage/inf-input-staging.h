@@ -2,7 +2,7 @@
 
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/software/inf-software.h"
-#include "grid/submit/lease/inf-job-hosts.h"
+#include "grid/submit/lease/inf-lease-clients.h"
 
 #define INF_TYPE_INPUT_STAGING (inf_input_staging_get_type ())
 G_DECLARE_FINAL_TYPE (InfInputStaging, inf_input_staging, INF, INPUT_STAGING, GObject)

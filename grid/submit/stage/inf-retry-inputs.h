@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-snapshot.h"
 
 gboolean inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
                                   InfJobSpec *spec, const InfResultManifest *result,

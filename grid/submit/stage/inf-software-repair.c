@@ -2,12 +2,12 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
-#include "grid/software/detect/inf-learned-software.h"
-#include "grid/software/detect/inf-prefix.h"
-#include "grid/software/detect/inf-script-scan.h"
-#include "grid/software/inf-cached-inputs.h"
-#include "grid/submit/stage/inf-job-snapshot.h"
-#include "grid/submit/stage/inf-job-software.h"
+#include "grid/cache/inf-cached-inputs.h"
+#include "grid/detect/inf-learned-software.h"
+#include "grid/detect/inf-prefix.h"
+#include "grid/detect/inf-script-scan.h"
+#include "grid/submit/stage/inf-snapshot.h"
+#include "grid/submit/stage/inf-software-search.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 

@@ -1,7 +1,7 @@
 #include "grid/submit/stage/inf-stored-output.h"
 
 #include "common/inf-fd.h"
-#include "grid/software/detect/inf-hash-cache.h"
+#include "grid/detect/inf-hash-cache.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

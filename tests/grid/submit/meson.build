@@ -1,7 +1,7 @@
 subdir('job')
 
-foreach path : ['run/inf-job-log', 'stage/inf-job-snapshot',
-    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
+foreach path : ['run/inf-log-file', 'stage/inf-snapshot',
+    'run/inf-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array']
   name = fs.name(path)
   test(name,
@@ -9,8 +9,8 @@ foreach path : ['run/inf-job-log', 'stage/inf-job-snapshot',
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-test('inf-job-runner',
-  executable('test-inf-job-runner', 'test-inf-job-runner.c', link_with: job_fixture_lib,
+test('inf-runner',
+  executable('test-inf-runner', 'test-inf-runner.c', link_with: job_fixture_lib,
     dependencies: grid_submit_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 

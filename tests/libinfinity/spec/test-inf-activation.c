@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "libinfinity/spec/inf-job-file.h"
-#include "libinfinity/spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-path-review.h"
 #include "libinfinity/spec/inf-pyenv.h"
 
 #include <glib/gstdio.h>

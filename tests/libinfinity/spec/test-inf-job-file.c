@@ -1,7 +1,7 @@
 #include "libinfinity/spec/inf-job-file.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-job-paths.h"
+#include "libinfinity/spec/inf-path-review.h"
 
 #include <string.h>
 

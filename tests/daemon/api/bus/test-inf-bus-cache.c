@@ -1,6 +1,6 @@
 #include "tests/daemon/node-fixture.h"
 
-#include "grid/software/detect/inf-learned-software.h"
+#include "grid/detect/inf-learned-software.h"
 
 static void
 assert_entry (NodeFixture *fixture, const char *expected_kind, gboolean expects_use)

@@ -2,7 +2,7 @@
 #include "common/inf-tree.h"
 #include "discovery/files/inf-owner-files.h"
 #include "grid/submit/collect/inf-result-writer.h"
-#include "grid/submit/stage/inf-job-snapshot.h"
+#include "grid/submit/stage/inf-snapshot.h"
 #include "tests/grid/submit/job/job-fixture.h"
 
 #include <fcntl.h>

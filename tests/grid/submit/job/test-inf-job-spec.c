@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
-#include "grid/submit/job/inf-job-defaults.h"
+#include "grid/submit/job/inf-defaults.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-job-spec.h"
 

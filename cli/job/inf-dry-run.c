@@ -1,0 +1,134 @@
+#include "cli/job/inf-dry-run.h"
+
+#include "cli/inf-copy-call.h"
+#include "cli/inf-daemon-connection.h"
+#include "cli/inf-list.h"
+#include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
+#include "cli/job/inf-question.h"
+#include "cli/job/inf-report.h"
+#include "common/record/inf-record-json.h"
+
+#include <stdlib.h>
+
+/* --dry-run: lists everything that a job would send to its hosts. */
+
+static const InfColumn part_columns[] = {
+  { "name", "SOFTWARE", INF_CELL_TEXT },   { "kind", "KIND", INF_CELL_TEXT },
+  { "version", "VERSION", INF_CELL_TEXT }, { "files", "FILES", INF_CELL_NUMBER },
+  { "size-bytes", "SIZE", INF_CELL_SIZE }, { .row_type = &inf_software_part_view_type },
+};
+
+static const InfColumn input_columns[] = {
+  { "path", "INPUT", INF_CELL_TEXT },
+  { "files", "FILES", INF_CELL_NUMBER },
+  { "size-bytes", "SIZE", INF_CELL_SIZE },
+  { .row_type = &inf_input_view_type },
+};
+
+/* Paths are never truncated, because the user reads them to decide whether to send them. */
+static void
+append_table (GString *text, const InfColumn *columns, const GPtrArray *rows)
+{
+  if (rows->len == 0)
+    return;
+  g_autofree char *table = inf_table_render (
+      columns, inf_record_list_to_variant (inf_table_get_row_type (columns), rows), NULL, 0, NULL);
+  g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", table);
+}
+
+static void
+append_list (GString *text, const char *title, char **lines)
+{
+  if (!lines[0])
+    return;
+  g_string_append_printf (text, "%s%s\n", text->len > 0 ? "\n" : "", title);
+  for (char **line = lines; *line; line++)
+    {
+      g_autofree char *safe = inf_text_make_safe (*line);
+
+      g_string_append_printf (text, "%s\n", safe);
+    }
+}
+
+static void
+append_offers (GString *text, const InfPreviewView *preview)
+{
+  g_autofree char *open = inf_job_question_list_offers (preview->offers, FALSE);
+  g_autofree char *approved = inf_job_question_list_offers (preview->offers, TRUE);
+  g_autofree char *file = g_shell_quote (preview->approval_file);
+  g_autofree char *safe_file = inf_text_make_safe (file);
+
+  if (*open)
+    g_string_append_printf (text, "%sNEEDS APPROVAL\n%s", text->len > 0 ? "\n" : "", open);
+  if (*approved)
+    g_string_append_printf (text, "%sAPPROVED\n%sTo withdraw this, run: rm %s\n",
+                            text->len > 0 ? "\n" : "", approved, safe_file);
+}
+
+/* infinityd never sees these variables. */
+static char **
+list_withheld (char **passed)
+{
+  g_auto (GStrv) names = g_listenv ();
+  g_autoptr (GStrvBuilder) withheld = g_strv_builder_new ();
+
+  qsort (names, g_strv_length (names), sizeof *names, inf_compare_strings);
+  for (char **name = names; *name; name++)
+    if (g_utf8_validate (*name, -1, NULL) && !g_environ_getenv (passed, *name))
+      g_strv_builder_add (withheld, *name);
+  return g_strv_builder_end (withheld);
+}
+
+/* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
+InfPreviewView *
+inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  g_autoptr (GVariant) reply
+      = jobs ? inf_copy_call (
+            jobs, "Preview",
+            g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
+            !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
+             : NULL;
+  g_autoptr (GVariant) preview = reply ? g_variant_get_child_value (reply, 0) : NULL;
+
+  return preview ? inf_record_from_variant (&inf_preview_view_type, preview, error) : NULL;
+}
+
+/* Prints the inputs, software and variables of the job @spec, as tables or as JSON. Then prints
+ * its @plan, from Jobs1.Plan. */
+gboolean
+inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
+{
+  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (spec, error);
+
+  if (!preview)
+    return FALSE;
+  inf_set_strv (&preview->withheld, list_withheld (preview->variables));
+  g_autofree char *withheld = g_strjoinv (" ", preview->withheld);
+  g_autoptr (GString) text = g_string_new (NULL);
+  if (inf_list_options.is_json)
+    {
+      g_autofree char *json = inf_record_json_write (
+          &inf_preview_view_type, inf_record_to_variant (&inf_preview_view_type, preview));
+      inf_terminal_print (json);
+      if (!inf_list_options.is_quiet)
+        inf_job_report_dry_run (plan, NULL);
+      return TRUE;
+    }
+  append_table (text, input_columns, preview->inputs);
+  append_offers (text, preview);
+  append_list (text, "FILES", preview->files);
+  append_list (text, "SKIPPED", preview->skipped);
+  append_table (text, part_columns, preview->parts);
+  append_list (text, "VARIABLES", preview->variables);
+  append_list (text, "WITHHELD VARIABLES", (char *[]){ *withheld ? withheld : NULL, NULL });
+  inf_terminal_print (text->str);
+  inf_terminal_flush ();
+  if (!inf_list_options.is_quiet)
+    inf_job_report_dry_run (plan, preview->has_software ? &preview->software : NULL);
+  if (preview->has_software)
+    inf_job_report_software_warnings (&preview->software);
+  return TRUE;
+}

@@ -1,9 +1,0 @@
-#pragma once
-
-#include "cli/job/inf-job-options.h"
-#include "libinfinity/spec/inf-task.h"
-
-InfJobSpec *inf_job_request_build (const InfJobOptions *options, const InfTask *task,
-                                   char **arguments, GError **error);
-gboolean inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboolean is_task,
-                                   GError **error);

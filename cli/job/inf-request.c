@@ -1,0 +1,257 @@
+#include "cli/job/inf-request.h"
+
+#include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
+#include "cli/job/inf-input-options.h"
+#include "cli/job/inf-local-path.h"
+#include "cli/job/inf-software-request.h"
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
+
+/* Converts a command line into a job spec for Jobs1.Submit. Arguments after PROGRAM pass through
+ * unchanged, with one exception: a file given to a built-in task is sent to the hosts, and the
+ * argument is replaced by the file's name there. */
+
+/* Consumes one program's arguments from @words, up to the ":" that starts the next program.
+ * After a "--", a ":" is an ordinary argument. */
+static char **
+take_arguments (char ***words, gboolean is_literal)
+{
+  g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
+
+  for (; **words && (is_literal || !g_str_equal (**words, ":")); (*words)++)
+    {
+      is_literal = is_literal || g_str_equal (**words, "--");
+      g_strv_builder_add (args, **words);
+    }
+  return g_strv_builder_end (args);
+}
+
+/* Parses the additional programs in @words, each of the form ": -n N PROGRAM ARGUMENT…". */
+static gboolean
+add_commands (InfJobSpec *spec, char **words, gboolean has_ranks, GError **error)
+{
+  static const char *const rank_options[] = { "-n", "-np", "--np", "--ranks", NULL };
+
+  while (*words)
+    {
+      guint64 ranks;
+
+      if (!has_ranks || g_strv_length (words) < 4 || !g_strv_contains (rank_options, words[1]))
+        {
+          g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                               "':' starts another program, as in '-n 1 ./a : -n 7 ./b'; to pass "
+                               "':' as an argument, write '--' before the program");
+          return FALSE;
+        }
+      if (!g_ascii_string_to_unsigned (words[2], 10, 1, G_MAXINT32, &ranks, NULL))
+        {
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                       "invalid number of ranks '%s': use a whole number of at least 1", words[2]);
+          return FALSE;
+        }
+      InfJobCommand *command = inf_record_new (&inf_job_command_type);
+      command->ranks = (guint)ranks;
+      inf_set_string (&command->program, g_strdup (words[3]));
+      words += 4;
+      inf_set_strv (&command->args, take_arguments (&words, FALSE));
+      g_ptr_array_add (spec->commands, command);
+    }
+  return TRUE;
+}
+
+/* infinityd checks these limits too, but its messages name the keys of the spec. */
+static gboolean
+check_programs (const InfJobSpec *spec, GError **error)
+{
+  if (spec->commands->len > INF_JOB_SPEC_MAX_COMMANDS)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "too many additional programs: %u (limit: %d)", spec->commands->len,
+                          INF_JOB_SPEC_MAX_COMMANDS);
+  for (guint i = 0; i < spec->commands->len; i++)
+    if (((InfJobCommand *)spec->commands->pdata[i])->ranks > INF_JOB_SPEC_MAX_RANKS)
+      return inf_error_set (error, INF_ERROR_INVALID, "the number of ranks must be at most %d",
+                            INF_JOB_SPEC_MAX_RANKS);
+  return TRUE;
+}
+
+/* If the shell has expanded the pattern of --each, its second match is in the program's place. */
+static gboolean
+check_quoted (const InfJobOptions *options, const char *program, GError **error)
+{
+  char **patterns = inf_record_options_get (&options->fields, "each");
+  g_autofree char *path = inf_local_path_make_absolute (program);
+
+  if (patterns && patterns[1])
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "give --each only once; combine patterns as in '{a,b}/*.fa'");
+  if (!patterns || !g_file_test (*patterns, G_FILE_TEST_EXISTS)
+      || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return TRUE;
+  if (g_strcmp0 (strrchr (*patterns, '.'), strrchr (program, '.')) != 0
+      && g_file_test (path, G_FILE_TEST_IS_REGULAR)
+      && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE) || inf_batch_script_is_script (path)))
+    return TRUE;
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+               "the shell seems to have expanded the pattern to '%s', '%s'…; quote it, as in "
+               "--each 'data/*.fa'",
+               *patterns, program);
+  return FALSE;
+}
+
+/* Starts the job in the local directory @dir. The shell's $PWD may lead there through symbolic
+ * links; passing it on makes infinityd recreate them. */
+static void
+set_working_dir (InfJobSpec *spec, const char *dir)
+{
+  g_autofree char *real_dir = inf_local_path_dup_current_dir (), *shell_dir = g_get_current_dir ();
+
+  inf_job_spec_set_dirs (spec, dir);
+  if (g_str_equal (dir, real_dir) && !g_str_equal (dir, shell_dir) && inf_job_folder_can_cover (dir)
+      && inf_job_folder_can_hold (shell_dir))
+    spec->env = g_environ_setenv (spec->env, "PWD", shell_dir, FALSE);
+}
+
+/* Returns: (transfer full) (nullable): the path of the job's program, if that is a job script. As
+ *   for sbatch, a name is looked up in the current directory first. */
+static char *
+find_script (const InfJobSpec *spec)
+{
+  g_autofree char *path = inf_local_path_make_absolute (spec->program);
+
+  if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
+      || (spec->image && inf_activation_is_image_path (spec->program)))
+    return NULL;
+  if (!strchr (spec->program, '/') && !g_file_test (path, G_FILE_TEST_IS_REGULAR)
+      && inf_activation_is_used (spec))
+    inf_set_string (&path, g_find_program_in_path (spec->program));
+  return path && g_utf8_validate (path, -1, NULL) && inf_batch_script_is_script (path)
+             ? g_steal_pointer (&path)
+             : NULL;
+}
+
+static gboolean
+apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
+{
+  g_autofree char *path = find_script (spec), *notice = NULL;
+
+  if (!path)
+    return TRUE;
+  inf_set_string (&spec->program, g_steal_pointer (&path));
+  spec->has_kind = TRUE;
+  set_working_dir (spec, working_dir);
+  /* It may be a directory that the job cannot start in. */
+  inf_set_string (&spec->working_dir, g_strdup (working_dir));
+  if (!inf_batch_script_apply (spec, spec->program, &notice, error))
+    return FALSE;
+  g_autofree char *safe = notice ? inf_text_make_safe (notice) : NULL;
+  if (safe)
+    inf_terminal_message ("%s", safe);
+  return TRUE;
+}
+
+static gboolean
+apply_requeue (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  gboolean has_count = inf_record_options_get (&options->fields, "retries") != NULL;
+
+  if (!options->requeues && !options->never_requeues)
+    return TRUE;
+  if (options->never_requeues && (options->requeues || (has_count && spec->retries > 0)))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--no-requeue cannot be combined with --requeue or --retries");
+      return FALSE;
+    }
+  spec->requeue = options->requeues;
+  spec->has_retries = TRUE;
+  if (options->never_requeues)
+    spec->retries = 0;
+  else if (!has_count) /* This keeps a number from the script or the job file. */
+    spec->retries = spec->retries ?: INF_JOB_SPEC_DEFAULT_RETRIES;
+  return TRUE;
+}
+
+/**
+ * inf_job_request_override:
+ * @spec: from a job file
+ * @is_task: whether its program is a built-in task
+ * @error: as for inf_job_request_build()
+ *
+ * Applies @options to @spec and checks its paths. See inf_job_options_apply(); like --env, --input
+ * replaces only the input of the same name.
+ */
+gboolean
+inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboolean is_task,
+                          GError **error)
+{
+  /* The user's environment is read in the current directory, not in the job file's. */
+  g_autofree char *working_dir = g_steal_pointer (&spec->working_dir);
+
+  if (!inf_job_options_apply (options, spec, error)
+      || !inf_job_inputs_add (spec, inf_record_options_get (&options->fields, "input"),
+                              is_task ? NULL : working_dir, error)
+      || (!is_task && !apply_script (spec, working_dir, error))
+      || !inf_software_request_complete (spec, is_task, error)
+      || (spec->to && !inf_local_path_check_destination (spec->to, error)))
+    return FALSE;
+  if (!is_task)
+    set_working_dir (spec, working_dir);
+  inf_array_complete_args (spec);
+  return apply_requeue (options, spec, error);
+}
+
+/**
+ * inf_job_request_build:
+ * @task: (nullable): the program, if it is a built-in task
+ * @arguments: (array zero-terminated=1): the program and its arguments
+ * @error: an #InfError, a #GOptionError for invalid usage, a #GFileError for an unreadable
+ *   input, or an %INF_EXIT_ERROR if the program cannot be run
+ *
+ * Returns: (transfer full) (nullable): the spec for Jobs1.Plan and Jobs1.Submit, with absolute
+ * paths
+ */
+InfJobSpec *
+inf_job_request_build (const InfJobOptions *options, const InfTask *task, char **arguments,
+                       GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
+  char **rest = arguments + 1;
+
+  inf_set_string (&spec->program, g_strdup (arguments[0]));
+  inf_set_strv (&spec->args, take_arguments (&rest, options->is_literal));
+  spec->working_dir = inf_local_path_dup_current_dir ();
+  if (!add_commands (spec, rest, inf_record_options_get (&options->fields, "ranks") != NULL, error)
+      || !check_programs (spec, error) || !check_quoted (options, spec->program, error)
+      || !inf_job_request_override (options, spec, task != NULL, error)
+      || (task && !inf_job_inputs_add_task_files (spec, task, error)))
+    return NULL;
+  if (!task && spec->is_workflow && spec->inputs->len == 0
+      && !(spec->working_dir && inf_project_folder_is_usable (spec->working_dir)))
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "a workflow is sent with the current directory, which is a system directory "
+                     "or holds keys; submit it from a directory of its own");
+      return NULL;
+    }
+  if (!task && !spec->is_script)
+    inf_project_folder_apply (spec, spec->is_workflow);
+  for (char **input = inf_record_options_get (&options->fields, "input"); input && *input; input++)
+    {
+      g_autofree char *path = inf_job_inputs_split (*input, NULL);
+
+      if (!inf_project_folder_check_input (spec, path, error))
+        return NULL;
+    }
+  /* A relative path is a local file, even if its absolute form looks like the image's. */
+  if (spec->image && !g_str_equal (spec->program, arguments[0]))
+    {
+      spec->kind = INF_PROGRAM_OWN;
+      spec->has_kind = TRUE;
+    }
+  return g_steal_pointer (&spec);
+}

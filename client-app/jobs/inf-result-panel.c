@@ -1,0 +1,288 @@
+#include "client-app/jobs/inf-result-panel.h"
+
+#include "client-app/jobs/inf-output-item.h"
+#include "libinfinity/client/inf-reply.h"
+
+#include <glib/gi18n.h>
+
+/* A long list of files is requested less often. */
+#define POLL_INTERVAL_US G_TIME_SPAN_SECOND
+#define POLL_INTERVAL_PER_FILE_US G_TIME_SPAN_MILLISECOND
+
+G_DEFINE_FINAL_TYPE (InfJobResult, inf_job_result, INF_TYPE_ITEM)
+
+/* Returns: (nullable): the first missing file, preferring one that is not a scratch file. Only
+ * files in temporary directories have absolute paths. */
+static const InfMissingOutputView *
+find_missing_output (const GPtrArray *missing)
+{
+  for (guint i = 0; i < missing->len; i++)
+    if (!g_path_is_absolute (((InfMissingOutputView *)missing->pdata[i])->name))
+      return missing->pdata[i];
+  return missing->len > 0 ? missing->pdata[0] : NULL;
+}
+
+/* One line for each problem. */
+static char *
+format_warning (InfJobResult *self)
+{
+  const InfMissingOutputView *first = find_missing_output (self->view.missing);
+  guint n_missing = MIN (self->view.n_missing, G_MAXUINT);
+  guint n_damaged = self->n_damaged;
+  GString *text = g_string_new (self->error);
+
+  if (n_missing > 0)
+    g_string_append_printf (
+        g_string_append_c (text, '\n'),
+        /* Translators: a number, the name of the first such file, and the reason */
+        ngettext ("%u output file could not be downloaded (%s: %s).",
+                  "%u output files could not be downloaded (%s: %s).", n_missing),
+        n_missing, first ? first->name : "", first ? first->reason : "");
+  else if (!self->view.is_complete && self->has_files)
+    g_string_append_printf (text, "\n%s",
+                            _ ("The job did not finish, so its output files may be incomplete."));
+  if (n_damaged > 0)
+    g_string_append_printf (g_string_append_c (text, '\n'),
+                            ngettext ("%u output file is missing or has been modified.",
+                                      "%u output files are missing or have been modified.",
+                                      n_damaged),
+                            n_damaged);
+  return g_strchug (g_string_free (text, FALSE));
+}
+
+static void
+derive (gpointer item)
+{
+  InfJobResult *self = item;
+
+  self->has_files = self->view.outputs->len > 0;
+  self->warning = format_warning (self);
+}
+
+static const InfField derived[] = {
+  { "has-files", INF_BOOLEAN (InfJobResult, has_files) },
+  { "warning", INF_STRING (InfJobResult, warning) },
+};
+
+static GCancellable *
+renew_cancellable (InfJobResult *self)
+{
+  g_cancellable_cancel (self->cancellable);
+  g_clear_object (&self->cancellable);
+  return self->cancellable = g_cancellable_new ();
+}
+
+/* Cancels the previous call. Hashing can take longer than the default timeout. */
+static void
+call (InfJobResult *self, const char *method, const char *name, GAsyncReadyCallback callback)
+{
+  InfDBusResults1 *results = inf_service_get_results (inf_client_model_get_service (self->model));
+
+  renew_cancellable (self);
+  if (results)
+    g_dbus_proxy_call (G_DBUS_PROXY (results), method, g_variant_new ("(s)", name),
+                       G_DBUS_CALL_FLAGS_NONE, G_MAXINT, self->cancellable, callback, self);
+}
+
+/* Returns %FALSE if the call was cancelled; @self is then invalid. Otherwise stores the reply's
+ * only value in @ret_value, or %NULL after an error. */
+static gboolean
+finish_call (InfJobResult *self, GObject *proxy, GAsyncResult *result, GVariant **ret_value)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, &error);
+
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return FALSE;
+  if (error)
+    g_dbus_error_strip_remote_error (error);
+  inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
+  inf_item_update (self, NULL);
+  *ret_value = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  return TRUE;
+}
+
+/* @checks: (nullable): maps file names to their #InfOutputCheckView; %NULL while verifying */
+static void
+set_checks (InfJobResult *self, GHashTable *checks)
+{
+  static const char *const labels[] = {
+    /* Translators: this and the next two describe an output file */
+    [INF_RESULT_VERIFIED] = N_ ("checksum matches"),
+    [INF_RESULT_CHANGED] = N_ ("checksum mismatch"),
+    [INF_RESULT_MISSING] = N_ ("missing"),
+  };
+
+  self->n_damaged = 0;
+  for (guint i = 0; i < self->files->len; i++)
+    {
+      InfOutputItem *file = self->files->pdata[i];
+      const InfOutputCheckView *check
+          = checks ? g_hash_table_lookup (checks, file->view->name) : NULL;
+
+      file->check = check    ? _ (labels[check->state])
+                    : checks ? _ ("not verified")
+                             : _ ("verifying…");
+      file->is_damaged = check && check->state != INF_RESULT_VERIFIED;
+      self->n_damaged += file->is_damaged;
+    }
+  inf_item_update (self, NULL);
+  g_signal_emit_by_name (self, "files-changed");
+}
+
+static void
+on_verified (GObject *proxy, GAsyncResult *result, gpointer self)
+{
+  g_autoptr (GHashTable) checks = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!finish_call (self, proxy, result, &reply))
+    return;
+  g_autoptr (GPtrArray) list
+      = reply ? inf_reply_decode_list (&inf_output_check_view_type, reply) : NULL;
+  for (guint i = 0; list && i < list->len; i++)
+    g_hash_table_replace (checks, (char *)((InfOutputCheckView *)list->pdata[i])->name,
+                          list->pdata[i]);
+  set_checks (self, checks);
+}
+
+/* Compares the files with their checksums. */
+void
+inf_job_result_verify (InfJobResult *self)
+{
+  if (!self->has_files)
+    return;
+  set_checks (self, NULL);
+  call (self, "Verify", self->view.name, on_verified);
+}
+
+static int
+compare_files (gconstpointer a, gconstpointer b)
+{
+  const InfOutputItem *one = *(InfOutputItem *const *)a, *other = *(InfOutputItem *const *)b;
+
+  if (one->is_image != other->is_image)
+    return other->is_image - one->is_image;
+  return strverscmp (one->view->name, other->view->name)
+             ?: strcmp (one->view->host, other->view->host);
+}
+
+static void
+announce_files (InfJobResult *self)
+{
+  g_ptr_array_sort (self->files, compare_files);
+  g_signal_emit_by_name (self, "files-changed");
+}
+
+static void
+on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  InfJobResult *self = user_data;
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!finish_call (self, proxy, result, &reply) || !reply)
+    return;
+  inf_item_update (self, reply);
+  g_ptr_array_set_size (self->files, 0);
+  for (guint i = 0; i < self->view.outputs->len; i++)
+    {
+      const InfOutputFileView *output = self->view.outputs->pdata[i];
+      const InfJobFileView view = { output->name, output->size_bytes, output->host };
+
+      g_ptr_array_add (self->files, inf_output_item_new (&view, NULL, self->view.directory));
+    }
+  announce_files (self);
+  inf_job_result_verify (self);
+}
+
+/* Loads the result of @job, or clears everything if it has none. */
+void
+inf_job_result_load (InfJobResult *self, InfClientModel *model, InfJobItem *job)
+{
+  g_set_object (&self->model, model);
+  g_set_object (&self->job, job);
+  self->next_poll_us = 0;
+  if (*job->view.result)
+    {
+      call (self, "Get", job->view.name, on_loaded);
+      return;
+    }
+  g_cancellable_cancel (self->cancellable);
+  g_ptr_array_set_size (self->files, 0);
+  announce_files (self);
+  g_clear_pointer (&self->error, g_free);
+  self->n_damaged = 0;
+  inf_item_set_record (self, &(InfResultView){ 0 });
+}
+
+/* An error keeps the last list, because the job's own state reports a silent host. */
+static void
+on_polled (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  InfJobResult *self = user_data;
+  InfDBusJobs1 *jobs = INF_DBUS_JOBS1 (proxy);
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) reply = NULL;
+
+  inf_dbus_jobs1_call_list_files_finish (jobs, &reply, result, &error);
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return;
+  g_autoptr (GPtrArray) views
+      = reply ? inf_reply_decode_list (&inf_job_file_view_type, reply) : NULL;
+  self->next_poll_us = g_get_monotonic_time () + POLL_INTERVAL_US;
+  if (!views)
+    return;
+  self->next_poll_us += views->len * POLL_INTERVAL_PER_FILE_US;
+  g_ptr_array_set_size (self->files, 0);
+  for (guint i = 0; i < views->len; i++)
+    {
+      const InfJobFileView *view = views->pdata[i];
+
+      /* A host also lists the inputs, which keep their modification times. */
+      if (self->job->view.is_array || view->modified_unix >= self->job->view.submitted_unix)
+        g_ptr_array_add (self->files, inf_output_item_new (view, jobs, self->job->view.id));
+    }
+  announce_files (self);
+}
+
+/* Updates the files of a running job, if that is due. */
+void
+inf_job_result_poll (InfJobResult *self)
+{
+  if (!self->job || self->job->view.state != INF_JOB_RUNNING
+      || !inf_client_model_is_up (self->model) || g_get_monotonic_time () < self->next_poll_us)
+    return;
+  self->next_poll_us = G_MAXINT64;
+  inf_dbus_jobs1_call_list_files (inf_service_get_jobs (inf_client_model_get_service (self->model)),
+                                  self->job->view.id, renew_cancellable (self), on_polled, self);
+}
+
+static void
+inf_job_result_finalize (GObject *object)
+{
+  InfJobResult *self = INF_JOB_RESULT (object);
+
+  g_cancellable_cancel (self->cancellable);
+  g_clear_object (&self->cancellable);
+  g_ptr_array_unref (self->files);
+  g_clear_object (&self->job);
+  g_clear_object (&self->model);
+  g_free (self->error);
+  G_OBJECT_CLASS (inf_job_result_parent_class)->finalize (object);
+}
+
+static void
+inf_job_result_class_init (InfJobResultClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_job_result_finalize;
+  g_signal_new ("files-changed", INF_TYPE_JOB_RESULT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  inf_item_class_set_record (klass, &inf_result_view_type, offsetof (InfJobResult, view));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
+}
+
+static void
+inf_job_result_init (InfJobResult *self)
+{
+  self->files = g_ptr_array_new_with_free_func (g_object_unref);
+}

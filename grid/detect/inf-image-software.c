@@ -1,0 +1,76 @@
+#include "grid/detect/inf-image-software.h"
+
+#include "common/inf-error.h"
+#include "grid/image/inf-image-layout.h"
+#include "grid/image/inf-image-unpack.h"
+#include "grid/image/inf-image.h"
+
+static gboolean
+has_program (const InfSoftware *software, const InfJobSpec *spec)
+{
+  const char *path = g_environ_getenv (spec->env, "PATH");
+  g_auto (GStrv) dirs
+      = g_strsplit (path ? path : g_environ_getenv (software->env, "PATH"), ":", -1);
+
+  if (g_path_is_absolute (spec->program))
+    return inf_image_find_program (software->manifest, "/", spec->program) != NULL;
+  for (char **dir = dirs; *dir; dir++)
+    if (inf_image_find_program (software->manifest, *dir, spec->program))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_image_find_for_job:
+ * @spec: a job with an image
+ * @programs: (array zero-terminated=1): the job's programs on this machine
+ * @error: as for inf_image_read(); also #INF_ERROR_NOT_FOUND if the image lacks the program, and
+ *   #INF_ERROR_UNSUPPORTED if it lacks Open MPI or a program has another architecture
+ *
+ * Reads the job's image, and checks before anything is paid that the job can start in it. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the environment
+ */
+InfSoftware *
+inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, InfFileCache *cache,
+                        InfCopy *copy, GError **error)
+{
+  g_autoptr (InfSoftware) software = inf_image_read (spec->image, cache, copy, error);
+
+  if (!software)
+    return NULL;
+  if (spec->kind == INF_PROGRAM_INSTALLED && !has_program (software, spec))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                   "cannot find the program '%s' in image '%s'", spec->program, spec->image);
+      return NULL;
+    }
+  for (const char *const *program = programs; *program; program++)
+    {
+      g_autofree char *arch = inf_image_dup_elf_arch (*program);
+
+      if (arch && !g_str_equal (arch, software->manifest->arch))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                       "'%s' was built for %s, but image '%s' is for %s", *program, arch,
+                       spec->image, software->manifest->arch);
+          return NULL;
+        }
+    }
+  if (!software->launcher && !inf_job_spec_is_one_process (spec))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                   "cannot find Open MPI's mpiexec in the PATH of image '%s'; a job with several "
+                   "processes needs it",
+                   spec->image);
+      return NULL;
+    }
+  /* The image's own variables describe its software, so they take precedence. */
+  for (char **entry = spec->software_env; entry && *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      software->env = g_environ_setenv (software->env, pair[0], pair[1], FALSE);
+    }
+  return g_steal_pointer (&software);
+}

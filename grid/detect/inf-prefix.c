@@ -1,0 +1,260 @@
+#include "grid/detect/inf-prefix.h"
+
+#include "libinfinity/spec/inf-job-folder.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The entries of a prefix that are software, even if it shares its directory with a project. */
+static const char *const standard_names[] = {
+  "bin",     "conda-meta", "etc",  "include", "lib", "lib64",
+  "libexec", "pyvenv.cfg", "sbin", "share",   "ssl", NULL,
+};
+
+/* Other environments, downloads, documentation, and settings and records that can hold tokens. */
+static const char *const omitted_paths[] = {
+  "envs",       "pkgs",     "conda-bld", "man",       "share/doc", "share/gtk-doc", "share/man",
+  "share/info", ".condarc", "condarc",   "condarc.d", ".mambarc",  "pip.conf",      NULL,
+};
+
+/* The files that Open MPI's libraries and programs use at run time, relative to their directory.
+ * An installation may share its prefix with other software, as in ~/.local or /usr/local. */
+static const struct
+{
+  const char *name_start;
+  const char *paths;
+} companions[] = {
+  { "libopen-pal.so", "openmpi ../share/openmpi ../../share/openmpi "
+                      "../etc/openmpi-mca-params.conf ../bin/ompi_info" },
+  { "libopen-rte.so", "../bin/orted ../../bin/orted ../bin/orterun ../bin/mpirun ../bin/mpiexec" },
+  { "libpmix.so", "pmix pmix2 ../share/pmix ../etc/pmix-mca-params.conf" },
+  { "libprrte.so", "prte ../share/prte ../etc/prte-mca-params.conf ../etc/prte.conf ../bin/prte "
+                   "../bin/prted ../bin/prterun" },
+  { "mpirun", "mpiexec prterun" },
+};
+
+/* The directories of a prefix in which a program has a subdirectory of its own name. */
+static const char *const program_dirs[] = { "share", "lib", "libexec", NULL };
+
+static gboolean
+has_child (InfFileTree *tree, InfFile *dir, const char *name)
+{
+  return inf_file_tree_get_child (tree, dir, name) != NULL;
+}
+
+static gboolean
+contains_any (const InfFile *dir, const GPtrArray *files)
+{
+  for (guint i = 0; i < files->len; i++)
+    if (inf_file_is_inside (files->pdata[i], dir))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_prefix_recognize:
+ * @user_dirs: (element-type InfFile): the home and working directories
+ *
+ * Returns: whether @dir is the top of a conda environment or a venv
+ */
+gboolean
+inf_prefix_recognize (InfFileTree *tree, InfFile *dir, const GPtrArray *user_dirs,
+                      InfPrefix *ret_prefix)
+{
+  if (!dir->parent)
+    return FALSE;
+  if (has_child (tree, dir, "pyvenv.cfg"))
+    *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_VENV, TRUE };
+  else if (has_child (tree, dir, "conda-meta"))
+    *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_CONDA, contains_any (dir, user_dirs) };
+  else
+    return FALSE;
+  return TRUE;
+}
+
+/* Returns: whether @file, which is inside @prefix, is not sent with it */
+gboolean
+inf_prefix_omits (const InfPrefix *prefix, const InfFile *file)
+{
+  if (prefix->kind == INF_SOFTWARE_PART_DIRECTORY || file == prefix->top)
+    return FALSE;
+  const char *relative = file->path + strlen (prefix->top->path) + 1;
+  if (file->parent == prefix->top && prefix->is_mixed
+      && !g_strv_contains (standard_names, relative))
+    return TRUE;
+  return g_str_has_prefix (relative, "conda-meta/")
+         || ((file->parent == prefix->top || file->parent->parent == prefix->top)
+             && g_strv_contains (omitted_paths, relative));
+}
+
+/**
+ * inf_prefix_find:
+ * @user_dirs: as for inf_prefix_recognize()
+ *
+ * Returns: whether @file is sent with a conda environment or a venv
+ */
+gboolean
+inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
+                 InfPrefix *ret_prefix)
+{
+  for (InfFile *dir = S_ISDIR (file->mode) ? file : file->parent; dir; dir = dir->parent)
+    if (inf_prefix_recognize (tree, dir, user_dirs, ret_prefix))
+      {
+        for (const InfFile *each = file; each != dir; each = each->parent)
+          if (inf_prefix_omits (ret_prefix, each))
+            return FALSE;
+        return TRUE;
+      }
+  return FALSE;
+}
+
+/* Returns: (transfer full) (nullable): the conda environment or venv that has the file @path */
+char *
+inf_prefix_dup_environment (const char *path)
+{
+  if (!g_file_test (path, G_FILE_TEST_IS_REGULAR))
+    return NULL;
+  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  g_autoptr (GPtrArray) user_dirs = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_lookup (tree, NULL, path, NULL);
+  InfPrefix prefix;
+
+  /* The environment may share its directory with data, so only its standard folders count. */
+  g_ptr_array_add (user_dirs, file);
+  if (!file || !inf_prefix_find (tree, file, user_dirs, &prefix))
+    return NULL;
+  InfFile *marker = inf_file_tree_resolve (
+      tree, prefix.top, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta/history",
+      NULL);
+  if (!marker || !S_ISREG (marker->mode) || marker->is_secret)
+    return NULL;
+  return g_strdup (prefix.top->path);
+}
+
+/**
+ * inf_prefix_dup_base_interpreter:
+ *
+ * A venv has no standard library of its own, even if its interpreter is a copy instead of a link.
+ *
+ * Returns: (transfer full) (nullable): the path of the Python that a venv was made from
+ */
+char *
+inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
+{
+  g_autofree char *path = g_build_filename (prefix->top->path, "pyvenv.cfg", NULL);
+  g_autofree char *text = NULL;
+  const char *home = NULL;
+  guint major = 0, minor = 0;
+
+  if (prefix->kind != INF_SOFTWARE_PART_VENV || !g_file_get_contents (path, &text, NULL, NULL))
+    return NULL;
+  for (char *rest = text, *value; (value = strsep (&rest, "\n"));)
+    {
+      const char *key = g_strstrip (strsep (&value, "="));
+
+      if (value && g_str_equal (key, "home"))
+        home = g_strstrip (value);
+      else if (value && (g_str_equal (key, "version") || g_str_equal (key, "version_info")))
+        {
+          major = (guint)g_ascii_strtoull (value, &value, 10);
+          minor = *value == '.' ? (guint)g_ascii_strtoull (value + 1, NULL, 10) : 0;
+        }
+    }
+  return home && major > 0 ? g_strdup_printf ("%s/python%u.%u", home, major, minor) : NULL;
+}
+
+/**
+ * inf_program_has_home_prefix:
+ * @path: the absolute path by which the job reaches a program. Links are followed
+ * @home: (nullable): the user's home directory
+ *
+ * The home directory itself and ~/.local are not prefixes, because they also hold the user's data.
+ *
+ * Returns: whether the program is in PREFIX/bin for a PREFIX below @home. A link such as ~/sw may
+ *   lead from there to another disk
+ */
+gboolean
+inf_program_has_home_prefix (const char *path, const char *home)
+{
+  g_autofree char *real = realpath (path, NULL), *real_home = home ? realpath (home, NULL) : NULL;
+
+  if (!real || !real_home || !real_home[1])
+    return FALSE;
+  g_autofree char *bin = g_path_get_dirname (real), *top = g_path_get_dirname (bin);
+  g_autofree char *local = g_build_filename (real_home, ".local", NULL);
+  g_autofree char *real_local = realpath (local, NULL);
+  g_autofree char *named_top = g_canonicalize_filename ("../..", path);
+  g_autofree char *real_named_top = realpath (named_top, NULL);
+  gboolean is_linked = inf_path_is_within (named_top, home) && g_strcmp0 (real_named_top, top) == 0;
+  return g_str_has_suffix (bin, "/bin") && (is_linked || inf_path_is_within (top, real_home))
+         && !g_str_equal (top, real_home) && g_strcmp0 (top, real_local) != 0;
+}
+
+static void
+add_if_present (InfFileTree *tree, InfFile *dir, const char *relative, GPtrArray *paths)
+{
+  if (inf_file_tree_resolve (tree, dir, relative, NULL))
+    g_ptr_array_add (paths, g_strconcat (dir->path, "/", relative, NULL));
+}
+
+static gboolean
+is_r_package (InfFileTree *tree, InfFile *dir)
+{
+  return inf_file_tree_resolve (tree, dir, "Meta/package.rds", NULL) != NULL;
+}
+
+/**
+ * inf_list_companion_files:
+ * @file: a file or directory that is in no package or prefix
+ *
+ * Recognizes software that finds the rest of its installation by itself: Open MPI, a Python
+ * interpreter, R and its libraries, and a program that `make install` has put into /usr/local.
+ *
+ * Returns: (transfer full) (element-type filename): the files and directories that go with @file
+ */
+GPtrArray *
+inf_list_companion_files (InfFileTree *tree, InfFile *file)
+{
+  GPtrArray *paths = g_ptr_array_new_with_free_func (g_free);
+
+  for (guint i = 0; i < G_N_ELEMENTS (companions); i++)
+    if (g_str_has_prefix (file->name, companions[i].name_start))
+      {
+        g_auto (GStrv) relatives = g_strsplit (companions[i].paths, " ", -1);
+
+        for (char **relative = relatives; *relative; relative++)
+          add_if_present (tree, file->parent, *relative, paths);
+      }
+  for (guint i = 0; i < 2 && S_ISREG (file->mode); i++)
+    {
+      const char *lib = i == 0 ? "../lib/" : "../lib64/";
+      g_autofree char *standard_library = g_strconcat (lib, file->name, NULL);
+      g_autofree char *r_home = g_strconcat (lib, "R", NULL);
+
+      if (g_str_has_prefix (file->name, "python3."))
+        add_if_present (tree, file->parent, standard_library, paths);
+      else if (g_str_equal (file->name, "R") || g_str_equal (file->name, "Rscript"))
+        add_if_present (tree, file->parent, r_home, paths);
+    }
+  if (g_str_equal (file->parent->path, "/usr/local/bin"))
+    for (const char *const *dir = program_dirs; *dir; dir++)
+      {
+        g_autofree char *own_dir = g_build_filename ("..", *dir, file->name, NULL);
+
+        add_if_present (tree, file->parent, own_dir, paths);
+      }
+  if (S_ISDIR (file->mode) && is_r_package (tree, file))
+    {
+      g_autoptr (GPtrArray) siblings = inf_file_tree_list (tree, file->parent);
+      g_autoptr (GPtrArray) packages = g_ptr_array_new_with_free_func (g_free);
+
+      for (guint i = 0; i < siblings->len; i++)
+        if (is_r_package (tree, siblings->pdata[i]))
+          g_ptr_array_add (packages, g_strdup (((InfFile *)siblings->pdata[i])->path));
+      /* One directory is quicker to mount, but it must hold nothing else. */
+      if (packages->len == siblings->len)
+        g_ptr_array_add (paths, g_strdup (file->parent->path));
+      g_ptr_array_extend_and_steal (paths, g_steal_pointer (&packages));
+    }
+  return paths;
+}

@@ -1,0 +1,260 @@
+#include "grid/detect/inf-python-path.h"
+
+#include "common/inf-error.h"
+#include "grid/software/inf-confined.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
+
+#include <string.h>
+
+/* Asks a Python interpreter where its modules are. Only it knows, because .pth files and
+ * sitecustomize can run any code at startup. */
+
+#define TIMEOUT_MS 20000
+#define MAX_QUERIES 64
+
+/* Python starts with -S, and runs its startup code only after the inputs have become unreadable: an
+ * editable installation puts them in sys.path. An environment among them stays readable. No
+ * startup code runs from an archive either, because outputs in any folder can be archives.
+ *
+ * Each field is between two NULs, because startup code may print something too. */
+#define PRELUDE                                                                                    \
+  "import sys\n"                                                                                   \
+  "sys.path[:] = [entry for entry in sys.path if entry]\n"                                         \
+  "import os, site\n"                                                                              \
+  "inputs = tuple(os.path.realpath(sys.argv.pop(1)) + '/' for _ in range(int(sys.argv.pop(1))))\n" \
+  "tops = sys.prefix, os.path.dirname(os.path.dirname(sys.executable))\n"                          \
+  "own = tuple(os.path.realpath(top) + name for top in tops\n"                                     \
+  "            for name in ('/lib/', '/lib64/', '/pyvenv.cfg/'))\n"                                \
+  "is_starting = True\n"                                                                           \
+  "def guard(event, args):\n"                                                                      \
+  "  file = args[0] if event == 'open' else args[1] if event == 'import' else None\n"              \
+  "  real = os.path.realpath(file) + '/' if isinstance(file, str) else ''\n"                       \
+  "  is_archive = is_starting and any((p + '/').startswith(str(file) + '/') for p in sys.path)\n"  \
+  "  if (is_archive or real.startswith(inputs)) and not real.startswith(own):\n"                   \
+  "    raise PermissionError(file)\n"                                                              \
+  "if hasattr(sys, 'addaudithook'):\n"                                                             \
+  "  sys.addaudithook(guard)\n"                                                                    \
+  "else:\n"                                                                                        \
+  "  sys.modules.update(sitecustomize=site, usercustomize=site)\n"                                 \
+  "site.main()\n"                                                                                  \
+  "is_starting = False\n"                                                                          \
+  "sys.path_importer_cache.clear()\n"                                                              \
+  "def reply(fields):\n"                                                                           \
+  "  sys.stdout.buffer.write(os.fsencode('\\0'.join([''] + fields + [''])))\n"
+
+static const char path_query[]
+    = PRELUDE "finders = (any(not f.__module__.startswith('_frozen') for f in sys.meta_path)\n"
+              "           or len(sys.path_hooks) > 2 or any(map(os.path.isfile, sys.path)))\n"
+              "reply([site.ENABLE_USER_SITE and site.USER_SITE or '', 'yes' if finders else '']\n"
+              "      + [os.path.abspath(entry) for entry in sys.path])\n";
+
+/* Unlike importlib.util.find_spec(), this imports no parent package. */
+static const char locate_query[] = PRELUDE
+    "found = []\n"
+    "for parts in [name.split('.') for name in sys.argv[1:]]:\n"
+    "  path = None\n"
+    "  try:\n"
+    "    for name in ['.'.join(parts[:i + 1]) for i in range(len(parts))]:\n"
+    "      specs = (f.find_spec(name, path) for f in sys.meta_path if hasattr(f, 'find_spec'))\n"
+    "      spec = next(filter(None, specs))\n"
+    "      file = getattr(spec.loader, 'archive', spec.origin)\n"
+    "      if file and os.path.isabs(file):\n"
+    "        found += [name, os.path.abspath(file)]\n"
+    "        break\n"
+    "      path = list(spec.submodule_search_locations)\n"
+    "      sys.modules.setdefault(name, type(sys)(name)).__path__ = path\n"
+    "  except Exception:\n"
+    "    pass\n"
+    "reply(found)\n";
+
+/* Returns: (transfer full): "" and the fields of the reply, or only the reason for a failure */
+static char **
+run_query (InfScan *scan, const InfScanContext *context, char **argv)
+{
+  if (!inf_trust_may_run (scan->trust, argv[0]))
+    return g_strdupv ((char *[]){ (char *)"it is one of the job's files", NULL });
+
+  g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
+  /* A script may change into a directory that it creates. */
+  const char *dir = g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/";
+  g_autoptr (GStrvBuilder) fields = g_strv_builder_new ();
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) output = inf_confined_run ((const char *const *)argv, (const char *const *)env,
+                                                dir, TIMEOUT_MS, &error);
+  gsize size_bytes = 0;
+  const char *start = output ? g_bytes_get_data (output, &size_bytes) : "";
+
+  g_strv_builder_add (fields, error ? error->message : "");
+  for (gsize at = strlen (start) + 1; at < size_bytes && at + strlen (start + at) < size_bytes;
+       at += strlen (start + at) + 1)
+    {
+      g_autofree char *field = inf_scan_unmask (start + at);
+
+      g_strv_builder_add (fields, field);
+    }
+  return g_strv_builder_end (fields);
+}
+
+/* Returns: (transfer full): the paths that hosts can write to */
+static char **
+list_job_folders (const InfJobSpec *spec)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    g_strv_builder_add (paths, ((InfJobInput *)spec->inputs->pdata[i])->path);
+  for (char **path = spec->chosen_inputs; path && *path; path++)
+    g_strv_builder_add (paths, *path);
+  if (spec->working_dir && spec->gets_named_files
+      && !inf_project_folder_is_general (spec->working_dir))
+    g_strv_builder_add (paths, spec->working_dir);
+  return g_strv_builder_end (paths);
+}
+
+/* Returns: (transfer none) (nullable): the fields of the reply */
+static char **
+ask (InfScan *scan, const InfScanContext *context, const char *interpreter, const char *query,
+     const char *const *args, GError **error)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_auto (GStrv) folders = list_job_folders (scan->spec);
+  g_autofree char *n_folders = g_strdup_printf ("%u", g_strv_length (folders));
+
+  g_strv_builder_add_many (builder, interpreter, "-S", "-c", query, n_folders, NULL);
+  g_strv_builder_addv (builder, (const char **)folders);
+  g_strv_builder_addv (builder, (const char **)args);
+
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  g_autofree char *command = g_strjoinv ("\n", argv);
+  g_autoptr (GString) key = g_string_new (command);
+  for (char **entry = context->env; *entry; entry++)
+    if (g_str_has_prefix (*entry, "PYTHON") || g_str_has_prefix (*entry, "HOME="))
+      g_string_append_printf (key, "\n%s\n%s", *entry, **entry == 'P' ? context->dir : "");
+
+  char **reply = g_hash_table_lookup (scan->replies, key->str);
+  if (!reply && scan->n_queries++ < MAX_QUERIES && inf_scan_step (scan))
+    g_hash_table_insert (scan->replies, g_strdup (key->str),
+                         reply = run_query (scan, context, argv));
+  if (reply && !**reply)
+    return reply + 1;
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, reply ? *reply : "too many commands");
+  return NULL;
+}
+
+static void
+parse_settings (const char *text, GPtrArray *items)
+{
+  g_auto (GStrv) lines = g_strsplit (text, "\n", 100);
+
+  for (char **line = lines; *line; line++)
+    {
+      g_auto (GStrv) parts = g_strsplit (*line, "=", 2);
+
+      if (parts[0] && parts[1])
+        g_ptr_array_add (items,
+                         g_strconcat (g_strstrip (parts[0]), "=", g_strstrip (parts[1]), NULL));
+    }
+}
+
+/* Returns: (transfer full): the name of the library directory, such as "python3.11" */
+static char *
+dup_versioned_name (const char *real_path, const char *prefix)
+{
+  g_autofree char *name = g_path_get_basename (real_path);
+  g_autofree char *lib = g_build_filename (prefix, "lib", NULL);
+  g_autoptr (GDir) dir = strchr (name, '.') ? NULL : g_dir_open (lib, 0, NULL);
+
+  for (const char *entry; dir && (entry = g_dir_read_name (dir));)
+    if (g_str_has_prefix (entry, "python3."))
+      return g_strdup (entry);
+  return g_steal_pointer (&name);
+}
+
+/* Lists the directories of an ordinary installation, for a machine that allows no sandbox. */
+static void
+add_usual_dirs (InfPythonPath *path, InfScan *scan, const InfScanContext *context,
+                const char *interpreter, GPtrArray *dirs)
+{
+  g_autofree char *real_path = inf_path_resolve (interpreter);
+  g_autofree char *venv = inf_scan_dup_prefix (interpreter);
+  g_autofree char *config_path = g_build_filename (venv, "pyvenv.cfg", NULL);
+  g_auto (GStrv) config = inf_scan_parse (scan, config_path, parse_settings);
+  const char *base_bin = g_environ_getenv (config, "home");
+  const char *uses_system = g_environ_getenv (config, "include-system-site-packages");
+  g_autofree char *prefix = base_bin && inf_scan_is_below (real_path, venv)
+                                ? g_path_get_dirname (base_bin)
+                                : inf_scan_dup_prefix (real_path);
+  g_autofree char *name = dup_versioned_name (real_path, base_bin ? venv : prefix);
+  const char *home = g_environ_getenv (context->env, "HOME");
+  const char *user_base = g_environ_getenv (context->env, "PYTHONUSERBASE");
+
+  inf_scan_context_list_dirs (context, "PYTHONPATH", dirs);
+  g_ptr_array_add (dirs, g_build_filename (prefix, "lib", name, NULL));
+  g_ptr_array_add (dirs, g_build_filename (prefix, "lib", name, "lib-dynload", NULL));
+  if (base_bin)
+    g_ptr_array_add (dirs, g_build_filename (venv, "lib", name, "site-packages", NULL));
+  if (base_bin && g_ascii_strcasecmp (uses_system ?: "", "true") != 0)
+    return;
+  if ((home || user_base) && !g_environ_getenv (context->env, "PYTHONNOUSERSITE"))
+    {
+      g_autofree char *base = user_base ? g_canonicalize_filename (user_base, context->dir)
+                                        : g_build_filename (home, ".local", NULL);
+
+      path->user_site = g_build_filename (base, "lib", name, "site-packages", NULL);
+      g_ptr_array_add (dirs, g_strdup (path->user_site));
+    }
+  g_ptr_array_add (dirs, g_build_filename (prefix, "local/lib", name, "dist-packages", NULL));
+  g_ptr_array_add (dirs, g_build_filename (prefix, "lib/python3/dist-packages", NULL));
+  g_ptr_array_add (dirs, g_build_filename (prefix, "lib", name, "site-packages", NULL));
+}
+
+void
+inf_python_path_init (InfPythonPath *path, InfScan *scan, const InfScanContext *context,
+                      const char *interpreter)
+{
+  *path = (InfPythonPath){ 0 };
+
+  char **fields
+      = ask (scan, context, interpreter, path_query, (const char *[]){ NULL }, &path->error);
+  if (fields && g_strv_length (fields) >= 2)
+    {
+      path->user_site = *fields[0] ? g_canonicalize_filename (fields[0], context->dir) : NULL;
+      path->has_finders = *fields[1] != '\0';
+      path->dirs = g_strdupv (fields + 2);
+      for (char **dir = path->dirs; *dir; dir++)
+        inf_set_string (dir, g_canonicalize_filename (*dir, context->dir));
+      return;
+    }
+  if (fields)
+    g_set_error_literal (&path->error, INF_ERROR, INF_ERROR_INVALID, "it did not reply");
+
+  GPtrArray *dirs = g_ptr_array_new ();
+  add_usual_dirs (path, scan, context, interpreter, dirs);
+  g_ptr_array_add (dirs, NULL);
+  path->dirs = (char **)g_ptr_array_free (dirs, FALSE);
+}
+
+void
+inf_python_path_clear (InfPythonPath *path)
+{
+  g_clear_pointer (&path->dirs, g_strfreev);
+  g_clear_pointer (&path->user_site, g_free);
+  g_clear_error (&path->error);
+}
+
+/**
+ * inf_python_locate:
+ * @names: dotted module names, which may be untrusted
+ *
+ * Asks the interpreter's finders, such as those of editable installations. Imports none of @names.
+ *
+ * Returns: (transfer none) (nullable): two strings for each name that is found: its outermost
+ * module that has a file, and that file or its archive
+ */
+char **
+inf_python_locate (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                   const char *const *names)
+{
+  return ask (scan, context, interpreter, locate_query, names, NULL);
+}

@@ -1,0 +1,777 @@
+#include "common/inf-error.h"
+#include "grid/detect/inf-script-scan-private.h"
+#include "grid/software/inf-confined.h"
+#include "grid/software/inf-launch-paths.h"
+#include "libinfinity/spec/inf-environment.h"
+#include "libinfinity/spec/inf-job-folder.h"
+
+#include <string.h>
+
+/* Evaluates a script's conda and module commands with evaluate.sh, applies their effects to the
+ * scan, and records them for the job in an InfReplay.
+ *
+ * The script may be someone else's, and the recorded values go to the hosts. Code from the job's
+ * directory therefore never runs. */
+
+#define TIMEOUT_MS 60000
+#define MAX_EVALUATIONS 128
+#define MASK "/nonexistent/"
+#define CONDA_STAND_IN INF_STEP_ACTIVATION_DIR "/conda"
+#define ACTIVATE_STAND_IN INF_STEP_ACTIVATION_DIR "/activate"
+#define DEACTIVATE_STAND_IN INF_STEP_ACTIVATION_DIR "/deactivate"
+
+/* Variables of the scan only: the conda and the module system that the script has set up. */
+#define CONDA_CHOICE "__INFINITY_CONDA"
+#define MODULE_CHOICE "__INFINITY_MODULES"
+
+/* The bookkeeping of the shell and the tools, which the job doesn't need. */
+#define INTERNAL_NAMES                                                                             \
+  "^(_|ENV|FPATH|PS1|PWD|OLDPWD|SHLVL|TMPDIR|_LMFILES_"                                            \
+  "|(__|_Module|_CE_|BASH_|LMOD_|MODULES_|MODULE_VERSION)\\w*)$"
+/* Paths that are not software, and variables that may name any directory of the user's. */
+#define UNSENT_NAMES                                                                               \
+  "^(MODULE|(MAN|INFO)PATH$|_?CONDA_(?!PREFIX$))|TMP|TEMP(?!L)|SCRATCH|WORK|CACHE"
+/* Variables that select code, and that the user's shell may point at the job's files. */
+#define CODE_NAMES "PATH$|^LD_|^PYTHON(HOME|PYCACHEPREFIX)$"
+/* Variables with the folders in which the tools look for modules and environments. */
+#define SETTING_NAMES "^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$"
+
+static const char *
+get (const InfScanContext *context, const char *name)
+{
+  return g_environ_getenv (context->env, name);
+}
+
+/* The job fails if it reaches @command. It is refused only if that is certain. */
+void
+inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
+{
+  va_list args;
+
+  va_start (args, format);
+  g_autofree char *raw = g_strdup_vprintf (format, args);
+  va_end (args);
+  g_autofree char *reason = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
+  g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
+
+  /* Users cannot change an installed script. */
+  if (scan->is_in_installed_script)
+    return;
+  if (scan->is_conditional || strpbrk (command, "$`"))
+    inf_scan_warn (scan, "'%s' will fail if the job reaches it: %s", shown, reason);
+  else if (!scan->replay->error)
+    g_set_error (&scan->replay->error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                 "cannot send the software for '%s': %s", shown, reason);
+}
+
+static void
+add_stand_in (InfScan *scan, const char *path, const char *target)
+{
+  const InfJobSpec *spec = scan->spec;
+
+  if (!inf_job_spec_sends_path (spec, path)
+      && !(spec->with && g_strv_contains ((const char *const *)spec->with, path))
+      && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+    g_hash_table_insert (scan->replay->stand_ins, g_strdup (path), (gpointer)target);
+}
+
+/* Records that the entries of @env are the user's or a tool's, and not a script's. */
+void
+inf_scan_trust_variables (InfScan *scan, char **env)
+{
+  for (; env && *env; env++)
+    {
+      int length = (int)strcspn (*env, "=");
+      g_auto (GStrv) items = g_strsplit (*env + length + !!(*env)[length], ":", -1);
+
+      for (char **item = items; *item; item++)
+        g_hash_table_add (scan->trusted, g_strdup_printf ("%.*s=%s", length, *env, *item));
+    }
+}
+
+static gboolean
+is_trusted (InfScan *scan, const char *name, const char *item)
+{
+  g_autofree char *key = g_strconcat (name, "=", item, NULL);
+
+  return g_hash_table_contains (scan->trusted, key);
+}
+
+/* Returns: whether the entry @item of the variable @name could make a tool run a host's code */
+static gboolean
+needs_mask (InfScan *scan, const InfScanContext *context, const char *name, const char *item,
+            gboolean keeps_approved)
+{
+  g_autofree char *path = g_canonicalize_filename (item, context->dir);
+  g_autofree char *escaped = g_uri_escape_string (item, NULL, FALSE);
+  gboolean exists = g_file_test (path, G_FILE_TEST_EXISTS);
+  gboolean selects_code = inf_scan_matches (CODE_NAMES, name);
+
+  if (is_trusted (scan, name, item))
+    {
+      InfPlace place = selects_code ? inf_trust_classify (scan->trust, path) : INF_PLACE_SOFTWARE;
+
+      return place == INF_PLACE_JOB || place == INF_PLACE_SECRET;
+    }
+  if (!exists)
+    return selects_code || !g_str_equal (escaped, item);
+  if (!keeps_approved)
+    return TRUE;
+  return selects_code ? !inf_trust_may_run (scan->trust, path)
+                      : !inf_trust_may_read (scan->trust, path);
+}
+
+/**
+ * inf_scan_mask_variables:
+ * @keeps_approved: %FALSE masks each entry that the script has set, unless it is a plain word
+ *
+ * Variables such as BASH_ENV and PYTHONPATH make a tool run code. Their entries that lead to the
+ * job's files are therefore encoded as names of missing files. inf_scan_unmask() restores them.
+ *
+ * Returns: (transfer full): the environment for a program that detection runs
+ */
+char **
+inf_scan_mask_variables (InfScan *scan, const InfScanContext *context, gboolean keeps_approved)
+{
+  g_autoptr (GStrvBuilder) masked = g_strv_builder_new ();
+
+  for (char **entry = context->env; *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2), items = g_strsplit (pair[1], ":", -1);
+      gboolean is_setting = inf_scan_matches (SETTING_NAMES, *pair);
+
+      for (char **item = items; *item && !is_setting; item++)
+        if (needs_mask (scan, context, *pair, *item, keeps_approved))
+          {
+            g_autofree char *escaped = g_uri_escape_string (*item, NULL, FALSE);
+
+            inf_set_string (item, g_strconcat (MASK, escaped, "=", NULL));
+          }
+      g_autofree char *value = g_strjoinv (":", items);
+      g_autofree char *joined = g_strconcat (*pair, "=", value, NULL);
+      g_strv_builder_add (masked, joined);
+    }
+  return g_strv_builder_end (masked);
+}
+
+static gboolean
+append_unmasked (const GMatchInfo *match, GString *result, gpointer user_data)
+{
+  g_autofree char *escaped = g_match_info_fetch (match, 1);
+  g_autofree char *text = g_uri_unescape_string (escaped, NULL);
+
+  g_string_append (result, text ?: "");
+  return FALSE;
+}
+
+char *
+inf_scan_unmask (const char *text)
+{
+  g_autoptr (GRegex) mask = g_regex_new (MASK "([^=/]*)=", G_REGEX_RAW, 0, NULL);
+
+  return g_regex_replace_eval (mask, text, -1, 0, 0, append_unmasked, NULL, NULL);
+}
+
+/* Returns: (transfer full): the items of one kind in the output of evaluate.sh */
+static char **
+list_items (GBytes *output, char kind)
+{
+  GPtrArray *items = g_ptr_array_new ();
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (output, &size_bytes);
+
+  for (gsize at = 0; at < size_bytes; at += strlen (data + at) + 1)
+    if (data[at] == kind && (!strchr ("AB", kind) || inf_environment_is_variable (data + at + 1)))
+      g_ptr_array_add (items, inf_scan_unmask (data + at + 1));
+  g_ptr_array_add (items, NULL);
+  return (char **)g_ptr_array_free (items, FALSE);
+}
+
+/* Masked entries stay masked, so they don't become trusted. */
+static void
+trust_output (InfScan *scan, GBytes *output)
+{
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (output, &size_bytes);
+
+  for (gsize at = 0; at < size_bytes; at += strlen (data + at) + 1)
+    if (data[at] == 'A')
+      inf_scan_trust_variables (scan, (char *[]){ (char *)data + at + 1, NULL });
+}
+
+static const char *
+get_home (const InfScan *scan)
+{
+  return scan->spec->home_dir ?: g_get_home_dir ();
+}
+
+/* Checks a conda or a module file, or a folder of those. They may read any file and put it into a
+ * variable, so they run only from the user's own software. @name need not exist.
+ *
+ * @is_environment: whether @name is only activated, which the project's own environment may be */
+static gboolean
+check_tool_path (InfScan *scan, const InfScanContext *context, const char *name,
+                 gboolean is_environment, GError **error)
+{
+  g_autofree char *path = g_canonicalize_filename (name, context->dir);
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
+
+  if (!*name || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return TRUE;
+  InfPlace place = inf_trust_classify (scan->trust, path);
+  gboolean has_project = inf_scan_is_below (project, real);
+  if (is_environment && place == INF_PLACE_JOB_ENVIRONMENT)
+    return TRUE;
+  if (has_project || (place != INF_PLACE_SOFTWARE && place != INF_PLACE_OTHER))
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "Infinity runs no conda or module file from a job's folder or outputs; "
+                          "install it in another folder");
+  if (inf_trust_admit (scan->trust, path) && inf_trust_may_run (scan->trust, path))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "'%s' is not your shell's own software; if the hosts may have it, add it "
+                        "with --with",
+                        path);
+}
+
+static gboolean
+check_settings (InfScan *scan, const InfScanContext *context, gboolean is_module, GError **error)
+{
+  for (char **entry = context->env; *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      if (!inf_scan_matches (SETTING_NAMES, *pair)
+          || g_str_equal (*pair, "MODULEPATH") != is_module)
+        continue;
+      g_auto (GStrv) items = g_strsplit (pair[1], ":", -1);
+      for (char **item = items; *item; item++)
+        {
+          gboolean is_users_conda = !is_module && is_trusted (scan, *pair, *item);
+
+          if (!is_users_conda && !check_tool_path (scan, context, *item, FALSE, error))
+            return FALSE;
+        }
+    }
+  return TRUE;
+}
+
+/* @argv: as for evaluate.sh */
+static gboolean
+check_command (InfScan *scan, const InfScanContext *context, const char *const *argv,
+               GError **error)
+{
+  gboolean is_module = !g_str_equal (argv[0], "conda");
+  gboolean takes_paths = FALSE;
+
+  for (const char *const *arg = argv + 2; *arg; arg++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*arg, context->dir);
+      gboolean is_path = is_module ? takes_paths || strchr ("./", **arg) : inf_scan_is_conda (path);
+
+      if (is_path && !check_tool_path (scan, context, *arg, !is_module, error))
+        return FALSE;
+      takes_paths |= inf_scan_matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
+    }
+  return check_tool_path (scan, context, argv[1], FALSE, error)
+         && check_settings (scan, context, is_module, error);
+}
+
+/* Sends a file or directory that a variable names. A `bin` directory brings its prefix's data.
+ *
+ * @is_selected: whether the module has chosen @item, and not the script */
+static void
+add_software (InfScan *scan, const char *item, gboolean is_selected)
+{
+  static const char *const siblings[] = { "lib", "lib64", "libexec", "share", "include" };
+  g_autofree char *path = inf_path_resolve (item);
+  const char *below_home
+      = inf_scan_is_below (path, get_home (scan)) ? path + strlen (get_home (scan)) : "";
+
+  if (*item != '/' || inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
+      || inf_path_is_in_system (path) || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
+    return;
+  if (is_selected)
+    inf_trust_select (scan->trust, item);
+  g_ptr_array_add (scan->replay->paths, g_strdup (item));
+  for (guint i = 0; i < G_N_ELEMENTS (siblings) && g_str_has_suffix (item, "/bin"); i++)
+    {
+      g_autofree char *prefix = g_path_get_dirname (item);
+      g_autofree char *sibling = g_build_filename (prefix, siblings[i], NULL);
+
+      if (!inf_scan_is_below (get_home (scan), prefix))
+        add_software (scan, sibling, is_selected);
+    }
+}
+
+/* One evaluated command. */
+typedef struct
+{
+  const char *text;
+  gboolean is_module;
+  GString *code;
+} Command;
+
+/* @before: (nullable): the old value
+ * @after: (nullable): the new value */
+static void
+record_change (InfScan *scan, Command *command, const char *name, const char *before,
+               const char *after)
+{
+  g_autofree char *entry = g_strconcat (name, "=", after, NULL);
+  g_auto (GStrv) old = g_strsplit (before ?: "", ":", -1), new = g_strsplit (after ?: "", ":", -1);
+  int n_added = 0;
+
+  if (inf_scan_matches (INTERNAL_NAMES, name))
+    return;
+  if (after && *after && inf_environment_is_secret (entry))
+    {
+      if (!g_environ_getenv (scan->spec->env, name))
+        inf_scan_warn (scan,
+                       "'%s' sets %s, which looks like a secret and is not sent; if the job needs "
+                       "it, set it with -x",
+                       command->text, name);
+      return;
+    }
+  /* The job selects a record by these two variables, so they are replaced and not edited. */
+  inf_replay_append_change (command->code, name,
+                            inf_scan_matches ("^(MODULEPATH|LOADEDMODULES)$", name) ? NULL : before,
+                            after);
+  if (after)
+    scan->replay->env = g_environ_setenv (scan->replay->env, name, after, TRUE);
+  for (char **item = new; *item; item++)
+    if (!g_strv_contains ((const char *const *)old, *item))
+      {
+        gboolean is_from_tool = is_trusted (scan, name, *item);
+
+        if (g_str_equal (name, "PATH"))
+          g_ptr_array_insert (scan->replay->command_dirs, n_added++, g_strdup (*item));
+        if (is_from_tool && **item == '/' && inf_scan_matches ("^(MODULEPATH|CONDA_PREFIX)$", name))
+          inf_trust_select (scan->trust, *item);
+        if (command->is_module && !inf_scan_matches (UNSENT_NAMES, name))
+          add_software (scan, *item, is_from_tool);
+      }
+}
+
+static void
+record_changes (InfScan *scan, InfScanContext *context, Command *command, GBytes *output)
+{
+  g_auto (GStrv) unloaded = list_items (output, 'B'), after = list_items (output, 'A');
+
+  for (char **entry = context->env; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      if (inf_environment_is_variable (*entry) && !g_environ_getenv (after, name))
+        record_change (scan, command, name, get (context, name), NULL);
+    }
+  for (char **entry = after; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+      const char *value = strchr (*entry, '=') + 1, *before = get (context, name);
+
+      /* The job lacks some variables of the software that was active at submission. */
+      if (g_strcmp0 (before, value) == 0 && *unloaded)
+        before = g_environ_getenv (unloaded, name);
+      if (g_strcmp0 (before, value) != 0)
+        record_change (scan, command, name, before, value);
+    }
+  inf_set_strv (&context->env, g_steal_pointer (&after));
+}
+
+static void
+record_scripts (Command *command, char **scripts, gboolean is_before, GPtrArray *sourced)
+{
+  for (; *scripts; scripts++)
+    if ((strstr (*scripts, "/deactivate.d/") != NULL) == is_before)
+      {
+        g_autofree char *quoted = g_shell_quote (*scripts);
+
+        g_string_append_printf (command->code, "_infinity_source %s\n", quoted);
+        if (!is_before)
+          g_ptr_array_add (sourced, g_strdup (*scripts));
+      }
+}
+
+static GBytes *
+run (InfScan *scan, const InfScanContext *context, const char *const *argv, GError **error)
+{
+  g_autofree char *script = inf_replay_dup_script ("evaluate.sh");
+  g_auto (GStrv) env = inf_scan_mask_variables (scan, context, FALSE);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  if (scan->n_evaluations++ >= MAX_EVALUATIONS)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "too many such commands");
+      return NULL;
+    }
+  if (!check_command (scan, context, argv, error))
+    return NULL;
+  g_strv_builder_add_many (builder, "/bin/bash", "--norc", "-c", script, "evaluate.sh", NULL);
+  g_strv_builder_addv (builder, (const char **)argv);
+  g_auto (GStrv) command = g_strv_builder_end (builder);
+  env = g_environ_setenv (env, "HOME", get_home (scan), TRUE);
+  return inf_confined_run ((const char *const *)command, (const char *const *)env,
+                           g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/",
+                           TIMEOUT_MS, error);
+}
+
+/* @tool: "conda", "module" or "ml"
+ * @file: conda's program, or the module system's initialization file
+ * Returns: whether the command has succeeded */
+static gboolean
+evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *file,
+          const char *const *args, GPtrArray *sourced)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_autofree char *words = g_strjoinv (" ", (char **)args);
+  g_autofree char *text = g_strconcat (tool, " ", words, NULL);
+  g_autoptr (GString) code = g_string_new (NULL);
+  g_autoptr (GError) error = NULL;
+  gboolean is_module = !g_str_equal (tool, "conda");
+
+  g_strv_builder_add_many (builder, tool, file, NULL);
+  g_strv_builder_addv (builder, (const char **)args);
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, &error);
+  if (!output)
+    {
+      inf_scan_refuse (scan, text, "%s", error->message);
+      return FALSE;
+    }
+  g_auto (GStrv) status = list_items (output, 'X'), scripts = list_items (output, 'S');
+  g_auto (GStrv) printed = list_items (output, 'O');
+  gboolean is_done = g_strcmp0 (*status, "0") == 0;
+  if (!*status || (!is_done && !is_module))
+    return FALSE;
+
+  trust_output (scan, output);
+  Command command = { text, is_module, code };
+  g_autofree char *state = is_module ? g_strconcat (get (context, "LOADEDMODULES") ?: "", "|",
+                                                    get (context, "MODULEPATH"), NULL)
+                                     : g_strconcat (get (context, "CONDA_PREFIX") ?: "", "|",
+                                                    get (context, "CONDA_SHLVL") ?: "0", NULL);
+  record_scripts (&command, scripts, TRUE, sourced);
+  record_changes (scan, context, &command, output);
+  record_scripts (&command, scripts, FALSE, sourced);
+  g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;
+  if (quoted)
+    g_string_append_printf (code, "printf %%s %s\n", quoted);
+  g_autofree char *quoted_text = g_shell_quote (text);
+  if (!is_done && inf_scan_matches ("(^| )is-", words))
+    g_string_append (code, "return 1\n");
+  else if (!is_done)
+    g_string_append_printf (code, "_infinity_skip %s\n", quoted_text);
+  inf_replay_add (scan->replay, state, text, code->str);
+  return is_done;
+}
+
+static gboolean
+is_computed (InfScan *scan, const char *tool, const char *const *args)
+{
+  g_autofree char *words = g_strjoinv (" ", (char **)args);
+  g_autofree char *text = g_strconcat (tool, " ", words, NULL);
+
+  if (strpbrk (words, "$`"))
+    inf_scan_refuse (scan, text, "the name is only known when the job runs; write it literally");
+  return strpbrk (words, "$`") != NULL;
+}
+
+static char *
+find_module_init (const InfScanContext *context)
+{
+  g_autofree char *own = g_build_filename (get (context, "MODULESHOME") ?: MASK, "init/bash", NULL);
+  const char *const files[] = { get (context, MODULE_CHOICE) ?: "", own, "/etc/profile.d/lmod.sh",
+                                "/etc/profile.d/z00_lmod.sh", "/etc/profile.d/modules.sh" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    if (g_file_test (files[i], G_FILE_TEST_IS_REGULAR))
+      return g_strdup (files[i]);
+  return NULL;
+}
+
+static gboolean
+scan_module (InfScan *scan, InfScanContext *context, const char *const *argv, GPtrArray *sourced)
+{
+  g_autofree char *init = find_module_init (context);
+
+  if (!init)
+    return FALSE;
+  scan->replay->has_modules = TRUE;
+  if (argv[1] && !g_strv_contains (argv, "list") && !is_computed (scan, argv[0], argv + 1))
+    evaluate (scan, context, argv[0], init, argv + 1, sourced);
+  return TRUE;
+}
+
+/* `conda init` writes the program's path into ~/.bashrc. */
+static char *
+find_conda_in_startup_file (InfScan *scan)
+{
+  g_autofree char *path = g_build_filename (get_home (scan), ".bashrc", NULL);
+  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
+  g_autoptr (GRegex) program
+      = g_regex_new ("'\\K/[^'\\n]*/(conda|mamba|micromamba)(?=')", G_REGEX_RAW, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  return g_regex_match (program, text ?: "", 0, &match) ? g_match_info_fetch (match, 0) : NULL;
+}
+
+/* Any of the three programs can activate the environments of the others. */
+static char *
+find_conda (InfScan *scan, const InfScanContext *context, const char *name)
+{
+  const char *choice = get (context, CONDA_CHOICE);
+  g_autofree char *initialized = find_conda_in_startup_file (scan);
+  const char *const names[] = {
+    choice && g_str_has_suffix (choice, name) ? choice : name,
+    get (context, g_str_equal (name, "conda") ? "CONDA_EXE" : "MAMBA_EXE"),
+    choice,
+    get (context, "CONDA_EXE"),
+    get (context, "MAMBA_EXE"),
+    "conda",
+    "mamba",
+    "micromamba",
+    initialized,
+  };
+  char *path = NULL;
+
+  if (initialized)
+    inf_trust_select (scan->trust, initialized);
+  for (guint i = 0; !path && i < (strchr (name, '/') ? 1 : G_N_ELEMENTS (names)); i++)
+    path = names[i] ? inf_scan_context_find_command (context, names[i]) : NULL;
+  return path;
+}
+
+/* A script can reach these files by paths that no scan can compute. */
+static void
+replace_conda (InfScan *scan, const char *program)
+{
+  static const char *const files[][2] = {
+    { "bin/conda", CONDA_STAND_IN },
+    { "bin/mamba", CONDA_STAND_IN },
+    { "condabin/conda", CONDA_STAND_IN },
+    { "condabin/mamba", CONDA_STAND_IN },
+    { "bin/activate", ACTIVATE_STAND_IN },
+    { "bin/deactivate", DEACTIVATE_STAND_IN },
+    { "etc/profile.d/conda.sh", INF_STEP_FUNCTIONS_FILE },
+    { "etc/profile.d/mamba.sh", INF_STEP_FUNCTIONS_FILE },
+  };
+  g_autofree char *real = inf_path_resolve (program);
+  g_autofree char *root = inf_scan_dup_prefix (real);
+
+  scan->replay->has_conda = TRUE;
+  add_stand_in (scan, program, CONDA_STAND_IN);
+  for (guint i = 0; i < G_N_ELEMENTS (files) && inf_scan_is_conda (root); i++)
+    {
+      g_autofree char *path = g_build_filename (root, files[i][0], NULL);
+
+      add_stand_in (scan, path, files[i][1]);
+    }
+}
+
+static void
+activate (InfScan *scan, InfScanContext *context, const char *program, const char *const *args,
+          GPtrArray *sourced)
+{
+  g_autofree char *words = g_strjoinv (" ", (char **)args);
+  g_autofree char *text = g_strconcat ("conda ", words, NULL);
+
+  if (is_computed (scan, "conda", args))
+    return;
+  if (!program)
+    inf_scan_refuse (scan, text, "conda is not installed on this machine, or is not in PATH");
+  else if (!evaluate (scan, context, "conda", program, args, sourced))
+    inf_scan_refuse (scan, text,
+                     "conda cannot find that environment on this machine; see 'conda env list'");
+  else if (inf_scan_is_conda (get (context, "CONDA_PREFIX") ?: MASK))
+    g_ptr_array_add (scan->replay->paths, g_strdup (get (context, "CONDA_PREFIX")));
+}
+
+/* Reads the options as replay.sh does. */
+static void
+scan_conda_run (InfScan *scan, const InfScanContext *outer, const char *program,
+                const char *const *args)
+{
+  g_autoptr (GPtrArray) sourced = g_ptr_array_new_with_free_func (g_free);
+  g_auto (InfScanContext) context = { 0 };
+  const char *name = NULL;
+
+  for (; *args && **args == '-'; args++)
+    if (inf_scan_matches ("^--(name|prefix)=", *args))
+      name = strchr (*args, '=') + 1;
+    else if (args[1] && inf_scan_matches ("^(-n|--name|-p|--prefix)$", *args))
+      name = *++args;
+    else if (args[1] && g_str_equal (*args, "--cwd"))
+      args++;
+  inf_scan_context_copy (&context, outer);
+  if (name)
+    activate (scan, &context, program, (const char *const[]){ "activate", name, NULL }, sourced);
+  for (guint i = 0; i < sourced->len; i++)
+    inf_scan_shell (scan, &context, "/bin/sh", (const char *const[]){ sourced->pdata[i], NULL });
+  inf_scan_command (scan, &context, args);
+}
+
+static gboolean
+scan_conda (InfScan *scan, InfScanContext *context, const char *name, const char *const *args,
+            GPtrArray *sourced)
+{
+  g_autofree char *words = g_strjoinv (" ", (char **)args);
+  g_autofree char *program = find_conda (scan, context, name);
+  gboolean is_query = inf_scan_matches ("^(info|list|env list|--version|-V)( |$)", words);
+
+  /* A job that only installs packages gets the real program. */
+  if (!is_query && !inf_scan_matches ("^((de)?activate|run|init|shell\\S*|)( |$)", words)
+      && !scan->replay->has_conda)
+    return FALSE;
+  if (program)
+    replace_conda (scan, program);
+  if (inf_scan_matches ("^activate( |$)", words))
+    activate (scan, context, program, args, sourced);
+  else if (g_str_has_prefix (words, "run "))
+    scan_conda_run (scan, context, program, args + 1);
+  else if (program && inf_scan_matches ("^shell.*hook", words))
+    {
+      context->env = g_environ_setenv (context->env, CONDA_CHOICE, program, TRUE);
+      evaluate (scan, context, "conda", program, (const char *const[]){ "hook", NULL }, sourced);
+    }
+  else if (program && (is_query || g_str_equal (words, "deactivate")))
+    evaluate (scan, context, "conda", program, args, sourced);
+  /* The hook and `deactivate` can activate the base environment. It is sent only if the script uses
+   * it, and the job skips its missing scripts. */
+  if (!inf_scan_matches ("^activate( |$)", words))
+    g_ptr_array_set_size (sourced, 0);
+  return TRUE;
+}
+
+/**
+ * inf_scan_activation:
+ * @context: is changed as the command would change the shell
+ * @sourced: (element-type filename): receives the scripts that the command sources
+ *
+ * Returns: whether @argv is a command of conda or the module system, and has been handled
+ */
+gboolean
+inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *argv,
+                     GPtrArray *sourced)
+{
+  if (inf_scan_matches ("^(module|ml)$", argv[0]))
+    return scan_module (scan, context, argv, sourced);
+  return inf_scan_matches ("(^|/)(conda|mamba|micromamba)$", argv[0])
+         && scan_conda (scan, context, argv[0], argv + 1, sourced);
+}
+
+/* Returns: (transfer full) (nullable): the output of `conda info --base` */
+char *
+inf_scan_dup_conda_base (InfScan *scan, const InfScanContext *context)
+{
+  g_autofree char *program = find_conda (scan, context, "conda");
+  g_autofree char *real = program ? inf_path_resolve (program) : NULL;
+
+  return real ? inf_scan_dup_prefix (real) : NULL;
+}
+
+/* Returns: (transfer full) (nullable): the file that `source` reads */
+static char *
+find_sourced_file (const InfScanContext *context, const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  if (!strchr (name, '/'))
+    inf_scan_context_list_dirs (context, "PATH", dirs);
+  g_ptr_array_add (dirs, g_strdup (context->dir));
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_canonicalize_filename (name, dirs->pdata[i]);
+
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
+/* @relative: leads from the file @path to the program
+ * Returns: whether @path belongs to a conda, which later commands then use */
+static gboolean
+choose_conda (InfScan *scan, InfScanContext *context, const char *path, const char *relative)
+{
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *program = g_canonicalize_filename (relative, real);
+
+  if (!g_file_test (program, G_FILE_TEST_IS_REGULAR))
+    return FALSE;
+  context->env = g_environ_setenv (context->env, CONDA_CHOICE, program, TRUE);
+  replace_conda (scan, program);
+  return TRUE;
+}
+
+/* Handles `source activate` and `source deactivate`. @path: (nullable): the file */
+static gboolean
+scan_activate_file (InfScan *scan, InfScanContext *context, const char *path,
+                    const char *const *argv, const char *const *script_args, GPtrArray *sourced)
+{
+  gboolean is_activate = !g_str_has_suffix (argv[0], "deactivate");
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  /* A computed path with an argument probably leads to the usual conda. */
+  if (path ? !choose_conda (scan, context, path, "../conda")
+           : strchr (argv[0], '/') && !(argv[1] && strpbrk (argv[0], "$`")))
+    {
+      /* Without an argument, it may belong to a venv that the job creates. */
+      if (!path && argv[1])
+        inf_scan_refuse (scan, argv[0], "there is no such file on this machine");
+      else if (!path && !strpbrk (argv[0], "$`") && !scan->is_in_installed_script)
+        inf_scan_warn (scan, "the script sources '%s', which does not exist on this machine",
+                       argv[0]);
+      return FALSE;
+    }
+  if (path)
+    add_stand_in (scan, path, is_activate ? ACTIVATE_STAND_IN : DEACTIVATE_STAND_IN);
+  g_strv_builder_add (builder, is_activate ? "activate" : "deactivate");
+  /* A sourced file without arguments gets the script's. */
+  if (is_activate)
+    g_strv_builder_addv (builder, (const char **)(argv[1] ? argv + 1 : script_args));
+  g_auto (GStrv) args = g_strv_builder_end (builder);
+  return scan_conda (scan, context, "conda", (const char *const *)args, sourced);
+}
+
+/**
+ * inf_scan_activation_file:
+ * @argv: the arguments of `source`
+ * @script_args: those of the script that calls it
+ *
+ * Like inf_scan_activation(), for the files that set up conda or a module system.
+ */
+gboolean
+inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *const *argv,
+                          const char *const *script_args, GPtrArray *sourced)
+{
+  g_autofree char *path = find_sourced_file (context, argv[0]);
+
+  if (inf_scan_matches ("(^|/)(de)?activate$", argv[0]))
+    return scan_activate_file (scan, context, path, argv, script_args, sourced);
+  if (!path)
+    return FALSE;
+  if (inf_scan_matches ("/profile\\.d/(conda|mamba|micromamba)\\.sh$", path))
+    {
+      choose_conda (scan, context, path, "../../../bin/conda");
+      scan->replay->has_conda = TRUE;
+    }
+  else if (inf_scan_matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$"
+                             "|(?i:lmod|modules).*/init/((ba|k|z)?sh|profile(\\.sh)?)$",
+                             path))
+    {
+      context->env = g_environ_setenv (context->env, MODULE_CHOICE, path, TRUE);
+      scan->replay->has_modules = TRUE;
+    }
+  else
+    {
+      /* Scripts read these to get `conda` or `module`. The submitting shell has run the rest. */
+      if (inf_scan_matches ("/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc)$",
+                            path))
+        add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);
+      return FALSE;
+    }
+  add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);
+  return TRUE;
+}

@@ -1,0 +1,1028 @@
+#include "grid/detect/inf-loader.h"
+#include "grid/detect/inf-locale-files.h"
+#include "grid/detect/inf-prefix.h"
+#include "grid/detect/inf-script-scan-private.h"
+#include "libinfinity/spec/inf-environment.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-workflow-files.h"
+
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Finds the software that a command uses by reading its scripts. It never runs them, so it
+ * misses names that a script computes. The job then fails on the host, and is retried with the
+ * missing software. The same happens when a scan reaches one of its limits. */
+
+#define MAX_DEPTH 16
+#define MAX_STEPS 200000
+#define MAX_READ_BYTES (256 * 1024 * 1024)
+#define MAX_INTERPRETERS 16
+#define MAX_VARIABLES (2 * INF_JOB_SPEC_MAX_ENV + 256)
+#define MAX_SEARCH_DIRS 128
+#define MAX_PATH_BYTES 8192
+#define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
+#define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
+
+typedef struct
+{
+  const char *pattern; /* of the interpreter's file name */
+  InfScanLanguageFunc scan;
+  InfScanModuleFunc scan_module;
+  InfMissingKind module_kind;
+  const char *default_command;
+  const char *search_path; /* the variable with the folders of modules */
+} Language;
+
+typedef struct
+{
+  const Language *language;
+  char *path;
+  InfScanContext context;
+} InfScanInterpreter;
+
+static const Language languages[] = {
+  { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh", NULL },
+  { "^python[0-9.]*$", inf_scan_python, inf_scan_python_module, INF_MISSING_PYTHON_MODULE,
+    "python3", "PYTHONPATH" },
+  { "^(R|Rscript)$", inf_scan_r, inf_scan_r_package, INF_MISSING_R_PACKAGE, "R", "R_LIBS" },
+  { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl",
+    "PERL5LIB" },
+};
+
+/* Programs that run the command in their arguments, and their options that are followed by a
+ * value. */
+static const struct
+{
+  const char *names;
+  const char *options;
+} wrappers[] = {
+  { "nice|ionice|nohup|stdbuf|setsid|taskset|numactl|chrt|flock|valgrind", "" },
+  { "env", "-[uC]|--(unset|chdir)" },
+  { "time", "-[fo]|--(format|output)" },
+  { "timeout", "-[ks]|--signal" },
+  { "strace", "-[eoP]" },
+  { "xargs|parallel", "-[adEI]|--(arg-file|joblog|results)" },
+  { "xvfb-run", "-[efs]" },
+  { "srun", "-[AeiJmopwx]|--(account|cpu.bind|distribution|error|exclude|export|gres|hint|input"
+            "|job-name|mem(-.*)?|mpi|nodelist|open-mode|output|partition)" },
+  { "(mpirun|mpiexec|orterun|oshrun)(\\.(openmpi|mpich|hydra))?",
+    "--?([fHx]|hosts?|\\w*(file|list|mca)|g?env|\\w+-(by|to|filename)|app|prefix|stdin)" },
+};
+
+/* A job script gets these from Infinity, whether or not this machine has them. */
+static const char *const batch_launchers[] = {
+  "srun",          "mpirun",        "mpiexec", "mpirun.openmpi", "mpiexec.openmpi", "mpirun.mpich",
+  "mpiexec.mpich", "mpiexec.hydra", NULL,
+};
+static const char *const batch_commands[]
+    = { "module", "ml", "scontrol", "sacct", "sstat", "seff", "squeue", "sinfo", NULL };
+
+/* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
+gboolean
+inf_scan_step (InfScan *scan)
+{
+  if (scan->n_steps >= MAX_STEPS || scan->read_bytes > MAX_READ_BYTES)
+    return FALSE;
+  scan->n_steps++;
+  return inf_copy_advance (scan->copy, 0, NULL);
+}
+
+/* Returns: whether @key is new in @scope, and the scan may continue */
+gboolean
+inf_scan_visit (InfScan *scan, const char *scope, const char *key)
+{
+  return g_hash_table_add (scan->visited, g_strconcat (scope, "\n", key, NULL))
+         && inf_scan_step (scan);
+}
+
+/* Adds @path to the result if it exists, and #InfTrust admits it. */
+void
+inf_scan_add (InfScan *scan, const char *path)
+{
+  gboolean is_note = scan->is_optional && scan->notes;
+
+  if (!inf_scan_visit (scan, is_note ? "optional" : "result", path)
+      || !g_file_test (path, G_FILE_TEST_EXISTS))
+    return;
+  if (inf_trust_admit (scan->trust, path) || scan->lists_unapproved)
+    g_ptr_array_add (is_note ? scan->notes->optional : scan->paths, g_strdup (path));
+}
+
+/* Adds a package by way of one of its data files. */
+static void
+add_package (InfScan *scan, const InfPackage *package)
+{
+  g_autofree char *list = inf_package_db_read_file_list (scan->package_db, package);
+  struct stat info;
+
+  for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
+    if (!inf_scan_is_below (path, "/etc") && lstat (path, &info) == 0 && S_ISREG (info.st_mode)
+        && !(info.st_mode & 0111))
+      {
+        inf_scan_add (scan, path);
+        return;
+      }
+}
+
+/* Adds the installed modules that the package of the module @path recommends or suggests. It may
+ * also suggest compilers, editors and TeX, which are left out. */
+void
+inf_scan_add_optional_packages (InfScan *scan, const char *path)
+{
+  static const char modules[] = "^(python3-|r-(cran|bioc)-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)";
+  g_autofree char *real_path = inf_path_resolve (path);
+  const InfPackage *owner
+      = scan->is_optional ? NULL : inf_package_db_find_owner (scan->package_db, real_path);
+
+  if (!owner || !g_regex_match_simple (modules, owner->name, G_REGEX_RAW, 0)
+      || !inf_scan_visit (scan, "optional packages", owner->name))
+    return;
+
+  g_autofree char *relations = g_strconcat (owner->recommends, ",", owner->suggests, NULL);
+  g_autoptr (GPtrArray) others = inf_package_db_list_related (scan->package_db, owner, relations);
+  scan->is_optional = TRUE;
+  for (guint i = 0; i < others->len; i++)
+    if (g_regex_match_simple (modules, ((InfPackage *)others->pdata[i])->name, G_REGEX_RAW, 0))
+      add_package (scan, others->pdata[i]);
+  scan->is_optional = FALSE;
+}
+
+void
+inf_scan_warn (InfScan *scan, const char *format, ...)
+{
+  va_list args;
+
+  va_start (args, format);
+  if (scan->notes)
+    g_ptr_array_add (scan->notes->warnings, g_strdup_vprintf (format, args));
+  va_end (args);
+}
+
+/* Records a script, module, file or folder of the user's that the job may need as an input. */
+void
+inf_scan_add_own_file (InfScan *scan, const char *path)
+{
+  if (scan->notes && g_file_test (path, G_FILE_TEST_IS_REGULAR | G_FILE_TEST_IS_DIR)
+      && inf_scan_visit (scan, "own file", path))
+    g_ptr_array_add (scan->notes->own_files, g_strdup (path));
+}
+
+/* Returns: (transfer full): the absolute path of a script that an interpreter runs. The user's own
+ *   scripts are inputs, so it is added to the result only if it is part of a package. */
+char *
+inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name)
+{
+  char *path = g_canonicalize_filename (name, context->dir);
+
+  if (inf_path_is_in_system (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+    inf_scan_add (scan, path);
+  else
+    inf_scan_add_own_file (scan, path);
+  return path;
+}
+
+/* Returns: whether @word, or its part after "=", names a file of an environment, which is then
+ * sent. The job has its own conda, so conda's files don't select the base environment */
+gboolean
+inf_scan_select_environment (InfScan *scan, const InfScanContext *context, const char *word)
+{
+  const char *name = strchr (word, '=') ? strchr (word, '=') + 1 : word;
+
+  if (scan->is_in_installed_script || !strchr (name, '/')
+      || inf_scan_matches ("/(conda|mamba|micromamba|(de)?activate)(\\.sh)?$", name))
+    return FALSE;
+  g_autofree char *path = g_canonicalize_filename (name, context->dir);
+  g_autofree char *prefix = inf_prefix_dup_environment (path);
+  if (prefix && inf_scan_visit (scan, "environment file", path))
+    g_ptr_array_add (scan->replay->paths, g_steal_pointer (&path));
+  return prefix != NULL;
+}
+
+/* Returns: (transfer full) (nullable): the text of a script, unless #InfTrust withholds it */
+char *
+inf_scan_read (InfScan *scan, const char *path)
+{
+  if (!inf_trust_may_read (scan->trust, path))
+    return NULL;
+  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
+  if (!text)
+    return NULL;
+  scan->read_bytes += strlen (text);
+  return g_steal_pointer (&text);
+}
+
+/* Returns: (transfer full): the items in a file; none if #InfTrust withholds it */
+char **
+inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
+{
+  if (!inf_scan_step (scan) || !inf_trust_may_read (scan->trust, path))
+    return g_new0 (char *, 1);
+  return inf_source_parse (path, parser, &scan->read_bytes);
+}
+
+/* Returns: whether @path is @dir or inside it */
+gboolean
+inf_scan_is_below (const char *path, const char *dir)
+{
+  return dir && inf_path_is_within (path, dir);
+}
+
+/* Returns: whether a package owns @path, so that one file is enough to select all that it needs */
+gboolean
+inf_scan_is_packaged (InfScan *scan, const char *path)
+{
+  gpointer is_owned;
+
+  if (!g_hash_table_lookup_extended (scan->ownership, path, NULL, &is_owned))
+    {
+      g_autofree char *real_path = inf_path_resolve (path);
+
+      is_owned = GINT_TO_POINTER (!inf_scan_is_below (real_path, "/usr/local")
+                                  && inf_package_db_find_owner (scan->package_db, real_path));
+      g_hash_table_insert (scan->ownership, g_strdup (path), is_owned);
+    }
+  return is_owned != NULL;
+}
+
+/* Returns: (transfer full): PREFIX for PREFIX/bin/program */
+char *
+inf_scan_dup_prefix (const char *program)
+{
+  return g_canonicalize_filename ("../..", program);
+}
+
+gboolean
+inf_scan_is_conda (const char *prefix)
+{
+  g_autofree char *records = g_build_filename (prefix, "conda-meta", NULL);
+
+  return g_file_test (records, G_FILE_TEST_IS_DIR);
+}
+
+/* Appends the paths that match the shell pattern, in sorted order. */
+void
+inf_scan_add_matches (GPtrArray *paths, const char *pattern)
+{
+  glob_t matches = { 0 };
+
+  if (glob (pattern, 0, NULL, &matches) == 0)
+    for (gsize i = 0; i < matches.gl_pathc; i++)
+      g_ptr_array_add (paths, g_strdup (matches.gl_pathv[i]));
+  globfree (&matches);
+}
+
+/* Returns: (transfer full) (nullable): the library in the loader's default directories */
+char *
+inf_scan_find_system_library (const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  g_ptr_array_add (dirs, g_strdup ("/usr/lib/" INF_MULTIARCH));
+  g_ptr_array_add (dirs, g_strdup ("/usr/lib"));
+  g_ptr_array_add (dirs, g_strdup ("/usr/local/lib"));
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_build_filename (dirs->pdata[i], name, NULL);
+
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
+void
+inf_scan_context_copy (InfScanContext *copy, const InfScanContext *context)
+{
+  *copy
+      = (InfScanContext){ g_strdupv (context->env), g_strdup (context->dir), context->stdin_path };
+}
+
+void
+inf_scan_context_clear (InfScanContext *context)
+{
+  g_clear_pointer (&context->env, g_strfreev);
+  g_clear_pointer (&context->dir, g_free);
+}
+
+/* @assignment: NAME=VALUE */
+void
+inf_scan_context_assign (InfScanContext *context, const char *assignment)
+{
+  g_auto (GStrv) parts = g_strsplit (assignment, "=", 2);
+
+  if (parts[0] && parts[1]
+      && (g_strv_length (context->env) < MAX_VARIABLES
+          || g_environ_getenv (context->env, parts[0])))
+    context->env = g_environ_setenv (context->env, parts[0], parts[1], TRUE);
+}
+
+/* Puts the commands of the environment @prefix first in PATH. */
+void
+inf_scan_context_activate (InfScanContext *context, const char *prefix)
+{
+  g_autofree char *assignment = g_strdup_printf ("PATH=%s/bin:%.*s", prefix, MAX_PATH_BYTES,
+                                                 g_environ_getenv (context->env, "PATH") ?: "");
+
+  inf_scan_context_assign (context, assignment);
+}
+
+/* Appends the directories of a search path such as PATH to @dirs, as absolute paths. */
+void
+inf_scan_context_list_dirs (const InfScanContext *context, const char *variable, GPtrArray *dirs)
+{
+  const char *value = g_environ_getenv (context->env, variable);
+  g_auto (GStrv) names = g_strsplit (value ? value : "", ":", MAX_SEARCH_DIRS);
+
+  for (char **name = names; *name; name++)
+    g_ptr_array_add (dirs, g_canonicalize_filename (*name, context->dir));
+}
+
+static gboolean
+is_executable_file (const char *path)
+{
+  return g_file_test (path, G_FILE_TEST_IS_REGULAR) && access (path, X_OK) == 0;
+}
+
+/* Returns: (transfer full) (nullable): the file that execvp() would run; links are not followed */
+char *
+inf_scan_context_find_command (const InfScanContext *context, const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  if (strchr (name, '/'))
+    g_ptr_array_add (dirs, g_strdup (context->dir));
+  else
+    inf_scan_context_list_dirs (context, "PATH", dirs);
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_canonicalize_filename (name, dirs->pdata[i]);
+
+      if (is_executable_file (path))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
+/* Job scripts often copy their programs to a scratch directory, and run them from there. */
+static char *
+find_job_command (const InfScan *scan, const InfScanContext *context, const char *name)
+{
+  char *path = inf_scan_context_find_command (context, name);
+  InfScanContext start = { context->env, (char *)inf_job_spec_get_working_dir (scan->spec) };
+
+  if (!path && scan->spec->is_script && strchr (name, '/'))
+    path = inf_scan_context_find_command (&start, name);
+  return path;
+}
+
+static void
+interpreter_free (gpointer data)
+{
+  InfScanInterpreter *interpreter = data;
+
+  inf_scan_context_clear (&interpreter->context);
+  g_free (interpreter->path);
+  g_free (interpreter);
+}
+
+static void
+add_interpreter (InfScan *scan, const Language *language, const InfScanContext *context,
+                 const char *path)
+{
+  if (scan->interpreters->len >= MAX_INTERPRETERS || !inf_scan_visit (scan, "interpreter", path))
+    return;
+
+  InfScanInterpreter *interpreter = g_new0 (InfScanInterpreter, 1);
+  interpreter->language = language;
+  interpreter->path = g_strdup (path);
+  inf_scan_context_copy (&interpreter->context, context);
+  interpreter->context.stdin_path = NULL;
+  g_ptr_array_add (scan->interpreters, interpreter);
+}
+
+static const Language *
+find_language (const char *name)
+{
+  for (gsize i = 0; i < G_N_ELEMENTS (languages); i++)
+    if (g_regex_match_simple (languages[i].pattern, name, G_REGEX_RAW, 0))
+      return &languages[i];
+  return NULL;
+}
+
+/* Scans the command made of @words, which is split like a shell would, followed by @args. */
+void
+inf_scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
+                        const char *script, const char *const *args)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_auto (GStrv) first = NULL;
+
+  if (!g_shell_parse_argv (words, NULL, &first, NULL))
+    return;
+  g_strv_builder_addv (builder, (const char **)first);
+  if (script)
+    g_strv_builder_add (builder, script);
+  g_strv_builder_addv (builder, (const char **)args);
+
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  inf_scan_command (scan, context, (const char *const *)argv);
+}
+
+static gboolean
+matches_whole (const char *pattern, const char *text)
+{
+  g_autofree char *anchored = g_strconcat ("^(", pattern, ")$", NULL);
+
+  return g_regex_match_simple (anchored, text, G_REGEX_RAW, 0);
+}
+
+/* Returns: (nullable): the pattern of the options with values, if @name is a wrapper */
+static const char *
+get_wrapper_options (const char *name)
+{
+  for (gsize i = 0; i < G_N_ELEMENTS (wrappers); i++)
+    if (matches_whole (wrappers[i].names, name))
+      return wrappers[i].options;
+  return NULL;
+}
+
+/* Returns: whether @arg, which points into the @args of @wrapper, is an amount or an option's value
+ */
+static gboolean
+is_value (const char *wrapper, const char *const *args, const char *const *arg)
+{
+  return matches_whole ("[\\d.,:-]+[smhd]?", *arg)
+         || (arg - args > 0 && matches_whole (get_wrapper_options (wrapper), arg[-1]))
+         || (arg - args > 1 && matches_whole ("--?\\w*mca", arg[-2]));
+}
+
+/* The command starts at the first argument that is no value, and names an executable. */
+static void
+scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, const char *const *args)
+{
+  g_auto (InfScanContext) context = { 0 };
+
+  inf_scan_context_copy (&context, outer);
+  for (const char *const *first = args; *args && inf_scan_step (scan); args++)
+    {
+      g_autofree char *path = NULL;
+
+      if (g_str_equal (name, "env") && g_str_has_prefix (*args, "-S"))
+        {
+          gboolean is_separate = !(*args)[2] && args[1];
+          g_autofree char *words = g_strconcat ("env ", is_separate ? args[1] : *args + 2, NULL);
+
+          inf_scan_split_command (scan, &context, words, NULL, args + 1 + is_separate);
+          return;
+        }
+      if (inf_environment_is_variable (*args))
+        inf_scan_context_assign (&context, *args);
+      else if (**args != '-' && !is_value (name, first, args)
+               && (path = inf_scan_context_find_command (&context, *args)))
+        {
+          inf_scan_command (scan, &context, args);
+          return;
+        }
+    }
+}
+
+/* Scans the program that a launcher would run for @args: from PATH, or else from the working
+ * directory. Returns whether there is one. */
+static gboolean
+scan_launched (InfScan *scan, const InfScanContext *context, const char *const *args)
+{
+  g_autofree char *path = find_job_command (scan, context, *args);
+  g_auto (GStrv) argv = g_strdupv ((char **)args);
+
+  if (!path && !strchr (*args, '/'))
+    {
+      inf_set_string (&argv[0], g_strconcat ("./", *args, NULL));
+      path = find_job_command (scan, context, argv[0]);
+    }
+  if (path)
+    inf_scan_command (scan, context, (const char *const *)argv);
+  return path != NULL;
+}
+
+/* A word after an unknown option may be its value and still name an executable. The search
+ * therefore continues after such a word, and after the ":" between two programs. */
+static void
+scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
+               const char *const *argv)
+{
+  static const char *const dir_options[]
+      = { "-D", "--chdir", "-wd", "--wd", "-wdir", "--wdir", NULL };
+  g_auto (InfScanContext) context = { 0 };
+  gboolean is_found = FALSE;
+
+  inf_scan_context_copy (&context, outer);
+  for (const char *const *arg = argv + 1; *arg && inf_scan_step (scan); arg++)
+    {
+      const char *dir = g_str_has_prefix (*arg, "--chdir=")      ? strchr (*arg, '=') + 1
+                        : g_strv_contains (dir_options, arg[-1]) ? *arg
+                                                                 : NULL;
+
+      if (g_str_equal (*arg, ":"))
+        is_found = FALSE;
+      else if (!is_found && (g_str_equal (arg[-1], "--path") || g_str_equal (arg[-1], "-path")))
+        {
+          g_autofree char *path
+              = g_strjoin (":", *arg, g_environ_getenv (outer->env, "PATH"), NULL);
+
+          context.env = g_environ_setenv (context.env, "PATH", path, TRUE);
+        }
+      else if (!is_found && dir)
+        inf_set_string (&context.dir, g_canonicalize_filename (dir, outer->dir));
+      else if (!is_found && **arg != '-' && !is_value (name, argv, arg)
+               && scan_launched (scan, &context, arg))
+        is_found = arg[-1][0] != '-' || strpbrk (arg[-1], "=" G_CSET_DIGITS);
+    }
+}
+
+/* Scans the literal commands that the user's Python, R or Perl script passes to system() and the
+ * like. @args: the interpreter's arguments, which contain the script's name or its text */
+static void
+scan_system_calls (InfScan *scan, const InfScanContext *context, const char *const *args)
+{
+  g_autoptr (GRegex) call = g_regex_new (
+      "#.*|(?<![\\w.])(?:os\\.system|os\\.popen|subprocess\\.\\w+|system2?)\\s*\\([\\s[(]*[fr]?"
+      "(?|\"([^\"\\n]+)|'([^'\\n]+))",
+      G_REGEX_RAW, 0, NULL);
+
+  for (gboolean is_file = FALSE; *args && !is_file; args++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*args, context->dir);
+      g_autoptr (GMatchInfo) match = NULL;
+
+      is_file = g_file_test (path, G_FILE_TEST_IS_REGULAR);
+      if (is_file && (inf_path_is_in_system (path) || !inf_scan_visit (scan, "system calls", path)))
+        return;
+      g_autofree char *text = is_file ? inf_scan_read (scan, path) : g_strdup (*args);
+      if (!text)
+        return;
+      for (g_regex_match (call, text, 0, &match);
+           g_match_info_matches (match) && inf_scan_step (scan); g_match_info_next (match, NULL))
+        {
+          g_autofree char *command = g_match_info_fetch (match, 1);
+
+          if (command && *command)
+            inf_scan_shell (scan, context, "/bin/sh", (const char *const[]){ "-c", command, NULL });
+        }
+    }
+}
+
+static gboolean
+is_users_script (const InfScan *scan, const char *name, const char *path)
+{
+  if (inf_path_is_in_system (path))
+    return FALSE;
+  if (inf_job_spec_sends_path (scan->spec, path))
+    return TRUE;
+  return strchr (name, '/') && !inf_program_has_home_prefix (path, scan->spec->home_dir)
+         && (inf_scan_is_below (path, scan->spec->working_dir)
+             || inf_scan_is_below (path, scan->spec->home_dir));
+}
+
+/* Returns: (transfer full): the folders of a search path that the job may use, then %NULL. A script
+ *   may have added others, which need approval as a whole */
+static GPtrArray *
+list_admitted_dirs (InfScan *scan, const InfScanContext *context, const char *variable)
+{
+  GPtrArray *dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+
+  inf_scan_context_list_dirs (context, variable, dirs);
+  for (guint i = dirs->len; i-- > 0;)
+    if (inf_trust_classify (scan->trust, dirs->pdata[i]) != INF_PLACE_JOB
+        && !inf_trust_admit (scan->trust, dirs->pdata[i]))
+      g_ptr_array_remove_index (dirs, i);
+  return dirs;
+}
+
+/* Records where the ELF file @program finds its libraries. */
+static void
+note_library_path (InfScan *scan, const InfScanContext *context, const char *program)
+{
+  g_autoptr (GPtrArray) dirs = list_admitted_dirs (scan, context, "LD_LIBRARY_PATH");
+  g_autofree char *value = dirs->len > 0 ? g_strjoinv (":", (char **)dirs->pdata) : NULL;
+  if (scan->sought && scan->sought->kind == INF_MISSING_LIBRARY && !scan->sought_path)
+    {
+      g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+      g_autoptr (InfLoader) loader = inf_loader_new (tree, NULL, value, NULL);
+
+      scan->sought_path = inf_loader_find_library (
+          loader, inf_file_tree_resolve (tree, NULL, program, NULL), scan->sought->name);
+    }
+  if (scan->notes && value)
+    g_hash_table_insert (scan->notes->library_paths, g_strdup (program), g_steal_pointer (&value));
+}
+
+static void
+scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
+                 const char *const *argv)
+{
+  if (!inf_trust_may_read (scan->trust, path))
+    {
+      inf_scan_add (scan, path);
+      return;
+    }
+  g_autofree char *head = inf_source_read (path, INF_SOURCE_MAX_SHEBANG_BYTES);
+  g_autofree char *name = g_path_get_basename (path);
+  const Language *language = find_language (name);
+  gboolean is_binary = !head || g_str_has_prefix (head, "\177ELF");
+
+  if (is_binary || !is_users_script (scan, argv[0], path))
+    inf_scan_add (scan, path);
+  else
+    inf_scan_add_own_file (scan, path);
+  if (is_binary)
+    note_library_path (scan, context, path);
+  if (inf_scan_build_command (scan, context, path, argv + 1) && is_binary)
+    return;
+
+  inf_scan_project_tool (scan, context, name, argv + 1);
+  /* R itself is a shell script, whose commands are covered by R's package or prefix. */
+  if (language && (is_binary || language->scan == inf_scan_r))
+    {
+      if (language->search_path)
+        g_ptr_array_unref (list_admitted_dirs (scan, context, language->search_path));
+      add_interpreter (scan, language, context, path);
+      language->scan (scan, context, path, argv + 1);
+      if (language->scan != inf_scan_shell)
+        scan_system_calls (scan, context, argv + 1);
+    }
+  else if (get_wrapper_options (name))
+    scan_wrapper (scan, context, name, argv + 1);
+  else if (g_str_equal (name, "find"))
+    {
+      for (const char *const *arg = argv; *arg; arg++)
+        if (g_str_has_prefix (*arg, "-exec") && arg[1])
+          inf_scan_command (scan, context, arg + 1);
+    }
+  else if (!is_binary)
+    {
+      /* Shells and execvp() run a file without a "#!" line with /bin/sh. */
+      head[strcspn (head, "\r\n")] = '\0';
+      inf_scan_split_command (scan, context, g_str_has_prefix (head, "#!") ? head + 2 : "/bin/sh",
+                              path, argv + 1);
+    }
+}
+
+/* A script can choose another locale or time zone for any command. */
+static void
+note_locale (InfScan *scan, const InfScanContext *context)
+{
+  g_autoptr (GString) key = g_string_new (NULL);
+
+  if (!scan->notes || !scan->notes->locale_files)
+    return;
+  for (char **entry = context->env; *entry; entry++)
+    if (**entry == 'L' || g_str_has_prefix (*entry, "TZ"))
+      g_string_append (key, *entry);
+  if (inf_scan_visit (scan, "locale", key->str))
+    inf_locale_files_list (context->env, scan->notes->locale_files);
+}
+
+/* Another program can start conda, but its own variables stay as they are. */
+static gboolean
+scan_conda_program (InfScan *scan, const InfScanContext *outer, const char *const *argv)
+{
+  g_autoptr (GPtrArray) sourced = g_ptr_array_new_with_free_func (g_free);
+  g_auto (InfScanContext) context = { 0 };
+
+  inf_scan_context_copy (&context, outer);
+  scan->depth++;
+  gboolean is_handled = inf_scan_activation (scan, &context, argv, sourced);
+  scan->depth--;
+  return is_handled;
+}
+
+/* Scans the command of --wrap, or the script, which needs "#!" but no execute permission. */
+static void
+scan_sbatch (InfScan *scan, const InfScanContext *context, const char *const *args)
+{
+  for (gboolean is_found = FALSE; !is_found && *args && inf_scan_step (scan); args++)
+    {
+      const char *wrapped = g_str_has_prefix (*args, "--wrap=") ? strchr (*args, '=') + 1
+                            : g_str_equal (*args, "--wrap")     ? args[1]
+                                                                : NULL;
+      g_autofree char *path = g_canonicalize_filename (*args, context->dir);
+      g_autofree char *head = inf_source_read (path, INF_SOURCE_MAX_SHEBANG_BYTES);
+
+      is_found = wrapped || (head && g_str_has_prefix (head, "#!"));
+      if (wrapped)
+        inf_scan_command (scan, context, (const char *const[]){ "/bin/sh", "-c", wrapped, NULL });
+      else if (is_found)
+        scan_executable (scan, context, path, args);
+    }
+}
+
+void
+inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
+{
+  if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
+    return;
+  note_locale (scan, context);
+  if (scan->sought && scan->sought->kind == INF_MISSING_COMMAND && !scan->sought_path)
+    scan->sought_path = inf_scan_context_find_command (context, scan->sought->name);
+  g_autofree char *name = g_path_get_basename (argv[0]);
+  if (scan->spec->is_script && g_strv_contains (batch_launchers, name))
+    {
+      scan->depth++;
+      scan_launcher (scan, context, name, argv);
+      scan->depth--;
+      return;
+    }
+  if (scan->spec->is_workflow && inf_program_is_from_slurm (name))
+    {
+      scan->depth++;
+      if (g_str_equal (name, "sbatch"))
+        scan_sbatch (scan, context, argv + 1);
+      scan->depth--;
+      return;
+    }
+  if ((scan->spec->is_script && g_strv_contains (batch_commands, argv[0]))
+      || scan_conda_program (scan, context, argv))
+    return;
+  /* A job script needs no execute permission. */
+  gboolean is_job_script = scan->spec->is_script && g_str_equal (argv[0], scan->spec->program);
+  g_autofree char *path
+      = is_job_script ? g_strdup (argv[0]) : find_job_command (scan, context, argv[0]);
+  if (!path)
+    return;
+  scan->depth++;
+  scan_executable (scan, context, path, argv);
+  scan->depth--;
+}
+
+static void
+scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
+           const InfPackageDb *package_db, InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
+{
+  *scan = (InfScan){
+    .spec = spec,
+    .package_db = package_db,
+    .copy = copy,
+    .notes = notes,
+    .trust = trust ?: inf_trust_new (spec, package_db),
+    .lists_unapproved = !trust,
+    .replay = notes && notes->replay ? notes->replay : inf_replay_new (),
+    .trusted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .paths = g_ptr_array_new_with_free_func (g_free),
+    .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .ownership = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .interpreters = g_ptr_array_new_with_free_func (interpreter_free),
+    .replies = notes && notes->replies ? g_hash_table_ref (notes->replies)
+                                       : g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
+                                                                (GDestroyNotify)g_strfreev),
+  };
+  context->dir = g_strdup (inf_job_spec_get_working_dir (spec));
+  context->env = g_environ_setenv (NULL, "PATH", DEFAULT_PATH, TRUE);
+  if (spec->home_dir)
+    context->env = g_environ_setenv (context->env, "HOME", spec->home_dir, TRUE);
+  for (char **entry = spec->software_env; entry && *entry; entry++)
+    inf_scan_context_assign (context, *entry);
+  for (char **entry = spec->tool_env; entry && *entry; entry++)
+    inf_scan_context_assign (context, *entry);
+  inf_scan_trust_variables (scan, context->env);
+  for (char **entry = spec->env; *entry; entry++)
+    inf_scan_context_assign (context, *entry);
+}
+
+static GPtrArray *
+scan_finish (InfScan *scan, GError **error)
+{
+  g_autoptr (GPtrArray) paths = scan->paths;
+
+  if (!scan->notes || !scan->notes->replay)
+    inf_replay_free (scan->replay);
+  if (scan->lists_unapproved)
+    inf_trust_free (scan->trust);
+  g_hash_table_unref (scan->trusted);
+  g_hash_table_unref (scan->visited);
+  g_hash_table_unref (scan->ownership);
+  g_ptr_array_unref (scan->interpreters);
+  g_hash_table_unref (scan->replies);
+  g_free (scan->sought_path);
+  return inf_copy_advance (scan->copy, 0, error) ? g_steal_pointer (&paths) : NULL;
+}
+
+static void
+scan_program (InfScan *scan, const InfScanContext *context, const char *program,
+              const char *const *args)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_add (builder, program);
+  if (args)
+    g_strv_builder_addv (builder, (const char **)args);
+
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  for (char **arg = argv + 1; *arg; arg++)
+    inf_scan_select_environment (scan, context, *arg);
+  /* The caller knows about the program itself. */
+  inf_scan_visit (scan, "result", program);
+  inf_scan_command (scan, context, (const char *const *)argv);
+  inf_scan_build_finish (scan);
+}
+
+/**
+ * inf_script_scan:
+ * @spec: gives the environment variables, the working directory and the inputs
+ * @program: an absolute path
+ * @args: (nullable): the arguments, without argv[0]
+ * @notes: (nullable): is added to
+ * @copy: (nullable): cancels the scan
+ * @error: #INF_ERROR_CANCELLED
+ *
+ * Lists the interpreters, commands and modules that a command uses, transitively. A Debian package
+ * is represented by some of its files; other modules are listed as whole directories. @program and
+ * the user's own scripts and modules are not listed. Blocks, and is thread-safe.
+ *
+ * Returns: (transfer full) (element-type filename): absolute paths, which may be symbolic links
+ */
+GPtrArray *
+inf_script_scan (const InfJobSpec *spec, const InfPackageDb *package_db, const char *program,
+                 const char *const *args, InfScanNotes *notes, InfCopy *copy, GError **error)
+{
+  g_auto (InfScanContext) context = { 0 };
+  InfScan scan;
+
+  scan_init (&scan, &context, spec, package_db, notes, notes ? notes->trust : NULL, copy);
+  scan_program (&scan, &context, program, args);
+  return scan_finish (&scan, error);
+}
+
+/* Scans the job only to find out which interpreters it starts, and with which search paths. */
+static void
+rehearse (InfScan *scan, const InfScanContext *context, const InfMissing *missing)
+{
+  const InfJobSpec *spec = scan->spec;
+
+  scan->sought = missing;
+  for (guint i = 0; i <= spec->commands->len; i++)
+    scan_program (scan, context, inf_job_spec_get_program (spec, i),
+                  (const char *const *)inf_job_spec_get_args (spec, i));
+  scan->sought = NULL;
+  g_ptr_array_set_size (scan->paths, 0);
+  g_hash_table_remove_all (scan->visited);
+  scan->n_steps = 0;
+  scan->read_bytes = 0;
+}
+
+static char *
+scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
+{
+  char *path = scan->sought_path ? g_strdup (scan->sought_path)
+                                 : inf_scan_context_find_command (context, name);
+
+  /* A report leaves out these directories if the job has named them. */
+  inf_scan_context_assign (context, "PATH=/usr/bin:/bin:/usr/sbin:/sbin");
+  if (!path)
+    path = inf_scan_context_find_command (context, name);
+  if (path)
+    inf_scan_command (scan, context, (const char *const[]){ path, NULL });
+  inf_scan_build_finish (scan);
+  return path;
+}
+
+static char *
+scan_missing_library (InfScan *scan, const InfScanContext *context, const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  inf_scan_context_list_dirs (context, "LD_LIBRARY_PATH", dirs);
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_build_filename (dirs->pdata[i], name, NULL);
+      g_autofree char *magic = inf_source_read (path, 4);
+
+      if (g_strcmp0 (magic, "\177ELF") == 0)
+        {
+          inf_scan_add (scan, path);
+          return g_steal_pointer (&path);
+        }
+    }
+
+  char *path
+      = scan->sought_path ? g_strdup (scan->sought_path) : inf_scan_find_system_library (name);
+  if (path)
+    inf_scan_add (scan, path);
+  return path;
+}
+
+static char *
+scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMissing *missing)
+{
+  const Language *language = languages;
+  gboolean has_interpreter = FALSE;
+
+  while (language->module_kind != missing->kind)
+    language++;
+  for (guint i = 0; i < scan->interpreters->len; i++)
+    {
+      const InfScanInterpreter *used = scan->interpreters->pdata[i];
+
+      if (used->language != language)
+        continue;
+      has_interpreter = TRUE;
+      char *path = language->scan_module (scan, &used->context, used->path, missing->name);
+      if (path)
+        return path;
+    }
+  if (has_interpreter)
+    return NULL;
+
+  /* A compiled program can embed an interpreter, or start one. */
+  g_autofree char *command = inf_scan_context_find_command (context, language->default_command);
+  g_autofree char *system = g_build_filename ("/usr/bin", language->default_command, NULL);
+  char *path = command ? language->scan_module (scan, context, command, missing->name) : NULL;
+  return path ? path : language->scan_module (scan, context, system, missing->name);
+}
+
+/**
+ * inf_script_scan_missing:
+ * @trust: (nullable): decides which paths are listed
+ * @missing: untrusted
+ * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it was not found
+ * @error: #INF_ERROR_CANCELLED
+ *
+ * Searches for @missing the way the job would on this machine. Blocks, and is thread-safe.
+ *
+ * Returns: (transfer full) (element-type filename): like inf_script_scan(), for @missing and what
+ *   it uses. Without @trust, this may include the user's own files; see inf_trust_check()
+ */
+GPtrArray *
+inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db, InfTrust *trust,
+                         const InfMissing *missing, char **ret_path, InfCopy *copy, GError **error)
+{
+  g_auto (InfScanContext) context = { 0 };
+  g_autofree char *path = NULL;
+  InfScan scan;
+
+  scan_init (&scan, &context, spec, package_db, NULL, trust, copy);
+  rehearse (&scan, &context, missing);
+  if (missing->kind == INF_MISSING_COMMAND)
+    path = scan_missing_command (&scan, &context, missing->name);
+  else if (missing->kind == INF_MISSING_LIBRARY)
+    path = scan_missing_library (&scan, &context, missing->name);
+  else if (missing->kind != INF_MISSING_PATH)
+    path = scan_missing_module (&scan, &context, missing);
+
+  GPtrArray *paths = scan_finish (&scan, error);
+  if (paths)
+    *ret_path = g_steal_pointer (&path);
+  return paths;
+}
+
+/* Returns: (transfer full): the script that the program interprets, or else the program */
+char *
+inf_script_find (const InfJobSpec *spec, guint command)
+{
+  const char *program = inf_job_spec_get_program (spec, command);
+  gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_project_dir (spec));
+  gboolean is_interpreter = g_regex_match_simple (INTERPRETER, program, G_REGEX_RAW, 0);
+
+  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
+    {
+      g_autofree char *path = inf_job_spec_find_local_path (spec, *arg);
+
+      if (path && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        return g_strdup (
+            is_interpreter
+                    || (!is_in_project
+                        && g_regex_match_simple (INF_SCRIPT_NAME, path, G_REGEX_RAW, 0))
+                ? path
+                : program);
+      is_interpreter &= **arg == '-' && !g_str_has_prefix (*arg, "-m");
+    }
+  return g_strdup (program);
+}
+
+/**
+ * inf_script_identify:
+ *
+ * Returns: (transfer full): a string that is the same for jobs that run the same program, or the
+ *   same script with the same interpreter, whatever their other arguments are
+ */
+char *
+inf_script_identify (const InfJobSpec *spec)
+{
+  g_autofree char *name = g_path_get_basename (spec->program);
+  const char *dir = inf_job_spec_get_working_dir (spec);
+
+  if (!find_language (name) && !get_wrapper_options (name) && !matches_whole ("uv|pixi", name))
+    return g_strjoin ("\n", spec->program, spec->is_workflow ? dir : NULL, NULL);
+  for (char **arg = spec->args; *arg; arg++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*arg, dir);
+
+      if (g_strv_contains ((const char *const[]){ "-c", "-e", "-m", NULL }, *arg) && arg[1])
+        return g_strjoin ("\n", spec->program, arg[0], arg[1], NULL);
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !inf_path_is_in_system (path))
+        return g_strjoin ("\n", spec->program, path, NULL);
+    }
+  return g_strdup (spec->program);
+}

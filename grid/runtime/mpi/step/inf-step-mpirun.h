@@ -1,7 +1,0 @@
-#pragma once
-
-#include "grid/runtime/mpi/step/inf-step-launcher.h"
-
-int inf_step_mpirun (char **args);
-int inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args);
-int inf_step_mpirun_job (const char *launcher, char **args);

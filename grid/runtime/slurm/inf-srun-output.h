@@ -1,0 +1,7 @@
+#pragma once
+
+#include "grid/runtime/slurm/inf-srun-options.h"
+#include "grid/runtime/step/inf-step-hosts.h"
+
+bool inf_step_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
+                              const unsigned *counts);

@@ -1,0 +1,6 @@
+#pragma once
+
+#include "grid/runtime/workflow/inf-workflow-step.h"
+
+int inf_step_workflow_run (char **argv, int report_fd);
+void inf_step_workflow_cancel (InfQueuedStep *step);

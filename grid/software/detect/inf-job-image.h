@@ -1,9 +1,0 @@
-#pragma once
-
-#include "common/inf-copy.h"
-#include "grid/software/inf-file-cache.h"
-#include "grid/software/inf-software.h"
-#include "libinfinity/spec/inf-job-spec.h"
-
-InfSoftware *inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs,
-                                     InfFileCache *cache, InfCopy *copy, GError **error);

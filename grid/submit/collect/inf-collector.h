@@ -1,0 +1,6 @@
+#pragma once
+
+#include "grid/submit/collect/inf-checkpoints.h"
+
+void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint round,
+                              const InfJobHost *host);

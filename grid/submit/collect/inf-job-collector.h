@@ -1,6 +1,0 @@
-#pragma once
-
-#include "grid/submit/collect/inf-job-checkpoints.h"
-
-void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint round,
-                              const InfJobHost *host);

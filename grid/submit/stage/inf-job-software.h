@@ -1,6 +1,0 @@
-#pragma once
-
-#include "grid/software/detect/inf-software-finder.h"
-
-InfSoftware *inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
-                                    const char *const *added, InfCopy *copy, GError **error);

@@ -1,0 +1,129 @@
+#include "client-app/jobs/inf-details.h"
+
+#define SECOND G_TIME_SPAN_SECOND
+
+/* Checks a text of the job's row or page, 100 seconds after it was submitted. */
+static void
+check (const char *info, const char *property, const char *expected)
+{
+  g_autoptr (InfJobItem) job = inf_job_item_new (g_variant_new_parsed (info));
+  g_autoptr (InfJobDetails) details = g_object_new (INF_TYPE_JOB_DETAILS, NULL);
+  gboolean is_detail
+      = g_object_class_find_property (G_OBJECT_GET_CLASS (details), property) != NULL;
+  g_autofree char *text = NULL;
+
+  job->is_removed = strstr (info, "removed") != NULL;
+  inf_job_details_update (details, job, 100 * SECOND);
+  g_object_get (is_detail ? (gpointer)details : job, property, &text, NULL);
+  g_assert_cmpstr (text, ==, expected);
+}
+
+static void
+test_only_integers_are_grouped (void)
+{
+  check ("{'state': <'done'>, 'answer': <'500000500000'>}", "answer", "500,000,500,000");
+  check ("{'state': <'done'>, 'answer': <'-123456'>}", "answer", "−123,456");
+  check ("{'state': <'done'>, 'answer': <'123'>}", "answer", "123");
+  check ("{'state': <'done'>, 'answer': <'123456…654321'>}", "answer", "123456…654321");
+  check ("{'state': <'done'>, 'answer': <'3141.59265'>}", "answer", "3141.59265");
+}
+
+static void
+test_failed_job_has_no_answer (void)
+{
+  const char *job = "{'state': <'failed'>, 'answer': <'6'>, 'reason': <'a\\nb'>}";
+
+  check (job, "answer", "");
+  check (job, "status", "Failed · a b");
+}
+
+static void
+test_summary_replaces_missing_answer (void)
+{
+  check ("{'state': <'done'>, 'summary': <'ok'>}", "message", "ok");
+  check ("{'state': <'done'>, 'summary': <'ok'>}", "status", "ok");
+  check ("{'state': <'done'>, 'summary': <'ok'>, 'answer': <'6'>}", "message", "");
+  check ("{'state': <'done'>}", "status", "Finished");
+}
+
+static void
+test_remaining_time (void)
+{
+  check ("{'state': <'running'>, 'started-unix': <@x 90000000>, 'progress': <0.25>}", "time",
+         "1 min 40 s elapsed · about 30 seconds left");
+  check ("{'state': <'running'>, 'started-unix': <@x 99000000>, 'progress': <0.25>}", "time",
+         "1 min 40 s elapsed");
+  check ("{'state': <'running'>, 'started-unix': <@x 90000000>}", "time", "1 min 40 s elapsed");
+}
+
+static void
+test_progress_is_bounded (void)
+{
+  check ("{'state': <'running'>, 'progress': <7.0>}", "headline", "100 %");
+  check ("{'state': <'running'>, 'progress': <@d nan>}", "headline", "Running");
+  check ("{'state': <'staging'>, 'progress': <0.5>}", "headline", "Uploading");
+  check ("{'state': <'staging'>, 'transfer-progress': <0.25>}", "headline", "25 %");
+}
+
+static void
+test_steps (void)
+{
+  check ("{'state': <'queued'>}", "past-steps", "");
+  check ("{'state': <'launching'>}", "past-steps", "✓\u00a0Reserve   ✓\u00a0Upload");
+  check ("{'state': <'launching'>}", "current-step", "●\u00a0Run");
+  check ("{'state': <'saving'>}", "next-steps", "");
+}
+
+static void
+test_action_depends_on_failure (void)
+{
+  check ("{'state': <'failed'>, 'failure': <'BadData'>}", "action", "job.edit");
+  check ("{'state': <'failed'>, 'failure': <'Unreachable'>}", "action", "job.run-again");
+  check ("{'state': <'failed'>, 'save-error': <'full'>}", "action", "job.retry");
+  check ("{'state': <'failed'>, 'can-retry': <true>,"
+         " 'array': <{'tasks': <@u 2>, 'failed': <@u 2>}>}",
+         "action", "job.retry");
+  check ("{'state': <'done'>, 'removed': <true>}", "action", "");
+  check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
+}
+
+static void
+test_usage (void)
+{
+  const char *job = "{'state': <'done'>, 'finished-unix': <@x 304000000>, 'cores': <@u 8>,"
+                    " 'cpu-us': <@t 2280000000>, 'reserved-cpu-us': <@t 2400000000>,"
+                    " 'peak-memory-bytes': <@t 1024>, 'memory-limit-bytes': <@t 2048>,"
+                    " 'usage': <[{'id': <'a'>}, {'id': <'b'>}]>}";
+
+  check (job, "computing", "38 minutes of computing in 5 minutes, on 2 nodes");
+  check (job, "cpu", "38 minutes, 95 % of 8 cores");
+  check (job, "memory", "1.0\u00a0KiB at most, of 2.0\u00a0KiB reserved");
+  check ("{'state': <'done'>}", "computing", "");
+  check ("{'state': <'done'>}", "cpu", "");
+}
+
+static void
+test_retry_and_silence (void)
+{
+  check ("{'state': <'running'>, 'attempt': <@u 2>,"
+         " 'cause': <{'code': <'host-silent'>, 'host': <'elm'>}>}",
+         "warning", "elm is not responding. The job is being retried (attempt 2).");
+  check ("{'state': <'done'>, 'attempt': <@u 2>}", "warning", "");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/job-details/only-integers-are-grouped", test_only_integers_are_grouped);
+  g_test_add_func ("/job-details/failed-job-has-no-answer", test_failed_job_has_no_answer);
+  g_test_add_func ("/job-details/summary-replaces-missing-answer",
+                   test_summary_replaces_missing_answer);
+  g_test_add_func ("/job-details/remaining-time", test_remaining_time);
+  g_test_add_func ("/job-details/progress-is-bounded", test_progress_is_bounded);
+  g_test_add_func ("/job-details/steps", test_steps);
+  g_test_add_func ("/job-details/action-depends-on-failure", test_action_depends_on_failure);
+  g_test_add_func ("/job-details/usage", test_usage);
+  g_test_add_func ("/job-details/retry-and-silence", test_retry_and_silence);
+  return g_test_run ();
+}
