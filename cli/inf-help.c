@@ -308,7 +308,7 @@ inf_help_get_welcome (void)
 
 /* Returns: (transfer full): the output of `infinity help tasks` */
 char *
-inf_help_format_tasks (void)
+inf_help_format_builtins (void)
 {
   g_autofree char *directory = inf_paths_data ("tasks");
   g_autofree struct dirent **entries = NULL;
@@ -332,12 +332,12 @@ inf_help_format_tasks (void)
 }
 
 /**
- * inf_help_is_task:
+ * inf_help_is_builtin:
  *
  * Returns: whether @name is an installed built-in task. infinityd does not need to be running
  */
 gboolean
-inf_help_is_task (const char *name)
+inf_help_is_builtin (const char *name)
 {
   g_autofree char *directory = inf_paths_data ("tasks");
   g_autofree char *path = g_strconcat (directory, "/", name, ".task", NULL);
@@ -345,15 +345,15 @@ inf_help_is_task (const char *name)
   return !strchr (name, '/') && g_file_test (path, G_FILE_TEST_IS_REGULAR);
 }
 
-/* Replaces this process with `TASK --help`. Returns only on failure, with @error set. */
+/* Replaces this process with `BUILTIN --help`. Returns only on failure, with @error set. */
 void
-inf_help_exec_task (const char *task, GError **error)
+inf_help_exec_builtin (const char *builtin, GError **error)
 {
-  g_autofree char *program = inf_paths_helper (task);
+  g_autofree char *program = inf_paths_helper (builtin);
 
-  execl (program, task, "--help", (char *)NULL);
+  execl (program, builtin, "--help", (char *)NULL);
   g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot run '%s': %s; try 'man %s'", program,
-               g_strerror (errno), task);
+               g_strerror (errno), builtin);
 }
 
 /* Returns the subcommands that are similar to @typed. Searches only those of @group, unless
@@ -400,7 +400,7 @@ suggest_first_word (const char *first, const char *second)
   g_autoptr (GPtrArray) names = g_ptr_array_new ();
   g_autoptr (GPtrArray) subcommands = suggest_subcommands (NULL, first);
 
-  if (inf_help_is_task (first))
+  if (inf_help_is_builtin (first))
     return suggest_one (g_strconcat ("run ", first, NULL));
   if (subcommands->len && g_str_equal (strchr (subcommands->pdata[0], ' ') + 1, first))
     return g_steal_pointer (&subcommands);

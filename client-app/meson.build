@@ -42,7 +42,7 @@ client_lib = static_library('inf-client',
   'submit/inf-size-text.c',
   'submit/inf-software-row.c',
   'submit/inf-submit-call.c',
-  'submit/inf-task-tiles.c',
+  'submit/inf-builtin-tiles.c',
   client_resources,
   c_pch: '..' / gtk_pch,
   dependencies: widgets_dep)

@@ -42,7 +42,7 @@ inf_clock_get_boot_unix_us (void)
 }
 
 /**
- * inf_clock_take_step_us:
+ * inf_clock_take_jump_us:
  * @boot_unix_us: (inout): an earlier result of inf_clock_get_boot_unix_us(); updated after a jump
  *
  * Add the result to earlier timestamps to keep them comparable with new ones.
@@ -51,7 +51,7 @@ inf_clock_get_boot_unix_us (void)
  *   second
  */
 gint64
-inf_clock_take_step_us (gint64 *boot_unix_us)
+inf_clock_take_jump_us (gint64 *boot_unix_us)
 {
   gint64 step_us = inf_clock_get_boot_unix_us () - *boot_unix_us;
 

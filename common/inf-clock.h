@@ -10,5 +10,5 @@ char *inf_clock_read_boot_id (void);
 gint64 inf_clock_get_boottime_us (void);
 gint64 inf_clock_get_suspended_us (void);
 gint64 inf_clock_get_boot_unix_us (void);
-gint64 inf_clock_take_step_us (gint64 *boot_unix_us);
+gint64 inf_clock_take_jump_us (gint64 *boot_unix_us);
 guint inf_clock_scale_timeout (guint timeout);

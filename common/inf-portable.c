@@ -32,11 +32,11 @@ inf_portable_find_bubblewrap (void)
 
 /* Returns: (transfer full): the file to send to hosts for a built-in task, in any installation */
 char *
-inf_portable_find_task (const char *task)
+inf_portable_find_builtin (const char *builtin)
 {
-  g_autofree char *name = g_build_filename ("runtime", task, NULL);
+  g_autofree char *name = g_build_filename ("runtime", builtin, NULL);
 
-  return inf_portable_find (name) ?: inf_paths_helper (task);
+  return inf_portable_find (name) ?: inf_paths_helper (builtin);
 }
 
 /* Uses the bundled UTF-8 locale if the bundled C library cannot load the user's, as on a system

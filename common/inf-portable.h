@@ -4,5 +4,5 @@
 
 char *inf_portable_find (const char *name);
 char *inf_portable_find_bubblewrap (void);
-char *inf_portable_find_task (const char *task);
+char *inf_portable_find_builtin (const char *task);
 void inf_portable_ensure_locale (void);

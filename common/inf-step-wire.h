@@ -18,7 +18,7 @@
  * @INF_STEP_COMMAND: to a step server: a shell command line
  * @INF_STEP_STDIN: to the server; an empty frame is the end of the input
  * @INF_STEP_EXIT: the server's last frame: one byte, the command's exit status
- * @INF_STEP_TASK: to srun, before a task's output: the task's number as text
+ * @INF_STEP_RANK: to srun, before a task's output: the task's number as text
  * @INF_STEP_WINDOW: to a step server: "ROWS COLUMNS". Before the command, it requests a terminal
  * @INF_STEP_CONNECT: instead of a command: a port as text. Its connection is the standard input and
  *   output, and an empty frame ends each. The exit status is 1 if nothing listens there
@@ -36,7 +36,7 @@ typedef enum
   INF_STEP_STDERR,
   INF_STEP_EXIT,
   INF_STEP_ENV,
-  INF_STEP_TASK,
+  INF_STEP_RANK,
   INF_STEP_WINDOW,
   INF_STEP_CONNECT,
   INF_STEP_SUBMIT,

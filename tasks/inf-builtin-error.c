@@ -1,10 +1,10 @@
-#include "tasks/inf-task-error.h"
+#include "tasks/inf-builtin-error.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
 /**
- * inf_task_error_set:
+ * inf_builtin_error_set:
  * @format: one line without a newline
  *
  * Sets @error, unless it is set already: the first failure is the one to report.
@@ -12,11 +12,11 @@
  * Returns: false, so that a caller can set an error and fail in one statement
  */
 bool
-inf_task_error_set (InfTaskError *error, InfTaskStatus status, const char *format, ...)
+inf_builtin_error_set (InfBuiltinError *error, InfBuiltinStatus status, const char *format, ...)
 {
   va_list arguments;
 
-  if (error->status != INF_TASK_OK)
+  if (error->status != INF_BUILTIN_OK)
     return false;
   error->status = status;
   va_start (arguments, format);

@@ -7,20 +7,20 @@
  * EX_UNAVAILABLE and EX_IOERR from sysexits.h. */
 typedef enum
 {
-  INF_TASK_OK = 0,
-  INF_TASK_USAGE = 2,
-  INF_TASK_BAD_DATA = 65,
-  INF_TASK_UNAVAILABLE = 69,
-  INF_TASK_IO = 74,
-} InfTaskStatus;
+  INF_BUILTIN_OK = 0,
+  INF_BUILTIN_USAGE = 2,
+  INF_BUILTIN_BAD_DATA = 65,
+  INF_BUILTIN_UNAVAILABLE = 69,
+  INF_BUILTIN_IO = 74,
+} InfBuiltinStatus;
 
-#define INF_TASK_MESSAGE_SIZE 512
+#define INF_BUILTIN_MESSAGE_SIZE 512
 
 typedef struct
 {
-  InfTaskStatus status;
-  char message[INF_TASK_MESSAGE_SIZE];
-} InfTaskError;
+  InfBuiltinStatus status;
+  char message[INF_BUILTIN_MESSAGE_SIZE];
+} InfBuiltinError;
 
-bool inf_task_error_set (InfTaskError *error, InfTaskStatus status, const char *format, ...)
-    __attribute__ ((format (printf, 3, 4)));
+bool inf_builtin_error_set (InfBuiltinError *error, InfBuiltinStatus status, const char *format,
+                            ...) __attribute__ ((format (printf, 3, 4)));

@@ -1,11 +1,11 @@
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 /**
- * inf_task_realloc:
- * @memory: (nullable): from inf_task_alloc()
+ * inf_builtin_realloc:
+ * @memory: (nullable): from inf_builtin_alloc()
  * @n: the number of elements, at least 1
  *
  * Resizes an array. Like GMP, it exits if memory runs out, because the task cannot continue without
@@ -14,7 +14,7 @@
  * Returns: (transfer full): the array; release it with free()
  */
 void *
-inf_task_realloc (void *memory, size_t n, size_t size_bytes)
+inf_builtin_realloc (void *memory, size_t n, size_t size_bytes)
 {
   void *resized = reallocarray (memory, n, size_bytes);
 
@@ -28,7 +28,7 @@ inf_task_realloc (void *memory, size_t n, size_t size_bytes)
 }
 
 void *
-inf_task_alloc (size_t n, size_t size_bytes)
+inf_builtin_alloc (size_t n, size_t size_bytes)
 {
-  return inf_task_realloc (NULL, n, size_bytes);
+  return inf_builtin_realloc (NULL, n, size_bytes);
 }

@@ -1,4 +1,4 @@
-#include "tasks/inf-task-phase.h"
+#include "tasks/inf-builtin-phase.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -19,7 +19,7 @@ get_time_s (void)
 
 /* Prints an "@infinity progress" line with the whole task's @progress, from 0 to 1. */
 void
-inf_task_phase_print (InfTaskPhase *phase, double progress)
+inf_builtin_phase_print (InfBuiltinPhase *phase, double progress)
 {
   if (!phase->is_shown)
     return;
@@ -30,14 +30,14 @@ inf_task_phase_print (InfTaskPhase *phase, double progress)
 }
 
 /**
- * inf_task_phase_advance:
+ * inf_builtin_phase_advance:
  * @phase: (nullable)
  * @fraction: the completed part of the phase, from 0 to 1
  *
  * Prints the progress, unless it is too close to the last report. Cheap enough for inner loops.
  */
 void
-inf_task_phase_advance (InfTaskPhase *phase, double fraction)
+inf_builtin_phase_advance (InfBuiltinPhase *phase, double fraction)
 {
   if (!phase || !phase->is_shown || fraction > 1)
     return;
@@ -45,5 +45,5 @@ inf_task_phase_advance (InfTaskPhase *phase, double fraction)
   double step = progress - phase->shown;
   if (step >= LARGE_STEP
       || (step >= SMALL_STEP && get_time_s () - phase->shown_s >= SMALL_STEP_INTERVAL_S))
-    inf_task_phase_print (phase, progress);
+    inf_builtin_phase_print (phase, progress);
 }

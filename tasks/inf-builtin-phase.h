@@ -3,7 +3,7 @@
 #include <stdbool.h>
 
 /* A part of a task that reports its progress repeatedly. Create it with
- * inf_task_context_begin_phase(). */
+ * inf_builtin_context_begin_phase(). */
 typedef struct
 {
   bool is_shown; /* only rank 0 prints */
@@ -12,7 +12,7 @@ typedef struct
   double to;   /* the task's progress at its end */
   double shown;
   double shown_s;
-} InfTaskPhase;
+} InfBuiltinPhase;
 
-void inf_task_phase_print (InfTaskPhase *phase, double progress);
-void inf_task_phase_advance (InfTaskPhase *phase, double fraction);
+void inf_builtin_phase_print (InfBuiltinPhase *phase, double progress);
+void inf_builtin_phase_advance (InfBuiltinPhase *phase, double fraction);

@@ -15,10 +15,10 @@
 static InfOutputFile *volatile open_files[MAX_OPEN];
 
 static bool
-fail_with_errno (const InfOutputFile *file, const char *verb, InfTaskError *error)
+fail_with_errno (const InfOutputFile *file, const char *verb, InfBuiltinError *error)
 {
-  return inf_task_error_set (error, INF_TASK_IO, "cannot %s '%.380s': %s", verb, file->path,
-                             strerror (errno));
+  return inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot %s '%.380s': %s", verb, file->path,
+                                strerror (errno));
 }
 
 static void
@@ -59,14 +59,14 @@ open_hidden (InfOutputFile *file)
  * inf_output_file_open:
  * @file: (out): must not be moved until it is committed or discarded
  * @path: the final name; an existing file is untouched until the commit
- * @error: set to %INF_TASK_IO on failure
+ * @error: set to %INF_BUILTIN_IO on failure
  *
  * Opens an output file. Call this before the work starts, so that an unwritable directory is
  * reported early. Data goes to an unnamed file or, if the file system has none, to a hidden file
  * next to @path, which only SIGKILL can leave behind.
  */
 bool
-inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error)
+inf_output_file_open (InfOutputFile *file, const char *path, InfBuiltinError *error)
 {
   char for_directory[INF_OUTPUT_FILE_PATH_SIZE], for_name[INF_OUTPUT_FILE_PATH_SIZE];
   const char *directory;
@@ -75,16 +75,16 @@ inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error
   file->fd = -1;
   file->is_nameless = false;
   if (snprintf (file->path, sizeof file->path, "%s", path) >= (int)sizeof file->path)
-    return inf_task_error_set (error, INF_TASK_IO,
-                               "cannot create the output file: its name is too long");
+    return inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                  "cannot create the output file: its name is too long");
   memcpy (for_directory, file->path, sizeof for_directory);
   memcpy (for_name, file->path, sizeof for_name);
   directory = dirname (for_directory);
   length = snprintf (file->temporary, sizeof file->temporary, "%s/.%s.XXXXXX", directory,
                      basename (for_name));
   if (length >= (int)sizeof file->temporary)
-    return inf_task_error_set (error, INF_TASK_IO,
-                               "cannot create the output file: its name is too long");
+    return inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                  "cannot create the output file: its name is too long");
   if (open_nameless (file, directory) || open_hidden (file))
     return true;
   return fail_with_errno (file, "create", error);
@@ -105,10 +105,10 @@ inf_write_all (int fd, const void *data, size_t size_bytes)
   return true;
 }
 
-/* Appends to the file. Sets INF_TASK_IO on failure, such as a full disk. */
+/* Appends to the file. Sets INF_BUILTIN_IO on failure, such as a full disk. */
 bool
 inf_output_file_write (InfOutputFile *file, const char *data, size_t size_bytes,
-                       InfTaskError *error)
+                       InfBuiltinError *error)
 {
   return inf_write_all (file->fd, data, size_bytes) || fail_with_errno (file, "write", error);
 }
@@ -156,12 +156,12 @@ give_name (InfOutputFile *file)
 
 /**
  * inf_output_file_commit:
- * @error: set to %INF_TASK_IO on failure, in which case no file is left
+ * @error: set to %INF_BUILTIN_IO on failure, in which case no file is left
  *
  * Gives the file its final name and the default permissions. The file is closed in either case.
  */
 bool
-inf_output_file_commit (InfOutputFile *file, InfTaskError *error)
+inf_output_file_commit (InfOutputFile *file, InfBuiltinError *error)
 {
   bool is_named = give_name (file) || fail_with_errno (file, "write", error);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tasks/inf-task-error.h"
+#include "tasks/inf-builtin-error.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,10 +16,10 @@ typedef struct
   char temporary[INF_OUTPUT_FILE_PATH_SIZE];
 } InfOutputFile;
 
-bool inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error);
+bool inf_output_file_open (InfOutputFile *file, const char *path, InfBuiltinError *error);
 bool inf_output_file_write (InfOutputFile *file, const char *data, size_t size_bytes,
-                            InfTaskError *error);
-bool inf_output_file_commit (InfOutputFile *file, InfTaskError *error);
+                            InfBuiltinError *error);
+bool inf_output_file_commit (InfOutputFile *file, InfBuiltinError *error);
 void inf_output_file_discard (InfOutputFile *file);
 void inf_output_file_discard_all_on_signals (void);
 

@@ -13,9 +13,9 @@ tasks_pure_lib = static_library('inf-tasks-pure',
   'integers/inf-random-integers.c',
   'integers/inf-short-decimal.c',
   'integers/inf-sum.c',
-  'inf-task-error.c',
-  'inf-task-memory.c',
-  'inf-task-phase.c',
+  'inf-builtin-error.c',
+  'inf-builtin-memory.c',
+  'inf-builtin-phase.c',
   include_directories: root_inc, dependencies: gmp_dep)
 tasks_pure_dep = declare_dependency(link_with: tasks_pure_lib,
   include_directories: root_inc, dependencies: gmp_dep)
@@ -43,11 +43,11 @@ tasks_lib = static_library('inf-tasks',
   'fetch/inf-fetch-dispatcher.c',
   'fetch/inf-fetch-output.c',
   'integers/inf-integer-source.c',
-  'integers/inf-integer-task.c',
+  'integers/inf-integer-builtin.c',
   'integers/inf-mpi-integer.c',
   'inf-mpi-wait.c',
   'integers/inf-rank-decimal.c',
-  'inf-task-context.c',
+  'inf-builtin-context.c',
   dependencies: [tasks_fetch_dep, mpi_dep])
 
 # Each task is a program and a translated catalog entry, which gettext reads as a desktop file.

@@ -5,8 +5,8 @@
 #include "tasks/fetch/inf-fetch-output.h"
 #include "tasks/fetch/inf-fetcher.h"
 #include "tasks/fetch/inf-file-names.h"
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-input-file.h"
-#include "tasks/inf-task-memory.h"
 
 #include <inttypes.h>
 #include <locale.h>
@@ -22,7 +22,7 @@
 /* The state of this rank's worker. */
 typedef struct
 {
-  const InfTaskContext *task;
+  const InfBuiltinContext *task;
   InfFetcher *fetcher;
   bool is_over;
   bool is_last_sent;
@@ -35,7 +35,7 @@ typedef struct
 /* Fills @list from the arguments and the input file, on rank 0. Returns the buffer that @list
  * points into (transfer full), or NULL. */
 static char *
-read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *error)
+read_list (const InfFetchOptions *options, InfFetchList *list, InfBuiltinError *error)
 {
   char *text = NULL;
   size_t size_bytes;
@@ -52,33 +52,34 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *err
   if (options->input && (text = inf_input_file_read (options->input, SIZE_MAX, &size_bytes, error)))
     inf_fetch_list_add_lines (list, text, size_bytes);
   if (list->n_urls == 0 && options->input && strcmp (options->input, "-") != 0)
-    inf_task_error_set (error, INF_TASK_BAD_DATA, "'%.256s' contains no URLs", options->input);
+    inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA, "'%.256s' contains no URLs",
+                           options->input);
   if (list->n_urls == 0)
-    inf_task_error_set (error, INF_TASK_USAGE,
-                        "no URLs given; pass them as arguments, on standard input, or in a file "
-                        "with '--input'");
+    inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                           "no URLs given; pass them as arguments, on standard input, or in a file "
+                           "with '--input'");
   return text;
 }
 
 /* Gives all ranks the @bytes of rank 0. Collective. */
 static void
-broadcast (const InfTaskContext *task, InfFetchBytes *bytes)
+broadcast (const InfBuiltinContext *task, InfFetchBytes *bytes)
 {
   uint64_t size_bytes = bytes->size_bytes;
 
   MPI_Bcast (&size_bytes, 1, MPI_UINT64_T, 0, task->comm);
   if (task->rank > 0)
-    *bytes = (InfFetchBytes){ inf_task_alloc ((size_t)size_bytes + 1, 1), (size_t)size_bytes };
+    *bytes = (InfFetchBytes){ inf_builtin_alloc ((size_t)size_bytes + 1, 1), (size_t)size_bytes };
   MPI_Bcast (bytes->data, (int)size_bytes + 1, MPI_BYTE, 0, task->comm);
 }
 
 /* Reads the headers and the data on rank 0, which has the files and standard input. Collective. */
 static bool
-prepare_request (const InfTaskContext *task, InfFetchRequest *request, InfTaskError *error)
+prepare_request (const InfBuiltinContext *task, InfFetchRequest *request, InfBuiltinError *error)
 {
   if (task->rank == 0)
     inf_fetch_request_read (request, error);
-  if (!inf_task_context_agree (task, error))
+  if (!inf_builtin_context_agree (task, error))
     return false;
   broadcast (task, &request->header_lines);
   broadcast (task, &request->body);
@@ -99,7 +100,7 @@ receive_work (Worker *self)
   if (!has_message)
     return false;
   MPI_Get_count (&status, MPI_BYTE, &n);
-  message = inf_task_alloc ((size_t)n + 1, 1);
+  message = inf_builtin_alloc ((size_t)n + 1, 1);
   MPI_Recv (message, n, MPI_BYTE, 0, INF_FETCH_TAG_WORK, self->task->comm, MPI_STATUS_IGNORE);
   self->is_over = n == 0;
   for (size_t at = 0; at < (size_t)n; at += sizeof work + work.length + work.name_length)
@@ -114,12 +115,12 @@ receive_work (Worker *self)
 /* Reports finished URLs and counters to rank 0, if something has changed and the previous report
  * has been sent. */
 static bool
-send_report (Worker *self, const InfTaskError *error)
+send_report (Worker *self, const InfBuiltinError *error)
 {
   const size_t header = sizeof (InfFetchReport) / sizeof (uint32_t);
   InfFetchReport report = { .n_delayed = inf_fetcher_get_n_delayed (self->fetcher),
                             .n_failed = (uint32_t)inf_fetcher_get_totals (self->fetcher)->n_failed,
-                            .must_stop = error->status != INF_TASK_OK,
+                            .must_stop = error->status != INF_BUILTIN_OK,
                             .is_last = self->is_over };
   const uint32_t *sites;
   size_t n;
@@ -136,7 +137,7 @@ send_report (Worker *self, const InfTaskError *error)
   if (header + n > self->capacity)
     {
       self->capacity = 2 * (header + n);
-      self->message = inf_task_realloc (self->message, self->capacity, sizeof *self->message);
+      self->message = inf_builtin_realloc (self->message, self->capacity, sizeof *self->message);
     }
   memcpy (self->message, &report, sizeof report);
   if (n > 0)
@@ -149,7 +150,7 @@ send_report (Worker *self, const InfTaskError *error)
 /* Runs the main loop until all URLs are done. Collective. @dispatcher is NULL except on rank 0. */
 static void
 fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
-           InfTaskError *error)
+           InfBuiltinError *error)
 {
   int wait_ms = 0;
 
@@ -159,7 +160,8 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
 
       is_busy |= receive_work (self);
       /* Write the results to the file before reporting them as finished. */
-      if (error->status == INF_TASK_OK && !self->is_over && inf_fetcher_step (self->fetcher, error))
+      if (error->status == INF_BUILTIN_OK && !self->is_over
+          && inf_fetcher_step (self->fetcher, error))
         inf_fetch_output_flush (output, error);
       is_busy |= send_report (self, error);
       wait_ms = is_busy ? 0 : wait_ms < MAX_WAIT_MS ? wait_ms + 1 : MAX_WAIT_MS;
@@ -171,10 +173,10 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
 
 /* Adds up the totals of all ranks on rank 0, and lists the first failures there. Collective. */
 static InfFetchTotals
-gather_totals (const InfTaskContext *task, const InfFetchTotals *own)
+gather_totals (const InfBuiltinContext *task, const InfFetchTotals *own)
 {
   size_t n_ranks = task->rank == 0 ? (size_t)task->n_ranks : 0, n_listed = 0;
-  InfFetchTotals *all = inf_task_alloc (n_ranks + 1, sizeof *all), sum = { 0 };
+  InfFetchTotals *all = inf_builtin_alloc (n_ranks + 1, sizeof *all), sum = { 0 };
 
   MPI_Gather (own, sizeof *own, MPI_BYTE, all, sizeof *own, MPI_BYTE, 0, task->comm);
   for (size_t i = 0; i < n_ranks; i++)
@@ -193,32 +195,33 @@ gather_totals (const InfTaskContext *task, const InfFetchTotals *own)
 
 /* Prints the summary, or sets @error on all ranks if no URL was fetched. Collective. */
 static bool
-summarize (const InfTaskContext *task, const InfFetcher *fetcher, const InfFetchOutput *output,
-           InfTaskError *error)
+summarize (const InfBuiltinContext *task, const InfFetcher *fetcher, const InfFetchOutput *output,
+           InfBuiltinError *error)
 {
   InfFetchTotals sum = gather_totals (task, inf_fetcher_get_totals (fetcher));
   char text[256];
 
   if (task->rank == 0 && sum.n_fetched + output->n_reused == 0)
-    inf_task_error_set (error, INF_TASK_UNAVAILABLE, "no URL was fetched; see %s", output->path);
-  if (!inf_task_context_agree (task, error))
+    inf_builtin_error_set (error, INF_BUILTIN_UNAVAILABLE, "no URL was fetched; see %s",
+                           output->path);
+  if (!inf_builtin_context_agree (task, error))
     return false;
   snprintf (text, sizeof text, "%" PRIu64, sum.n_fetched);
-  inf_task_context_answer (task, text, "Responses received");
+  inf_builtin_context_answer (task, text, "Responses received");
   snprintf (text, sizeof text,
             "fetched %" PRIu64 " URL%s on %d rank%s in %.4f s: %" PRIu64 " bytes, %" PRIu64
             " failed, see %s",
             sum.n_fetched, sum.n_fetched == 1 ? "" : "s", task->n_ranks,
-            task->n_ranks == 1 ? "" : "s", inf_task_context_elapsed_s (task), sum.n_body_bytes,
+            task->n_ranks == 1 ? "" : "s", inf_builtin_context_elapsed_s (task), sum.n_body_bytes,
             sum.n_failed, output->path);
-  inf_task_context_summarize (task, text);
+  inf_builtin_context_summarize (task, text);
   return true;
 }
 
 /* Fetches @list, which only rank 0 has, and reports the results. Collective. */
 static void
-fetch_list (const InfTaskContext *task, const InfFetchRequest *request, InfFetchList *list,
-            InfFetchOutput *output, InfTaskError *error)
+fetch_list (const InfBuiltinContext *task, const InfFetchRequest *request, InfFetchList *list,
+            InfFetchOutput *output, InfBuiltinError *error)
 {
   const InfFetchOptions *options = request->options;
   Worker worker = { .task = task, .request = MPI_REQUEST_NULL };
@@ -234,12 +237,12 @@ fetch_list (const InfTaskContext *task, const InfFetchRequest *request, InfFetch
     if (list->urls[i].is_malformed && !list->urls[i].is_done)
       inf_fetcher_reject (worker.fetcher, list->urls[i].text, list->urls[i].length);
   inf_fetch_output_flush (output, error);
-  if (inf_task_context_agree (task, error))
+  if (inf_builtin_context_agree (task, error))
     {
       if (task->rank == 0)
         dispatcher = inf_fetch_dispatcher_new (task, options, list);
       fetch_all (&worker, dispatcher, output, error);
-      if (inf_task_context_agree (task, error) && inf_fetch_output_join (output, task, error)
+      if (inf_builtin_context_agree (task, error) && inf_fetch_output_join (output, task, error)
           && summarize (task, worker.fetcher, output, error) && options->to_stdout)
         inf_body_printer_print (task, &store, list->n_urls, error);
     }
@@ -251,7 +254,8 @@ fetch_list (const InfTaskContext *task, const InfFetchRequest *request, InfFetch
 }
 
 static void
-fetch_and_report (const InfTaskContext *task, const InfFetchOptions *options, InfTaskError *error)
+fetch_and_report (const InfBuiltinContext *task, const InfFetchOptions *options,
+                  InfBuiltinError *error)
 {
   InfFetchList list = { .urls = NULL };
   InfFetchOutput output = { .fd = -1 };
@@ -260,7 +264,7 @@ fetch_and_report (const InfTaskContext *task, const InfFetchOptions *options, In
 
   if (prepare_request (task, &request, error) && task->rank == 0)
     text = read_list (options, &list, error);
-  if (inf_task_context_agree (task, error)
+  if (inf_builtin_context_agree (task, error)
       && inf_fetch_output_open (&output, task, &list, options, error))
     fetch_list (task, &request, &list, &output, error);
   inf_fetch_output_close (&output);
@@ -273,26 +277,26 @@ int
 main (int argc, char **argv)
 {
   InfFetchOptions options;
-  InfTaskContext task;
-  InfTaskError error = { .status = INF_TASK_OK };
-  int status = INF_TASK_OK;
+  InfBuiltinContext task;
+  InfBuiltinError error = { .status = INF_BUILTIN_OK };
+  int status = INF_BUILTIN_OK;
 
   setlocale (LC_CTYPE, "C.UTF-8"); /* libcurl needs UTF-8 for names such as bücher.example */
   inf_fetch_options_parse (argc, argv, &options, &error);
-  if (error.status == INF_TASK_OK && (options.help || options.version))
+  if (error.status == INF_BUILTIN_OK && (options.help || options.version))
     {
-      if (inf_task_context_is_first_process () && options.help)
+      if (inf_builtin_context_is_first_process () && options.help)
         inf_fetch_options_print_help ();
-      else if (inf_task_context_is_first_process ())
+      else if (inf_builtin_context_is_first_process ())
         printf ("taskfetch %s\n", INF_VERSION);
     }
   else
     {
-      inf_task_context_start (&task, "taskfetch", &argc, &argv);
+      inf_builtin_context_start (&task, "taskfetch", &argc, &argv);
       task.prints_data = options.to_stdout;
-      if (error.status == INF_TASK_OK)
+      if (error.status == INF_BUILTIN_OK)
         fetch_and_report (&task, &options, &error);
-      status = inf_task_context_finish (&task, &error);
+      status = inf_builtin_context_finish (&task, &error);
     }
   inf_fetch_options_clear (&options);
   return status;

@@ -13,14 +13,14 @@ run_help (char **arguments, GError **error)
   if (!arguments[0])
     text = inf_help_format_overview ();
   else if (g_str_equal (name, "tasks"))
-    text = inf_help_format_tasks ();
+    text = inf_help_format_builtins ();
   else if (command)
     text = inf_help_format_command (command);
   else if (inf_command_is_group (name))
     text = inf_help_format_group (name);
-  else if (inf_help_is_task (name))
+  else if (inf_help_is_builtin (name))
     {
-      inf_help_exec_task (name, error);
+      inf_help_exec_builtin (name, error);
       return INF_EXIT_FAILURE;
     }
   else

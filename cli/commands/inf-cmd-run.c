@@ -18,13 +18,13 @@
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
-#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/spec/inf-path-review.h"
 #include "libinfinity/spec/inf-project-folder.h"
-#include "libinfinity/spec/inf-task.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 #include "libinfinity/views/inf-peer-view.h"
 
@@ -36,20 +36,20 @@
 #define ARRAY_INPUT_REASON "the tasks of an array cannot read it; use --each-line FILE for a list"
 
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
- * @ret_task. */
+ * @ret_builtin. */
 static gboolean
-find_task (const char *program, InfTask **ret_task, GError **error)
+find_builtin (const char *program, InfBuiltin **ret_builtin, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
-  g_autoptr (GPtrArray) tasks = NULL;
+  g_autoptr (GPtrArray) builtins = NULL;
 
   if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &reply, NULL, error)
-      || !(tasks = inf_record_list_from_variant (&inf_task_type, reply, error)))
+      || !(builtins = inf_record_list_from_variant (&inf_builtin_type, reply, error)))
     return FALSE;
-  InfTask *task = inf_task_find (tasks, program);
-  if (task)
-    *ret_task = inf_record_ref (task);
+  InfBuiltin *builtin = inf_builtin_find (builtins, program);
+  if (builtin)
+    *ret_builtin = inf_record_ref (builtin);
   return TRUE;
 }
 
@@ -65,11 +65,11 @@ hint_at_file (const char *program)
 }
 
 static gboolean
-refuse_batch_job (const InfJobSpec *spec, GError **error)
+refuse_job_script (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GError) refusal = NULL;
 
-  if (inf_batch_script_check_job (spec, ".", &refusal))
+  if (inf_job_script_check_job (spec, ".", &refusal))
     return TRUE;
   g_set_error_literal (error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE, refusal->message);
   return FALSE;
@@ -80,7 +80,7 @@ static InfJobSpec *
 build_program_spec (char **arguments, GError **error)
 {
   g_autoptr (InfJobSpec) spec = inf_job_request_build (&inf_job_options, NULL, arguments, error);
-  if (!spec || !refuse_batch_job (spec, error))
+  if (!spec || !refuse_job_script (spec, error))
     return NULL;
   if (!strchr (arguments[0], '/') && !spec->is_script)
     hint_at_file (arguments[0]);
@@ -89,7 +89,7 @@ build_program_spec (char **arguments, GError **error)
 
 /* Like build_spec(), for the job file in @arguments. */
 static InfJobSpec *
-build_file_spec (char **arguments, InfTask **ret_task, GError **error)
+build_file_spec (char **arguments, InfBuiltin **ret_builtin, GError **error)
 {
   if (arguments[1])
     {
@@ -103,10 +103,10 @@ build_file_spec (char **arguments, InfTask **ret_task, GError **error)
   if (!spec)
     return NULL;
   if (!strchr (spec->program, '/') && (!spec->has_kind || spec->kind == INF_PROGRAM_BUILTIN)
-      && !find_task (spec->program, ret_task, error))
+      && !find_builtin (spec->program, ret_builtin, error))
     return NULL;
-  if (!inf_job_request_override (&inf_job_options, spec, *ret_task != NULL, error)
-      || !refuse_batch_job (spec, error)
+  if (!inf_job_request_override (&inf_job_options, spec, *ret_builtin != NULL, error)
+      || !refuse_job_script (spec, error)
       || (!inf_job_options.is_dry_run
           && !inf_job_review_confirm (arguments[0], spec, &inf_job_options,
                                       inf_list_options.is_quiet, error)))
@@ -119,30 +119,30 @@ build_file_spec (char **arguments, InfTask **ret_task, GError **error)
 /* Builds the job specification. A local program needs no connection, so that a wrong path does
  * not start infinityd.
  *
- * @ret_task: (out) (nullable): set if the program is a built-in task */
+ * @ret_builtin: (out) (nullable): set if the program is a built-in task */
 static InfJobSpec *
-build_spec (char **arguments, InfTask **ret_task, GError **error)
+build_spec (char **arguments, InfBuiltin **ret_builtin, GError **error)
 {
-  g_autoptr (InfTask) task = NULL;
+  g_autoptr (InfBuiltin) builtin = NULL;
 
   inf_job_options.is_literal = g_str_equal (arguments[0], "--");
   if (inf_job_options.is_literal)
     arguments++;
   if (g_str_has_suffix (arguments[0], INF_JOB_FILE_SUFFIX))
-    return build_file_spec (arguments, ret_task, error);
+    return build_file_spec (arguments, ret_builtin, error);
   if (strchr (arguments[0], '/'))
     return build_program_spec (arguments, error);
-  if (!find_task (arguments[0], &task, error))
+  if (!find_builtin (arguments[0], &builtin, error))
     return NULL;
-  if (task && inf_job_inputs_is_task_help (task, arguments + 1))
+  if (builtin && inf_job_inputs_is_builtin_help (builtin, arguments + 1))
     {
-      inf_help_exec_task (arguments[0], error);
+      inf_help_exec_builtin (arguments[0], error);
       return NULL;
     }
-  if (!task)
+  if (!builtin)
     return build_program_spec (arguments, error);
-  *ret_task = inf_record_ref (task);
-  return inf_job_request_build (&inf_job_options, task, arguments, error);
+  *ret_builtin = inf_record_ref (builtin);
+  return inf_job_request_build (&inf_job_options, builtin, arguments, error);
 }
 
 /* Warns or fails if standard input has data that the job will not read. In a "while read" loop
@@ -163,15 +163,16 @@ check_unread_input (const char *reason, GError **error)
   return state != INF_RUN_INPUT_GIVEN;
 }
 
-static InfTaskSource
-find_task_source (const InfTask *task, const InfJobSpec *spec)
+static InfBuiltinSource
+find_builtin_source (const InfBuiltin *builtin, const InfJobSpec *spec)
 {
-  InfTaskSource source = inf_task_find_source (task, spec->args, NULL);
+  InfBuiltinSource source = inf_builtin_find_source (builtin, spec->args, NULL);
 
   /* If the task's arguments name no input, infinityd uses the --input file. */
-  for (guint i = 0; source == INF_TASK_SOURCE_MISSING && i < spec->inputs->len; i++)
-    if (!inf_task_names_file (task, spec->args, ((InfJobInput *)spec->inputs->pdata[i])->name))
-      return INF_TASK_SOURCE_FILE;
+  for (guint i = 0; source == INF_BUILTIN_SOURCE_MISSING && i < spec->inputs->len; i++)
+    if (!inf_builtin_names_file (builtin, spec->args,
+                                 ((InfJobInput *)spec->inputs->pdata[i])->name))
+      return INF_BUILTIN_SOURCE_FILE;
   return source;
 }
 
@@ -180,31 +181,34 @@ find_task_source (const InfTask *task, const InfJobSpec *spec)
  *
  * @ret_reads: (out): whether the task reads standard input */
 static gboolean
-connect_task_input (const InfTask *task, InfJobSpec *spec, gboolean *ret_reads, GError **error)
+connect_builtin_input (const InfBuiltin *builtin, InfJobSpec *spec, gboolean *ret_reads,
+                       GError **error)
 {
-  InfTaskSource source = find_task_source (task, spec);
-  gboolean has_other = source == INF_TASK_SOURCE_FILE || source == INF_TASK_SOURCE_OTHER;
+  InfBuiltinSource source = find_builtin_source (builtin, spec);
+  gboolean has_other = source == INF_BUILTIN_SOURCE_FILE || source == INF_BUILTIN_SOURCE_OTHER;
 
-  *ret_reads = source == INF_TASK_SOURCE_STDIN || (!has_other && inf_run_input_is_redirected ());
+  *ret_reads = source == INF_BUILTIN_SOURCE_STDIN || (!has_other && inf_run_input_is_redirected ());
   if (has_other)
     return check_unread_input ("the task does not read it with these arguments", error);
-  if (source == INF_TASK_SOURCE_MISSING && *ret_reads)
-    inf_set_strv (&spec->args, inf_task_add_input (task, spec->args, "-"));
+  if (source == INF_BUILTIN_SOURCE_MISSING && *ret_reads)
+    inf_set_strv (&spec->args, inf_builtin_add_input (builtin, spec->args, "-"));
   return TRUE;
 }
 
 /* A submitted job outlives this command, so it cannot read the command's standard input. */
 static gboolean
-check_submit_input (const InfTask *task, const InfJobSpec *spec, GError **error)
+check_submit_input (const InfBuiltin *builtin, const InfJobSpec *spec, GError **error)
 {
   static const char reason[]
       = "only 'infinity run' forwards it; use that command, or send a file with --input";
-  InfTaskSource source = task ? find_task_source (task, spec) : INF_TASK_SOURCE_OTHER;
-  gboolean may_lack_input = source == INF_TASK_SOURCE_MISSING || source == INF_TASK_SOURCE_UNKNOWN;
+  InfBuiltinSource source
+      = builtin ? find_builtin_source (builtin, spec) : INF_BUILTIN_SOURCE_OTHER;
+  gboolean may_lack_input
+      = source == INF_BUILTIN_SOURCE_MISSING || source == INF_BUILTIN_SOURCE_UNKNOWN;
 
   /* Without its input, the task would silently generate random data. So fail even if the data on
    * standard input might be intended for the calling script instead. */
-  if (source == INF_TASK_SOURCE_STDIN
+  if (source == INF_BUILTIN_SOURCE_STDIN
       || (may_lack_input && inf_run_input_probe () != INF_RUN_INPUT_NONE))
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
@@ -379,7 +383,7 @@ run_dry (const InfJobSpec *spec, GError **error)
 }
 
 static InfJobWatchFlags
-choose_flags (gboolean is_task)
+choose_flags (gboolean is_builtin)
 {
   InfJobWatchFlags flags = INF_JOB_WATCH_STREAMS | INF_JOB_WATCH_CANCEL;
 
@@ -387,13 +391,13 @@ choose_flags (gboolean is_task)
     flags |= INF_JOB_WATCH_LOG_TO_MESSAGES;
   if (!inf_list_options.is_quiet)
     flags |= INF_JOB_WATCH_PROGRESS;
-  if (!is_task)
+  if (!is_builtin)
     flags |= INF_JOB_WATCH_SOFTWARE;
   return flags;
 }
 
 static int
-report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
+report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_builtin)
 {
   int number = inf_job_watch_get_signal (watch);
 
@@ -404,7 +408,7 @@ report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
       InfJobView shown = *job;
 
       /* A built-in task prints its summary itself. */
-      if (is_task)
+      if (is_builtin)
         shown.summary = "";
       g_autofree char *text = inf_job_report_end (&shown, inf_job_watch_get_errors (watch));
       inf_terminal_message ("%s", text);
@@ -451,7 +455,7 @@ static void
 print_unsent_variables (const InfJobSpec *spec)
 {
   g_auto (GStrv) env = g_get_environ ();
-  g_auto (GStrv) names = inf_batch_script_list_unsent_variables (spec, env);
+  g_auto (GStrv) names = inf_job_script_list_unsent_variables (spec, env);
 
   for (char **name = names; *name; name++)
     inf_terminal_message ("Warning: the script uses $%s, which is not sent to the hosts. Send it "
@@ -525,10 +529,10 @@ run_run (char **arguments, GError **error)
 {
   g_autoptr (InfJobWatch) watch = NULL;
   g_autoptr (InfRunInput) input = NULL;
-  g_autoptr (InfTask) task = NULL;
+  g_autoptr (InfBuiltin) builtin = NULL;
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
-  g_autoptr (InfJobSpec) spec = build_spec (arguments, &task, error);
+  g_autoptr (InfJobSpec) spec = build_spec (arguments, &builtin, error);
   gboolean reads_input = spec && !inf_job_spec_is_array (spec);
 
   if (!spec || !inf_daemon_connection_open (error))
@@ -536,17 +540,17 @@ run_run (char **arguments, GError **error)
   spec->is_attached = TRUE;
   spec->stdout_columns = count_columns (inf_list_options.is_json ? STDERR_FILENO : STDOUT_FILENO);
   spec->stderr_columns = count_columns (STDERR_FILENO);
-  if (!task && !path_warnings_print (spec, error))
+  if (!builtin && !path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   if ((!reads_input && !check_unread_input (ARRAY_INPUT_REASON, error))
-      || (task && !connect_task_input (task, spec, &reads_input, error))
+      || (builtin && !connect_builtin_input (builtin, spec, &reads_input, error))
       || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
   while (TRUE)
     {
-      watch = inf_job_watch_new (choose_flags (task != NULL), error);
+      watch = inf_job_watch_new (choose_flags (builtin != NULL), error);
       if (!watch)
         return INF_EXIT_FAILURE;
       input = reads_input ? inf_run_input_new () : NULL;
@@ -559,7 +563,7 @@ run_run (char **arguments, GError **error)
         return fail_submission (spec, error);
     }
   job = inf_job_watch_wait (watch, error);
-  return job ? report_job (watch, job, task != NULL) : INF_EXIT_FAILURE;
+  return job ? report_job (watch, job, builtin != NULL) : INF_EXIT_FAILURE;
 }
 
 /* Waits until a job has hosts, and fails if it gets none. A plan can be out of date. */
@@ -591,7 +595,7 @@ static gboolean is_parsable;
 static int
 run_submit (char **arguments, GError **error)
 {
-  g_autoptr (InfTask) task = NULL;
+  g_autoptr (InfBuiltin) builtin = NULL;
   g_autoptr (InfJobSpec) spec = NULL;
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
@@ -601,15 +605,15 @@ run_submit (char **arguments, GError **error)
   /* A submitted job waits for hosts, because no user is watching to retry it. */
   inf_job_options.is_waiting = TRUE;
   inf_list_options.is_quiet |= is_parsable;
-  spec = build_spec (arguments, &task, error);
+  spec = build_spec (arguments, &builtin, error);
   if (!spec || !inf_daemon_connection_open (error))
     return INF_EXIT_FAILURE;
-  if (!task && !path_warnings_print (spec, error))
+  if (!builtin && !path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  if (!jobs || !check_submit_input (task, spec, error) || !(plan = check_plan (spec, error)))
+  if (!jobs || !check_submit_input (builtin, spec, error) || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
   g_autoptr (GVariant) reply = NULL;
   do
@@ -627,7 +631,7 @@ run_submit (char **arguments, GError **error)
   job = inf_client_fetch_job (jobs, id, NULL);
   if (job)
     inf_job_report_skipped (job);
-  if (job && !task && job->has_software)
+  if (job && !builtin && job->has_software)
     inf_job_report_software_warnings (&job->software);
   if (job && !inf_list_options.is_quiet)
     inf_job_report_submitted (plan, job, spec->after[0] != NULL);

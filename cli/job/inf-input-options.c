@@ -98,29 +98,29 @@ inf_job_inputs_add (InfJobSpec *spec, char **given, const char *top, GError **er
   return TRUE;
 }
 
-/* Returns: (nullable): the parameter of @task that has the long or short @option */
-static const InfTaskParameter *
-find_option (const InfTask *task, const char *option)
+/* Returns: (nullable): the parameter of @builtin that has the long or short @option */
+static const InfBuiltinParameter *
+find_option (const InfBuiltin *builtin, const char *option)
 {
-  for (guint i = 0; i < task->parameters->len; i++)
-    if (inf_task_parameter_has_option (task->parameters->pdata[i], option))
-      return task->parameters->pdata[i];
+  for (guint i = 0; i < builtin->parameters->len; i++)
+    if (inf_builtin_parameter_has_option (builtin->parameters->pdata[i], option))
+      return builtin->parameters->pdata[i];
   return NULL;
 }
 
-/* Checks whether @task treats positional arguments as files: it has a file parameter and no
+/* Checks whether @builtin treats positional arguments as files: it has a file parameter and no
  * positional parameter of another type. */
 static gboolean
-takes_bare_file (const InfTask *task)
+takes_bare_file (const InfBuiltin *builtin)
 {
-  for (guint i = 0; i < task->parameters->len; i++)
+  for (guint i = 0; i < builtin->parameters->len; i++)
     {
-      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      const InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
 
-      if (!*parameter->option && parameter->type != INF_TASK_FILE)
+      if (!*parameter->option && parameter->type != INF_BUILTIN_FILE)
         return FALSE;
     }
-  return task->input != NULL;
+  return builtin->input != NULL;
 }
 
 /* Adds the file whose path is the end of @argument, from @offset, to the job's inputs. Replaces
@@ -144,10 +144,10 @@ send_file (InfJobSpec *spec, char **argument, int offset, GError **error)
 
 /* Sends the file, if any, that the value of @parameter names. The value starts at @offset. */
 static gboolean
-send_value (InfJobSpec *spec, const InfTaskParameter *parameter, char **argument, gsize offset,
+send_value (InfJobSpec *spec, const InfBuiltinParameter *parameter, char **argument, gsize offset,
             GError **error)
 {
-  const char *file = inf_task_parameter_get_file (parameter, *argument + offset);
+  const char *file = inf_builtin_parameter_get_file (parameter, *argument + offset);
 
   return !file || send_file (spec, argument, (int)(file - *argument), error);
 }
@@ -155,9 +155,9 @@ send_value (InfJobSpec *spec, const InfTaskParameter *parameter, char **argument
 /* The task's description need not list short options, so an argument after an unknown option counts
  * as a file if such a file exists. */
 static gboolean
-send_files (InfJobSpec *spec, const InfTask *task, char **arguments, GError **error)
+send_files (InfJobSpec *spec, const InfBuiltin *builtin, char **arguments, GError **error)
 {
-  gboolean takes_bare = takes_bare_file (task), follows_unknown = FALSE;
+  gboolean takes_bare = takes_bare_file (builtin), follows_unknown = FALSE;
 
   for (; *arguments; arguments++)
     {
@@ -174,7 +174,7 @@ send_files (InfJobSpec *spec, const InfTask *task, char **arguments, GError **er
 
       gsize length = strcspn (word, "=");
       g_autofree char *option = g_strndup (word, length);
-      const InfTaskParameter *parameter = find_option (task, option);
+      const InfBuiltinParameter *parameter = find_option (builtin, option);
       gsize offset = word[length] ? length + 1 : 0;
 
       if (!parameter && inf_job_options_has (option))
@@ -185,10 +185,10 @@ send_files (InfJobSpec *spec, const InfTask *task, char **arguments, GError **er
           return FALSE;
         }
       if (!parameter && word[1] != '-'
-          && (parameter = find_option (task, (char[]){ '-', word[1], '\0' })))
+          && (parameter = find_option (builtin, (char[]){ '-', word[1], '\0' })))
         offset = 2;
       follows_unknown = !parameter && offset == 0;
-      if (!parameter || parameter->type == INF_TASK_BOOLEAN || (offset == 0 && !arguments[1]))
+      if (!parameter || parameter->type == INF_BUILTIN_BOOLEAN || (offset == 0 && !arguments[1]))
         continue;
       if (!send_value (spec, parameter, offset > 0 ? arguments : ++arguments, offset, error))
         return FALSE;
@@ -197,28 +197,29 @@ send_files (InfJobSpec *spec, const InfTask *task, char **arguments, GError **er
 }
 
 /**
- * inf_job_inputs_add_task_files:
- * @task: the job's first program
- * @error: as for inf_job_inputs_add(), or a #GOptionError for an option that belongs before @task
+ * inf_job_inputs_add_builtin_files:
+ * @builtin: the job's first program
+ * @error: as for inf_job_inputs_add(), or a #GOptionError for an option that belongs before
+ * @builtin
  *
  * Sends the local files that the task's arguments name, and changes those arguments to the files'
  * names on the hosts.
  */
 gboolean
-inf_job_inputs_add_task_files (InfJobSpec *spec, const InfTask *task, GError **error)
+inf_job_inputs_add_builtin_files (InfJobSpec *spec, const InfBuiltin *builtin, GError **error)
 {
   for (guint i = 0; i <= spec->commands->len; i++)
     if (g_str_equal (inf_job_spec_get_program (spec, i), spec->program)
-        && !send_files (spec, task, inf_job_spec_get_args (spec, i), error))
+        && !send_files (spec, builtin, inf_job_spec_get_args (spec, i), error))
       return FALSE;
   return TRUE;
 }
 
-/* Returns: whether the @arguments after the name of @task request its help */
+/* Returns: whether the @arguments after the name of @builtin request its help */
 gboolean
-inf_job_inputs_is_task_help (const InfTask *task, char **arguments)
+inf_job_inputs_is_builtin_help (const InfBuiltin *builtin, char **arguments)
 {
-  return !find_option (task, "--help")
+  return !find_option (builtin, "--help")
          && (g_strv_contains ((const char *const *)arguments, "--help")
              || g_strv_contains ((const char *const *)arguments, "-h"));
 }

@@ -156,12 +156,12 @@ format_software (gconstpointer record)
 }
 
 static char *
-format_step_duration (gconstpointer record)
+format_state_duration (gconstpointer record)
 {
-  const InfStepView *step = record;
-  gint64 end_unix = step->end_unix > 0 ? step->end_unix : g_get_real_time ();
+  const InfStateTimesView *times = record;
+  gint64 end_unix = times->end_unix > 0 ? times->end_unix : g_get_real_time ();
 
-  return inf_quantity_format_duration (MAX (end_unix - step->begin_unix, 0));
+  return inf_quantity_format_duration (MAX (end_unix - times->begin_unix, 0));
 }
 
 /* The hosts of earlier attempts have only a name and a cost. */
@@ -219,11 +219,11 @@ static const InfColumn detail_columns[] = {
   { .row_type = &inf_job_view_type },
 };
 
-static const InfColumn step_columns[] = {
+static const InfColumn state_columns[] = {
   { "step", "STEP", INF_CELL_TEXT },
   { "begin-unix", "STARTED", INF_CELL_TIME },
-  { "took", "DURATION", INF_CELL_RTT, .format_record = format_step_duration },
-  { .row_type = &inf_step_view_type },
+  { "took", "DURATION", INF_CELL_RTT, .format_record = format_state_duration },
+  { .row_type = &inf_state_times_view_type },
 };
 
 static char *
@@ -632,7 +632,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   inf_terminal_print ("\n");
   inf_list_print_record (detail_columns, row);
   inf_list_print_section (host_columns, hosts);
-  inf_list_print_section (step_columns, job->steps);
+  inf_list_print_section (state_columns, job->state_times);
 }
 
 /* Returns: (transfer full): a text such as "3 files, 1.2 KiB". infinityd stops counting early */

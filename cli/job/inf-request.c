@@ -8,8 +8,8 @@
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
 /* Converts a command line into a job spec for Jobs1.Submit. Arguments after PROGRAM pass through
@@ -94,7 +94,7 @@ check_quoted (const InfJobOptions *options, const char *program, GError **error)
     return TRUE;
   if (g_strcmp0 (strrchr (*patterns, '.'), strrchr (program, '.')) != 0
       && g_file_test (path, G_FILE_TEST_IS_REGULAR)
-      && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE) || inf_batch_script_is_script (path)))
+      && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE) || inf_job_script_recognize (path)))
     return TRUE;
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
                "the shell seems to have expanded the pattern to '%s', '%s'…; quote it, as in "
@@ -129,7 +129,7 @@ find_script (const InfJobSpec *spec)
   if (!strchr (spec->program, '/') && !g_file_test (path, G_FILE_TEST_IS_REGULAR)
       && inf_activation_is_used (spec))
     inf_set_string (&path, g_find_program_in_path (spec->program));
-  return path && g_utf8_validate (path, -1, NULL) && inf_batch_script_is_script (path)
+  return path && g_utf8_validate (path, -1, NULL) && inf_job_script_recognize (path)
              ? g_steal_pointer (&path)
              : NULL;
 }
@@ -146,7 +146,7 @@ apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
   set_working_dir (spec, working_dir);
   /* It may be a directory that the job cannot start in. */
   inf_set_string (&spec->working_dir, g_strdup (working_dir));
-  if (!inf_batch_script_apply (spec, spec->program, &notice, error))
+  if (!inf_job_script_apply (spec, spec->program, &notice, error))
     return FALSE;
   g_autofree char *safe = notice ? inf_text_make_safe (notice) : NULL;
   if (safe)
@@ -179,14 +179,14 @@ apply_requeue (const InfJobOptions *options, InfJobSpec *spec, GError **error)
 /**
  * inf_job_request_override:
  * @spec: from a job file
- * @is_task: whether its program is a built-in task
+ * @is_builtin: whether its program is a built-in task
  * @error: as for inf_job_request_build()
  *
  * Applies @options to @spec and checks its paths. See inf_job_options_apply(); like --env, --input
  * replaces only the input of the same name.
  */
 gboolean
-inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboolean is_task,
+inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboolean is_builtin,
                           GError **error)
 {
   /* The user's environment is read in the current directory, not in the job file's. */
@@ -194,12 +194,12 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
 
   if (!inf_job_options_apply (options, spec, error)
       || !inf_job_inputs_add (spec, inf_record_options_get (&options->fields, "input"),
-                              is_task ? NULL : working_dir, error)
-      || (!is_task && !apply_script (spec, working_dir, error))
-      || !inf_software_request_complete (spec, is_task, error)
+                              is_builtin ? NULL : working_dir, error)
+      || (!is_builtin && !apply_script (spec, working_dir, error))
+      || !inf_software_request_complete (spec, is_builtin, error)
       || (spec->to && !inf_local_path_check_destination (spec->to, error)))
     return FALSE;
-  if (!is_task)
+  if (!is_builtin)
     set_working_dir (spec, working_dir);
   inf_array_complete_args (spec);
   return apply_requeue (options, spec, error);
@@ -207,7 +207,7 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
 
 /**
  * inf_job_request_build:
- * @task: (nullable): the program, if it is a built-in task
+ * @builtin: (nullable): the program, if it is a built-in task
  * @arguments: (array zero-terminated=1): the program and its arguments
  * @error: an #InfError, a #GOptionError for invalid usage, a #GFileError for an unreadable
  *   input, or an %INF_EXIT_ERROR if the program cannot be run
@@ -216,7 +216,7 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
  * paths
  */
 InfJobSpec *
-inf_job_request_build (const InfJobOptions *options, const InfTask *task, char **arguments,
+inf_job_request_build (const InfJobOptions *options, const InfBuiltin *builtin, char **arguments,
                        GError **error)
 {
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
@@ -227,10 +227,10 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
   spec->working_dir = inf_local_path_dup_current_dir ();
   if (!add_commands (spec, rest, inf_record_options_get (&options->fields, "ranks") != NULL, error)
       || !check_programs (spec, error) || !check_quoted (options, spec->program, error)
-      || !inf_job_request_override (options, spec, task != NULL, error)
-      || (task && !inf_job_inputs_add_task_files (spec, task, error)))
+      || !inf_job_request_override (options, spec, builtin != NULL, error)
+      || (builtin && !inf_job_inputs_add_builtin_files (spec, builtin, error)))
     return NULL;
-  if (!task && spec->is_workflow && spec->inputs->len == 0
+  if (!builtin && spec->is_workflow && spec->inputs->len == 0
       && !(spec->working_dir && inf_project_folder_is_usable (spec->working_dir)))
     {
       inf_error_set (error, INF_ERROR_INVALID,
@@ -238,7 +238,7 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
                      "or holds keys; submit it from a directory of its own");
       return NULL;
     }
-  if (!task && !spec->is_script)
+  if (!builtin && !spec->is_script)
     inf_project_folder_apply (spec, spec->is_workflow);
   for (char **input = inf_record_options_get (&options->fields, "input"); input && *input; input++)
     {

@@ -19,7 +19,7 @@ struct _InfJobStatus
   gint64 transfer_due_us; /* when to report the current transfer; 0 if there is none */
 };
 
-static const char *const labels[INF_JOB_N_STEPS] = {
+static const char *const labels[INF_JOB_N_ACTIVE_STATES] = {
   [INF_JOB_QUEUED] = "Waiting for hosts", [INF_JOB_PLANNING] = "Reserving hosts",
   [INF_JOB_LEASING] = "Reserving hosts",  [INF_JOB_STAGING] = "Sending files",
   [INF_JOB_CHECKING] = "Starting",        [INF_JOB_LAUNCHING] = "Starting",

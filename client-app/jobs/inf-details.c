@@ -38,9 +38,9 @@ struct _InfJobDetails
   char *computing;
   char *spent;
   char *prepayment;
-  char *past_steps;
-  char *current_step;
-  char *next_steps;
+  char *past_states;
+  char *current_state;
+  char *next_states;
   char *time;
   char *time_limit;
   char *checkpoint;
@@ -67,12 +67,12 @@ static const struct
 {
   const char *label;
   InfJobState last;
-} steps[] = {
-  /* Translators: this and the next three are the steps of a job */
-  { NC_ ("step", "Reserve"), INF_JOB_LEASING },
-  { NC_ ("step", "Upload"), INF_JOB_STAGING },
-  { NC_ ("step", "Run"), INF_JOB_RUNNING },
-  { NC_ ("step", "Download"), INF_JOB_CANCELLED },
+} states[] = {
+  /* Translators: this and the next three are the states of a job */
+  { NC_ ("state", "Reserve"), INF_JOB_LEASING },
+  { NC_ ("state", "Upload"), INF_JOB_STAGING },
+  { NC_ ("state", "Run"), INF_JOB_RUNNING },
+  { NC_ ("state", "Download"), INF_JOB_CANCELLED },
 };
 
 typedef struct
@@ -146,20 +146,20 @@ format_subtitle (const InfJobView *job, const char *state)
   return g_strdup_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), state, n_nodes);
 }
 
-/* Lists the steps before the current one (@side is -1), the current one (0), or those after it.
- * An array is in all steps at once, so it lists none. */
+/* Lists the states before the current one (@side is -1), the current one (0), or those after it.
+ * An array is in all states at once, so it lists none. */
 static char *
-list_steps (const InfJobView *job, int side, const char *mark)
+list_states (const InfJobView *job, int side, const char *mark)
 {
   GString *text = g_string_new (NULL);
   int current = 0;
 
-  while (job->state > steps[current].last)
+  while (job->state > states[current].last)
     current++;
-  for (int i = 0; i < (int)G_N_ELEMENTS (steps); i++)
+  for (int i = 0; i < (int)G_N_ELEMENTS (states); i++)
     if (!job->is_array && CLAMP (i - current, -1, 1) == side)
       g_string_append_printf (text, "%s%s\u00a0%s", text->len ? "   " : "", mark,
-                              g_dpgettext2 (NULL, "step", steps[i].label));
+                              g_dpgettext2 (NULL, "state", states[i].label));
   return g_string_free (text, FALSE);
 }
 
@@ -452,9 +452,9 @@ derive (gpointer item)
   self->computing = format_computing (&job->view);
   self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
   self->prepayment = format_prepayment (&job->view);
-  self->past_steps = list_steps (&job->view, -1, "✓");
-  self->current_step = list_steps (&job->view, 0, "●");
-  self->next_steps = list_steps (&job->view, 1, "○");
+  self->past_states = list_states (&job->view, -1, "✓");
+  self->current_state = list_states (&job->view, 0, "●");
+  self->next_states = list_states (&job->view, 1, "○");
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
   self->checkpoint = format_checkpoint (&job->view, self->now_unix);
@@ -484,9 +484,9 @@ static const InfField derived[] = {
   { "computing", INF_STRING (InfJobDetails, computing) },
   { "spent", INF_STRING (InfJobDetails, spent) },
   { "prepayment", INF_STRING (InfJobDetails, prepayment) },
-  { "past-steps", INF_STRING (InfJobDetails, past_steps) },
-  { "current-step", INF_STRING (InfJobDetails, current_step) },
-  { "next-steps", INF_STRING (InfJobDetails, next_steps) },
+  { "past-states", INF_STRING (InfJobDetails, past_states) },
+  { "current-state", INF_STRING (InfJobDetails, current_state) },
+  { "next-states", INF_STRING (InfJobDetails, next_states) },
   { "time", INF_STRING (InfJobDetails, time) },
   { "time-limit", INF_STRING (InfJobDetails, time_limit) },
   { "checkpoint", INF_STRING (InfJobDetails, checkpoint) },

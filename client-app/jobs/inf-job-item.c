@@ -155,12 +155,12 @@ derive (gpointer item)
   const InfJobView *job = &self->view;
   const State *state = find_state (self);
   double progress = job->state == INF_JOB_RUNNING ? job->progress : job->transfer_progress;
-  gboolean is_task = self->task_title && *self->task_title;
+  gboolean is_task = self->builtin_title && *self->builtin_title;
   g_autofree char *amount = inf_ui_format_balance (MIN (job->spent, G_MAXINT64));
 
   self->is_active = job->state < INF_JOB_DONE;
   self->is_working = g_str_equal (state->css_class, "accent");
-  self->title = g_strdup (is_task ? self->task_title : job->name);
+  self->title = g_strdup (is_task ? self->builtin_title : job->name);
   self->tag = g_strdup (is_task ? job->name : "");
   self->fraction = progress >= 0 && state != &cancelling ? MIN (progress, 1) : -1;
   self->status = format_status (self);
@@ -186,7 +186,7 @@ static void
 inf_job_item_finalize (GObject *object)
 {
   g_clear_object (&INF_JOB_ITEM (object)->nodes);
-  g_free (INF_JOB_ITEM (object)->task_title);
+  g_free (INF_JOB_ITEM (object)->builtin_title);
   G_OBJECT_CLASS (inf_job_item_parent_class)->finalize (object);
 }
 

@@ -20,7 +20,7 @@ struct _InfJobItem
   InfItem parent_instance;
 
   InfJobView view;
-  char *task_title;       /* NULL unless the program is a built-in task */
+  char *builtin_title;    /* NULL unless the program is a built-in task */
   gboolean is_incomplete; /* the job was removed, and its result is not complete */
   InfKeyedList *nodes;    /* private; NULL until first use */
 

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "libinfinity/client/inf-reply.h"
-#include "libinfinity/spec/inf-task.h"
+#include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/views/inf-result-view.h"
 
 /* Jobs per call; more would stall the main loop. */
@@ -25,9 +25,9 @@ struct _InfJobList
   InfService *service;
   InfDBusJobs1 *jobs; /* NULL while infinityd is not running */
   GCancellable *cancellable;
-  GHashTable *active;      /* set of InfJobItem */
-  GHashTable *unseen;      /* during loading: the set of InfJobItem not listed yet */
-  GHashTable *task_titles; /* by program name */
+  GHashTable *active;         /* set of InfJobItem */
+  GHashTable *unseen;         /* during loading: the set of InfJobItem not listed yet */
+  GHashTable *builtin_titles; /* by program name */
   guint n_loaded;
   gboolean is_loaded;
   char *error;
@@ -36,13 +36,13 @@ struct _InfJobList
 G_DEFINE_FINAL_TYPE (InfJobList, inf_job_list, INF_TYPE_KEYED_LIST)
 
 static void
-set_task_title (InfJobList *self, InfJobItem *item)
+set_builtin_title (InfJobList *self, InfJobItem *item)
 {
-  const char *title = g_hash_table_lookup (self->task_titles, item->view.program);
+  const char *title = g_hash_table_lookup (self->builtin_titles, item->view.program);
 
-  if (!title || g_strcmp0 (title, item->task_title) == 0)
+  if (!title || g_strcmp0 (title, item->builtin_title) == 0)
     return;
-  inf_set_string (&item->task_title, g_strdup (title));
+  inf_set_string (&item->builtin_title, g_strdup (title));
   inf_item_update (item, NULL);
 }
 
@@ -62,7 +62,7 @@ track_job (InfJobList *self, InfJobItem *item, gboolean is_signal)
   gboolean has_ended = is_over && g_hash_table_remove (self->active, item);
   gboolean was_known = self->unseen && g_hash_table_remove (self->unseen, item);
 
-  set_task_title (self, item);
+  set_builtin_title (self, item);
   if (item->is_removed)
     set_removed (item, FALSE, FALSE);
   if (!is_over)
@@ -125,7 +125,7 @@ add_result (InfJobList *self, const InfResultView *result)
   item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_LAST);
   g_hash_table_remove (self->active, item);
   set_removed (item, TRUE, !result->is_complete);
-  set_task_title (self, item);
+  set_builtin_title (self, item);
 }
 
 typedef struct
@@ -218,27 +218,28 @@ on_results_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfJobList) self = user_data;
   g_autoptr (GVariant) reply = NULL;
-  g_autoptr (GPtrArray) tasks = NULL;
+  g_autoptr (GPtrArray) builtins = NULL;
 
   /* After an error, jobs are shown by their names. */
   if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, NULL)
-      || !(tasks = inf_reply_decode_list (&inf_task_type, reply)))
+      || !(builtins = inf_reply_decode_list (&inf_builtin_type, reply)))
     return;
-  for (guint i = 0; i < tasks->len; i++)
+  for (guint i = 0; i < builtins->len; i++)
     {
-      const InfTask *task = tasks->pdata[i];
+      const InfBuiltin *builtin = builtins->pdata[i];
 
-      g_hash_table_replace (self->task_titles, g_strdup (task->name), g_strdup (task->title));
+      g_hash_table_replace (self->builtin_titles, g_strdup (builtin->name),
+                            g_strdup (builtin->title));
     }
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {
       g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      set_task_title (self, job);
+      set_builtin_title (self, job);
     }
 }
 
@@ -321,7 +322,7 @@ inf_job_list_reload (InfJobList *self)
     }
   self->n_loaded = 0;
   inf_dbus_jobs1_call_list_tasks (self->jobs, g_get_language_names ()[0], self->cancellable,
-                                  on_tasks_listed, g_object_ref (self));
+                                  on_builtins_listed, g_object_ref (self));
   load_page (self);
 }
 
@@ -362,7 +363,7 @@ inf_job_list_dispose (GObject *object)
     g_signal_handlers_disconnect_by_data (self->service, self);
   g_clear_object (&self->service);
   g_clear_pointer (&self->active, g_hash_table_unref);
-  g_clear_pointer (&self->task_titles, g_hash_table_unref);
+  g_clear_pointer (&self->builtin_titles, g_hash_table_unref);
   g_clear_pointer (&self->error, g_free);
   G_OBJECT_CLASS (inf_job_list_parent_class)->dispose (object);
 }
@@ -386,7 +387,7 @@ inf_job_list_init (InfJobList *self)
   inf_keyed_list_set_up (INF_KEYED_LIST (self), INF_TYPE_JOB_ITEM, "id",
                          (InfItemNewFunc)inf_job_item_new, (InfItemUpdateFunc)inf_job_item_update);
   self->active = g_hash_table_new (NULL, NULL);
-  self->task_titles = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->builtin_titles = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 }
 
 /* Returns: whether the list has been loaded at least once */

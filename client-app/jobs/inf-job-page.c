@@ -38,7 +38,7 @@ struct _InfJobPage
   InfResultDownload *download;
   GtkLabel *name;
   GtkSliceListModel *nodes;
-  GtkOrientable *steps;
+  GtkOrientable *states;
   GtkFlowBox *cards;
   GtkWidget *all_nodes;
   AdwBin *tasks;
@@ -258,7 +258,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, download);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, name);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, nodes);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, steps);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, states);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, cards);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, all_nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, tasks);
@@ -335,8 +335,8 @@ inf_job_page_search (InfJobPage *self)
 void
 inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow)
 {
-  gtk_orientable_set_orientation (self->steps, is_narrow ? GTK_ORIENTATION_VERTICAL
-                                                         : GTK_ORIENTATION_HORIZONTAL);
+  gtk_orientable_set_orientation (self->states, is_narrow ? GTK_ORIENTATION_VERTICAL
+                                                          : GTK_ORIENTATION_HORIZONTAL);
   gtk_flow_box_set_min_children_per_line (self->cards, is_narrow ? 1 : 2);
   if (is_narrow)
     gtk_widget_add_css_class (GTK_WIDGET (self), "narrow");

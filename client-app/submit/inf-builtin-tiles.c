@@ -1,4 +1,4 @@
-#include "client-app/submit/inf-task-tiles.h"
+#include "client-app/submit/inf-builtin-tiles.h"
 
 #include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-accessible.h"
@@ -6,17 +6,17 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-#define MAX_TASK_TILES 2
+#define MAX_BUILTIN_TILES 2
 #define MAX_OFFERS 50
 
 /**
- * InfTaskTiles:
+ * InfBuiltinTiles:
  *
  * Selects what an #InfJobDraft runs. The first tasks that can generate their own input get a tile,
  * because they run with one click. The other tasks and the programs that hosts offer are in the
  * menu of the last tile, which shows the choice made there.
  */
-struct _InfTaskTiles
+struct _InfBuiltinTiles
 {
   GtkBox parent_instance;
 
@@ -24,12 +24,12 @@ struct _InfTaskTiles
   GSimpleAction *select;
   GtkWidget *own_tile;
   GtkWidget *more_tile;
-  GMenu *task_menu;
+  GMenu *builtin_menu;
   GMenu *offer_menu;
   char *offers; /* the names in offer_menu, to detect changes */
 };
 
-G_DEFINE_FINAL_TYPE (InfTaskTiles, inf_task_tiles, GTK_TYPE_BOX)
+G_DEFINE_FINAL_TYPE (InfBuiltinTiles, inf_builtin_tiles, GTK_TYPE_BOX)
 
 static void
 fill_tile (GtkWidget *tile, const char *icon, const char *title, const char *description)
@@ -75,7 +75,7 @@ append_item (GMenu *menu, const char *id, const char *title)
 }
 
 static gboolean
-has_tile (InfTaskTiles *self, const char *id)
+has_tile (InfBuiltinTiles *self, const char *id)
 {
   for (GtkWidget *tile = gtk_widget_get_first_child (GTK_WIDGET (self)); tile != self->more_tile;
        tile = gtk_widget_get_next_sibling (tile))
@@ -87,10 +87,10 @@ has_tile (InfTaskTiles *self, const char *id)
 }
 
 static void
-show_selection (InfTaskTiles *self)
+show_selection (InfBuiltinTiles *self)
 {
   const char *id = self->draft->id;
-  const InfTask *task = inf_job_draft_get_task (self->draft);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self->draft);
 
   g_simple_action_set_state (self->select, g_variant_new_string (id));
   if (!*id || has_tile (self, id))
@@ -100,38 +100,39 @@ show_selection (InfTaskTiles *self)
       gtk_widget_remove_css_class (self->more_tile, "selected");
       return;
     }
-  fill_tile (self->more_tile, task ? task->icon : "", task ? task->title : strchr (id, ':') + 1,
-             task ? task->description : NULL);
+  fill_tile (self->more_tile, builtin ? builtin->icon : "",
+             builtin ? builtin->title : strchr (id, ':') + 1,
+             builtin ? builtin->description : NULL);
   gtk_widget_add_css_class (self->more_tile, "selected");
 }
 
 static void
-on_select (InfTaskTiles *self, GVariant *id)
+on_select (InfBuiltinTiles *self, GVariant *id)
 {
   inf_job_draft_select (self->draft, g_variant_get_string (id, NULL));
 }
 
 static void
-inf_task_tiles_finalize (GObject *object)
+inf_builtin_tiles_finalize (GObject *object)
 {
-  InfTaskTiles *self = INF_TASK_TILES (object);
+  InfBuiltinTiles *self = INF_BUILTIN_TILES (object);
 
   g_clear_object (&self->draft);
   g_object_unref (self->select);
-  g_object_unref (self->task_menu);
+  g_object_unref (self->builtin_menu);
   g_object_unref (self->offer_menu);
   g_free (self->offers);
-  G_OBJECT_CLASS (inf_task_tiles_parent_class)->finalize (object);
+  G_OBJECT_CLASS (inf_builtin_tiles_parent_class)->finalize (object);
 }
 
 static void
-inf_task_tiles_class_init (InfTaskTilesClass *klass)
+inf_builtin_tiles_class_init (InfBuiltinTilesClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_task_tiles_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_builtin_tiles_finalize;
 }
 
 static void
-inf_task_tiles_init (InfTaskTiles *self)
+inf_builtin_tiles_init (InfBuiltinTiles *self)
 {
   g_autoptr (GSimpleActionGroup) actions = g_simple_action_group_new ();
   g_autoptr (GMenu) menu = g_menu_new ();
@@ -142,9 +143,9 @@ inf_task_tiles_init (InfTaskTiles *self)
   g_action_map_add_action (G_ACTION_MAP (actions), G_ACTION (self->select));
   gtk_widget_insert_action_group (GTK_WIDGET (self), "task", G_ACTION_GROUP (actions));
 
-  self->task_menu = g_menu_new ();
+  self->builtin_menu = g_menu_new ();
   self->offer_menu = g_menu_new ();
-  g_menu_append_section (menu, NULL, G_MENU_MODEL (self->task_menu));
+  g_menu_append_section (menu, NULL, G_MENU_MODEL (self->builtin_menu));
   g_menu_append_section (menu, _ ("Installed on Nodes"), G_MENU_MODEL (self->offer_menu));
   self->own_tile = create_tile ("own", "infinity-program-symbolic", _ ("My Program"),
                                 _ ("Run a program from this node"));
@@ -155,40 +156,40 @@ inf_task_tiles_init (InfTaskTiles *self)
 
 /* Must be called once, before the other functions. */
 void
-inf_task_tiles_set_draft (InfTaskTiles *self, InfJobDraft *draft)
+inf_builtin_tiles_set_draft (InfBuiltinTiles *self, InfJobDraft *draft)
 {
   self->draft = g_object_ref (draft);
   g_signal_connect_object (draft, "notify::task", G_CALLBACK (show_selection), self,
                            G_CONNECT_SWAPPED);
 }
 
-/* @tasks is an array of #InfTask. */
+/* @builtins is an array of #InfBuiltin. */
 void
-inf_task_tiles_set_tasks (InfTaskTiles *self, GPtrArray *tasks)
+inf_builtin_tiles_set_builtins (InfBuiltinTiles *self, GPtrArray *builtins)
 {
   GtkWidget *tile;
   guint n_tiles = 0;
 
   while ((tile = gtk_widget_get_prev_sibling (self->own_tile)))
     gtk_box_remove (GTK_BOX (self), tile);
-  g_menu_remove_all (self->task_menu);
-  for (guint i = 0; i < tasks->len; i++)
+  g_menu_remove_all (self->builtin_menu);
+  for (guint i = 0; i < builtins->len; i++)
     {
-      const InfTask *task = tasks->pdata[i];
+      const InfBuiltin *builtin = builtins->pdata[i];
 
-      if (task->generator && n_tiles++ < MAX_TASK_TILES)
+      if (builtin->generator && n_tiles++ < MAX_BUILTIN_TILES)
         gtk_widget_insert_before (
-            create_tile (task->id, task->icon, task->title, task->description), GTK_WIDGET (self),
-            self->own_tile);
+            create_tile (builtin->id, builtin->icon, builtin->title, builtin->description),
+            GTK_WIDGET (self), self->own_tile);
       else
-        append_item (self->task_menu, task->id, task->title);
+        append_item (self->builtin_menu, builtin->id, builtin->title);
     }
   show_selection (self);
 }
 
 /* Lists the programs that @hosts, an array of #InfPeerView, offer. */
 void
-inf_task_tiles_set_hosts (InfTaskTiles *self, const GPtrArray *hosts)
+inf_builtin_tiles_set_hosts (InfBuiltinTiles *self, const GPtrArray *hosts)
 {
   g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
 

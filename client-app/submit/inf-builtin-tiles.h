@@ -4,9 +4,9 @@
 
 #include <gtk/gtk.h>
 
-#define INF_TYPE_TASK_TILES (inf_task_tiles_get_type ())
-G_DECLARE_FINAL_TYPE (InfTaskTiles, inf_task_tiles, INF, TASK_TILES, GtkBox)
+#define INF_TYPE_BUILTIN_TILES (inf_builtin_tiles_get_type ())
+G_DECLARE_FINAL_TYPE (InfBuiltinTiles, inf_builtin_tiles, INF, BUILTIN_TILES, GtkBox)
 
-void inf_task_tiles_set_draft (InfTaskTiles *self, InfJobDraft *draft);
-void inf_task_tiles_set_tasks (InfTaskTiles *self, GPtrArray *tasks);
-void inf_task_tiles_set_hosts (InfTaskTiles *self, const GPtrArray *hosts);
+void inf_builtin_tiles_set_draft (InfBuiltinTiles *self, InfJobDraft *draft);
+void inf_builtin_tiles_set_builtins (InfBuiltinTiles *self, GPtrArray *tasks);
+void inf_builtin_tiles_set_hosts (InfBuiltinTiles *self, const GPtrArray *hosts);

@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-client-submit.h"
 
+#include "client-app/submit/inf-builtin-tiles.h"
 #include "client-app/submit/inf-files-row.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
@@ -10,10 +11,9 @@
 #include "client-app/submit/inf-recent-projects.h"
 #include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
-#include "client-app/submit/inf-task-tiles.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
@@ -40,7 +40,7 @@ struct _InfClientSubmit
   GtkStack *stack;
   AdwStatusPage *error_page;
   GtkFlowBox *recents;
-  InfTaskTiles *tiles;
+  InfBuiltinTiles *tiles;
   GtkListBox *parameter_list;
   InfSoftwareRow *software_row;
   InfFilesRow *files_row;
@@ -72,7 +72,7 @@ G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
 static gboolean
 has_tasks (InfClientSubmit *self)
 {
-  return *self->draft->task != '\0';
+  return *self->draft->builtin != '\0';
 }
 
 static void
@@ -285,7 +285,7 @@ create_input_row (gpointer input, gpointer self)
 static void
 create_rows (InfClientSubmit *self)
 {
-  const InfTask *task = inf_job_draft_get_task (self->draft);
+  const InfBuiltin *task = inf_job_draft_get_builtin (self->draft);
   GtkListBox *lists[] = { self->parameter_list, self->generator_list, self->option_list };
   GtkListBoxRow *row;
 
@@ -296,7 +296,7 @@ create_rows (InfClientSubmit *self)
     }
   for (guint i = 0; task && i < task->parameters->len; i++)
     {
-      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      const InfBuiltinParameter *parameter = task->parameters->pdata[i];
       GtkListBox *list = parameter == task->generator                    ? self->generator_list
                          : parameter->is_required || !*parameter->option ? self->parameter_list
                                                                          : self->option_list;
@@ -321,7 +321,7 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) tasks = NULL;
 
   if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, &error)
-      || !(tasks = inf_record_list_from_variant (&inf_task_type, reply, &error)))
+      || !(tasks = inf_record_list_from_variant (&inf_builtin_type, reply, &error)))
     {
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
@@ -334,8 +334,8 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfJobSpec) spec = g_steal_pointer (&self->pending);
   gboolean is_reload = has_tasks (self);
 
-  inf_job_draft_set_tasks (self->draft, tasks);
-  inf_task_tiles_set_tasks (self->tiles, tasks);
+  inf_job_draft_set_builtins (self->draft, tasks);
+  inf_builtin_tiles_set_builtins (self->tiles, tasks);
   if (is_reload)
     create_rows (self);
   if (spec)
@@ -427,7 +427,7 @@ on_choose_file_clicked (InfClientSubmit *self)
       = inf_file_prompt_new (self, GTK_WIDGET (self), _ ("Input File"),
                              GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Select"), add_input);
 
-  gtk_file_chooser_set_select_multiple (chooser, !inf_job_draft_get_task (self->draft));
+  gtk_file_chooser_set_select_multiple (chooser, !inf_job_draft_get_builtin (self->draft));
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }
 
@@ -530,7 +530,7 @@ is_wanted_script (InfClientSubmit *self, const char *path)
 {
   return !(self->draft->is_own && *inf_job_draft_get (self->draft, "program")
            && !*inf_job_draft_get (self->draft, "batch"))
-         && g_utf8_validate (path, -1, NULL) && inf_batch_script_is_script (path);
+         && g_utf8_validate (path, -1, NULL) && inf_job_script_recognize (path);
 }
 
 static gboolean
@@ -549,7 +549,7 @@ on_drop (InfClientSubmit *self, const GValue *value)
 
   if (!files || !has_tasks (self))
     return FALSE;
-  if (files->next && inf_job_draft_get_task (self->draft))
+  if (files->next && inf_job_draft_get_builtin (self->draft))
     {
       inf_client_model_show_toast (self->model, _ ("Drop one file at a time for this task"));
       return FALSE;
@@ -600,7 +600,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   g_type_ensure (INF_TYPE_JOB_DRAFT);
   g_type_ensure (INF_TYPE_PLAN_SUMMARY);
   g_type_ensure (INF_TYPE_SOFTWARE_ROW);
-  g_type_ensure (INF_TYPE_TASK_TILES);
+  g_type_ensure (INF_TYPE_BUILTIN_TILES);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-submit.ui");
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, draft);
@@ -647,7 +647,7 @@ inf_client_submit_init (InfClientSubmit *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
-  inf_task_tiles_set_draft (self->tiles, self->draft);
+  inf_builtin_tiles_set_draft (self->tiles, self->draft);
   inf_form_row_add_choice (self->run_row, "once", _ ("Once"));
   inf_form_row_add_choice (self->run_row, "mpi", _ ("In Parallel (MPI)"));
   inf_form_row_add_choice (self->run_row, "each", _ ("For Each File"));
@@ -669,7 +669,7 @@ inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSett
   self->settings = g_object_ref (settings);
   inf_recent_projects_bind (settings, self->recents);
   self->planner = inf_planner_new (model, self->plan);
-  g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_task_tiles_set_hosts),
+  g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_builtin_tiles_set_hosts),
                            self->tiles, G_CONNECT_SWAPPED);
   g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_form_row_set_hosts),
                            self->hosts_row, G_CONNECT_SWAPPED);

@@ -191,9 +191,9 @@ inf_job_field_format (const InfField *field, GVariant *value)
 }
 
 static char *
-describe_range (const InfTaskParameter *parameter)
+describe_range (const InfBuiltinParameter *parameter)
 {
-  gboolean is_size = parameter->type == INF_TASK_SIZE;
+  gboolean is_size = parameter->type == INF_BUILTIN_SIZE;
   g_autofree char *least = is_size ? inf_size_text_format (MAX (parameter->minimum, 0))
                                    : g_strdup_printf ("%" G_GINT64_FORMAT, parameter->minimum);
   g_autofree char *most = is_size ? inf_size_text_format (MAX (parameter->maximum, 0))
@@ -232,7 +232,7 @@ ungroup_digits (const char *text)
  * Returns: (transfer full) (nullable): the argument for the task
  */
 char *
-inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *text,
+inf_job_field_parse_parameter (const InfBuiltinParameter *parameter, const char *text,
                                char **ret_error)
 {
   gboolean is_valid = TRUE;
@@ -240,7 +240,7 @@ inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *te
 
   if (!g_utf8_validate (text, -1, NULL))
     return fail (ret_error, _ ("This file name is not allowed in a job. Rename the file."));
-  if (parameter->type == INF_TASK_SIZE)
+  if (parameter->type == INF_BUILTIN_SIZE)
     {
       if (!inf_size_text_parse (text, &size_bytes))
         return fail (ret_error, _ ("Enter a size, such as 512 MiB."));
@@ -249,7 +249,7 @@ inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *te
       if (is_valid)
         return g_strdup_printf ("%" G_GUINT64_FORMAT, size_bytes);
     }
-  else if (parameter->type == INF_TASK_INTEGER)
+  else if (parameter->type == INF_BUILTIN_INTEGER)
     {
       g_autofree char *digits = ungroup_digits (text);
 

@@ -4,9 +4,9 @@
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-range.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 
@@ -40,13 +40,13 @@ static const char *const common_rows[]
     = { "slots",   "memory-bytes", "hosts", "time-limit-us", "max-price-ucredits",
         "retries", "name",         NULL };
 static const char *const program_rows[] = { "ranks", "env", "internet", NULL };
-static const char *const task_rows[] = { "to", NULL };
+static const char *const builtin_rows[] = { "to", NULL };
 /* The summary gives the values of these rows, and counts the others. */
 static const char *const summarized_rows[]
     = { "slots", "ranks", "time-limit-us", "retries", "internet", NULL };
 
 static const InfField derived[] = {
-  { "task", INF_STRING (InfJobDraft, task) },
+  { "task", INF_STRING (InfJobDraft, builtin) },
   { "is-own", INF_BOOLEAN (InfJobDraft, is_own) },
   { "activates", INF_BOOLEAN (InfJobDraft, activates) },
   { "has-arguments", INF_BOOLEAN (InfJobDraft, has_arguments) },
@@ -135,19 +135,19 @@ activates_software (InfJobDraft *self)
 static gboolean
 has_side_effects (InfJobDraft *self)
 {
-  const InfTask *task = inf_job_draft_get_task (self);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
   g_auto (GStrv) args = NULL;
 
-  for (guint i = 0; task && i < task->parameters->len; i++)
+  for (guint i = 0; builtin && i < builtin->parameters->len; i++)
     {
-      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      const InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
       const char *text = inf_job_draft_get (self, parameter->id);
 
       if (parameter->has_side_effects && !g_str_equal (text, parameter->initial))
         return TRUE;
     }
-  return task && g_shell_parse_argv (inf_job_draft_get (self, "args"), NULL, &args, NULL)
-         && inf_task_has_side_effects (task, args);
+  return builtin && g_shell_parse_argv (inf_job_draft_get (self, "args"), NULL, &args, NULL)
+         && inf_builtin_has_side_effects (builtin, args);
 }
 
 static guint
@@ -176,13 +176,13 @@ find_input (InfJobDraft *self, const char *path, const char *name)
   return NULL;
 }
 
-static const InfTaskParameter *
+static const InfBuiltinParameter *
 find_parameter (InfJobDraft *self, const char *field)
 {
-  const InfTask *task = inf_job_draft_get_task (self);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
 
-  return task && g_str_has_prefix (field, "parameter:")
-             ? inf_task_find_parameter (task, strchr (field, ':') + 1)
+  return builtin && g_str_has_prefix (field, "parameter:")
+             ? inf_builtin_find_parameter (builtin, strchr (field, ':') + 1)
              : NULL;
 }
 
@@ -216,11 +216,11 @@ write_field (InfJobDraft *self, const char *name, InfJobSpec *spec)
 }
 
 static void
-write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuilder *args,
+write_parameter (InfJobDraft *self, const InfBuiltinParameter *parameter, GStrvBuilder *args,
                  InfJobSpec *spec)
 {
   const char *text = inf_job_draft_get (self, parameter->id);
-  gboolean is_switch = parameter->type == INF_TASK_BOOLEAN;
+  gboolean is_switch = parameter->type == INF_BUILTIN_BOOLEAN;
   char *error = NULL;
 
   if (inf_job_draft_is_excluded (self, parameter->id))
@@ -236,7 +236,7 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuil
       add_error (self, parameter->id, error);
       return;
     }
-  if (parameter->type == INF_TASK_FILE && parameter != inf_job_draft_get_task (self)->input)
+  if (parameter->type == INF_BUILTIN_FILE && parameter != inf_job_draft_get_builtin (self)->input)
     {
       g_autofree char *name = g_path_get_basename (text);
 
@@ -389,20 +389,20 @@ write_project (InfJobDraft *self, InfJobSpec *spec)
 static InfJobSpec *
 build_spec (InfJobDraft *self)
 {
-  const InfTask *task = inf_job_draft_get_task (self);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
   g_autoptr (GError) error = NULL;
   const char *folder = inf_job_draft_get (self, "folder");
 
-  if (!task)
+  if (!builtin)
     inf_job_spec_set_dirs (spec, *folder ? folder : inf_job_draft_get (self, "working-dir"));
   if (*folder && !spec->working_dir)
     add_error (self, "folder", g_strdup (_ ("A job cannot run in this folder.")));
   write_program (self, args, spec);
-  gboolean is_checked = (task && !task->input) || write_inputs (self, spec);
-  for (guint i = 0; task && i < task->parameters->len; i++)
-    write_parameter (self, task->parameters->pdata[i], args, spec);
+  gboolean is_checked = (builtin && !builtin->input) || write_inputs (self, spec);
+  for (guint i = 0; builtin && i < builtin->parameters->len; i++)
+    write_parameter (self, builtin->parameters->pdata[i], args, spec);
   /* infinityd has other defaults for these fields than the form shows. */
   spec->has_nodes = spec->has_retries = spec->has_internet = TRUE;
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
@@ -461,7 +461,7 @@ summarize (InfJobDraft *self)
       if (!has_advanced_setting (self, field->name) || !*inf_job_draft_get (self, field->name))
         continue;
       if (g_strv_contains (common_rows, field->name)
-          || g_strv_contains (self->is_program ? program_rows : task_rows, field->name))
+          || g_strv_contains (self->is_program ? program_rows : builtin_rows, field->name))
         n_others += !g_strv_contains (summarized_rows, field->name);
       else
         g_string_append_printf (hidden, "%s%s", hidden->len ? ", " : "", field->key ?: field->name);
@@ -488,29 +488,29 @@ static void
 derive (gpointer item)
 {
   InfJobDraft *self = item;
-  const InfTask *task = inf_job_draft_get_task (self);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
 
-  self->task = g_strdup (self->id);
+  self->builtin = g_strdup (self->id);
   self->is_own = g_str_equal (self->id, "own");
   self->activates = activates_software (self);
   /* Once shown, the row for a task's extra arguments stays while the user edits it. */
-  self->has_arguments = !task || g_hash_table_contains (self->form->values, "args");
-  self->can_repeat = !task || g_hash_table_contains (self->form->values, "run");
+  self->has_arguments = !builtin || g_hash_table_contains (self->form->values, "args");
+  self->can_repeat = !builtin || g_hash_table_contains (self->form->values, "run");
   /* A job file can give each task of an array several nodes. */
   self->asks_nodes = spans_nodes (self) || get_number (self, "nodes") > 1;
-  self->asks_ranks = !task && !runs_as (self, "once");
+  self->asks_ranks = !builtin && !runs_as (self, "once");
   self->nodes_title = g_strdup (is_array (self) ? _ ("Nodes per Task") : _ ("Number of Nodes"));
-  self->takes_files = !task || task->input;
-  self->is_program = !task;
+  self->takes_files = !builtin || builtin->input;
+  self->is_program = !builtin;
   self->lacks_stdin = g_hash_table_contains (self->form->values, "needs-stdin");
   self->can_reset = FALSE;
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     self->can_reset |= has_advanced_setting (self, inf_job_spec_type.fields[i].name);
   self->has_inputs = count_inputs (self) > 0;
-  if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->id))
+  if (builtin && builtin->generator && inf_job_draft_is_excluded (self, builtin->generator->id))
     /* Translators: a button; %s is a field name, such as “Random Integers” */
-    self->use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
-  self->generates_input = task && task->generator && !self->use_generator;
+    self->use_generator = g_strdup_printf (_ ("Use %s"), builtin->generator->title);
+  self->generates_input = builtin && builtin->generator && !self->use_generator;
   self->summary = summarize (self);
   if (runs_as (self, "workflow"))
     self->script_status = g_strdup (_ ("The command runs once. The steps that it submits with "
@@ -635,11 +635,11 @@ select_form (InfJobDraft *self, char *id)
 static void
 connect_input (InfJobDraft *self)
 {
-  const InfTask *task = inf_job_draft_get_task (self);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
   InfInputItem *first = get_input (self, 0);
 
-  if (task && task->input)
-    set_value (self, task->input->id, first ? first->name : "");
+  if (builtin && builtin->input)
+    set_value (self, builtin->input->id, first ? first->name : "");
 }
 
 static void
@@ -647,7 +647,7 @@ inf_job_draft_finalize (GObject *object)
 {
   InfJobDraft *self = INF_JOB_DRAFT (object);
 
-  g_ptr_array_unref (self->tasks);
+  g_ptr_array_unref (self->builtins);
   g_hash_table_unref (self->forms);
   g_hash_table_unref (self->errors);
   g_clear_pointer (&self->spec, inf_record_unref);
@@ -672,22 +672,22 @@ inf_job_draft_class_init (InfJobDraftClass *klass)
 static void
 inf_job_draft_init (InfJobDraft *self)
 {
-  self->tasks = g_ptr_array_new ();
+  self->builtins = g_ptr_array_new ();
   self->forms = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)free_form);
   self->errors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   select_form (self, g_strdup (""));
 }
 
-/* @tasks is an array of #InfTask. The first call selects the first task. */
+/* @builtins is an array of #InfBuiltin. The first call selects the first task. */
 void
-inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks)
+inf_job_draft_set_builtins (InfJobDraft *self, GPtrArray *builtins)
 {
-  g_ptr_array_unref (self->tasks);
-  self->tasks = g_ptr_array_ref (tasks);
+  g_ptr_array_unref (self->builtins);
+  self->builtins = g_ptr_array_ref (builtins);
   if (*self->id)
     update (self);
   else
-    inf_job_draft_select (self, tasks->len ? ((InfTask *)tasks->pdata[0])->id : "own");
+    inf_job_draft_select (self, builtins->len ? ((InfBuiltin *)builtins->pdata[0])->id : "own");
 }
 
 /* @id is "builtin:NAME", "installed:NAME" or "own". Each has its own form. */
@@ -704,11 +704,11 @@ inf_job_draft_select (InfJobDraft *self, const char *id)
 }
 
 /* Returns (transfer none) the selected built-in task, or %NULL for any other program. */
-const InfTask *
-inf_job_draft_get_task (InfJobDraft *self)
+const InfBuiltin *
+inf_job_draft_get_builtin (InfJobDraft *self)
 {
   return g_str_has_prefix (self->id, "builtin:")
-             ? inf_task_find (self->tasks, strchr (self->id, ':') + 1)
+             ? inf_builtin_find (self->builtins, strchr (self->id, ':') + 1)
              : NULL;
 }
 
@@ -717,8 +717,8 @@ const char *
 inf_job_draft_get (InfJobDraft *self, const char *field)
 {
   const char *text = g_hash_table_lookup (self->form->values, field);
-  const InfTaskParameter *parameter = find_parameter (self, field);
-  const InfTask *task = inf_job_draft_get_task (self);
+  const InfBuiltinParameter *parameter = find_parameter (self, field);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
 
   if (text)
     return text;
@@ -726,10 +726,10 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return parameter->initial;
   if (g_str_equal (field, "activate"))
     return inf_activation_get_prefix ((const char *const *)self->form->environment) ?: "";
-  if (g_str_equal (field, "internet") && task && task->uses_internet)
+  if (g_str_equal (field, "internet") && builtin && builtin->uses_internet)
     return "*";
   if (g_str_equal (field, "run"))
-    return task ? "mpi" : inf_job_draft_get (self, "suggested-run");
+    return builtin ? "mpi" : inf_job_draft_get (self, "suggested-run");
   if (g_str_equal (field, "suggested-run"))
     return "once";
   /* One process needs only one core, and an array fills the grid with such tasks. */
@@ -790,7 +790,7 @@ check_for_script (InfJobDraft *self)
 {
   g_autofree char *program = inf_job_draft_dup_program (self);
 
-  if (*program == '/' && !runs_as (self, "workflow") && inf_batch_script_is_script (program))
+  if (*program == '/' && !runs_as (self, "workflow") && inf_job_script_recognize (program))
     g_signal_emit (self, script_chosen_signal, 0);
 }
 
@@ -868,10 +868,10 @@ inf_job_draft_get_error (InfJobDraft *self, const char *field)
 gboolean
 inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
 {
-  const InfTaskParameter *parameter = find_parameter (self, field);
+  const InfBuiltinParameter *parameter = find_parameter (self, field);
   g_autofree char *other_field
       = g_strconcat ("parameter:", parameter ? parameter->excludes : "", NULL);
-  const InfTaskParameter *other = find_parameter (self, other_field);
+  const InfBuiltinParameter *other = find_parameter (self, other_field);
   const char *text = inf_job_draft_get (self, other_field);
 
   if (inf_job_draft_is_array_field (field))
@@ -887,7 +887,7 @@ inf_job_draft_add_input (InfJobDraft *self, const char *path)
   g_autofree char *folder = g_path_get_dirname (path);
   const char *project = inf_job_draft_get (self, "folder");
 
-  if (inf_job_draft_get_task (self))
+  if (inf_job_draft_get_builtin (self))
     remove_all_inputs (self->form);
   gboolean keeps_working_dir
       = self->is_program && self->form->is_loaded && *inf_job_draft_get (self, "working-dir");
@@ -921,7 +921,7 @@ static char *
 read_id (InfJobDraft *self, const InfJobSpec *spec)
 {
   if (spec->has_kind ? spec->kind == INF_PROGRAM_BUILTIN
-                     : inf_task_find (self->tasks, spec->program) != NULL)
+                     : inf_builtin_find (self->builtins, spec->program) != NULL)
     return g_strconcat ("builtin:", spec->program, NULL);
   if (spec->kind == INF_PROGRAM_INSTALLED && !spec->image)
     return g_strconcat ("installed:", spec->program, NULL);
@@ -930,7 +930,7 @@ read_id (InfJobDraft *self, const InfJobSpec *spec)
 
 /* Returns how many of @args are the option of @parameter and its value, or 0. */
 static guint
-match_parameter (const InfTaskParameter *parameter, char **args, const char **ret_value)
+match_parameter (const InfBuiltinParameter *parameter, char **args, const char **ret_value)
 {
   gboolean is_short
       = *parameter->short_option && g_str_has_prefix (args[0], parameter->short_option);
@@ -941,7 +941,7 @@ match_parameter (const InfTaskParameter *parameter, char **args, const char **re
   const char *rest = args[0] + strlen (option);
   if (!*option)
     *ret_value = *rest == '-' ? NULL : rest;
-  else if (parameter->type == INF_TASK_BOOLEAN)
+  else if (parameter->type == INF_BUILTIN_BOOLEAN)
     *ret_value = *rest ? NULL : "true";
   else if (*rest)
     *ret_value = is_short ? rest : *rest == '=' ? rest + 1 : NULL;
@@ -953,14 +953,14 @@ match_parameter (const InfTaskParameter *parameter, char **args, const char **re
 /* Returns whether the field of @parameter took the argument @value. A field takes only the first
  * value of a repeated option. */
 static gboolean
-read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char *value)
+read_parameter (InfJobDraft *self, const InfBuiltinParameter *parameter, const char *value)
 {
-  const char *file = inf_task_parameter_get_file (parameter, value);
+  const char *file = inf_builtin_parameter_get_file (parameter, value);
 
   if (g_hash_table_contains (self->form->values, parameter->id)
-      || (parameter->type == INF_TASK_FILE) != (file != NULL))
+      || (parameter->type == INF_BUILTIN_FILE) != (file != NULL))
     return FALSE;
-  if (!file || parameter == inf_job_draft_get_task (self)->input)
+  if (!file || parameter == inf_job_draft_get_builtin (self)->input)
     {
       set_value (self, parameter->id, value);
       return TRUE;
@@ -974,9 +974,9 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
   return TRUE;
 }
 
-/* Moves the arguments that belong to a parameter of @task to its field. */
+/* Moves the arguments that belong to a parameter of @builtin to its field. */
 static void
-read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *spec)
+read_builtin_arguments (InfJobDraft *self, const InfBuiltin *builtin, const InfJobSpec *spec)
 {
   GVariantBuilder builder;
 
@@ -986,13 +986,13 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *s
       gboolean is_taken = FALSE;
       guint n_words = 1;
 
-      for (guint i = 0; !is_taken && i < task->parameters->len; i++)
+      for (guint i = 0; !is_taken && i < builtin->parameters->len; i++)
         {
           const char *value;
-          guint n_matched = match_parameter (task->parameters->pdata[i], next, &value);
+          guint n_matched = match_parameter (builtin->parameters->pdata[i], next, &value);
 
           n_words = MAX (n_words, n_matched);
-          is_taken = n_matched > 0 && read_parameter (self, task->parameters->pdata[i], value);
+          is_taken = n_matched > 0 && read_parameter (self, builtin->parameters->pdata[i], value);
         }
       for (; n_words > 0; n_words--, next++)
         if (!is_taken)
@@ -1005,8 +1005,9 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *s
   if (*text)
     set_value (self, "args", text);
   /* As in infinityd, an input that no argument names is the main input. */
-  else if (task->input && !g_hash_table_contains (self->form->values, task->input->id)
-           && !(task->generator && g_hash_table_contains (self->form->values, task->generator->id)))
+  else if (builtin->input && !g_hash_table_contains (self->form->values, builtin->input->id)
+           && !(builtin->generator
+                && g_hash_table_contains (self->form->values, builtin->generator->id)))
     connect_input (self);
 }
 
@@ -1083,8 +1084,8 @@ read_spec (InfJobDraft *self, const InfJobSpec *given)
 {
   select_form (self, read_id (self, given));
   g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
-  const InfTask *task = inf_job_draft_get_task (self);
-  gboolean has_folder = !task && has_project_folder (given);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
+  gboolean has_folder = !builtin && has_project_folder (given);
   g_autoptr (InfJobSpec) stripped = has_folder ? dup_without_project (given) : NULL;
   const InfJobSpec *spec = stripped ?: given;
   const char *below = has_folder ? inf_path_get_below (spec->program, spec->working_dir) : NULL;
@@ -1093,7 +1094,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *given)
 
   clear_form (self->form);
   self->form->is_loaded = TRUE;
-  if (!task)
+  if (!builtin)
     set_value (self, "run", "mpi");
   self->form->loaded_program = g_strdup (program);
   self->form->script_notice = g_strdup (given->script_notice);
@@ -1142,7 +1143,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *given)
       if (!spec->has_nodes && !spec->hosts[0])
         set_value (self, "nodes", "1");
     }
-  if (!task && !is_array (self) && spec->commands->len == 0 && spec->nodes <= 1
+  if (!builtin && !is_array (self) && spec->commands->len == 0 && spec->nodes <= 1
       && (spec->ranks ?: get_number (self, "nodes") * get_number (self, "slots")) == 1)
     set_value (self, "run", "once");
   if (spec->is_workflow)
@@ -1152,12 +1153,12 @@ read_spec (InfJobDraft *self, const InfJobSpec *given)
       g_hash_table_remove (self->form->values, "batch");
       g_hash_table_remove (self->form->values, "requeue");
     }
-  if (task)
+  if (builtin)
     {
-      read_task_arguments (self, task, spec);
+      read_builtin_arguments (self, builtin, spec);
       /* This is the default for tasks, so it needs no mention. */
       g_hash_table_remove (self->form->values, "separate-folders");
-      if (task->uses_internet && spec->has_internet)
+      if (builtin->uses_internet && spec->has_internet)
         set_value (self, "internet", spec->internet ?: "");
     }
   /* Unlike in the spec, 0 is not the default in the form. */

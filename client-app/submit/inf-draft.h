@@ -1,8 +1,8 @@
 #pragma once
 
 #include "client-app/submit/inf-input-item.h"
+#include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/spec/inf-task.h"
 
 #include <gio/gio.h>
 
@@ -41,17 +41,17 @@ struct _InfJobDraft
 {
   InfItem parent_instance;
 
-  GPtrArray *tasks;  /* InfTask */
-  char *id;          /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
-  GHashTable *forms; /* id to InfJobForm */
-  InfJobForm *form;  /* the selected one */
+  GPtrArray *builtins; /* InfBuiltin */
+  char *id;            /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
+  GHashTable *forms;   /* id to InfJobForm */
+  InfJobForm *form;    /* the selected one */
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
   char *problem;
   InfJobSpec *spec;
 
-  char *task;             /* a copy of the id */
+  char *builtin;          /* a copy of the id */
   gboolean is_program;    /* whether it runs anything but a built-in task */
   gboolean is_own;        /* whether it runs the user's own program */
   gboolean activates;     /* whether it runs the user's software, not the hosts' or an image */
@@ -70,9 +70,9 @@ struct _InfJobDraft
   char *script_status; /* what the form took from a job script; empty for other programs */
 };
 
-void inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks);
+void inf_job_draft_set_builtins (InfJobDraft *self, GPtrArray *builtins);
 void inf_job_draft_select (InfJobDraft *self, const char *id);
-const InfTask *inf_job_draft_get_task (InfJobDraft *self);
+const InfBuiltin *inf_job_draft_get_builtin (InfJobDraft *self);
 
 const char *inf_job_draft_get (InfJobDraft *self, const char *field);
 void inf_job_draft_set (InfJobDraft *self, const char *field, const char *text);

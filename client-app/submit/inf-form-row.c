@@ -420,10 +420,10 @@ inf_form_row_add_choice (InfFormRow *self, const char *value, const char *title)
 }
 
 GtkWidget *
-inf_form_row_new_for_parameter (InfJobDraft *draft, const InfTaskParameter *parameter)
+inf_form_row_new_for_parameter (InfJobDraft *draft, const InfBuiltinParameter *parameter)
 {
   InfFormRow *self = g_object_new (INF_TYPE_FORM_ROW, "field", parameter->id, "kind",
-                                   inf_task_parameter_type_names[parameter->type], "title",
+                                   inf_builtin_parameter_type_names[parameter->type], "title",
                                    parameter->title, "description", parameter->description, NULL);
 
   if (GTK_IS_DROP_DOWN (self->control))
@@ -433,7 +433,7 @@ inf_form_row_new_for_parameter (InfJobDraft *draft, const InfTaskParameter *para
         inf_form_row_add_choice (self, "", _ ("None"));
       for (guint i = 0; i < parameter->choices->len; i++)
         {
-          const InfTaskChoice *choice = parameter->choices->pdata[i];
+          const InfBuiltinChoice *choice = parameter->choices->pdata[i];
 
           inf_form_row_add_choice (self, choice->value, choice->title);
         }

@@ -1,8 +1,8 @@
 #include "client-app/submit/inf-job-file-open.h"
 
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-path-review.h"
 #include "widgets/inf-message-dialog.h"
 
@@ -33,13 +33,13 @@ opening_free (gpointer data)
 static InfJobSpec *
 read_job (const char *path, const char *folder, GError **error)
 {
-  if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_batch_script_is_script (path))
+  if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_job_script_recognize (path))
     return inf_job_paths_read_file (path, error);
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   inf_set_string (&spec->program, g_strdup (path));
   spec->working_dir = g_strdup (folder);
-  return inf_batch_script_apply (spec, path, &spec->script_notice, error) ? g_steal_pointer (&spec)
-                                                                          : NULL;
+  return inf_job_script_apply (spec, path, &spec->script_notice, error) ? g_steal_pointer (&spec)
+                                                                        : NULL;
 }
 
 /* A job script's project is covered by the question of inf_offer_dialog_begin(). */

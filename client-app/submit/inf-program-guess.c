@@ -2,7 +2,7 @@
 
 #include "client-app/submit/inf-draft-field.h"
 #include "client-app/submit/inf-draft.h"
-#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-tools.h"
@@ -27,8 +27,7 @@ classify (const char *path, const char *name, mode_t mode)
   if (!S_ISREG (mode) || !g_utf8_validate (name, -1, NULL)
       || g_regex_match_simple ("^([._]|test_|setup\\.py|configure$)|\\.so\\b", name, 0, 0))
     return GUESS_NONE;
-  if (g_regex_match_simple ("\\.(sh|slurm|sbatch)$", name, 0, 0)
-      && inf_batch_script_is_script (path))
+  if (g_regex_match_simple ("\\.(sh|slurm|sbatch)$", name, 0, 0) && inf_job_script_recognize (path))
     return GUESS_JOB_SCRIPT;
   if (mode & S_IXUSR)
     return GUESS_EXECUTABLE;

@@ -10,7 +10,7 @@ struct _InfNode
 
   InfSettings settings;
   InfMachine machine;
-  InfTaskCatalog *tasks;
+  InfBuiltinCatalog *builtins;
   InfStorage *storage;
   InfUsageMonitor *resources;
   InfAccount *account;
@@ -33,7 +33,7 @@ inf_node_finalize (GObject *object)
   g_clear_pointer (&self->account, inf_account_free);
   g_clear_pointer (&self->resources, inf_usage_monitor_free);
   g_clear_pointer (&self->storage, inf_storage_free);
-  g_clear_pointer (&self->tasks, inf_task_catalog_free);
+  g_clear_pointer (&self->builtins, inf_builtin_catalog_free);
   inf_machine_clear (&self->machine);
   G_OBJECT_CLASS (inf_node_parent_class)->finalize (object);
 }
@@ -125,7 +125,7 @@ InfNode *
 inf_node_new (const char *state_dir, GError **error)
 {
   g_autoptr (InfNode) self = g_object_new (INF_TYPE_NODE, NULL);
-  g_autofree char *tasks = inf_paths_data ("tasks");
+  g_autofree char *builtins = inf_paths_data ("tasks");
 
   if (!inf_settings_load (&self->settings, state_dir, error)
       || !(self->storage = inf_storage_open (state_dir, error))
@@ -139,7 +139,7 @@ inf_node_new (const char *state_dir, GError **error)
     .settings = &self->settings,
     .resources = self->resources,
   };
-  self->tasks = inf_task_catalog_load (tasks);
+  self->builtins = inf_builtin_catalog_load (builtins);
   self->connector = inf_connector_new (self->account, &parts);
   self->sharing
       = inf_sharing_new (self->connector, self->account, &parts, on_capacity_changed, self);
@@ -280,28 +280,28 @@ inf_node_get_blocked_reason (InfNode *node)
 static void
 on_session_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GTask) task = user_data;
-  InfNode *node = g_task_get_source_object (task);
+  g_autoptr (GTask) builtin = user_data;
+  InfNode *node = g_task_get_source_object (builtin);
 
   inf_connector_close (node->connector);
-  g_task_return_boolean (task, TRUE);
+  g_task_return_boolean (builtin, TRUE);
 }
 
 static void
 on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GTask) task = user_data;
-  InfSession *session = get_session (g_task_get_source_object (task));
+  g_autoptr (GTask) builtin = user_data;
+  InfSession *session = get_session (g_task_get_source_object (builtin));
 
   if (!session)
     {
-      g_task_return_boolean (task, TRUE);
+      g_task_return_boolean (builtin, TRUE);
       return;
     }
   /* This node may stay away for long, so give submitters time to download their output files. */
   gboolean has_leases = !inf_lease_table_is_idle (session->host->leases);
   inf_session_stop_async (session, "is shutting down", has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0,
-                          FALSE, on_session_stopped, g_steal_pointer (&task));
+                          FALSE, on_session_stopped, g_steal_pointer (&builtin));
 }
 
 /**
@@ -313,9 +313,10 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
+  g_autoptr (GTask) builtin = g_task_new (node, NULL, callback, user_data);
 
-  inf_copy_tracker_stop_async (node->storage->copies, on_copies_stopped, g_steal_pointer (&task));
+  inf_copy_tracker_stop_async (node->storage->copies, on_copies_stopped,
+                               g_steal_pointer (&builtin));
 }
 
 const InfSettings *
@@ -354,10 +355,10 @@ inf_node_get_machine (InfNode *node)
   return &node->machine;
 }
 
-const InfTaskCatalog *
-inf_node_get_tasks (InfNode *node)
+const InfBuiltinCatalog *
+inf_node_get_builtins (InfNode *node)
 {
-  return node->tasks;
+  return node->builtins;
 }
 
 InfUsageMonitor *

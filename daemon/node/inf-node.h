@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/node/inf-sharing.h"
-#include "grid/submit/job/inf-task-catalog.h"
+#include "grid/submit/job/inf-builtin-catalog.h"
 
 #define INF_TYPE_NODE (inf_node_get_type ())
 G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
@@ -41,7 +41,7 @@ const InfAccount *inf_node_get_account (InfNode *node);
 InfConnector *inf_node_get_connector (InfNode *node);
 InfSharing *inf_node_get_sharing (InfNode *node);
 const InfMachine *inf_node_get_machine (InfNode *node);
-const InfTaskCatalog *inf_node_get_tasks (InfNode *node);
+const InfBuiltinCatalog *inf_node_get_builtins (InfNode *node);
 InfUsageMonitor *inf_node_get_resources (InfNode *node);
 const char *inf_node_get_name (InfNode *node);
 

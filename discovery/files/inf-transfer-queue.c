@@ -233,7 +233,7 @@ end_transfer (Work *work, InfTransferState state, const char *message)
     reply_to_offer (work, state);
   work->info.state = state;
   inf_set_string (&work->info.message, g_strdup (message));
-  work->info.started_unix_us += inf_clock_take_step_us (&work->boot_unix_us);
+  work->info.started_unix_us += inf_clock_take_jump_us (&work->boot_unix_us);
   work->info.ended_unix_us = g_get_real_time ();
   g_clear_pointer (&work->finder, inf_file_finder_free);
   g_cancellable_cancel (work->cancellable);

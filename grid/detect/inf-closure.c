@@ -101,7 +101,7 @@ inf_closure_warn (InfClosure *self, const char *text)
 static gboolean
 is_started (InfUse use)
 {
-  return use == INF_USE_PROGRAM || use == INF_USE_TASK;
+  return use == INF_USE_PROGRAM || use == INF_USE_BUILTIN;
 }
 
 static gboolean
@@ -200,7 +200,7 @@ claim_for_package (InfClosure *self, InfFile *file, InfUse use)
                         && (use != INF_USE_COMMAND || g_str_has_suffix (file->parent->name, "bin"));
 
   /* Infinity's own package would bring the daemon and all its libraries. */
-  if (use == INF_USE_TASK)
+  if (use == INF_USE_BUILTIN)
     return FALSE;
   if (file->part && !is_command)
     return file->part->kind == INF_SOFTWARE_PART_PACKAGE;
@@ -596,7 +596,7 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
       add_libraries (self, file, path, use);
     }
   gboolean has_prefix
-      = use != INF_USE_SUPPORT && use != INF_USE_TASK && has_home_prefix (self, file, path);
+      = use != INF_USE_SUPPORT && use != INF_USE_BUILTIN && has_home_prefix (self, file, path);
   if (has_prefix)
     add_home_prefix (self, file->parent->parent);
   /* Links that lead to a prefix are software, even if the program is an input. */

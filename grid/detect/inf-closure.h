@@ -9,7 +9,7 @@
 /**
  * InfUse:
  * @INF_USE_PROGRAM: the job starts it. If it is loose, it travels with the inputs
- * @INF_USE_TASK: likewise, for a built-in task, which needs nothing else of its installation
+ * @INF_USE_BUILTIN: likewise, for a built-in task, which needs nothing else of its installation
  * @INF_USE_COMMAND: a script runs or imports it
  * @INF_USE_NAMED: the user named it
  * @INF_USE_SUPPORT: other software needs it
@@ -19,7 +19,7 @@
 typedef enum
 {
   INF_USE_PROGRAM,
-  INF_USE_TASK,
+  INF_USE_BUILTIN,
   INF_USE_COMMAND,
   INF_USE_NAMED,
   INF_USE_SUPPORT,

@@ -48,7 +48,7 @@ typedef struct
   InfHashCache *cache;
   guint next;
   GError *error;
-} Batch;
+} Hashing;
 
 static guint32
 compute_checksum (const Record *record)
@@ -222,21 +222,21 @@ hash_open_file (InfFile *file, int fd, guint8 *buffer, InfCopy *progress, GError
 }
 
 static gpointer
-hash_batch (gpointer data)
+hash_remaining_files (gpointer data)
 {
-  Batch *batch = data;
+  Hashing *hashing = data;
   g_autofree guint8 *buffer = g_malloc (BUFFER_BYTES);
 
   for (GError *error = NULL;;)
     {
       InfFile *file = NULL;
 
-      g_mutex_lock (&batch->lock);
-      if (!batch->error)
-        batch->error = g_steal_pointer (&error);
-      if (!batch->error && batch->next < batch->files->len)
-        file = batch->files->pdata[batch->next++];
-      g_mutex_unlock (&batch->lock);
+      g_mutex_lock (&hashing->lock);
+      if (!hashing->error)
+        hashing->error = g_steal_pointer (&error);
+      if (!hashing->error && hashing->next < hashing->files->len)
+        file = hashing->files->pdata[hashing->next++];
+      g_mutex_unlock (&hashing->lock);
       g_clear_error (&error);
       if (!file)
         return NULL;
@@ -249,10 +249,10 @@ hash_batch (gpointer data)
           /* Most software belongs to root, and is too large to be read for every job. */
           gboolean saves_hash = inf_hash_cache_check_ctime (fd) != INF_CTIME_HAS_WRITER;
 
-          if (hash_open_file (file, fd, buffer, batch->progress, &error) && saves_hash)
+          if (hash_open_file (file, fd, buffer, hashing->progress, &error) && saves_hash)
             {
-              g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&batch->lock);
-              inf_hash_cache_add (batch->cache, &file->version, &file->id);
+              g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&hashing->lock);
+              inf_hash_cache_add (hashing->cache, &file->version, &file->id);
             }
           close (fd);
         }
@@ -262,21 +262,21 @@ hash_batch (gpointer data)
 static gboolean
 hash_in_parallel (InfHashCache *cache, GPtrArray *files, InfCopy *progress, GError **error)
 {
-  Batch batch = { .files = files, .progress = progress, .cache = cache };
+  Hashing hashing = { .files = files, .progress = progress, .cache = cache };
   guint n_threads = MIN (MIN (g_get_num_processors (), MAX_THREADS), files->len);
   GThread *threads[MAX_THREADS];
 
-  g_mutex_init (&batch.lock);
+  g_mutex_init (&hashing.lock);
   for (guint i = 1; i < n_threads; i++)
-    threads[i] = g_thread_try_new ("hash", hash_batch, &batch, NULL);
-  hash_batch (&batch);
+    threads[i] = g_thread_try_new ("hash", hash_remaining_files, &hashing, NULL);
+  hash_remaining_files (&hashing);
   for (guint i = 1; i < n_threads; i++)
     if (threads[i])
       g_thread_join (threads[i]);
-  g_mutex_clear (&batch.lock);
-  if (batch.error)
-    g_propagate_error (error, batch.error);
-  return batch.error == NULL;
+  g_mutex_clear (&hashing.lock);
+  if (hashing.error)
+    g_propagate_error (error, hashing.error);
+  return hashing.error == NULL;
 }
 
 /**

@@ -73,11 +73,11 @@ static const struct
 };
 
 /* A job script gets these from Infinity, whether or not this machine has them. */
-static const char *const batch_launchers[] = {
+static const char *const script_launchers[] = {
   "srun",          "mpirun",        "mpiexec", "mpirun.openmpi", "mpiexec.openmpi", "mpirun.mpich",
   "mpiexec.mpich", "mpiexec.hydra", NULL,
 };
-static const char *const batch_commands[]
+static const char *const script_commands[]
     = { "module", "ml", "scontrol", "sacct", "sstat", "seff", "squeue", "sinfo", NULL };
 
 /* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
@@ -728,7 +728,7 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   if (scan->sought && scan->sought->kind == INF_MISSING_COMMAND && !scan->sought_path)
     scan->sought_path = inf_scan_context_find_command (context, scan->sought->name);
   g_autofree char *name = g_path_get_basename (argv[0]);
-  if (scan->spec->is_script && g_strv_contains (batch_launchers, name))
+  if (scan->spec->is_script && g_strv_contains (script_launchers, name))
     {
       scan->depth++;
       scan_launcher (scan, context, name, argv);
@@ -743,7 +743,7 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
       scan->depth--;
       return;
     }
-  if ((scan->spec->is_script && g_strv_contains (batch_commands, argv[0]))
+  if ((scan->spec->is_script && g_strv_contains (script_commands, argv[0]))
       || scan_conda_program (scan, context, argv))
     return;
   /* A job script needs no execute permission. */

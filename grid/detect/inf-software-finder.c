@@ -559,7 +559,7 @@ add_programs (Search *search, const char *const *programs, GError **error)
   for (guint i = 0; programs[i]; i++)
     {
       inf_closure_add_path (search->closure, programs[i],
-                            i == 0 && spec->kind == INF_PROGRAM_BUILTIN ? INF_USE_TASK
+                            i == 0 && spec->kind == INF_PROGRAM_BUILTIN ? INF_USE_BUILTIN
                                                                         : INF_USE_PROGRAM);
       search->runs_other_code |= !is_self_contained (programs[i]);
     }

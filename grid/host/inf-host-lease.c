@@ -474,7 +474,7 @@ gint64
 inf_host_lease_get_since_unix_us (InfHostLease *lease)
 {
   if (lease->ended_unix_us == 0)
-    lease->since_unix_us += inf_clock_take_step_us (&lease->boot_unix_us);
+    lease->since_unix_us += inf_clock_take_jump_us (&lease->boot_unix_us);
   return lease->since_unix_us;
 }
 
@@ -958,7 +958,7 @@ settle (InfHostLease *self)
   inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)
     {
-      self->since_unix_us += inf_clock_take_step_us (&self->boot_unix_us);
+      self->since_unix_us += inf_clock_take_jump_us (&self->boot_unix_us);
       self->ended_unix_us = g_get_real_time ();
     }
   /* A failure is retried, and reported when the submitter closes the lease. */

@@ -12,7 +12,7 @@
  * @memory_bytes: memory for all ranks; 0 requests the slots' share of the host's memory
  * @max_price_ucredits: the planned rate per second, which the lease may not exceed
  * @duration_us: how long the program may run, above 0; the lease lasts %INF_LEASE_MARGIN_US longer
- * @step_us: how far in advance the submitter pays, which is the most that it can lose
+ * @advance_us: how far in advance the submitter pays, which is the most that it can lose
  * @program: (nullable): an installed program that the host must offer; %NULL if the program is
  *   staged
  * @arch: (nullable): the required architecture, such as "x86_64"
@@ -20,7 +20,7 @@
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
  * @array_id: (nullable): the id of the array, if the job is one of its batches
  * @min_duration_us: for a batch, the shortest duration that the host may grant instead
- * @turn_us: for a batch, how long it expects to keep its slots while other jobs wait
+ * @slice_us: for a batch, how long it expects to keep its slots while other jobs wait
  * @job_name: the name of the job or its array, which the host shows to all members
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
@@ -32,14 +32,14 @@ typedef struct
   guint64 memory_bytes;
   guint64 max_price_ucredits;
   gint64 duration_us;
-  gint64 step_us;
+  gint64 advance_us;
   char *program;
   char *arch;
   char *open_mpi_series;
   char *internet;
   char *array_id;
   gint64 min_duration_us;
-  gint64 turn_us;
+  gint64 slice_us;
   char *job_name;
 } InfLeaseRequest;
 

@@ -7,10 +7,10 @@
  * retrieving the outputs and making the final payment. */
 #define INF_LEASE_MARGIN_US ((gint64)30 * 60 * G_USEC_PER_SEC)
 /* How far in advance `infinity run` pays, and the range that hosts accept. Other jobs use the
- * longest step. A host records every payment, so a shorter step would keep its disk busy. */
-#define INF_LEASE_STEP_US (2 * G_TIME_SPAN_SECOND)
-#define INF_LEASE_MIN_STEP_US (100 * G_TIME_SPAN_MILLISECOND)
-#define INF_LEASE_MAX_STEP_US INF_LEASE_MAX_DURATION_US
+ * longest advance. A host records every payment, so a shorter advance would keep its disk busy. */
+#define INF_LEASE_ADVANCE_US (2 * G_TIME_SPAN_SECOND)
+#define INF_LEASE_MIN_ADVANCE_US (100 * G_TIME_SPAN_MILLISECOND)
+#define INF_LEASE_MAX_ADVANCE_US INF_LEASE_MAX_DURATION_US
 
 /* The time between SIGTERM and the forced stop, in which the program can write a checkpoint. */
 #define INF_JOB_MAX_GRACE_US (30 * G_TIME_SPAN_SECOND)

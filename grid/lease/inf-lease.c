@@ -31,8 +31,8 @@ static const InfField terms_fields[] = {
   { "slots", INF_UINT32 (InfLeaseTerms, slots), .min = 1, .max = INF_LEASE_MAX_SLOTS },
   { "memory-bytes", INF_UINT64 (InfLeaseTerms, memory_bytes) },
   { "price-ucredits", INF_UINT64 (InfLeaseTerms, price_ucredits), .max = G_MAXINT64 },
-  { "step-us", INF_INT64 (InfLeaseTerms, step_us), .min = INF_LEASE_MIN_STEP_US,
-    .max = INF_LEASE_MAX_STEP_US },
+  { "step-us", INF_INT64 (InfLeaseTerms, advance_us), .min = INF_LEASE_MIN_ADVANCE_US,
+    .max = INF_LEASE_MAX_ADVANCE_US },
   { "grace-us", INF_INT64 (InfLeaseTerms, grace_us), .min = 0, .max = MAX_GRACE_US },
   { "signed-unix-us", INF_INT64 (InfLeaseTerms, signed_unix_us), .min = 0, .max = MAX_UNIX_US },
   { "expires-unix-us", INF_INT64 (InfLeaseTerms, expires_unix_us), .min = 0, .max = MAX_UNIX_US },
@@ -152,7 +152,7 @@ find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
     return "a shorter duration";
   if (terms->expires_unix_us - terms->signed_unix_us > request->duration_us + INF_LEASE_MARGIN_US)
     return "a longer duration";
-  if (terms->step_us != request->step_us)
+  if (terms->advance_us != request->advance_us)
     return "a different payment step";
   return NULL;
 }

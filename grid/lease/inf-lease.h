@@ -14,7 +14,7 @@
  * @slots: the number of ranks
  * @memory_bytes: the memory limit for all ranks together
  * @price_ucredits: the rate per second, from inf_price_rate()
- * @step_us: how far in advance the submitter pays
+ * @advance_us: how far in advance the submitter pays
  * @grace_us: how long the job keeps running after the paid time has ended
  * @signed_unix_us: the time of signing, by the host's clock
  * @expires_unix_us: @signed_unix_us plus the maximum duration; only the difference is used
@@ -29,7 +29,7 @@ typedef struct
   guint slots;
   guint64 memory_bytes;
   guint64 price_ucredits;
-  gint64 step_us;
+  gint64 advance_us;
   gint64 grace_us;
   gint64 signed_unix_us;
   gint64 expires_unix_us;

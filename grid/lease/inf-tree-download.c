@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* A batch is the files of one stored pack, or files fetched as objects.
+/* A transfer is the files of one stored pack, or files fetched as objects.
  * Several are in progress at once, so that the source packs, the network transfers and this node
  * unpacks at the same time:
  *
@@ -19,18 +19,18 @@
 
 typedef enum
 {
-  BATCH_NEW,
-  BATCH_REQUESTED,
-  BATCH_READY,
-  BATCH_FETCHING,
-  BATCH_VERIFYING,
-  BATCH_DONE,
-} BatchState;
+  TRANSFER_NEW,
+  TRANSFER_REQUESTED,
+  TRANSFER_READY,
+  TRANSFER_FETCHING,
+  TRANSFER_VERIFYING,
+  TRANSFER_DONE,
+} TransferState;
 
 typedef struct
 {
   InfTreeDownload *download;
-  BatchState state;
+  TransferState state;
   GArray *objects; /* of InfObject; NULL for a pack */
   InfPackFiles files;
   InfPackRequest request;
@@ -38,7 +38,7 @@ typedef struct
   InfStorePins *pins; /* non-NULL while the pack takes disk space */
   guint64 content_bytes;
   guint64 fetched_bytes; /* the part of @content_bytes that has arrived */
-} Batch;
+} Transfer;
 
 struct _InfTreeDownload
 {
@@ -51,22 +51,22 @@ struct _InfTreeDownload
   gpointer data;
   InfFilesProgressFunc progress;
   gpointer progress_data;
-  GPtrArray *batches; /* those of earlier runs hold packs for the other hosts */
-  guint64 pack_bytes; /* the packs on disk or being downloaded */
+  GPtrArray *transfers; /* those of earlier runs hold packs for the other hosts */
+  guint64 pack_bytes;   /* the packs on disk or being downloaded */
 
-  /* While a step runs, only its thread uses these. */
+  /* While a finisher runs, only its thread uses these. */
   InfStorePins *pins;
-  GPtrArray *added; /* the batches of the next run */
-  Batch *unpacked;  /* the one of them that has no pack, or NULL */
+  GPtrArray *added;   /* the transfers of the next run */
+  Transfer *unpacked; /* the one of them that has no pack, or NULL */
 
   /* The current run. */
   GTask *task; /* keeps this object alive */
   gulong cancel_handler;
   GCancellable *cancellable;
-  InfTreeDownloadStep step;
+  InfTreeDownloadFinisher finisher;
   InfCopy *verifying; /* counts the content that is unpacked */
-  InfCopy *stepping;  /* NULL until the step starts */
-  guint first_batch;
+  InfCopy *finishing; /* NULL until the finisher starts */
+  guint first_transfer;
   guint n_pending; /* calls, fetches and threads */
   gint64 began_us;
   GError *error;
@@ -75,14 +75,14 @@ struct _InfTreeDownload
 G_DEFINE_FINAL_TYPE (InfTreeDownload, inf_tree_download, G_TYPE_OBJECT)
 
 static void
-batch_free (gpointer data)
+transfer_free (gpointer data)
 {
-  Batch *batch = data;
+  Transfer *transfer = data;
 
-  g_clear_pointer (&batch->objects, g_array_unref);
-  g_clear_pointer (&batch->request.indexes, g_array_unref);
-  inf_store_pins_free (batch->pins);
-  g_free (batch);
+  g_clear_pointer (&transfer->objects, g_array_unref);
+  g_clear_pointer (&transfer->request.indexes, g_array_unref);
+  inf_store_pins_free (transfer->pins);
+  g_free (transfer);
 }
 
 static void
@@ -90,7 +90,7 @@ inf_tree_download_finalize (GObject *object)
 {
   InfTreeDownload *self = INF_TREE_DOWNLOAD (object);
 
-  g_ptr_array_unref (self->batches);
+  g_ptr_array_unref (self->transfers);
   g_ptr_array_unref (self->added);
   inf_store_pins_free (self->pins);
   g_object_unref (self->cancellable);
@@ -110,8 +110,8 @@ static void
 inf_tree_download_init (InfTreeDownload *self)
 {
   self->cancellable = g_cancellable_new ();
-  self->batches = g_ptr_array_new_with_free_func (batch_free);
-  self->added = g_ptr_array_new_with_free_func (batch_free);
+  self->transfers = g_ptr_array_new_with_free_func (transfer_free);
+  self->added = g_ptr_array_new_with_free_func (transfer_free);
 }
 
 /**
@@ -142,14 +142,14 @@ inf_tree_download_watch (InfTreeDownload *self, InfFilesProgressFunc progress, g
   self->progress_data = user_data;
 }
 
-static Batch *
-add_batch (InfTreeDownload *self, BatchState state)
+static Transfer *
+add_transfer (InfTreeDownload *self, TransferState state)
 {
-  Batch *batch = g_new (Batch, 1);
+  Transfer *transfer = g_new (Transfer, 1);
 
-  *batch = (Batch){ .download = self, .state = state };
-  g_ptr_array_add (self->added, batch);
-  return batch;
+  *transfer = (Transfer){ .download = self, .state = state };
+  g_ptr_array_add (self->added, transfer);
+  return transfer;
 }
 
 /* Adds an object in the source's store. */
@@ -159,7 +159,7 @@ inf_tree_download_add (InfTreeDownload *self, const InfObject *object)
 
   if (!self->unpacked)
     {
-      self->unpacked = add_batch (self, BATCH_READY);
+      self->unpacked = add_transfer (self, TRANSFER_READY);
       self->unpacked->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
     }
   inf_store_pins_add (self->pins, &object->id);
@@ -193,13 +193,13 @@ inf_tree_download_add_packs (InfTreeDownload *self, InfPackKind kind, const InfP
 
   for (guint i = 0; i < lists->len; i++)
     {
-      Batch *batch = add_batch (self, BATCH_NEW);
+      Transfer *transfer = add_transfer (self, TRANSFER_NEW);
 
-      batch->files = *files;
-      batch->content_bytes = inf_pack_count_content (files->tree, lists->pdata[i]);
-      memcpy (batch->request.job_id, self->swarm.job_id, sizeof batch->request.job_id);
-      batch->request.indexes = g_array_ref (lists->pdata[i]);
-      batch->request.kind = kind;
+      transfer->files = *files;
+      transfer->content_bytes = inf_pack_count_content (files->tree, lists->pdata[i]);
+      memcpy (transfer->request.job_id, self->swarm.job_id, sizeof transfer->request.job_id);
+      transfer->request.indexes = g_array_ref (lists->pdata[i]);
+      transfer->request.kind = kind;
     }
 }
 
@@ -211,7 +211,7 @@ fail (InfTreeDownload *self, GError *error)
     g_error_free (error);
   else
     self->error = error;
-  inf_copy_cancel (self->stepping ?: self->verifying);
+  inf_copy_cancel (self->finishing ?: self->verifying);
   g_cancellable_cancel (self->cancellable);
 }
 
@@ -223,14 +223,14 @@ end_pending (InfTreeDownload *self, GError *error)
 {
   if (error)
     fail (self, error);
-  if (!self->error && !self->stepping)
+  if (!self->error && !self->finishing)
     advance (self);
   if (--self->n_pending > 0)
     return;
   g_autoptr (GTask) task = g_steal_pointer (&self->task);
   g_clear_signal_handler (&self->cancel_handler, g_task_get_cancellable (task));
   g_clear_pointer (&self->verifying, inf_copy_unref);
-  g_clear_pointer (&self->stepping, inf_copy_unref);
+  g_clear_pointer (&self->finishing, inf_copy_unref);
   if (self->error)
     g_task_return_error (task, g_steal_pointer (&self->error));
   else
@@ -240,7 +240,7 @@ end_pending (InfTreeDownload *self, GError *error)
 typedef struct
 {
   InfTreeDownload *download;
-  Batch *batch; /* NULL for the step */
+  Transfer *transfer; /* NULL for the finisher */
   GError *error;
 } Work;
 
@@ -249,12 +249,12 @@ work_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 {
   Work *work = task_data;
   InfTreeDownload *self = work->download;
-  const Batch *batch = work->batch;
+  const Transfer *transfer = work->transfer;
 
-  g_task_return_boolean (task,
-                         batch ? inf_pack_extract (&batch->files, batch->request.indexes,
-                                                   &batch->reply.id, self->verifying, &work->error)
-                               : self->step (self->data, self->stepping, &work->error));
+  g_task_return_boolean (
+      task, transfer ? inf_pack_extract (&transfer->files, transfer->request.indexes,
+                                         &transfer->reply.id, self->verifying, &work->error)
+                     : self->finisher (self->data, self->finishing, &work->error));
 }
 
 static void
@@ -262,26 +262,26 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree Work *work = user_data;
 
-  if (work->batch)
-    work->batch->state = BATCH_DONE;
+  if (work->transfer)
+    work->transfer->state = TRANSFER_DONE;
   end_pending (work->download, work->error);
 }
 
 /* The task holds no reference, so that the download is never finalized in a worker thread. */
 static void
-start_thread (InfTreeDownload *self, Batch *batch)
+start_thread (InfTreeDownload *self, Transfer *transfer)
 {
   Work *work = g_new (Work, 1);
   g_autoptr (GTask) task = g_task_new (NULL, NULL, on_worked, work);
 
-  *work = (Work){ self, batch };
-  if (batch)
+  *work = (Work){ self, transfer };
+  if (transfer)
     {
-      batch->state = BATCH_VERIFYING;
-      batch->fetched_bytes = batch->content_bytes;
+      transfer->state = TRANSFER_VERIFYING;
+      transfer->fetched_bytes = transfer->content_bytes;
     }
   else
-    self->stepping = inf_copy_new ();
+    self->finishing = inf_copy_new ();
   self->n_pending++;
   g_task_set_task_data (task, work, NULL);
   g_task_run_in_thread (task, work_in_thread);
@@ -290,18 +290,18 @@ start_thread (InfTreeDownload *self, Batch *batch)
 static void
 on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Batch *batch = user_data;
-  InfTreeDownload *self = batch->download;
+  Transfer *transfer = user_data;
+  InfTreeDownload *self = transfer->download;
   const GPtrArray *hosts = self->swarm.other_hosts;
   GError *error = NULL;
 
-  batch->state = BATCH_DONE;
-  if (inf_files_fetch_finish (INF_FILES (source), result, &error) && !batch->objects)
+  transfer->state = TRANSFER_DONE;
+  if (inf_files_fetch_finish (INF_FILES (source), result, &error) && !transfer->objects)
     {
       /* Share the pack only now. Otherwise the source could name any object in this store. */
       for (guint i = 0; i < hosts->len; i++)
-        inf_store_pins_grant (batch->pins, hosts->pdata[i]);
-      start_thread (self, batch);
+        inf_store_pins_grant (transfer->pins, hosts->pdata[i]);
+      start_thread (self, transfer);
     }
   end_pending (self, error);
 }
@@ -309,38 +309,39 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 on_progress (const InfFetchProgress *progress, gpointer user_data)
 {
-  Batch *batch = user_data;
+  Transfer *transfer = user_data;
 
-  if (batch->objects)
-    batch->content_bytes = progress->size_bytes;
+  if (transfer->objects)
+    transfer->content_bytes = progress->size_bytes;
   if (progress->size_bytes > 0)
-    batch->fetched_bytes = (guint64)((double)batch->content_bytes / (double)progress->size_bytes
-                                     * (double)progress->got_bytes);
-  if (batch->objects && batch->download->progress)
-    batch->download->progress (progress, batch->download->progress_data);
+    transfer->fetched_bytes
+        = (guint64)((double)transfer->content_bytes / (double)progress->size_bytes
+                    * (double)progress->got_bytes);
+  if (transfer->objects && transfer->download->progress)
+    transfer->download->progress (progress, transfer->download->progress_data);
 }
 
 static void
-fetch_batch (InfTreeDownload *self, Batch *batch)
+fetch_transfer (InfTreeDownload *self, Transfer *transfer)
 {
   const GPtrArray *hosts = self->swarm.other_hosts;
-  const GArray *objects = batch->objects;
+  const GArray *objects = transfer->objects;
 
-  batch->state = BATCH_FETCHING;
+  transfer->state = TRANSFER_FETCHING;
   if (!objects)
     {
-      batch->pins = inf_store_pins_new (self->store);
-      inf_store_pins_add (batch->pins, &batch->reply.id);
-      self->pack_bytes += batch->reply.size_bytes;
+      transfer->pins = inf_store_pins_new (self->store);
+      inf_store_pins_add (transfer->pins, &transfer->reply.id);
+      self->pack_bytes += transfer->reply.size_bytes;
     }
   self->n_pending++;
   guint fetch = inf_files_fetch_async (
-      self->files, &self->source, objects ? (const InfObject *)objects->data : &batch->reply,
-      objects ? objects->len : 1, self->cancellable, on_progress, batch, on_fetched, batch);
+      self->files, &self->source, objects ? (const InfObject *)objects->data : &transfer->reply,
+      objects ? objects->len : 1, self->cancellable, on_progress, transfer, on_fetched, transfer);
   /* The swarm only connects hosts that download at the same time. Hosts that are ahead have the
    * whole pack, and the others refuse at once. */
-  for (guint i = 0;
-       inf_object_is_chunked (batch->reply.size_bytes) && i < MIN (hosts->len, MAX_OTHER_SOURCES);
+  for (guint i = 0; inf_object_is_chunked (transfer->reply.size_bytes)
+                    && i < MIN (hosts->len, MAX_OTHER_SOURCES);
        i++)
     inf_files_add_source (self->files, fetch, hosts->pdata[i]);
 }
@@ -348,82 +349,83 @@ fetch_batch (InfTreeDownload *self, Batch *batch)
 static void
 on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Batch *batch = user_data;
-  const GArray *indexes = batch->request.indexes;
+  Transfer *transfer = user_data;
+  const GArray *indexes = transfer->request.indexes;
   GError *error = NULL;
   InfObject *reply = NULL;
 
   if (inf_rpc_call_finish (result, &reply, &error))
-    batch->reply = *reply;
+    transfer->reply = *reply;
   inf_record_unref (reply);
-  batch->state = BATCH_READY;
-  if (batch->reply.size_bytes > inf_pack_get_max_size (batch->content_bytes))
+  transfer->state = TRANSFER_READY;
+  if (transfer->reply.size_bytes > inf_pack_get_max_size (transfer->content_bytes))
     inf_error_set (&error, INF_ERROR_INVALID,
                    "the job's files are larger than the submitter declared");
-  else if (batch->request.kind == INF_PACK_INPUTS && batch->reply.size_bytes == 0)
+  else if (transfer->request.kind == INF_PACK_INPUTS && transfer->reply.size_bytes == 0)
     {
-      batch->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
+      transfer->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
       for (guint i = 0; i < indexes->len; i++)
-        g_array_append_val (batch->objects,
-                            inf_pack_get_entry (batch->files.tree, indexes, i)->object);
+        g_array_append_val (transfer->objects,
+                            inf_pack_get_entry (transfer->files.tree, indexes, i)->object);
     }
-  end_pending (batch->download, error);
+  end_pending (transfer->download, error);
 }
 
 /* Removes extracted packs, oldest first. Returns whether all packs now fit into @max_bytes. */
 static gboolean
 drop_packs (InfTreeDownload *self, guint64 max_bytes)
 {
-  for (guint i = 0; i < self->batches->len && self->pack_bytes > max_bytes; i++)
+  for (guint i = 0; i < self->transfers->len && self->pack_bytes > max_bytes; i++)
     {
-      Batch *batch = self->batches->pdata[i];
+      Transfer *transfer = self->transfers->pdata[i];
 
-      if (batch->state != BATCH_DONE || !batch->pins)
+      if (transfer->state != TRANSFER_DONE || !transfer->pins)
         continue;
-      g_clear_pointer (&batch->pins, inf_store_pins_free);
-      self->pack_bytes -= batch->reply.size_bytes;
+      g_clear_pointer (&transfer->pins, inf_store_pins_free);
+      self->pack_bytes -= transfer->reply.size_bytes;
     }
   return self->pack_bytes <= max_bytes;
 }
 
 /* One pack always fits, because its space is reserved. */
 static gboolean
-make_space (InfTreeDownload *self, const Batch *batch)
+make_space (InfTreeDownload *self, const Transfer *transfer)
 {
-  guint64 space_bytes = batch->objects ? G_MAXUINT64 : self->swarm.get_space_bytes (self->data);
+  guint64 space_bytes = transfer->objects ? G_MAXUINT64 : self->swarm.get_space_bytes (self->data);
 
-  return drop_packs (self, space_bytes - MIN (batch->reply.size_bytes, space_bytes));
+  return drop_packs (self, space_bytes - MIN (transfer->reply.size_bytes, space_bytes));
 }
 
-/* Starts whatever the batches can do next. Packs are downloaded in order, so that the job's hosts
+/* Starts whatever the transfers can do next. Packs are downloaded in order, so that the job's hosts
  * download the same ones at the same time. */
 static void
 advance (InfTreeDownload *self)
 {
-  guint first = self->first_batch, n_fetching = 0;
+  guint first = self->first_transfer, n_fetching = 0;
   gboolean may_fetch = TRUE;
 
   drop_packs (self, self->swarm.other_hosts->len > 0 ? MAX_KEPT_BYTES : 0);
-  while (first < self->batches->len && ((Batch *)self->batches->pdata[first])->state == BATCH_DONE)
+  while (first < self->transfers->len
+         && ((Transfer *)self->transfers->pdata[first])->state == TRANSFER_DONE)
     first++;
-  if (first == self->batches->len && self->step)
+  if (first == self->transfers->len && self->finisher)
     start_thread (self, NULL);
-  for (guint i = first; i < MIN (self->batches->len, first + INF_PACK_REQUEST_WINDOW); i++)
+  for (guint i = first; i < MIN (self->transfers->len, first + INF_PACK_REQUEST_WINDOW); i++)
     {
-      Batch *batch = self->batches->pdata[i];
+      Transfer *transfer = self->transfers->pdata[i];
 
-      if (batch->state == BATCH_NEW)
+      if (transfer->state == TRANSFER_NEW)
         {
-          batch->state = BATCH_REQUESTED;
+          transfer->state = TRANSFER_REQUESTED;
           self->n_pending++;
           inf_rpc_call_async (self->swarm.links, &self->source, &inf_method_job_pack,
-                              &batch->request, self->cancellable, on_replied, batch);
+                              &transfer->request, self->cancellable, on_replied, transfer);
         }
-      if (batch->state == BATCH_READY && may_fetch && n_fetching < MAX_FETCHING
-          && make_space (self, batch))
-        fetch_batch (self, batch);
-      may_fetch = may_fetch && batch->state >= BATCH_FETCHING;
-      n_fetching += batch->state == BATCH_FETCHING;
+      if (transfer->state == TRANSFER_READY && may_fetch && n_fetching < MAX_FETCHING
+          && make_space (self, transfer))
+        fetch_transfer (self, transfer);
+      may_fetch = may_fetch && transfer->state >= TRANSFER_FETCHING;
+      n_fetching += transfer->state == TRANSFER_FETCHING;
     }
 }
 
@@ -438,22 +440,22 @@ on_cancelled (GCancellable *cancellable, InfTreeDownload *self)
 /**
  * inf_tree_download_run_async:
  * @self: a download that is not running and has not failed
- * @step: (nullable): runs in a thread once all files are verified and stored
+ * @finisher: (nullable): runs in a thread once all files are verified and stored
  * @cancellable: (nullable): only the main thread may cancel it
  */
 void
-inf_tree_download_run_async (InfTreeDownload *self, InfTreeDownloadStep step,
+inf_tree_download_run_async (InfTreeDownload *self, InfTreeDownloadFinisher finisher,
                              GCancellable *cancellable, GAsyncReadyCallback callback,
                              gpointer user_data)
 {
   self->task = g_task_new (self, cancellable, callback, user_data);
   g_task_set_check_cancellable (self->task, FALSE);
-  self->step = step;
+  self->finisher = finisher;
   self->verifying = inf_copy_new ();
   self->began_us = g_get_monotonic_time ();
-  self->first_batch = self->batches->len;
+  self->first_transfer = self->transfers->len;
   self->unpacked = NULL;
-  g_ptr_array_extend_and_steal (self->batches, g_ptr_array_ref (self->added));
+  g_ptr_array_extend_and_steal (self->transfers, g_ptr_array_ref (self->added));
   self->n_pending++;
   if (g_cancellable_is_cancelled (cancellable))
     on_cancelled (cancellable, self);
@@ -464,7 +466,7 @@ inf_tree_download_run_async (InfTreeDownload *self, InfTreeDownloadStep step,
 }
 
 /* @error: #INF_ERROR_INVALID or #INF_ERROR_CORRUPT for wrong data from the source; an error of
- *   inf_files_fetch_finish() or of the step */
+ *   inf_files_fetch_finish() or of the finisher */
 gboolean
 inf_tree_download_run_finish (GAsyncResult *result, GError **error)
 {
@@ -483,10 +485,10 @@ inf_tree_download_steal_pins (InfTreeDownload *self)
 
 /**
  * inf_tree_download_get_progress:
- * @ret_progress: (out): that of the step, or else of the run's uncompressed content. For packs,
+ * @ret_progress: (out): that of the finisher, or else of the run's uncompressed content. For packs,
  *   downloading and extracting count half each. All zero between runs
  *
- * Returns: whether the step is running
+ * Returns: whether the finisher is running
  */
 gboolean
 inf_tree_download_get_progress (InfTreeDownload *self, InfFetchProgress *ret_progress)
@@ -494,17 +496,17 @@ inf_tree_download_get_progress (InfTreeDownload *self, InfFetchProgress *ret_pro
   *ret_progress = (InfFetchProgress){ 0 };
   if (!self->task)
     return FALSE;
-  inf_copy_get_progress (self->stepping ?: self->verifying, &ret_progress->got_bytes,
+  inf_copy_get_progress (self->finishing ?: self->verifying, &ret_progress->got_bytes,
                          &ret_progress->size_bytes);
-  if (self->stepping)
+  if (self->finishing)
     return TRUE;
   ret_progress->got_bytes /= 2;
-  for (guint i = self->first_batch; i < self->batches->len; i++)
+  for (guint i = self->first_transfer; i < self->transfers->len; i++)
     {
-      const Batch *batch = self->batches->pdata[i];
+      const Transfer *transfer = self->transfers->pdata[i];
 
-      ret_progress->got_bytes += batch->fetched_bytes / (batch->objects ? 1 : 2);
-      ret_progress->size_bytes += batch->content_bytes;
+      ret_progress->got_bytes += transfer->fetched_bytes / (transfer->objects ? 1 : 2);
+      ret_progress->size_bytes += transfer->content_bytes;
     }
   guint64 elapsed_ms = (guint64)(g_get_monotonic_time () - self->began_us) / 1000 + 1;
   ret_progress->rate = ret_progress->got_bytes * 1000 / elapsed_ms;

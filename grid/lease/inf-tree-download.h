@@ -11,15 +11,15 @@ G_DECLARE_FINAL_TYPE (InfTreeDownload, inf_tree_download, INF, TREE_DOWNLOAD, GO
  * InfTreeDownload:
  *
  * Downloads a job's software, inputs, checkpoint or outputs from one peer into the store. Each run
- * downloads the files that were added, and then performs a step in a thread. Typically, the first
- * run downloads a tree's list, and its step adds the listed files for the second run.
+ * downloads the files that were added, and then performs a finisher in a thread. Typically, the
+ * first run downloads a tree's list, and its finisher adds the listed files for the second run.
  *
- * Files can be added between runs or by a step. They stay pinned, once for each time they were
+ * Files can be added between runs or by a finisher. They stay pinned, once for each time they were
  * added.
  */
 
-/* @copy: receives the step's progress, and is cancelled with the run */
-typedef gboolean (*InfTreeDownloadStep) (gpointer data, InfCopy *copy, GError **error);
+/* @copy: receives the finisher's progress, and is cancelled with the run */
+typedef gboolean (*InfTreeDownloadFinisher) (gpointer data, InfCopy *copy, GError **error);
 
 /**
  * InfPackSwarm:
@@ -44,7 +44,7 @@ void inf_tree_download_add_tree (InfTreeDownload *self, const InfTree *tree);
 void inf_tree_download_add_packs (InfTreeDownload *self, InfPackKind kind,
                                   const InfPackFiles *files, const GArray *indexes);
 
-void inf_tree_download_run_async (InfTreeDownload *self, InfTreeDownloadStep step,
+void inf_tree_download_run_async (InfTreeDownload *self, InfTreeDownloadFinisher finisher,
                                   GCancellable *cancellable, GAsyncReadyCallback callback,
                                   gpointer user_data);
 gboolean inf_tree_download_run_finish (GAsyncResult *result, GError **error);

@@ -48,36 +48,39 @@ check_statement (const InfRecordType *type, GBytes *bytes, const InfLease *lease
   return FALSE;
 }
 
-/* Returns: the monotonic time at which half a step remains, or %G_MAXINT64 if no voucher is due.
- * Only one is in flight at a time, so a lost host is overpaid by at most one step */
+/* Returns: the monotonic time at which half an advance remains, or %G_MAXINT64 if no voucher is
+ * due. Only one is in flight at a time, so a lost host is overpaid by at most one advance */
 gint64
 inf_voucher_schedule_get_due_us (const InfVoucherSchedule *schedule)
 {
   if (schedule->is_unacknowledged || schedule->covers_ms >= schedule->funded_ms)
     return G_MAXINT64;
-  return schedule->start_us + MAX ((gint64)schedule->covers_ms * 1000 - schedule->step_us / 2, 0);
+  return schedule->start_us
+         + MAX ((gint64)schedule->covers_ms * 1000 - schedule->advance_us / 2, 0);
 }
 
 /**
  * inf_voucher_schedule_renew:
  *
- * A voucher covers the running time so far, rounded down to half a step, plus one step. All hosts
- * of a job are therefore paid at the same moments, and their vouchers are written to disk together.
+ * A voucher covers the running time so far, rounded down to half an advance, plus one advance. All
+ * hosts of a job are therefore paid at the same moments, and their vouchers are written to disk
+ * together.
  *
  * Returns: whether a voucher was due, so that `covers_ms` has grown
  */
 gboolean
 inf_voucher_schedule_renew (InfVoucherSchedule *schedule, gint64 now_us)
 {
-  gint64 half_step_us = schedule->step_us / 2;
+  gint64 half_advance_us = schedule->advance_us / 2;
 
   if (now_us < inf_voucher_schedule_get_due_us (schedule))
     return FALSE;
   /* Time that was not paid for is an outage, which the host does not count either. */
   if (schedule->covers_ms > 0)
     schedule->start_us = MAX (schedule->start_us, now_us - (gint64)schedule->covers_ms * 1000);
-  gint64 ran_us = (now_us - schedule->start_us) / half_step_us * half_step_us;
-  schedule->covers_ms = MIN (inf_price_served_ms (ran_us + schedule->step_us), schedule->funded_ms);
+  gint64 ran_us = (now_us - schedule->start_us) / half_advance_us * half_advance_us;
+  schedule->covers_ms
+      = MIN (inf_price_served_ms (ran_us + schedule->advance_us), schedule->funded_ms);
   schedule->is_unacknowledged = TRUE;
   return TRUE;
 }

@@ -36,7 +36,7 @@ typedef struct
 
 /**
  * InfVoucherSchedule:
- * @step_us: how far in advance to pay
+ * @advance_us: how far in advance to pay
  * @funded_ms: the most running time to pay for; may be raised
  * @start_us: the monotonic time of the launch, plus the length of all outages
  * @covers_ms: the running time that the latest voucher covers
@@ -46,7 +46,7 @@ typedef struct
  */
 typedef struct
 {
-  gint64 step_us;
+  gint64 advance_us;
   guint64 funded_ms;
   gint64 start_us;
   guint64 covers_ms;

@@ -38,7 +38,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The same names as the launchers in libinfinity/spec/inf-batch-script.c, which needs GLib.
+/* The same names as the launchers in libinfinity/spec/inf-job-script.c, which needs GLib.
  * A workflow's tasks may call sbatch, so it comes first. */
 static const char *const launchers[]
     = { "sbatch", "mpirun", "mpiexec", "srun", "salloc", "ibrun", "aprun", NULL };
@@ -145,14 +145,14 @@ start_job (void)
   const char *host_file = strings[0], *working_dir = strings[1];
   for (strings += 2; *strings && **strings; strings++)
     putenv (*strings);
-  inf_step_batch_map_state (STDIN_FILENO);
+  inf_task_runner_map_state (STDIN_FILENO);
   if (!freopen ("/dev/null", "r", stdin) || !create_files (host_file))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
   if (chdir (working_dir) != 0 || setenv ("PWD", working_dir, 1) != 0)
     return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
   if (!strings[0] || !strings[1])
     return inf_step_server_run (INF_STEP_PORT);
-  char **command = inf_step_batch_find_command (++strings);
+  char **command = inf_task_runner_find_command (++strings);
   if (!command[0] || !command[1] || !command[2])
     return inf_step_fail ("did not receive the job's command");
   bool is_script = strcmp (command[2], "--script") == 0;
@@ -165,7 +165,7 @@ start_job (void)
       _exit (inf_step_server_run (INF_STEP_PORT));
     }
   if (command != strings)
-    return inf_step_batch_run (strings, server);
+    return inf_task_runner_run (strings, server);
   inf_step_access_start (command, is_script);
   if (strcmp (command[0], INF_TEE_PATH) != 0)
     return inf_step_mpirun_job (command[0], command + 2);
@@ -182,7 +182,7 @@ run_command (const char *name, int argc, char **argv)
   if (strncmp (name, "mpi", strlen ("mpi")) == 0 || strcmp (name, "prterun") == 0)
     return inf_step_mpirun (argv + 1);
   if (strcmp (name, "srun") == 0)
-    return inf_step_srun (argc, argv);
+    return inf_srun_main (argc, argv);
   if (strcmp (name, "scontrol") == 0)
     return inf_step_scontrol (argv + 1);
   if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
@@ -193,7 +193,7 @@ run_command (const char *name, int argc, char **argv)
     {
       if (argc == 2 && inf_step_is_listed ("-V,--version", argv[1], strlen (argv[1])))
         return puts ("slurm 24.05.0") == EOF;
-      return strcmp (name, "sbatch") == 0 ? inf_step_sbatch (argv) : inf_step_call_queue (argv);
+      return strcmp (name, "sbatch") == 0 ? inf_sbatch_main (argv) : inf_step_call_queue (argv);
     }
   if (strcmp (name, "sbatch") == 0)
     return inf_step_fail ("a job cannot submit other jobs; submit it with --workflow to run them "
@@ -218,11 +218,11 @@ main (int argc, char **argv)
   if (argc == 1)
     return start_job ();
   if (argc > 4 && strcmp (argv[1], "--script") == 0)
-    return inf_step_script_run (argv[2], argv[3], argv + 4);
+    return inf_script_runner_run (argv[2], argv[3], argv + 4);
   if (argc > 2 && strcmp (argv[1], "--task") == 0)
-    return inf_step_task_run (argv + 2);
+    return inf_srun_rank_run (argv + 2);
   if (argc == 2 && strcmp (argv[1], "--agent") == 0)
-    return inf_step_agent_run ();
+    return inf_task_agent_run ();
   if (argc == 3 && strcmp (argv[1], "--signal") == 0)
     {
       inf_step_signal_programs (atoi (argv[2]), 0, 0);

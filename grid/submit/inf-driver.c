@@ -97,12 +97,12 @@ inf_job_driver_save (InfJobDriver *self, GError **error)
 InfJob *
 inf_job_driver_sync_clock (InfJobDriver *self)
 {
-  gint64 step_us = inf_clock_take_step_us (&self->boot_unix_us);
+  gint64 jump_us = inf_clock_take_jump_us (&self->boot_unix_us);
 
   if (self->drives_job)
-    inf_job_shift_times (self->job, step_us);
+    inf_job_shift_times (self->job, jump_us);
   else
-    inf_job_steps_shift (self->run->steps, step_us);
+    inf_state_times_shift (self->run->state_times, jump_us);
   return self->job;
 }
 
@@ -112,14 +112,16 @@ inf_job_driver_get_time_in_state_us (InfJobDriver *self)
 {
   inf_job_driver_sync_clock (self);
   return self->boot_unix_us + inf_clock_get_boottime_us ()
-         - (self->drives_job ? self->job->steps : self->run->steps)[get_state (self)].began_unix_us;
+         - (self->drives_job ? self->job->state_times : self->run->state_times)[get_state (self)]
+               .began_unix_us;
 }
 
-/* Returns whether the job is still in @state of @round, so that work for that state is wanted. */
+/* Returns whether the job is still in @state of @run_number, so that work for that state is wanted.
+ */
 gboolean
-inf_job_driver_is_at (InfJobDriver *self, guint round, InfJobState state)
+inf_job_driver_is_at (InfJobDriver *self, guint run_number, InfJobState state)
 {
-  return !self->is_suspended && self->run->round == round && get_state (self) == state;
+  return !self->is_suspended && self->run->number == run_number && get_state (self) == state;
 }
 
 /**
@@ -219,7 +221,7 @@ take_action (InfJobDriver *self, const InfJobAction *action)
   /* Closing the leases aborts the downloads that are still running, and withdraws the requests
    * that have no reply yet. */
   if (action->type == INF_JOB_ACTION_SETTLE || action->type == INF_JOB_ACTION_FINISHED
-      || (action->type == INF_JOB_ACTION_RELEASE && action->round == self->run->round))
+      || (action->type == INF_JOB_ACTION_RELEASE && action->run_number == self->run->number))
     g_cancellable_cancel (self->cancellable);
   g_signal_emit_by_name (self, "action", action);
   if (action->type == INF_JOB_ACTION_PLAN)
@@ -409,17 +411,17 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
 
 /**
  * inf_job_driver_reply:
- * @round: the round of the action
+ * @run_number: the run of the action
  * @host: (nullable): the host concerned
  * @error: (nullable): why the action failed
  *
  * Passes the result of an action to the state machine.
  */
 void
-inf_job_driver_reply (InfJobDriver *self, InfJobEventType type, guint round, const InfPeerId *host,
-                      const GError *error)
+inf_job_driver_reply (InfJobDriver *self, InfJobEventType type, guint run_number,
+                      const InfPeerId *host, const GError *error)
 {
-  InfJobEvent event = { .type = type, .round = round, .host = host };
+  InfJobEvent event = { .type = type, .run_number = run_number, .host = host };
 
   if (error && inf_job_event_is_failure (&event))
     {
@@ -433,7 +435,7 @@ typedef struct
 {
   InfJobDriver *driver;
   InfJobEventType type;
-  guint round;
+  guint run_number;
   InfPeerId *host;
   GError *error;
 } Reply;
@@ -443,7 +445,7 @@ deliver_reply (gpointer user_data)
 {
   g_autofree Reply *reply = user_data;
 
-  inf_job_driver_reply (reply->driver, reply->type, reply->round, reply->host, reply->error);
+  inf_job_driver_reply (reply->driver, reply->type, reply->run_number, reply->host, reply->error);
   g_object_unref (reply->driver);
   g_free (reply->host);
   g_clear_error (&reply->error);
@@ -458,13 +460,13 @@ deliver_reply (gpointer user_data)
  * loop, so that the state machine is not re-entered while its actions are being performed.
  */
 void
-inf_job_driver_reply_later (InfJobDriver *self, InfJobEventType type, guint round,
+inf_job_driver_reply_later (InfJobDriver *self, InfJobEventType type, guint run_number,
                             const InfPeerId *host, GError *error)
 {
   Reply *reply = g_new (Reply, 1);
 
-  *reply
-      = (Reply){ g_object_ref (self), type, round, host ? inf_peer_id_copy (host) : NULL, error };
+  *reply = (Reply){ g_object_ref (self), type, run_number, host ? inf_peer_id_copy (host) : NULL,
+                    error };
   g_idle_add_full (G_PRIORITY_DEFAULT, deliver_reply, reply, NULL);
 }
 

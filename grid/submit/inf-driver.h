@@ -67,15 +67,15 @@ InfJobDriver *inf_job_driver_new (InfJobContext *context, InfJobStore *job_store
 gboolean inf_job_driver_save (InfJobDriver *self, GError **error);
 InfJob *inf_job_driver_sync_clock (InfJobDriver *self);
 gint64 inf_job_driver_get_time_in_state_us (InfJobDriver *self);
-gboolean inf_job_driver_is_at (InfJobDriver *self, guint round, InfJobState state);
+gboolean inf_job_driver_is_at (InfJobDriver *self, guint run_number, InfJobState state);
 gboolean inf_job_driver_is_waiting (InfJobDriver *self);
 gboolean inf_job_driver_wants_hosts (InfJobDriver *self);
 gboolean inf_job_driver_tolerates_outage (InfJobDriver *self);
 
 void inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event);
-void inf_job_driver_reply (InfJobDriver *self, InfJobEventType type, guint round,
+void inf_job_driver_reply (InfJobDriver *self, InfJobEventType type, guint run_number,
                            const InfPeerId *host, const GError *error);
-void inf_job_driver_reply_later (InfJobDriver *self, InfJobEventType type, guint round,
+void inf_job_driver_reply_later (InfJobDriver *self, InfJobEventType type, guint run_number,
                                  const InfPeerId *host, GError *error);
 void inf_job_driver_watch_disk (InfJobDriver *self);
 void inf_job_driver_notify (InfJobDriver *self, InfJobChange kind);

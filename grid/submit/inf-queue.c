@@ -20,7 +20,7 @@
 #include "grid/submit/stage/inf-script-logs.h"
 #include "grid/submit/stage/inf-snapshot.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-script.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -496,7 +496,7 @@ read_project (Submission *submission, GError **error)
   InfJobSpec *spec = submission->spec;
   const char *const *added = submission->job ? (const char *const *)submission->job->added : NULL;
 
-  if (!inf_batch_script_check_job (spec, NULL, error))
+  if (!inf_job_script_check_job (spec, NULL, error))
     return NULL;
   g_autoptr (InfFileChoice) choice
       = inf_file_choice_make (spec, context, added, submission->copy, error);

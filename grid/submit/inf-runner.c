@@ -51,12 +51,12 @@ report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wro
 {
   inf_job_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
-                                         .round = self->driver->run->round,
+                                         .run_number = self->driver->run->number,
                                          .not_added.advice = advice,
                                          .not_added.is_result_wrong = is_result_wrong });
 }
 
-/* Makes the next round use the repaired software. */
+/* Makes the next run use the repaired software. */
 static gboolean
 retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 {
@@ -86,7 +86,7 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
   inf_job_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_ADDED,
-                                         .round = self->driver->run->round,
+                                         .run_number = self->driver->run->number,
                                          .added.description = repair->description,
                                          .added.items = (const char *const *)repair->added });
   return TRUE;
@@ -107,7 +107,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_error_matches (error, INF_ERROR, INF_ERROR_BUSY))
     {
       inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
-                                                           .round = self->driver->run->round,
+                                                           .run_number = self->driver->run->number,
                                                            .transfer.text = error->message,
                                                            .transfer.is_blocked = TRUE });
       g_timeout_add_once (SEARCH_RETRY_MS, search_software, g_object_ref (self));
@@ -165,7 +165,7 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!g_task_propagate_boolean (G_TASK (result), &error))
     g_message ("%s", error->message);
   inf_job_driver_reply (self->driver, error ? INF_JOB_EVENT_SAVE_FAILED : INF_JOB_EVENT_SAVED,
-                        self->driver->run->round, NULL, error);
+                        self->driver->run->number, NULL, error);
 }
 
 /* Actions wait while the job store cannot be written. By the time they are performed, the job may
@@ -183,21 +183,22 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
     case INF_JOB_ACTION_STAGE:
       if (driver->run->attempt > 1)
         inf_result_writer_prune_outputs (self->driver->result_writer, driver->run);
-      self->staging = inf_input_staging_start (self->hosts, action->round, self->leaser->software);
+      self->staging
+          = inf_input_staging_start (self->hosts, action->run_number, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:
-      if (!inf_job_driver_is_at (driver, action->round, INF_JOB_CHECKING))
+      if (!inf_job_driver_is_at (driver, action->run_number, INF_JOB_CHECKING))
         break;
       inf_job_program_prepare (self->program, self->leaser->software, self->leaser->needs_mpi);
       inf_input_staging_check (self->staging, action);
       break;
     case INF_JOB_ACTION_LAUNCH:
       self->n_upgrades = 0;
-      if (inf_job_driver_is_at (driver, action->round, INF_JOB_LAUNCHING))
+      if (inf_job_driver_is_at (driver, action->run_number, INF_JOB_LAUNCHING))
         inf_job_program_launch (self->program);
       break;
     case INF_JOB_ACTION_ATTACH:
-      if (inf_job_driver_is_at (driver, action->round, INF_JOB_RUNNING))
+      if (inf_job_driver_is_at (driver, action->run_number, INF_JOB_RUNNING))
         inf_job_program_attach (self->program);
       break;
     case INF_JOB_ACTION_TERMINATE:
@@ -208,7 +209,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       break;
     case INF_JOB_ACTION_COLLECT:
       for (guint i = 0; i < action->hosts->len; i++)
-        inf_job_collector_start (self->hosts, self->checkpoints, action->round,
+        inf_job_collector_start (self->hosts, self->checkpoints, action->run_number,
                                  action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:

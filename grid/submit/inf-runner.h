@@ -12,7 +12,7 @@ G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
 
 /**
  * InfJobRunner:
- * @staging: (nullable): exists from the staging of a round to its end
+ * @staging: (nullable): exists from the staging of a run to its end
  *
  * Owns the parts that run one job, and passes each action of the state machine to the part that
  * performs it. The parts report their results to @driver. The fields are read-only.

@@ -1,134 +1,134 @@
-#include "libinfinity/spec/inf-task.h"
+#include "libinfinity/spec/inf-builtin.h"
 
 #include <string.h>
 
 #define MAX_CHOICES 64
 
-const char *const inf_task_parameter_type_names[]
+const char *const inf_builtin_parameter_type_names[]
     = { "file", "integer", "size", "text", "choice", "boolean", NULL };
 
 static const InfField choice_fields[] = {
-  { "value", INF_STRING (InfTaskChoice, value) },
-  { "title", INF_STRING (InfTaskChoice, title), .key = "Name" },
+  { "value", INF_STRING (InfBuiltinChoice, value) },
+  { "title", INF_STRING (InfBuiltinChoice, title), .key = "Name" },
 };
 
-const InfRecordType inf_task_choice_type
-    = { "task choice", INF_FIELDS (InfTaskChoice, choice_fields) };
+const InfRecordType inf_builtin_choice_type
+    = { "task choice", INF_FIELDS (InfBuiltinChoice, choice_fields) };
 
 static const InfField parameter_fields[] = {
-  { "name", INF_STRING (InfTaskParameter, name), .help = "unique within the task" },
-  { "title", INF_STRING (InfTaskParameter, title), .key = "Name", .help = "the label" },
-  { "description", INF_STRING (InfTaskParameter, description), .key = "Comment",
+  { "name", INF_STRING (InfBuiltinParameter, name), .help = "unique within the task" },
+  { "title", INF_STRING (InfBuiltinParameter, title), .key = "Name", .help = "the label" },
+  { "description", INF_STRING (InfBuiltinParameter, description), .key = "Comment",
     .help = "help text, or \"\"" },
-  { "type", INF_ENUM (InfTaskParameter, type, inf_task_parameter_type_names),
-    .initial = INF_TASK_TEXT, .key = "Type" },
-  { "required", INF_BOOLEAN (InfTaskParameter, is_required), .key = "Required",
+  { "type", INF_ENUM (InfBuiltinParameter, type, inf_builtin_parameter_type_names),
+    .initial = INF_BUILTIN_TEXT, .key = "Type" },
+  { "required", INF_BOOLEAN (InfBuiltinParameter, is_required), .key = "Required",
     .help = "whether it must be given" },
-  { "default", INF_STRING (InfTaskParameter, initial), .key = "Default",
+  { "default", INF_STRING (InfBuiltinParameter, initial), .key = "Default",
     .help = "the default as a user would type it, or \"\"" },
-  { "minimum", INF_INT64 (InfTaskParameter, minimum), .min = G_MININT64, .initial = G_MININT64,
+  { "minimum", INF_INT64 (InfBuiltinParameter, minimum), .min = G_MININT64, .initial = G_MININT64,
     .key = "Minimum", .help = "the lowest integer or size" },
-  { "maximum", INF_INT64 (InfTaskParameter, maximum), .min = G_MININT64, .initial = G_MAXINT64,
+  { "maximum", INF_INT64 (InfBuiltinParameter, maximum), .min = G_MININT64, .initial = G_MAXINT64,
     .key = "Maximum", .help = "the highest integer or size" },
-  { "choices", INF_LIST (InfTaskParameter, choices, inf_task_choice_type), .max = MAX_CHOICES,
+  { "choices", INF_LIST (InfBuiltinParameter, choices, inf_builtin_choice_type), .max = MAX_CHOICES,
     .help = "the values and labels of a choice" },
-  { "option", INF_STRING (InfTaskParameter, option), .key = "Option",
+  { "option", INF_STRING (InfBuiltinParameter, option), .key = "Option",
     .help
     = "the argument that precedes the value, or \"\". A true boolean passes only the option" },
-  { "short-option", INF_STRING (InfTaskParameter, short_option), .key = "ShortOption",
+  { "short-option", INF_STRING (InfBuiltinParameter, short_option), .key = "ShortOption",
     .help = "such as `-H`, or \"\"" },
-  { "file-prefix", INF_STRING (InfTaskParameter, file_prefix), .key = "FilePrefix",
+  { "file-prefix", INF_STRING (InfBuiltinParameter, file_prefix), .key = "FilePrefix",
     .help = "marks a value as a file name, or \"\"" },
-  { "side-effects", INF_BOOLEAN (InfTaskParameter, has_side_effects), .key = "SideEffects",
+  { "side-effects", INF_BOOLEAN (InfBuiltinParameter, has_side_effects), .key = "SideEffects",
     .help = "whether it turns default retries off" },
-  { "excludes", INF_STRING (InfTaskParameter, excludes), .key = "Excludes",
+  { "excludes", INF_STRING (InfBuiltinParameter, excludes), .key = "Excludes",
     .help = "a parameter that cannot be combined with this one, or \"\"" },
-  { "pattern", INF_STRING (InfTaskParameter, pattern), .key = "Pattern",
+  { "pattern", INF_STRING (InfBuiltinParameter, pattern), .key = "Pattern",
     .help = "a regular expression for the start of the main input, or \"\"" },
-  { "output-bytes", INF_UINT32 (InfTaskParameter, output_bytes), .key = "OutputBytes",
+  { "output-bytes", INF_UINT32 (InfBuiltinParameter, output_bytes), .key = "OutputBytes",
     .help = "the output that it causes per byte of the main input, or per generated item" },
 };
 
 static void
 clear_parameter (gpointer record)
 {
-  g_free (((InfTaskParameter *)record)->id);
+  g_free (((InfBuiltinParameter *)record)->id);
 }
 
-const InfRecordType inf_task_parameter_type
-    = { "task parameter", INF_FIELDS (InfTaskParameter, parameter_fields),
+const InfRecordType inf_builtin_parameter_type
+    = { "task parameter", INF_FIELDS (InfBuiltinParameter, parameter_fields),
         .form = INF_RECORD_DICTIONARY, .clear = clear_parameter };
 
-static const InfField task_fields[] = {
-  { "name", INF_STRING (InfTask, name), .help = "the program name" },
-  { "title", INF_STRING (InfTask, title), .key = "Name",
+static const InfField builtin_fields[] = {
+  { "name", INF_STRING (InfBuiltin, name), .help = "the program name" },
+  { "title", INF_STRING (InfBuiltin, title), .key = "Name",
     .help = "the display name, translated if possible" },
-  { "description", INF_STRING (InfTask, description), .key = "Comment",
+  { "description", INF_STRING (InfBuiltin, description), .key = "Comment",
     .help = "one or two sentences" },
-  { "icon", INF_STRING (InfTask, icon), .key = "Icon",
+  { "icon", INF_STRING (InfBuiltin, icon), .key = "Icon",
     .help = "the name of a symbolic icon, or \"\"" },
-  { "internet", INF_BOOLEAN (InfTask, uses_internet), .key = "Internet",
+  { "internet", INF_BOOLEAN (InfBuiltin, uses_internet), .key = "Internet",
     .help = "whether its jobs request internet access by default" },
-  { "parameters", INF_LIST (InfTask, parameters, inf_task_parameter_type),
-    .max = INF_TASK_MAX_PARAMETERS, .help = "the fields of its form, in order" },
+  { "parameters", INF_LIST (InfBuiltin, parameters, inf_builtin_parameter_type),
+    .max = INF_BUILTIN_MAX_PARAMETERS, .help = "the fields of its form, in order" },
 };
 
 static gboolean
 derive_members (gpointer record, GError **error)
 {
-  InfTask *task = record;
+  InfBuiltin *builtin = record;
 
-  task->id = g_strconcat ("builtin:", task->name, NULL);
-  for (guint i = 0; i < task->parameters->len; i++)
+  builtin->id = g_strconcat ("builtin:", builtin->name, NULL);
+  for (guint i = 0; i < builtin->parameters->len; i++)
     {
-      InfTaskParameter *parameter = task->parameters->pdata[i];
+      InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
 
       parameter->id = g_strconcat ("parameter:", parameter->name, NULL);
-      if (!task->input && parameter->type == INF_TASK_FILE)
-        task->input = parameter;
-      else if (task->input && !task->generator && *parameter->initial
-               && g_str_equal (parameter->excludes, task->input->name))
-        task->generator = parameter;
+      if (!builtin->input && parameter->type == INF_BUILTIN_FILE)
+        builtin->input = parameter;
+      else if (builtin->input && !builtin->generator && *parameter->initial
+               && g_str_equal (parameter->excludes, builtin->input->name))
+        builtin->generator = parameter;
     }
   return TRUE;
 }
 
 static void
-clear_task (gpointer record)
+clear_builtin (gpointer record)
 {
-  InfTask *task = record;
+  InfBuiltin *builtin = record;
 
-  g_free (task->checkpoint_files);
-  g_free (task->id);
+  g_free (builtin->checkpoint_files);
+  g_free (builtin->id);
 }
 
-const InfRecordType inf_task_type
-    = { "task", INF_FIELDS (InfTask, task_fields), .form = INF_RECORD_DICTIONARY,
-        .check = derive_members, .clear = clear_task };
+const InfRecordType inf_builtin_type
+    = { "task", INF_FIELDS (InfBuiltin, builtin_fields), .form = INF_RECORD_DICTIONARY,
+        .check = derive_members, .clear = clear_builtin };
 
-/* Returns: (transfer none) (nullable): the #InfTask in @tasks that is called @name */
-InfTask *
-inf_task_find (const GPtrArray *tasks, const char *name)
+/* Returns: (transfer none) (nullable): the #InfBuiltin in @builtins that is called @name */
+InfBuiltin *
+inf_builtin_find (const GPtrArray *builtins, const char *name)
 {
-  for (guint i = 0; i < tasks->len; i++)
-    if (g_str_equal (((InfTask *)tasks->pdata[i])->name, name))
-      return tasks->pdata[i];
+  for (guint i = 0; i < builtins->len; i++)
+    if (g_str_equal (((InfBuiltin *)builtins->pdata[i])->name, name))
+      return builtins->pdata[i];
   return NULL;
 }
 
 /* Returns: (transfer none) (nullable) */
-const InfTaskParameter *
-inf_task_find_parameter (const InfTask *task, const char *name)
+const InfBuiltinParameter *
+inf_builtin_find_parameter (const InfBuiltin *builtin, const char *name)
 {
-  for (guint i = 0; i < task->parameters->len; i++)
-    if (g_str_equal (((InfTaskParameter *)task->parameters->pdata[i])->name, name))
-      return task->parameters->pdata[i];
+  for (guint i = 0; i < builtin->parameters->len; i++)
+    if (g_str_equal (((InfBuiltinParameter *)builtin->parameters->pdata[i])->name, name))
+      return builtin->parameters->pdata[i];
   return NULL;
 }
 
 /* Returns: whether @option is the long or the short option of @parameter */
 gboolean
-inf_task_parameter_has_option (const InfTaskParameter *parameter, const char *option)
+inf_builtin_parameter_has_option (const InfBuiltinParameter *parameter, const char *option)
 {
   return *option
          && (g_str_equal (parameter->option, option)
@@ -137,16 +137,16 @@ inf_task_parameter_has_option (const InfTaskParameter *parameter, const char *op
 
 /* Returns: (transfer none) (nullable): the file that the argument @value of @parameter names */
 const char *
-inf_task_parameter_get_file (const InfTaskParameter *parameter, const char *value)
+inf_builtin_parameter_get_file (const InfBuiltinParameter *parameter, const char *value)
 {
-  if (!value || (parameter->type != INF_TASK_FILE && !*parameter->file_prefix)
+  if (!value || (parameter->type != INF_BUILTIN_FILE && !*parameter->file_prefix)
       || !g_str_has_prefix (value, parameter->file_prefix))
     return NULL;
   return value + strlen (parameter->file_prefix);
 }
 
 static gboolean
-has_letter (const InfTaskParameter *parameter, char letter)
+has_letter (const InfBuiltinParameter *parameter, char letter)
 {
   if (*parameter->short_option)
     return parameter->short_option[1] == letter;
@@ -155,12 +155,12 @@ has_letter (const InfTaskParameter *parameter, char letter)
 
 /* Returns the parameter that getopt would match @word to: by its long option, an abbreviation, or
  * its short option, which defaults to the first letter. */
-static const InfTaskParameter *
-match_option (const InfTask *task, const char *word)
+static const InfBuiltinParameter *
+match_option (const InfBuiltin *builtin, const char *word)
 {
-  for (guint i = 0; i < task->parameters->len; i++)
+  for (guint i = 0; i < builtin->parameters->len; i++)
     {
-      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      const InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
       const char *option = parameter->option;
 
       if (word[1] != '-' ? has_letter (parameter, word[1])
@@ -182,19 +182,19 @@ get_attached_value (const char *word)
 }
 
 /* Returns the next parameter that an option in @args sets, and advances @args past it. */
-static const InfTaskParameter *
-next_option (const InfTask *task, char ***args, const char **ret_value)
+static const InfBuiltinParameter *
+next_option (const InfBuiltin *builtin, char ***args, const char **ret_value)
 {
   while (**args)
     {
       const char *word = *(*args)++;
-      const InfTaskParameter *parameter
-          = *word == '-' && word[1] ? match_option (task, word) : NULL;
+      const InfBuiltinParameter *parameter
+          = *word == '-' && word[1] ? match_option (builtin, word) : NULL;
 
       /* Short options can be combined, as in "-Od DATA". */
-      while (parameter && parameter->type == INF_TASK_BOOLEAN && word[1] != '-' && word[2])
-        parameter = match_option (task, (char[]){ '-', (++word)[1], '\0' });
-      if (!parameter || parameter->type == INF_TASK_BOOLEAN)
+      while (parameter && parameter->type == INF_BUILTIN_BOOLEAN && word[1] != '-' && word[2])
+        parameter = match_option (builtin, (char[]){ '-', (++word)[1], '\0' });
+      if (!parameter || parameter->type == INF_BUILTIN_BOOLEAN)
         *ret_value = NULL;
       else if (!(*ret_value = get_attached_value (word)) && **args)
         *ret_value = *(*args)++;
@@ -206,11 +206,11 @@ next_option (const InfTask *task, char ***args, const char **ret_value)
 
 /* Returns: whether @args make the task do something that must not be repeated by a retry */
 gboolean
-inf_task_has_side_effects (const InfTask *task, char **args)
+inf_builtin_has_side_effects (const InfBuiltin *builtin, char **args)
 {
   const char *value;
 
-  for (const InfTaskParameter *parameter; (parameter = next_option (task, &args, &value));)
+  for (const InfBuiltinParameter *parameter; (parameter = next_option (builtin, &args, &value));)
     if (parameter->has_side_effects)
       return TRUE;
   return FALSE;
@@ -218,56 +218,56 @@ inf_task_has_side_effects (const InfTask *task, char **args)
 
 /* Returns: whether an option in @args other than the main input reads the file @name */
 gboolean
-inf_task_names_file (const InfTask *task, char **args, const char *name)
+inf_builtin_names_file (const InfBuiltin *builtin, char **args, const char *name)
 {
   const char *value;
 
-  for (const InfTaskParameter *parameter; (parameter = next_option (task, &args, &value));)
-    if (parameter != task->input
-        && g_strcmp0 (inf_task_parameter_get_file (parameter, value), name) == 0)
+  for (const InfBuiltinParameter *parameter; (parameter = next_option (builtin, &args, &value));)
+    if (parameter != builtin->input
+        && g_strcmp0 (inf_builtin_parameter_get_file (parameter, value), name) == 0)
       return TRUE;
   return FALSE;
 }
 
-/* Returns: roughly how many bytes @task writes, given @args and the size of its main input */
+/* Returns: roughly how many bytes @builtin writes, given @args and the size of its main input */
 guint64
-inf_task_estimate_output (const InfTask *task, char **args, guint64 input_bytes)
+inf_builtin_estimate_output (const InfBuiltin *builtin, char **args, guint64 input_bytes)
 {
-  guint64 n_items = input_bytes, item_bytes = input_bytes ? task->input->output_bytes : 0, total;
+  guint64 n_items = input_bytes, item_bytes = input_bytes ? builtin->input->output_bytes : 0, total;
   const char *value;
 
-  for (const InfTaskParameter *parameter; (parameter = next_option (task, &args, &value));)
+  for (const InfBuiltinParameter *parameter; (parameter = next_option (builtin, &args, &value));)
     {
-      if (parameter == task->generator && value)
+      if (parameter == builtin->generator && value)
         g_ascii_string_to_unsigned (value, 10, 0, G_MAXUINT64, &n_items, NULL);
-      if (parameter != task->input)
+      if (parameter != builtin->input)
         item_bytes += parameter->output_bytes;
     }
   return g_uint64_checked_mul (&total, n_items, item_bytes) ? total : G_MAXUINT64;
 }
 
-static InfTaskSource
+static InfBuiltinSource
 get_source_of_file (const char *name, const char **ret_file)
 {
   if (ret_file)
     *ret_file = name;
-  return g_strcmp0 (name, "-") == 0 ? INF_TASK_SOURCE_STDIN : INF_TASK_SOURCE_FILE;
+  return g_strcmp0 (name, "-") == 0 ? INF_BUILTIN_SOURCE_STDIN : INF_BUILTIN_SOURCE_FILE;
 }
 
 /**
- * inf_task_find_source:
+ * inf_builtin_find_source:
  * @args: (array zero-terminated=1): its arguments
- * @ret_file: (out) (optional) (nullable): the name for %INF_TASK_SOURCE_FILE
+ * @ret_file: (out) (optional) (nullable): the name for %INF_BUILTIN_SOURCE_FILE
  */
-InfTaskSource
-inf_task_find_source (const InfTask *task, char **args, const char **ret_file)
+InfBuiltinSource
+inf_builtin_find_source (const InfBuiltin *builtin, char **args, const char **ret_file)
 {
-  const InfTaskParameter *input = task->input;
-  InfTaskSource source = input ? INF_TASK_SOURCE_MISSING : INF_TASK_SOURCE_OTHER;
+  const InfBuiltinParameter *input = builtin->input;
+  InfBuiltinSource source = input ? INF_BUILTIN_SOURCE_MISSING : INF_BUILTIN_SOURCE_OTHER;
   const char *operand = NULL;
 
-  if (inf_task_names_file (task, args, "-"))
-    return INF_TASK_SOURCE_STDIN;
+  if (inf_builtin_names_file (builtin, args, "-"))
+    return INF_BUILTIN_SOURCE_STDIN;
   for (; input && *args; args++)
     {
       /* Keep scanning after a non-option argument, because a later option can still select
@@ -278,41 +278,41 @@ inf_task_find_source (const InfTask *task, char **args, const char **ret_file)
           continue;
         }
 
-      const InfTaskParameter *parameter = match_option (task, *args);
+      const InfBuiltinParameter *parameter = match_option (builtin, *args);
       const char *value = get_attached_value (*args);
       gboolean has_next = !value && args[1];
 
       if (!parameter)
         {
-          source = INF_TASK_SOURCE_UNKNOWN;
+          source = INF_BUILTIN_SOURCE_UNKNOWN;
           args += has_next && *args[1] != '-';
           continue;
         }
-      if (has_next && parameter->type != INF_TASK_BOOLEAN)
+      if (has_next && parameter->type != INF_BUILTIN_BOOLEAN)
         value = *++args;
       if (parameter == input)
         return get_source_of_file (value, ret_file);
       if (!operand && *parameter->excludes && g_str_equal (parameter->excludes, input->name))
-        return INF_TASK_SOURCE_OTHER;
+        return INF_BUILTIN_SOURCE_OTHER;
     }
   return operand ? get_source_of_file (operand, ret_file) : source;
 }
 
 /**
- * inf_task_add_input:
+ * inf_builtin_add_input:
  * @args: (array zero-terminated=1): the task's arguments, which name no input yet
- *   (%INF_TASK_SOURCE_MISSING)
+ *   (%INF_BUILTIN_SOURCE_MISSING)
  * @name: an input's name, or "-" for standard input
  *
  * Returns: (transfer full): a copy of @args with @name added as the main input
  */
 char **
-inf_task_add_input (const InfTask *task, char **args, const char *name)
+inf_builtin_add_input (const InfBuiltin *builtin, char **args, const char *name)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  if (*task->input->option)
-    g_strv_builder_add (builder, task->input->option);
+  if (*builtin->input->option)
+    g_strv_builder_add (builder, builtin->input->option);
   g_strv_builder_add (builder, name);
   g_strv_builder_addv (builder, (const char **)args);
   return g_strv_builder_end (builder);

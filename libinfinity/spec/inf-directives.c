@@ -1,4 +1,4 @@
-#include "libinfinity/spec/inf-batch-directives.h"
+#include "libinfinity/spec/inf-directives.h"
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
@@ -29,7 +29,7 @@ typedef struct
 {
   const InfJobSpec *given; /* the user's own choices, which override the script's */
   InfJobSpec *wanted;      /* the script's */
-  guint tasks_per_node;
+  guint ranks_per_node;
   guint max_nodes;
   gboolean is_exclusive;
   GPtrArray *ignored; /* the names of options */
@@ -87,15 +87,15 @@ read_nodes (Reader *reader, const char *value, GError **error)
 }
 
 static gboolean
-read_tasks (Reader *reader, const char *value, GError **error)
+read_ranks (Reader *reader, const char *value, GError **error)
 {
   return read_count (value, INF_JOB_SPEC_MAX_RANKS, &reader->wanted->ranks, error);
 }
 
 static gboolean
-read_tasks_per_node (Reader *reader, const char *value, GError **error)
+read_ranks_per_node (Reader *reader, const char *value, GError **error)
 {
-  return read_count (value, INF_JOB_SPEC_MAX_SLOTS, &reader->tasks_per_node, error);
+  return read_count (value, INF_JOB_SPEC_MAX_SLOTS, &reader->ranks_per_node, error);
 }
 
 static gboolean
@@ -326,8 +326,8 @@ read_array (Reader *reader, const char *value, GError **error)
 
 static const Option options[] = {
   { "nodes", "N", VALUE, read_nodes },
-  { "ntasks", "n", VALUE, read_tasks },
-  { "ntasks-per-node tasks-per-node", "", VALUE, read_tasks_per_node },
+  { "ntasks", "n", VALUE, read_ranks },
+  { "ntasks-per-node tasks-per-node", "", VALUE, read_ranks_per_node },
   { "cpus-per-task", "c", VALUE, read_cpus },
   { "time", "t", VALUE, read_time },
   { "mem", "", VALUE, read_memory },
@@ -751,13 +751,13 @@ read_lines (Reader *reader, const char *text, const char *file_name, GError **er
   return TRUE;
 }
 
-/* Derives the slots from the tasks per node, once the user's own counts are known. */
+/* Derives the slots from the ranks per node, once the user's own counts are known. */
 static gboolean
-place_tasks (const Reader *reader, InfJobSpec *spec, gboolean owns_nodes, GError **error)
+place_ranks (const Reader *reader, InfJobSpec *spec, gboolean owns_nodes, GError **error)
 {
-  guint per_node = reader->tasks_per_node;
+  guint per_node = reader->ranks_per_node;
 
-  /* Slurm leaves out the nodes that would get no task. */
+  /* Slurm leaves out the nodes that would get no rank. */
   if (owns_nodes && spec->ranks > 0)
     spec->nodes = MIN (spec->nodes, spec->ranks);
   if (spec->has_slots || spec->all_slots || inf_job_spec_fit_listed_ranks (spec))
@@ -865,11 +865,11 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
           return FALSE;
         }
     }
-  return place_tasks (reader, spec, owns_nodes, error);
+  return place_ranks (reader, spec, owns_nodes, error);
 }
 
 /**
- * inf_batch_directives_apply:
+ * inf_directives_apply:
  * @spec: what the user chose; its working directory is where relative paths start
  * @text: the untrusted script
  * @file_name: its name in messages
@@ -880,8 +880,8 @@ merge (const Reader *reader, InfJobSpec *spec, GError **error)
  * project. Blocks to resolve paths.
  */
 gboolean
-inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
-                            char **ret_notice, GError **error)
+inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name, char **ret_notice,
+                      GError **error)
 {
   g_autoptr (InfJobSpec) wanted = inf_record_new (&inf_job_spec_type);
   g_autoptr (GPtrArray) ignored = g_ptr_array_new_null_terminated (1, g_free, TRUE);

@@ -2,5 +2,5 @@
 
 #include "libinfinity/spec/inf-job-spec.h"
 
-gboolean inf_batch_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
-                                     char **ret_notice, GError **error);
+gboolean inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
+                               char **ret_notice, GError **error);

@@ -136,19 +136,20 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
 /**
  * inf_file_list_note_removals:
  * @list: the output files that one host produced
- * @round: the number of the job's planning round in which that host ran; later rounds have higher
+ * @run_number: the number of the job's run in which that host ran; later runs have higher
  *   numbers
- * @rounds: maps each path (owned by the table) to the latest round that changed it
+ * @run_numbers: maps each path (owned by the table) to the latest run that changed it
  *
- * Records the paths that the job removed in @rounds, so that the caller can skip older versions of
- * those files.
+ * Records the paths that the job removed in @run_numbers, so that the caller can skip older
+ * versions of those files.
  */
 void
-inf_file_list_note_removals (const InfFileList *list, guint round, GHashTable *rounds)
+inf_file_list_note_removals (const InfFileList *list, guint run_number, GHashTable *run_numbers)
 {
   for (guint i = 0; i < list->removed->len; i++)
-    if (GPOINTER_TO_UINT (g_hash_table_lookup (rounds, list->removed->pdata[i])) < round)
-      g_hash_table_insert (rounds, g_strdup (list->removed->pdata[i]), GUINT_TO_POINTER (round));
+    if (GPOINTER_TO_UINT (g_hash_table_lookup (run_numbers, list->removed->pdata[i])) < run_number)
+      g_hash_table_insert (run_numbers, g_strdup (list->removed->pdata[i]),
+                           GUINT_TO_POINTER (run_number));
 }
 
 const char *

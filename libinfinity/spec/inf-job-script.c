@@ -1,7 +1,7 @@
-#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-script.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-batch-directives.h"
+#include "libinfinity/spec/inf-directives.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
@@ -59,7 +59,7 @@ typedef struct
   Use foreign_launcher;
   Use sbatch;
 
-  guint cpus_per_task;     /* of a launcher call that names none */
+  guint cpus_per_rank;     /* of a launcher call that names none */
   guint64 step_slots;      /* that the largest call needs */
   gboolean oversubscribes; /* whether a variable may permit oversubscription */
 } Scan;
@@ -144,7 +144,7 @@ static guint64
 count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
 {
   gboolean is_srun = g_str_equal (get_base_name (words[0].text), "srun"), is_option = TRUE;
-  guint64 n_tasks = 0, n_cpus = scan->cpus_per_task;
+  guint64 n_ranks = 0, n_cpus = scan->cpus_per_rank;
 
   for (guint i = 1; i < n_words; i++)
     {
@@ -157,12 +157,12 @@ count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
                       && (matches ("^(-|[0-9]+$)", word) || matches (HAS_VALUE, words[i - 1].text)
                           || (i > 1 && matches (HAS_TWO_VALUES, words[i - 2].text))));
       if (is_option)
-        n_tasks += read_number (is_srun ? "-n|--ntasks" : "--?(n|np|c)", words + i, n_words - i);
+        n_ranks += read_number (is_srun ? "-n|--ntasks" : "--?(n|np|c)", words + i, n_words - i);
       if (is_srun && matches ("^(-c|--cpus-per-task)", word))
         n_cpus
             = is_option ? MAX (read_number ("-c|--cpus-per-task", words + i, n_words - i), 1) : 1;
     }
-  return MIN (n_tasks, INF_JOB_SPEC_MAX_RANKS) * n_cpus;
+  return MIN (n_ranks, INF_JOB_SPEC_MAX_RANKS) * n_cpus;
 }
 
 static void
@@ -281,7 +281,7 @@ scan_variable (Scan *scan, const char *entry)
 {
   scan->oversubscribes |= matches (OVERSUBSCRIBES, entry);
   if (matches ("^(SRUN|SLURM)_CPUS_PER_TASK=(?!\\$\\{?SLURM_CPUS_PER_TASK)", entry))
-    scan->cpus_per_task = 1;
+    scan->cpus_per_rank = 1;
 }
 
 static void
@@ -326,7 +326,7 @@ scan_program (Scan *scan, const char *program, char **args)
 }
 
 /**
- * inf_batch_script_is_script:
+ * inf_job_script_recognize:
  * @path: an absolute path, which need not exist
  *
  * Blocks to read the file, and the scripts in its directory that it runs.
@@ -334,7 +334,7 @@ scan_program (Scan *scan, const char *program, char **args)
  * Returns: whether @path is a job script
  */
 gboolean
-inf_batch_script_is_script (const char *path)
+inf_job_script_recognize (const char *path)
 {
   g_autofree char *dir = g_path_get_dirname (path);
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
@@ -351,7 +351,7 @@ find_step_slots (const InfJobSpec *spec, const char *path)
 {
   g_auto (Scan) scan = { .inputs = spec->inputs,
                          .working_dir = inf_job_spec_get_working_dir (spec),
-                         .cpus_per_task = MAX (spec->cpus_per_rank, 1) };
+                         .cpus_per_rank = MAX (spec->cpus_per_rank, 1) };
 
   for (char **entry = spec->env; *entry; entry++)
     scan_variable (&scan, *entry);
@@ -360,7 +360,7 @@ find_step_slots (const InfJobSpec *spec, const char *path)
 }
 
 /**
- * inf_batch_script_apply:
+ * inf_job_script_apply:
  * @spec: what the user chose, which overrides the script. Without a working directory, the job
  *   starts in the script's folder, unless the script is one of its inputs
  * @path: the absolute path of a job script
@@ -371,7 +371,7 @@ find_step_slots (const InfJobSpec *spec, const char *path)
  * working directory, and copies the outputs back there. Blocks.
  */
 gboolean
-inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GError **error)
+inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GError **error)
 {
   g_autofree char *text = inf_script_text_read (path), *name = g_filename_display_basename (path);
   g_autofree char *notice = NULL;
@@ -384,7 +384,7 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
   if (spec->working_dir && !g_path_is_absolute (spec->working_dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "working directory '%s' is not an absolute path", spec->working_dir);
-  if (!inf_batch_directives_apply (spec, text, name, &notice, error))
+  if (!inf_directives_apply (spec, text, name, &notice, error))
     return FALSE;
   spec->is_script = TRUE;
   if (spec->working_dir && !has_inputs && !inf_project_folder_is_usable (spec->working_dir))
@@ -399,7 +399,7 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
 }
 
 /**
- * inf_batch_script_list_unsent_variables:
+ * inf_job_script_list_unsent_variables:
  * @spec: a job whose program is a job script
  * @env: the user's environment, which sbatch would pass on
  *
@@ -408,7 +408,7 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
  * Returns: (transfer full): the names from @env that the script seems to read, but will not get
  */
 char **
-inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
+inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env)
 {
   /* The job or its shell has its own values for these. */
   static const char own[] = "^(HOME|HOSTNAME|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
@@ -438,7 +438,7 @@ inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
 /* Returns: (transfer full): the base names of the files that the job sources or passes to a shell.
  *   They need not exist. Blocks */
 char **
-inf_batch_script_list_shell_scripts (const InfJobSpec *spec)
+inf_job_script_list_shell_scripts (const InfJobSpec *spec)
 {
   g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
   g_auto (Scan) scan = { .working_dir = inf_job_spec_get_working_dir (spec),
@@ -451,7 +451,7 @@ inf_batch_script_list_shell_scripts (const InfJobSpec *spec)
 }
 
 /**
- * inf_batch_script_check_job:
+ * inf_job_script_check_job:
  * @local_dir: (nullable): where to find a script that the arguments name but the inputs do not
  *   include
  * @error: %INF_ERROR_INVALID
@@ -462,7 +462,7 @@ inf_batch_script_list_shell_scripts (const InfJobSpec *spec)
  * Returns: whether the job is free of directives and launchers that would not work in it
  */
 gboolean
-inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error)
+inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error)
 {
   g_auto (Scan) scan = { .local_dir = local_dir,
                          .working_dir = inf_job_spec_get_working_dir (spec),

@@ -2,9 +2,9 @@
 
 #include "libinfinity/spec/inf-job-spec.h"
 
-gboolean inf_batch_script_is_script (const char *path);
-gboolean inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice,
-                                 GError **error);
-char **inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env);
-char **inf_batch_script_list_shell_scripts (const InfJobSpec *spec);
-gboolean inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error);
+gboolean inf_job_script_recognize (const char *path);
+gboolean inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice,
+                               GError **error);
+char **inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env);
+char **inf_job_script_list_shell_scripts (const InfJobSpec *spec);
+gboolean inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error);

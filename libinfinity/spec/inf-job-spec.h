@@ -114,7 +114,7 @@ typedef struct
   char *internet;        /* see inf-name-list.c */
   gboolean is_script;    /* @program runs once, on the first host, and starts the ranks itself */
   gboolean is_workflow;  /* a script that may be any program, and can queue steps with sbatch */
-  char *output_file;     /* of a batch script, with Slurm's %j and so on; NULL for slurm-%j.out */
+  char *output_file;     /* of a job script, with Slurm's %j and so on; NULL for slurm-%j.out */
   char *error_file;      /* likewise; NULL for the output file */
   gboolean is_exclusive; /* leases whole hosts; the counts above only place the script's tasks */
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */

@@ -270,7 +270,7 @@ is_valid_log (const char *path)
 }
 
 static gboolean
-validate_batch (const InfJobSpec *spec, GError **error)
+validate_script (const InfJobSpec *spec, GError **error)
 {
   const char *files[] = { spec->output_file, spec->error_file };
   const char *conflict = spec->is_workflow ? find_workflow_conflict (spec) : NULL;
@@ -424,7 +424,7 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
          && validate_patterns (spec->checkpoint_files, error) && validate_commands (spec, error)
          && validate_ranks (spec, error) && validate_names (spec->hosts, error)
          && validate_names (spec->excluded, error) && validate_host_slots (spec, error)
-         && validate_batch (spec, error)
+         && validate_script (spec, error)
          && validate_memory (inf_job_spec_get_memory_bytes (spec, MAX (spec->cpus_per_rank, 1)),
                              error);
 }

@@ -5,8 +5,7 @@
 /**
  * InfJobState:
  *
- * The state of a job; see the diagram in grid/submit/job/inf-job.c. The non-final states are also
- * called steps.
+ * The state of a job; see the diagram in grid/submit/job/inf-job.c.
  */
 typedef enum
 {
@@ -25,7 +24,7 @@ typedef enum
   INF_JOB_CANCELLED,
 } InfJobState;
 
-#define INF_JOB_N_STEPS (INF_JOB_SAVING + 1)
+#define INF_JOB_N_ACTIVE_STATES (INF_JOB_SAVING + 1)
 #define INF_JOB_N_STATES (INF_JOB_CANCELLED + 1)
 
 extern const char *const inf_job_state_names[]; /* ends with NULL */

@@ -41,13 +41,14 @@ static const InfField host_cost_fields[] = {
 const InfRecordType inf_host_cost_view_type
     = { "host cost", INF_FIELDS (InfHostCostView, host_cost_fields) };
 
-static const InfField step_fields[] = {
-  { "step", INF_ENUM (InfStepView, step, inf_job_state_names) },
-  { "begin-unix", INF_INT64 (InfStepView, begin_unix), .unit = INF_UNIT_UNIX_MICROSECONDS },
-  { "end-unix", INF_INT64 (InfStepView, end_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
-    .help = "0 while the step lasts" },
+static const InfField state_times_fields[] = {
+  { "step", INF_ENUM (InfStateTimesView, state, inf_job_state_names) },
+  { "begin-unix", INF_INT64 (InfStateTimesView, begin_unix), .unit = INF_UNIT_UNIX_MICROSECONDS },
+  { "end-unix", INF_INT64 (InfStateTimesView, end_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help = "0 while the state lasts" },
 };
-const InfRecordType inf_step_view_type = { "job step", INF_FIELDS (InfStepView, step_fields) };
+const InfRecordType inf_state_times_view_type
+    = { "job step", INF_FIELDS (InfStateTimesView, state_times_fields) };
 
 static const char *const delivery_names[] = { "complete", "withheld", "incomplete", NULL };
 
@@ -126,7 +127,8 @@ static const InfField job_fields[] = {
     .help = "When the program started, or 0" },
   { "finished-unix", INF_INT64 (InfJobView, finished_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "When the job finished, or 0" },
-  { "steps", INF_LIST (InfJobView, steps, inf_step_view_type), .help = "The steps so far" },
+  { "steps", INF_LIST (InfJobView, state_times, inf_state_times_view_type),
+    .help = "The states so far" },
   { "attempt", INF_UINT32 (InfJobView, attempt), .initial = 1,
     .help = "The current attempt, from 1" },
   { "checkpoint-unix", INF_INT64 (InfJobView, checkpoint_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
@@ -212,12 +214,12 @@ inf_job_view_get_absence_us (const InfJobView *job)
 {
   gint64 run_us = inf_job_view_get_run_us (job);
 
-  for (guint i = 0; run_us > 0 && job->steps && i < job->steps->len; i++)
+  for (guint i = 0; run_us > 0 && job->state_times && i < job->state_times->len; i++)
     {
-      const InfStepView *step = job->steps->pdata[i];
+      const InfStateTimesView *times = job->state_times->pdata[i];
 
-      if (step->step == INF_JOB_RUNNING && step->end_unix > step->begin_unix)
-        return MAX (step->end_unix - step->begin_unix - run_us, 0);
+      if (times->state == INF_JOB_RUNNING && times->end_unix > times->begin_unix)
+        return MAX (times->end_unix - times->begin_unix - run_us, 0);
     }
   return 0;
 }

@@ -34,10 +34,10 @@ typedef struct
 
 typedef struct
 {
-  InfJobState step;
+  InfJobState state;
   gint64 begin_unix;
   gint64 end_unix;
-} InfStepView;
+} InfStateTimesView;
 
 /* Whether a job's outputs have reached the user. */
 typedef enum
@@ -91,7 +91,7 @@ typedef struct
   gint64 submitted_unix;
   gint64 started_unix;
   gint64 finished_unix;
-  GPtrArray *steps; /* of InfStepView */
+  GPtrArray *state_times; /* of InfStateTimesView */
   guint attempt;
   gint64 checkpoint_unix;
   const char *checkpoint_warning;
@@ -131,7 +131,7 @@ typedef struct
   gint64 modified_unix;
 } InfJobFileView;
 
-extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_step_view_type,
+extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_state_times_view_type,
     inf_job_view_type, inf_job_file_view_type;
 
 char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);

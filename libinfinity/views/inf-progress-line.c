@@ -125,7 +125,7 @@ try_counts (InfProgressParser *parser, const char *numbers)
       || counts.n_failed > counts.n_ended || counts.n_ended > counts.n_steps)
     return FALSE;
   g_autofree char *text = inf_step_counts_describe (&counts, 0);
-  parser->func (&(InfProgressLine){ INF_PROGRESS_STEP, .text = text, .counts = &counts },
+  parser->func (&(InfProgressLine){ INF_PROGRESS_FRACTION, .text = text, .counts = &counts },
                 parser->user_data);
   return TRUE;
 }
@@ -161,7 +161,7 @@ try_special (InfProgressParser *parser, const char *text)
     }
   if (skip_word (&text, PROGRESS_WORD) && parse_fraction (text, &fraction, &rest))
     {
-      report_special (parser, INF_PROGRESS_STEP, fraction, rest);
+      report_special (parser, INF_PROGRESS_FRACTION, fraction, rest);
       return TRUE;
     }
   return FALSE;

@@ -9,14 +9,15 @@
 /**
  * InfProgressKind:
  * @INF_PROGRESS_PLAIN: any line of output
- * @INF_PROGRESS_STEP: `@infinity progress FRACTION TEXT…` or `@infinity steps ENDED FAILED TOTAL`
+ * @INF_PROGRESS_FRACTION: `@infinity progress FRACTION TEXT…` or `@infinity steps ENDED FAILED
+ * TOTAL`
  * @INF_PROGRESS_SUMMARY: `@infinity summary TEXT…`
  * @INF_PROGRESS_ANSWER: `@infinity answer VALUE LABEL…`
  */
 typedef enum
 {
   INF_PROGRESS_PLAIN,
-  INF_PROGRESS_STEP,
+  INF_PROGRESS_FRACTION,
   INF_PROGRESS_SUMMARY,
   INF_PROGRESS_ANSWER,
 } InfProgressKind;
@@ -35,7 +36,7 @@ char *inf_step_counts_describe (const InfStepCounts *counts, guint n_restarts);
 
 /**
  * InfProgressLine:
- * @fraction: 0 to 1, for %INF_PROGRESS_STEP
+ * @fraction: 0 to 1, for %INF_PROGRESS_FRACTION
  * @text: the text after the keywords, or the whole line for %INF_PROGRESS_PLAIN; UTF-8 without
  *   control characters
  * @is_cut: whether the line is longer than %INF_PROGRESS_LINE_MAX_BYTES and continues in the next

@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-body-printer.h"
 
 #include "tasks/fetch/inf-fetch-messages.h"
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -21,17 +21,17 @@ compare_bodies (const void *a, const void *b)
 }
 
 static void
-print_piece (const char *piece, size_t size_bytes, InfTaskError *error)
+print_piece (const char *piece, size_t size_bytes, InfBuiltinError *error)
 {
-  if (error->status == INF_TASK_OK && !inf_write_all (STDOUT_FILENO, piece, size_bytes))
-    inf_task_error_set (error, INF_TASK_IO, "cannot write to standard output: %s",
-                        strerror (errno));
+  if (error->status == INF_BUILTIN_OK && !inf_write_all (STDOUT_FILENO, piece, size_bytes))
+    inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot write to standard output: %s",
+                           strerror (errno));
 }
 
 /* Prints one of this rank's bodies, or sends it to rank 0. */
 static void
-emit_body (const InfTaskContext *task, const InfBodyStore *store, const InfStoredBody *body,
-           char *piece, InfTaskError *error)
+emit_body (const InfBuiltinContext *task, const InfBodyStore *store, const InfStoredBody *body,
+           char *piece, InfBuiltinError *error)
 {
   for (uint64_t at = 0; at < body->size_bytes; at += PIECE_BYTES)
     {
@@ -51,7 +51,7 @@ emit_body (const InfTaskContext *task, const InfBodyStore *store, const InfStore
 }
 
 static void
-receive_body (const InfTaskContext *task, int rank, char *piece, InfTaskError *error)
+receive_body (const InfBuiltinContext *task, int rank, char *piece, InfBuiltinError *error)
 {
   int n;
 
@@ -74,15 +74,16 @@ receive_body (const InfTaskContext *task, int rank, char *piece, InfTaskError *e
  * Prints the bodies of all ranks on standard output, in the order of the list. Collective.
  */
 bool
-inf_body_printer_print (const InfTaskContext *task, InfBodyStore *store, size_t n_urls,
-                        InfTaskError *error)
+inf_body_printer_print (const InfBuiltinContext *task, InfBodyStore *store, size_t n_urls,
+                        InfBuiltinError *error)
 {
-  char *piece = inf_task_alloc (PIECE_BYTES, 1);
+  char *piece = inf_builtin_alloc (PIECE_BYTES, 1);
   int n = (int)n_urls, *ranks;
   size_t n_own = 0;
 
   MPI_Bcast (&n, 1, MPI_INT, 0, task->comm);
-  ranks = inf_task_alloc ((size_t)n, sizeof *ranks); /* for each URL, the rank that has its body */
+  ranks
+      = inf_builtin_alloc ((size_t)n, sizeof *ranks); /* for each URL, the rank that has its body */
   for (int i = 0; i < n; i++)
     ranks[i] = -1;
   for (size_t i = 0; i < store->n_bodies; i++)
@@ -91,7 +92,7 @@ inf_body_printer_print (const InfTaskContext *task, InfBodyStore *store, size_t 
   if (store->n_bodies > 0)
     qsort (store->bodies, store->n_bodies, sizeof *store->bodies, compare_bodies);
 
-  inf_task_context_begin_data (task);
+  inf_builtin_context_begin_data (task);
   for (int i = 0; i < n; i++)
     if (ranks[i] == task->rank)
       emit_body (task, store, &store->bodies[n_own++], piece, error);
@@ -99,5 +100,5 @@ inf_body_printer_print (const InfTaskContext *task, InfBodyStore *store, size_t 
       receive_body (task, ranks[i], piece, error);
   free (ranks);
   free (piece);
-  return inf_task_context_agree (task, error);
+  return inf_builtin_context_agree (task, error);
 }

@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-body-spool.h"
 
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-output-file.h"
-#include "tasks/inf-task-memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +20,7 @@ inf_body_spool_init (InfBodySpool *spool)
 /* Creates the temporary file for a long body. The file goes in the working directory, which has
  * the job's disk space. */
 static bool
-open_file (InfBodySpool *spool, InfTaskError *error)
+open_file (InfBodySpool *spool, InfBuiltinError *error)
 {
   char name[] = ".fetch-body.XXXXXX";
 
@@ -32,24 +32,24 @@ open_file (InfBodySpool *spool, InfTaskError *error)
         unlink (name);
     }
   return spool->fd >= 0
-         || inf_task_error_set (error, INF_TASK_IO,
-                                "cannot create a temporary file for a response body: %s",
-                                strerror (errno));
+         || inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                   "cannot create a temporary file for a response body: %s",
+                                   strerror (errno));
 }
 
 static bool
-write_file (InfBodySpool *spool, const char *data, size_t size_bytes, InfTaskError *error)
+write_file (InfBodySpool *spool, const char *data, size_t size_bytes, InfBuiltinError *error)
 {
   return inf_write_all (spool->fd, data, size_bytes)
-         || inf_task_error_set (error, INF_TASK_IO,
-                                "cannot write a response body to a temporary file: %s",
-                                strerror (errno));
+         || inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                   "cannot write a response body to a temporary file: %s",
+                                   strerror (errno));
 }
 
-/* Appends to the body. Sets INF_TASK_IO on failure, such as a full disk. */
+/* Appends to the body. Sets INF_BUILTIN_IO on failure, such as a full disk. */
 bool
 inf_body_spool_append (InfBodySpool *spool, const char *data, size_t size_bytes,
-                       InfTaskError *error)
+                       InfBuiltinError *error)
 {
   size_t needed = (size_t)spool->size_bytes + size_bytes;
 
@@ -58,7 +58,7 @@ inf_body_spool_append (InfBodySpool *spool, const char *data, size_t size_bytes,
       if (needed > spool->capacity_bytes)
         {
           spool->capacity_bytes = 2 * needed < MAX_MEMORY_BYTES ? 2 * needed : MAX_MEMORY_BYTES;
-          spool->memory = inf_task_realloc (spool->memory, spool->capacity_bytes, 1);
+          spool->memory = inf_builtin_realloc (spool->memory, spool->capacity_bytes, 1);
         }
       memcpy (spool->memory + spool->size_bytes, data, size_bytes);
     }
@@ -74,7 +74,7 @@ inf_body_spool_append (InfBodySpool *spool, const char *data, size_t size_bytes,
 /* Reads exactly @size_bytes at @offset. The range must lie within the body. */
 bool
 inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data, size_t size_bytes,
-                     InfTaskError *error)
+                     InfBuiltinError *error)
 {
   if (spool->fd < 0)
     {
@@ -89,9 +89,9 @@ inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data,
       if (n < 0 && errno == EINTR)
         continue;
       if (n <= 0)
-        return inf_task_error_set (error, INF_TASK_IO,
-                                   "cannot read a response body from its temporary file: %s",
-                                   n < 0 ? strerror (errno) : "the file was truncated");
+        return inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                      "cannot read a response body from its temporary file: %s",
+                                      n < 0 ? strerror (errno) : "the file was truncated");
       ret_data += n;
       offset += (uint64_t)n;
       size_bytes -= (size_t)n;

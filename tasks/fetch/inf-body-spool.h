@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tasks/inf-task-error.h"
+#include "tasks/inf-builtin-error.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -17,8 +17,8 @@ typedef struct
 
 void inf_body_spool_init (InfBodySpool *spool);
 bool inf_body_spool_append (InfBodySpool *spool, const char *data, size_t size_bytes,
-                            InfTaskError *error);
+                            InfBuiltinError *error);
 bool inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data,
-                          size_t size_bytes, InfTaskError *error);
+                          size_t size_bytes, InfBuiltinError *error);
 void inf_body_spool_reset (InfBodySpool *spool);
 void inf_body_spool_clear (InfBodySpool *spool);

@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-body-store.h"
 
 #include "tasks/fetch/inf-file-names.h"
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -39,7 +39,7 @@ inf_body_store_is_used (const InfBodyStore *store)
  */
 bool
 inf_body_store_begin (InfBodyStore *store, uint32_t index, const char *file_name,
-                      InfTaskError *error)
+                      InfBuiltinError *error)
 {
   char path[INF_OUTPUT_FILE_PATH_SIZE];
 
@@ -48,7 +48,8 @@ inf_body_store_begin (InfBodyStore *store, uint32_t index, const char *file_name
       if (store->n_bodies == store->capacity)
         {
           store->capacity = 2 * store->capacity + 64;
-          store->bodies = inf_task_realloc (store->bodies, store->capacity, sizeof *store->bodies);
+          store->bodies
+              = inf_builtin_realloc (store->bodies, store->capacity, sizeof *store->bodies);
         }
       store->bodies[store->n_bodies++]
           = (InfStoredBody){ .index = index, .offset = store->spool.size_bytes };
@@ -56,14 +57,15 @@ inf_body_store_begin (InfBodyStore *store, uint32_t index, const char *file_name
   if (!store->options->to_files)
     return true;
   if (mkdir (INF_FETCH_FOLDER, 0777) < 0 && errno != EEXIST)
-    return inf_task_error_set (error, INF_TASK_IO, "cannot create '" INF_FETCH_FOLDER "': %s",
-                               strerror (errno));
+    return inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot create '" INF_FETCH_FOLDER "': %s",
+                                  strerror (errno));
   snprintf (path, sizeof path, INF_FETCH_FOLDER "/%s", file_name);
   return inf_output_file_open (&store->file, path, error);
 }
 
 bool
-inf_body_store_add (InfBodyStore *store, const char *data, size_t size_bytes, InfTaskError *error)
+inf_body_store_add (InfBodyStore *store, const char *data, size_t size_bytes,
+                    InfBuiltinError *error)
 {
   if (store->options->to_stdout && size_bytes > 0)
     {
@@ -75,7 +77,7 @@ inf_body_store_add (InfBodyStore *store, const char *data, size_t size_bytes, In
 }
 
 bool
-inf_body_store_end (InfBodyStore *store, InfTaskError *error)
+inf_body_store_end (InfBodyStore *store, InfBuiltinError *error)
 {
   return !store->options->to_files || inf_output_file_commit (&store->file, error);
 }

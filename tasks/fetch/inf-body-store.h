@@ -29,7 +29,7 @@ void inf_body_store_clear (InfBodyStore *store);
 bool inf_body_store_is_used (const InfBodyStore *store);
 
 bool inf_body_store_begin (InfBodyStore *store, uint32_t index, const char *file_name,
-                           InfTaskError *error);
+                           InfBuiltinError *error);
 bool inf_body_store_add (InfBodyStore *store, const char *data, size_t size_bytes,
-                         InfTaskError *error);
-bool inf_body_store_end (InfBodyStore *store, InfTaskError *error);
+                         InfBuiltinError *error);
+bool inf_body_store_end (InfBodyStore *store, InfBuiltinError *error);

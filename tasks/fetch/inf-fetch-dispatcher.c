@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-fetch-dispatcher.h"
 
 #include "tasks/fetch/inf-fetch-messages.h"
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +29,7 @@ typedef struct
 
 struct InfFetchDispatcher
 {
-  const InfTaskContext *task;
+  const InfBuiltinContext *task;
   uint32_t concurrency;
   InfFetchList *list;
   Worker *workers;
@@ -59,7 +59,8 @@ receive_report (InfFetchDispatcher *self)
   if ((size_t)n > self->report_capacity)
     {
       self->report_capacity = 2 * (size_t)n;
-      self->report = inf_task_realloc (self->report, self->report_capacity, sizeof *self->report);
+      self->report
+          = inf_builtin_realloc (self->report, self->report_capacity, sizeof *self->report);
     }
   MPI_Recv (self->report, n, MPI_UINT32_T, status.MPI_SOURCE, INF_FETCH_TAG_DONE, self->task->comm,
             MPI_STATUS_IGNORE);
@@ -100,7 +101,7 @@ append (Worker *worker, const void *data, size_t size_bytes)
   if (needed > worker->capacity)
     {
       worker->capacity = 2 * needed;
-      worker->message = inf_task_realloc (worker->message, worker->capacity, 1);
+      worker->message = inf_builtin_realloc (worker->message, worker->capacity, 1);
     }
   memcpy (worker->message + worker->size_bytes, data, size_bytes);
   worker->size_bytes = needed;
@@ -214,7 +215,7 @@ report_progress (InfFetchDispatcher *self)
     n_failed += self->workers[i].report.n_failed;
   snprintf (text, sizeof text, "%zu of %zu URLs, %zu failed", self->n_finished, self->n_urls,
             n_failed);
-  inf_task_context_progress (self->task, (double)self->n_finished / (double)self->n_urls, text);
+  inf_builtin_context_progress (self->task, (double)self->n_finished / (double)self->n_urls, text);
 }
 
 /* Handles reports and sends work without blocking. Returns whether there was anything to do. */
@@ -243,19 +244,21 @@ inf_fetch_dispatcher_is_done (const InfFetchDispatcher *self)
  * Creates the dispatcher. @list must already contain all URLs, and must outlive the dispatcher.
  */
 InfFetchDispatcher *
-inf_fetch_dispatcher_new (const InfTaskContext *task, const InfFetchOptions *options,
+inf_fetch_dispatcher_new (const InfBuiltinContext *task, const InfFetchOptions *options,
                           InfFetchList *list)
 {
-  InfFetchDispatcher *self = inf_task_alloc (1, sizeof *self);
+  InfFetchDispatcher *self = inf_builtin_alloc (1, sizeof *self);
 
   inf_fetch_list_partition (list, task->n_ranks, options->is_static, (uint32_t)options->per_host);
-  *self = (InfFetchDispatcher){ .task = task,
-                                .concurrency = (uint32_t)options->concurrency,
-                                .list = list,
-                                .workers = inf_task_alloc ((size_t)task->n_ranks, sizeof (Worker)),
-                                .takers = inf_task_alloc ((size_t)task->n_ranks, sizeof (Worker *)),
-                                .n_left = task->n_ranks,
-                                .n_urls = list->n_waiting };
+  *self
+      = (InfFetchDispatcher){ .task = task,
+                              .concurrency = (uint32_t)options->concurrency,
+                              .list = list,
+                              .workers = inf_builtin_alloc ((size_t)task->n_ranks, sizeof (Worker)),
+                              .takers
+                              = inf_builtin_alloc ((size_t)task->n_ranks, sizeof (Worker *)),
+                              .n_left = task->n_ranks,
+                              .n_urls = list->n_waiting };
   for (int i = 0; i < task->n_ranks; i++)
     self->workers[i] = (Worker){ .request = MPI_REQUEST_NULL };
   return self;

@@ -1,6 +1,6 @@
 #include "tasks/fetch/inf-fetch-list.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@ grow_array (void *array, size_t n, size_t size_bytes)
 {
   bool is_full = n == 0 || (n >= 16 && (n & (n - 1)) == 0);
 
-  return is_full ? inf_task_realloc (array, n < 16 ? 16 : 2 * n, size_bytes) : array;
+  return is_full ? inf_builtin_realloc (array, n < 16 ? 16 : 2 * n, size_bytes) : array;
 }
 
 /**
@@ -165,7 +165,7 @@ find_site (InfFetchList *list, const InfFetchUrl *url, int part, uint32_t max_ou
   list->sites = grow_array (list->sites, list->n_sites, sizeof *list->sites);
   site = &list->sites[list->n_sites];
   *site = (InfFetchSite){
-    .name = inf_task_alloc (length, 1), .first = NONE, .max_out = max_out, .part = (uint32_t)part
+    .name = inf_builtin_alloc (length, 1), .first = NONE, .max_out = max_out, .part = (uint32_t)part
   };
   memcpy (site->name, name, length);
   *inf_text_table_insert (&list->by_name, site->name, length) = (uint32_t)list->n_sites;
@@ -217,7 +217,7 @@ inf_fetch_list_partition (InfFetchList *list, int n_ranks, bool is_static, uint3
   list->n_ranks = n_ranks;
   list->is_static = is_static;
   list->n_waiting = n_left;
-  list->queues = inf_task_alloc ((size_t)n_ranks + 1, sizeof *list->queues);
+  list->queues = inf_builtin_alloc ((size_t)n_ranks + 1, sizeof *list->queues);
   for (int i = 0; i <= n_ranks; i++)
     list->queues[i] = (InfFetchQueue){ NONE, NONE };
   for (size_t i = 0; i < list->n_urls; i++)

@@ -1,8 +1,8 @@
 #include "tasks/fetch/inf-fetch-options.h"
 
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-option-error.h"
 #include "tasks/inf-option-number.h"
-#include "tasks/inf-task-memory.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -42,14 +42,15 @@ static const struct option long_options[] = {
 };
 
 static bool
-take_option (int option, InfFetchOptions *options, InfTaskError *error)
+take_option (int option, InfFetchOptions *options, InfBuiltinError *error)
 {
   switch (option)
     {
     case 'i':
       if (options->input)
-        return inf_task_error_set (error, INF_TASK_USAGE,
-                                   "unexpected second input file '%.256s'; try '--help'", optarg);
+        return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                      "unexpected second input file '%.256s'; try '--help'",
+                                      optarg);
       options->input = optarg;
       return true;
     case 'I':
@@ -102,7 +103,7 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
 }
 
 static bool
-choose_method (InfFetchOptions *options, InfTaskError *error)
+choose_method (InfFetchOptions *options, InfBuiltinError *error)
 {
   const char *method = options->method;
 
@@ -110,41 +111,41 @@ choose_method (InfFetchOptions *options, InfTaskError *error)
     method = options->head ? "HEAD" : options->n_data > 0 ? "POST" : "GET";
   if (!*method || method[strspn (method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ-")]
       || strcmp (method, "CONNECT") == 0)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "--request: expected a method such as POST or PUT, found '%.80s'",
-                               method);
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "--request: expected a method such as POST or PUT, found '%.80s'",
+                                  method);
   if (options->head && strcmp (method, "HEAD") != 0)
-    return inf_task_error_set (error, INF_TASK_USAGE, "cannot use '--head' with '--request'");
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE, "cannot use '--head' with '--request'");
   options->method = method;
   options->head = strcmp (method, "HEAD") == 0;
   return true;
 }
 
 static bool
-check_combination (const InfFetchOptions *options, InfTaskError *error)
+check_combination (const InfFetchOptions *options, InfBuiltinError *error)
 {
   const char *with_body = options->to_files    ? "--remote-name"
                           : options->to_stdout ? "--stdout"
                                                : NULL;
 
   if (options->head && with_body)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "cannot use '--head' with '%s': a response to HEAD has no body",
-                               with_body);
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "cannot use '--head' with '%s': a response to HEAD has no body",
+                                  with_body);
   if (options->head && options->n_data > 0)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "cannot use '--head' with '--data': a HEAD request has no body");
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "cannot use '--head' with '--data': a HEAD request has no body");
   if (options->to_stdout && options->n_resume > 0)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "cannot use '--stdout' with '--resume': the earlier bodies would "
-                               "be missing");
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "cannot use '--stdout' with '--resume': the earlier bodies would "
+                                  "be missing");
   return true;
 }
 
 /* Takes the arguments that are not options. "-" stands for a list on standard input, which is also
  * the default. */
 static bool
-take_urls (InfFetchOptions *options, char **words, int n_words, InfTaskError *error)
+take_urls (InfFetchOptions *options, char **words, int n_words, InfBuiltinError *error)
 {
   int n_readers = 0;
 
@@ -152,8 +153,8 @@ take_urls (InfFetchOptions *options, char **words, int n_words, InfTaskError *er
     if (strcmp (words[i], "-") != 0)
       options->urls[options->n_urls++] = words[i];
     else if (options->input && strcmp (options->input, "-") != 0)
-      return inf_task_error_set (error, INF_TASK_USAGE,
-                                 "unexpected second input file '-'; try '--help'");
+      return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                    "unexpected second input file '-'; try '--help'");
     else
       options->input = "-";
   if (!options->input && options->n_urls == 0)
@@ -164,27 +165,29 @@ take_urls (InfFetchOptions *options, char **words, int n_words, InfTaskError *er
   for (int i = 0; i < options->n_data; i++)
     n_readers += strcmp (options->data[i].text, "@-") == 0;
   return n_readers <= 1
-         || inf_task_error_set (error, INF_TASK_USAGE,
-                                "standard input can provide only one of the URL list, the headers "
-                                "and the data");
+         || inf_builtin_error_set (
+             error, INF_BUILTIN_USAGE,
+             "standard input can provide only one of the URL list, the headers "
+             "and the data");
 }
 
 /**
  * inf_fetch_options_parse:
  * @argv: must outlive the options
  * @ret_options: (out): set even on failure; release it with inf_fetch_options_clear()
- * @error: set to %INF_TASK_USAGE on failure
+ * @error: set to %INF_BUILTIN_USAGE on failure
  */
 bool
-inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options, InfTaskError *error)
+inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options,
+                         InfBuiltinError *error)
 {
   InfFetchOptions *options = ret_options;
   int option;
 
-  *options = (InfFetchOptions){ .urls = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
-                                .resume = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
-                                .headers = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
-                                .data = inf_task_alloc ((size_t)argc + 1, sizeof (InfFetchData)),
+  *options = (InfFetchOptions){ .urls = inf_builtin_alloc ((size_t)argc + 1, sizeof (char *)),
+                                .resume = inf_builtin_alloc ((size_t)argc + 1, sizeof (char *)),
+                                .headers = inf_builtin_alloc ((size_t)argc + 1, sizeof (char *)),
+                                .data = inf_builtin_alloc ((size_t)argc + 1, sizeof (InfFetchData)),
                                 .concurrency = 32,
                                 .per_host = 4,
                                 .timeout_s = 30,

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tasks/inf-task-error.h"
+#include "tasks/inf-builtin-error.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -39,6 +39,6 @@ typedef struct
 } InfFetchOptions;
 
 bool inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options,
-                              InfTaskError *error);
+                              InfBuiltinError *error);
 void inf_fetch_options_clear (InfFetchOptions *options);
 void inf_fetch_options_print_help (void);

@@ -3,8 +3,8 @@
 #include "tasks/fetch/inf-fetch-line.h"
 #include "tasks/fetch/inf-fetch-messages.h"
 #include "tasks/fetch/inf-file-names.h"
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-output-file.h"
-#include "tasks/inf-task-memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,10 +22,10 @@
 #define TAKEN_PATH "fetch-0.taken"
 
 static bool
-fail_to_write (const InfFetchOutput *output, InfTaskError *error)
+fail_to_write (const InfFetchOutput *output, InfBuiltinError *error)
 {
-  return inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': %s", output->path,
-                             strerror (errno));
+  return inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot write '%s': %s", output->path,
+                                strerror (errno));
 }
 
 /* Copies the lines of an earlier output to @file and marks their URLs as done. A truncated last
@@ -35,7 +35,7 @@ fail_to_write (const InfFetchOutput *output, InfTaskError *error)
 static bool
 import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list,
                 const InfFetchOptions *options, const char *path, bool retry_failed,
-                InfTaskError *error)
+                InfBuiltinError *error)
 {
   FILE *earlier = fopen (path, "re");
   char *line = NULL, *url = NULL;
@@ -43,21 +43,21 @@ import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list,
   ssize_t n;
 
   if (!earlier)
-    return inf_task_error_set (error, INF_TASK_IO, "cannot open '%.380s': %s", path,
-                               strerror (errno));
+    return inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot open '%.380s': %s", path,
+                                  strerror (errno));
   while ((n = getline (&line, &capacity, earlier)) > 0 && line[n - 1] == '\n')
     {
       number++;
       if (capacity > url_capacity)
         {
           url_capacity = capacity;
-          url = inf_task_realloc (url, url_capacity, 1);
+          url = inf_builtin_realloc (url, url_capacity, 1);
         }
       if (!inf_fetch_line_get_url (line, (size_t)n - 1, url, &length))
         {
-          inf_task_error_set (error, INF_TASK_BAD_DATA,
-                              "%.256s, line %zu: cannot resume: this is not taskfetch output", path,
-                              number);
+          inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
+                                 "%.256s, line %zu: cannot resume: this is not taskfetch output",
+                                 path, number);
           break;
         }
       /* Skip duplicate result lines, which occur if the earlier run was interrupted while
@@ -76,11 +76,12 @@ import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list,
         break;
     }
   if (ferror (earlier))
-    inf_task_error_set (error, INF_TASK_IO, "cannot read '%.380s': %s", path, strerror (errno));
+    inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot read '%.380s': %s", path,
+                           strerror (errno));
   fclose (earlier);
   free (line);
   free (url);
-  return error->status == INF_TASK_OK;
+  return error->status == INF_BUILTIN_OK;
 }
 
 /* Returns whether @path is a per-rank file of taskfetch, and not a user's file such as
@@ -98,7 +99,7 @@ is_part (const char *path)
  * TAKEN_PATH. */
 static void
 gather_earlier (InfFetchOutput *output, InfFetchList *list, const InfFetchOptions *options,
-                InfTaskError *error)
+                InfBuiltinError *error)
 {
   InfOutputFile file;
   bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
@@ -128,8 +129,8 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const InfFetchOption
  * another host.
  */
 bool
-inf_fetch_output_open (InfFetchOutput *output, const InfTaskContext *task, InfFetchList *list,
-                       const InfFetchOptions *options, InfTaskError *error)
+inf_fetch_output_open (InfFetchOutput *output, const InfBuiltinContext *task, InfFetchList *list,
+                       const InfFetchOptions *options, InfBuiltinError *error)
 {
   *output = (InfFetchOutput){ .fd = -1 };
   output->lines = open_memstream (&output->text, &output->text_bytes);
@@ -137,7 +138,7 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTaskContext *task, InfFe
     abort ();
   if (task->rank == 0)
     gather_earlier (output, list, options, error);
-  if (!inf_task_context_agree (task, error))
+  if (!inf_builtin_context_agree (task, error))
     return false;
 
   uint32_t n_taken = (uint32_t)list->n_done;
@@ -153,16 +154,16 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTaskContext *task, InfFe
       = open (output->path,
               O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | (task->rank == 0 ? 0 : O_TRUNC), 0666);
   if (output->fd < 0)
-    inf_task_error_set (error, INF_TASK_IO, "cannot create '%s': %s", output->path,
-                        strerror (errno));
+    inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot create '%s': %s", output->path,
+                           strerror (errno));
   else
     output->size_bytes = (uint64_t)lseek (output->fd, 0, SEEK_END);
-  return inf_task_context_agree (task, error);
+  return inf_builtin_context_agree (task, error);
 }
 
 /* Appends complete lines. On failure, truncates the file to its previous size. */
 static bool
-append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskError *error)
+append (InfFetchOutput *output, const char *text, size_t size_bytes, InfBuiltinError *error)
 {
   if (!inf_write_all (output->fd, text, size_bytes))
     {
@@ -177,7 +178,7 @@ append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskErro
 
 /* Appends the buffered lines to the file. */
 bool
-inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error)
+inf_fetch_output_flush (InfFetchOutput *output, InfBuiltinError *error)
 {
   bool is_written;
 
@@ -191,8 +192,8 @@ inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error)
 
 /* Appends the lines from @rank to rank 0's file. An empty message marks the end. */
 static void
-receive_lines (InfFetchOutput *output, const InfTaskContext *task, int rank, char *piece,
-               InfTaskError *error)
+receive_lines (InfFetchOutput *output, const InfBuiltinContext *task, int rank, char *piece,
+               InfBuiltinError *error)
 {
   int n;
 
@@ -202,15 +203,15 @@ receive_lines (InfFetchOutput *output, const InfTaskContext *task, int rank, cha
 
       MPI_Recv (piece, PIECE_BYTES, MPI_BYTE, rank, INF_FETCH_TAG_LINES, task->comm, &status);
       MPI_Get_count (&status, MPI_BYTE, &n);
-      if (error->status == INF_TASK_OK)
+      if (error->status == INF_BUILTIN_OK)
         append (output, piece, (size_t)n, error);
     }
   while (n > 0);
 }
 
 static void
-send_lines (const InfFetchOutput *output, const InfTaskContext *task, char *piece,
-            InfTaskError *error)
+send_lines (const InfFetchOutput *output, const InfBuiltinContext *task, char *piece,
+            InfBuiltinError *error)
 {
   ssize_t n;
   uint64_t offset = 0;
@@ -219,8 +220,8 @@ send_lines (const InfFetchOutput *output, const InfTaskContext *task, char *piec
     {
       n = pread (output->fd, piece, PIECE_BYTES, (off_t)offset);
       if (n < 0)
-        inf_task_error_set (error, INF_TASK_IO, "cannot read '%s': %s", output->path,
-                            strerror (errno));
+        inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot read '%s': %s", output->path,
+                               strerror (errno));
       n = n < 0 ? 0 : n;
       offset += (uint64_t)n;
       MPI_Send (piece, (int)n, MPI_BYTE, 0, INF_FETCH_TAG_LINES, task->comm);
@@ -235,7 +236,8 @@ send_lines (const InfFetchOutput *output, const InfTaskContext *task, char *piec
  * Merges the flushed per-rank files into fetch.jsonl, unless they are too large. Collective.
  */
 bool
-inf_fetch_output_join (InfFetchOutput *output, const InfTaskContext *task, InfTaskError *error)
+inf_fetch_output_join (InfFetchOutput *output, const InfBuiltinContext *task,
+                       InfBuiltinError *error)
 {
   uint64_t n_bytes = task->rank == 0 ? 0 : output->size_bytes;
   char *piece;
@@ -243,15 +245,15 @@ inf_fetch_output_join (InfFetchOutput *output, const InfTaskContext *task, InfTa
   MPI_Allreduce (MPI_IN_PLACE, &n_bytes, 1, MPI_UINT64_T, MPI_SUM, task->comm);
   if (n_bytes > MAX_JOINED_BYTES)
     return true;
-  piece = inf_task_alloc (PIECE_BYTES, 1);
+  piece = inf_builtin_alloc (PIECE_BYTES, 1);
   if (task->rank > 0)
     send_lines (output, task, piece, error);
   for (int i = 1; i < task->n_ranks && task->rank == 0; i++)
     receive_lines (output, task, i, piece, error);
   free (piece);
-  if (task->rank == 0 && error->status == INF_TASK_OK && rename (output->path, WHOLE_PATH) < 0)
+  if (task->rank == 0 && error->status == INF_BUILTIN_OK && rename (output->path, WHOLE_PATH) < 0)
     fail_to_write (output, error);
-  if (!inf_task_context_agree (task, error))
+  if (!inf_builtin_context_agree (task, error))
     return false;
   if (task->rank > 0)
     unlink (output->path);

@@ -2,7 +2,7 @@
 
 #include "tasks/fetch/inf-fetch-list.h"
 #include "tasks/fetch/inf-fetch-options.h"
-#include "tasks/inf-task-context.h"
+#include "tasks/inf-builtin-context.h"
 
 #include <glob.h>
 #include <stdio.h>
@@ -20,9 +20,10 @@ typedef struct
   size_t text_bytes;
 } InfFetchOutput;
 
-bool inf_fetch_output_open (InfFetchOutput *output, const InfTaskContext *task, InfFetchList *list,
-                            const InfFetchOptions *options, InfTaskError *error);
-bool inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error);
-bool inf_fetch_output_join (InfFetchOutput *output, const InfTaskContext *task,
-                            InfTaskError *error);
+bool inf_fetch_output_open (InfFetchOutput *output, const InfBuiltinContext *task,
+                            InfFetchList *list, const InfFetchOptions *options,
+                            InfBuiltinError *error);
+bool inf_fetch_output_flush (InfFetchOutput *output, InfBuiltinError *error);
+bool inf_fetch_output_join (InfFetchOutput *output, const InfBuiltinContext *task,
+                            InfBuiltinError *error);
 void inf_fetch_output_close (InfFetchOutput *output);

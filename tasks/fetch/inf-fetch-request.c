@@ -1,8 +1,8 @@
 #include "tasks/fetch/inf-fetch-request.h"
 
 #include "tasks/fetch/inf-fetch-url.h"
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-input-file.h"
-#include "tasks/inf-task-memory.h"
 
 #include <openssl/rand.h>
 #include <stdlib.h>
@@ -42,7 +42,7 @@ is_one_of (const char *text, const char *const *names)
 static void
 append (InfFetchBytes *bytes, const char *data, size_t size_bytes)
 {
-  bytes->data = inf_task_realloc (bytes->data, bytes->size_bytes + size_bytes + 1, 1);
+  bytes->data = inf_builtin_realloc (bytes->data, bytes->size_bytes + size_bytes + 1, 1);
   memcpy (bytes->data + bytes->size_bytes, data, size_bytes);
   bytes->size_bytes += size_bytes;
   bytes->data[bytes->size_bytes] = '\0';
@@ -51,47 +51,48 @@ append (InfFetchBytes *bytes, const char *data, size_t size_bytes)
 /* Adds a header in one of curl's forms: "Name: value", "Name:" to remove a default header, or
  * "Name;" for an empty value. Errors don't show the value, which may be secret. */
 static bool
-add_header (InfFetchRequest *self, const char *line, size_t length, InfTaskError *error)
+add_header (InfFetchRequest *self, const char *line, size_t length, InfBuiltinError *error)
 {
   int name_length = (int)strspn (line, TOKEN_CHARACTERS);
 
   if (name_length == 0
       || !(line[name_length] == ':' || (line[name_length] == ';' && length == name_length + 1u)))
-    return inf_task_error_set (error, INF_TASK_USAGE, "--header: expected 'Name: value'");
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE, "--header: expected 'Name: value'");
   for (size_t i = 0; i < length; i++)
     if (((unsigned char)line[i] < ' ' && line[i] != '\t') || line[i] == 0x7f)
-      return inf_task_error_set (error, INF_TASK_USAGE,
-                                 "--header: the value of '%.*s' contains a control character",
-                                 name_length, line);
+      return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                    "--header: the value of '%.*s' contains a control character",
+                                    name_length, line);
   if (is_one_of (line, framing_headers))
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "--header: cannot set '%.*s', which follows from the data",
-                               name_length, line);
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "--header: cannot set '%.*s', which follows from the data",
+                                  name_length, line);
   if (self->is_on_grid && is_one_of (line, (const char *const[]){ "Host", NULL }))
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "--header: cannot set 'Host', which the proxy takes from the URL");
+    return inf_builtin_error_set (
+        error, INF_BUILTIN_USAGE,
+        "--header: cannot set 'Host', which the proxy takes from the URL");
   append (&self->header_lines, line, length);
   append (&self->header_lines, "\n", 1);
   return self->header_lines.size_bytes <= MAX_HEADER_BYTES
-         || inf_task_error_set (error, INF_TASK_USAGE, "--header: more than %zu bytes in total",
-                                MAX_HEADER_BYTES);
+         || inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                   "--header: more than %zu bytes in total", MAX_HEADER_BYTES);
 }
 
 static bool
-read_header_file (InfFetchRequest *self, const char *path, InfTaskError *error)
+read_header_file (InfFetchRequest *self, const char *path, InfBuiltinError *error)
 {
   size_t size_bytes;
   char *text = inf_input_file_read (path, MAX_HEADER_BYTES, &size_bytes, error);
 
-  for (size_t at = 0, length; error->status == INF_TASK_OK && at < size_bytes; at += length + 1)
+  for (size_t at = 0, length; error->status == INF_BUILTIN_OK && at < size_bytes; at += length + 1)
     if ((length = strcspn (text + at, "\r\n")) > 0)
       add_header (self, text + at, length, error);
   free (text);
-  return error->status == INF_TASK_OK;
+  return error->status == INF_BUILTIN_OK;
 }
 
 static bool
-read_data (InfFetchRequest *self, const InfFetchData *data, InfTaskError *error)
+read_data (InfFetchRequest *self, const InfFetchData *data, InfBuiltinError *error)
 {
   size_t size_bytes, n_kept = 0;
   char *text;
@@ -109,14 +110,14 @@ read_data (InfFetchRequest *self, const InfFetchData *data, InfTaskError *error)
   append (&self->body, text, n_kept);
   free (text);
   return self->body.size_bytes <= MAX_BODY_BYTES
-         || inf_task_error_set (error, INF_TASK_BAD_DATA, "--data: more than %zu bytes in total",
-                                MAX_BODY_BYTES);
+         || inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
+                                   "--data: more than %zu bytes in total", MAX_BODY_BYTES);
 }
 
 /* Reads and checks the headers and the data that the options give. As in curl, several pieces of
  * data are joined with "&". */
 bool
-inf_fetch_request_read (InfFetchRequest *self, InfTaskError *error)
+inf_fetch_request_read (InfFetchRequest *self, InfBuiltinError *error)
 {
   const InfFetchOptions *options = self->options;
 

@@ -36,7 +36,7 @@ typedef struct
   char nonce[2 * INF_FETCH_NONCE_BYTES + 1]; /* the proxy repeats it in its own errors */
 } InfFetchRequest;
 
-bool inf_fetch_request_read (InfFetchRequest *request, InfTaskError *error);
+bool inf_fetch_request_read (InfFetchRequest *request, InfBuiltinError *error);
 void inf_fetch_request_build (InfFetchRequest *request);
 void inf_fetch_request_clear (InfFetchRequest *request);
 

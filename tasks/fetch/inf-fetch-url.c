@@ -1,6 +1,6 @@
 #include "tasks/fetch/inf-fetch-url.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -55,7 +55,7 @@ char *
 inf_fetch_url_encode (const char *url)
 {
   size_t n = inf_fetch_url_get_origin_length (url);
-  char *encoded = inf_task_alloc (n + 3 * strlen (url + n) + 1, 1);
+  char *encoded = inf_builtin_alloc (n + 3 * strlen (url + n) + 1, 1);
 
   memcpy (encoded, url, n);
   for (const unsigned char *c = (const unsigned char *)url + n; *c; c++)

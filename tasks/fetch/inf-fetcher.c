@@ -5,7 +5,7 @@
 #include "tasks/fetch/inf-fetch-line.h"
 #include "tasks/fetch/inf-fetch-url.h"
 #include "tasks/fetch/inf-robots-cache.h"
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <curl/curl.h>
 #include <inttypes.h>
@@ -94,7 +94,7 @@ struct InfFetcher
   EVP_MD *sha256;
   const InfFetchRequest *request;
   InfBodyStore *store;
-  InfTaskError error; /* a file error, which ends the run */
+  InfBuiltinError error; /* a file error, which ends the run */
 
   Queue ready;
   Queue delayed;
@@ -146,7 +146,7 @@ queue_pop (Queue *queue)
 static char *
 dup_text (const char *text, size_t length)
 {
-  char *copy = inf_task_alloc (length + 1, 1);
+  char *copy = inf_builtin_alloc (length + 1, 1);
 
   memcpy (copy, text, length);
   copy[length] = '\0';
@@ -156,7 +156,7 @@ dup_text (const char *text, size_t length)
 static Fetch *
 fetch_new (const char *url, size_t length, InfRobotsEntry *robots)
 {
-  Fetch *fetch = inf_task_alloc (1, sizeof *fetch);
+  Fetch *fetch = inf_builtin_alloc (1, sizeof *fetch);
 
   *fetch = (Fetch){ .url = dup_text (url, length), .robots = robots };
   fetch->location = inf_fetch_url_encode (fetch->url);
@@ -248,7 +248,7 @@ finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const ch
     {
       self->finished_capacity = 2 * self->finished_capacity + 64;
       self->finished
-          = inf_task_realloc (self->finished, self->finished_capacity, sizeof *self->finished);
+          = inf_builtin_realloc (self->finished, self->finished_capacity, sizeof *self->finished);
     }
   self->finished[self->n_finished++] = fetch->site;
   fetch_free (fetch);
@@ -290,7 +290,7 @@ finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *p
     {
       if (status != 200)
         size_bytes = 0;
-      text = inf_task_alloc (size_bytes + 1, 1);
+      text = inf_builtin_alloc (size_bytes + 1, 1);
       if (inf_body_spool_read (&transfer->body, 0, text, size_bytes, &self->error))
         inf_robots_cache_store (&self->robots, entry, text, size_bytes);
       free (text);
@@ -509,7 +509,7 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
   bool is_refused = !is_aborted && find_refusal (transfer, self->request->nonce);
 
   curl_multi_remove_handle (self->multi, transfer->easy);
-  if (self->error.status != INF_TASK_OK
+  if (self->error.status != INF_BUILTIN_OK
       || (!is_aborted && schedule_retry (self, transfer, code, is_refused)))
     return;
   if (transfer->problem[0])
@@ -607,13 +607,13 @@ queue_due_retries (InfFetcher *self)
 
 /**
  * inf_fetcher_step:
- * @error: set to %INF_TASK_IO if a file cannot be written, after which the fetcher must not be
+ * @error: set to %INF_BUILTIN_IO if a file cannot be written, after which the fetcher must not be
  *   stepped again
  *
  * Does all work that is possible without waiting.
  */
 bool
-inf_fetcher_step (InfFetcher *self, InfTaskError *error)
+inf_fetcher_step (InfFetcher *self, InfBuiltinError *error)
 {
   CURLMsg *message;
   int n_running, n_messages;
@@ -637,7 +637,7 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
         end_transfer (self, transfer, code);
       }
   save_some (self);
-  if (self->error.status == INF_TASK_OK)
+  if (self->error.status == INF_BUILTIN_OK)
     return true;
   *error = self->error;
   return false;
@@ -757,7 +757,7 @@ InfFetcher *
 inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
                  InfBodyStore *store, int rank, const char *host, FILE *lines)
 {
-  InfFetcher *self = inf_task_alloc (1, sizeof *self);
+  InfFetcher *self = inf_builtin_alloc (1, sizeof *self);
 
   curl_global_init (CURL_GLOBAL_DEFAULT);
   *self = (InfFetcher){ .options = options,
@@ -777,7 +777,7 @@ inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
   if (curl_version_info (CURLVERSION_NOW)->version_num < CURL_VERSION_BITS (8, 0, 0))
     curl_multi_setopt (self->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
   self->to_save_end = &self->to_save;
-  self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
+  self->transfers = inf_builtin_alloc ((size_t)options->concurrency, sizeof *self->transfers);
   for (uint64_t i = 0; i < options->concurrency; i++)
     init_transfer (self, &self->transfers[i]);
   return self;

@@ -18,7 +18,7 @@ void inf_fetcher_free (InfFetcher *fetcher);
 
 void inf_fetcher_add (InfFetcher *fetcher, const InfFetchWork *work, const char *text);
 void inf_fetcher_reject (InfFetcher *fetcher, const char *text, size_t length);
-bool inf_fetcher_step (InfFetcher *fetcher, InfTaskError *error);
+bool inf_fetcher_step (InfFetcher *fetcher, InfBuiltinError *error);
 void inf_fetcher_wait (InfFetcher *fetcher, int max_ms);
 
 size_t inf_fetcher_take_finished (InfFetcher *fetcher, const uint32_t **ret_sites);

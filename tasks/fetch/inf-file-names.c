@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-file-names.h"
 
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-json-text.h"
-#include "tasks/inf-task-memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,7 +102,7 @@ inf_file_names_reserve (InfFetchList *list, const char *name, size_t length)
   size_t n = list->n_earlier_names++;
 
   if ((n & (n - 1)) == 0) /* the capacity is a power of two */
-    list->earlier_names = inf_task_realloc (list->earlier_names, n ? 2 * n : 1, sizeof (char *));
+    list->earlier_names = inf_builtin_realloc (list->earlier_names, n ? 2 * n : 1, sizeof (char *));
   if (!(list->earlier_names[n] = strndup (name, length)))
     abort ();
 }

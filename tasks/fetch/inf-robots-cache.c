@@ -1,7 +1,7 @@
 #include "tasks/fetch/inf-robots-cache.h"
 
 #include "tasks/fetch/inf-text-table.h"
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -69,13 +69,14 @@ inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length)
         }
     }
   evict (cache);
-  entry = inf_task_alloc (1, sizeof *entry);
-  *entry = (InfRobotsEntry){ .origin = inf_task_alloc (length + 1, 1),
+  entry = inf_builtin_alloc (1, sizeof *entry);
+  *entry = (InfRobotsEntry){ .origin = inf_builtin_alloc (length + 1, 1),
                              .hash = hash,
                              .last_used = ++cache->clock };
   memcpy (entry->origin, origin, length);
   entry->origin[length] = '\0';
-  cache->entries = inf_task_realloc (cache->entries, cache->n_entries + 1, sizeof *cache->entries);
+  cache->entries
+      = inf_builtin_realloc (cache->entries, cache->n_entries + 1, sizeof *cache->entries);
   cache->entries[cache->n_entries++] = entry;
   return entry;
 }

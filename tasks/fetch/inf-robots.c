@@ -1,6 +1,6 @@
 #include "tasks/fetch/inf-robots.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -95,7 +95,7 @@ add_rule (InfRobots *robots, size_t *capacity, char sign, Piece pattern)
   if (needed > *capacity)
     {
       *capacity = 2 * needed;
-      robots->rules = inf_task_realloc (robots->rules, *capacity, 1);
+      robots->rules = inf_builtin_realloc (robots->rules, *capacity, 1);
     }
   robots->rules[robots->size_bytes++] = sign;
   robots->size_bytes
@@ -154,7 +154,7 @@ inf_robots_parse (const char *text, size_t size_bytes, const char *robot, InfRob
   if (!collect_rules (text, end, robot, ret_robots))
     collect_rules (text, end, "*", ret_robots);
   if (ret_robots->rules)
-    ret_robots->rules = inf_task_realloc (ret_robots->rules, ret_robots->size_bytes, 1);
+    ret_robots->rules = inf_builtin_realloc (ret_robots->rules, ret_robots->size_bytes, 1);
 }
 
 void
@@ -212,7 +212,7 @@ inf_robots_allow (const InfRobots *robots, const char *path)
 
   if (!robots->rules)
     return true;
-  normal = inf_task_alloc (3 * length + 1, 1);
+  normal = inf_builtin_alloc (3 * length + 1, 1);
   normal[normalize (path, length, normal)] = '\0';
   for (const char *rule = robots->rules; rule < end; rule += strlen (rule) + 1)
     {

@@ -1,6 +1,6 @@
 #include "tasks/fetch/inf-text-table.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +51,7 @@ grow (InfTextTable *table)
   InfTextTable larger = { .capacity = table->capacity > 0 ? 2 * table->capacity : 64,
                           .n_entries = table->n_entries };
 
-  larger.entries = inf_task_alloc (larger.capacity, sizeof *larger.entries);
+  larger.entries = inf_builtin_alloc (larger.capacity, sizeof *larger.entries);
   memset (larger.entries, 0, larger.capacity * sizeof *larger.entries);
   for (size_t i = 0; i < table->capacity; i++)
     if (table->entries[i].text)

@@ -1,6 +1,6 @@
 #include "tasks/integers/inf-block-reader.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/integers/inf-integer-parser.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@ inf_block_reserve (InfBlock *block, size_t capacity_bytes)
 {
   if (block->capacity_bytes >= capacity_bytes && block->data)
     return;
-  block->data = inf_task_realloc (block->data, capacity_bytes + 1, 1);
+  block->data = inf_builtin_realloc (block->data, capacity_bytes + 1, 1);
   block->capacity_bytes = capacity_bytes;
 }
 
@@ -38,12 +38,12 @@ inf_block_clear (InfBlock *block)
  * inf_block_reader_open:
  * @reader: (out): release it with inf_block_reader_close()
  * @path: a file or pipe, or "-" for standard input; must outlive @reader
- * @error: set to %INF_TASK_IO on failure
+ * @error: set to %INF_BUILTIN_IO on failure
  *
  * Opens the input. The caller must set block_size_bytes before reading the first block.
  */
 bool
-inf_block_reader_open (InfBlockReader *reader, const char *path, InfTaskError *error)
+inf_block_reader_open (InfBlockReader *reader, const char *path, InfBuiltinError *error)
 {
   struct stat status;
 
@@ -52,8 +52,8 @@ inf_block_reader_open (InfBlockReader *reader, const char *path, InfTaskError *e
   else
     *reader = (InfBlockReader){ .path = path, .fd = open (path, O_RDONLY | O_CLOEXEC) };
   if (reader->fd < 0)
-    return inf_task_error_set (error, INF_TASK_IO, "cannot open input '%.380s': %s", path,
-                               strerror (errno));
+    return inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot open input '%.380s': %s", path,
+                                  strerror (errno));
   if (fstat (reader->fd, &status) == 0 && S_ISREG (status.st_mode))
     reader->file_size_bytes = (size_t)status.st_size;
   return true;
@@ -70,7 +70,7 @@ inf_block_reader_close (InfBlockReader *reader)
 
 /* Reads until @block is full or the file ends. */
 static bool
-fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
+fill (InfBlockReader *reader, InfBlock *block, InfBuiltinError *error)
 {
   bool is_first = reader->n_read_bytes == 0;
 
@@ -82,8 +82,8 @@ fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return inf_task_error_set (error, INF_TASK_IO, "cannot read input '%.380s': %s",
-                                   reader->path, strerror (errno));
+        return inf_builtin_error_set (error, INF_BUILTIN_IO, "cannot read input '%.380s': %s",
+                                      reader->path, strerror (errno));
       reader->at_end = n == 0;
       block->size_bytes += (size_t)n;
       reader->n_read_bytes += (size_t)n;
@@ -118,13 +118,13 @@ keep_tail (InfBlockReader *reader, InfBlock *block, size_t cut)
 /**
  * inf_block_reader_next:
  * @block: (inout): its memory is reused; its size is 0 at the end of the file
- * @error: set to %INF_TASK_IO on failure
+ * @error: set to %INF_BUILTIN_IO on failure
  *
  * Reads the next block. A block without white space grows until its integer ends or exceeds the
  * digit limit. An oversized block is returned as the last one, for the parser to reject.
  */
 bool
-inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
+inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfBuiltinError *error)
 {
   size_t searched = 0, capacity = reader->block_size_bytes;
   InfBlock *tail = &reader->tail;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tasks/inf-task-error.h"
+#include "tasks/inf-builtin-error.h"
 
 #include <stddef.h>
 
@@ -24,9 +24,9 @@ typedef struct
   bool at_end;
 } InfBlockReader;
 
-bool inf_block_reader_open (InfBlockReader *reader, const char *path, InfTaskError *error);
+bool inf_block_reader_open (InfBlockReader *reader, const char *path, InfBuiltinError *error);
 void inf_block_reader_close (InfBlockReader *reader);
-bool inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfTaskError *error);
+bool inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfBuiltinError *error);
 
 void inf_block_reserve (InfBlock *block, size_t capacity_bytes);
 void inf_block_clear (InfBlock *block);

@@ -31,17 +31,17 @@ static const struct option long_options[] = {
 };
 
 static bool
-take_input (const char *path, InfIntegerOptions *options, InfTaskError *error)
+take_input (const char *path, InfIntegerOptions *options, InfBuiltinError *error)
 {
   if (options->input)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "unexpected second input file '%.256s'; try '--help'", path);
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "unexpected second input file '%.256s'; try '--help'", path);
   options->input = path;
   return true;
 }
 
 static bool
-take_option (int option, InfIntegerOptions *options, InfTaskError *error)
+take_option (int option, InfIntegerOptions *options, InfBuiltinError *error)
 {
   switch (option)
     {
@@ -68,7 +68,7 @@ take_option (int option, InfIntegerOptions *options, InfTaskError *error)
       options->version = true;
       return true;
     default:
-      return inf_task_error_set (error, INF_TASK_USAGE, "unknown option; try '--help'");
+      return inf_builtin_error_set (error, INF_BUILTIN_USAGE, "unknown option; try '--help'");
     }
 }
 
@@ -76,11 +76,11 @@ take_option (int option, InfIntegerOptions *options, InfTaskError *error)
  * inf_integer_options_parse:
  * @argv: must outlive the options
  * @ret_options: (out): unchanged on failure
- * @error: set to %INF_TASK_USAGE on failure
+ * @error: set to %INF_BUILTIN_USAGE on failure
  */
 bool
 inf_integer_options_parse (int argc, char **argv, const char *default_output,
-                           InfIntegerOptions *ret_options, InfTaskError *error)
+                           InfIntegerOptions *ret_options, InfBuiltinError *error)
 {
   InfIntegerOptions options = { .output = default_output,
                                 .n_generated = INF_RANDOM_INTEGERS_N,
@@ -98,8 +98,8 @@ inf_integer_options_parse (int argc, char **argv, const char *default_output,
     if (!take_input (argv[optind], &options, error))
       return false;
   if (options.input && options.is_generated)
-    return inf_task_error_set (
-        error, INF_TASK_USAGE,
+    return inf_builtin_error_set (
+        error, INF_BUILTIN_USAGE,
         "cannot use an input file with '--generate', '--seed' or '--write-input'");
   *ret_options = options;
   return true;

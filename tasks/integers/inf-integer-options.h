@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tasks/inf-task-error.h"
+#include "tasks/inf-builtin-error.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,6 +18,6 @@ typedef struct
 } InfIntegerOptions;
 
 bool inf_integer_options_parse (int argc, char **argv, const char *default_output,
-                                InfIntegerOptions *ret_options, InfTaskError *error);
+                                InfIntegerOptions *ret_options, InfBuiltinError *error);
 void inf_integer_options_print_help (const char *name, const char *result_name,
                                      const char *default_output);

@@ -1,6 +1,6 @@
 #include "tasks/integers/inf-integer-parser.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -41,7 +41,7 @@ append_eight_digits (const char *text, uint64_t *value)
 static void
 add_big (const InfIntegerSink *sink, const char *digits, size_t n, bool negative)
 {
-  char *copy = inf_task_alloc (n + 1, 1);
+  char *copy = inf_builtin_alloc (n + 1, 1);
   mpz_t value;
 
   memcpy (copy, digits, n);

@@ -1,7 +1,7 @@
 #include "tasks/integers/inf-integer-source.h"
 
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-output-file.h"
-#include "tasks/inf-task-memory.h"
 #include "tasks/integers/inf-block-reader.h"
 #include "tasks/integers/inf-mpi-integer.h"
 #include "tasks/integers/inf-random-integers.h"
@@ -33,15 +33,15 @@ typedef struct
 /* This rank's parsing state. */
 typedef struct
 {
-  const InfTaskContext *task;
+  const InfBuiltinContext *task;
   const InfIntegerOptions *options;
   const InfIntegerSink *sink;
   BlockLines *lines;
   size_t n_blocks;
   uint64_t n_integers;
   uint64_t bad_block; /* index of the first block that failed, or NO_BLOCK */
-  InfTaskStatus bad_status;
-  char problem[INF_TASK_MESSAGE_SIZE];
+  InfBuiltinStatus bad_status;
+  char problem[INF_BUILTIN_MESSAGE_SIZE];
 } Share;
 
 static const char *
@@ -51,7 +51,7 @@ get_input_name (const InfIntegerOptions *options)
 }
 
 static void
-note_failure (Share *share, uint64_t number, InfTaskStatus status, const char *problem)
+note_failure (Share *share, uint64_t number, InfBuiltinStatus status, const char *problem)
 {
   share->bad_block = number;
   share->bad_status = status;
@@ -67,15 +67,15 @@ parse_block (Share *share, InfBlock *block, uint64_t number)
   if (share->bad_block != NO_BLOCK)
     return;
   if (!inf_integers_parse (block->data, block->size_bytes, share->sink, &parse))
-    note_failure (share, number, INF_TASK_BAD_DATA, parse.problem);
+    note_failure (share, number, INF_BUILTIN_BAD_DATA, parse.problem);
   if (share->n_blocks % 64 == 0)
-    share->lines = inf_task_realloc (share->lines, share->n_blocks + 64, sizeof *share->lines);
+    share->lines = inf_builtin_realloc (share->lines, share->n_blocks + 64, sizeof *share->lines);
   share->lines[share->n_blocks++] = (BlockLines){ number, parse.n_newlines };
   share->n_integers += parse.n_integers;
 }
 
 static size_t
-choose_block_size (const InfTaskContext *task, size_t file_size)
+choose_block_size (const InfBuiltinContext *task, size_t file_size)
 {
   size_t n_ranks = (size_t)task->n_ranks;
   size_t size = file_size > 0 ? file_size / (8 * n_ranks) : MAX_BLOCK_BYTES;
@@ -117,7 +117,7 @@ find_free_slot (Slot *slots, int n_slots, int *ret_rank)
 }
 
 static void
-send_block (const InfTaskContext *task, Slot *slot, uint64_t number, int rank)
+send_block (const InfBuiltinContext *task, Slot *slot, uint64_t number, int rank)
 {
   slot->number = number;
   MPI_Isend (&slot->number, 1, MPI_UINT64_T, rank, INF_MPI_TAG_SIZE, task->comm,
@@ -131,10 +131,10 @@ static void
 distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
                 double progress_share)
 {
-  InfTaskError error = { .status = INF_TASK_OK };
+  InfBuiltinError error = { .status = INF_BUILTIN_OK };
   InfBlock own = { .data = NULL };
-  InfTaskPhase phase
-      = inf_task_context_begin_phase (share->task, 0, progress_share, "reading integers");
+  InfBuiltinPhase phase
+      = inf_builtin_context_begin_phase (share->task, 0, progress_share, "reading integers");
 
   for (uint64_t number = 0; share->bad_block == NO_BLOCK; number++)
     {
@@ -146,15 +146,15 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
         inf_block_clear (block);
       if (!inf_block_reader_next (reader, block, &error))
         note_failure (share, number, error.status, error.message);
-      if (error.status != INF_TASK_OK || block->size_bytes == 0)
+      if (error.status != INF_BUILTIN_OK || block->size_bytes == 0)
         break;
       if (slot)
         send_block (share->task, slot, number, rank);
       else
         parse_block (share, block, number);
       if (reader->file_size_bytes > 0)
-        inf_task_phase_advance (&phase,
-                                (double)reader->n_read_bytes / (double)reader->file_size_bytes);
+        inf_builtin_phase_advance (&phase,
+                                   (double)reader->n_read_bytes / (double)reader->file_size_bytes);
     }
   inf_block_clear (&own);
 }
@@ -164,10 +164,10 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
 static void
 distribute_blocks (Share *share, InfBlockReader *reader, double progress_share)
 {
-  const InfTaskContext *task = share->task;
+  const InfBuiltinContext *task = share->task;
   const uint64_t no_more = NO_BLOCK;
   int n_slots = SLOTS_PER_RANK * (task->n_ranks - 1);
-  Slot *slots = inf_task_alloc ((size_t)n_slots + 1, sizeof *slots);
+  Slot *slots = inf_builtin_alloc ((size_t)n_slots + 1, sizeof *slots);
 
   for (int i = 0; i < n_slots; i++)
     slots[i] = (Slot){ .requests = { MPI_REQUEST_NULL, MPI_REQUEST_NULL } };
@@ -210,9 +210,9 @@ receive_blocks (Share *share)
 
 /* Sets @error on all ranks to the first failure in file order, with its line number. Collective. */
 static bool
-agree (const Share *share, InfTaskError *error)
+agree (const Share *share, InfBuiltinError *error)
 {
-  const InfTaskContext *task = share->task;
+  const InfBuiltinContext *task = share->task;
   uint64_t first = share->bad_block, line = 0;
   int rank = 0;
 
@@ -228,25 +228,25 @@ agree (const Share *share, InfTaskError *error)
   if (share->bad_block == first)
     rank = task->rank;
   MPI_Allreduce (MPI_IN_PLACE, &rank, 1, MPI_INT, MPI_MAX, task->comm);
-  if (share->bad_block == first && share->bad_status == INF_TASK_BAD_DATA)
-    inf_task_error_set (error, INF_TASK_BAD_DATA, "%.256s, line %" PRIu64 ": %.200s",
-                        get_input_name (share->options), line + 1, share->problem);
+  if (share->bad_block == first && share->bad_status == INF_BUILTIN_BAD_DATA)
+    inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA, "%.256s, line %" PRIu64 ": %.200s",
+                           get_input_name (share->options), line + 1, share->problem);
   else if (share->bad_block == first)
-    inf_task_error_set (error, share->bad_status, "%s", share->problem);
+    inf_builtin_error_set (error, share->bad_status, "%s", share->problem);
   MPI_Bcast (error, sizeof *error, MPI_BYTE, rank, task->comm);
   return false;
 }
 
 static bool
-feed_file (Share *share, double progress_share, InfTaskError *error)
+feed_file (Share *share, double progress_share, InfBuiltinError *error)
 {
-  const InfTaskContext *task = share->task;
+  const InfBuiltinContext *task = share->task;
   InfBlockReader reader = { .fd = -1 };
   bool is_fed;
 
   if (task->rank == 0)
     inf_block_reader_open (&reader, share->options->input, error);
-  if (!inf_task_context_agree (task, error))
+  if (!inf_builtin_context_agree (task, error))
     return false;
   reader.block_size_bytes = choose_block_size (task, reader.file_size_bytes);
   if (task->rank == 0)
@@ -262,14 +262,14 @@ feed_file (Share *share, double progress_share, InfTaskError *error)
 static void
 feed_generated (Share *share, double progress_share)
 {
-  const InfTaskContext *task = share->task;
+  const InfBuiltinContext *task = share->task;
   unsigned __int128 n = share->options->n_generated;
   uint64_t from = (uint64_t)(n * (unsigned)task->rank / (unsigned)task->n_ranks);
   uint64_t to = (uint64_t)(n * ((unsigned)task->rank + 1) / (unsigned)task->n_ranks);
   int64_t batch[1024];
   size_t n_batch = 0;
-  InfTaskPhase phase
-      = inf_task_context_begin_phase (task, 0, progress_share, "generating integers");
+  InfBuiltinPhase phase
+      = inf_builtin_context_begin_phase (task, 0, progress_share, "generating integers");
 
   share->n_integers = to - from;
   for (uint64_t i = from; i < to; i++)
@@ -279,13 +279,13 @@ feed_generated (Share *share, double progress_share)
         {
           share->sink->add_words (share->sink->data, batch, n_batch);
           n_batch = 0;
-          inf_task_phase_advance (&phase, (double)(i + 1 - from) / (double)(to - from));
+          inf_builtin_phase_advance (&phase, (double)(i + 1 - from) / (double)(to - from));
         }
     }
 }
 
 static bool
-write_generated (const InfIntegerOptions *options, InfTaskError *error)
+write_generated (const InfIntegerOptions *options, InfBuiltinError *error)
 {
   InfOutputFile file;
   char text[1 << 16];
@@ -314,14 +314,15 @@ write_generated (const InfIntegerOptions *options, InfTaskError *error)
  * @sink: receives this rank's share of the integers
  * @progress_share: the fraction of the task's progress, from 0 to 1, that reading accounts for
  * @ret_n_integers: (out): the total over all ranks
- * @error: (out): the same on all ranks: %INF_TASK_BAD_DATA with file and line, or %INF_TASK_IO
+ * @error: (out): the same on all ranks: %INF_BUILTIN_BAD_DATA with file and line, or
+ * %INF_BUILTIN_IO
  *
  * Reads the input on rank 0 and distributes it, or generates each rank's share. Collective.
  */
 bool
-inf_integer_source_feed (const InfTaskContext *task, const InfIntegerOptions *options,
+inf_integer_source_feed (const InfBuiltinContext *task, const InfIntegerOptions *options,
                          const InfIntegerSink *sink, double progress_share,
-                         uint64_t *ret_n_integers, InfTaskError *error)
+                         uint64_t *ret_n_integers, InfBuiltinError *error)
 {
   Share share = { .task = task, .options = options, .sink = sink, .bad_block = NO_BLOCK };
   bool is_fed;
@@ -332,7 +333,7 @@ inf_integer_source_feed (const InfTaskContext *task, const InfIntegerOptions *op
     {
       if (options->write_input && task->rank == 0)
         write_generated (options, error);
-      is_fed = inf_task_context_agree (task, error);
+      is_fed = inf_builtin_context_agree (task, error);
       if (is_fed)
         feed_generated (&share, progress_share);
     }
@@ -341,11 +342,11 @@ inf_integer_source_feed (const InfTaskContext *task, const InfIntegerOptions *op
     return false;
   MPI_Allreduce (&share.n_integers, ret_n_integers, 1, MPI_UINT64_T, MPI_SUM, task->comm);
   if (*ret_n_integers == 0 && options->input)
-    return inf_task_error_set (error, INF_TASK_BAD_DATA,
-                               "%.256s, line 1: expected at least one integer, found none",
-                               get_input_name (options));
+    return inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
+                                  "%.256s, line 1: expected at least one integer, found none",
+                                  get_input_name (options));
   if (*ret_n_integers == 0)
-    return inf_task_error_set (error, INF_TASK_BAD_DATA,
-                               "--generate 0: expected at least one integer");
+    return inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
+                                  "--generate 0: expected at least one integer");
   return true;
 }

@@ -1,6 +1,6 @@
 #include "tasks/integers/inf-product.h"
 
-#include "tasks/inf-task-memory.h"
+#include "tasks/inf-builtin-memory.h"
 
 #include <stdlib.h>
 
@@ -12,7 +12,7 @@ void
 inf_product_init (InfProduct *product)
 {
   *product = (InfProduct){ .leaves_size = 64 };
-  product->leaves = inf_task_alloc (product->leaves_size, sizeof (mpz_t));
+  product->leaves = inf_builtin_alloc (product->leaves_size, sizeof (mpz_t));
 }
 
 void
@@ -37,7 +37,7 @@ open_leaf (InfProduct *product)
   if (product->n_leaves == product->leaves_size)
     {
       product->leaves_size *= 2;
-      product->leaves = inf_task_realloc (product->leaves, product->leaves_size, sizeof (mpz_t));
+      product->leaves = inf_builtin_realloc (product->leaves, product->leaves_size, sizeof (mpz_t));
     }
   mpz_ptr leaf = product->leaves[product->n_leaves++];
   mpz_init2 (leaf, (LEAF_LIMBS + 1) * GMP_NUMB_BITS);
@@ -79,7 +79,7 @@ add_big (void *data, const mpz_t value)
  * size and not by count, so that the operands of each multiplication are about equally long.
  * This work is the part of @phase between @from and @to. */
 static void
-multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfTaskPhase *phase, double from, double to)
+multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfBuiltinPhase *phase, double from, double to)
 {
   size_t n_left = 0, left_limbs = 0;
 
@@ -95,7 +95,7 @@ multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfTaskPhase *phase, double f
   multiply (leaves + n_left, n - n_left, n_limbs - left_limbs, phase, middle, from + halves);
   mpz_mul (leaves[0], leaves[0], leaves[n_left]);
   mpz_clear (leaves[n_left]);
-  inf_task_phase_advance (phase, to);
+  inf_builtin_phase_advance (phase, to);
 }
 
 /**
@@ -105,7 +105,7 @@ multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfTaskPhase *phase, double f
  * @ret_value: (out): the product, or 1 if there were no factors
  */
 void
-inf_product_get (InfProduct *product, InfTaskPhase *phase, mpz_t ret_value)
+inf_product_get (InfProduct *product, InfBuiltinPhase *phase, mpz_t ret_value)
 {
   size_t n_limbs = 0;
 

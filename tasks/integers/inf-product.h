@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tasks/inf-task-phase.h"
+#include "tasks/inf-builtin-phase.h"
 #include "tasks/integers/inf-integer-parser.h"
 
 /* Accumulates factors for an exact product. */
@@ -15,5 +15,5 @@ typedef struct
 
 void inf_product_init (InfProduct *product);
 void inf_product_clear (InfProduct *product);
-void inf_product_get (InfProduct *product, InfTaskPhase *phase, mpz_t ret_value);
+void inf_product_get (InfProduct *product, InfBuiltinPhase *phase, mpz_t ret_value);
 InfIntegerSink inf_product_sink (InfProduct *product);

@@ -1,7 +1,7 @@
 #include "tasks/integers/inf-rank-decimal.h"
 
+#include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-mpi-wait.h"
-#include "tasks/inf-task-memory.h"
 #include "tasks/integers/inf-mpi-integer.h"
 
 #include <stdint.h>
@@ -35,7 +35,7 @@ split (mpz_t value, size_t n_digits, mpz_t ret_low)
 
 /* Splits rank 0's @value so that each rank's @value holds its own @n_digits digits. */
 static void
-spread (const InfTaskContext *task, mpz_t value, size_t n_digits)
+spread (const InfBuiltinContext *task, mpz_t value, size_t n_digits)
 {
   int first = 0, last = task->n_ranks;
   mpz_t low;
@@ -63,7 +63,7 @@ spread (const InfTaskContext *task, mpz_t value, size_t n_digits)
 /* Writes @value as exactly @n_digits digits, with leading zeros and no NUL. These are the pieces
  * @first to @last - 1 of this rank's part. Overwrites @value. */
 static void
-convert (mpz_t value, size_t n_digits, int first, int last, InfTaskPhase *phase, char *ret_text)
+convert (mpz_t value, size_t n_digits, int first, int last, InfBuiltinPhase *phase, char *ret_text)
 {
   size_t n_high = n_digits - n_digits / 2;
   mpz_t low;
@@ -76,7 +76,7 @@ convert (mpz_t value, size_t n_digits, int first, int last, InfTaskPhase *phase,
       memset (ret_text, '0', n_digits - length);
       memcpy (ret_text + n_digits - length, text, length);
       free (text);
-      inf_task_phase_advance (phase, (double)last / N_PIECES);
+      inf_builtin_phase_advance (phase, (double)last / N_PIECES);
       return;
     }
   mpz_init (low);
@@ -89,7 +89,7 @@ convert (mpz_t value, size_t n_digits, int first, int last, InfTaskPhase *phase,
 typedef struct
 {
   InfOutputFile *file;
-  InfTaskError *error;
+  InfBuiltinError *error;
   InfShortDecimal written; /* digits written so far, excluding leading zeros */
 } Writer;
 
@@ -103,13 +103,13 @@ write_digits (Writer *writer, const char *text, size_t size)
         size--;
       }
   inf_short_decimal_append (&writer->written, text, size);
-  if (writer->error->status == INF_TASK_OK)
+  if (writer->error->status == INF_BUILTIN_OK)
     inf_output_file_write (writer->file, text, size, writer->error);
 }
 
 /* Collects the digits of all ranks on rank 0, which writes them in rank order. */
 static void
-gather_text (const InfTaskContext *task, Writer *writer, char *text, size_t n_digits)
+gather_text (const InfBuiltinContext *task, Writer *writer, char *text, size_t n_digits)
 {
   if (task->rank == 0)
     write_digits (writer, text, n_digits);
@@ -131,16 +131,17 @@ gather_text (const InfTaskContext *task, Writer *writer, char *text, size_t n_di
 }
 
 static void
-convert_together (const InfTaskContext *task, mpz_t value, size_t max_digits, Writer *writer)
+convert_together (const InfBuiltinContext *task, mpz_t value, size_t max_digits, Writer *writer)
 {
   size_t n_digits = max_digits / (size_t)task->n_ranks + 1;
-  char *text = inf_task_alloc (n_digits, 1);
+  char *text = inf_builtin_alloc (n_digits, 1);
 
-  inf_task_context_progress (task, 0.42, "splitting the result among the ranks");
+  inf_builtin_context_progress (task, 0.42, "splitting the result among the ranks");
   spread (task, value, n_digits);
-  InfTaskPhase phase = inf_task_context_begin_phase (task, 0.65, 0.98, "converting to decimal");
+  InfBuiltinPhase phase
+      = inf_builtin_context_begin_phase (task, 0.65, 0.98, "converting to decimal");
   convert (value, n_digits, 0, N_PIECES, &phase, text);
-  inf_task_context_progress (task, 0.98, "writing");
+  inf_builtin_context_progress (task, 0.98, "writing");
   gather_text (task, writer, text, n_digits);
   free (text);
 }
@@ -165,8 +166,8 @@ convert_alone (const mpz_t value, Writer *writer)
  * Writes @value in decimal, followed by a newline. Collective.
  */
 bool
-inf_rank_decimal_write (const InfTaskContext *task, mpz_t value, size_t max_bits,
-                        InfOutputFile *file, InfShortDecimal *ret_written, InfTaskError *error)
+inf_rank_decimal_write (const InfBuiltinContext *task, mpz_t value, size_t max_bits,
+                        InfOutputFile *file, InfShortDecimal *ret_written, InfBuiltinError *error)
 {
   Writer writer = { .file = file, .error = error, .written.is_negative = mpz_sgn (value) < 0 };
   /* log10 (2) < 0.30103 */
@@ -187,5 +188,5 @@ inf_rank_decimal_write (const InfTaskContext *task, mpz_t value, size_t max_bits
   if (task->rank == 0)
     inf_output_file_write (file, "\n", 1, error);
   *ret_written = writer.written;
-  return error->status == INF_TASK_OK;
+  return error->status == INF_BUILTIN_OK;
 }

@@ -1,7 +1,7 @@
 #include "cli/inf-cli.h"
 #include "common/record/inf-field-text.h"
+#include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/spec/inf-task.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/host/inf-remote.h"
@@ -46,12 +46,12 @@ static const InfRecordType *const records[] = {
   &inf_sensors_view_type,
   &inf_settings_type,
   &inf_sharing_view_type,
-  &inf_task_parameter_type,
-  &inf_task_type,
+  &inf_builtin_parameter_type,
+  &inf_builtin_type,
   &inf_job_view_type,
   &inf_usage_view_type,
   &inf_host_cost_view_type,
-  &inf_step_view_type,
+  &inf_state_times_view_type,
   &inf_job_file_view_type,
   &inf_array_view_type,
   &inf_step_counts_type,

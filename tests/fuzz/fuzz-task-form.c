@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-task-form.h"
+#include "grid/submit/job/inf-builtin-form.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
@@ -6,8 +6,9 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  g_autoptr (InfTask) task = inf_task_form_parse ("task", (const char *)data, size, "de", NULL);
+  g_autoptr (InfBuiltin) task
+      = inf_builtin_form_parse ("task", (const char *)data, size, "de", NULL);
 
-  g_assert_true (!task || inf_record_validate (&inf_task_type, task, NULL));
+  g_assert_true (!task || inf_record_validate (&inf_builtin_type, task, NULL));
   return 0;
 }

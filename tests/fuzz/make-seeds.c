@@ -618,7 +618,7 @@ write_job_messages (void)
                                                                   3,
                                                                   4,
                                                                   5,
-                                                                  INF_LEASE_STEP_US,
+                                                                  INF_LEASE_ADVANCE_US,
                                                                   .program = text,
                                                                   text,
                                                                   text,

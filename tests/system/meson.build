@@ -43,7 +43,7 @@ system_tests = {
   'grid-accounts': [],
   'grid-address-change': [],
   'grid-administrators': [],
-  'grid-batch-steps': [],
+  'grid-steps': [],
   'grid-cancel': [],
   'grid-budget': [],
   'grid-chat': [],
@@ -112,19 +112,19 @@ as_root_too = ['grid-cancel', 'grid-containment', 'grid-dbus-api', 'grid-run']
 timed = ['grid-cancel', 'grid-discovery', 'grid-http', 'grid-impostor', 'grid-node-loss', 'grid-partition', 'grid-search',
   'grid-suspend', 'grid-udp-blocked']
 timed_case = '/usage/checkpoint-is-retrieved'
-longest = ['grid-accounts', 'grid-batch-steps', 'grid-chat', 'grid-cluster', 'grid-credits', 'grid-detached', 'grid-internet',
+longest = ['grid-accounts', 'grid-steps', 'grid-chat', 'grid-cluster', 'grid-credits', 'grid-detached', 'grid-internet',
   'grid-killed', 'grid-run', 'grid-search', 'grid-usage']
 # Tests that a plain ./dev test skips.
-long = ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-batch-steps', 'grid-budget',
+long = ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-steps', 'grid-budget',
   'grid-chat-faults', 'grid-clone', 'grid-cluster', 'grid-credits', 'grid-dependencies', 'grid-dht',
   'grid-dht-clients', 'grid-discovery', 'grid-every-state', 'grid-extend', 'grid-fetch', 'grid-folders', 'grid-impostor',
   'grid-inputs', 'grid-internet', 'grid-join', 'grid-killed', 'grid-large-files', 'grid-node-loss', 'grid-outage',
   'grid-partition', 'grid-peers', 'grid-planning', 'grid-queue', 'grid-refusal', 'grid-requeue', 'grid-resume',
   'grid-retention', 'grid-sharing', 'grid-suspend', 'grid-udp-blocked']
 # Lab tests of batch jobs, which .ci/run --full repeats on the other Debian release.
-batch = ['grid-address-change', 'grid-batch-steps', 'grid-detached', 'grid-job-scripts']
+both_releases = ['grid-address-change', 'grid-steps', 'grid-detached', 'grid-job-scripts']
 # Tests that skip some cases if the hosts cannot share a folder.
-fuse = ['grid-batch-steps', 'grid-checkpoint-copies', 'grid-detached', 'grid-job-scripts']
+fuse = ['grid-steps', 'grid-checkpoint-copies', 'grid-detached', 'grid-job-scripts']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['grid-chat', 'grid-crash', 'grid-detached', 'grid-faulty-host', 'grid-files', 'grid-hostile', 'grid-http', 'grid-inputs',
   'grid-internet', 'grid-killed', 'grid-outputs', 'grid-run', 'grid-dht']
@@ -137,8 +137,8 @@ foreach name, deps : system_tests
   test(name, program, args: name == 'grid-usage' ? ['-s', timed_case] : [],
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'grid-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
-      name in batch ? 'batch' : [], name in fuse ? 'fuse' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-batch-steps', 'grid-usage', 'grid-internet', 'grid-large-files', 'grid-resume', 'grid-retention'] ? 360 : 120,
+      name in both_releases ? 'releases' : [], name in fuse ? 'fuse' : []],
+    protocol: 'tap', env: test_env, timeout: name in ['grid-accounts', 'grid-address-change', 'grid-administrators', 'grid-steps', 'grid-usage', 'grid-internet', 'grid-large-files', 'grid-resume', 'grid-retention'] ? 360 : 120,
     depends: system_depends, priority: name in longest ? 2 : 1)
 endforeach
 
@@ -240,12 +240,12 @@ test('grid-software-models', software_test, args: [meson.project_build_root(), '
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-software-trust', find_program('test-software-trust.py'), args: meson.project_build_root(),
-  suite: ['lab', 'sanitized', 'batch'], protocol: 'tap', env: test_env, timeout: 300, depends: grid_programs, priority: 2)
+  suite: ['lab', 'sanitized', 'releases'], protocol: 'tap', env: test_env, timeout: 300, depends: grid_programs, priority: 2)
 
 # Job arrays. Each group of cases shares one lab.
 foreach group : ['basics', 'tasks', 'sharing', 'night', 'hosts']
   test('grid-array-' + group, find_program('test-arrays.py'), args: [meson.project_build_root(), group],
-    suite: ['lab', group == 'basics' ? ['sanitized', 'batch'] : 'long'],
+    suite: ['lab', group == 'basics' ? ['sanitized', 'releases'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
 foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}
@@ -306,7 +306,7 @@ test('grid-untrusted-host', find_program('test-untrusted-host.py'),
   depends: [grid_programs, grid_faulty_host], priority: 1)
 foreach group : ['basics', 'lost-host']
   test('grid-script-' + group, find_program('test-script-outcomes.py'), args: [meson.project_build_root(), group],
-    suite: ['lab', group == 'basics' ? ['sanitized', 'batch'] : 'long'],
+    suite: ['lab', group == 'basics' ? ['sanitized', 'releases'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
 

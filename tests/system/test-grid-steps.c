@@ -320,25 +320,25 @@ add_tests (void)
   grid_set_hosting (grid, "oak", FALSE);
   grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
   grid_set (grid, "ash", "--slots", "2", "slots-total", 2);
-  g_test_add_func ("/batch-steps/mpirun", test_mpirun);
-  g_test_add_func ("/batch-steps/srun", test_srun);
-  g_test_add_func ("/batch-steps/working-directory", test_working_directory_is_searched);
-  g_test_add_func ("/batch-steps/failing-task", test_failing_task);
-  g_test_add_func ("/batch-steps/threads", test_threads);
-  g_test_add_func ("/batch-steps/input", test_only_the_script_fetches_input);
-  g_test_add_func ("/batch-steps/exclusive", test_exclusive);
-  g_test_add_func ("/batch-steps/lost-ranks", test_lost_ranks);
-  g_test_add_func ("/batch-steps/interrupted-launcher", test_interrupted_launcher);
-  g_test_add_func ("/batch-steps/whole-lines", test_whole_lines);
-  g_test_add_func ("/batch-steps/left-behind", test_step_ends_with_its_tasks);
-  g_test_add_func ("/batch-steps/append", test_append);
-  g_test_add_func ("/batch-steps/side-by-side", test_side_by_side);
-  g_test_add_func ("/batch-steps/broken-launcher", test_broken_launcher);
-  g_test_add_func ("/batch-steps/ranks-get-sigterm", test_ranks_get_sigterm);
-  g_test_add_func ("/batch-steps/mpich", test_mpich);
-  g_test_add_func ("/batch-steps/mpich-failing-task", test_mpich_failing_task);
-  g_test_add_func ("/batch-steps/mpich-fails-after-finalize", test_mpich_fails_after_finalize);
-  g_test_add_func ("/batch-steps/mpich-is-not-polled", test_mpich_is_not_polled);
+  g_test_add_func ("/steps/mpirun", test_mpirun);
+  g_test_add_func ("/steps/srun", test_srun);
+  g_test_add_func ("/steps/working-directory", test_working_directory_is_searched);
+  g_test_add_func ("/steps/failing-task", test_failing_task);
+  g_test_add_func ("/steps/threads", test_threads);
+  g_test_add_func ("/steps/input", test_only_the_script_fetches_input);
+  g_test_add_func ("/steps/exclusive", test_exclusive);
+  g_test_add_func ("/steps/lost-ranks", test_lost_ranks);
+  g_test_add_func ("/steps/interrupted-launcher", test_interrupted_launcher);
+  g_test_add_func ("/steps/whole-lines", test_whole_lines);
+  g_test_add_func ("/steps/left-behind", test_step_ends_with_its_tasks);
+  g_test_add_func ("/steps/append", test_append);
+  g_test_add_func ("/steps/side-by-side", test_side_by_side);
+  g_test_add_func ("/steps/broken-launcher", test_broken_launcher);
+  g_test_add_func ("/steps/ranks-get-sigterm", test_ranks_get_sigterm);
+  g_test_add_func ("/steps/mpich", test_mpich);
+  g_test_add_func ("/steps/mpich-failing-task", test_mpich_failing_task);
+  g_test_add_func ("/steps/mpich-fails-after-finalize", test_mpich_fails_after_finalize);
+  g_test_add_func ("/steps/mpich-is-not-polled", test_mpich_is_not_polled);
 }
 
 int

@@ -13,7 +13,7 @@ typedef struct
   char *directory;
   char *path;
   InfOutputFile file;
-  InfTaskError error;
+  InfBuiltinError error;
 } Fixture;
 
 static void
@@ -21,7 +21,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->directory = g_dir_make_tmp ("inf-output-XXXXXX", NULL);
   fixture->path = g_build_filename (fixture->directory, "sum.txt", NULL);
-  fixture->error.status = INF_TASK_OK;
+  fixture->error.status = INF_BUILTIN_OK;
 }
 
 static void
@@ -84,7 +84,7 @@ test_a_directory_in_the_way_is_reported (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (g_mkdir (fixture->path, 0700), ==, 0);
   g_assert_true (inf_output_file_open (&fixture->file, fixture->path, &fixture->error));
   g_assert_false (inf_output_file_commit (&fixture->file, &fixture->error));
-  g_assert_cmpint (fixture->error.status, ==, INF_TASK_IO);
+  g_assert_cmpint (fixture->error.status, ==, INF_BUILTIN_IO);
   g_assert_cmpint (g_rmdir (fixture->path), ==, 0);
 }
 
@@ -114,7 +114,7 @@ test_a_full_disk_is_reported (Fixture *fixture, gconstpointer data)
   close (fixture->file.fd);
   fixture->file.fd = g_open ("/dev/full", O_WRONLY, 0);
   g_assert_false (inf_output_file_write (&fixture->file, "42\n", 3, &fixture->error));
-  g_assert_cmpint (fixture->error.status, ==, INF_TASK_IO);
+  g_assert_cmpint (fixture->error.status, ==, INF_BUILTIN_IO);
   g_assert_nonnull (g_strstr_len (fixture->error.message, -1, "No space left on device"));
   inf_output_file_discard (&fixture->file);
 }
@@ -123,7 +123,7 @@ static void
 test_a_missing_directory_is_reported (Fixture *fixture, gconstpointer data)
 {
   g_assert_false (inf_output_file_open (&fixture->file, "/nowhere/sum.txt", &fixture->error));
-  g_assert_cmpint (fixture->error.status, ==, INF_TASK_IO);
+  g_assert_cmpint (fixture->error.status, ==, INF_BUILTIN_IO);
   g_assert_cmpstr (fixture->error.message, ==,
                    "cannot create '/nowhere/sum.txt': No such file or directory");
 }

@@ -52,7 +52,7 @@ static GVariant *
 handle_list_tasks (InfNode *node, const char *language, GError **error)
 {
   if (strlen (language) <= MAX_LANGUAGE_BYTES)
-    return inf_task_catalog_describe (inf_node_get_tasks (node), language);
+    return inf_builtin_catalog_describe (inf_node_get_builtins (node), language);
   inf_error_set (error, INF_ERROR_INVALID, "the language code is too long");
   return NULL;
 }

@@ -112,9 +112,10 @@ handle_job (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
-handle_tasks (InfHttpCall *call, InfWeb *web, GError **error)
+handle_builtins (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_http_call_respond (call, 200, inf_task_catalog_describe (inf_node_get_tasks (web->node), ""));
+  inf_http_call_respond (call, 200,
+                         inf_builtin_catalog_describe (inf_node_get_builtins (web->node), ""));
 }
 
 static void
@@ -136,10 +137,10 @@ static gboolean
 find_programs (InfNode *node, InfJobSpec *spec, GError **error)
 {
   static const char *const empty[] = { NULL };
-  const InfTaskCatalog *tasks = inf_node_get_tasks (node);
+  const InfBuiltinCatalog *builtins = inf_node_get_builtins (node);
   g_autoptr (GError) missing = NULL;
 
-  if (inf_activation_is_used (spec) && !inf_task_catalog_find (tasks, spec->program))
+  if (inf_activation_is_used (spec) && !inf_builtin_catalog_find (builtins, spec->program))
     {
       if (spec->activate && !inf_activation_put (spec, empty, error))
         return FALSE;
@@ -272,18 +273,18 @@ handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
-send_array_tasks (InfOp *op, GVariant *value)
+send_array_builtins (InfOp *op, GVariant *value)
 {
   send_page (op, &inf_array_task_view_type, value);
 }
 
 static void
-handle_array_tasks (InfHttpCall *call, InfWeb *web, GError **error)
+handle_array_builtins (InfHttpCall *call, InfWeb *web, GError **error)
 {
   guint offset = 0, limit = MAX_LISTED;
 
   if (read_paging (call, &offset, &limit, error))
-    inf_ops_list_array_tasks (inf_http_call_begin_op (call, web->node, send_array_tasks),
+    inf_ops_list_array_tasks (inf_http_call_begin_op (call, web->node, send_array_builtins),
                               inf_http_call_get_name (call),
                               inf_http_call_get_query (call, "state") ?: "", offset, limit, error);
 }
@@ -296,7 +297,7 @@ require_query (InfHttpCall *call, const char *key, GError **error)
 }
 
 static void
-handle_cancel_tasks (InfHttpCall *call, InfWeb *web, GError **error)
+handle_cancel_builtins (InfHttpCall *call, InfWeb *web, GError **error)
 {
   if (require_query (call, "indices", error))
     inf_ops_cancel_tasks (inf_http_call_begin_op (call, web->node, NULL),
@@ -305,7 +306,7 @@ handle_cancel_tasks (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
-handle_task_log (InfHttpCall *call, InfWeb *web, GError **error)
+handle_builtin_log (InfHttpCall *call, InfWeb *web, GError **error)
 {
   guint index = 0;
   guint64 offset = 0;
@@ -414,7 +415,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/peers", INF_WEB_CALLER_OWNER, NULL, handle_peers },
   { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, handle_peer },
   { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, handle_leases },
-  { "GET", "/api/tasks", INF_WEB_CALLER_OWNER, NULL, handle_tasks },
+  { "GET", "/api/tasks", INF_WEB_CALLER_OWNER, NULL, handle_builtins },
   { "POST", "/api/plan", INF_WEB_CALLER_OWNER, NULL, handle_plan },
   { "POST", "/api/uploads", INF_WEB_CALLER_OWNER, INF_WEB_UPLOAD_TYPE, handle_upload, 0,
     INF_WEB_UPLOAD_MAX_BYTES },
@@ -425,9 +426,9 @@ const InfHttpRoute inf_web_routes[] = {
   { "POST", "/api/jobs/{job}/extend", INF_WEB_CALLER_OWNER, NULL, handle_extend },
   { "POST", "/api/jobs/{job}/retry", INF_WEB_CALLER_OWNER, NULL, handle_retry },
   { "GET", "/api/jobs/{job}/log", INF_WEB_CALLER_OWNER, NULL, handle_log },
-  { "GET", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_array_tasks },
-  { "DELETE", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_cancel_tasks },
-  { "GET", "/api/jobs/{job}/tasks/log", INF_WEB_CALLER_OWNER, NULL, handle_task_log },
+  { "GET", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_array_builtins },
+  { "DELETE", "/api/jobs/{job}/tasks", INF_WEB_CALLER_OWNER, NULL, handle_cancel_builtins },
+  { "GET", "/api/jobs/{job}/tasks/log", INF_WEB_CALLER_OWNER, NULL, handle_builtin_log },
   { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, handle_results },
   { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, handle_result },
   { "GET", "/api/results/{result}/output", INF_WEB_CALLER_OWNER, NULL, handle_output },

@@ -3,8 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "daemon/api/http/inf-http-body.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include <libsoup/soup.h>
@@ -56,7 +56,7 @@ find_script (InfJobSpec *spec, const char *directory, GError **error)
     {
       InfJobInput *input = spec->inputs->pdata[i];
 
-      if (!g_str_equal (input->name, name) || !inf_batch_script_is_script (input->path))
+      if (!g_str_equal (input->name, name) || !inf_job_script_recognize (input->path))
         continue;
       g_autofree char *path = g_build_filename (folder, name, NULL);
       if (mkdir (folder, 0700) != 0 || rename (input->path, path) != 0)

@@ -14,12 +14,12 @@
 #include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-host-slots.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-path.h"
 
 #define MAX_LISTED 1000
-#define JOBS_PER_BATCH 20
+#define JOBS_PER_PAGE 20
 
 /* Replaces the abbreviated ids in a host list with full ids, which no name can imitate later. With
  * @binds_names, also replaces the names of current members, which another node can take after a
@@ -60,7 +60,7 @@ complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
 {
   const InfMembership *membership = inf_node_get_account (node)->membership;
 
-  return inf_job_spec_complete (spec, inf_node_get_tasks (node), error)
+  return inf_job_spec_complete (spec, inf_node_get_builtins (node), error)
          && expand_ids (membership, spec->hosts, TRUE, error)
          && expand_ids (membership, spec->excluded, FALSE, error);
 }
@@ -84,7 +84,7 @@ typedef struct
   gboolean needs_stdin;
   InfDescribeJobFunc describe;
   InfPreviewView *view;
-  InfTask *task; /* NULL for another program */
+  InfBuiltin *builtin; /* NULL for another program */
   InfInputCheck inputs;
   InfJobContext *context;
 } Request;
@@ -97,7 +97,7 @@ request_free (gpointer data)
   inf_record_unref (request->spec);
   g_clear_pointer (&request->in, inf_job_stdin_free);
   inf_record_unref (request->view);
-  inf_record_unref (request->task);
+  inf_record_unref (request->builtin);
   inf_record_unref (request->inputs.refusal);
   g_free (request->inputs.first_file);
   g_clear_pointer (&request->context, inf_job_context_unref);
@@ -110,12 +110,12 @@ apply_script (InfJobSpec *spec, GError **error)
   if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
       || !g_path_is_absolute (spec->program)
       || (spec->image && inf_activation_is_image_path (spec->program))
-      || !inf_batch_script_is_script (spec->program))
+      || !inf_job_script_recognize (spec->program))
     return TRUE;
 
   /* The arguments may come from a job file, so they send nothing that needs the user's approval. */
   gboolean gets_named_files = spec->gets_named_files || spec->never_asks;
-  if (!inf_batch_script_apply (spec, spec->program, &spec->script_notice, error))
+  if (!inf_job_script_apply (spec, spec->program, &spec->script_notice, error))
     return FALSE;
   if (!gets_named_files)
     spec->gets_named_files = FALSE;
@@ -161,8 +161,8 @@ check_inputs (InfOp *op, GError **error)
       if (request->spec->each && !request->spec->array)
         inputs->first_file = g_utf8_make_valid (values->pdata[0], -1);
     }
-  if (request->task)
-    inf_input_check_task (inputs, request->spec, request->task);
+  if (request->builtin)
+    inf_input_check_builtin (inputs, request->spec, request->builtin);
   else if (!is_submission)
     count_inputs (request);
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
@@ -185,8 +185,8 @@ continue_request (InfOp *op, GError **error)
   if (!inf_view_require_grid (op->node, error) || !complete_spec (op->node, spec, error))
     return FALSE;
   if (spec->kind == INF_PROGRAM_BUILTIN)
-    request->task = inf_record_ref (
-        (InfTask *)inf_task_catalog_find (inf_node_get_tasks (op->node), spec->program));
+    request->builtin = inf_record_ref (
+        (InfBuiltin *)inf_builtin_catalog_find (inf_node_get_builtins (op->node), spec->program));
   request->context = inf_job_context_ref (inf_node_get_context (op->node));
   inf_op_run_in_thread (op, check_inputs, answer_request);
   return TRUE;
@@ -610,18 +610,18 @@ inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint 
                           GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
-  g_autoptr (GPtrArray) tasks = NULL;
+  g_autoptr (GPtrArray) builtins = NULL;
   guint total;
 
   if (!job)
     return;
   if (*state && !g_strv_contains (inf_array_task_state_names, state))
     inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
-  else if ((tasks = inf_job_queue_list_tasks (inf_node_get_jobs (op->node), job, state, offset,
-                                              MIN (limit, MAX_LISTED), &total, error)))
+  else if ((builtins = inf_job_queue_list_tasks (inf_node_get_jobs (op->node), job, state, offset,
+                                                 MIN (limit, MAX_LISTED), &total, error)))
     inf_op_return (op,
                    g_variant_new ("(u@aa{sv})", total,
-                                  inf_record_list_to_variant (&inf_array_task_view_type, tasks)),
+                                  inf_record_list_to_variant (&inf_array_task_view_type, builtins)),
                    NULL);
 }
 
@@ -645,7 +645,7 @@ inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError *
     inf_db_when_saved (on_submission_saved, op);
 }
 
-/* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
+/* Jobs are listed in pages, because 1000 at once would block the main loop for too long. */
 typedef struct
 {
   gboolean has_total; /* whether the result starts with @total */
@@ -656,13 +656,13 @@ typedef struct
 } Listing;
 
 static gboolean
-describe_batch (gpointer user_data)
+describe_page (gpointer user_data)
 {
   InfOp *op = user_data;
   Listing *listing = op->data;
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
   guint n_rows = listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
-  guint end = MIN (listing->next + JOBS_PER_BATCH, n_rows);
+  guint end = MIN (listing->next + JOBS_PER_PAGE, n_rows);
 
   if (!jobs && listing->next < n_rows)
     {
@@ -708,7 +708,7 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean ha
   inf_op_own (op, listing->rows, (GDestroyNotify)inf_job_rows_free);
   listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}")),
                                  (GDestroyNotify)g_variant_builder_unref);
-  inf_op_add_timeout (op, 0, describe_batch);
+  inf_op_add_timeout (op, 0, describe_page);
 }
 
 void

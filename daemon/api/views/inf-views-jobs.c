@@ -5,18 +5,19 @@
 #include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
-/* Returns: (transfer container): @steps, filled with the steps that have begun */
+/* Returns: (transfer container): @state_times, filled with the states that have begun */
 static GPtrArray *
-list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
+list_state_times (InfJob *job, InfStateTimesView state_times[INF_JOB_N_ACTIVE_STATES])
 {
-  GPtrArray *list = g_ptr_array_sized_new (INF_JOB_N_STEPS);
+  GPtrArray *list = g_ptr_array_sized_new (INF_JOB_N_ACTIVE_STATES);
 
-  for (InfJobState i = 0; i < INF_JOB_N_STEPS; i++)
+  for (InfJobState i = 0; i < INF_JOB_N_ACTIVE_STATES; i++)
     {
-      steps[i] = (InfStepView){ i, job->steps[i].began_unix_us, job->steps[i].ended_unix_us };
-      /* Later steps than the current one belong to an earlier attempt. */
-      if (steps[i].begin_unix && i <= job->state)
-        g_ptr_array_add (list, &steps[i]);
+      state_times[i] = (InfStateTimesView){ i, job->state_times[i].began_unix_us,
+                                            job->state_times[i].ended_unix_us };
+      /* Later states than the current one belong to an earlier attempt. */
+      if (state_times[i].begin_unix && i <= job->state)
+        g_ptr_array_add (list, &state_times[i]);
     }
   return list;
 }
@@ -87,7 +88,7 @@ list_usage (InfJob *job, const GArray *shares)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
   gboolean is_running = job->state == INF_JOB_RUNNING;
-  gint64 running_us = g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us;
+  gint64 running_us = g_get_real_time () - job->state_times[INF_JOB_RUNNING].began_unix_us;
   GPtrArray *list = g_ptr_array_new_with_free_func (usage_free);
 
   for (guint i = 0; i < hosts->len; i++)
@@ -234,8 +235,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
   g_autofree char *slurm_id
       = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
-  InfStepView step_views[INF_JOB_N_STEPS];
-  g_autoptr (GPtrArray) steps = list_steps (job, step_views);
+  InfStateTimesView state_views[INF_JOB_N_ACTIVE_STATES];
+  g_autoptr (GPtrArray) state_times = list_state_times (job, state_views);
   g_autoptr (GArray) shares = inf_ledger_list_job_shares (inf_node_get_account (node)->ledger,
                                                           job->id, g_get_monotonic_time ());
   g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
@@ -280,7 +281,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .worst_case = job->max_cost_ucredits,
     .paid_until_unix = job->state == INF_JOB_RUNNING && inf_run_uses_leases (&job->run)
                                && job->run.funded_us < inf_job_get_time_left_us (job)
-                           ? job->steps[INF_JOB_RUNNING].began_unix_us + job->run.funded_us
+                           ? job->state_times[INF_JOB_RUNNING].began_unix_us + job->run.funded_us
                            : 0,
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
@@ -299,9 +300,9 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .workflow = job->run.workflow,
     .is_workflow = spec->is_workflow,
     .submitted_unix = job->submitted_unix_us,
-    .started_unix = job->steps[INF_JOB_RUNNING].began_unix_us,
+    .started_unix = job->state_times[INF_JOB_RUNNING].began_unix_us,
     .finished_unix = job->ended_unix_us,
-    .steps = steps,
+    .state_times = state_times,
     .attempt = job->attempt,
     .checkpoint_unix = job->checkpoint_unix_us,
     .checkpoint_warning = job->run.checkpoint_warning,

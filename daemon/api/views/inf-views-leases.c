@@ -68,7 +68,7 @@ inf_view_describe_lease (InfNode *node, InfHostedJob *job)
   inf_hosted_job_refresh (job);
   InfHostLease *first = job->leases->len > 0 ? job->leases->pdata[0] : NULL;
   g_autofree char *title
-      = inf_task_catalog_dup_title (inf_node_get_tasks (node), job->summary->program);
+      = inf_builtin_catalog_dup_title (inf_node_get_builtins (node), job->summary->program);
   g_auto (GStrv) hosts = first ? list_hosts (first) : NULL;
   InfLeaseView view = make_past_view (job->summary, title);
 
@@ -111,7 +111,8 @@ inf_view_list_leases (InfNode *node)
 static GVariant *
 describe_past_lease (InfNode *node, const InfPastLease *lease)
 {
-  g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), lease->program);
+  g_autofree char *title
+      = inf_builtin_catalog_dup_title (inf_node_get_builtins (node), lease->program);
   const InfLeaseView view = make_past_view (lease, title);
 
   return inf_record_to_variant (&inf_lease_view_type, &view);

@@ -292,7 +292,7 @@ inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *sta
     .host = *host,
     .slots = request->slots,
     .memory_bytes = request->memory_bytes,
-    .step_us = request->step_us,
+    .advance_us = request->advance_us,
     .grace_us = policy->grace_us > 0 ? policy->grace_us : INF_PAY_GRACE_US,
     .signed_unix_us = now_unix_us,
     .expires_unix_us = now_unix_us + request->duration_us + INF_LEASE_MARGIN_US,

@@ -176,7 +176,7 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
 
       /* Vouchers cost nothing once the clock has stopped, so they must not extend the lease. */
       if (meter->is_clock_stopped)
-        paid_us = MIN (paid_us, meter->stopped_us - meter->start_us + INF_LEASE_STEP_US);
+        paid_us = MIN (paid_us, meter->stopped_us - meter->start_us + INF_LEASE_ADVANCE_US);
       return meter->start_us + paid_us + CLAMP (left_us, 0, grace_us);
     }
   if (meter->is_launched)

@@ -70,7 +70,7 @@ inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfP
                                    const InfLeaseRequest *request)
 {
   if (request->array_id)
-    return inf_waitlist_hold_back_batch (reservations->list, submitter, request->turn_us);
+    return inf_waitlist_hold_back_batch (reservations->list, submitter, request->slice_us);
   return inf_waitlist_count_ahead (reservations->list, submitter);
 }
 

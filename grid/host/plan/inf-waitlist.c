@@ -13,7 +13,7 @@
  * up.
  *
  * An array refills each slot as it becomes free, so a minute is too short to collect many of them.
- * An entry that is passed over therefore still holds back batches, for one of their turns and a
+ * An entry that is passed over therefore still holds back batches, for one of their slices and a
  * minute. That window opens when the ticket arrives, which is at the same time on all hosts. */
 
 /* A submitter holds back batches for at most one part in this many of the time. */
@@ -143,9 +143,9 @@ inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *submitter)
 }
 
 static gboolean
-try_hold (InfWaitlist *list, const Entry *entry, gint64 turn_us)
+try_hold (InfWaitlist *list, const Entry *entry, gint64 slice_us)
 {
-  gint64 window_us = turn_us + INF_WAITLIST_TIMEOUT_US, period_us = INF_WAITLIST_TIMEOUT_US;
+  gint64 window_us = slice_us + INF_WAITLIST_TIMEOUT_US, period_us = INF_WAITLIST_TIMEOUT_US;
   Holds *holds = g_hash_table_lookup (list->holds, &entry->submitter);
 
   if (!holds)
@@ -153,7 +153,7 @@ try_hold (InfWaitlist *list, const Entry *entry, gint64 turn_us)
       holds = g_new0 (Holds, 1);
       g_hash_table_insert (list->holds, inf_peer_id_copy (&entry->submitter), holds);
     }
-  /* Rounding keeps the later windows in place while the estimated turn changes. */
+  /* Rounding keeps the later windows in place while the estimated slice changes. */
   while (period_us < HOLD_DIVISOR * window_us)
     period_us *= 2;
   if (holds->held_us > 0)
@@ -168,13 +168,13 @@ try_hold (InfWaitlist *list, const Entry *entry, gint64 turn_us)
 
 /**
  * inf_waitlist_hold_back_batch:
- * @turn_us: how long a batch of the array keeps its slots
+ * @slice_us: how long a batch of the array keeps its slots
  *
  * Like inf_waitlist_count_ahead(), for the lease request of a batch. Charges the entries that count
  * only because it is a batch.
  */
 guint
-inf_waitlist_hold_back_batch (InfWaitlist *list, const InfPeerId *submitter, gint64 turn_us)
+inf_waitlist_hold_back_batch (InfWaitlist *list, const InfPeerId *submitter, gint64 slice_us)
 {
   guint slots = inf_waitlist_count_ahead (list, submitter);
 
@@ -184,7 +184,7 @@ inf_waitlist_hold_back_batch (InfWaitlist *list, const InfPeerId *submitter, gin
 
       if (inf_peer_id_equal (&entry->submitter, submitter))
         break;
-      if (is_passed_over (list, entry) && try_hold (list, entry, turn_us))
+      if (is_passed_over (list, entry) && try_hold (list, entry, slice_us))
         slots += entry->slots;
     }
   return slots;

@@ -15,7 +15,7 @@ gboolean inf_waitlist_is_empty (const InfWaitlist *list);
 gboolean inf_waitlist_has_other (const InfWaitlist *list, const InfPeerId *submitter);
 guint64 inf_waitlist_get_last_ticket (const InfWaitlist *list);
 guint inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *submitter);
-guint inf_waitlist_hold_back_batch (InfWaitlist *list, const InfPeerId *submitter, gint64 turn_us);
+guint inf_waitlist_hold_back_batch (InfWaitlist *list, const InfPeerId *submitter, gint64 slice_us);
 
 void inf_waitlist_put (InfWaitlist *list, const InfPeerId *submitter, guint64 ticket, guint slots,
                        gint64 now_us);

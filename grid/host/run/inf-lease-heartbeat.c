@@ -128,7 +128,7 @@ note_heard (InfLeaseHeartbeat *self, guint index)
   get_other (self, index)->is_cut_off = FALSE;
   get_other (self, index)->heard_us = g_get_monotonic_time ();
   get_other (self, index)->deadline_us
-      = g_get_monotonic_time () + TICK_MS * 1000 + INF_LEASE_STEP_US + terms->grace_us;
+      = g_get_monotonic_time () + TICK_MS * 1000 + INF_LEASE_ADVANCE_US + terms->grace_us;
 }
 
 static void

@@ -425,7 +425,7 @@ make_pipes (int pipes[3][2], GError **error)
 static gboolean
 needs_submitter (InfLeaseSandbox *self)
 {
-  return inf_lease_get_terms (self->lease)->step_us < inf_lease_get_time_limit_us (self->lease);
+  return inf_lease_get_terms (self->lease)->advance_us < inf_lease_get_time_limit_us (self->lease);
 }
 
 /* A held link survives an outage. Once it has closed, the submitter sends no more vouchers. */
@@ -450,7 +450,7 @@ hold_links (InfLeaseSandbox *self)
   for (guint i = 0; i < participants->len; i++)
     {
       const InfParticipant *other = participants->pdata[i];
-      gint64 timeout_us = INF_LEASE_STEP_US + terms->grace_us;
+      gint64 timeout_us = INF_LEASE_ADVANCE_US + terms->grace_us;
 
       /* The heartbeats detect a lost host. If mpiexec did, it would cut the grace period short. */
       if (inf_lease_files_get_prepare (self->files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX

@@ -232,7 +232,7 @@ get_pack_space (gpointer data)
 }
 
 static void
-run (InfLeaseFiles *self, InfTreeDownloadStep step, GAsyncReadyCallback callback)
+run (InfLeaseFiles *self, InfTreeDownloadFinisher step, GAsyncReadyCallback callback)
 {
   self->plan.space_bytes = get_space (self);
   inf_tree_download_run_async (self->download, step, self->cancellable, callback, self);

@@ -164,14 +164,14 @@ put_word (const char *word, char *const values[N_FORMS], FILE *stream)
 }
 
 /**
- * inf_step_placeholders_expand:
+ * inf_placeholders_expand:
  * @command: a program and its arguments, up to %NULL or the first word without @prefix
  * @is_line: whether @value is a line of a file, which `sh -c {}` runs as a command
  * @expanded: receives a new string at the index of each argument that may have a placeholder
  */
 void
-inf_step_placeholders_expand (char *const *command, const char *prefix, const char *number,
-                              const char *value, bool is_line, char **expanded)
+inf_placeholders_expand (char *const *command, const char *prefix, const char *number,
+                         const char *value, bool is_line, char **expanded)
 {
   const char *dot = strrchr (basename (value), '.');
   char *stem = inf_step_need (strndup (value, dot ? (size_t)(dot - value) : strlen (value)));

@@ -2,5 +2,5 @@
 
 #include <stdbool.h>
 
-void inf_step_placeholders_expand (char *const *command, const char *prefix, const char *number,
-                                   const char *value, bool is_line, char **expanded);
+void inf_placeholders_expand (char *const *command, const char *prefix, const char *number,
+                              const char *value, bool is_line, char **expanded);

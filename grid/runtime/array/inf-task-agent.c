@@ -43,21 +43,21 @@ reset (void)
 }
 
 /* @root: an ancestor of all the task's processes on this host */
-static InfStepAgentState
-carry_out (InfStepAgentRequest request, pid_t root)
+static InfTaskAgentState
+carry_out (InfTaskAgentRequest request, pid_t root)
 {
-  if (request == INF_STEP_AGENT_RESET && !reset ())
-    return INF_STEP_AGENT_LOST;
-  if (request == INF_STEP_AGENT_TERMINATE)
+  if (request == INF_TASK_AGENT_RESET && !reset ())
+    return INF_TASK_AGENT_LOST;
+  if (request == INF_TASK_AGENT_TERMINATE)
     inf_step_terminate_descendants (root);
-  return inf_step_is_terminating () ? INF_STEP_AGENT_SAVING : 0;
+  return inf_step_is_terminating () ? INF_TASK_AGENT_SAVING : 0;
 }
 
 /* Runs `infinity-step --agent`. */
 int
-inf_step_agent_run (void)
+inf_task_agent_run (void)
 {
-  InfStepAgentState stopping = 0;
+  InfTaskAgentState stopping = 0;
   sigset_t grace;
   siginfo_t sender;
 
@@ -71,7 +71,7 @@ inf_step_agent_run (void)
     {
       byte = carry_out (byte, server_pid);
       if (sigtimedwait (&grace, &sender, &(struct timespec){ 0 }) > 0 && sender.si_pid == 0)
-        stopping = INF_STEP_AGENT_STOPPING;
+        stopping = INF_TASK_AGENT_STOPPING;
       byte |= stopping;
       inf_step_write_all (STDOUT_FILENO, &byte, 1);
     }
@@ -80,7 +80,7 @@ inf_step_agent_run (void)
 
 /* Call this in the runner's parent. @server: the first host's step server, or 0 */
 bool
-inf_step_agents_start (pid_t server)
+inf_task_agents_start (pid_t server)
 {
   static InfStepHosts hosts;
   int fds[2];
@@ -108,15 +108,15 @@ inf_step_agents_start (pid_t server)
 }
 
 /* Returns the combined state of all hosts. Waits for a silent host until the lease ends. */
-InfStepAgentState
-inf_step_agents_call (InfStepAgentRequest request)
+InfTaskAgentState
+inf_task_agents_call (InfTaskAgentRequest request)
 {
   unsigned char byte = request;
 
   for (unsigned i = 0; i < n_agents; i++)
     send (agent_fds[i], &byte, 1, MSG_NOSIGNAL);
-  InfStepAgentState state = carry_out (request, getppid ());
+  InfTaskAgentState state = carry_out (request, getppid ());
   for (unsigned i = 0; i < n_agents; i++)
-    state |= read (agent_fds[i], &byte, 1) == 1 ? byte : INF_STEP_AGENT_LOST;
+    state |= read (agent_fds[i], &byte, 1) == 1 ? byte : INF_TASK_AGENT_LOST;
   return state;
 }

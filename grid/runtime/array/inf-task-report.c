@@ -36,7 +36,7 @@ static struct
 } report;
 
 void
-inf_step_report_flush (void)
+inf_task_report_flush (void)
 {
   /* A full log drops output, because it must not stall the tasks. */
   if (report.log.size_bytes > 0)
@@ -52,7 +52,7 @@ static void
 append (Buffer *buffer, const char *data, size_t size_bytes)
 {
   if (buffer->size_bytes + size_bytes > sizeof buffer->data)
-    inf_step_report_flush ();
+    inf_task_report_flush ();
   memcpy (buffer->data + buffer->size_bytes, data, size_bytes);
   buffer->size_bytes += size_bytes;
   if (buffer == &report.records)
@@ -61,7 +61,7 @@ append (Buffer *buffer, const char *data, size_t size_bytes)
 
 /* @is_from_launcher: whether the output is mpiexec's, whose ranks write the owner's log */
 void
-inf_step_report_open (InfBatchState *state, bool is_from_launcher)
+inf_task_report_open (InfBatchState *state, bool is_from_launcher)
 {
   size_t padding_bytes = state->is_reporting ? sizeof report.records.data : 0;
 
@@ -75,7 +75,7 @@ inf_step_report_open (InfBatchState *state, bool is_from_launcher)
 
 /* Adds a record, given without its prefix and newline. */
 void
-inf_step_report_add (const char *format, ...)
+inf_task_report_add (const char *format, ...)
 {
   char line[MAX_LINE_BYTES] = INF_BATCH_PREFIX;
   va_list args;
@@ -88,11 +88,11 @@ inf_step_report_add (const char *format, ...)
 
 /* Adds a record that is followed by @data. No flush separates the two. */
 void
-inf_step_report_add_data (const char *kind, const char *data, size_t size_bytes)
+inf_task_report_add_data (const char *kind, const char *data, size_t size_bytes)
 {
   if (report.records.size_bytes + size_bytes > INF_BATCH_MAX_OUTPUT_BYTES)
-    inf_step_report_flush ();
-  inf_step_report_add ("%s %zu", kind, size_bytes);
+    inf_task_report_flush ();
+  inf_task_report_add ("%s %zu", kind, size_bytes);
   append (&report.records, data, size_bytes);
   append (&report.records, "\n", 1);
 }
@@ -100,14 +100,14 @@ inf_step_report_add_data (const char *kind, const char *data, size_t size_bytes)
 static void
 add_output (bool is_error, const char *data, size_t size_bytes)
 {
-  inf_step_report_add_data (is_error ? "err" : "out", data, size_bytes);
+  inf_task_report_add_data (is_error ? "err" : "out", data, size_bytes);
   if (!report.is_from_launcher)
     append (&report.log, data, size_bytes);
 }
 
 /* Adds @text to the task's standard error. */
 void
-inf_step_report_add_message (const char *text)
+inf_task_report_add_message (const char *text)
 {
   add_output (true, text, strlen (text));
 }
@@ -124,7 +124,7 @@ add_lines (bool is_error, size_t size_bytes)
     {
       report.is_cut = report.state->report_bytes - report.task_start_bytes >= MAX_TASK_BYTES;
       if (report.is_cut)
-        inf_step_report_add_message (CUT_MESSAGE);
+        inf_task_report_add_message (CUT_MESSAGE);
       else
         add_output (is_error, lines->data, kept_bytes);
     }
@@ -134,7 +134,7 @@ add_lines (bool is_error, size_t size_bytes)
 
 /* Reads from one of the task's streams once. Returns false at its end. */
 bool
-inf_step_report_read_output (int fd, bool is_error)
+inf_task_report_read_output (int fd, bool is_error)
 {
   Buffer *lines = &report.lines[is_error];
   ssize_t n
@@ -151,7 +151,7 @@ inf_step_report_read_output (int fd, bool is_error)
 
 /* Call this after each task. Returns whether all of its output has been reported. */
 bool
-inf_step_report_end_output (void)
+inf_task_report_end_output (void)
 {
   add_lines (false, report.lines[0].size_bytes);
   add_lines (true, report.lines[1].size_bytes);
@@ -163,7 +163,7 @@ inf_step_report_end_output (void)
 
 /* Returns whether the output of another task might not fit. */
 bool
-inf_step_report_is_full (void)
+inf_task_report_is_full (void)
 {
   return report.state->report_bytes >= FULL_BYTES;
 }

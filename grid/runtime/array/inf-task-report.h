@@ -5,11 +5,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-void inf_step_report_open (InfBatchState *state, bool is_from_launcher);
-void inf_step_report_add_data (const char *kind, const char *data, size_t size_bytes);
-void inf_step_report_add (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
-bool inf_step_report_read_output (int fd, bool is_error);
-void inf_step_report_add_message (const char *text);
-bool inf_step_report_end_output (void);
-void inf_step_report_flush (void);
-bool inf_step_report_is_full (void);
+void inf_task_report_open (InfBatchState *state, bool is_from_launcher);
+void inf_task_report_add_data (const char *kind, const char *data, size_t size_bytes);
+void inf_task_report_add (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
+bool inf_task_report_read_output (int fd, bool is_error);
+void inf_task_report_add_message (const char *text);
+bool inf_task_report_end_output (void);
+void inf_task_report_flush (void);
+bool inf_task_report_is_full (void);

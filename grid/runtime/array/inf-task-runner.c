@@ -27,7 +27,7 @@
 
 #define FLUSH_US 100000
 /* The submitter repeats the controls every second while it is online. */
-#define TURN_END_VALID_US 3000000
+#define SLICE_END_VALID_US 3000000
 /* How long output is still copied after a task has exited, if it left processes behind. */
 #define DRAIN_US 500000
 /* The OOM killer may kill only the task. The sandbox then needs up to its MAX_WATCH_MS to notice,
@@ -81,9 +81,9 @@ static struct
   uint32_t n_ended;
   long long next_save_us;
   long long n_oom_kills;
-  long long turn_over_until_us;
+  long long slice_over_until_us;
   long long flush_us;
-  InfStepAgentState hosts; /* whether any host is stopping or lost */
+  InfTaskAgentState hosts; /* whether any host is stopping or lost */
 } batch;
 
 typedef struct
@@ -115,7 +115,8 @@ apply_controls (char *line)
   size_t n_allowed = strtoul (line, &line, 10);
 
   batch.state->n_allowed = MIN (n_allowed, batch.n_tasks);
-  batch.turn_over_until_us = strtoul (line, &line, 10) ? inf_step_now_us () + TURN_END_VALID_US : 0;
+  batch.slice_over_until_us
+      = strtoul (line, &line, 10) ? inf_step_now_us () + SLICE_END_VALID_US : 0;
   while (*line == ' ')
     {
       size_t place = strtoul (line + 1, &line, 10);
@@ -145,17 +146,17 @@ read_signals (void)
 {
   for (struct signalfd_siginfo info; read (batch.signals_fd, &info, sizeof info) > 0;)
     if (info.ssi_pid == 0 && (info.ssi_signo == SIGURG || info.ssi_signo == SIGTERM))
-      batch.hosts |= INF_STEP_AGENT_STOPPING;
+      batch.hosts |= INF_TASK_AGENT_STOPPING;
 }
 
 /* Returns whether a process is still handling the SIGTERM of its time limit. */
 static bool
-call_hosts (InfStepAgentRequest request)
+call_hosts (InfTaskAgentRequest request)
 {
-  InfStepAgentState state = inf_step_agents_call (request);
+  InfTaskAgentState state = inf_task_agents_call (request);
 
-  batch.hosts |= state & ~INF_STEP_AGENT_SAVING;
-  return state & INF_STEP_AGENT_SAVING;
+  batch.hosts |= state & ~INF_TASK_AGENT_SAVING;
+  return state & INF_TASK_AGENT_SAVING;
 }
 
 static _Noreturn void
@@ -170,7 +171,7 @@ exec_task (char **argv, int out_fd, int error_fd)
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
   if (batch.kind == KIND_SCRIPT)
-    _exit (inf_step_script_run (argv[SCRIPT_OUTPUT], argv[SCRIPT_ERROR], argv + SCRIPT_PROGRAM));
+    _exit (inf_script_runner_run (argv[SCRIPT_OUTPUT], argv[SCRIPT_ERROR], argv + SCRIPT_PROGRAM));
   if (batch.kind == KIND_LAUNCHER)
     _exit (inf_step_mpirun_job (argv[0], argv + 2));
   inf_step_exec (argv + LONE_PROGRAM);
@@ -224,9 +225,8 @@ start_task (Task *task)
   memcpy (argv, batch.command, batch.command_length * sizeof *argv);
   for (size_t i = 1; argv[i]; i++)
     if (is_program (i))
-      inf_step_placeholders_expand (batch.command + i, batch.kind == KIND_LAUNCHER ? "=" : "",
-                                    item[0], item[1], get_setting (INF_BATCH_WORD_HAS_LINES),
-                                    argv + i);
+      inf_placeholders_expand (batch.command + i, batch.kind == KIND_LAUNCHER ? "=" : "", item[0],
+                               item[1], get_setting (INF_BATCH_WORD_HAS_LINES), argv + i);
   set_variables (atoll (item[0]));
   task->start_us = inf_step_now_us ();
   task->pid = spawn (argv, out[1], err[1]);
@@ -244,7 +244,7 @@ start_task (Task *task)
 static void
 read_output (Task *task, int stream)
 {
-  if (inf_step_report_read_output (task->fds[stream], stream))
+  if (inf_task_report_read_output (task->fds[stream], stream))
     return;
   close (task->fds[stream]);
   task->fds[stream] = -1;
@@ -310,16 +310,16 @@ supervise (Task *task)
         return;
       if (now_us >= batch.flush_us)
         {
-          inf_step_report_flush ();
+          inf_task_report_flush ();
           batch.flush_us = now_us + FLUSH_US;
-          if (task->is_timed_out && (now_us >= kill_us || !call_hosts (INF_STEP_AGENT_POLL)))
+          if (task->is_timed_out && (now_us >= kill_us || !call_hosts (INF_TASK_AGENT_POLL)))
             return;
         }
       handle_events (task, batch.flush_us - now_us);
       if (task->status < 0 && !task->is_timed_out && inf_step_now_us () >= terminate_us)
         {
           task->is_timed_out = true;
-          call_hosts (INF_STEP_AGENT_TERMINATE);
+          call_hosts (INF_TASK_AGENT_TERMINATE);
         }
     }
 }
@@ -333,15 +333,15 @@ end_task (Task *task)
 
   inf_step_kill_descendants ();
   if (batch.kind != KIND_LONE)
-    call_hosts (INF_STEP_AGENT_RESET);
+    call_hosts (INF_TASK_AGENT_RESET);
   for (int i = 0; i < 2; i++)
     while (task->fds[i] >= 0)
       read_output (task, i);
-  if (!inf_step_report_end_output () && status == 0)
+  if (!inf_task_report_end_output () && status == 0)
     status = 1;
   if (unlink (INF_STEP_MARKER_FILE) == 0 && status == 0)
     {
-      inf_step_report_add_message (INF_STEP_LAUNCHER_CALLED_TEXT);
+      inf_task_report_add_message (INF_STEP_LAUNCHER_CALLED_TEXT);
       status = INF_STEP_EXIT_LAUNCHER_CALLED;
     }
   /* A host's SIGURG precedes its SIGTERM, so it is pending by now if the task got the latter. */
@@ -349,11 +349,11 @@ end_task (Task *task)
   bool has_ended
       = !batch.hosts && !is_skipped (task->place) && (task->status >= 0 || task->is_timed_out);
   if (has_ended)
-    inf_step_writes_report (task->is_timed_out || status != 0);
+    inf_task_writes_report (task->is_timed_out || status != 0);
   if (has_ended)
-    inf_step_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
+    inf_task_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
   else
-    inf_step_report_add ("undone %lld", run_us);
+    inf_task_report_add ("undone %lld", run_us);
   batch.state->phase = has_ended || batch.hosts ? INF_BATCH_PHASE_IDLE : INF_BATCH_PHASE_SKIPPED;
   return has_ended;
 }
@@ -375,8 +375,8 @@ may_start_another (void)
   long long max_age_us
       = MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
 
-  return now_us >= batch.turn_over_until_us && now_us - batch.state->start_us <= max_age_us
-         && !inf_step_report_is_full () && !is_filling_up (getenv ("TMPDIR"))
+  return now_us >= batch.slice_over_until_us && now_us - batch.state->start_us <= max_age_us
+         && !inf_task_report_is_full () && !is_filling_up (getenv ("TMPDIR"))
          && !is_filling_up (INF_STEP_DIR);
 }
 
@@ -390,13 +390,13 @@ save_if_due (void)
   if (!state->can_save || batch.n_ended == state->n_saved || began_us < batch.next_save_us)
     return true;
   /* The host syncs the report as soon as it sees the phase, so that must come last. */
-  inf_step_report_add ("save");
-  inf_step_report_flush ();
+  inf_task_report_add ("save");
+  inf_task_report_flush ();
   state->n_saved = batch.n_ended;
   state->saved_place = state->place;
   state->phase = INF_BATCH_PHASE_SAVING;
-  inf_step_report_add ("~"); /* padding, which wakes the host */
-  inf_step_report_flush ();
+  inf_task_report_add ("~"); /* padding, which wakes the host */
+  inf_task_report_flush ();
   for (; state->phase == INF_BATCH_PHASE_SAVING && !batch.hosts; read_signals ())
     usleep (SAVE_POLL_US);
 
@@ -418,7 +418,7 @@ resume (void)
   state->phase = INF_BATCH_PHASE_IDLE;
   state->place = state->saved_place;
   batch.n_ended = state->n_saved;
-  inf_step_report_add ("reset");
+  inf_task_report_add ("reset");
 }
 
 static int
@@ -427,7 +427,7 @@ run_tasks (void)
   InfBatchState *state = batch.state;
 
   /* An agent notices that its host is stopping only once it runs. */
-  call_hosts (INF_STEP_AGENT_POLL);
+  call_hosts (INF_TASK_AGENT_POLL);
   has_new_oom_kill ();
   for (; !batch.hosts; state->place++)
     {
@@ -440,8 +440,8 @@ run_tasks (void)
         continue;
       if (state->fates[task.place] == FATE_KILLED)
         {
-          inf_step_report_add ("start %zu", task.place);
-          inf_step_report_add_data ("killed", state->reason, strlen (state->reason));
+          inf_task_report_add ("start %zu", task.place);
+          inf_task_report_add_data ("killed", state->reason, strlen (state->reason));
           batch.n_ended++;
           batch.next_save_us = 0;
           continue;
@@ -456,24 +456,24 @@ run_tasks (void)
             return 1;
           break;
         }
-      inf_step_report_add ("start %zu", task.place);
+      inf_task_report_add ("start %zu", task.place);
       supervise (&task);
       if (!end_task (&task))
         {
-          inf_step_report_flush ();
-          return !!(batch.hosts & INF_STEP_AGENT_LOST);
+          inf_task_report_flush ();
+          return !!(batch.hosts & INF_TASK_AGENT_LOST);
         }
       batch.n_ended++;
     }
-  inf_step_report_add ("done");
-  inf_step_report_flush ();
+  inf_task_report_add ("done");
+  inf_task_report_flush ();
   state->phase = INF_BATCH_PHASE_DONE;
   return 0;
 }
 
 /* Maps @fd if it is an #InfBatchState. Without one, a batch has no checkpoints. */
 void
-inf_step_batch_map_state (int fd)
+inf_task_runner_map_state (int fd)
 {
   static InfBatchState unshared;
 
@@ -487,7 +487,7 @@ inf_step_batch_map_state (int fd)
 /* @words: (array zero-terminated=1): the strings after the environment in the setup
  * Returns the job's command, which is @words itself unless they start with a batch. */
 char **
-inf_step_batch_find_command (char **words)
+inf_task_runner_find_command (char **words)
 {
   size_t n_words = (size_t)inf_step_count_strings (words);
 
@@ -499,26 +499,26 @@ inf_step_batch_find_command (char **words)
 }
 
 /**
- * inf_step_batch_run:
+ * inf_task_runner_run:
  * @words: the #InfBatchWord strings, followed by the command
  * @server: this host's step server, or 0
  *
  * Returns: 0 if the report is complete, whatever the tasks did
  */
 int
-inf_step_batch_run (char **words, pid_t server)
+inf_task_runner_run (char **words, pid_t server)
 {
   sigset_t all;
   int wait_status;
 
   batch.words = words;
-  batch.command = inf_step_batch_find_command (words);
+  batch.command = inf_task_runner_find_command (words);
   batch.command_length = (size_t)inf_step_count_strings (batch.command);
   batch.kind = strcmp (batch.command[0], INF_TEE_PATH) != 0 ? KIND_LAUNCHER
                : strcmp (batch.command[2], "--script") == 0 ? KIND_SCRIPT
                                                             : KIND_LONE;
   batch.n_tasks = (size_t)get_setting (INF_BATCH_WORD_N_TASKS);
-  if (!inf_step_agents_start (server))
+  if (!inf_task_agents_start (server))
     return inf_step_fail ("cannot reach the other hosts");
 
   /* During its grace period, the sandbox waits only for processes below a wrapper. */
@@ -534,7 +534,7 @@ inf_step_batch_run (char **words, pid_t server)
   batch.controls_fd = open (INF_BATCH_CONTROLS_PATH, O_RDONLY | O_NONBLOCK);
   if (batch.kind == KIND_LONE)
     inf_step_intercept_launchers (INF_STEP_MARKER_FILE);
-  inf_step_report_open (batch.state, batch.kind == KIND_LAUNCHER);
+  inf_task_report_open (batch.state, batch.kind == KIND_LAUNCHER);
   if (batch.state->start_us > 0)
     resume ();
   else
@@ -542,6 +542,6 @@ inf_step_batch_run (char **words, pid_t server)
       batch.state->start_us = inf_step_now_us ();
       apply_controls (words[INF_BATCH_WORD_CONTROLS]);
     }
-  inf_step_writes_watch (batch.n_ended > 0);
+  inf_task_writes_watch (batch.n_ended > 0);
   return run_tasks ();
 }

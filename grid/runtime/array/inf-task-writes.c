@@ -52,7 +52,7 @@ note_write (File *file, long long size_bytes)
   else
     snprintf (text, sizeof text, "0 0 0 %s", file->path);
   if (folder.has_failed || file->may_be_reported_partial)
-    inf_step_report_add_data ("wrote", text, strlen (text));
+    inf_task_report_add_data ("wrote", text, strlen (text));
   file->may_be_reported_partial = folder.has_failed && !file->has_finished_writer;
   file->has_finished_writer |= !folder.has_failed;
 }
@@ -106,7 +106,7 @@ scan (void)
 
 /* Call this before the first task. If @is_resumed, any file may have the work of ended tasks. */
 void
-inf_step_writes_watch (bool is_resumed)
+inf_task_writes_watch (bool is_resumed)
 {
   folder.is_resumed = is_resumed;
   folder.inotify_fd = inotify_init1 (IN_NONBLOCK | IN_CLOEXEC);
@@ -116,7 +116,7 @@ inf_step_writes_watch (bool is_resumed)
 
 /* Adds the `wrote` records of the task that has just ended. */
 void
-inf_step_writes_report (bool has_failed)
+inf_task_writes_report (bool has_failed)
 {
   _Alignas(struct inotify_event) char events[16384];
   const struct inotify_event *event;

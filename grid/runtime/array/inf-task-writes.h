@@ -2,5 +2,5 @@
 
 #include <stdbool.h>
 
-void inf_step_writes_watch (bool is_resumed);
-void inf_step_writes_report (bool has_failed);
+void inf_task_writes_watch (bool is_resumed);
+void inf_task_writes_report (bool has_failed);

@@ -13,10 +13,10 @@
 /* The most pipes that all forwarders together may use for splice(). Once a user has about 1000
  * pipes, Linux shrinks all of that user's new pipes. */
 #define MAX_PIPES 128
-/* Under a rate limit, each read is limited to the data allowed in 1/TURNS_PER_SECOND of a
+/* Under a rate limit, each read is limited to the data allowed in 1/READS_PER_SECOND of a
  * second, so that no connection stalls for long. */
-#define TURNS_PER_SECOND 64
-#define MIN_TURN_BYTES 1024
+#define READS_PER_SECOND 64
+#define MIN_READ_BYTES 1024
 #define IDLE_TIMEOUT_MS (10 * 60 * 1000)
 /* The idle timeout after a client has stopped sending. Such a client has probably closed its
  * socket, but may still await the response. */
@@ -192,21 +192,21 @@ static gboolean
 read_some (const InfForwarder *forwarder, Flow *flow)
 {
   guint64 rate_bytes_s = forwarder->budget->rate_bytes_s;
-  gsize turn_bytes = rate_bytes_s
-                         ? CLAMP (rate_bytes_s / TURNS_PER_SECOND, MIN_TURN_BYTES, SPLICE_BYTES)
-                         : SPLICE_BYTES;
+  gsize max_read_bytes = rate_bytes_s
+                             ? CLAMP (rate_bytes_s / READS_PER_SECOND, MIN_READ_BYTES, SPLICE_BYTES)
+                             : SPLICE_BYTES;
   guint64 opaque_bytes = inf_http_framing_get_opaque_bytes (&flow->framing);
   gboolean splices = flow->has_pipe && opaque_bytes >= BUFFER_BYTES;
   gssize n = 0;
 
   if (splices)
-    n = splice (flow->from, NULL, flow->pipe_fds[1], NULL, MIN (opaque_bytes, turn_bytes),
+    n = splice (flow->from, NULL, flow->pipe_fds[1], NULL, MIN (opaque_bytes, max_read_bytes),
                 SPLICE_F_NONBLOCK);
   /* splice() stalls at TCP urgent data, so use recv() whenever splice() returned no data. */
   if (n == 0 || (n < 0 && errno == EAGAIN))
     {
       splices = FALSE;
-      g_string_set_size (flow->data, MIN (turn_bytes, BUFFER_BYTES));
+      g_string_set_size (flow->data, MIN (max_read_bytes, BUFFER_BYTES));
       n = recv (flow->from, flow->data->str, flow->data->len, 0);
       g_string_truncate (flow->data, (gsize)MAX (n, 0));
     }

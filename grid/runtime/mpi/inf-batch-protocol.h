@@ -28,7 +28,7 @@
 #define INF_BATCH_MAX_LIST_BYTES (1024 * 1024)
 
 /* The runner's controls are one line of numbers: how many places of the list it may use, 1 if its
- * turn is over or else 0, and the places to skip. The host keeps the latest line in this FIFO. */
+ * slice is over or else 0, and the places to skip. The host keeps the latest line in this FIFO. */
 #define INF_BATCH_CONTROLS_PATH "/infinity/controls"
 #define INF_BATCH_MAX_CONTROLS_BYTES 8192
 

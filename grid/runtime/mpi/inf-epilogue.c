@@ -84,7 +84,7 @@ inf_epilogue_is_informative (const char *line)
 
   if (*line == '[' && *colon == ':' && colon[1 + strspn (colon + 1, G_CSET_DIGITS)] == ']')
     return strstr (line, MPI_ERROR_TEXT) != NULL;
-  if (g_str_equal (line, INF_STEP_MODULE_NOTICE) || g_str_has_prefix (line, INF_STEP_TASK_NOTICE))
+  if (g_str_equal (line, INF_STEP_MODULE_NOTICE) || g_str_has_prefix (line, INF_STEP_RANK_NOTICE))
     return FALSE;
   for (const char *c = line; *c; c = g_utf8_next_char (c))
     if (g_unichar_isalnum (g_utf8_get_char (c)))

@@ -399,13 +399,13 @@ inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
  * Returns: (transfer full): the controls of a batch; see inf-batch-protocol.h
  */
 GBytes *
-inf_launch_encode_controls (guint n_allowed, gboolean ends_turn, GBytes *skipped)
+inf_launch_encode_controls (guint n_allowed, gboolean ends_slice, GBytes *skipped)
 {
   GString *line = g_string_new (NULL);
   gsize size_bytes = 0;
   const guint32 *places = skipped ? g_bytes_get_data (skipped, &size_bytes) : NULL;
 
-  g_string_printf (line, "%u %d", n_allowed, !!ends_turn);
+  g_string_printf (line, "%u %d", n_allowed, !!ends_slice);
   for (gsize i = 0; i < size_bytes / sizeof *places; i++)
     g_string_append_printf (line, " %u", places[i]);
   return g_string_free_to_bytes (g_string_append_c (line, '\n'));

@@ -93,4 +93,4 @@ typedef struct
 
 void inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log);
 int inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error);
-GBytes *inf_launch_encode_controls (guint n_allowed, gboolean ends_turn, GBytes *skipped);
+GBytes *inf_launch_encode_controls (guint n_allowed, gboolean ends_slice, GBytes *skipped);

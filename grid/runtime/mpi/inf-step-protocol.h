@@ -14,12 +14,12 @@
 
 #define INF_STEP_HOST_FILE INF_STEP_DIR "/hosts"
 #define INF_STEP_SESSION_DIR INF_STEP_DIR "/session"
-/* Followed by the number of a run, exists once one of its ranks has called a launcher. */
+/* Followed by the number of a launch, exists once one of its ranks has called a launcher. */
 #define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
 /* Exists on the host that runs a job script. */
 #define INF_STEP_SCRIPT_FILE INF_STEP_DIR "/script"
 /* The InfStepRankRecord items of this host. While a rank runs, it holds a read lock on the byte
- * whose offset is the number of its run. */
+ * whose offset is the number of its launch. */
 #define INF_STEP_RANKS_FILE INF_STEP_DIR "/ranks"
 
 /* Set on all hosts of a workflow, to the first step id of this attempt. */
@@ -32,12 +32,12 @@
 #define INF_STEP_DIR_VARIABLE "INFINITY_STEP_DIR"
 
 /* The number of the launcher call that a process belongs to. */
-#define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
+#define INF_STEP_LAUNCH_VARIABLE "INFINITY_RUN"
 /* ADDRESS:PORT of the srun that collects a task's output. */
 #define INF_STEP_OUTPUT_VARIABLE "INFINITY_OUTPUT"
 
 /* Notices on a job script's standard error, which must not be taken for the program's error. */
-#define INF_STEP_TASK_NOTICE "srun: task "
+#define INF_STEP_RANK_NOTICE "srun: task "
 #define INF_STEP_MODULE_NOTICE                                                                     \
   "module: ignored, because the job uses the software of the submitting node"
 /* ADDRESS:PORT of the launcher's supervisor, to which a failed rank connects. */
@@ -75,11 +75,11 @@
 /* Added to the exit status, 128 + N, of a rank that signal N has killed. */
 #define INF_STEP_SIGNALED 256
 
-/* @value: the rank's exit status if it @has_exited, otherwise the number of ranks in its run
+/* @value: the rank's exit status if it @has_exited, otherwise the number of ranks in its launch
  * @pmix_port: the port of Open MPI's daemon, to which MPI_Init() connects; or 0 */
 typedef struct
 {
-  uint32_t run;
+  uint32_t launch;
   uint32_t has_exited;
   uint32_t value;
   uint32_t pmix_port;

@@ -11,7 +11,7 @@
  *
  *   The wrapper exits as PROGRAM does, except after SIGURG, which marks the start of the
  *   grace period. mpiexec would otherwise kill the ranks that are still writing a checkpoint.
- *   Likewise, a failed task of srun exits only when the supervisor allows it.
+ *   Likewise, a failed rank of srun exits only when the supervisor allows it.
  *
  * infinity-tee --alone PROGRAM ARGUMENT…
  *   Runs a single process without Open MPI, and exits with its status as a shell would.
@@ -72,7 +72,7 @@ typedef struct
 
 static char marker_path[sizeof INF_STEP_MARKER_FILE + 16];
 static int srun_fd = -1;
-/* For messages that are not part of the output of a task of srun. */
+/* For messages that are not part of the output of a rank of srun. */
 static int launcher_error_fd = -1;
 /* On a script's host, the ranks' output reaches the log as part of the script's. */
 static int is_script_logged;
@@ -88,11 +88,11 @@ get_rank_variable (const char *open_mpi_name, const char *hydra_name, long fallb
   return text ? atol (text) : fallback;
 }
 
-/* The ranks of a launcher that is not supervised belong to no run. */
+/* The ranks of a launcher that is not supervised belong to no launch. */
 static uint32_t
-get_run (void)
+get_launch (void)
 {
-  const char *text = getenv (INF_STEP_RUN_VARIABLE);
+  const char *text = getenv (INF_STEP_LAUNCH_VARIABLE);
 
   return text ? (uint32_t)atol (text) : UINT32_MAX;
 }
@@ -114,7 +114,7 @@ static void
 add_record (int fd, int has_exited, long value)
 {
   const InfStepRankRecord record
-      = { get_run (), (uint32_t)has_exited, (uint32_t)value, get_pmix_port () };
+      = { get_launch (), (uint32_t)has_exited, (uint32_t)value, get_pmix_port () };
 
   if (fd >= 0 && write (fd, &record, sizeof record) != sizeof record)
     perror ("infinity-tee: cannot record the rank's state");
@@ -124,7 +124,7 @@ add_record (int fd, int has_exited, long value)
 static int
 record_start (void)
 {
-  struct flock lock = { .l_type = F_RDLCK, .l_start = get_run (), .l_len = 1 };
+  struct flock lock = { .l_type = F_RDLCK, .l_start = get_launch (), .l_len = 1 };
   int fd = open (INF_STEP_RANKS_FILE, O_RDWR | O_APPEND | O_CLOEXEC);
 
   fcntl (fd, F_OFD_SETLKW, &lock);
@@ -215,7 +215,7 @@ has_failed (pid_t child)
   return waitid (P_PID, (id_t)child, &info, WEXITED | WNOWAIT) != 0 || info.si_status != 0;
 }
 
-/* Returns false if srun did not get all of the output. As in Slurm, a task of srun ends with its
+/* Returns false if srun did not get all of the output. As in Slurm, a rank of srun ends with its
  * @process, even if it leaves others behind. As under mpiexec, so does a job whose only process
  * fails. */
 static int
@@ -399,13 +399,13 @@ static int
 open_output (void)
 {
   const char *place = getenv (INF_STEP_OUTPUT_VARIABLE);
-  char task[32];
+  char rank[32];
 
   if (!place)
     return 1;
-  snprintf (task, sizeof task, "%ld", get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0));
+  snprintf (rank, sizeof rank, "%ld", get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0));
   srun_fd = connect_to (place);
-  if (srun_fd < 0 || !send_to_srun (INF_STEP_TASK, task, strlen (task)))
+  if (srun_fd < 0 || !send_to_srun (INF_STEP_RANK, rank, strlen (rank)))
     {
       perror ("infinity-tee: cannot connect to srun");
       return 0;
@@ -630,15 +630,15 @@ report_failure (void)
 static void
 print_failure (int exit_status, int signal_number)
 {
-  long task = get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0);
+  long rank = get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0);
   char host[HOST_NAME_MAX + 1] = "";
 
   gethostname (host, sizeof host - 1);
   if (exit_status >= 0)
-    dprintf (STDERR_FILENO, INF_STEP_TASK_NOTICE "%ld on %s exited with status %d\n", task, host,
+    dprintf (STDERR_FILENO, INF_STEP_RANK_NOTICE "%ld on %s exited with status %d\n", rank, host,
              exit_status);
   else
-    dprintf (STDERR_FILENO, INF_STEP_TASK_NOTICE "%ld on %s: %s\n", task, host,
+    dprintf (STDERR_FILENO, INF_STEP_RANK_NOTICE "%ld on %s: %s\n", rank, host,
              strsignal (signal_number));
 }
 
@@ -779,7 +779,7 @@ main (int argc, char **argv)
   const char *name = argc > 0 ? basename (argv[0]) : "tee";
 
   snprintf (marker_path, sizeof marker_path, INF_STEP_MARKER_FILE "%.10s",
-            getenv (INF_STEP_RUN_VARIABLE) ? getenv (INF_STEP_RUN_VARIABLE) : "");
+            getenv (INF_STEP_LAUNCH_VARIABLE) ? getenv (INF_STEP_LAUNCH_VARIABLE) : "");
   if (!strstr (name, "tee"))
     return run_launcher_stub (name, argv);
   if (argc < 2)

@@ -95,9 +95,9 @@ static bool
 check_fit (const InfSrunOptions *options)
 {
   static InfStepHosts hosts;
-  unsigned tasks[INF_STEP_MAX_HOSTS];
+  unsigned ranks[INF_STEP_MAX_HOSTS];
 
-  if (inf_step_srun_place_script (options, NULL, tasks))
+  if (inf_srun_place_script (options, NULL, ranks))
     return true;
   errno = 0;
   inf_step_fail ("this step can never start; request less, or submit a larger job. The job has:");
@@ -109,7 +109,7 @@ check_fit (const InfSrunOptions *options)
 }
 
 int
-inf_step_sbatch (char **argv)
+inf_sbatch_main (char **argv)
 {
   InfSrunOptions options;
   char *script = inf_sbatch_options_parse (&options, argv) ? read_script (&options) : NULL;
@@ -131,8 +131,8 @@ inf_step_sbatch (char **argv)
   memcpy (options.command, argv + 1, argc * sizeof *argv);
   /* The new step inherits neither this one's allocation nor its launcher's state. */
   inf_step_unset_variables (INF_STEP_HOSTS_VARIABLE " " INF_STEP_DIR_VARIABLE);
-  if (getenv (INF_STEP_RUN_VARIABLE))
-    inf_step_unset_variables ("OMPI_ PRTE_ PMI " INF_STEP_RUN_VARIABLE
+  if (getenv (INF_STEP_LAUNCH_VARIABLE))
+    inf_step_unset_variables ("OMPI_ PRTE_ PMI " INF_STEP_LAUNCH_VARIABLE
                               "= " INF_STEP_SUPERVISOR_VARIABLE " " INF_STEP_INDEPENDENT_VARIABLE);
   if (!inf_sbatch_options_parse (&options, words) || !check_fit (&options))
     return 1;

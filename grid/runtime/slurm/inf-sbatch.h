@@ -1,4 +1,4 @@
 #pragma once
 
-int inf_step_sbatch (char **argv);
+int inf_sbatch_main (char **argv);
 int inf_step_call_queue (char **argv);

@@ -32,21 +32,21 @@ static InfStepHosts hosts;
 static void
 set_variables (void)
 {
-  unsigned tasks[INF_STEP_MAX_HOSTS] = { 0 }, cpus[INF_STEP_MAX_HOSTS] = { 0 }, n_tasks = 0;
+  unsigned ranks[INF_STEP_MAX_HOSTS] = { 0 }, cpus[INF_STEP_MAX_HOSTS] = { 0 }, n_ranks = 0;
 
   for (unsigned i = 0; i < hosts.n; i++)
     {
-      n_tasks += tasks[i] = hosts.items[i].n_tasks;
+      n_ranks += ranks[i] = hosts.items[i].n_ranks;
       cpus[i] = hosts.items[i].n_cpus;
     }
-  inf_step_set_number ("SLURM_NTASKS", n_tasks);
-  inf_step_set_number ("SLURM_NPROCS", n_tasks);
+  inf_step_set_number ("SLURM_NTASKS", n_ranks);
+  inf_step_set_number ("SLURM_NPROCS", n_ranks);
   inf_step_set_number ("SLURM_NNODES", hosts.n);
   inf_step_set_number ("SLURM_JOB_NUM_NODES", hosts.n);
   inf_step_set_number ("SLURM_CPUS_ON_NODE", cpus[0]);
   inf_step_set_cpu_count (getenv ("SLURM_CPUS_ON_NODE"));
-  if (tasks[0] * hosts.n == n_tasks)
-    inf_step_set_number ("SLURM_NTASKS_PER_NODE", tasks[0]);
+  if (ranks[0] * hosts.n == n_ranks)
+    inf_step_set_number ("SLURM_NTASKS_PER_NODE", ranks[0]);
   setenv ("SLURM_JOB_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
   setenv ("SLURM_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
   /* Given that variable, an Open MPI 4 program without a launcher starts only if it has its Slurm
@@ -58,11 +58,11 @@ set_variables (void)
   /* Open MPI 5's mpirun then runs Infinity's, even if the script calls it by its path. */
   if (getenv ("PRTE_MCA_prte_default_hostfile"))
     setenv ("OMPI_PRTERUN", INF_STEP_COMMAND_DIR "/mpirun", 1);
-  setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
+  setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, ranks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
   inf_step_set_number ("SLURM_JOB_UID", getuid ());
   inf_step_set_number ("SLURM_JOB_GID", getgid ());
-  inf_step_task_set_place (0, 0, 0, hosts.items[0].name);
+  inf_srun_rank_set_place (0, 0, 0, hosts.items[0].name);
 }
 
 /* Returns whether a line of @script sets OMP_NUM_THREADS without using its old value. */
@@ -121,7 +121,7 @@ add_commands (void)
 /* Calls the interpreter itself, because a job script needs no execute permission or "#!" line.
  * @may_be_program: whether @path may also be a binary, or a name in PATH */
 int
-inf_step_script_exec (char *path, char **args, bool may_be_program)
+inf_script_runner_exec (char *path, char **args, bool may_be_program)
 {
   size_t n_args = (size_t)inf_step_count_strings (args);
   /* Up to four words are added in front. */
@@ -278,7 +278,7 @@ forward (pid_t pid, struct pollfd fds[4], const int files[2])
 }
 
 /**
- * inf_step_script_run:
+ * inf_script_runner_run:
  * @output: the pattern for the output file
  * @error: the pattern for the error file
  * @argv: the script and its arguments
@@ -289,16 +289,16 @@ forward (pid_t pid, struct pollfd fds[4], const int files[2])
  * Returns: the script's exit status
  */
 int
-inf_step_script_run (const char *output, const char *error, char **argv)
+inf_script_runner_run (const char *output, const char *error, char **argv)
 {
   int out[2], err[2], reports[2], files[2];
   sigset_t children;
 
-  if (!inf_step_script_prepare (argv[0], 0) || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
+  if (!inf_script_runner_prepare (argv[0], 0) || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  int flags = inf_step_task_appends_by_default () ? 0 : O_TRUNC;
-  if ((files[0] = inf_step_task_open_output (output, flags)) < 0
-      || (files[1] = inf_step_task_open_output (error, flags)) < 0)
+  int flags = inf_srun_rank_appends_by_default () ? 0 : O_TRUNC;
+  if ((files[0] = inf_srun_rank_open_output (output, flags)) < 0
+      || (files[1] = inf_srun_rank_open_output (error, flags)) < 0)
     return 1;
   for (int i = 0; i < 2; i++)
     inf_write_mark_note_open (files[i], O_WRONLY | O_APPEND | flags, "");
@@ -322,8 +322,8 @@ inf_step_script_run (const char *output, const char *error, char **argv)
       _exit (dup2 (out[1], STDOUT_FILENO) < 0 || dup2 (err[1], STDERR_FILENO) < 0
                  ? INF_STEP_EXIT_FAILED
              : getenv (INF_STEP_WORKFLOW_VARIABLE)
-                 ? inf_step_workflow_run (argv, reports[1])
-                 : inf_step_script_exec (argv[0], argv + 1, false));
+                 ? inf_workflow_run (argv, reports[1])
+                 : inf_script_runner_exec (argv[0], argv + 1, false));
     }
   close (out[1]);
   close (err[1]);
@@ -372,7 +372,7 @@ inf_step_scontrol (char **args)
 
 /* Gives a process beside the script the variables and commands that the script starts with. */
 void
-inf_step_script_set_environment (void)
+inf_script_runner_set_environment (void)
 {
   if (inf_step_hosts_read (&hosts) && add_commands ())
     set_variables ();
@@ -386,9 +386,9 @@ inf_step_module (void)
   return 0;
 }
 
-/* Sets the variables of a script. @cpus_per_task: of a workflow's step; 0 for the job's script */
+/* Sets the variables of a script. @cpus_per_rank: of a workflow's step; 0 for the job's script */
 bool
-inf_step_script_prepare (const char *path, unsigned cpus_per_task)
+inf_script_runner_prepare (const char *path, unsigned cpus_per_rank)
 {
   const char *initial
       = getenv (INF_STEP_SCRIPT_THREADS_VARIABLE) ?: getenv (INF_STEP_THREADS_VARIABLE);
@@ -398,13 +398,13 @@ inf_step_script_prepare (const char *path, unsigned cpus_per_task)
       || !inf_step_hosts_select (&hosts, NULL, false, inf_step_get_path (".")) || !add_commands ())
     return false;
   set_variables ();
-  if (cpus_per_task > 0 && (!threads || (initial && strcmp (threads, initial) == 0)))
+  if (cpus_per_rank > 0 && (!threads || (initial && strcmp (threads, initial) == 0)))
     {
-      inf_step_set_number ("OMP_NUM_THREADS", cpus_per_task);
-      inf_step_set_number (INF_STEP_THREADS_VARIABLE, cpus_per_task);
-      inf_step_set_number (INF_STEP_SCRIPT_THREADS_VARIABLE, cpus_per_task);
+      inf_step_set_number ("OMP_NUM_THREADS", cpus_per_rank);
+      inf_step_set_number (INF_STEP_THREADS_VARIABLE, cpus_per_rank);
+      inf_step_set_number (INF_STEP_SCRIPT_THREADS_VARIABLE, cpus_per_rank);
     }
-  else if (cpus_per_task > 0)
+  else if (cpus_per_rank > 0)
     return unsetenv (INF_STEP_THREADS_VARIABLE) == 0;
   set_threads (path);
   return true;

@@ -4,9 +4,9 @@
 #include <stddef.h>
 
 size_t inf_step_remove_warnings (char *data, size_t size_bytes);
-int inf_step_script_run (const char *output, const char *error, char **argv);
+int inf_script_runner_run (const char *output, const char *error, char **argv);
 int inf_step_scontrol (char **args);
 int inf_step_module (void);
-int inf_step_script_exec (char *path, char **args, bool may_be_program);
-bool inf_step_script_prepare (const char *path, unsigned cpus_per_task);
-void inf_step_script_set_environment (void);
+int inf_script_runner_exec (char *path, char **args, bool may_be_program);
+bool inf_script_runner_prepare (const char *path, unsigned cpus_per_rank);
+void inf_script_runner_set_environment (void);

@@ -17,7 +17,7 @@
 enum
 {
   IGNORED = 256,
-  TASKS_PER_NODE,
+  RANKS_PER_NODE,
   EXPORT,
   OVERLAP,
   OPEN_MODE,
@@ -38,8 +38,8 @@ static const struct option long_options[] = {
   { "ntasks", required_argument, NULL, 'n' },
   { "nodes", required_argument, NULL, 'N' },
   { "cpus-per-task", required_argument, NULL, 'c' },
-  { "ntasks-per-node", required_argument, NULL, TASKS_PER_NODE },
-  { "tasks-per-node", required_argument, NULL, TASKS_PER_NODE },
+  { "ntasks-per-node", required_argument, NULL, RANKS_PER_NODE },
+  { "tasks-per-node", required_argument, NULL, RANKS_PER_NODE },
   { "nodelist", required_argument, NULL, 'w' },
   { "exclude", required_argument, NULL, 'x' },
   { "input", required_argument, NULL, 'i' },
@@ -110,7 +110,7 @@ parse_nodes (InfSrunOptions *options, char *text)
          && options->min_nodes <= options->max_nodes;
 }
 
-/* In Slurm, a number would select the output of one task. */
+/* In Slurm, a number would select the output of one rank. */
 static bool
 parse_file (const char *text, const char **ret_pattern)
 {
@@ -125,13 +125,13 @@ apply (InfSrunOptions *options, int option, char *value)
   switch (option)
     {
     case 'n':
-      return parse_count (value, &options->n_tasks);
+      return parse_count (value, &options->n_ranks);
     case 'N':
       return parse_nodes (options, value);
     case 'c':
-      return parse_count (value, &options->cpus_per_task);
-    case TASKS_PER_NODE:
-      return parse_count (value, &options->tasks_per_node);
+      return parse_count (value, &options->cpus_per_rank);
+    case RANKS_PER_NODE:
+      return parse_count (value, &options->ranks_per_node);
     case 'w':
       return *(options->node_list = value);
     case 'x':
@@ -156,7 +156,7 @@ apply (InfSrunOptions *options, int option, char *value)
       return options->overlaps = true;
     case 'O':
       return options->overcommits = true;
-    case 'm': /* The part after a colon only binds tasks to cores. */
+    case 'm': /* The part after a colon only binds ranks to cores. */
       return strncmp (value, "block", strlen ("block")) == 0 || *value == '*';
     case 'K':
       options->kills_on_failure = !value || strcmp (value + (*value == '='), "0") != 0;
@@ -291,18 +291,18 @@ parse (InfSrunOptions *options, int argc, char **argv, bool is_sbatch)
 bool
 inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv)
 {
-  *options = (InfSrunOptions){ .appends = inf_step_task_appends_by_default () };
+  *options = (InfSrunOptions){ .appends = inf_srun_rank_appends_by_default () };
   if (getenv ("SLURM_KILL_BAD_EXIT"))
     apply (options, 'K', getenv ("SLURM_KILL_BAD_EXIT"));
   return parse (options, argc, argv, false)
          && (options->command[0] || !inf_step_fail ("no program was given"));
 }
 
-/* Likewise for sbatch. The name and the numbers of tasks, CPUs and nodes get their defaults. */
+/* Likewise for sbatch. The name and the numbers of ranks, CPUs and nodes get their defaults. */
 bool
 inf_sbatch_options_parse (InfSrunOptions *options, char **argv)
 {
-  *options = (InfSrunOptions){ .cpus_per_task = 1 };
+  *options = (InfSrunOptions){ .cpus_per_rank = 1 };
   if (!parse (options, inf_step_count_strings (argv), argv, true))
     return false;
   if (!options->name)
@@ -311,8 +311,8 @@ inf_sbatch_options_parse (InfSrunOptions *options, char **argv)
     for (const char *item = options->node_list; item; item = strchr (item + 1, ','))
       options->min_nodes++;
   options->min_nodes = options->min_nodes ?: 1;
-  options->n_tasks = options->n_tasks ?: options->min_nodes * (options->tasks_per_node ?: 1);
-  options->min_nodes = MIN (options->min_nodes, options->n_tasks);
-  options->max_nodes = MIN (options->max_nodes ?: MAX_COUNT, options->n_tasks);
+  options->n_ranks = options->n_ranks ?: options->min_nodes * (options->ranks_per_node ?: 1);
+  options->min_nodes = MIN (options->min_nodes, options->n_ranks);
+  options->max_nodes = MIN (options->max_nodes ?: MAX_COUNT, options->n_ranks);
   return true;
 }

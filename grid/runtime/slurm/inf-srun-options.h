@@ -6,10 +6,10 @@
 /* Numbers are 0 and strings are %NULL if they were not given. */
 typedef struct
 {
-  unsigned n_tasks;
+  unsigned n_ranks;
   unsigned min_nodes, max_nodes;
-  unsigned cpus_per_task;
-  unsigned tasks_per_node;
+  unsigned cpus_per_rank;
+  unsigned ranks_per_node;
   const char *node_list, *excluded;
   const char *input, *output, *error;
   const char *dir;

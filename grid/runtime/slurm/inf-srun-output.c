@@ -16,11 +16,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Collects the output of srun's tasks, and writes it in whole lines as Slurm does. Launchers would
- * mix parts of lines from different tasks.
+/* Collects the output of srun's ranks, and writes it in whole lines as Slurm does. Launchers would
+ * mix parts of lines from different ranks.
  *
- * Each task's infinity-tee connects, sends its number and then its output, and waits until the
- * connection is closed. So all output has been written when the tasks have ended. */
+ * Each rank's infinity-tee connects, sends its number and then its output, and waits until the
+ * connection is closed. So all output has been written when the ranks have ended. */
 
 #define MAX_CONNECTIONS 4096
 #define ABORT_TIMEOUT_S 10
@@ -59,17 +59,17 @@ abort_step (void)
 }
 
 static int
-open_file (const char *pattern, unsigned task, int flags)
+open_file (const char *pattern, unsigned rank, int flags)
 {
-  unsigned position = 0, node = 0, local_task = task;
+  unsigned position = 0, node = 0, local_rank = rank;
 
-  for (; position + 1 < step.hosts->n && local_task >= step.counts[position]; position++)
+  for (; position + 1 < step.hosts->n && local_rank >= step.counts[position]; position++)
     {
-      local_task -= step.counts[position];
+      local_rank -= step.counts[position];
       node += step.counts[position] > 0;
     }
-  inf_step_task_set_place (task, node, local_task, step.hosts->items[position].name);
-  return inf_step_task_open_output (pattern, flags);
+  inf_srun_rank_set_place (rank, node, local_rank, step.hosts->items[position].name);
+  return inf_srun_rank_open_output (pattern, flags);
 }
 
 static void
@@ -85,21 +85,21 @@ write_or_abort (int fd, const char *data, size_t size_bytes)
 /* Writes the first @size_bytes of a stream. Other steps may write to the same pipe, so each write
  * ends with a line and is short enough to be atomic, unless one line is longer. */
 static void
-flush (Task *task, int index, size_t size_bytes)
+flush (Task *rank, int index, size_t size_bytes)
 {
-  Stream *stream = &task->streams[index];
+  Stream *stream = &rank->streams[index];
   const char *pattern = step.patterns[index];
   char batch[PIPE_BUF], label[16] = "";
   size_t batch_bytes = 0;
 
   if (size_bytes == 0)
     return;
-  int fd = pattern ? open_file (pattern, task->number, 0) : STDOUT_FILENO + index;
+  int fd = pattern ? open_file (pattern, rank->number, 0) : STDOUT_FILENO + index;
   if (fd < 0)
     abort_step ();
   if (step.options->has_labels)
-    snprintf (label, sizeof label, "%*u: ", snprintf (NULL, 0, "%u", step.options->n_tasks - 1),
-              task->number);
+    snprintf (label, sizeof label, "%*u: ", snprintf (NULL, 0, "%u", step.options->n_ranks - 1),
+              rank->number);
   for (const char *line = stream->data, *end = line + size_bytes; line < end;)
     {
       const char *newline = memchr (line, '\n', (size_t)(end - line));
@@ -138,9 +138,9 @@ flush (Task *task, int index, size_t size_bytes)
 }
 
 static void
-add_output (Task *task, int index, const char *data, size_t size_bytes)
+add_output (Task *rank, int index, const char *data, size_t size_bytes)
 {
-  Stream *stream = &task->streams[index];
+  Stream *stream = &rank->streams[index];
   const char *newline = memrchr (data, '\n', size_bytes);
 
   if (!(stream->data = realloc (stream->data, stream->size_bytes + size_bytes + 1)))
@@ -148,32 +148,32 @@ add_output (Task *task, int index, const char *data, size_t size_bytes)
   memcpy (stream->data + stream->size_bytes, data, size_bytes);
   stream->size_bytes += size_bytes;
   if (step.options->is_unbuffered || (!newline && stream->size_bytes >= MAX_LINE_BYTES))
-    flush (task, index, stream->size_bytes);
+    flush (rank, index, stream->size_bytes);
   else if (newline)
-    flush (task, index, stream->size_bytes - (size_t)(data + size_bytes - (newline + 1)));
+    flush (rank, index, stream->size_bytes - (size_t)(data + size_bytes - (newline + 1)));
 }
 
-/* Returns false after the task's last output. */
+/* Returns false after the rank's last output. */
 static bool
-receive (int fd, Task *task)
+receive (int fd, Task *rank)
 {
   InfStepFrame frame;
 
   if (inf_step_frame_read (fd, &frame))
     {
-      if (frame.type == INF_STEP_TASK)
-        task->number = (unsigned)strtoul (frame.data, NULL, 10);
+      if (frame.type == INF_STEP_RANK)
+        rank->number = (unsigned)strtoul (frame.data, NULL, 10);
       else
-        add_output (task, frame.type == INF_STEP_STDERR, frame.data, frame.size_bytes);
+        add_output (rank, frame.type == INF_STEP_STDERR, frame.data, frame.size_bytes);
       return true;
     }
   for (int i = 0; i < 2; i++)
     {
-      Stream *stream = &task->streams[i];
+      Stream *stream = &rank->streams[i];
 
       if (step.options->has_labels && (stream->size_bytes > 0 || stream->is_in_line))
-        add_output (task, i, "\n", 1);
-      flush (task, i, stream->size_bytes);
+        add_output (rank, i, "\n", 1);
+      flush (rank, i, stream->size_bytes);
       free (stream->data);
     }
   return false;
@@ -184,7 +184,7 @@ collect (int listen_fd)
 {
   static const int ignored[] = { SIGHUP, SIGINT, SIGPIPE, SIGTERM, SIGUSR1, SIGUSR2 };
   static struct pollfd fds[MAX_CONNECTIONS];
-  static Task tasks[MAX_CONNECTIONS];
+  static Task ranks[MAX_CONNECTIONS];
   unsigned n = 1;
 
   prctl (PR_SET_PDEATHSIG, SIGKILL);
@@ -196,37 +196,37 @@ collect (int listen_fd)
   while (poll (fds, n, -1) >= 0)
     {
       for (unsigned i = n - 1; i > 0; i--)
-        if (fds[i].revents && !receive (fds[i].fd, &tasks[i]))
+        if (fds[i].revents && !receive (fds[i].fd, &ranks[i]))
           {
             close (fds[i].fd);
             fds[i] = fds[--n];
-            tasks[i] = tasks[n];
+            ranks[i] = ranks[n];
           }
       if (!fds[0].revents)
         continue;
       int fd = n < MAX_CONNECTIONS ? accept (listen_fd, NULL, NULL) : -1;
       if (fd < 0)
         {
-          inf_step_fail ("cannot receive the output of %u tasks", step.options->n_tasks);
+          inf_step_fail ("cannot receive the output of %u tasks", step.options->n_ranks);
           break;
         }
       fds[n] = (struct pollfd){ fd, POLLIN };
-      tasks[n++] = (Task){ 0 };
+      ranks[n++] = (Task){ 0 };
     }
   abort_step ();
 }
 
 /**
- * inf_step_output_collect:
- * @counts: the step's tasks on each of @hosts
+ * inf_srun_output_collect:
+ * @counts: the step's ranks on each of @hosts
  *
- * Creates the output files, starts a child process that writes the tasks' output, and sets the
- * variable with which tasks find that.
+ * Creates the output files, starts a child process that writes the ranks' output, and sets the
+ * variable with which ranks find that.
  *
  * Returns: false after printing an error
  */
 bool
-inf_step_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
+inf_srun_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
                          const unsigned *counts)
 {
   step.options = options;
@@ -235,7 +235,7 @@ inf_step_output_collect (const InfSrunOptions *options, const InfStepHosts *host
   step.patterns[0] = options->output;
   step.patterns[1] = options->error ? options->error : options->output;
   step.srun = getpid ();
-  for (unsigned i = 0; i < 2 * options->n_tasks; i++)
+  for (unsigned i = 0; i < 2 * options->n_ranks; i++)
     if (step.patterns[i % 2])
       {
         int flags = options->appends ? 0 : O_TRUNC;

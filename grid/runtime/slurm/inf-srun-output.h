@@ -3,5 +3,5 @@
 #include "grid/runtime/slurm/inf-srun-options.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 
-bool inf_step_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
+bool inf_srun_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
                               const unsigned *counts);

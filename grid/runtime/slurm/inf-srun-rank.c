@@ -12,17 +12,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Starts one task of srun, on the task's host. */
+/* Starts one rank of srun, on the rank's host. */
 
 #define MAX_FIELD_WIDTH 10
 
-/* Sets the variables that say where a task runs. */
+/* Sets the variables that say where a rank runs. */
 void
-inf_step_task_set_place (unsigned task, unsigned node, unsigned local_task, const char *host)
+inf_srun_rank_set_place (unsigned rank, unsigned node, unsigned local_rank, const char *host)
 {
-  inf_step_set_number ("SLURM_PROCID", task);
+  inf_step_set_number ("SLURM_PROCID", rank);
   inf_step_set_number ("SLURM_NODEID", node);
-  inf_step_set_number ("SLURM_LOCALID", local_task);
+  inf_step_set_number ("SLURM_LOCALID", local_rank);
   setenv ("SLURMD_NODENAME", host, 1);
 }
 
@@ -68,7 +68,7 @@ expand_pattern (const char *pattern, FILE *path)
 
 /* Returns whether the script has "#SBATCH --open-mode=append". */
 bool
-inf_step_task_appends_by_default (void)
+inf_srun_rank_appends_by_default (void)
 {
   const char *mode = getenv ("SLURM_OPEN_MODE");
 
@@ -76,7 +76,7 @@ inf_step_task_appends_by_default (void)
 }
 
 /**
- * inf_step_task_open_output:
+ * inf_srun_rank_open_output:
  * @pattern: a Slurm file name pattern, whose fields come from the SLURM_ variables
  * @flags: added to those for appending
  *
@@ -85,7 +85,7 @@ inf_step_task_appends_by_default (void)
  * Returns: a descriptor, or -1 after printing an error
  */
 int
-inf_step_task_open_output (const char *pattern, int flags)
+inf_srun_rank_open_output (const char *pattern, int flags)
 {
   char *path = NULL;
   size_t size_bytes;
@@ -108,36 +108,37 @@ inf_step_task_open_output (const char *pattern, int flags)
   return fd;
 }
 
-/* @args: see #InfStepTaskArgument. Returns an exit status if the program cannot be started. */
+/* @args: see #InfSrunRankArgument. Returns an exit status if the program cannot be started. */
 int
-inf_step_task_run (char **args)
+inf_srun_rank_run (char **args)
 {
   static InfStepHosts hosts;
-  const char *rank = getenv (getenv ("PMI_RANK") ? "PMI_RANK" : "OMPI_COMM_WORLD_RANK");
-  unsigned task = rank ? (unsigned)atoi (rank) : 0, local_task = task, node = 0, n_tasks = 0;
+  const char *rank_text = getenv (getenv ("PMI_RANK") ? "PMI_RANK" : "OMPI_COMM_WORLD_RANK");
+  unsigned rank = rank_text ? (unsigned)atoi (rank_text) : 0, local_rank = rank, node = 0,
+           n_ranks = 0;
   char host[HOST_NAME_MAX + 1] = "";
   size_t n_args = 0;
 
   for (; args[n_args] && *args[n_args] == '='; n_args++)
     args[n_args]++;
-  if (n_args <= INF_STEP_TASK_PROGRAM)
+  if (n_args <= INF_SRUN_RANK_PROGRAM)
     return INF_STEP_EXIT_FAILED;
-  for (char *count = strtok (args[INF_STEP_TASK_COUNTS], ","); count; count = strtok (NULL, ","))
-    if ((n_tasks += (unsigned)atoi (count)) <= task)
+  for (char *count = strtok (args[INF_SRUN_RANK_COUNTS], ","); count; count = strtok (NULL, ","))
+    if ((n_ranks += (unsigned)atoi (count)) <= rank)
       {
-        local_task = task - n_tasks;
+        local_rank = rank - n_ranks;
         node++;
       }
   gethostname (host, sizeof host - 1);
-  inf_step_task_set_place (task, node, local_task, host);
+  inf_srun_rank_set_place (rank, node, local_rank, host);
   inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
   inf_step_hosts_read (&hosts);
   for (unsigned i = 0; i < hosts.n; i++)
     if (strcmp (hosts.items[i].name, host) == 0)
       inf_step_set_number ("SLURM_CPUS_ON_NODE", hosts.items[i].n_cpus);
-  if (chdir (args[INF_STEP_TASK_DIR]) != 0)
-    return inf_step_fail ("cannot change to '%s' on %s", args[INF_STEP_TASK_DIR], host);
-  inf_step_exec (args + INF_STEP_TASK_PROGRAM);
-  inf_step_fail ("cannot run '%s'", args[INF_STEP_TASK_PROGRAM]);
+  if (chdir (args[INF_SRUN_RANK_DIR]) != 0)
+    return inf_step_fail ("cannot change to '%s' on %s", args[INF_SRUN_RANK_DIR], host);
+  inf_step_exec (args + INF_SRUN_RANK_PROGRAM);
+  inf_step_fail ("cannot run '%s'", args[INF_SRUN_RANK_PROGRAM]);
   return INF_STEP_EXIT_NOT_FOUND;
 }

@@ -17,7 +17,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-/* The srun of a job script. It places the tasks on free slots. A single task then starts through
+/* The srun of a job script. It places the ranks on free slots. A single rank then starts through
  * the remote shell, and several start through the job's MPI launcher. */
 
 #define RETRY_US 20000
@@ -45,10 +45,10 @@ is_allowed (const InfSrunOptions *options, const InfStepHost *host)
 static void
 apply_defaults (InfSrunOptions *options)
 {
-  unsigned n_nodes = 0, n_tasks = 0;
+  unsigned n_nodes = 0, n_ranks = 0;
 
-  if (options->cpus_per_task == 0)
-    options->cpus_per_task
+  if (options->cpus_per_rank == 0)
+    options->cpus_per_rank
         = get_number ("SRUN_CPUS_PER_TASK", get_number ("SLURM_CPUS_PER_TASK", 1));
   if (options->node_list && options->min_nodes == 0)
     for (const char *item = options->node_list; item; item = strchr (item + 1, ','))
@@ -58,23 +58,23 @@ apply_defaults (InfSrunOptions *options)
     if (is_allowed (options, &hosts.items[i]))
       {
         n_nodes++;
-        n_tasks += options->tasks_per_node ? options->tasks_per_node : hosts.items[i].n_tasks;
+        n_ranks += options->ranks_per_node ? options->ranks_per_node : hosts.items[i].n_ranks;
       }
-  if (options->n_tasks == 0)
-    options->n_tasks = options->tasks_per_node || n_nodes < hosts.n
-                           ? n_tasks
-                           : get_number ("SLURM_NTASKS", n_tasks);
-  options->max_nodes = MIN (options->max_nodes ? options->max_nodes : n_nodes, options->n_tasks);
-  options->min_nodes = MIN (options->min_nodes, options->n_tasks);
+  if (options->n_ranks == 0)
+    options->n_ranks = options->ranks_per_node || n_nodes < hosts.n
+                           ? n_ranks
+                           : get_number ("SLURM_NTASKS", n_ranks);
+  options->max_nodes = MIN (options->max_nodes ? options->max_nodes : n_nodes, options->n_ranks);
+  options->min_nodes = MIN (options->min_nodes, options->n_ranks);
 }
 
-/* Spreads the tasks evenly over the hosts with the most free slots. Returns whether they fit.
+/* Spreads the ranks evenly over the hosts with the most free slots. Returns whether they fit.
  *
  * @n_free: the free slots of each host; NULL if all are */
 static bool
-place_tasks (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
+place_ranks (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
 {
-  unsigned room[INF_STEP_MAX_HOSTS] = { 0 }, n_nodes = 0, n_left = options->n_tasks;
+  unsigned room[INF_STEP_MAX_HOSTS] = { 0 }, n_nodes = 0, n_left = options->n_ranks;
 
   for (unsigned i = 0; i < hosts.n; i++)
     {
@@ -82,8 +82,8 @@ place_tasks (const InfSrunOptions *options, const unsigned *n_free, unsigned *co
 
       counts[i] = 0;
       if (is_allowed (options, &hosts.items[i]))
-        room[i] = MIN (options->overcommits && !n_free ? n_left : n_cpus / options->cpus_per_task,
-                       options->tasks_per_node ? options->tasks_per_node : n_left + n_cpus);
+        room[i] = MIN (options->overcommits && !n_free ? n_left : n_cpus / options->cpus_per_rank,
+                       options->ranks_per_node ? options->ranks_per_node : n_left + n_cpus);
     }
   for (; n_nodes < options->max_nodes; n_nodes++, n_left--)
     {
@@ -120,17 +120,17 @@ static bool
 reserve_slots (const InfSrunOptions *options, unsigned *counts)
 {
   errno = 0;
-  if (!place_tasks (options, NULL, counts))
+  if (!place_ranks (options, NULL, counts))
     return !inf_step_fail (
         "cannot place %u tasks of %u CPUs as requested; the job has %s CPUs on %s",
-        options->n_tasks, options->cpus_per_task, getenv ("SLURM_JOB_CPUS_PER_NODE"),
+        options->n_ranks, options->cpus_per_rank, getenv ("SLURM_JOB_CPUS_PER_NODE"),
         getenv ("SLURM_JOB_NODELIST"));
   if (options->overlaps || options->overcommits)
     return true;
   int fd = inf_step_slots_open (INF_STEP_SLOTS_SRUN);
   if (fd < 0)
     return !inf_step_fail ("cannot reserve slots");
-  for (unsigned long waited_us = 0; !place_tasks (options, count_free (fd), counts);
+  for (unsigned long waited_us = 0; !place_ranks (options, count_free (fd), counts);
        waited_us += RETRY_US)
     {
       if (waited_us == WAIT_NOTICE_US && inf_step_is_first_time (INF_STEP_DIR "/waited"))
@@ -138,27 +138,27 @@ reserve_slots (const InfSrunOptions *options, unsigned *counts)
       usleep (RETRY_US);
     }
   for (unsigned i = 0; i < hosts.n; i++)
-    inf_step_slots_take (fd, i, counts[i] * options->cpus_per_task);
+    inf_step_slots_take (fd, i, counts[i] * options->cpus_per_rank);
   inf_step_slots_commit (fd);
   return true;
 }
 
 static void
-set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsigned *counts)
+set_variables (const InfSrunOptions *options, const InfStepLaunch *launch, const unsigned *counts)
 {
   unsigned n_nodes = 0;
 
   for (unsigned i = 0; i < hosts.n; i++)
     n_nodes += counts[i] > 0;
-  inf_step_set_number ("SLURM_STEP_ID", run->step_id);
-  inf_step_set_number ("SLURM_STEPID", run->step_id);
-  inf_step_set_number ("SLURM_NTASKS", options->n_tasks);
-  inf_step_set_number ("SLURM_NPROCS", options->n_tasks);
-  inf_step_set_number ("SLURM_STEP_NUM_TASKS", options->n_tasks);
+  inf_step_set_number ("SLURM_STEP_ID", launch->step_id);
+  inf_step_set_number ("SLURM_STEPID", launch->step_id);
+  inf_step_set_number ("SLURM_NTASKS", options->n_ranks);
+  inf_step_set_number ("SLURM_NPROCS", options->n_ranks);
+  inf_step_set_number ("SLURM_STEP_NUM_TASKS", options->n_ranks);
   inf_step_set_number ("SLURM_NNODES", n_nodes);
   inf_step_set_number ("SLURM_STEP_NUM_NODES", n_nodes);
-  if (options->cpus_per_task > 1 || getenv ("SLURM_CPUS_PER_TASK"))
-    inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_task);
+  if (options->cpus_per_rank > 1 || getenv ("SLURM_CPUS_PER_TASK"))
+    inf_step_set_number ("SLURM_CPUS_PER_TASK", options->cpus_per_rank);
   setenv ("SLURM_LAUNCH_NODE_IPADDR", inf_step_hosts_get_first_address (), 1);
   setenv ("SLURM_STEP_NODELIST", inf_step_hosts_format_names (&hosts, counts), 1);
   setenv ("SLURM_STEP_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);
@@ -175,30 +175,30 @@ hide_word (const char *word)
   return hidden;
 }
 
-/* Returns the task's command, after N_WRAPPER_WORDS elements for the caller to fill in. */
+/* Returns the rank's command, after N_WRAPPER_WORDS elements for the caller to fill in. */
 static char **
 build_command (const InfSrunOptions *options, const char *dir, const unsigned *counts)
 {
   char list[INF_STEP_MAX_HOSTS * 12] = "";
   size_t n_words = (size_t)inf_step_count_strings (options->command);
   char **words = inf_step_need (
-      calloc (N_WRAPPER_WORDS + INF_STEP_TASK_PROGRAM + n_words + 1, sizeof *words));
+      calloc (N_WRAPPER_WORDS + INF_SRUN_RANK_PROGRAM + n_words + 1, sizeof *words));
   for (unsigned i = 0; i < hosts.n; i++)
     if (counts[i] > 0)
       sprintf (list + strlen (list), "%u,", counts[i]);
   char **args = words + N_WRAPPER_WORDS;
   args[-2] = (char *)INF_STEP_PATH;
   args[-1] = (char *)"--task";
-  args[INF_STEP_TASK_DIR] = hide_word (dir);
-  args[INF_STEP_TASK_COUNTS] = hide_word (list);
+  args[INF_SRUN_RANK_DIR] = hide_word (dir);
+  args[INF_SRUN_RANK_COUNTS] = hide_word (list);
   for (size_t i = 0; i < n_words; i++)
-    args[INF_STEP_TASK_PROGRAM + i] = hide_word (options->command[i]);
+    args[INF_SRUN_RANK_PROGRAM + i] = hide_word (options->command[i]);
   return words;
 }
 
-/* Scripts run many single tasks at once, and a launcher for each would fill the first host. */
+/* Scripts run many single ranks at once, and a launcher for each would fill the first host. */
 static int
-run_one_task (char **words, const unsigned *counts)
+run_one_rank (char **words, const unsigned *counts)
 {
   unsigned position = 0;
 
@@ -213,31 +213,31 @@ run_one_task (char **words, const unsigned *counts)
   if (getenv (INF_STEP_SCHIZO_VARIABLE))
     unsetenv ("SLURM_NODELIST");
   int status = inf_step_client_run (hosts.items[position].address, words, true);
-  /* A lost host is no failure of the task. This waits for it until the job is stopped. */
+  /* A lost host is no failure of the rank. This waits for it until the job is stopped. */
   if (status == INF_STEP_EXIT_FAILED)
     inf_step_ranks_read (0, INF_STEP_RANKS_COUNT, &(InfStepRanks){ 0 });
   return status;
 }
 
 static int
-run_tasks (const InfSrunOptions *options, const InfStepRun *run, char **words,
+run_ranks (const InfSrunOptions *options, const InfStepLaunch *launch, char **words,
            const unsigned *counts)
 {
   const char *launcher = getenv (INF_STEP_LAUNCHER_VARIABLE);
-  char n_tasks[16];
+  char n_ranks[16];
 
   errno = 0;
   if (!launcher)
     return inf_step_fail ("several tasks need MPI; install openmpi-bin on the submitting node");
-  if (!inf_step_hosts_select (&hosts, counts, false, run->dir)
+  if (!inf_step_hosts_select (&hosts, counts, false, launch->dir)
       || !inf_step_input_serve (!options->input || strcmp (options->input, "0") != 0))
     return inf_step_fail ("cannot prepare the launch");
-  snprintf (n_tasks, sizeof n_tasks, "%u", options->n_tasks);
+  snprintf (n_ranks, sizeof n_ranks, "%u", options->n_ranks);
   if (!options->kills_on_failure)
     setenv (INF_STEP_INDEPENDENT_VARIABLE, "1", 1);
   words[0] = (char *)"-n";
-  words[1] = n_tasks;
-  return inf_step_mpirun_launch (run, launcher, words);
+  words[1] = n_ranks;
+  return inf_step_mpirun_launch (launch, launcher, words);
 }
 
 static bool
@@ -247,17 +247,17 @@ open_input (const char *name)
          || freopen (strcmp (name, "none") == 0 ? "/dev/null" : name, "r", stdin);
 }
 
-/* Returns the tasks' highest exit status, without those of tasks that the launcher has stopped. */
+/* Returns the ranks' highest exit status, without those of ranks that the launcher has stopped. */
 int
-inf_step_srun (int argc, char **argv)
+inf_srun_main (int argc, char **argv)
 {
   unsigned counts[INF_STEP_MAX_HOSTS] = { 0 };
   InfSrunOptions options;
-  InfStepRun run;
+  InfStepLaunch launch;
 
   if (!inf_srun_options_parse (&options, argc, argv))
     return 1;
-  if (!inf_step_hosts_read (&hosts) || !inf_step_run_begin (&run))
+  if (!inf_step_hosts_read (&hosts) || !inf_step_launch_begin (&launch))
     return inf_step_fail ("cannot prepare the launch");
   if (!open_input (options.input))
     return inf_step_fail ("cannot read '%s'", options.input);
@@ -271,12 +271,12 @@ inf_step_srun (int argc, char **argv)
     return 1;
   if (options.exported)
     inf_step_apply_export (options.exported);
-  set_variables (&options, &run, counts);
-  if (!inf_step_output_collect (&options, &hosts, counts))
+  set_variables (&options, &launch, counts);
+  if (!inf_srun_output_collect (&options, &hosts, counts))
     return 1;
   char **words = build_command (&options, dir, counts);
-  return options.n_tasks == 1 ? run_one_task (words, counts)
-                              : run_tasks (&options, &run, words, counts);
+  return options.n_ranks == 1 ? run_one_rank (words, counts)
+                              : run_ranks (&options, &launch, words, counts);
 }
 
 /* Slurm's variables stay, and so do those that the launcher and the job's software need. */
@@ -311,9 +311,9 @@ inf_step_apply_export (char *list)
       putenv (item);
 }
 
-/* Places the tasks of sbatch on as few hosts as possible. Otherwise like place_tasks(). */
+/* Places the ranks of sbatch on as few hosts as possible. Otherwise like place_ranks(). */
 bool
-inf_step_srun_place_script (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
+inf_srun_place_script (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
 {
   unsigned n_usable[INF_STEP_MAX_HOSTS];
   InfSrunOptions narrow = *options;
@@ -335,14 +335,14 @@ inf_step_srun_place_script (const InfSrunOptions *options, const unsigned *n_fre
     }
   for (narrow.max_nodes = options->min_nodes; narrow.max_nodes <= MIN (options->max_nodes, hosts.n);
        narrow.max_nodes++)
-    if (place_tasks (&narrow, n_usable, counts))
+    if (place_ranks (&narrow, n_usable, counts))
       return true;
   return false;
 }
 
-/* Returns the slots that a step of sbatch takes for @n_tasks on @host. */
+/* Returns the slots that a step of sbatch takes for @n_ranks on @host. */
 unsigned
-inf_step_srun_count_cpus (const InfSrunOptions *options, const InfStepHost *host, unsigned n_tasks)
+inf_srun_count_cpus (const InfSrunOptions *options, const InfStepHost *host, unsigned n_ranks)
 {
-  return options->is_exclusive && n_tasks > 0 ? host->n_cpus : n_tasks * options->cpus_per_task;
+  return options->is_exclusive && n_ranks > 0 ? host->n_cpus : n_ranks * options->cpus_per_rank;
 }

@@ -38,7 +38,7 @@ inf_step_access_start (char **command, bool is_script)
   signal (SIGINT, SIG_DFL);
   signal (SIGQUIT, SIG_DFL);
   if (is_script)
-    inf_step_script_set_environment ();
+    inf_script_runner_set_environment ();
   else if (strcmp (command[0], INF_TEE_PATH) != 0)
     set_rank_variables (command);
   _exit (inf_step_server_run (INF_STEP_ACCESS_PORT));

@@ -41,7 +41,7 @@ inf_step_hosts_read (InfStepHosts *hosts)
 
       host->n_cpus = host->memory_mib = 0;
       if (sscanf (line + (*line == '#'), "%15[0-9.] slots=%u # cpus=%u mem=%u", host->address,
-                  &host->n_tasks, &host->n_cpus, &host->memory_mib)
+                  &host->n_ranks, &host->n_cpus, &host->memory_mib)
           < 2)
         continue;
       memcpy (host->name, host->address, sizeof host->address);
@@ -70,29 +70,29 @@ inf_step_uses_hydra (void)
   return getenv ("HYDRA_LAUNCHER_EXEC") != NULL;
 }
 
-/* Returns how many ranks mpirun may start on @host. @is_beyond_tasks: whether it was asked for more
- * ranks than the job has tasks */
+/* Returns how many ranks mpirun may start on @host. @is_beyond_ranks: whether it was asked for more
+ * ranks than the job has ranks */
 unsigned
-inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_tasks)
+inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_ranks)
 {
   const char *text = getenv ("SLURM_CPUS_PER_TASK");
   unsigned n_fitting = host->n_cpus / (text && atoi (text) > 0 ? (unsigned)atoi (text) : 1);
 
-  return (is_beyond_tasks || getenv (INF_STEP_ALL_SLOTS_VARIABLE)) && n_fitting > host->n_tasks
+  return (is_beyond_ranks || getenv (INF_STEP_ALL_SLOTS_VARIABLE)) && n_fitting > host->n_ranks
              ? n_fitting
-             : host->n_tasks;
+             : host->n_ranks;
 }
 
 /**
  * inf_step_hosts_select:
- * @n_tasks: (nullable): the slots to offer on each host; %NULL for mpirun's default
+ * @n_ranks: (nullable): the slots to offer on each host; %NULL for mpirun's default
  * @may_spawn: whether the ranks may start more ranks; see %INF_STEP_FIRST_HOST_ALIAS
  * @dir: where to write the host file
  *
  * Makes the launchers that this process starts use these hosts.
  */
 bool
-inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_tasks, bool may_spawn,
+inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_ranks, bool may_spawn,
                        const char *dir)
 {
   bool is_hydra = inf_step_uses_hydra ();
@@ -104,7 +104,7 @@ inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_tasks, bool 
     return false;
   for (unsigned i = 0; i < hosts->n; i++)
     {
-      unsigned count = n_tasks ? n_tasks[i] : inf_step_hosts_count_slots (&hosts->items[i], false);
+      unsigned count = n_ranks ? n_ranks[i] : inf_step_hosts_count_slots (&hosts->items[i], false);
       bool needs_alias = i == 0 && may_spawn && hosts->n > 1 && !is_hydra;
 
       if (count > 0)

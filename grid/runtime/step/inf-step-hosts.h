@@ -9,7 +9,7 @@ typedef struct
 {
   char address[16];
   char name[65];
-  unsigned n_tasks;
+  unsigned n_ranks;
   unsigned n_cpus;
   unsigned memory_mib; /* 0 if unknown */
 } InfStepHost;
@@ -22,8 +22,8 @@ typedef struct
 
 bool inf_step_hosts_read (InfStepHosts *hosts);
 const char *inf_step_hosts_resolve (const InfStepHosts *hosts, const char *name);
-unsigned inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_tasks);
-bool inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_tasks, bool may_spawn,
+unsigned inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_ranks);
+bool inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_ranks, bool may_spawn,
                             const char *dir);
 char *inf_step_hosts_format_names (const InfStepHosts *hosts, const unsigned *counts);
 char *inf_step_hosts_format_counts (const InfStepHosts *hosts, const unsigned *counts);

@@ -26,11 +26,11 @@
 #define RUN_COUNTER_FILE INF_STEP_DIR "/runs"
 /* Launchers that share a session directory race to create and remove it. Reusing directories after
  * this many runs bounds their memory. */
-#define N_RUN_DIRS 4096
+#define N_LAUNCH_DIRS 4096
 #define RUNS_PER_HOST (1 << 22)
 /* Shorter runs are not watched, so they cause no traffic. */
 #define WATCH_DELAY_S 2
-/* How long a launcher may be idle after its last rank. It takes 2 s to end a failed run. */
+/* How long a launcher may be idle after its last rank. It takes 2 s to end a failed launch. */
 #define HANG_TIMEOUT_MS 5000
 #define SAMPLE_MS 100
 /* A launcher that writes less than this during the timeout is not forwarding output. */
@@ -105,8 +105,8 @@ await_hang (unsigned number, pid_t launcher, bool waits)
     }
 }
 
-/* Keeps the failed tasks that have connected to @failures_fd waiting, because the launcher would
- * kill the others. Returns as soon as a task uses MPI, which may then wait for a failed one. */
+/* Keeps the failed ranks that have connected to @failures_fd waiting, because the launcher would
+ * kill the others. Returns as soon as a rank uses MPI, which may then wait for a failed one. */
 static void
 hold_failures (unsigned number, int failures_fd)
 {
@@ -117,7 +117,7 @@ hold_failures (unsigned number, int failures_fd)
       InfStepRanks ranks;
       bool is_known = inf_step_ranks_read (number, INF_STEP_RANKS_INSPECT, &ranks);
 
-      /* After an ordinary exit, the other tasks may be about to leave MPI_Finalize(). */
+      /* After an ordinary exit, the other ranks may be about to leave MPI_Finalize(). */
       if (ranks.uses_mpi && (!is_first || ranks.highest_status > INF_STEP_SIGNALED))
         return;
       if (is_known && have_all_exited (&ranks))
@@ -145,7 +145,7 @@ start_watcher (unsigned number, pid_t launcher, int failures_fd)
     poll (&(struct pollfd){ .fd = failures_fd, .events = POLLIN }, 1, -1);
   if (failures_fd >= 0 && are_independent ())
     hold_failures (number, failures_fd);
-  /* This resets the connections of the tasks that are waiting. */
+  /* This resets the connections of the ranks that are waiting. */
   shutdown (failures_fd, SHUT_RDWR);
   _exit (await_hang (number, launcher, failures_fd < 0));
 }
@@ -157,17 +157,17 @@ check_failure (unsigned number, int status, int failures_fd)
 {
   /* Some of Open MPI's own error codes look like signals, such as 134 for a missing program. */
   bool is_like_signal = status > 128 && status <= 128 + SIGSYS;
-  bool has_failed_task
+  bool has_failed_rank
       = are_independent () && poll (&(struct pollfd){ failures_fd, POLLIN }, 1, 0) == 1;
   InfStepRanks ranks;
 
   /* Reading waits for a lost host until the job is stopped. A script needs that, because it would
    * take the loss for a failure of its program. */
-  if (!(is_like_signal || has_failed_task || inf_step_uses_hydra ()
+  if (!(is_like_signal || has_failed_rank || inf_step_uses_hydra ()
         || access (INF_STEP_SCRIPT_FILE, F_OK) == 0 || getenv (INF_STEP_WORKFLOW_VARIABLE))
       || !inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
     return status;
-  if (has_failed_task && ranks.highest_status > 0)
+  if (has_failed_rank && ranks.highest_status > 0)
     return (int)(ranks.highest_status & 0xff);
   /* Hydra combines the statuses of all ranks, including those that it killed. */
   if (inf_step_uses_hydra () && ranks.lowest_status > 0)
@@ -196,7 +196,7 @@ check_success (unsigned number)
 }
 
 static bool
-count_run (const char *path, unsigned *ret_n_earlier)
+count_launch (const char *path, unsigned *ret_n_earlier)
 {
   int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 
@@ -206,9 +206,9 @@ count_run (const char *path, unsigned *ret_n_earlier)
   return close (fd) == 0;
 }
 
-/* Numbers a new run, and sets the variables that tie launchers and ranks to it. */
+/* Numbers a new launch, and sets the variables that tie launchers and ranks to it. */
 bool
-inf_step_run_begin (InfStepRun *run)
+inf_step_launch_begin (InfStepLaunch *launch)
 {
   /* In a workflow, any host can start runs, so each has its own range of numbers. */
   unsigned first = (ntohl (inet_addr (inf_step_hosts_get_first_address ()))
@@ -216,18 +216,20 @@ inf_step_run_begin (InfStepRun *run)
                    * RUNS_PER_HOST;
   unsigned count;
 
-  if (!count_run (RUN_COUNTER_FILE, &count))
+  if (!count_launch (RUN_COUNTER_FILE, &count))
     return false;
-  run->number = first + count;
-  run->step_id = count;
-  if (getenv (INF_STEP_DIR_VARIABLE) && !count_run (inf_step_get_path ("runs"), &run->step_id))
+  launch->number = first + count;
+  launch->step_id = count;
+  if (getenv (INF_STEP_DIR_VARIABLE)
+      && !count_launch (inf_step_get_path ("runs"), &launch->step_id))
     return false;
-  snprintf (run->dir, sizeof run->dir, INF_STEP_SESSION_DIR "/%u", first + count % N_RUN_DIRS);
-  inf_step_set_number (INF_STEP_RUN_VARIABLE, run->number);
+  snprintf (launch->dir, sizeof launch->dir, INF_STEP_SESSION_DIR "/%u",
+            first + count % N_LAUNCH_DIRS);
+  inf_step_set_number (INF_STEP_LAUNCH_VARIABLE, launch->number);
   if (getenv ("OMPI_MCA_orte_tmpdir_base"))
-    setenv ("OMPI_MCA_orte_tmpdir_base", run->dir, 1);
+    setenv ("OMPI_MCA_orte_tmpdir_base", launch->dir, 1);
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
-  return mkdir (run->dir, 0700) == 0 || errno == EEXIST;
+  return mkdir (launch->dir, 0700) == 0 || errno == EEXIST;
 }
 
 /**
@@ -239,7 +241,7 @@ inf_step_run_begin (InfStepRun *run)
  * Returns: the launcher's exit status, unless the ranks' records contradict it or it hangs
  */
 int
-inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
+inf_step_launcher_run (const InfStepLaunch *launch, const char *launcher, char **argv)
 {
   static const int handled[] = { SIGCHLD, SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2 };
   sigset_t signals, original;
@@ -271,22 +273,22 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
   while (status < 0)
     {
       if (failure_watcher <= 0 && failures_fd >= 0)
-        failure_watcher = start_watcher (run->number, pid, failures_fd);
+        failure_watcher = start_watcher (launch->number, pid, failures_fd);
       int number = sigtimedwait (&signals, NULL, &(struct timespec){ .tv_sec = WATCH_DELAY_S });
       int wait_status;
 
       if (number < 0 && watcher <= 0)
-        watcher = start_watcher (run->number, pid, -1);
+        watcher = start_watcher (launch->number, pid, -1);
       if (number > 0 && number != SIGCHLD)
         kill (pid, number);
       if (number == SIGINT)
         is_interrupted = true;
       for (pid_t child; status < 0 && (child = waitpid (-1, &wait_status, WNOHANG)) > 0;)
         if (child == pid)
-          status
-              = wait_status == 0
-                    ? check_success (run->number)
-                    : check_failure (run->number, inf_step_exit_status (wait_status), failures_fd);
+          status = wait_status == 0
+                       ? check_success (launch->number)
+                       : check_failure (launch->number, inf_step_exit_status (wait_status),
+                                        failures_fd);
         else if ((child == watcher || child == failure_watcher) && WIFEXITED (wait_status))
           {
             fprintf (stderr, "mpiexec did not exit after its ranks had %s, so Infinity ended it\n",

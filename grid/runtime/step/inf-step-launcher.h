@@ -7,7 +7,7 @@ typedef struct
 {
   unsigned number, step_id;
   char dir[64];
-} InfStepRun;
+} InfStepLaunch;
 
-bool inf_step_run_begin (InfStepRun *run);
-int inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv);
+bool inf_step_launch_begin (InfStepLaunch *launch);
+int inf_step_launcher_run (const InfStepLaunch *launch, const char *launcher, char **argv);

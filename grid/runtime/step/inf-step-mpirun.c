@@ -106,7 +106,7 @@ add_hydra_args (char **argv, char **args)
 
 /* Runs @launcher with @args and what it needs in a job. Returns the exit status. */
 int
-inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args)
+inf_step_mpirun_launch (const InfStepLaunch *launch, const char *launcher, char **args)
 {
   size_t n_args = (size_t)inf_step_count_strings (args), n = 0;
   char **argv = inf_step_need (calloc (2 * n_args + 4, sizeof *argv));
@@ -117,7 +117,7 @@ inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args
       argv[n++] = (char *)"-localhost";
       argv[n++] = (char *)inf_step_hosts_get_first_address ();
       add_hydra_args (argv + n, args);
-      return inf_step_launcher_run (run, launcher, argv);
+      return inf_step_launcher_run (launch, launcher, argv);
     }
   if (getenv ("PRTE_MCA_prte_default_hostfile"))
     inf_step_preload_mpi_fixes ();
@@ -127,7 +127,7 @@ inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args
    * of the user's environment. */
   argv[n++] = (char *)"mpiexec";
   memcpy (argv + n, args, n_args * sizeof *args);
-  return inf_step_launcher_run (run, launcher, argv);
+  return inf_step_launcher_run (launch, launcher, argv);
 }
 
 /* Likewise for a job's own command, which uses all of its hosts. */
@@ -135,14 +135,14 @@ int
 inf_step_mpirun_job (const char *launcher, char **args)
 {
   static InfStepHosts hosts;
-  InfStepRun run;
+  InfStepLaunch launch;
 
-  if (!inf_step_run_begin (&run)
+  if (!inf_step_launch_begin (&launch)
       || (inf_step_uses_hydra ()
           && !(inf_step_hosts_read (&hosts)
-               && inf_step_hosts_select (&hosts, NULL, false, run.dir))))
+               && inf_step_hosts_select (&hosts, NULL, false, launch.dir))))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  return inf_step_mpirun_launch (&run, launcher, args);
+  return inf_step_mpirun_launch (&launch, launcher, args);
 }
 
 /* Returns the number of ranks if the arguments leave their placement open, otherwise 0. */
@@ -162,19 +162,19 @@ find_rank_count (char **args)
 /* Every launcher starts at the first host. Offering each only the free slots spreads the calls that
  * run side by side. */
 static bool
-select_free_slots (const InfStepRun *run, unsigned n_ranks)
+select_free_slots (const InfStepLaunch *launch, unsigned n_ranks)
 {
   static InfStepHosts hosts;
-  unsigned n_free[INF_STEP_MAX_HOSTS], n_all_free = 0, n_left = n_ranks, n_tasks = 0;
+  unsigned n_free[INF_STEP_MAX_HOSTS], n_all_free = 0, n_left = n_ranks, n_job_ranks = 0;
   int fd = inf_step_slots_open (INF_STEP_SLOTS_MPIRUN);
 
   if (fd < 0 || !inf_step_hosts_read (&hosts))
     return false;
   for (unsigned i = 0; i < hosts.n; i++)
-    n_tasks += hosts.items[i].n_tasks;
+    n_job_ranks += hosts.items[i].n_ranks;
   for (unsigned i = 0; i < hosts.n; i++)
     n_all_free += n_free[i] = inf_step_slots_count_free (
-        fd, i, inf_step_hosts_count_slots (&hosts.items[i], n_ranks > n_tasks));
+        fd, i, inf_step_hosts_count_slots (&hosts.items[i], n_ranks > n_job_ranks));
   for (unsigned i = 0; n_ranks <= n_all_free && i < hosts.n; i++)
     {
       unsigned n_taken = n_left < n_free[i] ? n_left : n_free[i];
@@ -184,7 +184,7 @@ select_free_slots (const InfStepRun *run, unsigned n_ranks)
     }
   inf_step_slots_commit (fd);
   return n_ranks > n_all_free
-         || inf_step_hosts_select (&hosts, n_free, n_ranks < n_all_free, run->dir);
+         || inf_step_hosts_select (&hosts, n_free, n_ranks < n_all_free, launch->dir);
 }
 
 /* @args: (array zero-terminated=1): the arguments, without argv[0] */
@@ -193,7 +193,7 @@ inf_step_mpirun (char **args)
 {
   const char *launcher = getenv (INF_STEP_LAUNCHER_VARIABLE);
   unsigned n_ranks = find_rank_count (args);
-  InfStepRun run;
+  InfStepLaunch launch;
 
   errno = 0;
   if (!launcher)
@@ -208,8 +208,8 @@ inf_step_mpirun (char **args)
       execv (launcher, args - 1);
       return inf_step_fail ("cannot run '%s'", launcher);
     }
-  if (!inf_step_run_begin (&run) || (n_ranks > 0 && !select_free_slots (&run, n_ranks))
+  if (!inf_step_launch_begin (&launch) || (n_ranks > 0 && !select_free_slots (&launch, n_ranks))
       || (!find_option (args, " stdin ") && !inf_step_input_serve (false)))
     return inf_step_fail ("cannot prepare the launch");
-  return inf_step_mpirun_launch (&run, launcher, args);
+  return inf_step_mpirun_launch (&launch, launcher, args);
 }

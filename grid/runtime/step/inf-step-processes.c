@@ -136,7 +136,7 @@ handles_sigterm (const Process *process)
          || ((process->blocked | process->caught) >> (SIGTERM - 1) & 1);
 }
 
-/* Returns whether a descendant handles SIGTERM, or has started tasks that may. */
+/* Returns whether a descendant handles SIGTERM, or has started ranks that may. */
 bool
 inf_step_may_be_saving (void)
 {
@@ -150,7 +150,7 @@ inf_step_may_be_saving (void)
   return is_found;
 }
 
-/* Starts the grace period of one array task, as the sandbox does for a whole job: only the programs
+/* Starts the grace period of one array rank, as the sandbox does for a whole job: only the programs
  * that handle SIGTERM get it. */
 void
 inf_step_terminate_descendants (pid_t root)
@@ -187,7 +187,7 @@ is_in_this_step (pid_t pid)
 }
 
 /* Signals the programs whose nearest wrapper is @wrapper, but no launchers. With 0, these are the
- * tasks that the current step of a workflow has on this host. */
+ * ranks that the current step of a workflow has on this host. */
 void
 inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
 {

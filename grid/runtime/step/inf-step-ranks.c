@@ -37,7 +37,7 @@ add_ranks (InfStepRanks *sum, const InfStepRanks *more)
 /* Open MPI's ranks are connected to their daemon from MPI_Init() to MPI_Finalize(). Hydra's are
  * always connected, so having loaded the library counts there. */
 static bool
-is_mpi_in_use (unsigned run, unsigned pmix_port)
+is_mpi_in_use (unsigned launch, unsigned pmix_port)
 {
   char text[64];
   bool is_found = false;
@@ -45,7 +45,7 @@ is_mpi_in_use (unsigned run, unsigned pmix_port)
   snprintf (text, sizeof text, " %08X:%04X 01 ", htonl (INADDR_LOOPBACK), pmix_port);
   if (pmix_port > 0)
     return inf_step_proc_has (getpid (), "net/tcp", '\n', text, strlen (text));
-  snprintf (text, sizeof text, INF_STEP_RUN_VARIABLE "=%u", run);
+  snprintf (text, sizeof text, INF_STEP_LAUNCH_VARIABLE "=%u", launch);
   DIR *proc = opendir ("/proc");
   for (struct dirent *entry; proc && !is_found && (entry = readdir (proc));)
     is_found
@@ -57,9 +57,9 @@ is_mpi_in_use (unsigned run, unsigned pmix_port)
 }
 
 static bool
-add_local_ranks (unsigned run, InfStepRanksQuery query, InfStepRanks *sum)
+add_local_ranks (unsigned launch, InfStepRanksQuery query, InfStepRanks *sum)
 {
-  struct flock lock = { .l_type = F_WRLCK, .l_start = run, .l_len = 1 };
+  struct flock lock = { .l_type = F_WRLCK, .l_start = launch, .l_len = 1 };
   FILE *file = fopen (INF_STEP_RANKS_FILE, "r+e");
   bool is_valid
       = file && (query != INF_STEP_RANKS_AWAIT || fcntl (fileno (file), F_OFD_SETLKW, &lock) == 0);
@@ -67,7 +67,7 @@ add_local_ranks (unsigned run, InfStepRanksQuery query, InfStepRanks *sum)
   int n_running = 0;
 
   for (InfStepRankRecord record; is_valid && fread (&record, sizeof record, 1, file) == 1;)
-    if (record.run == run)
+    if (record.launch == launch)
       {
         add_ranks (sum, record.has_exited
                             ? &(InfStepRanks){ .n_exited = 1,
@@ -80,17 +80,17 @@ add_local_ranks (unsigned run, InfStepRanksQuery query, InfStepRanks *sum)
   if (file)
     fclose (file);
   sum->uses_mpi
-      |= query == INF_STEP_RANKS_INSPECT && n_running > 0 && is_mpi_in_use (run, pmix_port);
+      |= query == INF_STEP_RANKS_INSPECT && n_running > 0 && is_mpi_in_use (launch, pmix_port);
   return is_valid;
 }
 
 /* The other end of ask_host(). */
 int
-inf_step_ranks_print (unsigned run, InfStepRanksQuery query)
+inf_step_ranks_print (unsigned launch, InfStepRanksQuery query)
 {
   InfStepRanks ranks = { 0 };
 
-  if (!add_local_ranks (run, query, &ranks))
+  if (!add_local_ranks (launch, query, &ranks))
     return INF_STEP_EXIT_FAILED;
   printf ("%u %u %u %u %u %u\n", ranks.n_started, ranks.n_exited, ranks.n_expected,
           ranks.lowest_status, ranks.highest_status, ranks.uses_mpi);
@@ -99,7 +99,7 @@ inf_step_ranks_print (unsigned run, InfStepRanksQuery query)
 
 /* Starts a process that writes the reply of the host at @address to @reply_fd, in one piece. */
 static pid_t
-ask_host (const char *address, unsigned run, InfStepRanksQuery query, int reply_fd)
+ask_host (const char *address, unsigned launch, InfStepRanksQuery query, int reply_fd)
 {
   char command[64];
   pid_t pid = fork ();
@@ -107,7 +107,7 @@ ask_host (const char *address, unsigned run, InfStepRanksQuery query, int reply_
   if (pid != 0)
     return pid;
   int null = open ("/dev/null", O_RDWR);
-  snprintf (command, sizeof command, INF_STEP_PATH " --ranks %u %d", run, query);
+  snprintf (command, sizeof command, INF_STEP_PATH " --ranks %u %d", launch, query);
   alarm (query == INF_STEP_RANKS_AWAIT ? 0 : REPLY_TIMEOUT_S);
   _exit (dup2 (null, STDIN_FILENO) < 0 || dup2 (reply_fd, STDOUT_FILENO) < 0
          || dup2 (null, STDERR_FILENO) < 0
@@ -116,7 +116,7 @@ ask_host (const char *address, unsigned run, InfStepRanksQuery query, int reply_
 
 /* Asks all hosts at once. Returns false unless all of them have replied. */
 bool
-inf_step_ranks_read (unsigned run, InfStepRanksQuery query, InfStepRanks *ranks)
+inf_step_ranks_read (unsigned launch, InfStepRanksQuery query, InfStepRanks *ranks)
 {
   static InfStepHosts hosts;
   pid_t pids[INF_STEP_MAX_HOSTS] = { 0 };
@@ -126,9 +126,9 @@ inf_step_ranks_read (unsigned run, InfStepRanksQuery query, InfStepRanks *ranks)
   if (!inf_step_hosts_read (&hosts) || pipe2 (fds, O_CLOEXEC) != 0)
     return false;
   for (unsigned i = 1; i < hosts.n; i++)
-    pids[i] = ask_host (hosts.items[i].address, run, query, fds[1]);
+    pids[i] = ask_host (hosts.items[i].address, launch, query, fds[1]);
   close (fds[1]);
-  unsigned n_replies = add_local_ranks (run, query, ranks);
+  unsigned n_replies = add_local_ranks (launch, query, ranks);
   FILE *replies = fdopen (fds[0], "r");
   for (InfStepRanks more;
        replies

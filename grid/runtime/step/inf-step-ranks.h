@@ -8,7 +8,7 @@
  * @highest_status: likewise, but any signal counts as higher; see %INF_STEP_SIGNALED
  * @uses_mpi: only for %INF_STEP_RANKS_INSPECT
  *
- * What the ranks of one run have recorded on all hosts.
+ * What the ranks of one launch have recorded on all hosts.
  */
 typedef struct
 {
@@ -27,5 +27,5 @@ typedef enum
   INF_STEP_RANKS_INSPECT, /* also checks whether a running rank uses MPI */
 } InfStepRanksQuery;
 
-bool inf_step_ranks_read (unsigned run, InfStepRanksQuery query, InfStepRanks *ranks);
-int inf_step_ranks_print (unsigned run, InfStepRanksQuery query);
+bool inf_step_ranks_read (unsigned launch, InfStepRanksQuery query, InfStepRanks *ranks);
+int inf_step_ranks_print (unsigned launch, InfStepRanksQuery query);

@@ -213,7 +213,7 @@ serve_connection (int fd, bool is_for_submitter)
   if (!inf_step_frame_read (fd, &frame))
     return INF_STEP_EXIT_FAILED;
   if (frame.type == INF_STEP_START)
-    return inf_step_allocation_serve (fd, &frame);
+    return inf_workflow_step_serve (fd, &frame);
   for (char **entry = inf_step_frame_split (&frame); *entry; entry++)
     if (strchr (*entry, '='))
       putenv (*entry);
@@ -253,7 +253,7 @@ inf_step_server_run (unsigned short port)
   if (listen_fd < 0)
     return inf_step_fail ("cannot listen on port %d", port);
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
-  /* After an array task, inf-task-agent.c kills the children of this process. */
+  /* After an array rank, inf-task-agent.c kills the children of this process. */
   prctl (PR_SET_CHILD_SUBREAPER, 1);
   signal (SIGCHLD, SIG_IGN);
   signal (SIGPIPE, SIG_IGN);

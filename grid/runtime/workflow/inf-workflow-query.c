@@ -104,7 +104,7 @@ typedef struct
 
 /* Returns: (transfer none): the field with squeue's @letter, valid until the next call */
 const char *
-inf_step_query_format (const InfQueuedStep *step, char letter)
+inf_workflow_query_format (const InfQueuedStep *step, char letter)
 {
   static const char *const states[]
       = { "PENDING", "RUNNING", "COMPLETED", "CANCELLED", "FAILED", "TIMEOUT" };
@@ -174,12 +174,12 @@ refuse (const Query *query, const char *prefix, const char *text)
 static bool
 select_ids (Query *query, char *list)
 {
-  const InfQueueTotals *totals = inf_step_queue_get_totals ();
+  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
 
   query->is_selected = query->is_selected ?: inf_step_need (calloc (totals->n_steps + 1, 1));
   for (char *item = strtok (list, ", "); item; item = strtok (NULL, ", "))
     {
-      unsigned id = totals->first_id, n_steps = inf_step_queue_find (item, &id);
+      unsigned id = totals->first_id, n_steps = inf_workflow_queue_find (item, &id);
       char end = item[strspn (item, "0123456789_")];
 
       if (end && (end != '.' || query->command == SCANCEL))
@@ -286,7 +286,7 @@ print_row (const Query *query, const InfQueuedStep *step, bool is_header)
   for (const Column *column = query->columns; column->field; column++)
     {
       const Field *field = column->field;
-      const char *text = step                      ? inf_step_query_format (step, field->letter)
+      const char *text = step                      ? inf_workflow_query_format (step, field->letter)
                          : !is_header              ? format_partition (field->letter)
                          : query->command == SACCT ? field->name
                                                    : field->title;
@@ -313,7 +313,7 @@ allows (const char *list, const char *item)
 static void
 execute (const Query *query)
 {
-  const InfQueueTotals *totals = inf_step_queue_get_totals ();
+  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
 
   if (query->command != SCANCEL && !query->omits_header)
     print_row (query, NULL, true);
@@ -321,16 +321,16 @@ execute (const Query *query)
     print_row (query, NULL, false);
   for (unsigned i = 0; query->command != SINFO && i < totals->n_steps; i++)
     {
-      InfQueuedStep *step = inf_step_queue_get (totals->first_id + i);
+      InfQueuedStep *step = inf_workflow_queue_get (totals->first_id + i);
 
       if ((query->is_selected && !query->is_selected[i])
           || !allows (query->names, step->submission->options.name)
           || !(allows (query->states, "ALL")
-               || allows (query->states, inf_step_query_format (step, 't'))
-               || allows (query->states, inf_step_query_format (step, 'T'))))
+               || allows (query->states, inf_workflow_query_format (step, 't'))
+               || allows (query->states, inf_workflow_query_format (step, 'T'))))
         continue;
       if (query->command == SCANCEL)
-        inf_step_workflow_cancel (step);
+        inf_workflow_cancel (step);
       else
         print_row (query, step, false);
     }
@@ -338,7 +338,7 @@ execute (const Query *query)
 
 /* @frame: the command's name and arguments. If this returns false, @out has only the reason. */
 bool
-inf_step_query_run (const InfStepFrame *frame, FILE *out)
+inf_workflow_query_run (const InfStepFrame *frame, FILE *out)
 {
   Query query = { .out = out };
 

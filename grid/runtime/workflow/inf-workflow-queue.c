@@ -83,7 +83,7 @@ static InfQueueTotals totals;
 static int file_fd = -1;
 
 const InfQueueTotals *
-inf_step_queue_get_totals (void)
+inf_workflow_queue_get_totals (void)
 {
   return &totals;
 }
@@ -98,7 +98,7 @@ compare_texts (const void *first, const void *second)
 
 /* Returns a permanent, NUL-terminated copy, which all equal texts share. */
 const InfStepFrame *
-inf_step_queue_intern (const char *data, size_t size_bytes)
+inf_workflow_queue_intern (const char *data, size_t size_bytes)
 {
   static void *tree;
   Text key = { { 0, size_bytes, (char *)data } };
@@ -114,7 +114,7 @@ inf_step_queue_intern (const char *data, size_t size_bytes)
 
 /* Returns NULL if there is no such step. */
 InfQueuedStep *
-inf_step_queue_get (unsigned id)
+inf_workflow_queue_get (unsigned id)
 {
   return id - totals.first_id < totals.n_steps ? &steps[id - totals.first_id]->public : NULL;
 }
@@ -136,10 +136,10 @@ find_element (const InfSubmission *array, unsigned index)
 
 /* Returns how many steps "ID" or "ID_INDEX" stands for. Their ids start at @ret_id. */
 unsigned
-inf_step_queue_find (const char *text, unsigned *ret_id)
+inf_workflow_queue_find (const char *text, unsigned *ret_id)
 {
   char *end;
-  InfQueuedStep *step = inf_step_queue_get ((unsigned)strtoul (text, &end, 10));
+  InfQueuedStep *step = inf_workflow_queue_get ((unsigned)strtoul (text, &end, 10));
   bool is_element = *end == '_';
 
   if (step && is_element)
@@ -196,10 +196,11 @@ parse_conditions (Entry *entry, char *text)
       do
         {
           if (item
-              && !(condition.n_steps = inf_step_queue_find (strsep (&item, ":"), &condition.id)))
+              && !(condition.n_steps
+                   = inf_workflow_queue_find (strsep (&item, ":"), &condition.id)))
             return false;
           for (unsigned i = 0; needs_success (condition.kind) && i < condition.n_steps; i++)
-            ((Step *)inf_step_queue_get (condition.id + i))->is_needed = true;
+            ((Step *)inf_workflow_queue_get (condition.id + i))->is_needed = true;
           condition.next = entry->conditions;
           entry->conditions = inf_step_need (malloc (sizeof condition));
           *entry->conditions = condition;
@@ -209,9 +210,9 @@ parse_conditions (Entry *entry, char *text)
   return true;
 }
 
-/* @parts: from inf_step_queue_intern(). Returns NULL after writing the reason to @errors. */
+/* @parts: from inf_workflow_queue_intern(). Returns NULL after writing the reason to @errors. */
 InfSubmission *
-inf_step_queue_add (const InfStepFrame *const *parts, FILE *errors)
+inf_workflow_queue_add (const InfStepFrame *const *parts, FILE *errors)
 {
   Entry *entry = inf_step_need (calloc (1, sizeof *entry));
   InfSubmission *self = &entry->public;
@@ -274,7 +275,7 @@ count_end (const InfQueuedStep *step)
 
 /* @step must not have ended. Setting its current state only saves it. */
 void
-inf_step_queue_set_state (InfQueuedStep *step, InfQueuedState state)
+inf_workflow_queue_set_state (InfQueuedStep *step, InfQueuedState state)
 {
   Entry *entry = (Entry *)step->submission;
 
@@ -298,7 +299,7 @@ static InfQueuedStep *
 check_condition (Condition *condition, InfQueuedStep *step)
 {
   Kind kind = condition->kind;
-  InfQueuedStep *other = inf_step_queue_get (condition->id);
+  InfQueuedStep *other = inf_workflow_queue_get (condition->id);
 
   if (kind == AFTER_CORRESPONDING && step->submission->options.array
       && (other = find_element (other->submission, step->index)))
@@ -307,7 +308,7 @@ check_condition (Condition *condition, InfQueuedStep *step)
                                                   : step;
   for (; condition->n_checked < condition->n_steps; condition->n_checked++)
     {
-      other = inf_step_queue_get (condition->id + condition->n_checked);
+      other = inf_workflow_queue_get (condition->id + condition->n_checked);
       if (other->state <= (kind == AFTER ? INF_QUEUED_PENDING : INF_QUEUED_RUNNING)
           && (kind != SINGLETON
               || strcmp (other->submission->options.name, step->submission->options.name) == 0))
@@ -323,7 +324,7 @@ offer_entry (Entry *entry, bool (*start) (InfQueuedStep *step))
 {
   for (; entry->next_id < entry->public.id + entry->public.n_steps; entry->next_id++)
     {
-      InfQueuedStep *step = inf_step_queue_get (entry->next_id), *awaited = NULL;
+      InfQueuedStep *step = inf_workflow_queue_get (entry->next_id), *awaited = NULL;
 
       if (step->state != INF_QUEUED_PENDING)
         continue;
@@ -333,7 +334,7 @@ offer_entry (Entry *entry, bool (*start) (InfQueuedStep *step))
         fprintf (stderr, "Step %u (%s) is cancelled, because its dependency can never be met.\n",
                  step->id, entry->public.options.name);
       if (awaited == step)
-        inf_step_queue_set_state (step, INF_QUEUED_CANCELLED);
+        inf_workflow_queue_set_state (step, INF_QUEUED_CANCELLED);
       else if (awaited)
         {
           TAILQ_INSERT_TAIL (&((Step *)awaited)->dependents, entry, link);
@@ -349,7 +350,7 @@ offer_entry (Entry *entry, bool (*start) (InfQueuedStep *step))
 
 /* Calls @start for the steps that may start, in order. It changes their state or returns false. */
 void
-inf_step_queue_offer (bool (*start) (InfQueuedStep *step))
+inf_workflow_queue_offer (bool (*start) (InfQueuedStep *step))
 {
   Entries passed = TAILQ_HEAD_INITIALIZER (passed);
 
@@ -369,7 +370,7 @@ inf_step_queue_offer (bool (*start) (InfQueuedStep *step))
 
 /* Makes the job fail if a step has already failed whose success another step depends on. */
 void
-inf_step_queue_count_broken_chains (void)
+inf_workflow_queue_count_broken_chains (void)
 {
   for (unsigned i = 0; i < totals.n_steps; i++)
     if (steps[i]->is_needed && steps[i]->public.state >= INF_QUEUED_FAILED)
@@ -381,7 +382,7 @@ inf_step_queue_count_broken_chains (void)
 
 /* Writes INF_STEP_QUEUE_FILE, and appends every change from now on. Call this only once. */
 void
-inf_step_queue_save (void)
+inf_workflow_queue_save (void)
 {
   file_fd = open (NEW_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   for (unsigned i = 0; i < totals.n_steps; i++)
@@ -399,7 +400,7 @@ inf_step_queue_save (void)
 
 /* Call this when all steps have ended. */
 void
-inf_step_queue_close (void)
+inf_workflow_queue_close (void)
 {
   save_frame (SAVED_END, "", 0);
   if (totals.status == 0)
@@ -415,11 +416,11 @@ load_frame (const InfStepFrame *frame)
   unsigned numbers[INF_SUBMISSION_N_PARTS + 1];
 
   memcpy (numbers, frame->data, sizeof numbers);
-  InfQueuedStep *step = inf_step_queue_get (numbers[0]);
+  InfQueuedStep *step = inf_workflow_queue_get (numbers[0]);
   if (frame->type == SAVED_TEXT)
     {
       texts = inf_step_need (reallocarray (texts, n_texts + 1, sizeof *texts));
-      texts[n_texts++] = inf_step_queue_intern (frame->data, frame->size_bytes);
+      texts[n_texts++] = inf_workflow_queue_intern (frame->data, frame->size_bytes);
       return true;
     }
   if (frame->type == SAVED_STEP && frame->size_bytes == SAVED_STEP_BYTES && step)
@@ -434,7 +435,7 @@ load_frame (const InfStepFrame *frame)
       return false;
   if (totals.n_steps == 0)
     totals.first_id = numbers[INF_SUBMISSION_N_PARTS];
-  return inf_step_queue_add (parts, stderr) != NULL;
+  return inf_workflow_queue_add (parts, stderr) != NULL;
 }
 
 static bool
@@ -448,7 +449,7 @@ depends_on_pending (InfQueuedStep *step)
 
 /* Returns whether it has restored the steps of an earlier attempt. They keep their ids. */
 bool
-inf_step_queue_open (unsigned first_id)
+inf_workflow_queue_open (unsigned first_id)
 {
   int fd = open (INF_STEP_QUEUE_FILE, O_RDONLY | O_CLOEXEC);
   InfStepFrame frame = { 0 };
@@ -481,6 +482,6 @@ inf_step_queue_open (unsigned first_id)
       if (step->state != INF_QUEUED_PENDING)
         count_end (step);
     }
-  inf_step_queue_save ();
+  inf_workflow_queue_save ();
   return true;
 }

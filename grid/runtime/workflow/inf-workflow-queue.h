@@ -53,14 +53,14 @@ typedef struct
   int status; /* of the first unattended step that failed */
 } InfQueueTotals;
 
-bool inf_step_queue_open (unsigned first_id);
-const InfQueueTotals *inf_step_queue_get_totals (void);
-const InfStepFrame *inf_step_queue_intern (const char *data, size_t size_bytes);
-InfSubmission *inf_step_queue_add (const InfStepFrame *const *parts, FILE *errors);
-InfQueuedStep *inf_step_queue_get (unsigned id);
-unsigned inf_step_queue_find (const char *text, unsigned *ret_id);
-void inf_step_queue_offer (bool (*start) (InfQueuedStep *step));
-void inf_step_queue_set_state (InfQueuedStep *step, InfQueuedState state);
-void inf_step_queue_count_broken_chains (void);
-void inf_step_queue_save (void);
-void inf_step_queue_close (void);
+bool inf_workflow_queue_open (unsigned first_id);
+const InfQueueTotals *inf_workflow_queue_get_totals (void);
+const InfStepFrame *inf_workflow_queue_intern (const char *data, size_t size_bytes);
+InfSubmission *inf_workflow_queue_add (const InfStepFrame *const *parts, FILE *errors);
+InfQueuedStep *inf_workflow_queue_get (unsigned id);
+unsigned inf_workflow_queue_find (const char *text, unsigned *ret_id);
+void inf_workflow_queue_offer (bool (*start) (InfQueuedStep *step));
+void inf_workflow_queue_set_state (InfQueuedStep *step, InfQueuedState state);
+void inf_workflow_queue_count_broken_chains (void);
+void inf_workflow_queue_save (void);
+void inf_workflow_queue_close (void);

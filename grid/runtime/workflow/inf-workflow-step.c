@@ -56,10 +56,9 @@ set_variables (const InfStepStart *start, const char *submit_dir)
   char list[INF_STEP_MAX_HOSTS * 64] = "";
 
   for (unsigned i = 0; i < hosts.n; i++)
-    if (start->tasks[i] > 0)
+    if (start->ranks[i] > 0)
       sprintf (list + strlen (list), "%s slots=%u # cpus=%u,", hosts.items[i].address,
-               start->tasks[i],
-               inf_step_srun_count_cpus (&options, &hosts.items[i], start->tasks[i]));
+               start->ranks[i], inf_srun_count_cpus (&options, &hosts.items[i], start->ranks[i]));
   inf_step_unset_variables (
       "SLURM_ARRAY_ SLURM_STEP SLURM_MEM_PER_ SLURM_CPUS_PER_TASK= SLURM_NTASKS_PER_NODE= "
       "SLURM_OPEN_MODE= INFINITY_STDIN " INF_STEP_ALL_SLOTS_VARIABLE);
@@ -69,7 +68,7 @@ set_variables (const InfStepStart *start, const char *submit_dir)
   setenv ("SLURM_JOB_NAME", options.name, 1);
   inf_step_set_number ("SLURM_JOB_ID", start->id);
   inf_step_set_number ("SLURM_JOBID", start->id);
-  inf_step_set_number ("SLURM_CPUS_PER_TASK", options.cpus_per_task);
+  inf_step_set_number ("SLURM_CPUS_PER_TASK", options.cpus_per_rank);
   if (options.memory_mib > 0)
     inf_step_set_number (options.is_memory_per_cpu ? "SLURM_MEM_PER_CPU" : "SLURM_MEM_PER_NODE",
                          options.memory_mib);
@@ -102,7 +101,7 @@ prepare (int fd, const InfStepStart *start, int files[2])
     return false;
   set_variables (start, words[0]);
   if (mkdir (dir, 0700) != 0 || !inf_step_write_file (script_path, text.data, 0700)
-      || !inf_step_script_prepare (script_path, options.cpus_per_task))
+      || !inf_script_runner_prepare (script_path, options.cpus_per_rank))
     return !inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
   /* The directory of sbatch may exist only on its own host. */
   if ((!(options.dir && *options.dir == '/') && chdir (words[0]) != 0)
@@ -113,14 +112,14 @@ prepare (int fd, const InfStepStart *start, int files[2])
     return !inf_step_fail ("cannot read '%s'", options.input);
   const char *output = options.output ?: options.array ? "slurm-%A_%a.out" : "slurm-%j.out";
   int flags = options.appends ? 0 : O_TRUNC;
-  return (files[0] = inf_step_task_open_output (output, flags)) >= 0
-         && (files[1] = options.error ? inf_step_task_open_output (options.error, flags) : files[0])
+  return (files[0] = inf_srun_rank_open_output (output, flags)) >= 0
+         && (files[1] = options.error ? inf_srun_rank_open_output (options.error, flags) : files[0])
                 >= 0;
 }
 
-/* The tasks of srun and mpirun are below the step servers, and not below this process. */
+/* The ranks of srun and mpirun are below the step servers, and not below this process. */
 static void
-signal_tasks (int number)
+signal_ranks (int number)
 {
   char command[64];
 
@@ -190,7 +189,7 @@ supervise (int fd, int signals_fd, int errors_fd)
           if (options.signals_script)
             kill (script, options.signal);
           else
-            signal_tasks (options.signal);
+            signal_ranks (options.signal);
           warn_us = NEVER;
         }
       if (script > 0 && kill_us == NEVER && (now_us >= end_us || fds[0].revents))
@@ -199,7 +198,7 @@ supervise (int fd, int signals_fd, int errors_fd)
           kill_us = now_us + KILL_DELAY_US;
           kill (script, SIGTERM);
           inf_step_signal_programs (SIGTERM, getpid (), script);
-          signal_tasks (SIGTERM);
+          signal_ranks (SIGTERM);
         }
     }
 }
@@ -228,7 +227,7 @@ remove_file (const char *path, const struct stat *info, int type, struct FTW *pl
 
 /* @frame: the %INF_STEP_START that the queue has sent on @fd. Returns after sending the result. */
 int
-inf_step_allocation_serve (int fd, const InfStepFrame *frame)
+inf_workflow_step_serve (int fd, const InfStepFrame *frame)
 {
   int errors[2], files[2] = { -1, -1 }, signals_fd = inf_step_watch_signals ();
   struct stat info;
@@ -249,8 +248,8 @@ inf_step_allocation_serve (int fd, const InfStepFrame *frame)
       dup2 (files[0], STDOUT_FILENO);
       dup2 (has_file ? files[1] : errors[1], STDERR_FILENO);
       inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
-      _exit (
-          inf_step_script_exec (script_path, options.command + (*options.command != NULL), false));
+      _exit (inf_script_runner_exec (script_path, options.command + (*options.command != NULL),
+                                     false));
     }
   result.status = script > 0 ? 128 + SIGKILL : 1;
   supervise (fd, signals_fd, errors[0]);

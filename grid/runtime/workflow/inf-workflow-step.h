@@ -8,7 +8,7 @@ typedef struct
 {
   unsigned id, index;
   unsigned array_id, n_indices, first_index, second_index, last_index;
-  unsigned tasks[INF_STEP_MAX_HOSTS];
+  unsigned ranks[INF_STEP_MAX_HOSTS];
 } InfStepStart;
 
 /* The data of a queued step's %INF_STEP_EXIT, which ends after the text. */
@@ -18,4 +18,4 @@ typedef struct
   char last_lines[8192];
 } InfStepResult;
 
-int inf_step_allocation_serve (int fd, const InfStepFrame *frame);
+int inf_workflow_step_serve (int fd, const InfStepFrame *frame);

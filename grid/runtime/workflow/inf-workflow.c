@@ -64,14 +64,14 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
   step->status = result->status ?: result->has_timed_out;
   if (state >= INF_QUEUED_FAILED)
     fprintf (stderr, "Step %s (%s) failed with status %d on %s%s\n%s%s",
-             inf_step_query_format (step, 'i'), step->submission->options.name, step->status,
+             inf_workflow_query_format (step, 'i'), step->submission->options.name, step->status,
              step->nodes ?: hosts.items[0].name, *lines ? ":" : ".", lines,
              *lines && lines[strlen (lines) - 1] != '\n' ? "\n" : "");
   /* A shell continues after a missing command. The submitter looks for its message in the log. */
   else if (strstr (lines, ": command not found") || strstr (lines, ": not found"))
     fprintf (stderr, "Step %s (%s) did not find a command:\n%s\n",
-             inf_step_query_format (step, 'i'), step->submission->options.name, lines);
-  inf_step_queue_set_state (step, state);
+             inf_workflow_query_format (step, 'i'), step->submission->options.name, lines);
+  inf_workflow_queue_set_state (step, state);
 }
 
 static void
@@ -85,14 +85,14 @@ lose_connection (unsigned i)
 
 /* Returns the descriptor that holds the slots, or -1 if there are not enough. */
 static int
-reserve_slots (const InfSrunOptions *options, unsigned *tasks, unsigned *ret_n_slots)
+reserve_slots (const InfSrunOptions *options, unsigned *ranks, unsigned *ret_n_slots)
 {
   unsigned n_free[INF_STEP_MAX_HOSTS], n_all_free = 0;
   int fd = inf_step_slots_open (INF_STEP_SLOTS_QUEUE);
 
   for (unsigned i = 0; fd >= 0 && i < hosts.n; i++)
     n_all_free += n_free[i] = inf_step_slots_count_free (fd, i, hosts.items[i].n_cpus);
-  if (fd < 0 || !inf_step_srun_place_script (options, n_free, tasks))
+  if (fd < 0 || !inf_srun_place_script (options, n_free, ranks))
     {
       waits_for_srun |= n_all_free < n_idle_slots;
       close (fd);
@@ -100,7 +100,7 @@ reserve_slots (const InfSrunOptions *options, unsigned *tasks, unsigned *ret_n_s
     }
   for (unsigned i = 0; i < hosts.n; i++)
     {
-      unsigned n_slots = inf_step_srun_count_cpus (options, &hosts.items[i], tasks[i]);
+      unsigned n_slots = inf_srun_count_cpus (options, &hosts.items[i], ranks[i]);
 
       inf_step_slots_take (fd, i, n_slots);
       *ret_n_slots += n_slots;
@@ -118,23 +118,23 @@ start_step (InfQueuedStep *step)
   unsigned id = submission->id, n = submission->n_steps, position = 0;
 
   if (n_lost > 0 || n_connections >= MAX_CONNECTIONS / 2
-      || options->n_tasks * options->cpus_per_task > n_idle_slots)
+      || options->n_ranks * options->cpus_per_rank > n_idle_slots)
     return false;
   InfStepStart start = { step->id,
                          step->index,
                          id,
                          n,
-                         inf_step_queue_get (id)->index,
-                         inf_step_queue_get (id + (n > 1))->index,
-                         inf_step_queue_get (id + n - 1)->index };
-  if ((connection.slots_fd = reserve_slots (options, start.tasks, &connection.n_slots)) < 0)
+                         inf_workflow_queue_get (id)->index,
+                         inf_workflow_queue_get (id + (n > 1))->index,
+                         inf_workflow_queue_get (id + n - 1)->index };
+  if ((connection.slots_fd = reserve_slots (options, start.ranks, &connection.n_slots)) < 0)
     return false;
   n_idle_slots -= connection.n_slots;
-  const char *nodes = inf_step_hosts_format_names (&hosts, start.tasks);
-  step->nodes = inf_step_queue_intern (nodes, strlen (nodes))->data;
+  const char *nodes = inf_step_hosts_format_names (&hosts, start.ranks);
+  step->nodes = inf_workflow_queue_intern (nodes, strlen (nodes))->data;
   step->start_unix = time (NULL);
-  inf_step_queue_set_state (step, INF_QUEUED_RUNNING);
-  while (start.tasks[position] == 0)
+  inf_workflow_queue_set_state (step, INF_QUEUED_RUNNING);
+  while (start.ranks[position] == 0)
     position++;
   int fd = inf_step_client_connect (hosts.items[position].address, INF_STEP_PORT);
   inf_step_cork (fd, true);
@@ -153,7 +153,7 @@ start_step (InfQueuedStep *step)
 
 /* A step that a tool cancels because the job is being stopped stays unfinished. */
 void
-inf_step_workflow_cancel (InfQueuedStep *step)
+inf_workflow_cancel (InfQueuedStep *step)
 {
   if (step->state > INF_QUEUED_RUNNING || is_in_grace)
     return;
@@ -161,8 +161,8 @@ inf_step_workflow_cancel (InfQueuedStep *step)
   for (unsigned i = FIRST_CONNECTION; i < n_connections; i++)
     if (connections[i].step == step)
       inf_step_frame_write (fds[i].fd, INF_STEP_CANCEL, "", 0);
-  inf_step_queue_set_state (step,
-                            step->state == INF_QUEUED_PENDING ? INF_QUEUED_CANCELLED : step->state);
+  inf_workflow_queue_set_state (step, step->state == INF_QUEUED_PENDING ? INF_QUEUED_CANCELLED
+                                                                        : step->state);
 }
 
 static bool
@@ -189,7 +189,7 @@ intern_changes (const InfStepFrame *frame)
     if (!has_entry (environ, *entry, strlen (*entry) + 1))
       fwrite (*entry, 1, strlen (*entry) + 1, stream);
   fclose (stream);
-  const InfStepFrame *changes = inf_step_queue_intern (data, size_bytes);
+  const InfStepFrame *changes = inf_workflow_queue_intern (data, size_bytes);
   free (data);
   free (entries);
   return changes;
@@ -205,12 +205,13 @@ submit (int fd, InfStepFrame *frame, FILE *reply)
     {
       if (i > 0 && !inf_step_frame_read (fd, frame))
         return false;
-      parts[i] = i == INF_SUBMISSION_ENV ? intern_changes (frame)
-                                         : inf_step_queue_intern (frame->data, frame->size_bytes);
+      parts[i] = i == INF_SUBMISSION_ENV
+                     ? intern_changes (frame)
+                     : inf_workflow_queue_intern (frame->data, frame->size_bytes);
     }
   if (command_status > 0)
     return !fprintf (reply, "the workflow's command has failed");
-  InfSubmission *submission = inf_step_queue_add (parts, reply);
+  InfSubmission *submission = inf_workflow_queue_add (parts, reply);
   return submission && fprintf (reply, "%u", submission->id);
 }
 
@@ -225,7 +226,7 @@ serve_request (int fd)
   inf_step_frame_read (fd, &frame);
   is_watched |= frame.type != INF_STEP_SUBMIT;
   InfQueuedStep *step
-      = frame.type == INF_STEP_WAIT ? inf_step_queue_get ((unsigned)atoi (frame.data)) : NULL;
+      = frame.type == INF_STEP_WAIT ? inf_workflow_queue_get ((unsigned)atoi (frame.data)) : NULL;
   if (step && step->submission->n_ended < step->submission->n_steps)
     {
       step->submission->wait_fd = fd;
@@ -234,7 +235,7 @@ serve_request (int fd)
   FILE *reply = inf_step_need (open_memstream (&text, &size_bytes));
   bool is_done = frame.type == INF_STEP_SUBMIT
                      ? submit (fd, &frame, reply)
-                     : frame.type == INF_STEP_COMMAND && inf_step_query_run (&frame, reply);
+                     : frame.type == INF_STEP_COMMAND && inf_workflow_query_run (&frame, reply);
   fclose (reply);
   inf_step_reply (fd, step ? step->submission->highest_status : !is_done, text);
   free (text);
@@ -260,7 +261,7 @@ serve_connection (unsigned i)
     {
       const InfStepResult *result = connection->lost_us ? &lost : (InfStepResult *)frame.data;
 
-      /* A host reports nothing in its own grace period, but another host's may have ended a task.
+      /* A host reports nothing in its own grace period, but another host's may have ended a rank.
        */
       if (!is_in_grace || (result->status == 0 && !strchr (connection->step->nodes, ',')))
         end_step (connection->step, result);
@@ -276,7 +277,7 @@ serve_connection (unsigned i)
 static void
 check_command (pid_t command)
 {
-  const InfQueueTotals *totals = inf_step_queue_get_totals ();
+  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
   int status;
 
   is_in_grace |= inf_step_read_signals (fds[SIGNALS].fd);
@@ -286,11 +287,11 @@ check_command (pid_t command)
   command_status = inf_step_exit_status (status);
   /* A script that only submits must fail with a broken chain, even if that broke very early. */
   if (command_status == 0 && !is_watched)
-    inf_step_queue_count_broken_chains ();
+    inf_workflow_queue_count_broken_chains ();
   if (command_status == 0 && (totals->n_ended < totals->n_steps || totals->status != 0))
-    inf_step_queue_save ();
+    inf_workflow_queue_save ();
   for (unsigned i = 0; command_status > 0 && i < totals->n_steps; i++)
-    inf_step_workflow_cancel (inf_step_queue_get (totals->first_id + i));
+    inf_workflow_cancel (inf_workflow_queue_get (totals->first_id + i));
 }
 
 /* Returns the milliseconds until the next report is due, or -1. */
@@ -299,7 +300,7 @@ report (int fd, bool is_last)
 {
   static InfQueueTotals reported;
   static long long due_us;
-  const InfQueueTotals *totals = inf_step_queue_get_totals ();
+  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
   long long now_us = inf_step_now_us ();
 
   if (totals->n_steps == reported.n_steps && totals->n_ended == reported.n_ended)
@@ -318,19 +319,19 @@ fail_oversized_steps (unsigned id)
 {
   static const InfStepResult result
       = { 1, false, "infinity: this step does not fit on the hosts of this attempt" };
-  unsigned tasks[INF_STEP_MAX_HOSTS];
+  unsigned ranks[INF_STEP_MAX_HOSTS];
 
-  for (InfQueuedStep *step; (step = inf_step_queue_get (id)); id++)
+  for (InfQueuedStep *step; (step = inf_workflow_queue_get (id)); id++)
     if (step->state == INF_QUEUED_PENDING
-        && !inf_step_srun_place_script (&step->submission->options, NULL, tasks))
+        && !inf_srun_place_script (&step->submission->options, NULL, ranks))
       end_step (step, &result);
 }
 
 /* Returns the job's exit status. @report_fd: receives an #InfQueueTotals after changes */
 int
-inf_step_workflow_run (char **argv, int report_fd)
+inf_workflow_run (char **argv, int report_fd)
 {
-  const InfQueueTotals *totals = inf_step_queue_get_totals ();
+  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
   pid_t command = 0;
 
   /* Tools behave differently if they seem to run in a Slurm job themselves. */
@@ -342,10 +343,10 @@ inf_step_workflow_run (char **argv, int report_fd)
   signal (SIGPIPE, SIG_IGN);
   fds[SIGNALS] = (struct pollfd){ inf_step_watch_signals (), POLLIN };
   fds[LISTENER] = (struct pollfd){ inf_step_server_listen (INF_STEP_QUEUE_PORT), POLLIN };
-  if (inf_step_queue_open ((unsigned)atoi (getenv (INF_STEP_WORKFLOW_VARIABLE))))
+  if (inf_workflow_queue_open ((unsigned)atoi (getenv (INF_STEP_WORKFLOW_VARIABLE))))
     command_status = 0;
   else if ((command = fork ()) == 0)
-    _exit (inf_step_script_exec (argv[0], argv + 1, true));
+    _exit (inf_script_runner_exec (argv[0], argv + 1, true));
   if (command < 0 || fds[SIGNALS].fd < 0 || fds[LISTENER].fd < 0)
     return inf_step_fail ("cannot start the workflow");
   fail_oversized_steps (totals->first_id);
@@ -353,7 +354,7 @@ inf_step_workflow_run (char **argv, int report_fd)
     {
       waits_for_srun = false;
       if (!is_in_grace)
-        inf_step_queue_offer (start_step);
+        inf_workflow_queue_offer (start_step);
       if (!is_in_grace && command_status >= 0 && totals->n_ended == totals->n_steps)
         break;
       int timeout_ms = report (report_fd, is_in_grace);
@@ -374,6 +375,6 @@ inf_step_workflow_run (char **argv, int report_fd)
         }
     }
   report (report_fd, true);
-  inf_step_queue_close ();
+  inf_workflow_queue_close ();
   return command_status ?: totals->status;
 }

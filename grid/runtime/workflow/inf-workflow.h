@@ -2,5 +2,5 @@
 
 #include "grid/runtime/workflow/inf-workflow-step.h"
 
-int inf_step_workflow_run (char **argv, int report_fd);
-void inf_step_workflow_cancel (InfQueuedStep *step);
+int inf_workflow_run (char **argv, int report_fd);
+void inf_workflow_cancel (InfQueuedStep *step);

@@ -67,7 +67,7 @@ static void
 inf_array_class_init (InfArrayClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_array_finalize;
-  g_signal_new ("turn-ended", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+  g_signal_new ("slice-ended", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
                 0);
   g_signal_new ("batch-added", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
                 1, INF_TYPE_JOB_RUNNER);
@@ -315,7 +315,7 @@ end_delivery (InfArray *self, GError *error)
   g_object_unref (self);
 }
 
-/* Lets tasks that run one after another share their folder, across turns and hosts. */
+/* Lets tasks that run one after another share their folder, across slices and hosts. */
 static gboolean
 carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
 {
@@ -495,12 +495,12 @@ control_batches (InfArray *self)
         inf_batch_stop (batch, is_stopping (self->job));
       else
         {
-          gboolean had_ended = batch->run->batch.ends_turn;
+          gboolean had_ended = batch->run->batch.ends_slice;
 
           inf_batch_control (batch, self->table,
                              pauses ? MAX (batch->report.next_place, 1) : n_allowed);
-          if (batch->run->batch.ends_turn && !had_ended)
-            g_signal_emit_by_name (self, "turn-ended");
+          if (batch->run->batch.ends_slice && !had_ended)
+            g_signal_emit_by_name (self, "slice-ended");
           inf_batch_download (batch);
         }
     }
@@ -653,7 +653,7 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   g_autoptr (InfRun) run
       = inf_run_new_batch (id, self->job, ++self->job->tasks.n_batches, positions, limit_us);
   run->batch.list = encode_list (self->table, positions);
-  run->batch.turn_us
+  run->batch.slice_us
       = MAX (self->placer.longest_us ?: (gint64)run->batch.task_limit_us, G_TIME_SPAN_MINUTE);
   if (!inf_job_store_put (self->driver->job_store, self->job, error)
       || !inf_array_inputs_give (self->inputs, run, positions, error))
@@ -700,7 +700,7 @@ inf_array_lacks_slots (InfArray *self)
   return self->lacks_slots && inf_array_wants_hosts (self);
 }
 
-/* Sets whether another job of this node waits for slots, so that turns end. */
+/* Sets whether another job of this node waits for slots, so that slices end. */
 void
 inf_array_set_contended (InfArray *self, gboolean is_contended)
 {

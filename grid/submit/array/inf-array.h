@@ -15,7 +15,7 @@ G_DECLARE_FINAL_TYPE (InfArray, inf_array, INF, ARRAY, GObject)
  * Signals:
  * `batch-added` (InfJobRunner *runner): emitted before the batch's first event
  * `batch-removed` (InfJobRunner *runner)
- * `turn-ended`: a batch is about to give up its slots
+ * `slice-ended`: a batch is about to give up its slots
  */
 
 InfArray *inf_array_new (InfJobRunner *runner);

@@ -6,10 +6,11 @@
 
 /* A host that runs a batch replies every second. */
 #define MAX_REPORT_AGE_US (5 * G_TIME_SPAN_SECOND)
-/* A turn is longer if starting the batch was slow, but other users must wait less than a minute. */
-#define TURN_PER_SETUP_TIME 20
-#define MIN_TURN_US (10 * G_TIME_SPAN_SECOND)
-#define MAX_TURN_US (45 * G_TIME_SPAN_SECOND)
+/* A slice is longer if starting the batch was slow, but other users must wait less than a minute.
+ */
+#define SLICE_PER_SETUP_TIME 20
+#define MIN_SLICE_US (10 * G_TIME_SPAN_SECOND)
+#define MAX_SLICE_US (45 * G_TIME_SPAN_SECOND)
 /* The pause before the next checkpoint is downloaded. It is longer if the last merge was slow. */
 #define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
 #define PAUSE_PER_MERGE_TIME 10
@@ -30,12 +31,12 @@ count_stated (const InfBatch *self, GBytes *statement, gboolean is_final)
 }
 
 static guint
-count_recorded (const InfBatch *self, guint round)
+count_recorded (const InfBatch *self, guint run_number)
 {
   g_autoptr (InfJobPart) part
-      = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, round);
+      = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, run_number);
 
-  return part ? count_stated (self, part->statement, round < INF_ROUND_MERGED) : 0;
+  return part ? count_stated (self, part->statement, run_number < INF_RUN_NUMBER_MERGED) : 0;
 }
 
 /* Finds out how far the delivery had come before a restart. */
@@ -48,9 +49,10 @@ recover (InfBatch *self, const InfTaskTable *table)
       self->n_committed = i + 1;
   if (self->n_committed == 0)
     return;
-  self->n_merged = count_recorded (self, INF_ROUND_MERGED);
+  self->n_merged = count_recorded (self, INF_RUN_NUMBER_MERGED);
   /* A checkpoint is recorded before its tasks are committed. */
-  if (inf_batch_must_merge (self) && count_recorded (self, INF_ROUND_ACCEPTED) != self->n_committed)
+  if (inf_batch_must_merge (self)
+      && count_recorded (self, INF_RUN_NUMBER_ACCEPTED) != self->n_committed)
     self->verdict = INF_BATCH_ACCEPTED;
 }
 
@@ -148,7 +150,7 @@ static guint
 count_final (const InfBatch *self)
 {
   return has_outputs (self) && !inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE)
-             ? count_recorded (self, self->run->round)
+             ? count_recorded (self, self->run->number)
              : 0;
 }
 
@@ -184,7 +186,8 @@ find_silent_host (const InfRun *run)
   const InfJobHost *first = run->state == INF_JOB_RUNNING ? run->hosts->pdata[0] : NULL;
 
   if (first
-      && g_get_real_time () - MAX (first->seen_unix_us, run->steps[INF_JOB_RUNNING].began_unix_us)
+      && g_get_real_time ()
+                 - MAX (first->seen_unix_us, run->state_times[INF_JOB_RUNNING].began_unix_us)
              > MAX_REPORT_AGE_US)
     return first;
   return inf_run_get_silent_host (run);
@@ -222,7 +225,7 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
           && !inf_lease_client_has_caught_up (get_client (self))))
     self->current_from_us = now_us + MAX_REPORT_AGE_US;
   self->is_current = now_us >= self->current_from_us;
-  self->age_us = MIN (g_get_real_time () - self->run->steps[INF_JOB_LEASING].began_unix_us,
+  self->age_us = MIN (g_get_real_time () - self->run->state_times[INF_JOB_LEASING].began_unix_us,
                       self->run->funded_us);
   self->state = self->run->state;
   self->updated_us = now_us;
@@ -329,14 +332,14 @@ inf_batch_count_acceptable (const InfBatch *self)
   return n_tasks > self->n_committed ? n_tasks : 0;
 }
 
-/* @outputs: (nullable): replaces the list that is recorded for @round */
+/* @outputs: (nullable): replaces the list that is recorded for @run_number */
 static gint64
-count_outputs (const InfBatch *self, guint round, GBytes *outputs)
+count_outputs (const InfBatch *self, guint run_number, GBytes *outputs)
 {
   g_autoptr (InfJobPart) part
-      = outputs
-            ? NULL
-            : inf_result_writer_find_part (self->runner->driver->result_writer, self->run, round);
+      = outputs ? NULL
+                : inf_result_writer_find_part (self->runner->driver->result_writer, self->run,
+                                               run_number);
   g_autoptr (InfFileList) list
       = outputs || part ? inf_file_list_decode (outputs ?: part->outputs, NULL) : NULL;
 
@@ -347,8 +350,8 @@ count_outputs (const InfBatch *self, guint round, GBytes *outputs)
 gint64
 inf_batch_count_new_outputs (const InfBatch *self)
 {
-  return count_outputs (self, self->run->round, inf_batch_is_over (self) ? NULL : self->outputs)
-         - count_outputs (self, INF_ROUND_MERGED, NULL);
+  return count_outputs (self, self->run->number, inf_batch_is_over (self) ? NULL : self->outputs)
+         - count_outputs (self, INF_RUN_NUMBER_MERGED, NULL);
 }
 
 static GArray *
@@ -367,10 +370,12 @@ inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **e
 
   if (!inf_batch_is_over (self))
     {
-      const InfJobPart part = {
-        self->run->id_text, ((InfJobHost *)self->run->hosts->pdata[0])->peer_id, INF_ROUND_ACCEPTED,
-        self->outputs,      inf_lease_client_get_checkpoint (self->downloaded),  INF_JOB_PART_COPY
-      };
+      const InfJobPart part = { self->run->id_text,
+                                ((InfJobHost *)self->run->hosts->pdata[0])->peer_id,
+                                INF_RUN_NUMBER_ACCEPTED,
+                                self->outputs,
+                                inf_lease_client_get_checkpoint (self->downloaded),
+                                INF_JOB_PART_COPY };
 
       if (!inf_result_writer_keep_tasks (self->runner->driver->result_writer, &part, error))
         return FALSE;
@@ -404,11 +409,12 @@ gboolean
 inf_batch_note_merged (InfBatch *self, GError **error)
 {
   InfResultWriter *writer = self->runner->driver->result_writer;
-  g_autoptr (InfJobPart) part = inf_result_writer_find_part (writer, self->run, INF_ROUND_ACCEPTED);
+  g_autoptr (InfJobPart) part
+      = inf_result_writer_find_part (writer, self->run, INF_RUN_NUMBER_ACCEPTED);
 
   if (!part)
     return inf_error_set (error, INF_ERROR_FAILED, "cannot read a checkpoint in the job store");
-  part->round = INF_ROUND_MERGED;
+  part->run_number = INF_RUN_NUMBER_MERGED;
   if (!inf_result_writer_keep_tasks (writer, part, error))
     return FALSE;
   self->n_merged = self->n_committed;
@@ -447,12 +453,12 @@ inf_batch_set_contended (InfBatch *self, gboolean is_contended)
 }
 
 static gboolean
-is_turn_over (const InfBatch *self)
+is_slice_over (const InfBatch *self)
 {
   const InfRun *run = self->run;
-  gint64 setup_us
-      = run->steps[INF_JOB_RUNNING].began_unix_us - run->steps[INF_JOB_LEASING].began_unix_us;
-  gint64 turn_us = CLAMP (TURN_PER_SETUP_TIME * setup_us, MIN_TURN_US, MAX_TURN_US);
+  gint64 setup_us = run->state_times[INF_JOB_RUNNING].began_unix_us
+                    - run->state_times[INF_JOB_LEASING].began_unix_us;
+  gint64 slice_us = CLAMP (SLICE_PER_SETUP_TIME * setup_us, MIN_SLICE_US, MAX_SLICE_US);
   gboolean is_contended = self->is_contended;
   gboolean can_save = run->hosts->len == 1 || !run->job->spec->separate_folders;
 
@@ -463,11 +469,11 @@ is_turn_over (const InfBatch *self)
       is_contended |= client && inf_lease_client_is_contended (client);
     }
   if (may_lack_software (self))
-    turn_us = MIN_TURN_US / 2;
+    slice_us = MIN_SLICE_US / 2;
   else if (!is_contended && can_save)
     return FALSE;
   return run->state == INF_JOB_RUNNING
-         && inf_job_driver_get_time_in_state_us (self->runner->driver) >= turn_us;
+         && inf_job_driver_get_time_in_state_us (self->runner->driver) >= slice_us;
 }
 
 /* Returns whether interrupting it should wait, because that would discard tasks that have ended. */
@@ -483,7 +489,7 @@ inf_batch_may_finish (const InfBatch *self)
  * inf_batch_control:
  * @n_allowed: shortens the list to this length; 0 also interrupts the running task, soon
  *
- * Tells the task runner which tasks are no longer wanted, and when its turn is over.
+ * Tells the task runner which tasks are no longer wanted, and when its slice is over.
  */
 void
 inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
@@ -515,7 +521,7 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   gboolean is_shorter = n_allowed < controls->n_allowed;
   controls->skipped = g_bytes_new (skipped->data, skipped->len * sizeof place);
   controls->n_allowed = n_allowed;
-  controls->ends_turn = is_turn_over (self);
+  controls->ends_slice = is_slice_over (self);
   if (is_shorter)
     inf_job_driver_save (self->runner->driver, NULL);
   if (self->run->state == INF_JOB_RUNNING

@@ -87,8 +87,8 @@ record (InfJobCheckpoints *self, const InfCheckpointFiles *files, GError **error
 {
   InfJob *job = inf_job_driver_sync_clock (self->driver);
   InfRun *run = self->driver->run;
-  gint64 began_unix_us = MAX (run->steps[INF_JOB_LAUNCHING].began_unix_us,
-                              run->steps[INF_JOB_RUNNING].began_unix_us);
+  gint64 began_unix_us = MAX (run->state_times[INF_JOB_LAUNCHING].began_unix_us,
+                              run->state_times[INF_JOB_RUNNING].began_unix_us);
 
   if (!inf_result_writer_set_checkpoint (self->driver->result_writer, run, files->list,
                                          files->statement, error))

@@ -20,7 +20,7 @@ typedef struct
   InfJobDriver *driver;
   InfJobHosts *hosts;
   InfJobCheckpoints *checkpoints;
-  guint round;
+  guint run_number;
   InfLeaseClient *client;
   InfFileList *outputs; /* NULL until downloaded */
   GAsyncResult *result; /* keeps the downloaded files in the store */
@@ -47,7 +47,7 @@ static void
 retry_later (Collector *self, char *text)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
-                        .round = self->round,
+                        .run_number = self->run_number,
                         .transfer.text = text,
                         .transfer.is_blocked = TRUE };
 
@@ -91,7 +91,7 @@ retry_checkpoint (Collector *self, const GError *error)
 {
   const InfRun *run = self->driver->run;
 
-  if (!inf_job_driver_is_at (self->driver, self->round, INF_JOB_COLLECTING)
+  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_COLLECTING)
       || !inf_job_spec_resumes (run->job->spec) || run->outcome != INF_JOB_OUTCOME_RETRY
       || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
       || (inf_error_is_not_found (error) && !inf_lease_client_get_statement (self->client))
@@ -114,7 +114,7 @@ collect_failed (Collector *self, const GError *error)
   InfJobEvent event = {
     .type = inf_lease_client_get_statement (self->client) ? INF_JOB_EVENT_COLLECT_FAILED
                                                           : INF_JOB_EVENT_LISTING_FAILED,
-    .round = self->round,
+    .run_number = self->run_number,
     .host = inf_lease_client_get_host_id (self->client),
     .failure.code = code == INF_ERROR_TIMED_OUT ? INF_ERROR_UNREACHABLE : code,
     .failure.message = error->message,
@@ -128,7 +128,8 @@ collect_failed (Collector *self, const GError *error)
 
   if ((is_away || is_deleted) && is_result_complete (self))
     {
-      inf_job_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, self->round, event.host, NULL);
+      inf_job_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, self->run_number, event.host,
+                            NULL);
       collector_free (self);
       return;
     }
@@ -144,7 +145,8 @@ collect_failed (Collector *self, const GError *error)
       && (self->n_tries < MIN_TRIES
           || inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US))
     {
-      inf_job_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, self->round, event.host, NULL);
+      inf_job_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, self->run_number, event.host,
+                            NULL);
       g_timeout_add_once (RETRY_MS, collect, self);
       return;
     }
@@ -179,7 +181,7 @@ record_outputs (Collector *self)
     }
   inf_job_driver_reply (self->driver,
                         is_added ? INF_JOB_EVENT_COLLECTED : INF_JOB_EVENT_COLLECT_FAILED,
-                        self->round, id, error);
+                        self->run_number, id, error);
   collector_free (self);
 }
 
@@ -228,7 +230,7 @@ report_host_stop (Collector *self)
               .is_reclaimed = inf_lease_client_get_fault (self->client)->is_reclaimed },
   };
 
-  if (event.loss.detail && self->round == self->driver->run->round)
+  if (event.loss.detail && self->run_number == self->driver->run->number)
     inf_job_driver_handle (self->driver, &event);
 }
 
@@ -274,7 +276,7 @@ collect (gpointer user_data)
 {
   Collector *self = user_data;
 
-  if (!inf_job_driver_is_at (self->driver, self->round, INF_JOB_COLLECTING))
+  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_COLLECTING))
     collector_free (self);
   else if (self->outputs)
     record_outputs (self);
@@ -286,7 +288,7 @@ collect (gpointer user_data)
 
 /* Performs %INF_JOB_ACTION_COLLECT for @host. */
 void
-inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint round,
+inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint run_number,
                          const InfJobHost *host)
 {
   InfJobDriver *driver = hosts->driver;
@@ -294,16 +296,16 @@ inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, gui
 
   /* The outputs may have been collected before this node restarted. */
   if (inf_result_writer_has_outputs (driver->result_writer, driver->run, host))
-    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, round, &host->peer_id, NULL);
+    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, run_number, &host->peer_id, NULL);
   else if (!client || !inf_lease_client_get_lease (client))
-    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, round, &host->peer_id,
+    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, run_number, &host->peer_id,
                                 g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
                                              "the lease was lost when this node restarted"));
   else
     {
       Collector *self = g_new (Collector, 1);
 
-      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints), round,
+      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints), run_number,
                            g_object_ref (client) };
       collect (self);
     }

@@ -59,8 +59,8 @@ get_run_us (const InfRun *run, const InfJobHost *host, gint64 unix_ns)
 {
   g_autoptr (InfLease) lease
       = host && host->signed_lease ? inf_lease_from_bytes (host->signed_lease, NULL) : NULL;
-  gint64 setup_us
-      = run->steps[INF_JOB_RUNNING].began_unix_us - run->steps[INF_JOB_LEASING].ended_unix_us;
+  gint64 setup_us = run->state_times[INF_JOB_RUNNING].began_unix_us
+                    - run->state_times[INF_JOB_LEASING].ended_unix_us;
   gint64 unix_us = MAX (unix_ns / 1000, 0);
 
   if (!lease || setup_us < 0)
@@ -79,7 +79,8 @@ get_run_us (const InfRun *run, const InfJobHost *host, gint64 unix_ns)
 gboolean
 inf_job_parts_review (InfJobStore *store, InfRun *run, GError **error)
 {
-  g_autoptr (GPtrArray) parts = inf_job_store_list_parts_before (store, run, run->round + 1, error);
+  g_autoptr (GPtrArray) parts
+      = inf_job_store_list_parts_before (store, run, run->number + 1, error);
   g_autoptr (GPtrArray) lists = parts ? decode_lists (store, run, parts, error) : NULL;
   gboolean is_newer = FALSE;
   gint64 run_us = 0;
@@ -87,7 +88,8 @@ inf_job_parts_review (InfJobStore *store, InfRun *run, GError **error)
 
   if (!lists)
     return FALSE;
-  while (n_current < parts->len && ((InfJobPart *)parts->pdata[n_current])->round == run->round)
+  while (n_current < parts->len
+         && ((InfJobPart *)parts->pdata[n_current])->run_number == run->number)
     n_current++;
   for (guint i = 0; i < n_current; i++)
     {
@@ -110,25 +112,27 @@ inf_job_parts_review (InfJobStore *store, InfRun *run, GError **error)
   return TRUE;
 }
 
-/* Drops the entries of @list that a later round than @round has replaced or removed.
- * @rounds: maps each path to the last round that changed it, and is updated */
+/* Drops the entries of @list that a later run than @run_number has replaced or removed.
+ * @run_numbers: maps each path to the last run that changed it, and is updated */
 static void
-drop_replaced (InfFileList *list, guint round, GHashTable *rounds, const InfFileList *inputs)
+drop_replaced (InfFileList *list, guint run_number, GHashTable *run_numbers,
+               const InfFileList *inputs)
 {
-  inf_file_list_note_removals (list, round, rounds);
+  inf_file_list_note_removals (list, run_number, run_numbers);
   for (guint i = list->files->len; i-- > 0;)
     {
       const char *path = inf_tree_get (list->files, i)->path;
 
-      if (GPOINTER_TO_UINT (g_hash_table_lookup (rounds, path)) > round)
+      if (GPOINTER_TO_UINT (g_hash_table_lookup (run_numbers, path)) > run_number)
         g_ptr_array_remove_index_fast (list->files, i);
       else
-        g_hash_table_insert (rounds, g_strdup (path), GUINT_TO_POINTER (round));
+        g_hash_table_insert (run_numbers, g_strdup (path), GUINT_TO_POINTER (run_number));
     }
   /* Other removed files are dropped from the earlier lists, so nothing is left to hide. */
   for (guint i = list->removed->len; i-- > 0;)
     if (!inf_tree_lookup (inputs->files, list->removed->pdata[i])
-        || GPOINTER_TO_UINT (g_hash_table_lookup (rounds, list->removed->pdata[i])) > round)
+        || GPOINTER_TO_UINT (g_hash_table_lookup (run_numbers, list->removed->pdata[i]))
+               > run_number)
       g_ptr_array_remove_index_fast (list->removed, i);
 }
 
@@ -152,13 +156,13 @@ is_same_part (gconstpointer a, gconstpointer b)
 {
   const InfJobPart *one = a, *other = b;
 
-  return one->round == other->round && one->kind == other->kind
+  return one->run_number == other->run_number && one->kind == other->kind
          && inf_peer_id_equal (&one->host, &other->host);
 }
 
 /**
  * inf_job_parts_prune:
- * @run: a job whose current round has no files yet
+ * @run: a job whose current run has no files yet
  * @error: the stored lists cannot be read or written
  *
  * Forgets the files of earlier attempts that neither a retry nor the result would use.
@@ -169,7 +173,8 @@ inf_job_parts_prune (InfJobStore *store, InfRun *run, GError **error)
   g_autoptr (GPtrArray) all = inf_job_store_list_parts (store, run->id_text, error);
   g_autoptr (GPtrArray) used = all ? inf_job_store_list_earlier_parts (store, run, error) : NULL;
   g_autoptr (GPtrArray) lists = used ? decode_lists (store, run, used, error) : NULL;
-  g_autoptr (GHashTable) rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) run_numbers
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
   if (!lists)
     return FALSE;
@@ -178,7 +183,7 @@ inf_job_parts_prune (InfJobStore *store, InfRun *run, GError **error)
         && !inf_job_store_remove_part (store, all->pdata[i], error))
       return FALSE;
   for (guint i = 0; i < used->len; i++)
-    drop_replaced (lists->pdata[i], ((InfJobPart *)used->pdata[i])->round, rounds,
+    drop_replaced (lists->pdata[i], ((InfJobPart *)used->pdata[i])->run_number, run_numbers,
                    lists->pdata[used->len]);
   /* Oldest first, so that a crash in between does not bring back a removed file. */
   for (guint i = used->len; i-- > 0;)

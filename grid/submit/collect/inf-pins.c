@@ -12,7 +12,7 @@ struct _InfJobPins
   InfJobStore *job_store;
   GHashTable *inputs;  /* job id → InfStorePins */
   GHashTable *outputs; /* likewise */
-  GHashTable *copies; /* "JOB/ROUND" → InfStorePins, for the latest copy of the checkpoint files */
+  GHashTable *copies;  /* "JOB/RUN" → InfStorePins, for the latest copy of the checkpoint files */
 };
 
 static void
@@ -21,14 +21,14 @@ free_when_saved (gboolean is_saved, gpointer pins)
   inf_store_pins_free (pins);
 }
 
-/* @outputs: the decoded list of @part. A copy replaces the previous one of its round */
+/* @outputs: the decoded list of @part. A copy replaces the previous one of its run */
 void
 inf_job_pins_add_part (InfJobPins *self, const InfJobPart *part, const InfFileList *outputs)
 {
   gboolean is_copy = part->kind == INF_JOB_PART_COPY;
   GHashTable *table = is_copy ? self->copies : self->outputs;
-  g_autofree char *key
-      = is_copy ? g_strdup_printf ("%s/%u", part->job_id, part->round) : g_strdup (part->job_id);
+  g_autofree char *key = is_copy ? g_strdup_printf ("%s/%u", part->job_id, part->run_number)
+                                 : g_strdup (part->job_id);
   InfStorePins *pins = g_hash_table_lookup (table, key);
   gpointer old_key = NULL, replaced = NULL;
 

@@ -78,14 +78,14 @@ inf_result_writer_free (InfResultWriter *writer)
     g_rc_box_release_full (writer, clear);
 }
 
-/* Lists the output that each host delivered (one #InfJobPart per host) in @round. */
+/* Lists the output that each host delivered (one #InfJobPart per host) in @run_number. */
 static GPtrArray *
-list_parts (InfResultWriter *self, InfRun *run, guint round, GError **error)
+list_parts (InfResultWriter *self, InfRun *run, guint run_number, GError **error)
 {
   GPtrArray *parts = inf_job_store_list_parts (self->job_store, run->id_text, error);
 
   for (guint i = 0; parts && i < parts->len;)
-    if (((InfJobPart *)parts->pdata[i])->round != round)
+    if (((InfJobPart *)parts->pdata[i])->run_number != run_number)
       g_ptr_array_remove_index (parts, i);
     else
       i++;
@@ -144,7 +144,7 @@ inf_result_writer_has_outputs (InfResultWriter *self, InfRun *run, const InfJobH
 {
   if (!inf_job_pins_has_outputs (self->pins, run))
     return FALSE;
-  g_autoptr (GPtrArray) parts = list_parts (self, run, run->round, NULL);
+  g_autoptr (GPtrArray) parts = list_parts (self, run, run->number, NULL);
   const InfJobPart *part = parts ? part_of (parts, &host->peer_id) : NULL;
   return part && part->kind != INF_JOB_PART_COPY;
 }
@@ -156,7 +156,7 @@ put_part (InfResultWriter *self, InfRun *run, const InfJobHost *host, InfJobPart
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
   const InfJobPart part = { .job_id = (char *)run->id_text,
                             .host = host->peer_id,
-                            .round = run->round,
+                            .run_number = run->number,
                             .outputs = encoded,
                             .statement = statement,
                             .kind = kind };
@@ -200,7 +200,7 @@ inf_result_writer_add_outputs (InfResultWriter *self, InfRun *run, const InfJobH
                    statement, error);
 }
 
-/* Likewise records a copy of the checkpoint files, in place of the round's last. */
+/* Likewise records a copy of the checkpoint files, in place of the run's last. */
 gboolean
 inf_result_writer_set_checkpoint (InfResultWriter *self, InfRun *run, InfFileList *files,
                                   GBytes *statement, GError **error)
@@ -208,7 +208,7 @@ inf_result_writer_set_checkpoint (InfResultWriter *self, InfRun *run, InfFileLis
   return put_part (self, run, run->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
 }
 
-/* Likewise records a checkpoint of a batch. @part has an #InfCheckpointRound. */
+/* Likewise records a checkpoint of a batch. @part has an #InfCheckpointRunNumber. */
 gboolean
 inf_result_writer_keep_tasks (InfResultWriter *self, const InfJobPart *part, GError **error)
 {
@@ -220,11 +220,11 @@ inf_result_writer_keep_tasks (InfResultWriter *self, const InfJobPart *part, GEr
   return TRUE;
 }
 
-/* Returns: (transfer full) (nullable): the part of the first host in @round */
+/* Returns: (transfer full) (nullable): the part of the first host in @run_number */
 InfJobPart *
-inf_result_writer_find_part (InfResultWriter *self, InfRun *batch, guint round)
+inf_result_writer_find_part (InfResultWriter *self, InfRun *batch, guint run_number)
 {
-  g_autoptr (GPtrArray) parts = list_parts (self, batch, round, NULL);
+  g_autoptr (GPtrArray) parts = list_parts (self, batch, run_number, NULL);
 
   for (guint i = 0; parts && i < parts->len; i++)
     if (inf_run_get_host (batch, &((InfJobPart *)parts->pdata[i])->host) == batch->hosts->pdata[0])
@@ -275,7 +275,7 @@ describe_job (InfJob *job)
   manifest->nodes = job->run.hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
-  manifest->started_unix_us = job->steps[INF_JOB_RUNNING].began_unix_us;
+  manifest->started_unix_us = job->state_times[INF_JOB_RUNNING].began_unix_us;
   manifest->ended_unix_us = job->ended_unix_us;
   manifest->spent_ucredits = inf_job_get_spent_ucredits (job);
   return manifest;
@@ -287,12 +287,12 @@ typedef struct
   InfResults *results;
   InfStore *store;
   InfResultManifest *manifest;
-  GBytes *inputs;     /* encoded list of the input files; NULL if it was lost */
-  GPtrArray *parts;   /* of InfJobPart: each host's output, last attempt */
-  GPtrArray *earlier; /* of InfJobPart: output of earlier attempts, added last */
-  GHashTable *rounds; /* path → last round that wrote or removed the file */
-  char *log;          /* the path of the log; NULL if the program never ran */
-  char *to;           /* the folder to copy the outputs to, or NULL */
+  GBytes *inputs;          /* encoded list of the input files; NULL if it was lost */
+  GPtrArray *parts;        /* of InfJobPart: each host's output, last attempt */
+  GPtrArray *earlier;      /* of InfJobPart: output of earlier attempts, added last */
+  GHashTable *run_numbers; /* path → last run that wrote or removed the file */
+  char *log;               /* the path of the log; NULL if the program never ran */
+  char *to;                /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
   InfJobSnapshot *snapshot; /* decoded from @inputs, or NULL */
   InfArrayResult *array;    /* NULL unless the job is an array */
@@ -323,7 +323,7 @@ writing_free (gpointer data)
   g_hash_table_unref (writing->removed);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
-  g_hash_table_unref (writing->rounds);
+  g_hash_table_unref (writing->run_numbers);
   inf_store_unref (writing->store);
   inf_results_unref (writing->results);
   g_free (writing->log);
@@ -398,7 +398,7 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       manifest->n_harmless += is_harmless;
     }
   manifest->n_missing += MIN (outputs->n_missing - outputs->missing->len, G_MAXUINT32);
-  inf_file_list_note_removals (outputs, part->round, writing->rounds);
+  inf_file_list_note_removals (outputs, part->run_number, writing->run_numbers);
   g_autoptr (GPtrArray) files = inf_result_path_order_links_last (outputs);
   for (guint i = 0; i < files->len; i++)
     {
@@ -407,7 +407,8 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
 
       if (inf_workflow_file_is_queue (file->path))
         continue;
-      if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
+      if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->run_numbers, file->path))
+          > part->run_number)
         {
           InfTreeEntry *later = inf_tree_lookup (manifest->outputs, file->path);
 
@@ -415,7 +416,8 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
             later->write_mode = inf_output_rule_chain (file->write_mode, later->write_mode);
           continue;
         }
-      g_hash_table_insert (writing->rounds, g_strdup (file->path), GUINT_TO_POINTER (part->round));
+      g_hash_table_insert (writing->run_numbers, g_strdup (file->path),
+                           GUINT_TO_POINTER (part->run_number));
       if (manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS)
         inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                          inf_missing_reason_to_text (INF_MISSING_MANY));
@@ -924,8 +926,8 @@ describe_earlier_host (InfJob *job, GPtrArray *parts, guint index, InfResultMani
   const InfJobPart *part = parts->pdata[index],
                    *before = index > 0 ? parts->pdata[index - 1] : NULL;
   /* A first host has two parts if its copy of the checkpoint is used. */
-  gboolean is_repeated
-      = before && before->round == part->round && inf_peer_id_equal (&before->host, &part->host);
+  gboolean is_repeated = before && before->run_number == part->run_number
+                         && inf_peer_id_equal (&before->host, &part->host);
   const InfJobHost *host = inf_job_part_find_host (part, job->past_hosts);
   g_autofree char *id = inf_peer_id_to_short (&part->host);
   InfResultManifestHost *entry
@@ -975,7 +977,7 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   gboolean is_array = inf_job_is_array (job);
   GError *error = NULL;
   g_autoptr (GPtrArray) parts
-      = list_parts (self, source, n_tasks ? INF_ROUND_ACCEPTED : source->round, &error);
+      = list_parts (self, source, n_tasks ? INF_RUN_NUMBER_ACCEPTED : source->number, &error);
   GPtrArray *earlier = !parts ? NULL
                        : is_array
                            ? g_ptr_array_new ()
@@ -996,11 +998,11 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   writing->batch = source->batch.number;
   writing->n_tasks = n_tasks;
   writing->merged
-      = writing->batch ? inf_result_writer_find_part (self, source, INF_ROUND_MERGED) : NULL;
+      = writing->batch ? inf_result_writer_find_part (self, source, INF_RUN_NUMBER_MERGED) : NULL;
   writing->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
-  writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  writing->run_numbers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->log = g_strdup (job->run.log.path);
   writing->to = is_array || parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);

@@ -24,16 +24,16 @@ void inf_result_writer_prune_outputs (InfResultWriter *writer, InfRun *run);
 void inf_result_writer_save (InfResultWriter *writer, InfJob *job, GTask *task);
 void inf_result_writer_release_outputs (InfResultWriter *writer, InfRun *run);
 
-/* The checkpoints of a running batch are saved as copies from these rounds. */
+/* The checkpoints of a running batch are saved as copies from these runs. */
 typedef enum
 {
-  INF_ROUND_MERGED = 1 << 30,
-  INF_ROUND_ACCEPTED,
-} InfCheckpointRound;
+  INF_RUN_NUMBER_MERGED = 1 << 30,
+  INF_RUN_NUMBER_ACCEPTED,
+} InfCheckpointRunNumber;
 
 gboolean inf_result_writer_keep_tasks (InfResultWriter *writer, const InfJobPart *part,
                                        GError **error);
-InfJobPart *inf_result_writer_find_part (InfResultWriter *writer, InfRun *batch, guint round);
+InfJobPart *inf_result_writer_find_part (InfResultWriter *writer, InfRun *batch, guint run_number);
 void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfRun *batch, guint n_tasks,
                               const GPtrArray *parts, GTask *task);
 gboolean inf_result_writer_has_result (InfResultWriter *writer, const char *name);

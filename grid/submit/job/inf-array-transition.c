@@ -30,7 +30,8 @@ end_array (InfJobTransition *transition)
     decide (job, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
   else
     decide (job, INF_JOB_OUTCOME_DONE, INF_ERROR_FAILED, NULL);
-  inf_run_end_sum (&job->run, transition->unix_us - job->steps[INF_JOB_RUNNING].began_unix_us);
+  inf_run_end_sum (&job->run,
+                   transition->unix_us - job->state_times[INF_JOB_RUNNING].began_unix_us);
   inf_job_transition_save (transition);
 }
 

@@ -1,15 +1,15 @@
 #pragma once
 
-#include "libinfinity/spec/inf-task.h"
+#include "libinfinity/spec/inf-builtin.h"
 
-typedef struct _InfTaskCatalog InfTaskCatalog;
+typedef struct _InfBuiltinCatalog InfBuiltinCatalog;
 
-InfTaskCatalog *inf_task_catalog_load (const char *directory);
-void inf_task_catalog_free (InfTaskCatalog *catalog);
+InfBuiltinCatalog *inf_builtin_catalog_load (const char *directory);
+void inf_builtin_catalog_free (InfBuiltinCatalog *catalog);
 
-const InfTask *inf_task_catalog_find (const InfTaskCatalog *catalog, const char *name);
-char *inf_task_catalog_dup_title (const InfTaskCatalog *catalog, const char *name);
-char *inf_task_catalog_dup_names (const InfTaskCatalog *catalog);
-GVariant *inf_task_catalog_describe (const InfTaskCatalog *catalog, const char *language);
+const InfBuiltin *inf_builtin_catalog_find (const InfBuiltinCatalog *catalog, const char *name);
+char *inf_builtin_catalog_dup_title (const InfBuiltinCatalog *catalog, const char *name);
+char *inf_builtin_catalog_dup_names (const InfBuiltinCatalog *catalog);
+GVariant *inf_builtin_catalog_describe (const InfBuiltinCatalog *catalog, const char *language);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskCatalog, inf_task_catalog_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfBuiltinCatalog, inf_builtin_catalog_free)

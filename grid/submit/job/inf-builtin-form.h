@@ -1,8 +1,8 @@
 #pragma once
 
-#include "libinfinity/spec/inf-task.h"
+#include "libinfinity/spec/inf-builtin.h"
 
-#define INF_TASK_FORM_MAX_SIZE_BYTES 65536
+#define INF_BUILTIN_FORM_MAX_SIZE_BYTES 65536
 
-InfTask *inf_task_form_parse (const char *name, const char *data, gsize size_bytes,
-                              const char *language, GError **error);
+InfBuiltin *inf_builtin_form_parse (const char *name, const char *data, gsize size_bytes,
+                                    const char *language, GError **error);

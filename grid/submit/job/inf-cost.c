@@ -288,7 +288,7 @@ add_unbilled (InfJob *job, const InfJobHost *host, guint batch)
   InfJobHost *unbilled = inf_record_copy (&inf_job_host_type, host);
   guint64 reserved_ucredits = host->spent_ucredits;
 
-  unbilled->round = batch;
+  unbilled->run_number = batch;
   g_ptr_array_add (job->past_hosts, unbilled);
   for (guint i = 0; i < job->past_hosts->len; i++)
     {

@@ -12,20 +12,20 @@
 /* The defaults of a job spec that depend on its other fields, or on its built-in task. */
 
 static gboolean
-refuse_task (const char *program, const InfTaskCatalog *tasks, GError **error)
+refuse_builtin (const char *program, const InfBuiltinCatalog *builtins, GError **error)
 {
-  g_autofree char *names = tasks ? inf_task_catalog_dup_names (tasks) : g_strdup ("");
+  g_autofree char *names = builtins ? inf_builtin_catalog_dup_names (builtins) : g_strdup ("");
 
   return inf_error_set (error, INF_ERROR_INVALID, "unknown built-in task '%s'; available tasks: %s",
                         program, *names ? names : "none");
 }
 
 static InfProgramKind
-detect_kind (const InfJobSpec *spec, gboolean is_task)
+detect_kind (const InfJobSpec *spec, gboolean is_builtin)
 {
   if (strchr (spec->program, '/') && !(spec->image && inf_activation_is_image_path (spec->program)))
     return INF_PROGRAM_OWN;
-  return is_task ? INF_PROGRAM_BUILTIN : INF_PROGRAM_INSTALLED;
+  return is_builtin ? INF_PROGRAM_BUILTIN : INF_PROGRAM_INSTALLED;
 }
 
 static gboolean
@@ -49,9 +49,9 @@ has_separate_folders_by_default (InfProgramKind kind, const char *program)
 }
 
 static gboolean
-complete_internet (InfJobSpec *spec, const InfTask *task, GError **error)
+complete_internet (InfJobSpec *spec, const InfBuiltin *builtin, GError **error)
 {
-  gboolean is_implied = !spec->has_internet && task && task->uses_internet;
+  gboolean is_implied = !spec->has_internet && builtin && builtin->uses_internet;
   g_autofree char *names = inf_name_list_parse (is_implied ? INF_NAME_LIST_ALL : spec->internet ?: "", error);
 
   if (!names)
@@ -115,26 +115,26 @@ is_input_used (const InfJobSpec *spec, const InfJobInput *input)
  * input. A task reads only the files that its arguments name, so any other input would be
  * ignored silently. */
 static gboolean
-connect_task_inputs (InfJobSpec *spec, const InfTask *task, GError **error)
+connect_builtin_inputs (InfJobSpec *spec, const InfBuiltin *builtin, GError **error)
 {
   for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
-      InfTaskSource source = inf_task_find_source (task, spec->args, NULL);
+      InfBuiltinSource source = inf_builtin_find_source (builtin, spec->args, NULL);
       gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
 
       /* If a folder's contents are placed in the working directory, the argument may name any
        * file in it. */
-      if (is_top
-              ? source == INF_TASK_SOURCE_FILE
-              : is_input_used (spec, input) || inf_task_names_file (task, spec->args, input->name))
+      if (is_top ? source == INF_BUILTIN_SOURCE_FILE
+                 : is_input_used (spec, input)
+                       || inf_builtin_names_file (builtin, spec->args, input->name))
         continue;
-      if (is_top || source != INF_TASK_SOURCE_MISSING)
+      if (is_top || source != INF_BUILTIN_SOURCE_MISSING)
         return inf_error_set (
             error, INF_ERROR_INVALID,
             "%s would not read input '%s'; remove it, or pass it as the task's input file",
             spec->program, input->name);
-      inf_set_strv (&spec->args, inf_task_add_input (task, spec->args, input->name));
+      inf_set_strv (&spec->args, inf_builtin_add_input (builtin, spec->args, input->name));
     }
   return TRUE;
 }
@@ -168,16 +168,16 @@ add_checkpoint_markers (InfJobSpec *spec)
 /**
  * inf_job_spec_complete:
  * @spec: a client's untrusted spec, within the limits of its table
- * @tasks: (nullable): the built-in tasks
+ * @builtins: (nullable): the built-in tasks
  * @error: #INF_ERROR_INVALID for an unknown task or an input that a task would not read; otherwise
  *   as for inf_job_spec_validate()
  *
  * Fills in what the client left out, and validates the result.
  */
 gboolean
-inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
+inf_job_spec_complete (InfJobSpec *spec, const InfBuiltinCatalog *builtins, GError **error)
 {
-  const InfTask *task = tasks ? inf_task_catalog_find (tasks, spec->program) : NULL;
+  const InfBuiltin *builtin = builtins ? inf_builtin_catalog_find (builtins, spec->program) : NULL;
 
   if (spec->needs_stdin)
     return inf_error_set (error, INF_ERROR_INVALID,
@@ -188,11 +188,11 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
                           "Activate cannot be combined with a built-in task, an image or the "
                           "hosts' software");
   if (!spec->has_kind)
-    spec->kind = detect_kind (spec, task != NULL);
+    spec->kind = detect_kind (spec, builtin != NULL);
   if (spec->kind != INF_PROGRAM_BUILTIN)
-    task = NULL;
-  else if (!task)
-    return refuse_task (spec->program, tasks, error);
+    builtin = NULL;
+  else if (!builtin)
+    return refuse_builtin (spec->program, builtins, error);
   spec->is_script |= spec->is_workflow;
   spec->requeue |= spec->is_workflow;
   if (!spec->has_separate_folders && !spec->is_workflow)
@@ -203,15 +203,15 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
   spec->requeue &= !inf_job_spec_is_array (spec);
   if (spec->no_wait)
     spec->wait_for_hosts = FALSE;
-  if (!spec->checkpoint_files[0] && task && task->checkpoint_files)
-    inf_set_strv (&spec->checkpoint_files, g_strsplit (task->checkpoint_files, ";", 1));
+  if (!spec->checkpoint_files[0] && builtin && builtin->checkpoint_files)
+    inf_set_strv (&spec->checkpoint_files, g_strsplit (builtin->checkpoint_files, ";", 1));
   if (!spec->has_retries && (!spec->is_attached || inf_job_spec_resumes (spec))
-      && !(task && inf_task_has_side_effects (task, spec->args)))
+      && !(builtin && inf_builtin_has_side_effects (builtin, spec->args)))
     spec->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
   spec->has_kind = spec->has_nodes = spec->has_slots = spec->has_retries = TRUE;
   spec->has_separate_folders = spec->separate_folders;
-  if (!complete_internet (spec, task, error) || !inf_job_spec_check (spec, error)
-      || (task && !connect_task_inputs (spec, task, error)))
+  if (!complete_internet (spec, builtin, error) || !inf_job_spec_check (spec, error)
+      || (builtin && !connect_builtin_inputs (spec, builtin, error)))
     return FALSE;
   convert_paths (spec, spec->outputs);
   convert_paths (spec, spec->checkpoint_files);

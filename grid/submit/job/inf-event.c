@@ -14,12 +14,12 @@ G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);
  * Returns: (transfer full): an action with an empty list of hosts
  */
 InfJobAction *
-inf_job_action_new (InfJobActionType type, guint round)
+inf_job_action_new (InfJobActionType type, guint run_number)
 {
   InfJobAction *action = g_new0 (InfJobAction, 1);
 
   action->type = type;
-  action->round = round;
+  action->run_number = run_number;
   action->hosts = inf_record_list_new ();
   return action;
 }

@@ -64,14 +64,14 @@ typedef enum
 
 /**
  * InfJobAction:
- * @round: the number of the job's current plan (choice of hosts); must be copied into every event
- *   that replies to this action
+ * @run_number: the number of the job's current plan (choice of hosts); must be copied into every
+ * event that replies to this action
  * @hosts: (element-type InfJobHost): the hosts to act on, ordered by index; may be empty
  */
 typedef struct
 {
   InfJobActionType type;
-  guint round;
+  guint run_number;
   GPtrArray *hosts;
 } InfJobAction;
 
@@ -164,8 +164,8 @@ typedef struct
 /**
  * InfJobEvent:
  * @type: selects the member of the union
- * @round: the round of the action that this event replies to, or 0 for unsolicited events such as a
- *   cancel or progress. It identifies stale replies from earlier rounds
+ * @run_number: the run of the action that this event replies to, or 0 for unsolicited events such
+ * as a cancel or progress. It identifies stale replies from earlier runs
  * @host: (nullable): the host concerned
  *
  * Texts are one-line messages for the user, or %NULL. The caller owns all fields. The job copies
@@ -174,7 +174,7 @@ typedef struct
 typedef struct
 {
   InfJobEventType type;
-  guint round;
+  guint run_number;
   const InfPeerId *host;
   union
   {
@@ -216,11 +216,11 @@ typedef struct
     } transfer;
     struct
     {
-      const char *step;
-      double fraction; /* from 0 to 1; set with the step */
+      const char *text;
+      double fraction; /* from 0 to 1; set with the text */
       const char *summary;
       const char *answer;   /* a short result, then optionally a space and its label */
-      InfStepCounts counts; /* set with the step */
+      InfStepCounts counts; /* set with the text */
     } report;
     struct
     {
@@ -247,7 +247,7 @@ typedef struct
   InfResourceUse resources; /* SETTLED */
 } InfJobEvent;
 
-InfJobAction *inf_job_action_new (InfJobActionType type, guint round);
+InfJobAction *inf_job_action_new (InfJobActionType type, guint run_number);
 void inf_job_action_free (InfJobAction *action);
 
 gboolean inf_job_event_is_reply (const InfJobEvent *event);

@@ -53,7 +53,7 @@ static const InfField run_fields[] = {
   { "id", INF_FIXED_BYTES (InfRun, id) },
   { "state", INF_UINT32 (InfRun, state), .max = INF_JOB_N_STATES - 1 },
   { "attempt", INF_UINT32 (InfRun, attempt), .initial = 1 },
-  { "steps", INF_MEMBER (InfRun, steps, inf_field_fixed_bytes, TRUE) },
+  { "steps", INF_MEMBER (InfRun, state_times, inf_field_fixed_bytes, TRUE) },
   { "error-code", INF_UINT32 (InfRun, error_code), .max = INF_N_ERRORS - 1 },
   { "cause", INF_CAUSE (InfRun, cause) },
   { "refusal-code", INF_UINT32 (InfRun, problem_code), .max = INF_N_ERRORS - 1 },
@@ -61,7 +61,7 @@ static const InfField run_fields[] = {
   { "software-retries", INF_UINT32 (InfRun, n_software_retries) },
   { "added", INF_STRV (InfRun, added) },
   { "lease-resources", INF_RECORD (InfRun, resources, inf_resource_use_type) },
-  { "round", INF_UINT32 (InfRun, round) },
+  { "round", INF_UINT32 (InfRun, number) },
   { "hosts", INF_LIST (InfRun, hosts, inf_job_host_type) },
   { "phase", INF_UINT32 (InfRun, in_state.phase), .max = INF_JOB_PHASE_FINDING_SOFTWARE },
   { "top-up-us", INF_INT64 (InfRun, top_up_us) },
@@ -93,7 +93,7 @@ static const InfField run_fields[] = {
   { "number", INF_UINT32 (InfRun, batch.number) },
   { "positions", INF_BYTES (InfRun, batch.positions), .flags = UNSET },
   { "task-limit-us", INF_UINT64 (InfRun, batch.task_limit_us) },
-  { "turn-us", INF_INT64 (InfRun, batch.turn_us) },
+  { "turn-us", INF_INT64 (InfRun, batch.slice_us) },
   { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
   { "workflow", INF_RECORD (InfRun, workflow, inf_step_counts_type), .flags = INF_FIELD_OPTIONAL },
 };
@@ -158,7 +158,7 @@ static const InfField fields[] = {
   { "submitted-unix", INF_INT64 (InfJob, submitted_unix_us) },
   { "ended-unix", INF_INT64 (InfJob, ended_unix_us) },
   /* In this machine's byte order, because a stored job is never sent. */
-  { "steps", INF_MEMBER (InfJob, steps, inf_field_fixed_bytes, TRUE) },
+  { "steps", INF_MEMBER (InfJob, state_times, inf_field_fixed_bytes, TRUE) },
   { "past-hosts", INF_LIST (InfJob, past_hosts, inf_job_host_type) },
   { "excluded", INF_MEMBER (InfJob, retries.excluded, peers_type,
                             INF_IS (InfJob, retries.excluded, GPtrArray *)) },
@@ -187,7 +187,7 @@ static const InfField fields[] = {
   { "task-reasons", INF_STRV (InfJob, tasks.reasons) },
   { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
-  { "reopened-round", INF_UINT32 (InfJob, reopened_round), .flags = INF_FIELD_OPTIONAL },
+  { "reopened-round", INF_UINT32 (InfJob, reopened_run_number), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -19,7 +19,7 @@ extern const InfRecordType inf_job_delivery_type;
 /* Defined in inf-job.c. */
 void inf_job_set_cause (InfJob *job, InfError code, const InfCause *cause);
 void inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us);
-void inf_job_transition_begin_round (InfJobTransition *transition);
+void inf_job_transition_begin_run (InfJobTransition *transition);
 void inf_job_transition_save (InfJobTransition *transition);
 void inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
                              const InfCause *cause);
@@ -58,7 +58,8 @@ void inf_run_end_sum (InfRun *sum, gint64 run_us);
 /* Defined in inf-run-transition.c. */
 void inf_run_set_cause (InfRun *run, InfError code, const InfCause *cause);
 void inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause);
-void inf_job_steps_advance (InfJobStep *steps, InfJobState from, InfJobState to, gint64 unix_us);
+void inf_state_times_advance (InfStateTimes *state_times, InfJobState from, InfJobState to,
+                              gint64 unix_us);
 void inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind);
 InfCause inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss);
 void inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us);
@@ -67,8 +68,8 @@ void inf_run_transition_note_progress (InfJobTransition *transition, const InfJo
                                        gint64 timeout_us);
 gboolean inf_run_are_hosts_ready (const InfRun *run);
 void inf_run_transition_act (InfJobTransition *transition, InfJobActionType type);
-void inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint round,
-                                InfJobHost *host);
+void inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type,
+                                guint run_number, InfJobHost *host);
 void inf_run_transition_act_on_held (InfJobTransition *transition, InfJobActionType type);
 void inf_run_transition_late_reply (InfJobTransition *transition, GPtrArray *hosts,
                                     const InfJobEvent *event);

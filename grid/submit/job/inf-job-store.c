@@ -470,7 +470,7 @@ inf_job_store_remove_run (InfJobStore *store, InfJob *job, InfRun *run, GError *
 
   inf_job_take_cost (job, run);
   for (guint i = 0; i < job->past_hosts->len; i++)
-    is_unbilled |= ((InfJobHost *)job->past_hosts->pdata[i])->round == run->batch.number;
+    is_unbilled |= ((InfJobHost *)job->past_hosts->pdata[i])->run_number == run->batch.number;
 
   gboolean is_written
       = inf_db_begin (store->db, error) && inf_job_store_put (store, job, error)
@@ -611,7 +611,7 @@ inf_job_part_free (InfJobPart *part)
  * @error: as for inf_db_fail()
  *
  * Stores @part, the list of output files downloaded from one host. It replaces any list with the
- * same host and round number, except that copies replace only copies. inf_job_store_put() deletes
+ * same host and run number, except that copies replace only copies. inf_job_store_put() deletes
  * it unless inf_job_needs_outputs().
  *
  * Returns: whether the list was written
@@ -621,7 +621,7 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
 {
   return inf_db_execute (
       store->db, error, "INSERT OR REPLACE INTO parts VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
-      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
+      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->run_number),
       INF_DB_BYTES (part->outputs), INF_DB_BYTES (part->statement), INF_DB_INT (part->kind),
       INF_DB_INT (part->kind == INF_JOB_PART_COPY));
 }
@@ -633,7 +633,7 @@ inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **
   return inf_db_execute (
       store->db, error,
       "DELETE FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
-      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
+      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->run_number),
       INF_DB_INT (part->kind == INF_JOB_PART_COPY));
 }
 
@@ -642,7 +642,7 @@ inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **
  * @run: must have hosts
  * @is_copy: whether to read the %INF_JOB_PART_COPY instead of the output files
  *
- * Returns: (transfer full) (nullable): the first host's signed statement for the current round
+ * Returns: (transfer full) (nullable): the first host's signed statement for the current run
  */
 GBytes *
 inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_copy)
@@ -651,7 +651,7 @@ inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_
   g_auto (InfDbQuery) query = inf_db_query (
       store->db, NULL,
       "SELECT statement FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
-      INF_DB_TEXT (run->id_text), INF_DB_ID (first->peer_id), INF_DB_INT (run->round),
+      INF_DB_TEXT (run->id_text), INF_DB_ID (first->peer_id), INF_DB_INT (run->number),
       INF_DB_INT (is_copy));
   GBytes *statement = NULL;
 
@@ -678,7 +678,7 @@ inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error
   InfJobPart row = { 0 };
 
   while (inf_db_next (&query, INF_DB_INTO (row.job_id), INF_DB_INTO_ID (row.host),
-                      INF_DB_INTO (row.round), INF_DB_INTO (row.outputs),
+                      INF_DB_INTO (row.run_number), INF_DB_INTO (row.outputs),
                       INF_DB_INTO (row.statement), INF_DB_INTO (row.kind)))
     {
       g_autoptr (InfJobPart) part = g_memdup2 (&row, sizeof row);
@@ -695,7 +695,7 @@ inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error
  * @hosts: (element-type InfJobHost): the current or past hosts of the job that @part belongs to
  *
  * Returns: (transfer none) (nullable): the host that produced the output files in @part, matched by
- *   peer id and round number
+ *   peer id and run number
  */
 const InfJobHost *
 inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
@@ -703,7 +703,7 @@ inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      if (host->round == part->round && inf_peer_id_equal (&host->peer_id, &part->host))
+      if (host->run_number == part->run_number && inf_peer_id_equal (&host->peer_id, &part->host))
         return host;
     }
   return NULL;
@@ -757,10 +757,10 @@ inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **er
   return list;
 }
 
-/* Chooses the checkpoint files that the round after @round starts from. Files that may be
+/* Chooses the checkpoint files that the run after @run_number starts from. Files that may be
  * half-written are used only if the job has never had complete ones. */
 static void
-choose_checkpoint (GPtrArray *parts, const InfRun *run, guint round, gboolean *has_complete)
+choose_checkpoint (GPtrArray *parts, const InfRun *run, guint run_number, gboolean *has_complete)
 {
   InfJobPart *copy = NULL, *first = NULL;
   gboolean is_spread = FALSE;
@@ -769,7 +769,7 @@ choose_checkpoint (GPtrArray *parts, const InfRun *run, guint round, gboolean *h
     {
       InfJobPart *part = parts->pdata[i];
 
-      if (part->round != round || part->kind == INF_JOB_PART_PLAIN)
+      if (part->run_number != run_number || part->kind == INF_JOB_PART_PLAIN)
         continue;
       const InfJobHost *host = inf_job_part_find_host (part, run->hosts)
                                    ?: inf_job_part_find_host (part, run->job->past_hosts);
@@ -794,8 +794,8 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
 {
   const InfJobPart *left = *(const InfJobPart *const *)a, *right = *(const InfJobPart *const *)b;
 
-  if (left->round != right->round)
-    return left->round > right->round ? -1 : 1;
+  if (left->run_number != right->run_number)
+    return left->run_number > right->run_number ? -1 : 1;
   const InfJobHost *one = inf_job_part_find_host (left, hosts);
   const InfJobHost *other = inf_job_part_find_host (right, hosts);
   return (one ? (int)one->index : 0) - (other ? (int)other->index : 0);
@@ -812,12 +812,12 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
 GPtrArray *
 inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error)
 {
-  return inf_job_store_list_parts_before (store, run, run->round, error);
+  return inf_job_store_list_parts_before (store, run, run->number, error);
 }
 
-/* Like inf_job_store_list_earlier_parts(), for an attempt that starts in @round. */
+/* Like inf_job_store_list_earlier_parts(), for an attempt that starts in @run_number. */
 GPtrArray *
-inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round, GError **error)
+inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint run_number, GError **error)
 {
   if (!inf_job_spec_resumes (run->job->spec))
     return g_ptr_array_new ();
@@ -825,16 +825,16 @@ inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round, G
   if (!parts)
     return NULL;
   g_ptr_array_sort_with_data (parts, compare_parts, run->job->past_hosts);
-  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round >= round)
+  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->run_number >= run_number)
     g_ptr_array_remove_index (parts, 0);
   for (guint i = 0; i < parts->len; i++)
     {
       InfJobPart *part = parts->pdata[i];
 
-      part->is_reopened = part->round <= run->job->reopened_round;
+      part->is_reopened = part->run_number <= run->job->reopened_run_number;
     }
   gboolean has_complete = FALSE;
-  for (guint earlier = 0; earlier < round; earlier++)
+  for (guint earlier = 0; earlier < run_number; earlier++)
     choose_checkpoint (parts, run, earlier, &has_complete);
   return parts;
 }
@@ -843,12 +843,12 @@ inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round, G
  * inf_job_store_remove_last_parts:
  * @error: #INF_ERROR_FAILED
  *
- * Forgets the output files of the job's current round, so that they are neither part of the result
+ * Forgets the output files of the job's current run, so that they are neither part of the result
  * nor used as checkpoint files.
  */
 gboolean
 inf_job_store_remove_last_parts (InfJobStore *store, InfRun *run, GError **error)
 {
   return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1 AND round = ?2",
-                         INF_DB_TEXT (run->id_text), INF_DB_INT (run->round));
+                         INF_DB_TEXT (run->id_text), INF_DB_INT (run->number));
 }

@@ -25,7 +25,7 @@ typedef struct _InfJobRows InfJobRows;
  * @INF_JOB_PART_COMPLETE: output files of a program that finished writing its checkpoint files
  * @INF_JOB_PART_INTERRUPTED: output files whose checkpoint files may be half-written
  * @INF_JOB_PART_COPY: the latest copy of the first host's checkpoint files, made while the program
- *   ran. The host may have another part in the same round.
+ *   ran. The host may have another part in the same run.
  */
 typedef enum
 {
@@ -39,7 +39,7 @@ typedef enum
  * InfJobPart:
  * @job_id: the job's id as text
  * @host: the host that produced the files
- * @round: the number of the plan (choice of hosts) in which the files were produced
+ * @run_number: the number of the plan (choice of hosts) in which the files were produced
  * @outputs: an encoded #InfFileList; the contents are in the object store
  * @statement: the host's signed list of outputs, or its signed checkpoint
  * @is_superseded: whether another part's checkpoint files are used instead; not stored
@@ -51,7 +51,7 @@ typedef struct
 {
   char *job_id;
   InfPeerId host;
-  guint round;
+  guint run_number;
   GBytes *outputs;
   GBytes *statement;
   InfJobPartKind kind;
@@ -82,7 +82,7 @@ gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GEr
 GBytes *inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_copy);
 gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfRun *run, GError **error);
 gboolean inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error);
-GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint round,
+GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint run_number,
                                             GError **error);
 GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);

@@ -17,8 +17,8 @@
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
  *  - The user can send a job from FAILED or CANCELLED back to PLANNING.
- *  - A round is one plan. Each reply carries the round of its action, which identifies stale
- *    replies. A refused lease starts a new round; a lost host also starts a new attempt. */
+ *  - A run is one plan. Each reply carries the run of its action, which identifies stale
+ *    replies. A refused lease starts a new run; a lost host also starts a new attempt. */
 
 #define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
 #define MAX_QUEUED_US (7 * G_TIME_SPAN_DAY)
@@ -42,7 +42,7 @@ inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpe
 
   job->submitted_unix_us = unix_us;
   job->max_cost_ucredits = spec->max_cost_ucredits;
-  job->steps[INF_JOB_QUEUED].began_unix_us = unix_us;
+  job->state_times[INF_JOB_QUEUED].began_unix_us = unix_us;
   job->is_held = spec->after[0] != NULL;
   return job;
 }
@@ -61,16 +61,16 @@ inf_job_is_finished (const InfJob *job)
 
 /* Returns how far in advance the job's vouchers pay. Its waits for hosts follow from this. */
 gint64
-inf_job_get_step_us (const InfJob *job)
+inf_job_get_advance_us (const InfJob *job)
 {
-  return job->spec->is_attached ? INF_LEASE_STEP_US : INF_LEASE_MAX_STEP_US;
+  return job->spec->is_attached ? INF_LEASE_ADVANCE_US : INF_LEASE_MAX_ADVANCE_US;
 }
 
 /* Returns whether the vouchers outlast a lost link, so that an absent host may still deliver. */
 gboolean
 inf_job_is_prepaid (const InfJob *job)
 {
-  return inf_job_get_step_us (job) > INF_LEASE_STEP_US;
+  return inf_job_get_advance_us (job) > INF_LEASE_ADVANCE_US;
 }
 
 /**
@@ -120,7 +120,7 @@ inf_job_list_last_hosts (const InfJob *job)
 
       if (host->attempt == job->attempt)
         break;
-      if (hosts->len > 0 && ((InfJobHost *)hosts->pdata[0])->round != host->round)
+      if (hosts->len > 0 && ((InfJobHost *)hosts->pdata[0])->run_number != host->run_number)
         g_ptr_array_set_size (hosts, 0);
       g_ptr_array_add (hosts, host);
     }
@@ -171,21 +171,21 @@ inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi)
 
 /**
  * inf_job_shift_times:
- * @step_us: how far the system's wall clock has jumped; negative if backward
+ * @jump_us: how far the system's wall clock has jumped; negative if backward
  *
- * Shifts all timestamps of the job by @step_us, so that the durations computed from them stay
+ * Shifts all timestamps of the job by @jump_us, so that the durations computed from them stay
  * correct.
  */
 void
-inf_job_shift_times (InfJob *job, gint64 step_us)
+inf_job_shift_times (InfJob *job, gint64 jump_us)
 {
-  job->submitted_unix_us += step_us;
+  job->submitted_unix_us += jump_us;
   if (job->ended_unix_us != 0)
-    job->ended_unix_us += step_us;
+    job->ended_unix_us += jump_us;
   if (job->checkpoint_unix_us != 0)
-    job->checkpoint_unix_us += step_us;
-  inf_job_steps_shift (job->steps, step_us);
-  inf_job_steps_shift (job->run.steps, step_us);
+    job->checkpoint_unix_us += jump_us;
+  inf_state_times_shift (job->state_times, jump_us);
+  inf_state_times_shift (job->run.state_times, jump_us);
 }
 
 /* Records why the job is queued, has failed or was cancelled. A %NULL @cause clears the reason. */
@@ -206,7 +206,7 @@ inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint6
 {
   InfJob *job = transition->job;
 
-  inf_job_steps_advance (job->steps, job->state, state, transition->unix_us);
+  inf_state_times_advance (job->state_times, job->state, state, transition->unix_us);
   job->state = state;
   if (state >= INF_JOB_SAVING && job->ended_unix_us == 0)
     job->ended_unix_us = transition->unix_us;
@@ -214,10 +214,10 @@ inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint6
   inf_run_reset_state (&job->run);
 }
 
-/* Starts choosing a new set of hosts. This increments the job's round counter, so that replies
+/* Starts choosing a new set of hosts. This increments the job's run counter, so that replies
  * about the previous hosts are recognized as stale. */
 void
-inf_job_transition_begin_round (InfJobTransition *transition)
+inf_job_transition_begin_run (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
@@ -317,7 +317,7 @@ static void
 late_reply (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
-  gboolean is_current = event->round == job->run.round && job->run.hosts->len > 0;
+  gboolean is_current = event->run_number == job->run.number && job->run.hosts->len > 0;
 
   inf_run_transition_late_reply (transition, is_current ? job->run.hosts : job->past_hosts, event);
 }
@@ -415,7 +415,7 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
       lack_hosts (transition, INF_ERROR_BUSY, &excess);
       return;
     }
-  job->steps[INF_JOB_PLANNING].ended_unix_us = transition->unix_us;
+  job->state_times[INF_JOB_PLANNING].ended_unix_us = transition->unix_us;
   inf_run_transition_start (transition, event->plan.funded_us);
 }
 
@@ -444,7 +444,7 @@ update_hold (InfJobTransition *transition, const InfCause *cause)
 {
   transition->job->is_held = cause != NULL;
   if (!cause)
-    inf_job_transition_begin_round (transition);
+    inf_job_transition_begin_run (transition);
   else if (cause->code == INF_CAUSE_AWAITING_JOB)
     inf_job_set_cause (transition->job, INF_ERROR_BUSY, cause);
   else
@@ -470,16 +470,16 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
   switch (event->type)
     {
     case INF_JOB_EVENT_SUBMITTED:
-      if (job->run.round == 0)
-        inf_job_transition_begin_round (transition);
+      if (job->run.number == 0)
+        inf_job_transition_begin_run (transition);
       return;
     case INF_JOB_EVENT_DEPENDENCY:
       if (job->is_held)
         update_hold (transition, event->no_hosts.cause);
       return;
     case INF_JOB_EVENT_HOSTS_FOUND:
-      if (job->run.round > 0)
-        inf_job_transition_begin_round (transition);
+      if (job->run.number > 0)
+        inf_job_transition_begin_run (transition);
       return;
     case INF_JOB_EVENT_NO_HOSTS:
       lack_hosts (transition, event->no_hosts.code, event->no_hosts.cause);
@@ -544,7 +544,7 @@ between_runs (InfJobTransition *transition, const InfJobEvent *event)
   else if (state == INF_JOB_SAVING)
     in_saving (transition, event);
   else if (event->type == INF_JOB_EVENT_RESTARTED)
-    inf_job_transition_begin_round (transition);
+    inf_job_transition_begin_run (transition);
   else if (event->type == INF_JOB_EVENT_CANCEL_REQUESTED)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED,
                             &(InfCause){ INF_CAUSE_CANCELLED, .detail = event->reason });
@@ -569,7 +569,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
     {
       InfJobHost *host = job->past_hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_CLOSING)
-        inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, host->round, host);
+        inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, host->run_number, host);
     }
   /* Even a finished job can be blocked, while its final state is not on disk yet. */
   if (event->type == INF_JOB_EVENT_BLOCKED)
@@ -596,9 +596,9 @@ follow_run (InfJobTransition *transition)
   InfJob *job = transition->job;
   const InfRun *run = &job->run;
 
-  for (InfJobState step = INF_JOB_LEASING; step < INF_RUN_ENDED; step++)
-    if (run->steps[step].began_unix_us != 0)
-      job->steps[step] = run->steps[step];
+  for (InfJobState state = INF_JOB_LEASING; state < INF_RUN_ENDED; state++)
+    if (run->state_times[state].began_unix_us != 0)
+      job->state_times[state] = run->state_times[state];
   if (inf_run_is_active (run))
     {
       job->state = run->state;
@@ -613,7 +613,7 @@ follow_run (InfJobTransition *transition)
   if (outcome == INF_JOB_OUTCOME_QUEUE)
     enqueue (transition, job->retries.problem_code, job->retries.problem);
   else if (outcome >= INF_JOB_OUTCOME_RETRY)
-    inf_job_transition_begin_round (transition);
+    inf_job_transition_begin_run (transition);
   else
     inf_job_transition_end (transition, outcome, run->error_code, run->cause);
 }
@@ -625,7 +625,7 @@ follow_run (InfJobTransition *transition)
  *
  * Advances the state machine. The caller must store the job and then perform the actions in order.
  * The caller reports each result with the events listed in #InfJobActionType, and copies the
- * action's round number into them so that stale replies can be detected. An event that does not
+ * action's run number into them so that stale replies can be detected. An event that does not
  * apply to the current state is ignored.
  *
  * Returns: (transfer full) (element-type InfJobAction): the actions, possibly none

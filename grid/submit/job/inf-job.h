@@ -69,7 +69,7 @@ struct _InfJob
 
   /* While @run is active, these follow it. */
   InfJobState state;
-  InfJobStep steps[INF_JOB_N_STEPS];
+  InfStateTimes state_times[INF_JOB_N_ACTIVE_STATES];
   gint64 deadline_us;
   InfJobOutcome outcome;
   InfError error_code; /* for `reason`; a program or host failure is INF_ERROR_JOB_FAILED */
@@ -83,7 +83,7 @@ struct _InfJob
   guint attempt;
   InfJobRetries retries;
   guint n_software_retries;
-  guint reopened_round;      /* the last round before a retry with changed files, or 0 */
+  guint reopened_run_number; /* the last run before a retry with changed files, or 0 */
   char **added;              /* the software that those have added */
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
   gint64 kept_us;            /* the running time in the checkpoint that this attempt starts from */
@@ -105,7 +105,7 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, I
                      gint64 unix_us);
 gboolean inf_job_is_array (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
-gint64 inf_job_get_step_us (const InfJob *job);
+gint64 inf_job_get_advance_us (const InfJob *job);
 gboolean inf_job_is_prepaid (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_set_save_error (InfJob *job, const char *text);
@@ -116,7 +116,7 @@ gint64 inf_job_get_time_left_us (const InfJob *job);
 void inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter);
 void inf_job_set_merged_outputs (InfJob *job, guint n_outputs);
 void inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi);
-void inf_job_shift_times (InfJob *job, gint64 step_us);
+void inf_job_shift_times (InfJob *job, gint64 jump_us);
 gboolean inf_job_can_extend (const InfJob *job);
 gboolean inf_job_is_near_time_limit (const InfJob *job);
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);

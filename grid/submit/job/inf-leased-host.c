@@ -13,7 +13,7 @@ static const InfField fields[] = {
   { "spent", INF_UINT64 (InfJobHost, spent_ucredits) },
   { "promised", INF_UINT64 (InfJobHost, promised_ucredits) },
   { "attempt", INF_UINT32 (InfJobHost, attempt) },
-  { "round", INF_UINT32 (InfJobHost, round) },
+  { "round", INF_UINT32 (InfJobHost, run_number) },
   { "address", INF_STRING (InfJobHost, address), .flags = INF_FIELD_NULLABLE },
   { "seen-unix", INF_INT64 (InfJobHost, seen_unix_us) },
   { "cores", INF_UINT32 (InfJobHost, cores) },

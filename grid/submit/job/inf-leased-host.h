@@ -63,8 +63,8 @@ typedef struct
  * @spent_ucredits: the amount paid to the host
  * @promised_ucredits: the most that the host's vouchers allow it to bill; 0 once it is paid
  * @attempt: the number of the attempt that used the host
- * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
- *   retry
+ * @run_number: the number of the plan that chose the host; a job gets a new plan after each refusal
+ * or retry
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
@@ -88,7 +88,7 @@ typedef struct
   guint64 spent_ucredits;
   guint64 promised_ucredits;
   guint attempt;
-  guint round;
+  guint run_number;
   char *address;
   guint cores;
   gint64 run_us;

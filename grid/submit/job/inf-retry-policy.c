@@ -10,8 +10,8 @@
  * time or credits. Later attempts than this therefore always use a retry. */
 #define MAX_RESETTING_ATTEMPT 1000
 /* How many times in a row a job may choose new hosts before launch without using a retry. */
-#define MAX_FREE_ROUNDS 8
-#define MAX_REFUSED_ROUNDS 3
+#define MAX_FREE_RUNS 8
+#define MAX_REFUSED_RUNS 3
 /* A workflow finds its programs one by one, and keeps its finished steps. */
 #define MAX_WORKFLOW_SOFTWARE_RETRIES 20
 
@@ -131,7 +131,7 @@ inf_job_adopt_software (InfJob *job, const InfRun *run)
 static void
 note_faults (InfJob *job, const InfRun *run)
 {
-  if (run->steps[INF_JOB_STAGING].began_unix_us != 0)
+  if (run->state_times[INF_JOB_STAGING].began_unix_us != 0)
     g_ptr_array_set_size (job->retries.busy_hosts, 0);
   for (guint i = 0; i < run->hosts->len; i++)
     {
@@ -206,16 +206,16 @@ inf_retry_policy_may_retry (const InfRun *run)
 }
 
 gboolean
-inf_retry_policy_has_free_round (const InfRun *run)
+inf_retry_policy_has_free_run (const InfRun *run)
 {
-  return run->job->retries.refusals < MAX_FREE_ROUNDS;
+  return run->job->retries.refusals < MAX_FREE_RUNS;
 }
 
 /* Returns the outcome of a run that a host has refused a lease. */
 InfJobOutcome
 inf_retry_policy_judge_refusal (const InfRun *run)
 {
-  if (run->job->retries.refusals < MAX_REFUSED_ROUNDS)
+  if (run->job->retries.refusals < MAX_REFUSED_RUNS)
     return INF_JOB_OUTCOME_REPLAN;
   return inf_job_waits_for_hosts (run->job) ? INF_JOB_OUTCOME_QUEUE : INF_JOB_OUTCOME_FAILED;
 }

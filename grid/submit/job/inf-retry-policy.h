@@ -19,7 +19,7 @@ void inf_retry_policy_restore (InfJob *job);
 gboolean inf_retry_policy_wants_other_host (const InfRun *run, int wait_status);
 void inf_retry_policy_drop_host (InfJob *job, const char *name);
 gboolean inf_retry_policy_may_retry (const InfRun *run);
-gboolean inf_retry_policy_has_free_round (const InfRun *run);
+gboolean inf_retry_policy_has_free_run (const InfRun *run);
 InfJobOutcome inf_retry_policy_judge_refusal (const InfRun *run);
 gboolean inf_retry_policy_can_add_software (const InfRun *run);
 gboolean inf_retry_policy_is_fatal (const InfRun *run);

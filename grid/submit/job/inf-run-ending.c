@@ -37,7 +37,7 @@ static void
 abandon (InfJobTransition *transition, InfJobHost *host)
 {
   host->lease = INF_JOB_LEASE_CLOSED;
-  inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, transition->run->round, host);
+  inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, transition->run->number, host);
 }
 
 static void
@@ -82,7 +82,7 @@ inf_run_transition_settle (InfJobTransition *transition)
       if (!is_open (host))
         continue;
       host->lease = INF_JOB_LEASE_CLOSING;
-      inf_run_transition_act_on (transition, type, run->round, host);
+      inf_run_transition_act_on (transition, type, run->number, host);
     }
   finish_run_when_settled (transition);
 }
@@ -133,7 +133,7 @@ stop_meter (InfJobTransition *transition)
     {
       InfJobHost *host = run->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD)
-        inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, run->round, host);
+        inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, run->number, host);
     }
 }
 
@@ -476,7 +476,8 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
       if (host->run_us > 0 && host->price_ucredits > 0 && event->paid_ucredits > 0)
         host->run_us = (gint64)MIN (
             (double)event->paid_ucredits * G_USEC_PER_SEC / host->price_ucredits,
-            MAX (transition->unix_us - transition->run->steps[INF_JOB_RUNNING].began_unix_us, 0));
+            MAX (transition->unix_us - transition->run->state_times[INF_JOB_RUNNING].began_unix_us,
+                 0));
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
     abandon (transition, host);

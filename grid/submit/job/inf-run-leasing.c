@@ -17,7 +17,7 @@ add_planned_host (InfRun *run, const InfJobHost *planned)
   host->cores = planned->cores;
   host->index = run->hosts->len + 2;
   host->attempt = run->attempt;
-  host->round = run->round;
+  host->run_number = run->number;
   host->lease = INF_JOB_LEASE_REQUESTED;
   g_ptr_array_add (run->hosts, host);
 }
@@ -44,7 +44,7 @@ inf_run_transition_start (InfJobTransition *transition, gint64 funded_us)
   run->top_up_us = run->funded_us < run->limit_us ? run->funded_us : 0;
   inf_run_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
   for (guint i = 0; i < run->hosts->len; i++)
-    inf_run_transition_act_on (transition, INF_JOB_ACTION_LEASE, run->round, run->hosts->pdata[i]);
+    inf_run_transition_act_on (transition, INF_JOB_ACTION_LEASE, run->number, run->hosts->pdata[i]);
 }
 
 /* Moves on once every host has replied to its lease request. If even one host refused, all

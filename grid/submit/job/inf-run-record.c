@@ -33,7 +33,7 @@ inf_run_new_batch (const guint8 id[INF_JOB_ID_SIZE_BYTES], const InfJob *array, 
 
   inf_run_attach (run, array, id);
   inherit_software (run);
-  run->round = 1;
+  run->number = 1;
   run->attempt = run->n_software_retries + 1;
   run->limit_us = limit_us;
   run->batch = (InfJobBatch){
@@ -54,7 +54,7 @@ inf_run_begin_next (InfRun *run)
   inf_record_init (&inf_run_type, run);
   inf_run_attach (run, last.job, last.id);
   inherit_software (run);
-  run->round = last.round + 1;
+  run->number = last.number + 1;
   run->attempt = run->job->attempt;
   run->limit_us = inf_job_get_time_left_us (last.job);
   run->funded_us = last.funded_us;
@@ -283,7 +283,7 @@ inf_run_describe_silence (const InfRun *run, const InfJobHost *host)
     return NULL;
   return inf_cause_copy (&(InfCause){
       INF_CAUSE_HOST_SILENT, .host = host->name,
-      .time_unix_us = host->seen_unix_us ?: run->steps[INF_JOB_RUNNING].began_unix_us });
+      .time_unix_us = host->seen_unix_us ?: run->state_times[INF_JOB_RUNNING].began_unix_us });
 }
 
 /**
@@ -343,7 +343,7 @@ inf_job_host_get_total (GPtrArray *totals, const InfJobHost *host)
     {
       InfJobHost *total = totals->pdata[i];
 
-      if (total->round == 0 && inf_peer_id_equal (&total->peer_id, &host->peer_id))
+      if (total->run_number == 0 && inf_peer_id_equal (&total->peer_id, &host->peer_id))
         return total;
     }
   InfJobHost *total = inf_job_host_new (&host->peer_id, host->name, 0, 0);

@@ -7,7 +7,7 @@
 /* Helpers for a run's state machine: entering states, emitting actions and handling late replies.
  */
 
-#define MAX_STEP_STATUS_BYTES 256
+#define MAX_STATUS_BYTES 256
 
 void
 inf_run_set_cause (InfRun *run, InfError code, const InfCause *cause)
@@ -27,24 +27,25 @@ inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause)
 }
 
 void
-inf_job_steps_advance (InfJobStep *steps, InfJobState from, InfJobState to, gint64 unix_us)
+inf_state_times_advance (InfStateTimes *state_times, InfJobState from, InfJobState to,
+                         gint64 unix_us)
 {
-  if (from < INF_JOB_N_STEPS)
-    steps[from].ended_unix_us = unix_us;
-  if (to < INF_JOB_N_STEPS)
-    steps[to] = (InfJobStep){ .began_unix_us = unix_us };
+  if (from < INF_JOB_N_ACTIVE_STATES)
+    state_times[from].ended_unix_us = unix_us;
+  if (to < INF_JOB_N_ACTIVE_STATES)
+    state_times[to] = (InfStateTimes){ .began_unix_us = unix_us };
 }
 
 /* See inf_job_shift_times(). */
 void
-inf_job_steps_shift (InfJobStep *steps, gint64 step_us)
+inf_state_times_shift (InfStateTimes *state_times, gint64 jump_us)
 {
-  for (guint i = 0; i < INF_JOB_N_STEPS; i++)
+  for (guint i = 0; i < INF_JOB_N_ACTIVE_STATES; i++)
     {
-      if (steps[i].began_unix_us != 0)
-        steps[i].began_unix_us += step_us;
-      if (steps[i].ended_unix_us != 0)
-        steps[i].ended_unix_us += step_us;
+      if (state_times[i].began_unix_us != 0)
+        state_times[i].began_unix_us += jump_us;
+      if (state_times[i].ended_unix_us != 0)
+        state_times[i].ended_unix_us += jump_us;
     }
 }
 
@@ -78,7 +79,7 @@ record_end_of_run (InfRun *run, gint64 unix_us)
     {
       InfJobHost *host = run->hosts->pdata[i];
 
-      host->run_us = MAX (unix_us - run->steps[INF_JOB_RUNNING].began_unix_us, 0);
+      host->run_us = MAX (unix_us - run->state_times[INF_JOB_RUNNING].began_unix_us, 0);
       /* The program may have ended long before this node learned of it. */
       if (host->served_us > 0)
         host->run_us = MIN (host->run_us, host->served_us);
@@ -93,7 +94,7 @@ inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint6
 
   if (run->state == INF_JOB_RUNNING)
     record_end_of_run (run, transition->unix_us);
-  inf_job_steps_advance (run->steps, run->state, state, transition->unix_us);
+  inf_state_times_advance (run->state_times, run->state, state, transition->unix_us);
   run->state = state;
   run->deadline_us = state < INF_RUN_ENDED ? transition->now_us + timeout_us : G_MAXINT64;
   inf_run_reset_state (run);
@@ -118,7 +119,7 @@ inf_run_transition_note_progress (InfJobTransition *transition, const InfJobEven
   run->deadline_us = transition->now_us + timeout_us;
   g_free (run->in_state.status);
   run->in_state.transferred = event->transfer.fraction;
-  run->in_state.status = inf_sanitize_line (event->transfer.text, -1, MAX_STEP_STATUS_BYTES);
+  run->in_state.status = inf_sanitize_line (event->transfer.text, -1, MAX_STATUS_BYTES);
   run->in_state.is_blocked = event->transfer.is_blocked;
   run->in_state.silent_host = NULL;
 }
@@ -137,22 +138,23 @@ inf_run_are_hosts_ready (const InfRun *run)
 void
 inf_run_transition_act (InfJobTransition *transition, InfJobActionType type)
 {
-  g_ptr_array_add (transition->actions, inf_job_action_new (type, transition->run->round));
+  g_ptr_array_add (transition->actions, inf_job_action_new (type, transition->run->number));
 }
 
 /* Adds an action for @host to the actions that inf_job_handle() returns. If the previous action
- * has the same @type and @round, @host is added to that action instead. */
+ * has the same @type and @run_number, @host is added to that action instead. */
 void
-inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint round,
+inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint run_number,
                            InfJobHost *host)
 {
   InfJobAction *action = NULL;
 
   if (transition->actions->len > 0)
     action = transition->actions->pdata[transition->actions->len - 1];
-  if (!action || action->type != type || action->round != round || action->hosts->len == 0)
+  if (!action || action->type != type || action->run_number != run_number
+      || action->hosts->len == 0)
     {
-      action = inf_job_action_new (type, round);
+      action = inf_job_action_new (type, run_number);
       g_ptr_array_add (transition->actions, action);
     }
   g_ptr_array_add (action->hosts, inf_record_ref (host));
@@ -168,7 +170,7 @@ inf_run_transition_act_on_held (InfJobTransition *transition, InfJobActionType t
     {
       InfJobHost *host = run->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD && host->contact == INF_JOB_CONTACT_OK)
-        inf_run_transition_act_on (transition, type, run->round, host);
+        inf_run_transition_act_on (transition, type, run->number, host);
     }
 }
 
@@ -178,7 +180,7 @@ find_past_host (GPtrArray *hosts, const InfJobEvent *event)
   for (guint i = 0; i < hosts->len; i++)
     {
       InfJobHost *host = hosts->pdata[i];
-      if (host->round == event->round && inf_peer_id_equal (&host->peer_id, event->host))
+      if (host->run_number == event->run_number && inf_peer_id_equal (&host->peer_id, event->host))
         return host;
     }
   return NULL;
@@ -193,7 +195,7 @@ release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJo
   if (event->lease.id)
     memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
   host->lease = INF_JOB_LEASE_CLOSING;
-  inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->round, host);
+  inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->run_number, host);
 }
 
 /* Handles a reply from a host that the job no longer uses. A lease that was granted too late is
@@ -213,5 +215,5 @@ inf_run_transition_late_reply (InfJobTransition *transition, GPtrArray *hosts,
   if (event->type == INF_JOB_EVENT_SETTLED || event->type == INF_JOB_EVENT_SETTLE_FAILED)
     host->lease = INF_JOB_LEASE_CLOSED;
   if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
-    inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, event->round, host);
+    inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, event->run_number, host);
 }

@@ -34,8 +34,8 @@
 #define MAX_IDLE_MILLI 500
 
 static void
-begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
-            InfJobActionType type)
+begin_state (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
+             InfJobActionType type)
 {
   inf_run_transition_enter (transition, state, timeout_us);
   inf_run_transition_act_on_held (transition, type);
@@ -46,25 +46,25 @@ static gint64
 get_run_timeout_us (const InfRun *run)
 {
   return run->limit_us
-         + CLAMP (inf_job_get_step_us (run->job), DRAIN_TIMEOUT_US, INF_JOB_RESULT_TIMEOUT_US);
+         + CLAMP (inf_job_get_advance_us (run->job), DRAIN_TIMEOUT_US, INF_JOB_RESULT_TIMEOUT_US);
 }
 
 static void
-step_done (InfJobTransition *transition)
+finish_state (InfJobTransition *transition)
 {
   switch (transition->run->state)
     {
     case INF_JOB_STAGING:
-      begin_step (transition, INF_JOB_CHECKING, CHECK_TIMEOUT_US, INF_JOB_ACTION_CHECK);
+      begin_state (transition, INF_JOB_CHECKING, CHECK_TIMEOUT_US, INF_JOB_ACTION_CHECK);
       return;
     case INF_JOB_CHECKING:
-      begin_step (transition, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
+      begin_state (transition, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
       return;
     default:
       transition->run->is_metered = TRUE;
       inf_run_fund (transition->run, transition->run->funded_us);
-      begin_step (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->run),
-                  INF_JOB_ACTION_START_METER);
+      begin_state (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->run),
+                   INF_JOB_ACTION_START_METER);
       return;
     }
 }
@@ -78,22 +78,22 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
   if (transition->run->state == INF_JOB_STAGING)
     transition->run->deadline_us = transition->now_us + INF_JOB_STAGE_IDLE_TIMEOUT_US;
   if (inf_run_are_hosts_ready (transition->run))
-    step_done (transition);
+    finish_state (transition);
 }
 
 /* Returns whether other hosts may be chosen without using a retry. */
 static gboolean
-use_free_round (InfRun *run)
+use_free_run (InfRun *run)
 {
   run->is_refused = TRUE;
-  return inf_retry_policy_has_free_round (run);
+  return inf_retry_policy_has_free_run (run);
 }
 
 static void
-step_failed (InfJobTransition *transition, InfJobHost *host, InfJobEventType type, InfError code,
-             const char *message)
+fail_state (InfJobTransition *transition, InfJobHost *host, InfJobEventType type, InfError code,
+            const char *message)
 {
-  static const InfCauseCode codes[INF_JOB_N_STEPS] = {
+  static const InfCauseCode codes[INF_JOB_N_ACTIVE_STATES] = {
     [INF_JOB_STAGING] = INF_CAUSE_STAGING_FAILED,
     [INF_JOB_CHECKING] = INF_CAUSE_CHECKING_FAILED,
     [INF_JOB_LAUNCHING] = INF_CAUSE_LAUNCHING_FAILED,
@@ -103,11 +103,11 @@ step_failed (InfJobTransition *transition, InfJobHost *host, InfJobEventType typ
 
   /* Two hosts cannot reach each other. Nothing has run yet and neither host is at fault, so this
    * does not count as an attempt. */
-  if (type == INF_JOB_EVENT_HOSTS_PARTITIONED && use_free_round (transition->run))
+  if (type == INF_JOB_EVENT_HOSTS_PARTITIONED && use_free_run (transition->run))
     inf_run_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
   /* Nor does a host that has no space for the job's software. */
   else if (type == INF_JOB_EVENT_STAGE_FAILED && host && code == INF_ERROR_REFUSED
-           && use_free_round (transition->run))
+           && use_free_run (transition->run))
     {
       host->fault = INF_JOB_FAULT_FAILED;
       inf_run_set_problem (transition->run, code, &cause);
@@ -135,7 +135,7 @@ first_unready (const InfRun *run)
 }
 
 static void
-step_deadline (InfJobTransition *transition)
+time_out_state (InfJobTransition *transition)
 {
   InfRun *run = transition->run;
   InfJobHost *host = first_unready (run);
@@ -168,7 +168,7 @@ host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *los
     inf_run_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
   else if (loss->has_survivors && transition->run->state == INF_JOB_RUNNING)
     {
-      inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, transition->run->round,
+      inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, transition->run->number,
                                  host);
       inf_run_transition_terminate (transition, inf_run_note_failure (transition->run, host),
                                     INF_ERROR_JOB_FAILED, &cause);
@@ -206,20 +206,20 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
       host_ready (transition, host);
       return;
     case INF_JOB_EVENT_LAUNCHED:
-      step_done (transition);
+      finish_state (transition);
       return;
     case INF_JOB_EVENT_PROGRAM_EXITED:
       inf_run_transition_exited (transition, event);
       return;
     case INF_JOB_EVENT_HOSTS_PARTITIONED:
-      step_failed (transition, host, event->type, INF_ERROR_UNREACHABLE, event->partition.message);
+      fail_state (transition, host, event->type, INF_ERROR_UNREACHABLE, event->partition.message);
       return;
     default:
       transition->run->is_reclaimed = host && event->failure.code == INF_ERROR_BUSY;
       if (transition->run->is_reclaimed || (host && event->failure.code == INF_ERROR_DECLINED))
         host_lost (transition, host, &(InfJobLoss){ INF_JOB_LOSS_STOPPED, event->failure.message });
       else
-        step_failed (transition, host, event->type, event->failure.code, event->failure.message);
+        fail_state (transition, host, event->type, event->failure.code, event->failure.message);
       return;
     }
 }
@@ -227,7 +227,7 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
 /* Handles an event in STAGING, CHECKING, LAUNCHING or RUNNING, where any failure ends the
  * attempt. */
 static void
-in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+handle_in_setup_state (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
 
@@ -246,7 +246,7 @@ in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *even
         inf_run_transition_note_progress (transition, event, INF_JOB_STAGE_IDLE_TIMEOUT_US);
       return;
     case INF_JOB_EVENT_TICK:
-      step_deadline (transition);
+      time_out_state (transition);
       return;
     default:
       if (is_reply_for_state (run->state, event->type))
@@ -327,7 +327,7 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
   InfRun *run = transition->run;
   /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
   gboolean can_replan
-      = run->state == INF_JOB_LEASING && (run->job->spec->wait_for_hosts || use_free_round (run));
+      = run->state == INF_JOB_LEASING && (run->job->spec->wait_for_hosts || use_free_run (run));
 
   if (run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE)
     inf_run_transition_stop_program (transition);
@@ -365,7 +365,7 @@ node_failed (InfJobTransition *transition, const char *text)
    * until the job can be saved to disk. */
   gboolean can_retry = inf_job_waits_for_hosts (transition->run->job)
                        && transition->run->state < INF_JOB_LAUNCHING
-                       && use_free_round (transition->run);
+                       && use_free_run (transition->run);
 
   if (transition->run->state == INF_JOB_RUNNING && transition->run->outcome != INF_JOB_OUTCOME_NONE)
     inf_run_transition_stop_program (transition);
@@ -421,14 +421,14 @@ record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
   if (event->report.summary)
     inf_set_string (&run->summary,
                     inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
-  if (!event->report.step)
+  if (!event->report.text)
     return;
   run->workflow = event->report.counts;
   if ((run->state == INF_JOB_LAUNCHING || run->state == INF_JOB_RUNNING)
       && event->report.fraction >= 0 && event->report.fraction <= 1)
     run->progress = event->report.fraction;
   inf_set_string (&run->progress_text,
-                  inf_sanitize_line (event->report.step, -1, MAX_PROGRESS_BYTES));
+                  inf_sanitize_line (event->report.text, -1, MAX_PROGRESS_BYTES));
 }
 
 static void
@@ -449,7 +449,7 @@ handle_in_state (InfJobTransition *transition, const InfJobEvent *event)
       inf_run_transition_in_settling (transition, host, event);
       return;
     default:
-      in_step (transition, host, event);
+      handle_in_setup_state (transition, host, event);
       return;
     }
 }
@@ -506,15 +506,15 @@ inf_run_set_blocked (InfRun *run, const char *reason)
   run->in_state.silent_host = NULL;
 }
 
-/* A tick counts only once the deadline has passed, and a reply only in its own round. */
+/* A tick counts only once the deadline has passed, and a reply only in its own run. */
 gboolean
 inf_run_transition_is_due (InfJobTransition *transition, gint64 deadline_us,
                            const InfJobEvent *event)
 {
   if (event->type == INF_JOB_EVENT_TICK)
     return transition->now_us >= deadline_us;
-  return event->round == transition->run->round
-         || (event->round == 0 && !inf_job_event_is_reply (event));
+  return event->run_number == transition->run->number
+         || (event->run_number == 0 && !inf_job_event_is_reply (event));
 }
 
 /* Like inf_job_handle(), for a run from inf_run_new_batch() or inf_run_decode(). */

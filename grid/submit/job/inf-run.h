@@ -18,15 +18,15 @@
 typedef struct _InfJob InfJob;
 
 /**
- * InfJobStep:
- * @began_unix_us: when the step was last entered, or 0 if never
+ * InfStateTimes:
+ * @began_unix_us: when the state was last entered, or 0 if never
  * @ended_unix_us: when it was last left, or 0 if it has not been left yet
  */
 typedef struct
 {
   gint64 began_unix_us;
   gint64 ended_unix_us;
-} InfJobStep;
+} InfStateTimes;
 
 /* How a run or a job has ended. With the last three, a run leaves its tasks to another one. */
 typedef enum
@@ -62,10 +62,10 @@ typedef struct
  * @number: counts the array's batches from 1
  * @positions: a guint32 for each task in the list: its position in the array
  * @task_limit_us: the time limit of each task
- * @turn_us: how long the array expects a batch to keep its slots while other jobs wait
+ * @slice_us: how long the array expects a batch to keep its slots while other jobs wait
  * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
  * @n_allowed: the runner starts only this many tasks, from the start of the list
- * @ends_turn: whether it should start no further task while this node is online; not saved
+ * @ends_slice: whether it should start no further task while this node is online; not saved
  * @skipped: (nullable): a guint32 for each place in the list, from 0, whose task is no longer
  *   wanted; not saved
  *
@@ -77,11 +77,11 @@ typedef struct
   guint number;
   GBytes *positions;
   guint64 task_limit_us;
-  gint64 turn_us;
+  gint64 slice_us;
   GBytes *list;
 
   guint n_allowed;
-  gboolean ends_turn;
+  gboolean ends_slice;
   GBytes *skipped;
 } InfJobBatch;
 
@@ -98,7 +98,7 @@ typedef struct
  * InfRun:
  * @job: must outlive the run
  * @id: names the run on its hosts, and its files in the job store. Successive runs of a plain job
- *   share the job's id and log, and @round tells them apart
+ *   share the job's id and log, and @number tells them apart
  * @batch: written by grid/submit/array/; empty if the run has the only task of a plain job
  * @log: written by the module that fills the log
  *
@@ -110,14 +110,14 @@ typedef struct
   const InfJob *job;
   guint8 id[INF_JOB_ID_SIZE_BYTES];
   char *id_text;
-  guint round;
+  guint number;
   guint attempt;
   InfJobBatch batch;
   InfRunLog log;
 
   InfJobState state;
   InfJobStateData in_state;
-  InfJobStep steps[INF_JOB_N_STEPS];
+  InfStateTimes state_times[INF_JOB_N_ACTIVE_STATES];
   gint64 deadline_us; /* the monotonic time at which a TICK is due, or G_MAXINT64 for never */
 
   GPtrArray *hosts; /* of InfJobHost, starting with that of rank 0 */
@@ -136,7 +136,7 @@ typedef struct
   gboolean is_over_limit;   /* see #InfJobLoss */
   gboolean is_reclaimed;    /* likewise */
   char *unfit_host;         /* see #InfJobExit */
-  gboolean is_refused;      /* it counts against the job's rounds that use no retry */
+  gboolean is_refused;      /* it counts against the job's runs that use no retry */
   gboolean uses_retry;      /* it counts against the retries in the spec */
 
   /* Software, as items for inf_missing_from_text(). */
@@ -194,6 +194,6 @@ void inf_run_set_newer_checkpoint (InfRun *run, gboolean is_newer, gint64 run_us
 void inf_run_adopt_duration (InfRun *run, gint64 limit_us);
 void inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us);
 
-void inf_job_steps_shift (InfJobStep *steps, gint64 step_us);
+void inf_state_times_shift (InfStateTimes *state_times, gint64 jump_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRun, inf_record_unref)

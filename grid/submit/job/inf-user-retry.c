@@ -20,7 +20,7 @@ inf_job_needs_outputs (const InfJob *job)
 gboolean
 inf_job_has_saved_result (const InfJob *job)
 {
-  return job->n_earlier_results > 0 || job->steps[INF_JOB_SAVING].began_unix_us != 0;
+  return job->n_earlier_results > 0 || job->state_times[INF_JOB_SAVING].began_unix_us != 0;
 }
 
 /* Replaces the spec of a job before it is retried or released. */
@@ -57,14 +57,14 @@ reopen (InfJobTransition *transition)
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
   job->attempt += !job->is_held;
-  job->n_earlier_results += job->steps[INF_JOB_SAVING].began_unix_us != 0;
+  job->n_earlier_results += job->state_times[INF_JOB_SAVING].began_unix_us != 0;
   if (job->spec->n_changed > 0)
-    job->reopened_round = job->run.round;
+    job->reopened_run_number = job->run.number;
   job->ended_unix_us = 0;
-  memset (job->steps, 0, sizeof job->steps);
+  memset (job->state_times, 0, sizeof job->state_times);
   inf_record_clear (&inf_job_delivery_type, &job->delivery);
   inf_record_init (&inf_job_delivery_type, &job->delivery);
-  inf_job_transition_begin_round (transition);
+  inf_job_transition_begin_run (transition);
 }
 
 /* Handles the user's request, which does not depend on the job's retries and restores them. */
@@ -81,7 +81,7 @@ inf_job_transition_retry (InfJobTransition *transition)
   if (inf_job_is_finished (job))
     reopen (transition);
   else if (job->state == INF_JOB_QUEUED)
-    inf_job_transition_begin_round (transition);
+    inf_job_transition_begin_run (transition);
   else
     inf_run_transition_give_up_host (transition, FALSE);
 }

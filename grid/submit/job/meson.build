@@ -15,8 +15,8 @@ grid_job_lib = static_library('inf-grid-job',
   'inf-run-record.c',
   'inf-run-transition.c',
   'inf-run.c',
-  'inf-task-catalog.c',
-  'inf-task-form.c',
+  'inf-builtin-catalog.c',
+  'inf-builtin-form.c',
   c_pch: '../../..' / gio_pch,
   dependencies: grid_detect_dep)
 

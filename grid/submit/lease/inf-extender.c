@@ -30,7 +30,7 @@ struct _InfJobExtender
   InfJobDriver *driver; /* owned by @hosts */
   InfJobProgram *program;
   gboolean is_extending;
-  guint warned_round; /* the round and the limit of the last warning */
+  guint warned_run_number; /* the run and the limit of the last warning */
   guint64 warned_limit_us;
 };
 
@@ -40,7 +40,7 @@ typedef struct
 {
   InfJobExtender *extender;
   guint64 limit_us;
-  guint round;
+  guint run_number;
   GPtrArray *clients; /* of InfLeaseClient; NULL until the hosts are asked */
   guint n_pending;
   GCancellable *cancellable; /* withdraws the requests */
@@ -85,7 +85,7 @@ check_wanted (GTask *task, GError **error)
   if (!inf_job_can_extend (driver->job))
     return inf_error_set (error, INF_ERROR_INVALID, "the job is already ending");
   if (extension->clients
-      && (driver->run->round != extension->round || !inf_run_uses_leases (driver->run)))
+      && (driver->run->number != extension->run_number || !inf_run_uses_leases (driver->run)))
     return inf_error_set (error, INF_ERROR_FAILED, "the job is moving to other hosts; try again");
   return TRUE;
 }
@@ -233,7 +233,7 @@ prepare (Extension *extension, GError **error)
   InfJobExtender *self = extension->extender;
   const InfRun *run = self->driver->run;
 
-  extension->round = run->round;
+  extension->run_number = run->number;
   extension->clients = g_ptr_array_new_with_free_func (g_object_unref);
   for (guint i = 0; i < run->hosts->len; i++)
     {
@@ -385,14 +385,15 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self
 
   if (event->type == INF_JOB_EVENT_SPENT)
     top_up (self);
-  if ((self->warned_round == run->round && self->warned_limit_us == run->job->spec->time_limit_us)
+  if ((self->warned_run_number == run->number
+       && self->warned_limit_us == run->job->spec->time_limit_us)
       || !inf_job_is_near_time_limit (run->job))
     return;
-  self->warned_round = run->round;
+  self->warned_run_number = run->number;
   self->warned_limit_us = run->job->spec->time_limit_us;
   g_autofree char *warning = inf_time_limit_format_warning (
       run->job->name, run->job->spec->time_limit_us,
-      run->job->kept_us + g_get_real_time () - run->steps[INF_JOB_RUNNING].began_unix_us);
+      run->job->kept_us + g_get_real_time () - run->state_times[INF_JOB_RUNNING].began_unix_us);
   inf_job_program_announce (self->program, warning);
 }
 

@@ -158,7 +158,7 @@ remember_free_lease (InfLeaseClient *self)
   InfLedgerEscrow escrow
       = { .host = *inf_lease_client_get_host_id (self), .name = self->host_name };
 
-  if (terms->price_ucredits > 0 || terms->step_us <= INF_LEASE_STEP_US)
+  if (terms->price_ucredits > 0 || terms->advance_us <= INF_LEASE_ADVANCE_US)
     return;
   memcpy (escrow.lease_id, terms->lease_id, sizeof escrow.lease_id);
   memcpy (escrow.job_id, terms->job_id, sizeof escrow.job_id);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* Keeps a lease paid for one step in advance. If the step exceeds the funded time, that takes one
+/* Keeps a lease paid for one advance ahead. If the advance exceeds the funded time, that takes one
  * voucher, and one more for each extension. The host measures the running time. */
 
 #define RETRY_US G_TIME_SPAN_SECOND
@@ -125,7 +125,7 @@ pay_if_due (gpointer client)
 void
 inf_lease_client_start_paying (InfLeaseClient *client, gint64 funded_us, gint64 now_us)
 {
-  client->payments.schedule = (InfVoucherSchedule){ inf_lease_get_terms (client->lease)->step_us,
+  client->payments.schedule = (InfVoucherSchedule){ inf_lease_get_terms (client->lease)->advance_us,
                                                     inf_price_served_ms (funded_us), now_us };
   client->payments.acknowledged_us = now_us;
   client->payments.reported_us = client->is_restored ? 0 : now_us;
@@ -224,7 +224,7 @@ gboolean
 inf_lease_client_is_prepaid (InfLeaseClient *client)
 {
   return client->signed_ucredits > 0
-         && inf_lease_get_terms (client->lease)->step_us > INF_LEASE_STEP_US;
+         && inf_lease_get_terms (client->lease)->advance_us > INF_LEASE_ADVANCE_US;
 }
 
 /* See #InfLeaseFollowed. */

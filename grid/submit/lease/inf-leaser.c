@@ -36,20 +36,20 @@ inf_job_leaser_init (InfJobLeaser *self)
 {
 }
 
-/* The context of an asynchronous call. Its reply may arrive in a later round. */
+/* The context of an asynchronous call. Its reply may arrive in a later run. */
 typedef struct
 {
   InfJobLeaser *leaser;
-  guint round;
+  guint run_number;
   InfLeaseClient *client; /* NULL if the call concerns no host */
 } Call;
 
 static Call *
-call_new (InfJobLeaser *self, guint round, InfLeaseClient *client)
+call_new (InfJobLeaser *self, guint run_number, InfLeaseClient *client)
 {
   Call *call = g_new (Call, 1);
 
-  *call = (Call){ g_object_ref (self), round, client ? g_object_ref (client) : NULL };
+  *call = (Call){ g_object_ref (self), run_number, client ? g_object_ref (client) : NULL };
   return call;
 }
 
@@ -66,7 +66,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Call, call_free)
 static void
 call_fail (Call *call, InfJobEventType type, const GError *error)
 {
-  inf_job_driver_reply (call->leaser->driver, type, call->round,
+  inf_job_driver_reply (call->leaser->driver, type, call->run_number,
                         call->client ? inf_lease_client_get_host_id (call->client) : NULL, error);
 }
 
@@ -115,7 +115,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
     {
       InfJobEvent event = {
         .type = INF_JOB_EVENT_NO_HOSTS,
-        .round = self->driver->run->round,
+        .run_number = self->driver->run->number,
         .no_hosts.code = plan->code,
         .no_hosts.cause = plan->cause,
       };
@@ -130,7 +130,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PLANNED,
-    .round = self->driver->run->round,
+    .run_number = self->driver->run->number,
     .plan.hosts = hosts,
     .plan.funded_us = plan->funded_us,
   };
@@ -176,21 +176,21 @@ accept_grant (gpointer user_data)
   InfJobLeaser *self = call->leaser;
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_LEASED,
-                        .round = call->round,
+                        .run_number = call->run_number,
                         .host = inf_lease_client_get_host_id (call->client),
                         .lease = { NULL } };
 
-  if (inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
+  if (inf_job_driver_is_at (self->driver, call->run_number, INF_JOB_LEASING))
     inf_run_adopt_duration (
         self->driver->run, inf_lease_get_time_limit_us (inf_lease_client_get_lease (call->client)));
-  if (call->round != self->driver->run->round || self->driver->is_suspended
+  if (call->run_number != self->driver->run->number || self->driver->is_suspended
       || escrow (self, call->client, &error))
     {
       InfLease *lease = inf_lease_client_get_lease (call->client);
       InfJobHost *host = inf_run_get_host (self->driver->run, event.host);
 
       /* A host may sign a lower rate than it announced. */
-      if (host && host->round == call->round)
+      if (host && host->run_number == call->run_number)
         host->price_ucredits = inf_lease_get_terms (lease)->price_ucredits;
       event.lease.id = inf_lease_get_terms (lease)->lease_id;
       event.lease.signed_lease = inf_lease_get_bytes (lease);
@@ -242,7 +242,7 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-lease_one (InfJobLeaser *self, guint round, const InfJobHost *host)
+lease_one (InfJobLeaser *self, guint run_number, const InfJobHost *host)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
   g_autoptr (InfLeaseRequest) request = inf_record_new (&inf_lease_request_type);
@@ -250,7 +250,7 @@ lease_one (InfJobLeaser *self, guint round, const InfJobHost *host)
   if (!info)
     {
       inf_job_driver_reply_later (
-          self->driver, INF_JOB_EVENT_LEASE_REFUSED, round, &host->peer_id,
+          self->driver, INF_JOB_EVENT_LEASE_REFUSED, run_number, &host->peer_id,
           g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no longer in the grid"));
       return;
     }
@@ -259,7 +259,7 @@ lease_one (InfJobLeaser *self, guint round, const InfJobHost *host)
   inf_job_hosts_add (self->hosts, client);
   inf_job_planner_fill_request (self->driver->context, self->driver->run, host, request);
   inf_lease_client_request_async (client, request, self->driver->cancellable, on_leased,
-                                  call_new (self, round, client));
+                                  call_new (self, run_number, client));
 }
 
 static void
@@ -270,7 +270,7 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
   GPtrArray *hosts = self->driver->run->hosts;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
+  if (!inf_job_driver_is_at (self->driver, call->run_number, INF_JOB_LEASING))
     return;
   g_clear_pointer (&self->software, inf_record_unref);
   gboolean uses_mpi = FALSE;
@@ -281,7 +281,7 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   inf_job_set_uses_mpi (self->driver->job, uses_mpi);
   for (guint i = 0; i < hosts->len; i++)
-    lease_one (self, call->round, hosts->pdata[i]);
+    lease_one (self, call->run_number, hosts->pdata[i]);
 }
 
 static void
@@ -293,10 +293,10 @@ request_leases (InfJobLeaser *self, const InfJobAction *action)
 
   if (snapshot)
     inf_job_needs_find_async (self->driver->job->spec, self->driver->context->store, snapshot,
-                              on_needs_found, call_new (self, action->round, NULL));
+                              on_needs_found, call_new (self, action->run_number, NULL));
   else
-    inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, action->round,
-                                NULL, error);
+    inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE,
+                                action->run_number, NULL, error);
 }
 
 static void
@@ -332,7 +332,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Call) call = user_data;
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_SETTLED,
-                        .round = call->round,
+                        .run_number = call->run_number,
                         .host = inf_lease_client_get_host_id (call->client),
                         .resources = inf_lease_client_get_resource_use (call->client) };
 
@@ -376,15 +376,15 @@ close_one (InfJobLeaser *self, const InfJobAction *action, const InfJobHost *hos
 
   if (client)
     {
-      inf_lease_client_close_async (client, on_closed, call_new (self, action->round, client));
+      inf_lease_client_close_async (client, on_closed, call_new (self, action->run_number, client));
       return;
     }
   if (has_lease_id (host))
     inf_lease_client_release (self->driver->context, &host->peer_id, host->lease_id);
   else
     inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->run->id);
-  inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, action->round, &host->peer_id,
-                              NULL);
+  inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, action->run_number,
+                              &host->peer_id, NULL);
 }
 
 /* Settling without a bill would cost the whole prepayment, so it stays reserved until

@@ -16,7 +16,7 @@
  * notification when the credit balance grows. */
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
 /* An array always waits for more slots. With an old ticket, it would get its own slots back ahead
- * of the jobs that arrived during its turn. */
+ * of the jobs that arrived during its slice. */
 #define WORKING_ARRAY_TICKET_US (5 * G_TIME_SPAN_SECOND)
 /* While a job waits for credits. */
 #define CREDITS_PAUSE_US inf_clock_scale_timeout (3 * G_TIME_SPAN_SECOND)
@@ -43,7 +43,7 @@ typedef struct
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   gint64 ticket_drawn_us;
-  guint first_round; /* the job's round when it was added */
+  guint first_round; /* the job's run when it was added */
   guint n_refusals;
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
@@ -125,7 +125,7 @@ entry_free (gpointer data)
 static void
 note_duration (InfDispatcher *self, InfJob *job)
 {
-  const InfJobStep *step = &job->run.steps[INF_JOB_RUNNING];
+  const InfStateTimes *step = &job->run.state_times[INF_JOB_RUNNING];
   gint64 ran_us = step->ended_unix_us - step->began_unix_us;
 
   if (job->state == INF_JOB_DONE && ran_us > 0)
@@ -327,7 +327,7 @@ list_lost_hosts (InfDispatcher *self, const Entry *entry)
     {
       InfJobHost *host = job->past_hosts->pdata[i];
 
-      if (host->round >= entry->first_round && host->contact != INF_JOB_CONTACT_OK
+      if (host->run_number >= entry->first_round && host->contact != INF_JOB_CONTACT_OK
           && is_offline (self, &host->peer_id))
         g_ptr_array_add (lost, &host->peer_id);
     }
@@ -460,7 +460,7 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
     }
 }
 
-/* An array's turns end while any other job waits.
+/* An array's slices end while any other job waits.
  * @n_waiting: positive if a job that is no array does */
 static void
 report_contention (InfDispatcher *self, guint n_waiting)
@@ -574,9 +574,9 @@ track_silence (Entry *entry)
     schedule_pass (self, self->last_pass_us + MAX_PAUSE_US);
 }
 
-/* The job for which an array ends a turn may have arrived after the array drew its ticket. */
+/* The job for which an array ends a slice may have arrived after the array drew its ticket. */
 static void
-on_turn_ended (Entry *entry)
+on_slice_ended (Entry *entry)
 {
   entry->ticket = 0;
   pass_soon (entry->dispatcher);
@@ -599,14 +599,14 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
   entry->array = array ? g_object_ref (array) : NULL;
   entry->job = runner->driver->job;
   entry->run = runner->driver->run;
-  entry->first_round = entry->run->round;
+  entry->first_round = entry->run->number;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
   g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
   g_signal_connect_swapped (runner->driver, "handled", G_CALLBACK (track_silence), entry);
   if (array)
-    g_signal_connect_swapped (array, "turn-ended", G_CALLBACK (on_turn_ended), entry);
+    g_signal_connect_swapped (array, "slice-ended", G_CALLBACK (on_slice_ended), entry);
 }
 
 /* Places @spec at the end of the queue, without starting any job. */

@@ -324,7 +324,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
   request->memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   request->max_price_ucredits = host->price_ucredits;
   request->duration_us = MIN (run->limit_us, INF_LEASE_MAX_DURATION_US);
-  request->step_us = inf_job_get_step_us (run->job);
+  request->advance_us = inf_job_get_advance_us (run->job);
   request->program = g_strdup (get_required_program (spec));
   request->arch = g_strdup (get_required_arch (spec, self));
   if (inf_job_spec_uses_host_software (spec))
@@ -333,7 +333,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
   request->job_name = g_strdup (run->job->name);
   request->array_id = g_strdup (inf_run_get_array_id (run));
   request->min_duration_us = MIN ((gint64)run->batch.task_limit_us, request->duration_us);
-  request->turn_us = CLAMP (run->batch.turn_us, 0, request->duration_us);
+  request->slice_us = CLAMP (run->batch.slice_us, 0, request->duration_us);
 }
 
 /* Returns whether the host @silent is offline, rather than this node. In a grid of two nodes, no

@@ -1,4 +1,4 @@
-/* Keeps the ranks of a job on hosts that are near each other. Load only ever lengthens a round
+/* Keeps the ranks of a job on hosts that are near each other. Load only ever lengthens a run
  * trip, so the lowest measurement counts, and two hosts are near until there is good evidence
  * against it. */
 #include "grid/submit/plan/inf-plan-nearby.h"

@@ -207,7 +207,7 @@ GBytes *
 inf_job_command_encode_controls (const InfRun *run)
 {
   return inf_run_is_batch (run) ? inf_launch_encode_controls (
-             run->batch.n_allowed, run->batch.ends_turn, run->batch.skipped)
+             run->batch.n_allowed, run->batch.ends_slice, run->batch.skipped)
                                 : NULL;
 }
 

@@ -20,7 +20,7 @@ struct _InfJobLauncher
   InfJobDriver *driver;
   InfSoftware *software; /* NULL if the job uses the hosts' software */
   gboolean needs_mpi;
-  guint round;
+  guint run_number;
 
   GTask *run;                /* NULL unless the program is running */
   GCancellable *cancellable; /* cancelled when the run ends */
@@ -93,7 +93,7 @@ inf_job_launcher_new (InfJobDriver *driver, InfSoftware *software, gboolean need
   self->driver = g_object_ref (driver);
   self->software = software ? inf_record_ref (software) : NULL;
   self->needs_mpi = needs_mpi;
-  self->round = driver->run->round;
+  self->run_number = driver->run->number;
   return self;
 }
 
@@ -293,7 +293,7 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!channel)
     {
       const InfJobEvent event = { .type = INF_JOB_EVENT_LAUNCH_FAILED,
-                                  .round = self->round,
+                                  .run_number = self->run_number,
                                   .host = &step->host,
                                   .failure = { inf_job_event_code_for (error), error->message } };
 
@@ -303,7 +303,8 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (--self->n_starting == 0)
     {
       g_signal_emit_by_name (
-          self, "event", &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
+          self, "event",
+          &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .run_number = self->run_number });
       follow (self, self->clients, FALSE);
     }
 }

@@ -173,8 +173,8 @@ judge_silence (InfLeaseFollower *self)
   self->is_lost = self->is_unreachable && !self->was_away
                   && (is_dead || self->silent_s * G_TIME_SPAN_SECOND > terms->grace_us);
   /* The host of a prepaid job keeps the result, however long this node is offline. */
-  self->unanswered_s += self->silent_s > 0 || terms->step_us <= INF_LEASE_STEP_US;
-  self->is_lost |= self->unanswered_s * G_TIME_SPAN_SECOND >= terms->step_us + terms->grace_us;
+  self->unanswered_s += self->silent_s > 0 || terms->advance_us <= INF_LEASE_ADVANCE_US;
+  self->is_lost |= self->unanswered_s * G_TIME_SPAN_SECOND >= terms->advance_us + terms->grace_us;
 }
 
 static gboolean
@@ -213,7 +213,7 @@ inf_lease_follower_new (InfJobContext *context, InfLeaseClient *client, gboolean
   self->was_away = was_away;
   self->online_boottime_us = inf_clock_get_boottime_us ();
   self->hold = inf_links_hold (context->links, inf_lease_client_get_host_id (client),
-                               2 * INF_LEASE_STEP_US + terms->grace_us);
+                               2 * INF_LEASE_ADVANCE_US + terms->grace_us);
   self->timer = g_timeout_add (TICK_MS, on_timer, self);
   ask (self);
   return self;

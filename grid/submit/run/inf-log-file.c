@@ -22,7 +22,7 @@
 /* A retry's standard output is left out of the log only if it repeats at most this much. */
 #define MAX_REPEATED_BYTES (64 * 1024)
 
-#define TURNS_SUFFIX ".turns"
+#define SWITCHES_SUFFIX ".turns"
 
 #define REPEATED_WARNING                                                                           \
   "infinity: warning: the standard output so far is from the failed attempt\n"
@@ -35,8 +35,8 @@ struct _InfJobLog
   guint64 size_bytes;
   gboolean is_truncated;
   guint64 n_replayed_bytes; /* how much of the coming output the log already has */
-  int turns_fd;
-  guint64 n_turns;
+  int switches_fd;
+  guint64 n_switches;
   InfEpilogue epilogue;
   InfMissingReports missing;
   GString *output;               /* the start of this attempt's standard output */
@@ -71,20 +71,21 @@ on_error_line (const InfProgressLine *line, gpointer user_data)
 }
 
 static int
-open_turns (const char *log_path, int flags, guint64 *ret_n_turns)
+open_switches (const char *log_path, int flags, guint64 *ret_n_switches)
 {
-  g_autofree char *path = g_strconcat (log_path, TURNS_SUFFIX, NULL);
+  g_autofree char *path = g_strconcat (log_path, SWITCHES_SUFFIX, NULL);
   int fd = open (path, flags | O_CLOEXEC, 0600);
   struct stat info;
 
-  *ret_n_turns = fd >= 0 && fstat (fd, &info) == 0 ? (guint64)info.st_size / sizeof (guint64) : 0;
+  *ret_n_switches
+      = fd >= 0 && fstat (fd, &info) == 0 ? (guint64)info.st_size / sizeof (guint64) : 0;
   return fd;
 }
 
 static guint64
 get_used_bytes (const InfJobLog *log)
 {
-  return log->size_bytes + log->n_turns * sizeof (guint64);
+  return log->size_bytes + log->n_switches * sizeof (guint64);
 }
 
 /**
@@ -100,11 +101,11 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
 {
   struct stat info;
   inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  guint64 n_turns;
-  int turns_fd;
+  guint64 n_switches;
+  int switches_fd;
 
   if (fd < 0 || fstat (fd, &info) != 0
-      || (turns_fd = open_turns (path, O_WRONLY | O_CREAT, &n_turns)) < 0)
+      || (switches_fd = open_switches (path, O_WRONLY | O_CREAT, &n_switches)) < 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       return NULL;
@@ -115,8 +116,8 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   log->size_bytes = (guint64)info.st_size;
   log->func = func;
   log->user_data = user_data;
-  log->turns_fd = turns_fd;
-  log->n_turns = n_turns;
+  log->switches_fd = switches_fd;
+  log->n_switches = n_switches;
   log->is_truncated = get_used_bytes (log) > MAX_LOG_BYTES;
   log->parsers[0] = inf_progress_parser_new (on_output_line, log);
   log->parsers[1] = inf_progress_parser_new (on_error_line, log);
@@ -151,7 +152,7 @@ inf_job_log_close (InfJobLog *log)
     return;
   inf_progress_parser_free (log->parsers[0]);
   inf_progress_parser_free (log->parsers[1]);
-  close (log->turns_fd);
+  close (log->switches_fd);
   close (log->fd);
   inf_epilogue_clear (&log->epilogue);
   g_string_free (log->output, TRUE);
@@ -166,12 +167,12 @@ write_to_stream (InfJobLog *log, const char *data, gsize size_bytes, gboolean is
 {
   guint64 position = GUINT64_TO_LE (log->size_bytes);
 
-  if (is_error != (log->n_turns % 2 == 1))
+  if (is_error != (log->n_switches % 2 == 1))
     {
-      if (!inf_fd_pwrite_all (log->turns_fd, &position, sizeof position,
-                              log->n_turns * sizeof position))
+      if (!inf_fd_pwrite_all (log->switches_fd, &position, sizeof position,
+                              log->n_switches * sizeof position))
         return FALSE;
-      log->n_turns++;
+      log->n_switches++;
     }
   while (size_bytes > 0)
     {
@@ -411,12 +412,12 @@ inf_job_log_get_epilogue (InfJobLog *log)
 GUnixFDList *
 inf_job_log_open_files (const char *path, GError **error)
 {
-  guint64 n_turns;
+  guint64 n_switches;
   int fds[2] = { open (path, O_RDONLY | O_CLOEXEC), -1 };
 
   if (fds[0] < 0 && errno == ENOENT)
     return g_unix_fd_list_new ();
-  if (fds[0] >= 0 && (fds[1] = open_turns (path, O_RDONLY | O_CREAT, &n_turns)) >= 0)
+  if (fds[0] >= 0 && (fds[1] = open_switches (path, O_RDONLY | O_CREAT, &n_switches)) >= 0)
     return g_unix_fd_list_new_from_array (fds, 2);
   inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   inf_fd_clear (&fds[0]);
@@ -431,10 +432,10 @@ inf_job_log_open_files (const char *path, GError **error)
 void
 inf_job_log_remove (const char *path)
 {
-  g_autofree char *turns = g_strconcat (path, TURNS_SUFFIX, NULL);
+  g_autofree char *switches = g_strconcat (path, SWITCHES_SUFFIX, NULL);
   g_autofree char *batches = g_strconcat (path, INF_JOB_LOG_BATCHES_SUFFIX, NULL);
 
   unlink (path);
-  unlink (turns);
+  unlink (switches);
   inf_tree_remove (batches, NULL);
 }

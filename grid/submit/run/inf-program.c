@@ -40,7 +40,7 @@ struct _InfJobProgram
   guint lines_timer;
 
   /* The following fields are reset whenever the job chooses new hosts. */
-  guint round; /* of the launcher */
+  guint run_number; /* of the launcher */
   InfJobLauncher *launcher;
   InfJobNetMember *net_member;
   gboolean is_running;
@@ -134,13 +134,13 @@ static void
 on_line (const InfProgressLine *line, gpointer user_data)
 {
   InfJobProgram *self = user_data;
-  char **text = line->kind == INF_PROGRESS_STEP     ? &self->step
+  char **text = line->kind == INF_PROGRESS_FRACTION ? &self->step
                 : line->kind == INF_PROGRESS_ANSWER ? &self->answer
                                                     : &self->summary;
 
   inf_set_string (text, g_strdup (line->text ? line->text : ""));
   /* Tools submit their steps as they go, so the counts give no fraction. */
-  if (line->kind == INF_PROGRESS_STEP)
+  if (line->kind == INF_PROGRESS_FRACTION)
     self->fraction = line->counts ? -1 : line->fraction;
   if (line->counts)
     self->counts = *line->counts;
@@ -259,7 +259,7 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
   g_autoptr (GError) error = NULL;
 
-  self->round = self->run->round;
+  self->run_number = self->run->number;
   self->counts = self->run->workflow;
   self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
@@ -315,7 +315,7 @@ has_failed (InfJobProgram *self, int wait_status)
 }
 
 static void
-report_exit (InfJobProgram *self, guint round, int wait_status)
+report_exit (InfJobProgram *self, guint run_number, int wait_status)
 {
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
@@ -327,7 +327,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   g_auto (GStrv) missing = reports ? inf_missing_reports_list (reports, !may_be_cause) : NULL;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
-    .round = round,
+    .run_number = run_number,
     .exit.wait_status = wait_status,
     .exit.detail = text,
     .exit.error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
@@ -350,9 +350,9 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   for (guint i = 0; i < self->run->hosts->len; i++)
     inf_job_hosts_report_spent (self->hosts, self->run->hosts->pdata[i]);
   if (may_be_cause && reports->needs_internet && !self->job->spec->internet
-      && round == self->run->round)
+      && run_number == self->run->number)
     inf_run_add_no_internet (self->run);
-  if (missing && round == self->run->round && self->run->state <= INF_JOB_RUNNING)
+  if (missing && run_number == self->run->number && self->run->state <= INF_JOB_RUNNING)
     inf_software_repair_learn (self->driver->context, self->run, event.exit.missing);
   inf_job_driver_handle (self->driver, &event);
 }
@@ -363,7 +363,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
 struct _Stop
 {
   InfJobProgram *program;
-  guint round;
+  guint run_number;
   guint pending;
   int wait_status;
 };
@@ -382,7 +382,7 @@ stop_new (InfJobProgram *self)
   Stop *stop = g_rc_box_new0 (Stop);
 
   stop->program = g_object_ref (self);
-  stop->round = self->run->round;
+  stop->run_number = self->run->number;
   stop->wait_status = SIGTERM;
   return stop;
 }
@@ -410,7 +410,7 @@ stop_reply_received (Stop *stop)
   if (--stop->pending > 0 || stop->program->stop != stop)
     return;
   g_clear_pointer (&stop->program->stop, stop_unref);
-  report_exit (stop->program, stop->round, stop->wait_status);
+  report_exit (stop->program, stop->run_number, stop->wait_status);
 }
 
 static void
@@ -442,9 +442,9 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
       stop_reply_received (self->stop);
     }
   else if (ran)
-    report_exit (self, self->round, wait_status);
+    report_exit (self, self->run_number, wait_status);
   else
-    inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->round, NULL, error);
+    inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->run_number, NULL, error);
 }
 
 /* Opens the standard input of rank 0. It is not sent through mpiexec, which reads ahead without
@@ -477,7 +477,8 @@ inf_job_program_launch (InfJobProgram *self)
 
   if (!open_stdin (self, &error))
     {
-      inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->round, NULL, error);
+      inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->run_number, NULL,
+                            error);
       return;
     }
   for (guint i = 0; i < hosts->len; i++)
@@ -528,9 +529,9 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
   /* If the request failed, there is nothing to wait for on that host. */
   if (!inf_lease_client_call_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
-  /* The requests of an earlier round are cancelled, and the reset has cleared their count. */
+  /* The requests of an earlier run are cancelled, and the reset has cleared their count. */
   if (self->n_terminating > 0 && --self->n_terminating == 0)
-    inf_job_driver_reply (self->driver, INF_JOB_EVENT_TERMINATED, self->round, NULL, NULL);
+    inf_job_driver_reply (self->driver, INF_JOB_EVENT_TERMINATED, self->run_number, NULL, NULL);
 }
 
 /**
@@ -606,7 +607,7 @@ inf_job_program_stop (InfJobProgram *self)
 /**
  * inf_job_program_reset:
  *
- * Stops following the hosts and leaves the job's network at the end of a round. Late replies
+ * Stops following the hosts and leaves the job's network at the end of a run. Late replies
  * to a stop request are ignored.
  */
 void

@@ -23,23 +23,24 @@ starts_as_expected (const char *path, const char *pattern)
              && g_regex_match_simple (pattern, text, G_REGEX_RAW | G_REGEX_ANCHORED, 0));
 }
 
-/* Checks the main input of @spec, a complete job of @task, and estimates its result. Blocks. */
+/* Checks the main input of @spec, a complete job of @builtin, and estimates its result. Blocks. */
 void
-inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTask *task)
+inf_input_check_builtin (InfInputCheck *check, const InfJobSpec *spec, const InfBuiltin *builtin)
 {
   const char *name = NULL;
-  InfTaskSource source = inf_task_find_source (task, spec->args, &name);
-  g_autofree char *path
-      = source == INF_TASK_SOURCE_FILE && name ? inf_job_spec_find_local_path (spec, name) : NULL;
+  InfBuiltinSource source = inf_builtin_find_source (builtin, spec->args, &name);
+  g_autofree char *path = source == INF_BUILTIN_SOURCE_FILE && name
+                              ? inf_job_spec_find_local_path (spec, name)
+                              : NULL;
   struct stat info = { 0 };
 
   if (path && stat (path, &info) == 0
-      && !(S_ISREG (info.st_mode) && starts_as_expected (path, task->input->pattern)))
+      && !(S_ISREG (info.st_mode) && starts_as_expected (path, builtin->input->pattern)))
     {
       check->refusal = inf_cause_copy (&(InfCause){ INF_CAUSE_UNSUITABLE_INPUT, .other = name,
-                                                    .detail = task->input->description });
+                                                    .detail = builtin->input->description });
       return;
     }
-  guint64 result_bytes = inf_task_estimate_output (task, spec->args, (guint64)info.st_size);
+  guint64 result_bytes = inf_builtin_estimate_output (builtin, spec->args, (guint64)info.st_size);
   check->large_result_bytes = result_bytes > LARGE_RESULT_BYTES ? result_bytes : 0;
 }

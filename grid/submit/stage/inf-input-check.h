@@ -1,7 +1,7 @@
 #pragma once
 
+#include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/spec/inf-task.h"
 #include "libinfinity/views/inf-cause.h"
 
 /* What a plan reports about a job's inputs. */
@@ -15,4 +15,5 @@ typedef struct
   char *first_file;            /* as in #InfPlanView, or NULL */
 } InfInputCheck;
 
-void inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTask *task);
+void inf_input_check_builtin (InfInputCheck *check, const InfJobSpec *spec,
+                              const InfBuiltin *builtin);

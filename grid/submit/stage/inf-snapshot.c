@@ -10,9 +10,9 @@
 #include "grid/lease/inf-stored-list.h"
 #include "grid/submit/stage/inf-git-stub.h"
 #include "grid/submit/stage/inf-stored-output.h"
-#include "libinfinity/spec/inf-batch-script.h"
 #include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-work-tree.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-output-rule.h"
@@ -439,7 +439,7 @@ inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
   inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec));
-  inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
+  inf_set_strv (&snapshot->shell_scripts, inf_job_script_list_shell_scripts (spec));
   inf_set_strv (&snapshot->sent_paths, list_sent_paths (scan));
   list_folders (snapshot, spec, scan);
   if (scan->task_values)

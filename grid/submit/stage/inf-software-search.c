@@ -32,7 +32,7 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
 {
   g_autoptr (GPtrArray) programs = g_ptr_array_new ();
   g_autofree char *task
-      = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find_task (spec->program) : NULL;
+      = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find_builtin (spec->program) : NULL;
 
   if (spec->kind != INF_PROGRAM_INSTALLED)
     g_ptr_array_add (programs, task ? task : spec->program);

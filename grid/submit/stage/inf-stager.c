@@ -19,10 +19,10 @@ typedef struct
   InfKeypair *keypair;
   InfJobSpec *spec;
   GBytes *snapshot;
-  char *task_path;    /* the built-in program's path, otherwise NULL */
+  char *builtin_path; /* the built-in program's path, otherwise NULL */
   GPtrArray *earlier; /* InfJobPart: outputs of earlier attempts, or NULL */
   InfCopy *copy;
-  InfObject task;
+  InfObject builtin;
   InfStagedFiles *staged;
 } Hashing;
 
@@ -50,19 +50,19 @@ hashing_free (Hashing *hashing)
   inf_record_unref (hashing->spec);
   inf_copy_unref (hashing->copy);
   g_clear_pointer (&hashing->earlier, g_ptr_array_unref);
-  g_free (hashing->task_path);
+  g_free (hashing->builtin_path);
   g_free (hashing);
 }
 
 /* Adds the built-in program to the store. It is read again for each attempt, because Infinity
  * may have been updated. */
 static gboolean
-add_task (Hashing *hashing, GError **error)
+add_builtin (Hashing *hashing, GError **error)
 {
-  if (!inf_store_add_file (hashing->store, hashing->task_path, hashing->copy, &hashing->task.id,
-                           &hashing->task.size_bytes, error))
+  if (!inf_store_add_file (hashing->store, hashing->builtin_path, hashing->copy,
+                           &hashing->builtin.id, &hashing->builtin.size_bytes, error))
     return FALSE;
-  inf_store_pins_take (hashing->staged->pins, &hashing->task.id);
+  inf_store_pins_take (hashing->staged->pins, &hashing->builtin.id);
   return TRUE;
 }
 
@@ -97,17 +97,17 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
     }
 }
 
-/* Removes from @list the checkpoint files that a later attempt deleted. @round is the sequence
+/* Removes from @list the checkpoint files that a later attempt deleted. @run_number is the sequence
  * number of the run that produced @list, and @removals maps each path to the last run that
  * deleted it. */
 static void
-drop_removed (const InfJobSpec *spec, InfFileList *list, guint round, GHashTable *removals)
+drop_removed (const InfJobSpec *spec, InfFileList *list, guint run_number, GHashTable *removals)
 {
   for (guint i = list->files->len; i-- > 0;)
     {
       const char *path = ((InfTreeEntry *)list->files->pdata[i])->path;
 
-      if (GPOINTER_TO_UINT (g_hash_table_lookup (removals, path)) > round
+      if (GPOINTER_TO_UINT (g_hash_table_lookup (removals, path)) > run_number
           && inf_job_spec_carries_over (spec, path))
         g_ptr_array_remove_index_fast (list->files, i);
     }
@@ -129,8 +129,8 @@ apply_earlier_attempts (Hashing *hashing, GError **error)
       if (!outputs)
         return FALSE;
       g_ptr_array_add (lists, outputs);
-      inf_file_list_note_removals (outputs, part->round, removals);
-      drop_removed (hashing->spec, outputs, part->round, removals);
+      inf_file_list_note_removals (outputs, part->run_number, removals);
+      drop_removed (hashing->spec, outputs, part->run_number, removals);
     }
   drop_removed (hashing->spec, hashing->staged->files, 0, removals);
   for (guint i = lists->len; i-- > 0;)
@@ -144,7 +144,7 @@ hash_all (Hashing *hashing, GError **error)
   InfStagedFiles *staged = hashing->staged;
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (hashing->snapshot, error);
 
-  if (!snapshot || (hashing->task_path && !add_task (hashing, error)))
+  if (!snapshot || (hashing->builtin_path && !add_builtin (hashing, error)))
     return FALSE;
   inf_job_snapshot_pin (snapshot, staged->pins);
   const InfJobContext context
@@ -163,8 +163,9 @@ hash_all (Hashing *hashing, GError **error)
   if (hashing->earlier && !apply_earlier_attempts (hashing, error))
     return FALSE;
   inf_tree_sort (staged->files->files);
-  staged->packable = inf_pack_list_inputs (
-      staged->files->files, hashing->task_path ? &hashing->task : snapshot->programs->pdata[0]);
+  staged->packable = inf_pack_list_inputs (staged->files->files,
+                                           hashing->builtin_path ? &hashing->builtin
+                                                                 : snapshot->programs->pdata[0]);
   return inf_file_list_fits_message (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
 }
@@ -201,7 +202,7 @@ inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GByte
   hashing->spec = inf_record_ref (spec);
   hashing->snapshot = g_bytes_ref (snapshot);
   if (spec->kind == INF_PROGRAM_BUILTIN)
-    hashing->task_path = inf_portable_find_task (spec->program);
+    hashing->builtin_path = inf_portable_find_builtin (spec->program);
   hashing->earlier = earlier ? g_ptr_array_ref (earlier) : NULL;
   hashing->copy = inf_copy_ref (copy);
   hashing->staged = g_new0 (InfStagedFiles, 1);
@@ -224,7 +225,7 @@ inf_job_stager_hash_finish (GAsyncResult *result, GError **error)
 
   if (!g_task_propagate_boolean (G_TASK (result), error))
     return NULL;
-  if (hashing->task_path)
-    hashing->spec->object = hashing->task;
+  if (hashing->builtin_path)
+    hashing->spec->object = hashing->builtin;
   return g_steal_pointer (&hashing->staged);
 }

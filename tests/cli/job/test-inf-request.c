@@ -36,7 +36,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 
 /* Returns the dictionary for the space-separated @options, and the words from @first on. */
 static GVariant *
-build_valist (const char *options, const InfTask *task, GError **error, const char *first,
+build_valist (const char *options, const InfBuiltin *task, GError **error, const char *first,
               va_list args)
 {
   InfJobOptions parsed = { .fields = { &inf_job_spec_type } };
@@ -76,8 +76,8 @@ build (const char *options, GError **error, const char *first, ...)
 static GVariant *
 build_task (GError **error, const char *first, ...)
 {
-  g_autoptr (InfTask) task = inf_record_from_variant (
-      &inf_task_type,
+  g_autoptr (InfBuiltin) task = inf_record_from_variant (
+      &inf_builtin_type,
       g_variant_new_parsed ("{'parameters': <[{'type': <'file'>, 'option': <'--input'>},"
                             " {'type': <'integer'>, 'option': <'--seed'>},"
                             " {'type': <'integer'>, 'option': <'--retries'>},"

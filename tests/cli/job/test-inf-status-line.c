@@ -80,9 +80,9 @@ static void
 test_absence_is_not_running_time (void)
 {
   g_autoptr (GPtrArray) usage = g_ptr_array_new (), steps = g_ptr_array_new ();
-  const InfJobView job = { .usage = usage, .steps = steps };
+  const InfJobView job = { .usage = usage, .state_times = steps };
   InfUsageView hosts[] = { { .run_us = 18 }, { .run_us = 20 } };
-  InfStepView running = { INF_JOB_RUNNING, .begin_unix = 100 };
+  InfStateTimesView running = { INF_JOB_RUNNING, .begin_unix = 100 };
 
   g_ptr_array_add (usage, &hosts[0]);
   g_ptr_array_add (usage, &hosts[1]);

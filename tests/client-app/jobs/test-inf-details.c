@@ -68,10 +68,10 @@ test_progress_is_bounded (void)
 static void
 test_steps (void)
 {
-  check ("{'state': <'queued'>}", "past-steps", "");
-  check ("{'state': <'launching'>}", "past-steps", "✓\u00a0Reserve   ✓\u00a0Upload");
-  check ("{'state': <'launching'>}", "current-step", "●\u00a0Run");
-  check ("{'state': <'saving'>}", "next-steps", "");
+  check ("{'state': <'queued'>}", "past-states", "");
+  check ("{'state': <'launching'>}", "past-states", "✓\u00a0Reserve   ✓\u00a0Upload");
+  check ("{'state': <'launching'>}", "current-state", "●\u00a0Run");
+  check ("{'state': <'saving'>}", "next-states", "");
 }
 
 static void

@@ -142,7 +142,7 @@ static InfLease *
 take_lease (Fixture *fixture)
 {
   InfLeaseRequest request = {
-    .step_us = INF_LEASE_STEP_US,
+    .advance_us = INF_LEASE_ADVANCE_US,
     .slots = 1,
     .memory_bytes = 1 << 20,
     .duration_us = 60 * G_USEC_PER_SEC,

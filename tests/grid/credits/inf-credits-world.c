@@ -114,7 +114,7 @@ make_terms (World *world, const Deal *deal)
     .slots = 1,
     .price_ucredits
     = world_chance (world, 10) ? 0 : (guint64)g_rand_int_range (world->random, 1, 5000),
-    .step_us = 2 * G_USEC_PER_SEC,
+    .advance_us = 2 * G_USEC_PER_SEC,
     .grace_us = 2 * G_USEC_PER_SEC,
     .signed_unix_us = world->now_us,
     .expires_unix_us = world->now_us + 1000 * G_USEC_PER_SEC,
@@ -167,7 +167,7 @@ world_begin_deal (World *world)
   if (!set_aside (world, deal, amount))
     return;
   deal->paying = g_new (InfVoucherSchedule, 1);
-  *deal->paying = (InfVoucherSchedule){ terms.step_us,
+  *deal->paying = (InfVoucherSchedule){ terms.advance_us,
                                         MIN (inf_price_affordable_ms (terms.price_ucredits, amount),
                                              (guint64)limit_us / 1000),
                                         world->now_us };

@@ -26,7 +26,7 @@ fixture_terms (const InfKeypair *submitter, const InfKeypair *host, guint64 pric
     .slots = 2,
     .memory_bytes = 64 << 20,
     .price_ucredits = price_ucredits,
-    .step_us = 2 * G_USEC_PER_SEC,
+    .advance_us = 2 * G_USEC_PER_SEC,
     .grace_us = 2 * G_USEC_PER_SEC,
     .signed_unix_us = 1000 * G_USEC_PER_SEC,
     .expires_unix_us = 2000 * G_USEC_PER_SEC,

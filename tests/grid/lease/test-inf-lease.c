@@ -12,7 +12,7 @@ request_for (const InfLeaseTerms *terms)
     .memory_bytes = terms->memory_bytes,
     .max_price_ucredits = terms->price_ucredits,
     .duration_us = terms->expires_unix_us - terms->signed_unix_us,
-    .step_us = terms->step_us,
+    .advance_us = terms->advance_us,
   };
 
   memcpy (request.job_id, terms->job_id, sizeof request.job_id);
@@ -26,7 +26,7 @@ test_request_round_trips (void)
                               .memory_bytes = 5,
                               .max_price_ucredits = 7,
                               .duration_us = 11,
-                              .step_us = INF_LEASE_STEP_US,
+                              .advance_us = INF_LEASE_ADVANCE_US,
                               .program = (char *)"povray",
                               .arch = (char *)"x86_64",
                               .internet = (char *)"example.org,*.example.net" };
@@ -51,7 +51,7 @@ static void
 test_request_out_of_range_is_invalid (void)
 {
   InfLeaseRequest bad[] = {
-    { .slots = 1, .duration_us = 1, .step_us = 1 },
+    { .slots = 1, .duration_us = 1, .advance_us = 1 },
     { .slots = 0, .duration_us = 1 },
     { .slots = INF_LEASE_MAX_SLOTS + 1, .duration_us = 1 },
     { .slots = 1, .duration_us = 0 },
@@ -63,8 +63,8 @@ test_request_out_of_range_is_invalid (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
-      if (bad[i].step_us == 0)
-        bad[i].step_us = INF_LEASE_STEP_US;
+      if (bad[i].advance_us == 0)
+        bad[i].advance_us = INF_LEASE_ADVANCE_US;
       g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_request_type, &bad[i]);
       g_autoptr (GError) error = NULL;
       g_assert_null (inf_message_decode (&inf_lease_request_type, bytes, &error));
@@ -100,7 +100,7 @@ test_lease_round_trips (void)
   g_assert_cmpuint (back->slots, ==, terms->slots);
   g_assert_cmpuint (back->memory_bytes, ==, terms->memory_bytes);
   g_assert_cmpuint (back->price_ucredits, ==, 500);
-  g_assert_cmpint (back->step_us, ==, terms->step_us);
+  g_assert_cmpint (back->advance_us, ==, terms->advance_us);
   g_assert_cmpint (back->grace_us, ==, terms->grace_us);
   g_assert_cmpint (back->signed_unix_us, ==, terms->signed_unix_us);
   g_assert_cmpint (back->expires_unix_us, ==, terms->expires_unix_us);
@@ -151,7 +151,7 @@ test_insane_terms_are_invalid (void)
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     bad[i] = good;
   bad[0].slots = 0;
-  bad[1].step_us = 0;
+  bad[1].advance_us = 0;
   bad[2].grace_us = -1;
   bad[3].expires_unix_us = bad[3].signed_unix_us;
   bad[4].expires_unix_us = G_MAXINT64;
@@ -184,7 +184,7 @@ test_lease_must_match_request (void)
   bad[2].memory_bytes++;
   bad[3].max_price_ucredits--;
   bad[4].duration_us++;
-  bad[5].step_us--;
+  bad[5].advance_us--;
   bad[6].max_price_ucredits = 0;
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {

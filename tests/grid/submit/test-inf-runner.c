@@ -16,7 +16,7 @@ test_stale_action_is_skipped (gconstpointer type)
 
   job_fixture_init (&f, 2, 1, FALSE);
   job_fixture_advance (&f, INF_JOB_CHECKING);
-  InfJobAction *action = inf_job_action_new (GPOINTER_TO_INT (type), f.job->run.round);
+  InfJobAction *action = inf_job_action_new (GPOINTER_TO_INT (type), f.job->run.number);
   job_fixture_emit (&f, INF_JOB_EVENT_CHECK_FAILED, "oak");
   assert_actions (job_fixture_expire (&f), "abandon oak ash, plan");
   job_fixture_plan (&f, "ash elm");

@@ -1,4 +1,4 @@
-foreach name : ['inf-activation', 'inf-batch-script', 'inf-file-list', 'inf-ignore-file', 'inf-job-file',
+foreach name : ['inf-activation', 'inf-job-script', 'inf-file-list', 'inf-ignore-file', 'inf-job-file',
                 'inf-tools', 'inf-unsent-arguments']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: spec_dep),

@@ -1,4 +1,4 @@
-#include "libinfinity/spec/inf-batch-script.h"
+#include "libinfinity/spec/inf-job-script.h"
 
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
@@ -33,7 +33,7 @@ check_job (const char *command_line)
       g_variant_new_parsed ("{'program': <%s>, 'args': <%^as>, 'inputs': <[('.', %s)]>}", program,
                             words + 1, dir),
       NULL);
-  if (inf_batch_script_check_job (spec, NULL, &error))
+  if (inf_job_script_check_job (spec, NULL, &error))
     return NULL;
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   return g_strdup (error->message);
@@ -46,7 +46,7 @@ is_script (const char *lines)
   g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
 
   write_file ("job.sh", text);
-  return inf_batch_script_is_script (path);
+  return inf_job_script_recognize (path);
 }
 
 /* @given: the user's own keys
@@ -61,7 +61,7 @@ apply (const char *lines, const char *given)
   g_autoptr (GError) error = NULL;
 
   is_script (lines);
-  if (!inf_batch_script_apply (spec, path, &notice, &error))
+  if (!inf_job_script_apply (spec, path, &notice, &error))
     {
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
       return g_strdup (error->message);
@@ -358,7 +358,7 @@ test_survives_noise (void)
       g_autofree char *message = check_job ("./job.sh");
       g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
       g_autofree char *notice = NULL;
-      inf_batch_script_apply (spec, path, &notice, NULL);
+      inf_job_script_apply (spec, path, &notice, NULL);
       g_assert_true (!message || g_utf8_validate (message, -1, NULL));
     }
 }
@@ -369,17 +369,17 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_set_nonfatal_assertions ();
   dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
-  g_test_add_func ("/batch-script/syntax", test_syntax);
-  g_test_add_func ("/batch-script/units-and-counts", test_units_and_counts);
-  g_test_add_func ("/batch-script/step-slots", test_step_slots);
-  g_test_add_func ("/batch-script/user-overrides", test_user_overrides);
-  g_test_add_func ("/batch-script/own-options", test_own_options);
-  g_test_add_func ("/batch-script/refusals", test_refusals);
-  g_test_add_func ("/batch-script/script-is-not-trusted", test_script_is_not_trusted);
-  g_test_add_func ("/batch-script/finds-calls", test_finds_calls);
-  g_test_add_func ("/batch-script/accepts-mentions", test_accepts_mere_mentions);
-  g_test_add_func ("/batch-script/command-lines", test_command_lines);
-  g_test_add_func ("/batch-script/noise", test_survives_noise);
+  g_test_add_func ("/job-script/syntax", test_syntax);
+  g_test_add_func ("/job-script/units-and-counts", test_units_and_counts);
+  g_test_add_func ("/job-script/step-slots", test_step_slots);
+  g_test_add_func ("/job-script/user-overrides", test_user_overrides);
+  g_test_add_func ("/job-script/own-options", test_own_options);
+  g_test_add_func ("/job-script/refusals", test_refusals);
+  g_test_add_func ("/job-script/script-is-not-trusted", test_script_is_not_trusted);
+  g_test_add_func ("/job-script/finds-calls", test_finds_calls);
+  g_test_add_func ("/job-script/accepts-mentions", test_accepts_mere_mentions);
+  g_test_add_func ("/job-script/command-lines", test_command_lines);
+  g_test_add_func ("/job-script/noise", test_survives_noise);
   int status = g_test_run ();
   inf_tree_remove (dir, NULL);
   g_free (dir);

@@ -9,7 +9,7 @@ note (const InfProgressLine *line, gpointer user_data)
 
   switch (line->kind)
     {
-    case INF_PROGRESS_STEP:
+    case INF_PROGRESS_FRACTION:
       g_string_append_printf (notes, "[%g %s]", line->fraction, line->text);
       break;
     case INF_PROGRESS_SUMMARY:

@@ -6,7 +6,7 @@ foreach name, is_racy : {'sandbox-unchecked': '0', 'sandbox-racy': '1'}
     link_args: '-Wl,--wrap=inf_trapped_call_finish,--wrap=inf_trapped_call_enter_root,--wrap=inf_seccomp_write,--wrap=syscall')
 endforeach
 
-foreach group, suites : {'attacks': 'root', 'programs': 'sanitized', 'mpi': 'batch', 'faults': []}
+foreach group, suites : {'attacks': 'root', 'programs': 'sanitized', 'mpi': 'releases', 'faults': []}
   test('grid-direct-' + group, find_program('test-direct-sockets.py'), args: [meson.project_build_root(), group],
     suite: ['lab', 'long', suites], protocol: 'tap', env: test_env, timeout: 400,
     depends: [grid_programs, direct_programs], priority: 1)

@@ -4,13 +4,13 @@
 
 /* Parses @line, which omits the program name. The options point into @ret_words. */
 static gboolean
-parse (const char *line, char ***ret_words, InfFetchOptions *ret_options, InfTaskError *error)
+parse (const char *line, char ***ret_words, InfFetchOptions *ret_options, InfBuiltinError *error)
 {
   g_autofree char *whole = g_strconcat ("taskfetch ", line, NULL);
   int n_words;
 
   g_assert_true (g_shell_parse_argv (whole, &n_words, ret_words, NULL));
-  *error = (InfTaskError){ .status = INF_TASK_OK };
+  *error = (InfBuiltinError){ .status = INF_BUILTIN_OK };
   return inf_fetch_options_parse (n_words, *ret_words, ret_options, error);
 }
 
@@ -19,7 +19,7 @@ test_all (void)
 {
   g_auto (GStrv) words = NULL;
   InfFetchOptions options;
-  InfTaskError error;
+  InfBuiltinError error;
 
   g_assert_true (
       parse ("http://a --head -i list -r one --resume=two http://b --per-host 7 --static", &words,
@@ -58,10 +58,10 @@ test_refuses (void)
     {
       g_auto (GStrv) words = NULL;
       InfFetchOptions options;
-      InfTaskError error;
+      InfBuiltinError error;
 
       g_assert_false (parse (lines[i][0], &words, &options, &error));
-      g_assert_cmpint (error.status, ==, INF_TASK_USAGE);
+      g_assert_cmpint (error.status, ==, INF_BUILTIN_USAGE);
       g_assert_cmpstr (error.message, ==, lines[i][1]);
       inf_fetch_options_clear (&options);
     }

@@ -12,7 +12,7 @@
 static void
 assert_cut_at_white_space (const char *text, gsize block_size)
 {
-  InfTaskError error = { .status = INF_TASK_OK };
+  InfBuiltinError error = { .status = INF_BUILTIN_OK };
   g_autofree char *path = NULL;
   g_autoptr (GString) joined = g_string_new (NULL);
   InfBlockReader reader;
@@ -58,7 +58,7 @@ test_cuts_at_white_space (void)
 static void
 test_gives_up_on_endless_integers (void)
 {
-  InfTaskError error = { .status = INF_TASK_OK };
+  InfBuiltinError error = { .status = INF_BUILTIN_OK };
   InfBlockReader reader;
   InfBlock block = { .data = NULL };
 
@@ -74,11 +74,11 @@ test_gives_up_on_endless_integers (void)
 static void
 test_a_missing_file_is_named (void)
 {
-  InfTaskError error = { .status = INF_TASK_OK };
+  InfBuiltinError error = { .status = INF_BUILTIN_OK };
   InfBlockReader reader;
 
   g_assert_false (inf_block_reader_open (&reader, "/nowhere/numbers.txt", &error));
-  g_assert_cmpint (error.status, ==, INF_TASK_IO);
+  g_assert_cmpint (error.status, ==, INF_BUILTIN_IO);
   g_assert_cmpstr (error.message, ==,
                    "cannot open input '/nowhere/numbers.txt': No such file or directory");
 }
@@ -86,14 +86,14 @@ test_a_missing_file_is_named (void)
 static void
 test_a_directory_is_no_input (void)
 {
-  InfTaskError error = { .status = INF_TASK_OK };
+  InfBuiltinError error = { .status = INF_BUILTIN_OK };
   InfBlockReader reader;
   InfBlock block = { .data = NULL };
 
   g_assert_true (inf_block_reader_open (&reader, "/", &error));
   reader.block_size_bytes = 4096;
   g_assert_false (inf_block_reader_next (&reader, &block, &error));
-  g_assert_cmpint (error.status, ==, INF_TASK_IO);
+  g_assert_cmpint (error.status, ==, INF_BUILTIN_IO);
   inf_block_clear (&block);
   inf_block_reader_close (&reader);
 }

@@ -4,7 +4,7 @@
 
 /* Parses @line, which omits the program name. */
 static gboolean
-parse (const char *line, InfIntegerOptions *ret_options, InfTaskError *error)
+parse (const char *line, InfIntegerOptions *ret_options, InfBuiltinError *error)
 {
   g_autofree char *whole = g_strconcat ("task ", line, NULL);
   /* This is static because the options point into it. */
@@ -13,7 +13,7 @@ parse (const char *line, InfIntegerOptions *ret_options, InfTaskError *error)
 
   g_strfreev (words);
   g_assert_true (g_shell_parse_argv (whole, &n_words, &words, NULL));
-  error->status = INF_TASK_OK;
+  error->status = INF_BUILTIN_OK;
   return inf_integer_options_parse (n_words, words, "sum.txt", ret_options, error);
 }
 
@@ -21,7 +21,7 @@ static void
 test_defaults (void)
 {
   InfIntegerOptions options;
-  InfTaskError error;
+  InfBuiltinError error;
 
   g_assert_true (parse ("", &options, &error));
   g_assert_null (options.input);
@@ -35,7 +35,7 @@ static void
 test_files (void)
 {
   InfIntegerOptions options;
-  InfTaskError error;
+  InfBuiltinError error;
 
   g_assert_true (parse ("numbers -o out", &options, &error));
   g_assert_cmpstr (options.input, ==, "numbers");
@@ -50,7 +50,7 @@ static void
 test_generated (void)
 {
   InfIntegerOptions options;
-  InfTaskError error;
+  InfBuiltinError error;
 
   g_assert_true (parse ("--generate 7 --seed 18446744073709551615 -w numbers", &options, &error));
   g_assert_cmpuint (options.n_generated, ==, 7);
@@ -80,10 +80,10 @@ test_refuses (void)
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)
     {
       InfIntegerOptions options = { .output = "untouched" };
-      InfTaskError error;
+      InfBuiltinError error;
 
       g_assert_false (parse (lines[i][0], &options, &error));
-      g_assert_cmpint (error.status, ==, INF_TASK_USAGE);
+      g_assert_cmpint (error.status, ==, INF_BUILTIN_USAGE);
       g_assert_cmpstr (error.message, ==, lines[i][1]);
       g_assert_cmpstr (options.output, ==, "untouched");
     }

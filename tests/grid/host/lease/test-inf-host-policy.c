@@ -25,7 +25,7 @@ acceptable (void)
                  .memory_bytes = 512 << 20,
                  .max_price_ucredits = 1000,
                  .duration_us = 60 * G_USEC_PER_SEC,
-                 .step_us = 3 * G_USEC_PER_SEC,
+                 .advance_us = 3 * G_USEC_PER_SEC,
                  .program = (char *)"gromacs",
                  .arch = (char *)"x86_64",
                  .open_mpi_series = (char *)"4.1" },
@@ -326,7 +326,7 @@ test_terms_match_request (void)
   g_assert_true (inf_lease_verify (read, host_key, submitter_key, &c.request, &error));
   g_assert_no_error (error);
   g_assert_cmpuint (terms.price_ucredits, ==, 1000);
-  g_assert_cmpint (terms.step_us, ==, c.request.step_us);
+  g_assert_cmpint (terms.advance_us, ==, c.request.advance_us);
   g_assert_cmpint (terms.expires_unix_us, ==, 5000 + c.request.duration_us + INF_LEASE_MARGIN_US);
 }
 

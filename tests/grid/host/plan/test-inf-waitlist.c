@@ -75,7 +75,7 @@ test_new_tickets_do_not_renew_a_reservation (void)
 }
 
 static void
-test_batches_are_held_back_for_a_turn (void)
+test_batches_are_held_back_for_a_slice (void)
 {
   g_autoptr (InfQuotas) quotas = inf_quotas_new (&ash);
   g_autoptr (InfWaitlist) list = inf_waitlist_new (quotas);
@@ -120,7 +120,7 @@ main (int argc, char **argv)
                    test_free_slots_are_reserved_for_a_minute);
   g_test_add_func ("/waitlist/entry-expires-unless-renewed", test_entry_expires_unless_renewed);
   g_test_add_func ("/waitlist/new-tickets", test_new_tickets_do_not_renew_a_reservation);
-  g_test_add_func ("/waitlist/batches/held-back", test_batches_are_held_back_for_a_turn);
+  g_test_add_func ("/waitlist/batches/held-back", test_batches_are_held_back_for_a_slice);
   g_test_add_func ("/waitlist/batches/new-tickets", test_new_tickets_do_not_block_an_array);
   return g_test_run ();
 }

@@ -14,11 +14,11 @@ foreach name : ['sandbox-mpi', 'sandbox-containment', 'sandbox-lifetime']
     suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 endforeach
 
-batch_test = executable('test-sandbox-batch', 'test-sandbox-batch.c',
+script_test = executable('test-sandbox-script', 'test-sandbox-script.c',
   link_with: test_job_lib, dependencies: grid_mpi_dep)
-test('sandbox-batch', batch_test, args: ['--skip-prefix', '/batch/long'], depends: sandbox_test_programs,
+test('sandbox-script', script_test, args: ['--skip-prefix', '/script/long'], depends: sandbox_test_programs,
   suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
-test('sandbox-batch-long', batch_test, args: ['-p', '/batch/long'], depends: sandbox_test_programs,
+test('sandbox-script-long', script_test, args: ['-p', '/script/long'], depends: sandbox_test_programs,
   suite: ['mpi', 'root', 'long'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 
 # AddressSanitizer would add its own memory to what this program holds.

@@ -260,16 +260,16 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/batch/tasks-are-independent", 1, test_tasks_are_independent);
-  add ("/batch/placeholders", 1, test_placeholders);
-  add ("/batch/controls", 1, test_controls);
-  add ("/batch/other-host-stops", 2, test_other_host_stops);
-  add ("/batch/long/ranks", 2, test_ranks);
-  add ("/batch/long/script", 2, test_script);
-  add ("/batch/long/other-host-is-lost", 2, test_other_host_is_lost);
-  add ("/batch/long/turn-end-expires", 1, test_turn_end_expires);
-  add ("/batch/long/time-limit", 1, test_time_limit);
-  add ("/batch/long/time-limit-of-ranks", 2, test_time_limit_of_ranks);
-  add ("/batch/long/endless-output", 1, test_endless_output);
+  add ("/script/tasks-are-independent", 1, test_tasks_are_independent);
+  add ("/script/placeholders", 1, test_placeholders);
+  add ("/script/controls", 1, test_controls);
+  add ("/script/other-host-stops", 2, test_other_host_stops);
+  add ("/script/long/ranks", 2, test_ranks);
+  add ("/script/long/script", 2, test_script);
+  add ("/script/long/other-host-is-lost", 2, test_other_host_is_lost);
+  add ("/script/long/turn-end-expires", 1, test_turn_end_expires);
+  add ("/script/long/time-limit", 1, test_time_limit);
+  add ("/script/long/time-limit-of-ranks", 2, test_time_limit_of_ranks);
+  add ("/script/long/endless-output", 1, test_endless_output);
   return g_test_run ();
 }

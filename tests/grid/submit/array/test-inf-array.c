@@ -247,7 +247,7 @@ test_refused_run_ends (Fixture *f, gconstpointer indices)
 {
   InfRun *run = add_batch (f, 0, 1, "")->run;
   InfJobHost *host = run->hosts->pdata[0];
-  const InfJobEvent event = { INF_JOB_EVENT_LEASE_REFUSED, run->round, &host->peer_id,
+  const InfJobEvent event = { INF_JOB_EVENT_LEASE_REFUSED, run->number, &host->peer_id,
                               .failure = { INF_ERROR_REFUSED, "no" } };
 
   run->state = INF_JOB_LEASING;

@@ -68,7 +68,7 @@ job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *ho
                        const char *text)
 {
   InfPeerId id = job_fixture_peer (host ? host : "");
-  InfJobEvent event = { type, fixture->job->run.round, host ? &id : NULL, .exit = { 0 } };
+  InfJobEvent event = { type, fixture->job->run.number, host ? &id : NULL, .exit = { 0 } };
 
   if (type == INF_JOB_EVENT_LEASED)
     event.lease.id = (const guint8 *)"the lease of it.";
@@ -110,7 +110,7 @@ job_fixture_plan (JobFixture *fixture, const char *names)
     }
   return job_fixture_send (fixture,
                            (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
-                                          .round = fixture->job->run.round,
+                                          .run_number = fixture->job->run.number,
                                           .plan.hosts = hosts,
                                           .plan.funded_us = inf_job_get_time_left_us (fixture->job)
                                                             / (fixture->is_underfunded ? 2 : 1) });

@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
-#include "grid/submit/job/inf-task-catalog.h"
-#include "grid/submit/job/inf-task-form.h"
+#include "grid/submit/job/inf-builtin-catalog.h"
+#include "grid/submit/job/inf-builtin-form.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -12,10 +12,11 @@ static GVariant *
 describe (const char *text, const char *language)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfTask) task = inf_task_form_parse ("taskadd", text, strlen (text), language, &error);
+  g_autoptr (InfBuiltin) task
+      = inf_builtin_form_parse ("taskadd", text, strlen (text), language, &error);
 
   g_assert_no_error (error);
-  return g_variant_ref_sink (inf_record_to_variant (&inf_task_type, task));
+  return g_variant_ref_sink (inf_record_to_variant (&inf_builtin_type, task));
 }
 
 static GVariant *
@@ -94,7 +95,7 @@ assert_refused (const char *text, const char *part)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_task_form_parse ("taskadd", text, strlen (text), "", &error));
+  g_assert_null (inf_builtin_form_parse ("taskadd", text, strlen (text), "", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_assert_true (g_str_has_prefix (error->message, "taskadd.task: "));
   if (!strstr (error->message, part))
@@ -149,17 +150,17 @@ test_has_limits (void)
   g_autoptr (GString) many = g_string_new (TASK);
   g_autofree char *filler = g_strnfill (2000, 'x');
   g_autofree char *long_text = g_strconcat (TASK, "Name[fr]=", filler, "\n", NULL);
-  g_autofree char *spaces = g_strnfill (INF_TASK_FORM_MAX_SIZE_BYTES + 1, '\n');
+  g_autofree char *spaces = g_strnfill (INF_BUILTIN_FORM_MAX_SIZE_BYTES + 1, '\n');
   g_autoptr (GError) error = NULL;
 
-  for (guint i = 0; i <= INF_TASK_MAX_PARAMETERS; i++)
+  for (guint i = 0; i <= INF_BUILTIN_MAX_PARAMETERS; i++)
     g_string_append_printf (many, "[Parameter n%u]\nName=N\nType=text\n", i);
   assert_refused (many->str, "parameters");
   assert_refused (long_text, "Name[fr]");
-  g_assert_null (inf_task_form_parse ("taskadd", spaces, strlen (spaces), "", &error));
+  g_assert_null (inf_builtin_form_parse ("taskadd", spaces, strlen (spaces), "", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   g_clear_error (&error);
-  g_assert_null (inf_task_form_parse ("../taskadd", TASK, strlen (TASK), "", &error));
+  g_assert_null (inf_builtin_form_parse ("../taskadd", TASK, strlen (TASK), "", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -176,18 +177,18 @@ test_one_bad_file_hides_no_other (void)
 {
   static const char *const names[] = { "b.task", "a.task", "bad.task", "c.txt" };
   g_autofree char *directory = g_dir_make_tmp ("inf-tasks-XXXXXX", NULL);
-  g_autoptr (InfTaskCatalog) catalog = NULL;
+  g_autoptr (InfBuiltinCatalog) catalog = NULL;
   g_autofree char *listed = NULL;
 
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     put (directory, names[i], i == 2 ? "[Task]\n" : TASK);
   g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*bad.task*");
-  catalog = inf_task_catalog_load (directory);
+  catalog = inf_builtin_catalog_load (directory);
   g_test_assert_expected_messages ();
-  listed = inf_task_catalog_dup_names (catalog);
+  listed = inf_builtin_catalog_dup_names (catalog);
   g_assert_cmpstr (listed, ==, "a, b");
-  g_assert_nonnull (inf_task_catalog_find (catalog, "b"));
-  g_assert_null (inf_task_catalog_find (catalog, "bad"));
+  g_assert_nonnull (inf_builtin_catalog_find (catalog, "b"));
+  g_assert_null (inf_builtin_catalog_find (catalog, "bad"));
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
       g_autofree char *path = g_build_filename (directory, names[i], NULL);
@@ -199,8 +200,8 @@ test_one_bad_file_hides_no_other (void)
 static void
 test_no_directory_has_no_tasks (void)
 {
-  g_autoptr (InfTaskCatalog) catalog = inf_task_catalog_load ("/nonexistent/tasks");
-  g_autoptr (GVariant) tasks = g_variant_ref_sink (inf_task_catalog_describe (catalog, ""));
+  g_autoptr (InfBuiltinCatalog) catalog = inf_builtin_catalog_load ("/nonexistent/tasks");
+  g_autoptr (GVariant) tasks = g_variant_ref_sink (inf_builtin_catalog_describe (catalog, ""));
 
   g_assert_cmpuint (g_variant_n_children (tasks), ==, 0);
 }

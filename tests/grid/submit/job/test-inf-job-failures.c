@@ -10,7 +10,7 @@ impossible (JobFixture *f)
                            .remedy = INF_REMEDY_NODES, .value = 1 };
 
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
-                                             .round = f->job->run.round,
+                                             .run_number = f->job->run.number,
                                              .no_hosts.code = INF_ERROR_NO_HOSTS,
                                              .no_hosts.cause = &cause });
 }
@@ -136,7 +136,7 @@ test_queued_job_reports_the_refusal (void)
   job_fixture_emit (&f, INF_JOB_EVENT_SUBMITTED, NULL);
   job_fixture_plan (&f, "oak");
   job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED, "disk full");
-  event.round = f.job->run.round;
+  event.run_number = f.job->run.number;
   for (guint i = 0; i < 2; i++)
     {
       job_fixture_send (&f, event);
@@ -189,7 +189,7 @@ test_late_lease_is_released (void)
   InfPeerId oak = job_fixture_peer ("oak");
   const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES] = "late lease";
   InfJobEvent late
-      = { .type = INF_JOB_EVENT_LEASED, .round = 1, .host = &oak, .lease.id = lease_id };
+      = { .type = INF_JOB_EVENT_LEASED, .run_number = 1, .host = &oak, .lease.id = lease_id };
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_LEASING);
@@ -282,7 +282,7 @@ test_costs_by_host_add_up_after_a_retry (void)
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_send (
       &f, (InfJobEvent){
-              .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &ash, .paid_ucredits = 30 });
+              .type = INF_JOB_EVENT_SETTLED, .run_number = 1, .host = &ash, .paid_ucredits = 30 });
   job_fixture_plan (&f, "ash elm");
   g_autoptr (GPtrArray) paid = inf_job_list_paid_hosts (f.job);
   g_autoptr (GString) text = g_string_new (NULL);
@@ -305,7 +305,7 @@ test_failed_program_is_blamed_on_the_host_that_died (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .round = 1,
+                                       .run_number = 1,
                                        .exit.wait_status = 1 << 8 });
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
   assert_actions (job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL), "abandon oak, settle ash");
@@ -323,7 +323,7 @@ test_host_stops_the_job_after_the_program_exited (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .round = 1,
+                                       .run_number = 1,
                                        .exit.wait_status = 1 << 8 });
   job_fixture_lose (&f, INF_JOB_LOSS_STOPPED, "oak", "paused");
   job_fixture_advance (&f, INF_JOB_FAILED);
@@ -368,7 +368,7 @@ test_collect_error_on_host_fails_the_attempt (void)
   job_fixture_advance (&f, INF_JOB_COLLECTING);
   assert_actions (
       job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_LISTING_FAILED,
-                                           .round = 1,
+                                           .run_number = 1,
                                            .host = &oak,
                                            .failure.code = INF_ERROR_TOO_LARGE,
                                            .failure.message = "ring.txt: the disk is full" }),
@@ -611,7 +611,7 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
   f->now_us += run_us;
   job_fixture_send (f,
                     (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                   .round = f->job->run.round,
+                                   .run_number = f->job->run.number,
                                    .exit.wait_status = status,
                                    .exit.missing = (const char *const[]){ "command bc", NULL } });
   job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "oak");
@@ -623,9 +623,9 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
 static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
-  InfJobEvent added = { type, f->job->run.round,
+  InfJobEvent added = { type, f->job->run.number,
                         .added = { (const char *const *)f->job->run.missing, "use --with" } };
-  InfJobEvent not_added = { type, f->job->run.round, .not_added = { "use --with", is_installed } };
+  InfJobEvent not_added = { type, f->job->run.number, .not_added = { "use --with", is_installed } };
 
   return job_fixture_send (f, type == INF_JOB_EVENT_SOFTWARE_ADDED ? added : not_added);
 }

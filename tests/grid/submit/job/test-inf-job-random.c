@@ -55,15 +55,15 @@ peer (guint number)
 }
 
 static char *
-lease_key (guint round, const InfPeerId *id)
+lease_key (guint run_number, const InfPeerId *id)
 {
-  return g_strdup_printf ("%u %u", round, id->bytes[0]);
+  return g_strdup_printf ("%u %u", run_number, id->bytes[0]);
 }
 
 static void
-set_lease (World *world, guint round, const InfPeerId *id, gboolean is_open)
+set_lease (World *world, guint run_number, const InfPeerId *id, gboolean is_open)
 {
-  g_hash_table_insert (world->leases, lease_key (round, id), GINT_TO_POINTER (is_open));
+  g_hash_table_insert (world->leases, lease_key (run_number, id), GINT_TO_POINTER (is_open));
 }
 
 static void
@@ -83,7 +83,7 @@ answer_later (World *world, InfJobEvent event, const InfPeerId *host)
 }
 
 static void
-plan (World *world, guint round)
+plan (World *world, guint run_number)
 {
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   guint nodes = world->job->spec->nodes;
@@ -99,7 +99,7 @@ plan (World *world, guint round)
     answer_later (
         world,
         (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
-                       .round = round,
+                       .run_number = run_number,
                        .plan.funded_us = chance (world, 50) ? G_TIME_SPAN_HOUR : G_TIME_SPAN_MINUTE,
                        .plan.hosts = g_steal_pointer (&hosts) },
         NULL);
@@ -107,41 +107,41 @@ plan (World *world, guint round)
     answer_later (
         world,
         (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
-                       .round = round,
+                       .run_number = run_number,
                        .no_hosts.code = chance (world, 80) ? INF_ERROR_NO_HOSTS : INF_ERROR_BUSY },
         NULL);
 }
 
 static void
-lease (World *world, guint round, const InfPeerId *host)
+lease (World *world, guint run_number, const InfPeerId *host)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_LEASED,
-                        .round = round,
+                        .run_number = run_number,
                         .lease.id = (const guint8 *)"0123456789abcdef" };
   guint dice = (guint)g_rand_int_range (world->rand, 0, 100);
 
   if (dice >= 80)
-    event = (InfJobEvent){ INF_JOB_EVENT_LEASE_REFUSED, round, .failure = { 0 } };
+    event = (InfJobEvent){ INF_JOB_EVENT_LEASE_REFUSED, run_number, .failure = { 0 } };
   if (dice >= 80 && dice < 90)
     {
       event.failure.code = INF_ERROR_REFUSED;
-      g_hash_table_add (world->refusals, lease_key (round, host));
+      g_hash_table_add (world->refusals, lease_key (run_number, host));
     }
   else if (dice >= 90)
     {
       /* The host granted the lease, but its reply was lost. */
       event.failure.code = INF_ERROR_TIMED_OUT;
-      set_lease (world, round, host, TRUE);
+      set_lease (world, run_number, host, TRUE);
     }
   if (dice < 95)
     answer_later (world, event, host);
 }
 
 static void
-answer_step (World *world, guint round, const InfPeerId *host, InfJobEventType good,
+answer_step (World *world, guint run_number, const InfPeerId *host, InfJobEventType good,
              InfJobEventType bad)
 {
-  InfJobEvent event = { .type = chance (world, 93) ? good : bad, .round = round };
+  InfJobEvent event = { .type = chance (world, 93) ? good : bad, .run_number = run_number };
 
   if (chance (world, 50) && inf_job_event_is_failure (&event))
     event.failure.code = INF_ERROR_UNREACHABLE;
@@ -151,33 +151,33 @@ answer_step (World *world, guint round, const InfPeerId *host, InfJobEventType g
 }
 
 static void
-exit_later (World *world, guint round)
+exit_later (World *world, guint run_number)
 {
   static const int statuses[] = { 0, 0, 0, 1 << 8, 65 << 8, 9 };
   static const char *const missing[] = { "command bc", NULL };
 
   answer_later (world,
                 (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                               .round = round,
+                               .run_number = run_number,
                                .exit.missing = chance (world, 20) ? missing : NULL,
                                .exit.wait_status = statuses[g_rand_int_range (world->rand, 0, 6)] },
                 NULL);
 }
 
 static void
-launch (World *world, guint round)
+launch (World *world, guint run_number)
 {
   world->may_run = TRUE;
-  answer_step (world, round, NULL, INF_JOB_EVENT_LAUNCHED, INF_JOB_EVENT_LAUNCH_FAILED);
+  answer_step (world, run_number, NULL, INF_JOB_EVENT_LAUNCHED, INF_JOB_EVENT_LAUNCH_FAILED);
   if (chance (world, 90))
-    exit_later (world, round);
+    exit_later (world, run_number);
 }
 
 static void
-close_lease (World *world, guint round, const InfPeerId *host)
+close_lease (World *world, guint run_number, const InfPeerId *host)
 {
-  set_lease (world, round, host, FALSE);
-  answer_step (world, round, host, INF_JOB_EVENT_SETTLED, INF_JOB_EVENT_SETTLE_FAILED);
+  set_lease (world, run_number, host, FALSE);
+  answer_step (world, run_number, host, INF_JOB_EVENT_SETTLED, INF_JOB_EVENT_SETTLE_FAILED);
 }
 
 static void
@@ -186,27 +186,27 @@ act_on_host (World *world, const InfJobAction *action, const InfJobHost *host)
   switch (action->type)
     {
     case INF_JOB_ACTION_LEASE:
-      lease (world, action->round, &host->peer_id);
+      lease (world, action->run_number, &host->peer_id);
       return;
     case INF_JOB_ACTION_STAGE:
-      answer_step (world, action->round, &host->peer_id, INF_JOB_EVENT_STAGED,
+      answer_step (world, action->run_number, &host->peer_id, INF_JOB_EVENT_STAGED,
                    INF_JOB_EVENT_STAGE_FAILED);
       return;
     case INF_JOB_ACTION_CHECK:
-      answer_step (world, action->round, &host->peer_id, INF_JOB_EVENT_CHECKED,
+      answer_step (world, action->run_number, &host->peer_id, INF_JOB_EVENT_CHECKED,
                    INF_JOB_EVENT_CHECK_FAILED);
       return;
     case INF_JOB_ACTION_COLLECT:
       g_assert_false (world->may_run);
-      answer_step (world, action->round, &host->peer_id, INF_JOB_EVENT_COLLECTED,
+      answer_step (world, action->run_number, &host->peer_id, INF_JOB_EVENT_COLLECTED,
                    INF_JOB_EVENT_COLLECT_FAILED);
       return;
     case INF_JOB_ACTION_SETTLE:
     case INF_JOB_ACTION_RELEASE:
-      close_lease (world, action->round, &host->peer_id);
+      close_lease (world, action->run_number, &host->peer_id);
       return;
     case INF_JOB_ACTION_ABANDON:
-      set_lease (world, action->round, &host->peer_id, FALSE);
+      set_lease (world, action->run_number, &host->peer_id, FALSE);
       return;
     default:
       return;
@@ -219,10 +219,10 @@ act (World *world, const InfJobAction *action)
   switch (action->type)
     {
     case INF_JOB_ACTION_PLAN:
-      plan (world, action->round);
+      plan (world, action->run_number);
       break;
     case INF_JOB_ACTION_LAUNCH:
-      launch (world, action->round);
+      launch (world, action->run_number);
       break;
     case INF_JOB_ACTION_START_METER:
       world->is_metering = TRUE;
@@ -231,15 +231,16 @@ act (World *world, const InfJobAction *action)
       world->is_metering = FALSE;
       break;
     case INF_JOB_ACTION_TERMINATE:
-      answer_step (world, action->round, NULL, INF_JOB_EVENT_TERMINATED, INF_JOB_EVENT_TERMINATED);
+      answer_step (world, action->run_number, NULL, INF_JOB_EVENT_TERMINATED,
+                   INF_JOB_EVENT_TERMINATED);
       break;
     case INF_JOB_ACTION_STOP_PROGRAM:
       world->may_run = FALSE;
       if (chance (world, 90))
-        exit_later (world, action->round);
+        exit_later (world, action->run_number);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
-      answer_step (world, action->round, NULL,
+      answer_step (world, action->run_number, NULL,
                    inf_retry_policy_can_add_software (&world->job->run)
                        ? INF_JOB_EVENT_SOFTWARE_ADDED
                        : INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
@@ -250,7 +251,7 @@ act (World *world, const InfJobAction *action)
       answer_later (world,
                     (InfJobEvent){ .type = chance (world, 95) ? INF_JOB_EVENT_SAVED
                                                               : INF_JOB_EVENT_SAVE_FAILED,
-                                   .round = action->round },
+                                   .run_number = action->run_number },
                     NULL);
       break;
     case INF_JOB_ACTION_FINISHED:
@@ -284,7 +285,7 @@ sign_vouchers (World *world)
     {
       const InfJobHost *host = job->run.hosts->pdata[i];
       g_hash_table_insert (
-          world->debts, lease_key (job->run.round, &host->peer_id),
+          world->debts, lease_key (job->run.number, &host->peer_id),
           GSIZE_TO_POINTER (host->price_ucredits * (guint64)job->run.funded_us / G_USEC_PER_SEC));
     }
 }
@@ -295,9 +296,9 @@ make_bill (World *world, InfJobEvent *event)
 {
   const InfJobHost *host = inf_run_get_host (&world->job->run, event->host);
 
-  if (!host || host->round != event->round || host->lease != INF_JOB_LEASE_CLOSING)
+  if (!host || host->run_number != event->run_number || host->lease != INF_JOB_LEASE_CLOSING)
     return;
-  char *key = lease_key (event->round, event->host);
+  char *key = lease_key (event->run_number, event->host);
   event->paid_ucredits
       = GPOINTER_TO_SIZE (g_hash_table_lookup (world->debts, key)) / (chance (world, 20) ? 1 : 50);
   g_hash_table_insert (world->debts, key, GSIZE_TO_POINTER (event->paid_ucredits));
@@ -348,9 +349,9 @@ deliver (World *world, guint index)
   Answer *answer = g_ptr_array_steal_index (world->answers, index);
 
   if (answer->event.type == INF_JOB_EVENT_LEASED)
-    set_lease (world, answer->event.round, &answer->host, TRUE);
+    set_lease (world, answer->event.run_number, &answer->host, TRUE);
   if (answer->event.type == INF_JOB_EVENT_PROGRAM_EXITED
-      && answer->event.round == world->job->run.round)
+      && answer->event.run_number == world->job->run.number)
     world->may_run = FALSE;
   send (world, &answer->event);
   answer_free (answer);
@@ -380,11 +381,11 @@ restart (World *world)
   for (guint i = 0; i < world->answers->len; i++)
     {
       const Answer *answer = world->answers->pdata[i];
-      g_autofree char *key = lease_key (answer->event.round, &answer->host);
+      g_autofree char *key = lease_key (answer->event.run_number, &answer->host);
       /* A lease that was closed before its grant arrived is unknown after a restart, and
        * expires. */
       if (answer->event.type == INF_JOB_EVENT_LEASED && !g_hash_table_contains (world->leases, key))
-        set_lease (world, answer->event.round, &answer->host, TRUE);
+        set_lease (world, answer->event.run_number, &answer->host, TRUE);
     }
   g_ptr_array_set_size (world->answers, 0);
   world->is_metering = FALSE;
@@ -421,7 +422,7 @@ static const InfJobEvent faults[] = {
 static void
 inject_fault (World *world)
 {
-  guint round = world->job->run.round;
+  guint run_number = world->job->run.number;
   InfPeerId id = peer ((guint)g_rand_int_range (world->rand, 0, N_PEERS));
   InfJobEvent event = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))];
 
@@ -432,8 +433,8 @@ inject_fault (World *world)
       restart (world);
       return;
     }
-  event.round = round > 0 && chance (world, 30) ? round - 1 : round;
-  g_autofree char *key = lease_key (event.round, &id);
+  event.run_number = run_number > 0 && chance (world, 30) ? run_number - 1 : run_number;
+  g_autofree char *key = lease_key (event.run_number, &id);
   if (event.type == INF_JOB_EVENT_LEASED)
     {
       /* Grants may be duplicated or late, but only come from a host that was asked and did not
@@ -441,7 +442,7 @@ inject_fault (World *world)
       if (!g_hash_table_contains (world->leases, key)
           || g_hash_table_contains (world->refusals, key))
         return;
-      set_lease (world, event.round, &id, TRUE);
+      set_lease (world, event.run_number, &id, TRUE);
     }
   /* A host only confirms a settlement if it has closed the lease. */
   if (event.type == INF_JOB_EVENT_SETTLED && g_hash_table_lookup (world->leases, key))

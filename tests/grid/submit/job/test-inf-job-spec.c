@@ -14,7 +14,7 @@ parse (const char *text, GError **error)
 
   g_assert_nonnull (dictionary);
   g_autofree char *directory = g_test_build_filename (G_TEST_BUILT, "..", "tasks", NULL);
-  g_autoptr (InfTaskCatalog) tasks = inf_task_catalog_load (directory);
+  g_autoptr (InfBuiltinCatalog) tasks = inf_builtin_catalog_load (directory);
   g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (dictionary, error);
   return spec && inf_job_spec_complete (spec, tasks, error) ? g_steal_pointer (&spec) : NULL;
 }

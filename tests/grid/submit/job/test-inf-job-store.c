@@ -244,7 +244,7 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
   g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
   InfJobPart part = { .job_id = (char *)job->id_text,
                       .host = { { 9 } },
-                      .round = 2,
+                      .run_number = 2,
                       .outputs = outputs,
                       .statement = statement };
   g_autoptr (GError) error = NULL;
@@ -259,7 +259,7 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
   const InfJobPart *found = parts->pdata[0];
   g_assert_true (g_bytes_equal (found->outputs, outputs));
   g_assert_true (g_bytes_equal (found->statement, statement));
-  g_assert_cmpuint (found->round, ==, 2);
+  g_assert_cmpuint (found->run_number, ==, 2);
   g_assert_cmpint (found->host.bytes[0], ==, 9);
 
   send (job, INF_JOB_EVENT_CANCEL_REQUESTED);

@@ -40,13 +40,13 @@ test_records_step_times (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_DONE);
-  for (guint i = INF_JOB_PLANNING; i < INF_JOB_N_STEPS; i++)
+  for (guint i = INF_JOB_PLANNING; i < INF_JOB_N_ACTIVE_STATES; i++)
     {
-      const InfJobStep *step = &f.job->steps[i];
+      const InfStateTimes *step = &f.job->state_times[i];
       g_assert_cmpint (step->ended_unix_us - step->began_unix_us, ==, 10);
-      g_assert_cmpint (step->began_unix_us, ==, f.job->steps[i - 1].ended_unix_us);
+      g_assert_cmpint (step->began_unix_us, ==, f.job->state_times[i - 1].ended_unix_us);
     }
-  g_assert_cmpint (f.job->ended_unix_us, ==, f.job->steps[INF_JOB_SETTLING].ended_unix_us);
+  g_assert_cmpint (f.job->ended_unix_us, ==, f.job->state_times[INF_JOB_SETTLING].ended_unix_us);
 }
 
 static void
@@ -66,7 +66,7 @@ test_counts_spent_credits (void)
   job_fixture_advance (&f, INF_JOB_SETTLING);
   job_fixture_send (
       &f, (InfJobEvent){
-              .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &oak, .paid_ucredits = 35 });
+              .type = INF_JOB_EVENT_SETTLED, .run_number = 1, .host = &oak, .paid_ucredits = 35 });
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 65);
   /* The bill is for 3.5 s, which is longer than the job has existed. */
   g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->run_us, <, f.now_us);
@@ -137,7 +137,7 @@ test_reports_progress_and_summary (void)
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
                                        .report.fraction = 0.25,
-                                       .report.step = "adding\033[2J\n" });
+                                       .report.text = "adding\033[2J\n" });
   g_assert_cmpfloat (f.job->run.progress, ==, 0.25);
   g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, "adding [2J");
   job_fixture_send (&f,
@@ -184,7 +184,7 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
   job_fixture_init (&f, 2, 3, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .round = 1,
+                                       .run_number = 1,
                                        .exit.wait_status = status,
                                        .exit.detail = words });
   assert_actions (f.actions, "stop-meter oak ash, collect oak ash");
@@ -415,7 +415,7 @@ test_failed_job_keeps_its_own_reason (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .round = 1,
+                                       .run_number = 1,
                                        .exit.wait_status = 7 << 8 });
   job_fixture_advance (&f, INF_JOB_SAVING);
   job_fixture_emit_text (&f, INF_JOB_EVENT_SAVE_FAILED, NULL, INF_ERROR_FAILED, disk_full_error);

@@ -105,7 +105,7 @@ test_payments_end_with_the_funded_time (void)
 static void
 test_long_step_pays_all_at_once (void)
 {
-  InfVoucherSchedule schedule = { INF_LEASE_MAX_STEP_US, 60000, T0 };
+  InfVoucherSchedule schedule = { INF_LEASE_MAX_ADVANCE_US, 60000, T0 };
 
   run (&schedule, NULL, T0);
   g_assert_cmpuint (schedule.covers_ms, ==, 60000);

@@ -121,7 +121,7 @@ test_an_impossible_job_blocks_no_other (void)
 }
 
 static void
-test_a_refused_job_keeps_its_turn (void)
+test_a_refused_job_keeps_its_slice (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
   g_autoptr (GHashTable) refusers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
@@ -199,7 +199,7 @@ main (int argc, char **argv)
   g_test_add_func ("/schedule/credits-are-not-given-twice", test_credits_are_not_given_twice);
   g_test_add_func ("/schedule/unreachable-hosts-are-not-combined",
                    test_unreachable_hosts_are_not_combined);
-  g_test_add_func ("/schedule/a-refused-job-keeps-its-turn", test_a_refused_job_keeps_its_turn);
+  g_test_add_func ("/schedule/a-refused-job-keeps-its-turn", test_a_refused_job_keeps_its_slice);
   g_test_add_func ("/schedule/all-slots-waits-for-an-offer", test_all_slots_waits_for_an_offer);
   return g_test_run ();
 }

@@ -22,7 +22,7 @@ on_line (const InfProgressLine *line, gpointer user_data)
 
   if (line->kind != INF_PROGRESS_PLAIN)
     g_string_append_printf (fixture->received, "%s:%s;",
-                            line->kind == INF_PROGRESS_STEP ? "step" : "summary", line->text);
+                            line->kind == INF_PROGRESS_FRACTION ? "step" : "summary", line->text);
 }
 
 static void
