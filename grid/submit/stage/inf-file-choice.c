@@ -443,14 +443,21 @@ leaves_its_folder (const Chooser *self, const char *link)
   return !find_root (self, (char *[]){ real_folder, NULL }, real) && !inf_path_is_in_system (real);
 }
 
+/* The user's shell reaches the job's folder and the home directory, whatever links lead there. */
+static gboolean
+leads_to_own_folder (const InfJobSpec *spec, const char *path)
+{
+  return inf_path_is_within (inf_job_spec_get_working_dir (spec), path)
+         || inf_path_is_within (spec->home_dir ?: g_get_home_dir (), path);
+}
+
 /* Returns: (transfer full) (nullable): @path or the parent of it that leaves_its_folder() */
 static char *
 find_leaving_link (const Chooser *self, const char *path)
 {
   g_autofree char *link = g_strdup (path);
 
-  /* The user has reached the job's own folder, whatever links lead there. */
-  while (!inf_path_is_within (inf_job_spec_get_working_dir (self->spec), link))
+  while (!leads_to_own_folder (self->spec, link))
     {
       if (leaves_its_folder (self, link))
         return g_steal_pointer (&link);
