@@ -37,7 +37,7 @@ typedef InfResultManifestOutput Output;
 struct _InfArrayResult
 {
   InfResults *results;
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
   InfResultManifest *manifest; /* its inputs are only those at the paths of outputs */
   int dir_fd;
   int journal_fd;
@@ -257,7 +257,7 @@ static gboolean remove_failed_rows (InfArrayResult *self, GError **error);
  * Creates or locks the result. A finished one becomes unfinished again.
  */
 gboolean
-inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJobSpec *spec,
+inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, const InfJobSpec *spec,
                        GError **error)
 {
   g_autofree char *folder = inf_results_get_path (self->results, manifest->job_name);

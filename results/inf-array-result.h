@@ -9,8 +9,8 @@ typedef struct _InfArrayResult InfArrayResult;
 InfArrayResult *inf_array_result_new (InfResults *results);
 void inf_array_result_free (InfArrayResult *self);
 
-gboolean inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJobSpec *spec,
-                                GError **error);
+gboolean inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest,
+                                const InfJobSpec *spec, GError **error);
 void inf_array_result_close (InfArrayResult *self);
 
 gboolean inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks);

@@ -139,9 +139,10 @@ inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list)
 }
 
 static gboolean
-is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
+is_wanted (const InfJobSpec *spec, const InfJobFindings *findings, const char *path,
+           gboolean use_patterns)
 {
-  if (inf_path_is_within (path, ".git") && inf_project_folder_gets_git_stub (spec))
+  if (inf_path_is_within (path, ".git") && inf_project_folder_gets_git_stub (spec, findings))
     return FALSE;
   return (!use_patterns || inf_job_spec_wants_output (spec, path))
          && !is_unwanted_cache (spec, path);
@@ -158,14 +159,15 @@ is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
  *   provide
  */
 InfFileList *
-inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboolean use_patterns)
+inf_output_filter_apply (const InfJobSpec *spec, const InfJobFindings *findings,
+                         const InfFileList *list, gboolean use_patterns)
 {
   InfFileList *wanted = inf_file_list_new ();
 
   for (guint i = 0; i < list->files->len; i++)
     {
       const InfTreeEntry *file = list->files->pdata[i];
-      if (!is_wanted (spec, file->path, use_patterns))
+      if (!is_wanted (spec, findings, file->path, use_patterns))
         continue;
       inf_tree_add (wanted->files, file);
       inf_file_list_copy_parent_times (wanted, list, file->path);
@@ -173,7 +175,8 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
   for (guint i = 0; i < list->missing->len; i++)
     {
       const InfMissingFile *file = list->missing->pdata[i];
-      if (file->reason == INF_MISSING_TEMPORARY || is_wanted (spec, file->path, use_patterns))
+      if (file->reason == INF_MISSING_TEMPORARY
+          || is_wanted (spec, findings, file->path, use_patterns))
         inf_file_list_add_missing (wanted, file->path, file->reason);
     }
   wanted->n_missing += list->n_missing - list->missing->len;

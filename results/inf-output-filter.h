@@ -11,5 +11,5 @@ void inf_output_filter_find_hidden_names (const char *text, GHashTable *names);
 gboolean inf_output_filter_names_exactly (char **patterns, const char *path);
 
 gboolean inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list);
-InfFileList *inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list,
-                                      gboolean use_patterns);
+InfFileList *inf_output_filter_apply (const InfJobSpec *spec, const InfJobFindings *findings,
+                                      const InfFileList *list, gboolean use_patterns);

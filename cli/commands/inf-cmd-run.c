@@ -477,7 +477,7 @@ path_warnings_print (const InfJobSpec *spec, GError **error)
 {
   g_autofree char *current_dir = realpath (".", NULL);
   gboolean has_working_dir = spec->working_dir != NULL;
-  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, spec->working_dir ?: current_dir ?: "/");
+  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, NULL, spec->working_dir ?: current_dir ?: "/");
 
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "

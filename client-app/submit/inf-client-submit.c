@@ -60,7 +60,8 @@ struct _InfClientSubmit
   GSettings *settings;
   InfPlanner *planner;
   GCancellable *loading;      /* NULL while infinityd is not running */
-  InfJobSpec *pending;        /* a specification to load once the tasks are known */
+  InfJobSpec *pending;        /* a specification to load once the built-ins are known */
+  char *pending_notice;       /* about its job script, or NULL */
   InfCopyOp *submitting;      /* NULL unless a job is being submitted, or asked about */
   InfJobSpec *submitted_spec; /* that job */
   InfJobForm *submitted_form; /* the form of that job */
@@ -70,7 +71,7 @@ struct _InfClientSubmit
 G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
 
 static gboolean
-has_tasks (InfClientSubmit *self)
+has_builtins (InfClientSubmit *self)
 {
   return *self->draft->builtin != '\0';
 }
@@ -332,14 +333,14 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   g_autoptr (InfJobSpec) spec = g_steal_pointer (&self->pending);
-  gboolean is_reload = has_tasks (self);
+  gboolean is_reload = has_builtins (self);
 
   inf_job_draft_set_builtins (self->draft, tasks);
   inf_builtin_tiles_set_builtins (self->tiles, tasks);
   if (is_reload)
     create_rows (self);
   if (spec)
-    inf_job_draft_load (self->draft, spec);
+    inf_job_draft_load (self->draft, spec, self->pending_notice);
   gtk_stack_set_visible_child_name (self->stack, "form");
 }
 
@@ -369,7 +370,7 @@ on_model_changed (InfClientSubmit *self)
     cancel_loading (self);
   else if (!self->loading)
     {
-      if (!has_tasks (self))
+      if (!has_builtins (self))
         gtk_stack_set_visible_child_name (self->stack, "loading");
       self->loading = g_cancellable_new ();
       inf_dbus_jobs1_call_list_tasks (
@@ -452,14 +453,15 @@ on_script_read (GObject *source, GAsyncResult *result, gpointer user_data)
   InfClientSubmit *self = INF_CLIENT_SUBMIT (source);
   g_autofree char *path = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &error);
+  g_autofree char *notice = NULL;
+  g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &notice, &error);
   g_autofree char *program = self->model ? inf_job_draft_dup_program (self->draft) : NULL;
 
   /* The user may have chosen another program meanwhile. */
   if (g_strcmp0 (path, program) != 0)
     return;
   if (spec)
-    inf_job_draft_load_script (self->draft, spec);
+    inf_job_draft_load_script (self->draft, spec, notice);
   else if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     inf_job_draft_set (self->draft, "command", "");
   else
@@ -547,7 +549,7 @@ on_drop (InfClientSubmit *self, const GValue *value)
 {
   GSList *files = g_value_get_boxed (value);
 
-  if (!files || !has_tasks (self))
+  if (!files || !has_builtins (self))
     return FALSE;
   if (files->next && inf_job_draft_get_builtin (self->draft))
     {
@@ -582,6 +584,7 @@ inf_client_submit_dispose (GObject *object)
   g_clear_object (&self->model);
   g_clear_object (&self->settings);
   g_clear_pointer (&self->pending, inf_record_unref);
+  g_clear_pointer (&self->pending_notice, g_free);
   g_clear_pointer (&self->submitted_spec, inf_record_unref);
   G_OBJECT_CLASS (inf_client_submit_parent_class)->dispose (object);
 }
@@ -684,15 +687,25 @@ inf_client_submit_can_run (InfClientSubmit *self)
   return self->plan->text.can_run && !self->submitting;
 }
 
-/* Fills in the form from a job specification, as soon as the tasks are known. */
+/* @notice: as for inf_job_draft_load() */
+static void
+load_spec (InfClientSubmit *self, InfJobSpec *spec, const char *notice)
+{
+  g_clear_pointer (&self->pending, inf_record_unref);
+  if (has_builtins (self))
+    {
+      inf_job_draft_load (self->draft, spec, notice);
+      return;
+    }
+  self->pending = inf_record_ref (spec);
+  inf_set_string (&self->pending_notice, g_strdup (notice));
+}
+
+/* Fills in the form from a job specification, as soon as the built-ins are known. */
 void
 inf_client_submit_load_spec (InfClientSubmit *self, InfJobSpec *spec)
 {
-  g_clear_pointer (&self->pending, inf_record_unref);
-  if (has_tasks (self))
-    inf_job_draft_load (self->draft, spec);
-  else
-    self->pending = inf_record_ref (spec);
+  load_spec (self, spec, NULL);
 }
 
 static void
@@ -822,7 +835,8 @@ on_job_file_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   InfClientSubmit *self = INF_CLIENT_SUBMIT (source);
   g_autofree char *name = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &error);
+  g_autofree char *notice = NULL;
+  g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &notice, &error);
   /* Translators: %s is a file name */
   g_autofree char *message = g_strdup_printf (_ ("Opened %s"), name);
 
@@ -833,7 +847,7 @@ on_job_file_opened (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_client_model_show_error (self->model, error);
       return;
     }
-  inf_client_submit_load_spec (self, spec);
+  load_spec (self, spec, notice);
   inf_client_model_show_toast (self->model, message);
 }
 

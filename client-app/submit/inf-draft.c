@@ -1080,7 +1080,7 @@ shorten_program (const InfJobSpec *spec)
 }
 
 static void
-read_spec (InfJobDraft *self, const InfJobSpec *given)
+read_spec (InfJobDraft *self, const InfJobSpec *given, const char *notice)
 {
   select_form (self, read_id (self, given));
   g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
@@ -1097,7 +1097,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *given)
   if (!builtin)
     set_value (self, "run", "mpi");
   self->form->loaded_program = g_strdup (program);
-  self->form->script_notice = g_strdup (given->script_notice);
+  self->form->script_notice = g_strdup (notice);
   if (g_str_equal (self->id, "own"))
     set_value (self, "program", shown);
   if (spec->software_env[0])
@@ -1170,22 +1170,23 @@ read_spec (InfJobDraft *self, const InfJobSpec *given)
     set_value (self, "needs-stdin", "true");
 }
 
-/* Selects the form for the untrusted @spec, and replaces its contents. The tasks must be set. */
+/* Selects the form for the untrusted @spec, and replaces its contents. The built-ins must be set.
+ * @notice: (nullable): about the ignored directives of its job script */
 void
-inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
+inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec, const char *notice)
 {
-  read_spec (self, spec);
+  read_spec (self, spec, notice);
   update (self);
 }
 
 /* Loads the @spec of the job script that the command names, and keeps the command as typed. */
 void
-inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec)
+inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec, const char *notice)
 {
   g_autofree char *program = g_strdup (inf_job_draft_get (self, "program"));
   g_autofree char *command = g_strdup (inf_job_draft_get (self, "command"));
 
-  read_spec (self, spec);
+  read_spec (self, spec, notice);
   set_value (self, "program", program);
   set_command (self, command);
   update (self);

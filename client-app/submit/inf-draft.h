@@ -88,8 +88,8 @@ void inf_job_draft_add_input (InfJobDraft *self, const char *path);
 void inf_job_draft_remove_input (InfJobDraft *self, InfInputItem *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);
 
-void inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec);
-void inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec);
+void inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec, const char *notice);
+void inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec, const char *notice);
 GVariant *inf_job_draft_save_project (InfJobDraft *self);
 void inf_job_draft_load_project (InfJobDraft *self, GVariant *project);
 void inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem);

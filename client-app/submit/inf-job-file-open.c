@@ -15,6 +15,7 @@ typedef struct
   char *path;
   char *folder;
   InfJobSpec *spec;
+  char *notice;
   GString *risks; /* one line for each path that needs confirmation */
 } Opening;
 
@@ -25,21 +26,21 @@ opening_free (gpointer data)
 
   g_free (opening->path);
   g_free (opening->folder);
+  g_free (opening->notice);
   inf_record_unref (opening->spec);
   g_string_free (opening->risks, TRUE);
   g_free (opening);
 }
 
 static InfJobSpec *
-read_job (const char *path, const char *folder, GError **error)
+read_job (const char *path, const char *folder, char **ret_notice, GError **error)
 {
   if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_job_script_recognize (path))
     return inf_job_paths_read_file (path, error);
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   inf_set_string (&spec->program, g_strdup (path));
   spec->working_dir = g_strdup (folder);
-  return inf_job_script_apply (spec, path, &spec->script_notice, error) ? g_steal_pointer (&spec)
-                                                                        : NULL;
+  return inf_job_script_apply (spec, path, ret_notice, error) ? g_steal_pointer (&spec) : NULL;
 }
 
 /* A job script's project is covered by the question of inf_offer_dialog_begin(). */
@@ -58,7 +59,7 @@ read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *canc
   GError *error = NULL;
   guint n_risks = 0;
 
-  opening->spec = read_job (opening->path, opening->folder, &error);
+  opening->spec = read_job (opening->path, opening->folder, &opening->notice, &error);
   if (!opening->spec)
     {
       g_task_return_error (task, error);
@@ -153,18 +154,24 @@ inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder
   g_autoptr (GTask) review = g_task_new (NULL, NULL, on_reviewed, task);
   Opening *opening = g_new (Opening, 1);
 
-  *opening = (Opening){ g_strdup (path), g_strdup (folder), NULL, g_string_new (NULL) };
+  *opening = (Opening){ .path = g_strdup (path),
+                        .folder = g_strdup (folder),
+                        .risks = g_string_new (NULL) };
   g_task_set_task_data (task, opening, opening_free);
   g_task_set_task_data (review, opening, NULL);
   g_task_run_in_thread (review, read_and_review);
 }
 
 /* Returns (transfer full) the job specification. Fails with %G_IO_ERROR_CANCELLED if the user did
- * not confirm. */
+ * not confirm. @ret_notice gets a sentence about the ignored directives of a job script, or NULL.
+ */
 InfJobSpec *
-inf_job_file_open_finish (GAsyncResult *result, GError **error)
+inf_job_file_open_finish (GAsyncResult *result, char **ret_notice, GError **error)
 {
   Opening *opening = g_task_get_task_data (G_TASK (result));
 
-  return g_task_propagate_boolean (G_TASK (result), error) ? inf_record_ref (opening->spec) : NULL;
+  if (!g_task_propagate_boolean (G_TASK (result), error))
+    return NULL;
+  *ret_notice = g_strdup (opening->notice);
+  return inf_record_ref (opening->spec);
 }

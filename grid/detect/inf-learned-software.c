@@ -18,9 +18,9 @@
 #define MAX_FILE_BYTES 8192
 
 static char *
-dup_path (const char *cache_dir, const InfJobSpec *spec)
+dup_path (const char *cache_dir, const InfJobSpec *spec, const InfJobFindings *findings)
 {
-  g_autofree char *program = inf_script_identify (spec);
+  g_autofree char *program = inf_script_identify (spec, findings);
   g_autofree char *name = g_compute_checksum_for_string (G_CHECKSUM_SHA256, program, -1);
 
   return g_build_filename (cache_dir, DIR_NAME, name, NULL);
@@ -61,9 +61,10 @@ read_list (const char *path)
  *   inf_missing_from_text()
  */
 char **
-inf_learned_software_load (const char *cache_dir, const InfJobSpec *spec)
+inf_learned_software_load (const char *cache_dir, const InfJobSpec *spec,
+                           const InfJobFindings *findings)
 {
-  g_autofree char *path = dup_path (cache_dir, spec);
+  g_autofree char *path = dup_path (cache_dir, spec, findings);
   GPtrArray *list = read_list (path);
 
   g_ptr_array_add (list, NULL);
@@ -101,12 +102,12 @@ evict_oldest (const char *dir_path)
  * Blocks, and is thread-safe.
  */
 gboolean
-inf_learned_software_add (const char *cache_dir, const InfJobSpec *spec, const char *const *items,
-                          GError **error)
+inf_learned_software_add (const char *cache_dir, const InfJobSpec *spec,
+                          const InfJobFindings *findings, const char *const *items, GError **error)
 {
   static GMutex lock;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
-  g_autofree char *path = dup_path (cache_dir, spec);
+  g_autofree char *path = dup_path (cache_dir, spec, findings);
   g_autofree char *dir = g_path_get_dirname (path);
   g_autoptr (GPtrArray) list = read_list (path);
 
@@ -135,6 +136,7 @@ typedef struct
 {
   InfSoftwareFinder *finder;
   const InfJobSpec *spec;
+  const InfJobFindings *findings;
   const char *const *programs;
   InfCopy *copy;
   InfSoftware *software; /* the result so far, or NULL */
@@ -155,8 +157,8 @@ add_items (Search *search, char **items, guint n_items, GError **error)
 
       if (!inf_missing_from_text (items[i], &missing) || missing.kind == INF_MISSING_COPY)
         continue;
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (search->spec, package_db, NULL,
-                                                             &missing, &path, search->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          search->spec, search->findings, package_db, NULL, &missing, &path, search->copy, error);
       if (!paths)
         return FALSE;
       for (guint j = 0; path && j < paths->len; j++)
@@ -167,7 +169,7 @@ add_items (Search *search, char **items, guint n_items, GError **error)
 
   g_autoptr (GError) local = NULL;
   g_autoptr (InfSoftware) software
-      = inf_software_finder_find (search->finder, search->spec, search->programs,
+      = inf_software_finder_find (search->finder, search->spec, search->findings, search->programs,
                                   (const char *const *)search->extra->pdata, search->copy, &local);
   if (software)
     {
@@ -197,13 +199,14 @@ add_items (Search *search, char **items, guint n_items, GError **error)
  */
 InfSoftware *
 inf_learned_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
-                           const char *const *programs, const char *const *added, InfCopy *copy,
-                           GError **error)
+                           const InfJobFindings *findings, const char *const *programs,
+                           const char *const *added, InfCopy *copy, GError **error)
 {
-  g_autofree char *list_path = dup_path (inf_software_finder_get_cache_dir (finder), spec);
+  g_autofree char *list_path
+      = dup_path (inf_software_finder_get_cache_dir (finder), spec, findings);
   g_autoptr (GPtrArray) items = read_list (list_path);
   g_autoptr (GPtrArray) extra = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  Search search = { finder, spec, programs, copy, NULL, extra };
+  Search search = { finder, spec, findings, programs, copy, NULL, extra };
 
   for (; added && *added; added++)
     add_item (items, *added);
@@ -213,5 +216,6 @@ inf_learned_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
       inf_record_unref (search.software);
       return NULL;
     }
-  return search.software ?: inf_software_finder_find (finder, spec, programs, NULL, copy, error);
+  return search.software
+             ?: inf_software_finder_find (finder, spec, findings, programs, NULL, copy, error);
 }

@@ -12,7 +12,7 @@ resolve (InfFileTree *tree, const char *path)
 
 /* @tree: must be new, because its files inherit `is_secret` when they are first read */
 InfJobPlaces *
-inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
+inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec, const InfJobFindings *findings)
 {
   InfJobPlaces *self = g_new (InfJobPlaces, 1);
 
@@ -38,7 +38,7 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
   self->inputs = g_hash_table_new (NULL, NULL);
   for (guint i = 0; i < spec->inputs->len; i++)
     g_hash_table_add (self->inputs, resolve (tree, ((InfJobInput *)spec->inputs->pdata[i])->path));
-  for (char **path = spec->chosen_inputs; path && *path; path++)
+  for (char **path = findings->chosen_inputs; path && *path; path++)
     g_hash_table_add (self->inputs, resolve (tree, *path));
   return self;
 }

@@ -26,7 +26,8 @@ typedef struct
   GHashTable *inputs;
 } InfJobPlaces;
 
-InfJobPlaces *inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec);
+InfJobPlaces *inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec,
+                                  const InfJobFindings *findings);
 void inf_job_places_free (InfJobPlaces *self);
 
 gboolean inf_job_places_is_input (const InfJobPlaces *self, const InfFile *file);

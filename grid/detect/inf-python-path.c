@@ -98,13 +98,13 @@ run_query (InfScan *scan, const InfScanContext *context, char **argv)
 
 /* Returns: (transfer full): the paths that hosts can write to */
 static char **
-list_job_folders (const InfJobSpec *spec)
+list_job_folders (const InfJobSpec *spec, const InfJobFindings *findings)
 {
   g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
 
   for (guint i = 0; i < spec->inputs->len; i++)
     g_strv_builder_add (paths, ((InfJobInput *)spec->inputs->pdata[i])->path);
-  for (char **path = spec->chosen_inputs; path && *path; path++)
+  for (char **path = findings->chosen_inputs; path && *path; path++)
     g_strv_builder_add (paths, *path);
   if (spec->working_dir && spec->gets_named_files
       && !inf_project_folder_is_general (spec->working_dir))
@@ -118,7 +118,7 @@ ask (InfScan *scan, const InfScanContext *context, const char *interpreter, cons
      const char *const *args, GError **error)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_auto (GStrv) folders = list_job_folders (scan->spec);
+  g_auto (GStrv) folders = list_job_folders (scan->spec, scan->findings);
   g_autofree char *n_folders = g_strdup_printf ("%u", g_strv_length (folders));
 
   g_strv_builder_add_many (builder, interpreter, "-S", "-c", query, n_folders, NULL);

@@ -69,7 +69,7 @@ add_stand_in (InfScan *scan, const char *path, const char *target)
 {
   const InfJobSpec *spec = scan->spec;
 
-  if (!inf_job_spec_sends_path (spec, path)
+  if (!inf_job_spec_sends_path (spec, scan->findings, path)
       && !(spec->with && g_strv_contains ((const char *const *)spec->with, path))
       && g_file_test (path, G_FILE_TEST_IS_REGULAR))
     g_hash_table_insert (scan->replay->stand_ins, g_strdup (path), (gpointer)target);

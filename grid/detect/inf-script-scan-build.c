@@ -121,7 +121,8 @@ add_installed (InfScan *scan, const char *path, const char *unpackaged_path)
 {
   gboolean is_packaged = inf_scan_is_packaged (scan, path);
 
-  if (inf_job_spec_sends_path (scan->spec, path) || (!is_packaged && !unpackaged_path))
+  if (inf_job_spec_sends_path (scan->spec, scan->findings, path)
+      || (!is_packaged && !unpackaged_path))
     return FALSE;
   inf_scan_add (scan, is_packaged ? path : unpackaged_path);
   return !is_packaged;

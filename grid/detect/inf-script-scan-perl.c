@@ -111,7 +111,8 @@ scan_module (Perl *perl, const char *name)
       inf_scan_add_optional_packages (perl->scan, path);
       return;
     }
-  if (index >= perl->n_own_dirs && !inf_job_spec_sends_path (perl->scan->spec, path))
+  if (index >= perl->n_own_dirs
+      && !inf_job_spec_sends_path (perl->scan->spec, perl->scan->findings, path))
     {
       const char *dir = perl->dirs->pdata[index];
       g_autofree char *stem = g_strndup (path, strlen (path) - strlen (".pm"));

@@ -28,6 +28,7 @@ typedef struct _InfScanBuild InfScanBuild;
 typedef struct
 {
   const InfJobSpec *spec;
+  const InfJobFindings *findings;
   const InfPackageDb *package_db;
   InfCopy *copy;
   GPtrArray *paths;

@@ -454,7 +454,8 @@ scan_distribution (Python *python, const Module *distribution)
       = g_str_has_suffix (path, ".egg-info")
             ? parse_file (python, distribution, "requires.txt", parse_egg_requirements)
             : parse_file (python, distribution, "METADATA", parse_requirements);
-  if (distribution->dir->kind != DIR_VENV && !inf_job_spec_sends_path (python->scan->spec, path))
+  if (distribution->dir->kind != DIR_VENV
+      && !inf_job_spec_sends_path (python->scan->spec, python->scan->findings, path))
     add_distribution_files (python, distribution, is_packaged);
   g_ptr_array_add (python->used, dup_distribution_name (path));
   for (char **required = requirements; *required && inf_scan_step (python->scan); required++)
@@ -496,7 +497,8 @@ add_top_level (Python *python, const SearchDir *dir, const char *file, gboolean 
   if (is_packaged)
     inf_scan_add_optional_packages (python->scan, file);
   else if (dir->kind == DIR_SITE
-           || (dir->kind < DIR_STANDARD && !inf_job_spec_sends_path (python->scan->spec, path)))
+           || (dir->kind < DIR_STANDARD
+               && !inf_job_spec_sends_path (python->scan->spec, python->scan->findings, path)))
     inf_scan_add (python->scan, path);
 }
 
@@ -515,7 +517,8 @@ add_module (Python *python, const SearchDir *dir, const char *file)
   /* The libraries of an extension module are software, even if the module is an input. */
   if (is_packaged
       || (is_extension
-          && (dir->kind != DIR_OWN || inf_job_spec_sends_path (python->scan->spec, file))))
+          && (dir->kind != DIR_OWN
+              || inf_job_spec_sends_path (python->scan->spec, python->scan->findings, file))))
     inf_scan_add (python->scan, file);
   if (dir->kind == DIR_OWN && !python->scan->is_optional)
     inf_scan_add_own_file (python->scan, file);

@@ -154,7 +154,7 @@ assume_project_venv (const Shell *shell, GString *word)
         }
       *strrchr (dir, '/') = '\0';
     }
-  while (*dir && inf_job_spec_sends_path (shell->scan->spec, dir));
+  while (*dir && inf_job_spec_sends_path (shell->scan->spec, shell->scan->findings, dir));
 }
 
 static char *
@@ -240,12 +240,12 @@ change_directory (Shell *shell, const char *name)
 
 /* Job scripts often read ~/.bashrc, whose commands have nothing to do with the job. */
 static gboolean
-is_unsent_startup_file (const InfJobSpec *spec, const char *path)
+is_unsent_startup_file (const InfJobSpec *spec, const InfJobFindings *findings, const char *path)
 {
   g_autofree char *prefix = g_strconcat (spec->home_dir, "/.", NULL);
 
   return prefix && g_str_has_prefix (path, prefix) && !strchr (path + strlen (prefix), '/')
-         && !inf_job_spec_sends_path (spec, path)
+         && !inf_job_spec_sends_path (spec, findings, path)
          && !(spec->with && g_strv_contains ((const char *const *)spec->with, path));
 }
 
@@ -268,7 +268,7 @@ source_file (Shell *shell, const char *name)
       inf_scan_add (shell->scan, python);
     }
   else if (shell->source_depth < MAX_SOURCE_DEPTH
-           && !is_unsent_startup_file (shell->scan->spec, path))
+           && !is_unsent_startup_file (shell->scan->spec, shell->scan->findings, path))
     {
       shell->source_depth++;
       scan_file (shell, path);
@@ -573,8 +573,9 @@ scan_file (Shell *shell, const char *path)
   if (!text)
     return;
   gboolean was_installed = shell->scan->is_in_installed_script;
-  shell->scan->is_in_installed_script = !inf_job_spec_sends_path (shell->scan->spec, path)
-                                        && !g_str_equal (path, shell->scan->spec->program);
+  shell->scan->is_in_installed_script
+      = !inf_job_spec_sends_path (shell->scan->spec, shell->scan->findings, path)
+        && !g_str_equal (path, shell->scan->spec->program);
   scan_text (shell, text);
   shell->scan->is_in_installed_script = was_installed;
 }

@@ -579,7 +579,7 @@ is_users_script (const InfScan *scan, const char *name, const char *path)
 {
   if (inf_path_is_in_system (path))
     return FALSE;
-  if (inf_job_spec_sends_path (scan->spec, path))
+  if (inf_job_spec_sends_path (scan->spec, scan->findings, path))
     return TRUE;
   return strchr (name, '/') && !inf_program_has_home_prefix (path, scan->spec->home_dir)
          && (inf_scan_is_below (path, scan->spec->working_dir)
@@ -759,14 +759,16 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
 
 static void
 scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
-           const InfPackageDb *package_db, InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
+           const InfJobFindings *findings, const InfPackageDb *package_db, InfScanNotes *notes,
+           InfTrust *trust, InfCopy *copy)
 {
   *scan = (InfScan){
     .spec = spec,
+    .findings = findings,
     .package_db = package_db,
     .copy = copy,
     .notes = notes,
-    .trust = trust ?: inf_trust_new (spec, package_db),
+    .trust = trust ?: inf_trust_new (spec, findings, package_db),
     .lists_unapproved = !trust,
     .replay = notes && notes->replay ? notes->replay : inf_replay_new (),
     .trusted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
@@ -844,13 +846,14 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  * Returns: (transfer full) (element-type filename): absolute paths, which may be symbolic links
  */
 GPtrArray *
-inf_script_scan (const InfJobSpec *spec, const InfPackageDb *package_db, const char *program,
-                 const char *const *args, InfScanNotes *notes, InfCopy *copy, GError **error)
+inf_script_scan (const InfJobSpec *spec, const InfJobFindings *findings,
+                 const InfPackageDb *package_db, const char *program, const char *const *args,
+                 InfScanNotes *notes, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, package_db, notes, notes ? notes->trust : NULL, copy);
+  scan_init (&scan, &context, spec, findings, package_db, notes, notes ? notes->trust : NULL, copy);
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }
@@ -955,14 +958,15 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
  *   it uses. Without @trust, this may include the user's own files; see inf_trust_check()
  */
 GPtrArray *
-inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db, InfTrust *trust,
-                         const InfMissing *missing, char **ret_path, InfCopy *copy, GError **error)
+inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings *findings,
+                         const InfPackageDb *package_db, InfTrust *trust, const InfMissing *missing,
+                         char **ret_path, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   g_autofree char *path = NULL;
   InfScan scan;
 
-  scan_init (&scan, &context, spec, package_db, NULL, trust, copy);
+  scan_init (&scan, &context, spec, findings, package_db, NULL, trust, copy);
   rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);
@@ -979,7 +983,7 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db,
 
 /* Returns: (transfer full): the script that the program interprets, or else the program */
 char *
-inf_script_find (const InfJobSpec *spec, guint command)
+inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint command)
 {
   const char *program = inf_job_spec_get_program (spec, command);
   gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_project_dir (spec));
@@ -987,7 +991,7 @@ inf_script_find (const InfJobSpec *spec, guint command)
 
   for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
-      g_autofree char *path = inf_job_spec_find_local_path (spec, *arg);
+      g_autofree char *path = inf_job_spec_find_local_path (spec, findings, *arg);
 
       if (path && g_file_test (path, G_FILE_TEST_IS_REGULAR))
         return g_strdup (
@@ -1008,7 +1012,7 @@ inf_script_find (const InfJobSpec *spec, guint command)
  *   same script with the same interpreter, whatever their other arguments are
  */
 char *
-inf_script_identify (const InfJobSpec *spec)
+inf_script_identify (const InfJobSpec *spec, const InfJobFindings *findings)
 {
   g_autofree char *name = g_path_get_basename (spec->program);
   const char *dir = inf_job_spec_get_working_dir (spec);

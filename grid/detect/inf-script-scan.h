@@ -43,11 +43,13 @@ typedef struct
   GHashTable *library_paths;
 } InfScanNotes;
 
-GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfPackageDb *package_db,
-                            const char *program, const char *const *args, InfScanNotes *notes,
-                            InfCopy *copy, GError **error);
-GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfPackageDb *package_db,
-                                    InfTrust *trust, const InfMissing *missing, char **ret_path,
-                                    InfCopy *copy, GError **error);
-char *inf_script_find (const InfJobSpec *spec, guint command);
-char *inf_script_identify (const InfJobSpec *spec);
+GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfJobFindings *findings,
+                            const InfPackageDb *package_db, const char *program,
+                            const char *const *args, InfScanNotes *notes, InfCopy *copy,
+                            GError **error);
+GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings *findings,
+                                    const InfPackageDb *package_db, InfTrust *trust,
+                                    const InfMissing *missing, char **ret_path, InfCopy *copy,
+                                    GError **error);
+char *inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint command);
+char *inf_script_identify (const InfJobSpec *spec, const InfJobFindings *findings);

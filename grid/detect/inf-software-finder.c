@@ -33,6 +33,7 @@ struct _InfSoftwareFinder
 typedef struct
 {
   const InfJobSpec *spec;
+  const InfJobFindings *findings;
   char **env;
   InfFileTree *tree;
   InfLoader *loader;
@@ -255,7 +256,7 @@ check_programs (Search *search, const char *const *programs, GError **error)
 static gboolean
 has_private_script (Search *search)
 {
-  g_autofree char *script = inf_script_find (search->spec, 0);
+  g_autofree char *script = inf_script_find (search->spec, search->findings, 0);
   struct stat info;
 
   return stat (script, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
@@ -337,8 +338,8 @@ static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (search->spec, search->package_db, program, (const char *const *)args,
-                         &search->notes, search->progress, error);
+      = inf_script_scan (search->spec, search->findings, search->package_db, program,
+                         (const char *const *)args, &search->notes, search->progress, error);
   const char *library_path = g_environ_getenv (search->env, "LD_LIBRARY_PATH");
 
   if (paths && !add_activated (search, error))
@@ -421,8 +422,8 @@ add_overrides (Search *search, GError **error)
       g_strlcpy (module.name, name, sizeof module.name);
       g_hash_table_foreach_remove (overrides, is_named, copy);
       g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (search->spec, search->package_db, search->notes.trust, &module,
-                                     &path, search->progress, error);
+          = inf_script_scan_missing (search->spec, search->findings, search->package_db,
+                                     search->notes.trust, &module, &path, search->progress, error);
       if (!paths)
         return FALSE;
       for (guint i = 0; i < paths->len; i++)
@@ -763,14 +764,15 @@ warn_of_unapproved (InfClosure *closure, char **paths)
 }
 
 static InfSoftware *
-find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *const *programs,
-                const char *const *extra, InfCopy *progress, GError **error)
+find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFindings *findings,
+                const char *const *programs, const char *const *extra, InfCopy *progress,
+                GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
-  g_autoptr (InfTrust) trust = inf_trust_new (spec, package_db);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db);
   g_auto (GStrv) env = dup_job_env (spec);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
-  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
+  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec, findings);
   g_autoptr (InfLoader) loader
       = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
                         g_environ_getenv (env, "LD_PRELOAD"));
@@ -785,6 +787,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autoptr (GPtrArray) warnings = g_ptr_array_new_with_free_func (g_free);
   Search search
       = { spec,
+          findings,
           env,
           tree,
           loader,
@@ -872,15 +875,15 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
  */
 InfSoftware *
 inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
-                          const char *const *programs, const char *const *extra, InfCopy *progress,
-                          GError **error)
+                          const InfJobFindings *findings, const char *const *programs,
+                          const char *const *extra, InfCopy *progress, GError **error)
 {
   g_autofree char *task_image
       = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find ("runtime/tasks.tar") : NULL;
   InfSoftware *software
       = task_image    ? inf_image_read (task_image, self->images, progress, error)
         : spec->image ? inf_image_find_for_job (spec, programs, self->images, progress, error)
-                      : find_installed (self, spec, programs, extra, progress, error);
+                      : find_installed (self, spec, findings, programs, extra, progress, error);
 
   /* A search allocates many small blocks, which glibc would keep. */
   if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)
@@ -913,14 +916,15 @@ find_left_out (InfFileTree *tree, const InfSoftware *old, guint index)
  */
 InfSoftware *
 inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
-                             const InfSoftware *old, InfCopy *progress, GError **error)
+                             const InfJobFindings *findings, const InfSoftware *old,
+                             InfCopy *progress, GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
-  g_autoptr (InfTrust) trust = inf_trust_new (spec, package_db);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db);
   g_autofree char *release = inf_manifest_dup_local_release ();
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
-  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
+  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec, findings);
   g_autoptr (InfLoader) loader = inf_loader_new (tree, places->working_dir, NULL, NULL);
   g_autoptr (InfSoftware) software = inf_record_copy (&inf_software_type, old);
   g_autoptr (InfClosure) closure

@@ -21,11 +21,11 @@ char *inf_software_finder_dup_hashes_path (InfSoftwareFinder *self);
 const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 
 InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
-                                       const char *const *programs, const char *const *extra,
-                                       InfCopy *progress, GError **error);
+                                       const InfJobFindings *findings, const char *const *programs,
+                                       const char *const *extra, InfCopy *progress, GError **error);
 InfSoftware *inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
-                                          const InfSoftware *old, InfCopy *progress,
-                                          GError **error);
+                                          const InfJobFindings *findings, const InfSoftware *old,
+                                          InfCopy *progress, GError **error);
 InfPackageDb *inf_software_finder_ref_package_db (InfSoftwareFinder *self);
 char *inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path);
 

@@ -415,14 +415,15 @@ select_command (InfTrust *self, const InfJobSpec *spec, guint command)
 
 /* Both arguments must outlive the result. */
 InfTrust *
-inf_trust_new (const InfJobSpec *spec, const InfPackageDb *package_db)
+inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
+               const InfPackageDb *package_db)
 {
   InfTrust *self = g_new (InfTrust, 1);
   g_auto (GStrv) env = inf_trust_list_users_variables (spec);
 
   self->package_db = package_db;
   self->tree = inf_file_tree_new ();
-  self->places = inf_job_places_new (self->tree, spec);
+  self->places = inf_job_places_new (self->tree, spec, findings);
   self->selected = g_hash_table_new (NULL, NULL);
   self->named = g_hash_table_new (NULL, NULL);
   self->unapproved = g_hash_table_new (NULL, NULL);
@@ -441,7 +442,7 @@ inf_trust_new (const InfJobSpec *spec, const InfPackageDb *package_db)
   for (char **name = spec->with; name && *name; name++)
     if (g_path_is_absolute (*name))
       inf_trust_select (self, *name);
-  for (char **path = spec->chosen_software; path && *path; path++)
+  for (char **path = findings->chosen_software; path && *path; path++)
     inf_trust_select (self, *path);
   return self;
 }

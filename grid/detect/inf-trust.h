@@ -31,7 +31,8 @@ typedef enum
   INF_SEND_NOT_CHOSEN,
 } InfSendVerdict;
 
-InfTrust *inf_trust_new (const InfJobSpec *spec, const InfPackageDb *package_db);
+InfTrust *inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
+                         const InfPackageDb *package_db);
 void inf_trust_free (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);

@@ -290,7 +290,7 @@ inf_job_dependencies_list_required (InfJobStore *store, const InfJobSpec *spec)
 
 /* Returns whether the job @spec gets @folder (nullable), or something in it. */
 static gboolean
-reads_folder (const InfJobSpec *spec, const char *folder)
+reads_folder (const InfJobSpec *spec, const InfJobFindings *findings, const char *folder)
 {
   if (!folder)
     return FALSE;
@@ -298,25 +298,26 @@ reads_folder (const InfJobSpec *spec, const char *folder)
   for (guint i = 0; i < spec->inputs->len; i++)
     if (inf_path_is_within (((InfJobInput *)spec->inputs->pdata[i])->path, path))
       return TRUE;
-  for (char **input = spec->chosen_inputs; input && *input; input++)
+  for (char **input = findings->chosen_inputs; input && *input; input++)
     if (inf_path_is_within (*input, path))
       return TRUE;
-  return inf_job_spec_sends_path (spec, path);
+  return inf_job_spec_sends_path (spec, findings, path);
 }
 
 /* Returns whether the job @spec would look in vain for the outputs of @earlier. If it has nothing
  * to do with the folder of @earlier, the dependency only orders the jobs. */
 static gboolean
-misses_destination (const InfJobSpec *spec, const InfJob *earlier)
+misses_destination (const InfJobSpec *spec, const InfJobFindings *findings, const InfJob *earlier)
 {
   const char *to = earlier->spec->to;
   const char *copied_to = earlier->delivery.copied_to;
 
   if (!to && !copied_to)
     return TRUE;
-  if (reads_folder (spec, to) || reads_folder (spec, copied_to))
+  if (reads_folder (spec, findings, to) || reads_folder (spec, findings, copied_to))
     return FALSE;
-  return earlier->spec->working_dir && inf_job_spec_sends_path (spec, earlier->spec->working_dir);
+  return earlier->spec->working_dir
+         && inf_job_spec_sends_path (spec, findings, earlier->spec->working_dir);
 }
 
 /* Returns whether the job path @path could have been delivered, and would be sent from there. */
@@ -327,10 +328,10 @@ is_visible_output (const InfJob *job, const char *path)
     {
       g_autofree char *local = inf_job_path_to_absolute ("/", path);
 
-      if (!inf_job_spec_sends_path (job->spec, local))
+      if (!inf_job_spec_sends_path (job->spec, job->findings, local))
         return FALSE;
     }
-  return inf_job_delivery_is_visible (job->spec, path);
+  return inf_job_delivery_is_visible (job, path);
 }
 
 static gboolean
@@ -348,12 +349,13 @@ has_visible_output (const InfJob *job, const InfResultManifest *result)
 
 /* Returns whether the job @spec gets the local @path of @output, but with other content. */
 static gboolean
-is_stale (const InfJobSpec *spec, const InfTreeEntry *output, const char *path)
+is_stale (const InfJobSpec *spec, const InfJobFindings *findings, const InfTreeEntry *output,
+          const char *path)
 {
   g_autofree char *folder = g_path_get_dirname (path);
   g_autofree char *name = g_path_get_basename (path);
 
-  if (*name == '.' || !inf_job_spec_sends_path (spec, path))
+  if (*name == '.' || !inf_job_spec_sends_path (spec, findings, path))
     return FALSE;
   inf_autofd int folder_fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const InfTreeEntry expected = { .path = name, .object = output->object };
@@ -364,7 +366,7 @@ is_stale (const InfJobSpec *spec, const InfTreeEntry *output, const char *path)
  * the job @spec would get that place. */
 static gboolean
 check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
-                       const InfJobSpec *spec, GError **error)
+                       const InfJobSpec *spec, const InfJobFindings *findings, GError **error)
 {
   const char *to = earlier->spec->to;
   gboolean went_to_folders = to && inf_result_folders_is_project_path (result->folders, to);
@@ -378,7 +380,7 @@ check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
       if (went_to_folders && inf_result_folders_contain (result->folders, output->path))
         continue;
       const char *path = output->path + strlen (INF_JOB_FOLDER_OUTSIDE);
-      if (is_stale (spec, output, path))
+      if (is_stale (spec, findings, output, path))
         return inf_error_set (error, INF_ERROR_INVALID,
                               "job %s wrote '%s', which stayed in its result; copy it from there, "
                               "or give that job the folder with --input",
@@ -388,9 +390,10 @@ check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
 }
 
 static gboolean
-check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results, GError **error)
+check_result (const InfJob *earlier, const InfJobSpec *spec, const InfJobFindings *findings,
+              InfResults *results, GError **error)
 {
-  gboolean is_elsewhere = misses_destination (spec, earlier);
+  gboolean is_elsewhere = misses_destination (spec, findings, earlier);
   g_autoptr (InfResultManifest) result = inf_results_load (results, earlier->name, NULL);
 
   /* The user has removed the result, and so has no use for it. */
@@ -406,7 +409,7 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results
                               "it, submit this job again with afterany",
                               file->path, earlier->name);
     }
-  if (!check_outside_outputs (earlier, result, spec, error))
+  if (!check_outside_outputs (earlier, result, spec, findings, error))
     return FALSE;
   if (!is_elsewhere || !has_visible_output (earlier, result))
     return TRUE;
@@ -433,10 +436,11 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, InfResults *results
  */
 gboolean
 inf_job_dependencies_check_results (const GPtrArray *required, const InfJobSpec *spec,
-                                    InfResults *results, GError **error)
+                                    const InfJobFindings *findings, InfResults *results,
+                                    GError **error)
 {
   for (guint i = 0; i < required->len; i++)
-    if (!check_result (required->pdata[i], spec, results, error))
+    if (!check_result (required->pdata[i], spec, findings, results, error))
       return FALSE;
   return TRUE;
 }

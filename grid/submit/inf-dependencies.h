@@ -11,5 +11,6 @@ gboolean inf_job_dependencies_update (GHashTable *runners, InfJob *changed, InfJ
 
 GPtrArray *inf_job_dependencies_list_required (InfJobStore *store, const InfJobSpec *spec);
 gboolean inf_job_dependencies_check_results (const GPtrArray *required, const InfJobSpec *spec,
-                                             InfResults *results, GError **error);
+                                             const InfJobFindings *findings, InfResults *results,
+                                             GError **error);
 void inf_job_dependencies_release (InfJobRunner *runner, const GError *error);

@@ -496,11 +496,11 @@ static gboolean
 are_hosts_known (InfJobDriver *self)
 {
   GPtrArray *hosts = self->run->hosts;
-  InfJobSpec *spec = self->job->spec;
+  const InfJobSpec *spec = self->job->spec;
 
   if (hosts->len == 0 && !self->job->is_held && !inf_job_waits_for_hosts (self->job))
     {
-      g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec);
+      g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec, self->job->findings);
       return inf_plan_is_possible (plan);
     }
   for (guint i = 0; i < hosts->len; i++)

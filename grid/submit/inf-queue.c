@@ -403,7 +403,7 @@ reconsider_submitter (InfJobQueue *self)
       InfJob *job = INF_JOB_RUNNER (runners->pdata[i])->driver->job;
 
       if (!job->avoids_submitter
-          || inf_job_planner_should_avoid_submitter (self->context, job->spec))
+          || inf_job_planner_should_avoid_submitter (self->context, job->spec, job->findings))
         continue;
       inf_job_set_avoids_submitter (job, FALSE);
       inf_job_store_put (self->job_store, job, NULL);
@@ -457,10 +457,15 @@ inf_job_queue_watch_peers (InfJobQueue *jobs)
   g_signal_connect_object (jobs->context->links, "link-down", G_CALLBACK (on_link_down), jobs, 0);
 }
 
+/* A job whose files are being read: a new one, or one that is retried or released. */
 typedef struct
 {
+  /* Nothing else uses these two until the job gets them. */
   InfJobSpec *spec;
-  InfJobStdin *in; /* the job's standard input, or NULL */
+  InfJobFindings *findings;
+  guint64 quote_ucredits; /* of a new job */
+  GPtrArray *old_matches; /* borrowed; see inf_file_choice_make() */
+  InfJobStdin *in;        /* the job's standard input, or NULL */
   InfCopy *copy;
   InfJobContext *context;
   InfStorePins *pins;
@@ -478,6 +483,7 @@ submission_free (gpointer data)
   Submission *submission = data;
 
   inf_record_unref (submission->spec);
+  inf_record_unref (submission->findings);
   g_clear_pointer (&submission->in, inf_job_stdin_free);
   inf_copy_unref (submission->copy);
   inf_job_context_unref (submission->context);
@@ -489,26 +495,28 @@ submission_free (gpointer data)
   g_free (submission);
 }
 
+/* @spec: that of @submission, or a version that is adapted to the disk; see inf-held-spec.c */
 static InfJobSnapshot *
-read_project (Submission *submission, GError **error)
+read_project (Submission *submission, const InfJobSpec *spec, GError **error)
 {
   const InfJobContext *context = submission->context;
-  InfJobSpec *spec = submission->spec;
+  InfJobFindings *findings = submission->findings;
   const char *const *added = submission->job ? (const char *const *)submission->job->added : NULL;
 
   if (!inf_job_script_check_job (spec, NULL, error))
     return NULL;
-  g_autoptr (InfFileChoice) choice
-      = inf_file_choice_make (spec, context, added, submission->copy, error);
+  g_autoptr (InfFileChoice) choice = inf_file_choice_make (spec, findings, submission->old_matches,
+                                                           context, added, submission->copy, error);
   if (!choice || !inf_file_choice_commit (choice, spec, context, error))
     return NULL;
   if (!submission->is_check)
-    inf_script_logs_place (spec);
+    inf_script_logs_place (submission->spec, findings);
   InfSoftware *software = choice->software;
   guint64 max_copy_bytes
       = submission->is_check ? INF_JOB_SNAPSHOT_NO_INPUTS : INF_JOB_SNAPSHOT_MAX_COPY_BYTES;
-  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
-      spec, choice->scan, context, submission->pins, max_copy_bytes, submission->copy, error);
+  g_autoptr (InfJobSnapshot) snapshot
+      = inf_job_snapshot_take (spec, findings, choice->scan, context, submission->pins,
+                               max_copy_bytes, submission->copy, error);
   if (!snapshot
       || (software && !submission->is_check
           && !inf_job_snapshot_set_software (snapshot, software, context, submission->pins,
@@ -517,15 +525,14 @@ read_project (Submission *submission, GError **error)
   /* The files may have changed since they were counted. A retry keeps its tasks. */
   gboolean gets_tasks = !submission->is_check && (!submission->job || submission->required);
   if (gets_tasks && snapshot->task_values
-      && !inf_array_count_tasks (spec, snapshot->n_task_values, error))
+      && !inf_array_count_tasks (spec, findings, snapshot->n_task_values, error))
     return NULL;
-  spec->object = *(InfObject *)snapshot->programs->pdata[0];
-  g_clear_pointer (&spec->software, g_variant_unref);
-  spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
+  findings->program = *(InfObject *)snapshot->programs->pdata[0];
+  inf_job_findings_set_software (findings, software ? inf_software_summarize (software) : NULL);
   g_bytes_unref (submission->task_values);
   submission->task_values = g_steal_pointer (&snapshot->task_values);
   g_auto (GStrv) learned = inf_learned_software_load (
-      inf_software_finder_get_cache_dir (context->software_finder), spec);
+      inf_software_finder_get_cache_dir (context->software_finder), spec, findings);
   snapshot->needs_copy = g_strv_contains ((const char *const *)learned, INF_MISSING_COPY_ITEM);
   return g_steal_pointer (&snapshot);
 }
@@ -538,7 +545,8 @@ read_project_again (Submission *retry, GError **error)
       = inf_results_load (retry->context->results, retry->job->name, NULL);
   g_autoptr (InfJobSnapshot) old = inf_job_snapshot_decode (retry->snapshot, error);
   g_autoptr (GPtrArray) matches = g_ptr_array_new_with_free_func (g_free);
-  InfJobSpec *spec = retry->spec;
+  const InfJobSpec *spec = retry->spec;
+  InfJobFindings *findings = retry->findings;
   gsize size_bytes = 0;
   const char *values = spec->each ? g_bytes_get_data (retry->task_values, &size_bytes) : NULL;
 
@@ -549,14 +557,15 @@ read_project_again (Submission *retry, GError **error)
   for (gsize at = 0; at < size_bytes; at += strnlen (values + at, size_bytes - at) + 1)
     g_ptr_array_add (matches, g_strndup (values + at, strnlen (values + at, size_bytes - at)));
   /* An upload has no project. Without the result, outputs would pass for the user's changes. */
-  spec->is_refreshed = spec->working_dir && (result || !inf_job_has_saved_result (retry->job));
-  spec->matches = spec->each ? matches : NULL;
-  g_autoptr (InfJobSnapshot) snapshot = spec->is_refreshed
-                                            ? read_project (retry, error)
+  findings->is_refreshed = spec->working_dir && (result || !inf_job_has_saved_result (retry->job));
+  retry->old_matches = spec->each ? matches : NULL;
+  g_autoptr (InfJobSnapshot) snapshot = findings->is_refreshed
+                                            ? read_project (retry, spec, error)
                                             : inf_job_snapshot_decode (retry->snapshot, error);
-  spec->matches = NULL;
+  retry->old_matches = NULL;
   if (snapshot
-      && inf_retry_inputs_revert (snapshot, old, spec, result, retry->context, retry->pins, error))
+      && inf_retry_inputs_revert (snapshot, old, spec, findings, result, retry->context,
+                                  retry->pins, error))
     return g_steal_pointer (&snapshot);
   g_prefix_error (error, "cannot retry job %s: ", retry->job->name);
   return NULL;
@@ -566,8 +575,7 @@ read_project_again (Submission *retry, GError **error)
 static InfJobSnapshot *
 read_adapted_project (Submission *submission, const InfJobSnapshot *saved, GError **error)
 {
-  InfJobSpec *spec = submission->spec;
-  g_autoptr (InfJobSpec) adapted = inf_record_copy (&inf_job_spec_stored_type, spec);
+  g_autoptr (InfJobSpec) adapted = inf_job_spec_copy (submission->spec);
   g_autofree char *script_folder = NULL;
   InfJobSnapshot *snapshot = NULL;
   gboolean has_script = TRUE;
@@ -579,9 +587,7 @@ read_adapted_project (Submission *submission, const InfJobSnapshot *saved, GErro
     {
       if (submission->is_check)
         inf_held_spec_omit_missing (adapted);
-      inf_held_spec_swap_paths (spec, adapted);
-      snapshot = read_project (submission, error);
-      inf_held_spec_swap_paths (spec, adapted);
+      snapshot = read_project (submission, adapted, error);
     }
   if (script_folder)
     inf_tree_remove (script_folder, NULL);
@@ -600,7 +606,8 @@ read_held_job (Submission *submission, GError **error)
   inf_job_snapshot_pin (saved, submission->pins);
   if (submission->required
       && !inf_job_dependencies_check_results (submission->required, submission->spec,
-                                              submission->context->results, error))
+                                              submission->findings, submission->context->results,
+                                              error))
     return NULL;
   if (!inf_held_spec_reads_later (submission->spec))
     return g_steal_pointer (&saved);
@@ -616,7 +623,7 @@ read_job (Submission *submission, GError **error)
     return read_project_again (submission, error);
   if (submission->is_check)
     return read_adapted_project (submission, NULL, error);
-  return read_project (submission, error);
+  return read_project (submission, submission->spec, error);
 }
 
 static gboolean
@@ -654,20 +661,13 @@ check_open (InfJobQueue *self, GError **error)
   return !self->is_closing;
 }
 
-/* A job that is submitted again needs a new quote. */
-static void
-forget_max_cost (InfJobSpec *spec)
-{
-  spec->has_max_cost = FALSE;
-  spec->max_cost_ucredits = 0;
-}
-
 /* Names the job and saves it. The list of its input files (the snapshot) is written first, so
  * that a crash cannot leave a job without that list. */
 static gboolean
 add_job (InfJobQueue *self, Submission *submission, GError **error)
 {
-  InfJobSpec *spec = submission->spec;
+  const InfJobSpec *spec = submission->spec;
+  const InfJobFindings *findings = submission->findings;
   InfJobStore *store = self->job_store;
   g_autofree char *base = spec->name ? g_strdup (spec->name) : inf_job_spec_base_name (spec);
   g_autofree char *name = inf_job_store_next_name (store, base, error);
@@ -677,11 +677,14 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
     inf_set_string (&name, inf_job_store_next_name (store, base, error));
   if (!name)
     return FALSE;
-  InfJob *job = submission->job = inf_job_new (submission->id, name, spec, g_get_real_time ());
-  inf_job_set_avoids_submitter (job, inf_job_planner_should_avoid_submitter (self->context, spec));
+  InfJob *job = inf_job_new (submission->id, name, spec, g_get_real_time ());
+  submission->job = job;
+  inf_job_set_findings (job, findings);
+  if (!spec->has_max_cost)
+    inf_job_renew_quote (job, submission->quote_ucredits);
+  inf_job_set_avoids_submitter (
+      job, inf_job_planner_should_avoid_submitter (self->context, spec, findings));
   gboolean has_tasks = inf_job_is_array (job) && !inf_array_awaits_tasks (job);
-  if (!inf_array_awaits_tasks (job))
-    forget_max_cost (spec);
   if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
       || (has_tasks && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
@@ -712,25 +715,25 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Returns the maximum cost of the work that is left of @job, or of a new job if that is %NULL. */
 static guint64
-quote (InfJobQueue *self, const InfJobSpec *spec, const InfJob *job)
+quote (InfJobQueue *self, const InfJobSpec *spec, const InfJobFindings *findings, const InfJob *job)
 {
   gint64 time_us = job ? inf_job_get_time_left_us (job) : (gint64)spec->time_limit_us;
 
   if (inf_job_spec_is_array (spec))
     time_us = inf_array_get_task_lease_us (spec)
-              * (spec->n_tasks - (job ? job->tasks.counts.n_done : 0));
-  return inf_job_planner_quote (self->context, spec, time_us);
+              * (findings->n_tasks - (job ? job->tasks.counts.n_done : 0));
+  return inf_job_planner_quote (self->context, spec, findings, time_us);
 }
 
 /* Returns: (transfer full): the hosts that a job with @spec would get; see inf_dispatcher_plan() */
 InfPlan *
-inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
+inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec, const InfJobFindings *findings)
 {
-  InfPlan *plan = inf_dispatcher_plan (jobs->dispatcher, spec);
+  InfPlan *plan = inf_dispatcher_plan (jobs->dispatcher, spec, findings);
 
-  plan->quote_ucredits = quote (jobs, spec, NULL);
-  if (spec->n_tasks > 0 && inf_plan_is_possible (plan))
-    inf_array_estimate_absence (jobs->context, spec, plan);
+  plan->quote_ucredits = quote (jobs, spec, findings, NULL);
+  if (findings->n_tasks > 0 && inf_plan_is_possible (plan))
+    inf_array_estimate_absence (jobs->context, spec, findings, plan);
   return plan;
 }
 
@@ -762,6 +765,7 @@ finish_release (InfJobQueue *self, Submission *submission, GError **error)
 {
   InfJob *job = submission->job;
   InfJobSpec *spec = submission->spec;
+  const InfJobFindings *findings = submission->findings;
   gboolean gets_tasks = inf_array_awaits_tasks (job);
 
   if (!inf_job_store_put_inputs (self->job_store, job->id_text, submission->snapshot, error))
@@ -773,10 +777,11 @@ finish_release (InfJobQueue *self, Submission *submission, GError **error)
   /* The user may have extended the job meanwhile. */
   spec->time_limit_us = job->spec->time_limit_us;
   inf_job_set_spec (job, spec);
+  inf_job_set_findings (job, findings);
   if (gets_tasks && !spec->has_max_cost)
-    inf_job_renew_quote (job, quote (self, spec, NULL));
-  forget_max_cost (spec);
-  inf_job_set_avoids_submitter (job, inf_job_planner_should_avoid_submitter (self->context, spec));
+    inf_job_renew_quote (job, quote (self, spec, findings, NULL));
+  inf_job_set_avoids_submitter (
+      job, inf_job_planner_should_avoid_submitter (self->context, spec, findings));
   return TRUE;
 }
 
@@ -840,8 +845,8 @@ release_next (InfJobQueue *self)
       GTask *task = g_task_new (self, NULL, NULL, NULL);
       Submission *submission = add_submission (task, self->releasing);
       submission->job = inf_record_ref (job);
-      /* The main thread goes on using the job's own spec. */
-      submission->spec = inf_record_copy (&inf_job_spec_stored_type, job->spec);
+      submission->spec = inf_job_spec_copy (job->spec);
+      submission->findings = inf_job_findings_copy (job->findings);
       submission->snapshot = snapshot;
       submission->required = inf_job_dependencies_list_required (self->job_store, job->spec);
       memcpy (submission->id, job->id, sizeof submission->id);
@@ -859,7 +864,8 @@ release (InfJobQueue *self, InfJobRunner *runner)
 
 /**
  * inf_job_queue_submit_async:
- * @spec: the job description, which must not be modified afterwards
+ * @spec: the job description. The caller must not use it or @findings afterwards
+ * @findings: has the number of tasks, and any notice about the job script
  * @in: (nullable) (transfer full): the standard input of rank 0
  * @copy: reports the progress of copying the files, and can cancel it
  *
@@ -867,14 +873,16 @@ release (InfJobQueue *self, InfJobRunner *runner)
  * the job. A job with dependencies is only checked, and keeps just its job script.
  */
 void
-inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, InfCopy *copy,
-                            GAsyncReadyCallback callback, gpointer user_data)
+inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobFindings *findings,
+                            InfJobStdin *in, InfCopy *copy, GAsyncReadyCallback callback,
+                            gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (jobs, NULL, callback, user_data);
   Submission *submission = add_submission (task, copy);
   GError *error = NULL;
 
   submission->spec = inf_record_ref (spec);
+  submission->findings = inf_record_ref (findings);
   G_STATIC_ASSERT (sizeof submission->id == INF_OWNED_ID_SIZE_BYTES);
   inf_owned_id_generate (inf_keypair_get_peer_id (jobs->context->keypair), submission->id);
   submission->in = in;
@@ -886,9 +894,9 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
     }
   submission->is_check = inf_held_spec_reads_later (spec);
   if (inf_held_spec_lists_tasks_later (spec))
-    spec->n_tasks = 0;
+    findings->n_tasks = 0;
   if (!spec->has_max_cost)
-    spec->max_cost_ucredits = quote (jobs, spec, NULL);
+    submission->quote_ucredits = quote (jobs, spec, findings, NULL);
   start_snapshot (task);
 }
 
@@ -1098,7 +1106,7 @@ retry_job (InfJobQueue *jobs, InfJob *job, GError **error)
     start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
   /* The event decides how much time is left. The job is planned later, from the main loop. */
   if (!inf_array_awaits_tasks (job))
-    inf_job_renew_quote (job, quote (jobs, job->spec, job));
+    inf_job_renew_quote (job, quote (jobs, job->spec, job->findings, job));
   return inf_job_store_put (jobs->job_store, job, error);
 }
 
@@ -1119,6 +1127,7 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
   retry->job = inf_record_ref (current);
   inf_record_unref (job);
   inf_job_set_spec (current, retry->spec);
+  inf_job_set_findings (current, retry->findings);
   inf_result_writer_set_inputs (self->result_writer, &current->run, g_steal_pointer (&retry->pins));
   return retry_job (self, current, error);
 }
@@ -1127,8 +1136,10 @@ static gboolean
 prepare_retry (InfJobQueue *self, Submission *retry, const InfJobLimits *limits, GError **error)
 {
   InfJob *job = retry->job;
-  InfJobSpec *spec = retry->spec = inf_record_ref (job->spec);
+  InfJobSpec *spec = inf_job_spec_copy (job->spec);
 
+  retry->spec = spec;
+  retry->findings = inf_job_findings_copy (job->findings);
   memcpy (retry->id, job->id, sizeof retry->id);
   spec->time_limit_us = limits->time_limit_us ?: spec->time_limit_us;
   spec->memory_bytes = limits->memory_bytes ?: spec->memory_bytes;

@@ -24,9 +24,11 @@ InfJobQueue *inf_job_queue_new (InfJobContext *context, InfJobStore *job_store,
 gboolean inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
 
-InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec);
-void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in,
-                                 InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
+InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec,
+                             const InfJobFindings *findings);
+void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobFindings *findings,
+                                 InfJobStdin *in, InfCopy *copy, GAsyncReadyCallback callback,
+                                 gpointer user_data);
 InfJob *inf_job_queue_submit_finish (GAsyncResult *result, GError **error);
 InfJob *inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error);
 InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,

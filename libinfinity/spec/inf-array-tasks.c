@@ -318,8 +318,6 @@ inf_array_list_values (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GPtrArray) values = g_ptr_array_new_with_free_func (g_free);
 
-  if (spec->matches)
-    return g_ptr_array_ref (spec->matches);
   if (!(spec->each        ? add_matches (values, spec, error)
         : spec->each_line ? add_lines (values, spec->each_line, error)
                           : add_indices (values, spec->array, error)))
@@ -334,7 +332,8 @@ inf_array_list_values (const InfJobSpec *spec, GError **error)
 /* Sets the number of tasks, given the length of inf_array_list_values(). Fails with
  * #INF_ERROR_INVALID if --array selects a file or line that does not exist. */
 gboolean
-inf_array_count_tasks (InfJobSpec *spec, guint n_values, GError **error)
+inf_array_count_tasks (const InfJobSpec *spec, InfJobFindings *findings, guint n_values,
+                       GError **error)
 {
   g_auto (InfArrayRange) range = { 0 };
 
@@ -346,6 +345,6 @@ inf_array_count_tasks (InfJobSpec *spec, guint n_values, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid array '%s': the %s are numbered from 1 to %u", spec->array,
                           spec->each ? "files" : "lines", n_values);
-  spec->n_tasks = range.indices->len;
+  findings->n_tasks = range.indices->len;
   return TRUE;
 }

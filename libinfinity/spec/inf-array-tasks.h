@@ -11,4 +11,5 @@ void inf_array_complete_args (InfJobSpec *spec);
 
 gboolean inf_array_matches_inputs (const InfJobSpec *spec);
 GPtrArray *inf_array_list_values (const InfJobSpec *spec, GError **error);
-gboolean inf_array_count_tasks (InfJobSpec *spec, guint n_values, GError **error);
+gboolean inf_array_count_tasks (const InfJobSpec *spec, InfJobFindings *findings, guint n_values,
+                                GError **error);

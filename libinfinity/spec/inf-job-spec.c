@@ -84,30 +84,12 @@ const InfRecordType inf_job_command_type
 
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
-/* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 16
-#define N_INTERNAL (N_STORED_ONLY + 12)
+/* The first rows are set only by Infinity's own clients, so the HTTP API does not accept them. */
+#define N_INTERNAL 12
 
 static const InfField fields[] = {
-  { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
-  { "size-bytes", INF_UINT64 (InfJobSpec, object.size_bytes) },
-  { "software", INF_DICTIONARY (InfJobSpec, software), .flags = INF_FIELD_NULLABLE },
-  { "tasks", INF_UINT32 (InfJobSpec, n_tasks), .max = INF_JOB_SPEC_MAX_TASKS },
-  { "script-notice", INF_STRING (InfJobSpec, script_notice), .flags = UNSET },
-  { "skipped", INF_STRV (InfJobSpec, skipped), .flags = INF_FIELD_OPTIONAL },
-  { "skipped-count", INF_UINT32 (InfJobSpec, n_skipped), .flags = INF_FIELD_OPTIONAL },
-  { "skipped-named", INF_UINT32 (InfJobSpec, n_skipped_named), .flags = INF_FIELD_OPTIONAL },
-  { "git-head", INF_STRING (InfJobSpec, git_head), .flags = UNSET },
-  { "divided-bytes", INF_UINT64 (InfJobSpec, divided_bytes), .flags = INF_FIELD_OPTIONAL },
-  { "refreshed", INF_BOOLEAN (InfJobSpec, is_refreshed), .flags = INF_FIELD_OPTIONAL },
-  { "changed", INF_STRV (InfJobSpec, changed), .flags = INF_FIELD_OPTIONAL },
-  { "changed-count", INF_UINT32 (InfJobSpec, n_changed), .flags = INF_FIELD_OPTIONAL },
-  { "project-id", INF_STRING (InfJobSpec, project_id), .flags = UNSET },
-  { "chosen-inputs", INF_STRV (InfJobSpec, chosen_inputs), .flags = INF_FIELD_OPTIONAL },
-  { "chosen-software", INF_STRV (InfJobSpec, chosen_software), .flags = INF_FIELD_OPTIONAL },
   { "file-arguments", INF_STRV (InfJobSpec, file_arguments), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
-
   { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
   { "named-files", INF_BOOLEAN (InfJobSpec, gets_named_files), .flags = INF_FIELD_OPTIONAL },
   { "never-asks", INF_BOOLEAN (InfJobSpec, never_asks), .flags = INF_FIELD_OPTIONAL },
@@ -290,30 +272,12 @@ static const InfField fields[] = {
     .help = "A parent of the working directory that outputs are relative to" },
 };
 
-/* infinityd sets these in a spec that it has received. */
-static void
-clear_stored_only (gpointer record)
-{
-  g_clear_pointer (&((InfJobSpec *)record)->software, g_variant_unref);
-  g_clear_pointer (&((InfJobSpec *)record)->script_notice, g_free);
-  g_clear_pointer (&((InfJobSpec *)record)->skipped, g_strfreev);
-  g_clear_pointer (&((InfJobSpec *)record)->git_head, g_free);
-  g_clear_pointer (&((InfJobSpec *)record)->project_id, g_free);
-  g_clear_pointer (&((InfJobSpec *)record)->chosen_inputs, g_strfreev);
-  g_clear_pointer (&((InfJobSpec *)record)->chosen_software, g_strfreev);
-  g_clear_pointer (&((InfJobSpec *)record)->file_arguments, g_strfreev);
-}
-
 const InfRecordType inf_job_spec_stored_type
     = { "stored job spec", INF_FIELDS (InfJobSpec, fields), .form = INF_RECORD_DICTIONARY,
         .max_size_bytes = 2 * INF_JOB_SPEC_MAX_SIZE_BYTES };
 
-const InfRecordType inf_job_spec_type = { "job spec",
-                                          sizeof (InfJobSpec),
-                                          fields + N_STORED_ONLY,
-                                          G_N_ELEMENTS (fields) - N_STORED_ONLY,
-                                          INF_RECORD_STRICT_DICTIONARY,
-                                          .clear = clear_stored_only };
+const InfRecordType inf_job_spec_type
+    = { "job spec", INF_FIELDS (InfJobSpec, fields), .form = INF_RECORD_STRICT_DICTIONARY };
 
 /* This type only describes and reads JSON. Allocate a spec with one of the others. */
 const InfRecordType inf_job_spec_request_type
@@ -347,6 +311,26 @@ inf_job_spec_new (InfProgramKind kind, const char *program)
   spec->nodes = spec->slots = 1;
   spec->has_kind = spec->has_nodes = spec->has_slots = spec->has_retries = TRUE;
   return spec;
+}
+
+/* Returns: (transfer full): a copy of the valid @spec, which the caller may change */
+InfJobSpec *
+inf_job_spec_copy (const InfJobSpec *spec)
+{
+  return inf_record_copy (&inf_job_spec_stored_type, spec);
+}
+
+const InfJobSpec *
+inf_job_spec_ref (const InfJobSpec *spec)
+{
+  return inf_record_ref ((gpointer)spec);
+}
+
+/* @spec: (nullable) */
+void
+inf_job_spec_unref (const InfJobSpec *spec)
+{
+  inf_record_unref ((gpointer)spec);
 }
 
 /**

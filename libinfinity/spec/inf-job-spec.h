@@ -1,7 +1,7 @@
 #pragma once
 
-#include "common/inf-object.h"
 #include "common/record/inf-record.h"
+#include "libinfinity/spec/inf-findings.h"
 
 #define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* arguments and environment together */
 #define INF_JOB_SPEC_MAX_ENV 1024
@@ -63,11 +63,13 @@ typedef struct
   char **args;
 } InfJobCommand;
 
-/* The description of a job. The table in inf-job-spec.c documents each field.
+/* What the user requested. The table in inf-job-spec.c documents each field.
  *
  * A client sets only what the user chose, and the has_… members tell that from a default.
- * inf_job_spec_complete() fills in the rest. Once a job refers to the spec, only @object and
- * @software may change. Strings other than @program are NULL if they are unset. */
+ * inf_job_spec_complete() fills in the rest. A job has a constant spec: an extension, a retry and a
+ * release replace it with a copy. What infinityd finds out is in #InfJobFindings.
+ *
+ * Strings other than @program are NULL if they are unset. */
 typedef struct
 {
   char *program;
@@ -124,7 +126,6 @@ typedef struct
   char *each;      /* a pattern, relative to @working_dir */
   char *each_line; /* the path of a file */
   guint max_fails; /* 0 for no limit */
-  guint n_tasks;   /* set by infinityd */
   char **after;
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
@@ -135,30 +136,13 @@ typedef struct
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
   char **script_variables;     /* the names in @env that a job script's directives have set */
   gboolean has_script_outputs; /* @outputs are from directives, which a host may have written */
+  char **file_arguments;       /* see inf_file_arguments_note() */
 
-  /* Set by inf_file_choice_make(). The chosen paths are absolute. */
-  char *project_id;       /* from inf_dir_identify() */
-  char **chosen_inputs;   /* sent in addition to @inputs, each to its own path */
-  char **chosen_software; /* the approved places outside the shell's own software */
-  char **file_arguments;  /* see inf_file_arguments_note() */
-
-  char *script_notice;  /* about the directives that infinityd has ignored or changed */
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
   guint stdout_columns; /* of the terminal that shows an attached job's output; 0 for none */
   guint stderr_columns;
-  InfObject object;   /* the program's content, once known; zero if it is installed */
-  GVariant *software; /* from inf_software_summarize(), if the job has a software environment */
-  char **skipped;     /* the first of InfInputScan.skipped; set by infinityd, like the next two */
-  guint n_skipped;
-  guint n_skipped_named;
-  char *git_head;        /* the commit that was checked out at submission; set by infinityd */
-  guint64 divided_bytes; /* set by infinityd, like the next three; see #InfJobView */
-  gboolean is_refreshed;
-  char **changed;
-  guint n_changed;
-  GPtrArray *matches; /* borrowed during a retry: what @each matched at submission */
 } InfJobSpec;
 
 /* The limits of a retry; 0 keeps the job's own. */
@@ -180,6 +164,9 @@ extern const InfRecordType inf_job_input_type, inf_job_command_type, inf_job_lim
 extern const char *const inf_program_kind_names[];
 
 InfJobSpec *inf_job_spec_new (InfProgramKind kind, const char *program);
+InfJobSpec *inf_job_spec_copy (const InfJobSpec *spec);
+const InfJobSpec *inf_job_spec_ref (const InfJobSpec *spec);
+void inf_job_spec_unref (const InfJobSpec *spec);
 InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, GError **error);
 GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);
 GVariant *inf_job_spec_new_time_limit (guint64 seconds, GError **error);
@@ -206,8 +193,10 @@ const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_start_folder (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
-gboolean inf_job_spec_sends_path (const InfJobSpec *spec, const char *path);
-char *inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name);
+gboolean inf_job_spec_sends_path (const InfJobSpec *spec, const InfJobFindings *findings,
+                                  const char *path);
+char *inf_job_spec_find_local_path (const InfJobSpec *spec, const InfJobFindings *findings,
+                                    const char *name);
 gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);

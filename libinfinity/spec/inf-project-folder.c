@@ -237,9 +237,9 @@ inf_project_folder_sends_history (const InfJobSpec *spec)
 
 /* Returns: whether a .git at the top of the job's folder is a generated one, if there is any */
 gboolean
-inf_project_folder_gets_git_stub (const InfJobSpec *spec)
+inf_project_folder_gets_git_stub (const InfJobSpec *spec, const InfJobFindings *findings)
 {
-  return spec->git_head && spec->working_dir && !spec->no_project
+  return findings->git_head && spec->working_dir && !spec->no_project
          && !inf_project_folder_sends_history (spec);
 }
 

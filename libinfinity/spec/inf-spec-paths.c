@@ -111,17 +111,20 @@ inf_job_spec_has_input (const InfJobSpec *spec, const char *path)
 }
 
 static gboolean
-is_in_chosen_input (const InfJobSpec *spec, const char *path)
+is_in_chosen_input (const InfJobFindings *findings, const char *path)
 {
-  for (char **input = spec->chosen_inputs; input && *input; input++)
+  if (!findings)
+    return FALSE;
+  for (char **input = findings->chosen_inputs; *input; input++)
     if (inf_path_is_within (path, *input))
       return TRUE;
   return FALSE;
 }
 
-/* Returns: whether the canonical local @path is an input or lies in one. It may still be skipped */
+/* @findings: (nullable): with these, the paths that infinityd has chosen count as inputs too
+ * Returns: whether the canonical local @path is an input or lies in one. It may still be skipped */
 gboolean
-inf_job_spec_sends_path (const InfJobSpec *spec, const char *path)
+inf_job_spec_sends_path (const InfJobSpec *spec, const InfJobFindings *findings, const char *path)
 {
   for (guint i = 0; i < spec->inputs->len; i++)
     {
@@ -130,12 +133,14 @@ inf_job_spec_sends_path (const InfJobSpec *spec, const char *path)
       if (input->path && inf_path_is_within (path, input->path))
         return TRUE;
     }
-  return is_in_chosen_input (spec, path);
+  return is_in_chosen_input (findings, path);
 }
 
-/* Returns: (transfer full) (nullable): the local path of the job's file @name */
+/* @findings: (nullable): as for inf_job_spec_sends_path()
+ * Returns: (transfer full) (nullable): the local path of the job's file @name */
 char *
-inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name)
+inf_job_spec_find_local_path (const InfJobSpec *spec, const InfJobFindings *findings,
+                              const char *name)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   g_autofree char *place = g_canonicalize_filename (name, working_dir);
@@ -148,7 +153,7 @@ inf_job_spec_find_local_path (const InfJobSpec *spec, const char *name)
       if (inf_path_is_within (place, top))
         return g_build_filename (input->path, inf_path_get_below (place, top), NULL);
     }
-  return is_in_chosen_input (spec, place) ? g_steal_pointer (&place) : NULL;
+  return is_in_chosen_input (findings, place) ? g_steal_pointer (&place) : NULL;
 }
 
 /* Returns: whether @program, one of the job's programs, is a file on the submitter */

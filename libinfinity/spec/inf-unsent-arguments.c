@@ -170,12 +170,12 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
 }
 
 static void
-read_places (Search *search, const InfJobSpec *spec)
+read_places (Search *search, const InfJobSpec *spec, const InfJobFindings *findings)
 {
   for (guint i = 0; i < spec->inputs->len; i++)
     g_ptr_array_add (search->present,
                      locate (search, ((InfJobInput *)spec->inputs->pdata[i])->name ?: "."));
-  for (char **input = spec->chosen_inputs; input && *input; input++)
+  for (char **input = findings ? findings->chosen_inputs : NULL; input && *input; input++)
     g_ptr_array_add (search->present, g_strdup (*input));
   for (guint i = *spec->program == '/' ? 0 : 1; i <= spec->commands->len; i++)
     g_ptr_array_add (search->present, locate (search, inf_job_spec_get_program (spec, i)));
@@ -184,7 +184,8 @@ read_places (Search *search, const InfJobSpec *spec)
 }
 
 static char **
-list_unsent (const InfJobSpec *spec, const char *local_dir, const char *inside)
+list_unsent (const InfJobSpec *spec, const InfJobFindings *findings, const char *local_dir,
+             const char *inside)
 {
   g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
@@ -198,7 +199,7 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, const char *inside)
                     .unsent = g_ptr_array_new () };
 
   if (!inside)
-    read_places (&search, spec);
+    read_places (&search, spec, findings);
   for (guint i = 0; i <= spec->commands->len; i++)
     check_arguments (&search, inf_job_spec_get_args (spec, i));
   for (guint i = 0; inf_job_spec_is_array (spec) && i <= spec->commands->len; i++)
@@ -209,6 +210,7 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, const char *inside)
 
 /**
  * inf_unsent_arguments_list:
+ * @findings: (nullable): as for inf_job_spec_sends_path()
  * @local_dir: the real path of the directory that relative arguments refer to on this machine
  *
  * Checks each argument, the value of each NAME=VALUE argument, and each item of a list such as
@@ -217,9 +219,10 @@ list_unsent (const InfJobSpec *spec, const char *local_dir, const char *inside)
  * Returns: (transfer full): the names of local files and directories that are not among the inputs
  */
 char **
-inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir)
+inf_unsent_arguments_list (const InfJobSpec *spec, const InfJobFindings *findings,
+                           const char *local_dir)
 {
-  return list_unsent (spec, local_dir, NULL);
+  return list_unsent (spec, findings, local_dir, NULL);
 }
 
 /* Returns: whether an argument names an existing path in @dir, which contains the working
@@ -227,7 +230,7 @@ inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir)
 gboolean
 inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir)
 {
-  g_auto (GStrv) names = list_unsent (spec, spec->working_dir, dir);
+  g_auto (GStrv) names = list_unsent (spec, NULL, spec->working_dir, dir);
 
   return names[0] != NULL;
 }

@@ -546,6 +546,7 @@ test_append_survives_a_crash (Fixture *f, gconstpointer was_renamed)
 static void
 test_caches_must_be_named (void)
 {
+  g_autoptr (InfJobFindings) findings = inf_job_findings_new ();
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_INSTALLED, "python3");
   g_autoptr (InfFileList) list = inf_file_list_new ();
 
@@ -554,11 +555,11 @@ test_caches_must_be_named (void)
   g_strfreev (spec->outputs);
   spec->outputs = g_strsplit ("*", " ", -1);
   g_assert_false (inf_output_filter_has_match (spec, list));
-  g_autoptr (InfFileList) none = inf_output_filter_apply (spec, list, FALSE);
+  g_autoptr (InfFileList) none = inf_output_filter_apply (spec, findings, list, FALSE);
   g_assert_cmpuint (none->files->len, ==, 0);
   g_strfreev (spec->outputs);
   spec->outputs = g_strsplit (".cache */__pycache__", " ", -1);
-  g_autoptr (InfFileList) both = inf_output_filter_apply (spec, list, TRUE);
+  g_autoptr (InfFileList) both = inf_output_filter_apply (spec, findings, list, TRUE);
   g_assert_cmpuint (both->files->len, ==, 2);
 }
 

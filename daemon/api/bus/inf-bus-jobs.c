@@ -13,12 +13,12 @@
 static GVariant *
 describe_submission (InfNode *node, InfJob *job)
 {
-  const InfJobSpec *spec = job->spec;
-  gssize n_listed = MIN (spec->n_skipped_named, g_strv_length (spec->skipped));
+  const InfJobFindings *findings = job->findings;
+  gssize n_listed = MIN (findings->n_skipped_named, g_strv_length (findings->skipped));
 
   return g_variant_new ("(s@asu)", job->id_text,
-                        g_variant_new_strv ((const char *const *)spec->skipped, n_listed),
-                        spec->n_skipped_named);
+                        g_variant_new_strv ((const char *const *)findings->skipped, n_listed),
+                        findings->n_skipped_named);
 }
 
 static void
@@ -83,15 +83,17 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
 
   if (!job)
     return NULL;
-  /* A client that repeats the job does not wait for it as 'infinity run' did, and
-   * --unencrypted applies to one job only. */
-  InfJobSpec spec = *job->spec;
-  spec.is_attached = spec.is_unencrypted = FALSE;
-  spec.stdout_columns = spec.stderr_columns = 0;
-  g_auto (GStrv) hosts = g_strdupv (spec.hosts);
-  restore_names (inf_node_get_account (node)->membership, hosts);
-  spec.hosts = hosts;
-  return inf_job_spec_to_dictionary (&spec);
+  /* A client that repeats the job does not wait for it as 'infinity run' did, and needs a new
+   * quote. --unencrypted applies to one job only. */
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (job->spec);
+  spec->is_attached = FALSE;
+  spec->stdout_columns = 0;
+  spec->stderr_columns = 0;
+  spec->has_max_cost = FALSE;
+  spec->max_cost_ucredits = 0;
+  spec->is_unencrypted = FALSE;
+  restore_names (inf_node_get_account (node)->membership, spec->hosts);
+  return inf_job_spec_to_dictionary (spec);
 }
 
 static void

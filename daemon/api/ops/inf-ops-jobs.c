@@ -14,6 +14,7 @@
 #include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-path.h"
@@ -87,6 +88,7 @@ typedef struct
   InfBuiltin *builtin; /* NULL for another program */
   InfInputCheck inputs;
   InfJobContext *context;
+  InfJobFindings *findings;
 } Request;
 
 static void
@@ -95,6 +97,7 @@ request_free (gpointer data)
   Request *request = data;
 
   inf_record_unref (request->spec);
+  inf_record_unref (request->findings);
   g_clear_pointer (&request->in, inf_job_stdin_free);
   inf_record_unref (request->view);
   inf_record_unref (request->builtin);
@@ -105,7 +108,7 @@ request_free (gpointer data)
 }
 
 static gboolean
-apply_script (InfJobSpec *spec, GError **error)
+apply_script (InfJobSpec *spec, char **ret_notice, GError **error)
 {
   if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
       || !g_path_is_absolute (spec->program)
@@ -115,7 +118,7 @@ apply_script (InfJobSpec *spec, GError **error)
 
   /* The arguments may come from a job file, so they send nothing that needs the user's approval. */
   gboolean gets_named_files = spec->gets_named_files || spec->never_asks;
-  if (!inf_job_script_apply (spec, spec->program, &spec->script_notice, error))
+  if (!inf_job_script_apply (spec, spec->program, ret_notice, error))
     return FALSE;
   if (!gets_named_files)
     spec->gets_named_files = FALSE;
@@ -125,7 +128,9 @@ apply_script (InfJobSpec *spec, GError **error)
 static gboolean
 read_script (InfOp *op, GError **error)
 {
-  return apply_script (((Request *)op->data)->spec, error);
+  Request *request = op->data;
+
+  return apply_script (request->spec, &request->findings->script_notice, error);
 }
 
 /* A plan omits the count after an error, which the submission reports. */
@@ -135,7 +140,7 @@ count_inputs (Request *request)
   g_autoptr (InfJobSpec) existing = inf_held_spec_dup_existing (request->spec);
   g_autoptr (GError) ignored = NULL;
 
-  inf_file_choice_count (existing, request->context, &request->inputs, &ignored);
+  inf_file_choice_count (existing, request->findings, request->context, &request->inputs, &ignored);
 }
 
 static gboolean
@@ -147,22 +152,23 @@ check_inputs (InfOp *op, GError **error)
 
   if (inf_job_spec_is_array (request->spec) && request->in)
     return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
+  inf_file_arguments_note (request->spec);
   if (inf_held_spec_lists_tasks_later (request->spec))
     {
       /* The plan describes one task. */
-      request->spec->n_tasks = 1;
+      request->findings->n_tasks = 1;
     }
   else if (inf_job_spec_is_array (request->spec))
     {
       g_autoptr (GPtrArray) values = inf_array_list_values (request->spec, error);
 
-      if (!values || !inf_array_count_tasks (request->spec, values->len, error))
+      if (!values || !inf_array_count_tasks (request->spec, request->findings, values->len, error))
         return FALSE;
       if (request->spec->each && !request->spec->array)
         inputs->first_file = g_utf8_make_valid (values->pdata[0], -1);
     }
   if (request->builtin)
-    inf_input_check_builtin (inputs, request->spec, request->builtin);
+    inf_input_check_builtin (inputs, request->spec, request->findings, request->builtin);
   else if (!is_submission)
     count_inputs (request);
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
@@ -196,6 +202,7 @@ continue_request (InfOp *op, GError **error)
 static void
 set_request (InfOp *op, Request request)
 {
+  request.findings = inf_job_findings_new ();
   op->data = inf_op_own (op, g_memdup2 (&request, sizeof request), request_free);
 }
 
@@ -204,9 +211,10 @@ return_plan (InfOp *op, GError **error)
 {
   const Request *request = op->data;
   const InfJobSpec *spec = request->spec;
-  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
+  const InfJobFindings *findings = request->findings;
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec, findings);
 
-  inf_op_return (op, inf_view_describe_plan (plan, spec, &request->inputs), NULL);
+  inf_op_return (op, inf_view_describe_plan (plan, spec, findings, &request->inputs), NULL);
   return TRUE;
 }
 
@@ -237,7 +245,8 @@ preview_in_thread (InfOp *op, GError **error)
   Request *preview = op->data;
   g_autoptr (InfJobSpec) existing = inf_held_spec_dup_existing (preview->spec);
 
-  preview->view = inf_view_describe_preview (existing, preview->context, op->copy, error);
+  preview->view
+      = inf_view_describe_preview (existing, preview->findings, preview->context, op->copy, error);
   return preview->view != NULL;
 }
 
@@ -246,19 +255,19 @@ static gboolean
 return_preview (InfOp *op, GError **error)
 {
   const Request *preview = op->data;
-  InfJobSpec *spec = preview->spec;
+  const InfJobSpec *spec = preview->spec;
+  InfJobFindings *findings = preview->findings;
   InfPreviewView *view = preview->view;
 
   /* The node may have disconnected in the meantime. */
   if (!inf_view_require_grid (op->node, error))
     return FALSE;
-  g_clear_pointer (&spec->software, g_variant_unref);
   if (view->has_software)
-    spec->software
-        = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &view->software));
-  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
+    inf_job_findings_set_software (
+        findings, inf_record_to_variant (&inf_software_view_type, &view->software));
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec, findings);
   if (!inf_record_update (&inf_plan_view_type, &view->plan,
-                          inf_view_describe_plan (plan, spec, &preview->inputs), error))
+                          inf_view_describe_plan (plan, spec, findings, &preview->inputs), error))
     return FALSE;
   inf_op_return (op, inf_record_to_variant (&inf_preview_view_type, view), NULL);
   return TRUE;
@@ -292,9 +301,10 @@ static gboolean
 save_approval (InfOp *op, GError **error)
 {
   const Approval *approval = op->data;
+  g_autofree char *notice = NULL;
 
   /* As for Preview, a job script's project may be known only after this. */
-  if (!apply_script (approval->spec, error))
+  if (!apply_script (approval->spec, &notice, error))
     return FALSE;
   return inf_approvals_add (approval->state_dir, inf_job_spec_get_project_dir (approval->spec),
                             approval->offers, error);
@@ -381,7 +391,7 @@ start_submission (InfOp *op, GError **error)
   Request *request = op->data;
 
   request->spec->needs_stdin = request->needs_stdin;
-  inf_job_queue_submit_async (inf_node_get_jobs (op->node), request->spec,
+  inf_job_queue_submit_async (inf_node_get_jobs (op->node), request->spec, request->findings,
                               g_steal_pointer (&request->in), op->copy, on_submitted, op);
   return TRUE;
 }

@@ -229,6 +229,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   const InfJobSpec *spec = job->spec;
   /* The node may have disconnected since the job was submitted. */
   InfJobQueue *jobs = inf_node_get_jobs (node);
+  const InfJobFindings *findings = job->findings;
   InfJobState state = get_reported_state (jobs, job);
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
@@ -242,8 +243,9 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
   g_autofree char **hosts = g_new0 (char *, job->run.hosts->len + 1);
   g_autoptr (InfSoftwareView) software
-      = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
-                       : NULL;
+      = findings->software
+            ? inf_record_from_variant (&inf_software_view_type, findings->software, NULL)
+            : NULL;
   g_autofree char *notice = join_notices (node, job, shares);
   g_autoptr (InfCause) silence
       = inf_run_describe_silence (&job->run, inf_run_get_silent_host (&job->run));
@@ -311,23 +313,23 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .to = spec->to,
     .copied_to = job->delivery.copied_to,
     .notice = notice,
-    .script_notice = spec->script_notice,
+    .script_notice = findings->script_notice,
     .slurm_job_id = slurm_id,
     .delivery = job->delivery.has_lost_outputs || job->delivery.undelivered[0]
                     ? INF_DELIVERY_INCOMPLETE
                 : job->delivery.withheld[0] ? INF_DELIVERY_WITHHELD
                                             : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
-    .skipped = spec->skipped,
-    .divided_bytes = spec->divided_bytes,
-    .is_refreshed = spec->is_refreshed,
-    .changed = spec->changed,
-    .n_changed = spec->n_changed,
-    .n_skipped = spec->n_skipped,
-    .n_skipped_named = spec->n_skipped_named,
+    .skipped = findings->skipped,
+    .divided_bytes = findings->divided_bytes,
+    .is_refreshed = findings->is_refreshed,
+    .changed = findings->changed,
+    .n_changed = findings->n_changed,
+    .n_skipped = findings->n_skipped,
+    .n_skipped_named = findings->n_skipped_named,
     .command = command,
     .folder = spec->working_dir,
-    .git_head = spec->git_head,
+    .git_head = findings->git_head,
     .uses_mpi = job->uses_mpi || !inf_job_spec_is_one_process (spec),
     .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
     .cpu_us = resources.cpu_us,
@@ -342,7 +344,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
 }
 
 GVariant *
-inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfInputCheck *inputs)
+inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfJobFindings *findings,
+                        const InfInputCheck *inputs)
 {
   const char *project = inf_job_spec_get_project_dir (spec);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
@@ -373,7 +376,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfIn
     .far_rtt_us = plan->far_rtt_us,
     .has_slow_folder
     = plan->far_hosts && !spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN,
-    .n_tasks = spec->n_tasks,
+    .n_tasks = findings->n_tasks,
     .lists_tasks_later = inf_held_spec_lists_tasks_later (spec),
     .unattended_us = plan->unattended_us,
     .unattended_bytes = plan->unattended_bytes,

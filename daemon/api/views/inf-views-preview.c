@@ -103,7 +103,7 @@ compare_paths (gconstpointer a, gconstpointer b, gpointer user_data)
 }
 
 static GPtrArray *
-list_inputs (const InfJobSpec *spec, const InfInputScan *scan)
+list_inputs (const InfJobSpec *spec, const InfJobFindings *findings, const InfInputScan *scan)
 {
   GPtrArray *inputs = inf_record_list_new ();
   g_autoptr (GTree) amounts = g_tree_new_full (compare_paths, NULL, g_free, g_free);
@@ -112,7 +112,7 @@ list_inputs (const InfJobSpec *spec, const InfInputScan *scan)
   for (guint i = 0; i < spec->inputs->len; i++)
     g_tree_insert (amounts, g_strdup (((InfJobInput *)spec->inputs->pdata[i])->path),
                    g_new0 (InfInputView, 1));
-  for (char **path = spec->chosen_inputs; *path; path++)
+  for (char **path = findings->chosen_inputs; *path; path++)
     g_tree_insert (amounts, g_strdup (*path), g_new0 (InfInputView, 1));
   for (guint i = 0; i < scan->files->files->len; i++)
     {
@@ -152,19 +152,19 @@ is_offered (const InfFileChoice *choice, const char *real)
 
 /* Lists the local files that the arguments name, but that are neither sent nor offered. */
 static char **
-list_unsent (const InfJobSpec *spec, const InfFileChoice *choice)
+list_unsent (const InfJobSpec *spec, const InfJobFindings *findings, const InfFileChoice *choice)
 {
   const InfSoftware *software = choice->software;
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
   const char *working_dir = inf_job_spec_get_working_dir (spec);
-  g_auto (GStrv) names = inf_unsent_arguments_list (spec, working_dir);
+  g_auto (GStrv) names = inf_unsent_arguments_list (spec, findings, working_dir);
 
   for (char **name = names; *name; name++)
     {
       g_autofree char *path = g_canonicalize_filename (*name, working_dir);
       g_autofree char *real = inf_path_resolve (path);
 
-      if (is_offered (choice, real) || inf_job_spec_sends_path (spec, real))
+      if (is_offered (choice, real) || inf_job_spec_sends_path (spec, findings, real))
         continue;
       if (!software || !inf_manifest_resolve (software->manifest, path))
         g_strv_builder_add (unsent, *name);
@@ -182,19 +182,21 @@ list_unsent (const InfJobSpec *spec, const InfFileChoice *choice)
  * Returns: (transfer full) (nullable): the preview, without its plan
  */
 InfPreviewView *
-inf_view_describe_preview (InfJobSpec *spec, const InfJobContext *context, InfCopy *copy,
-                           GError **error)
+inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
+                           const InfJobContext *context, InfCopy *copy, GError **error)
 {
-  g_autoptr (InfFileChoice) choice = inf_file_choice_make (spec, context, NULL, copy, error);
+  g_autoptr (InfFileChoice) choice
+      = inf_file_choice_make (spec, findings, NULL, context, NULL, copy, error);
 
   if (!choice || !inf_job_needs_check (spec, choice->software, error))
     return NULL;
-  inf_file_choice_measure_offers (choice, spec);
+  inf_file_choice_measure_offers (choice, spec, findings);
 
   InfSoftware *software = choice->software;
   const InfInputScan *scan = choice->scan;
-  g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, scan);
-  g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, choice);
+  g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, findings, scan);
+  g_auto (GStrv) variables = list_variables (spec, software),
+                 unsent = list_unsent (spec, findings, choice);
   g_auto (GStrv) files = list_files (scan), skipped = inf_input_scan_dup_skipped (scan, MAX_LISTED);
   const InfPreviewView view = { .parts = parts,
                                 .variables = variables,

@@ -28,9 +28,10 @@ char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
 GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec,
-                                  const InfInputCheck *inputs);
-InfPreviewView *inf_view_describe_preview (InfJobSpec *spec, const InfJobContext *context,
-                                           InfCopy *copy, GError **error);
+                                  const InfJobFindings *findings, const InfInputCheck *inputs);
+InfPreviewView *inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
+                                           const InfJobContext *context, InfCopy *copy,
+                                           GError **error);
 
 GVariant *inf_view_describe_result (InfNode *node, const char *name, GError **error);
 GVariant *inf_view_list_results (InfNode *node, guint limit, GError **error);

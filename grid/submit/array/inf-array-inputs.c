@@ -80,7 +80,8 @@ inf_array_inputs_load (InfJobDriver *driver, GError **error)
                             g_hash_table_new_full (NULL, NULL, NULL,
                                                    (GDestroyNotify)g_ptr_array_unref) };
   divide (self);
-  if (inf_array_range_parse_or_all (&self->range, array->spec->array, array->spec->n_tasks, error))
+  if (inf_array_range_parse_or_all (&self->range, array->spec->array, array->findings->n_tasks,
+                                    error))
     return self;
   inf_array_inputs_free (self);
   return NULL;

@@ -307,19 +307,20 @@ inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip, const
 
 /* Estimates in @plan, which is for one task, how much of the array runs while this node is off. */
 void
-inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec, InfPlan *plan)
+inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec,
+                            const InfJobFindings *findings, InfPlan *plan)
 {
   g_auto (InfJobPlanner) planner = { 0 };
   g_auto (InfArrayRange) range = { 0 };
   guint64 n_slots = 0, rate_ucredits = 0;
 
-  if (!inf_array_range_parse_or_all (&range, spec->array, spec->n_tasks, NULL))
+  if (!inf_array_range_parse_or_all (&range, spec->array, findings->n_tasks, NULL))
     return;
   for (guint i = 0; i < plan->hosts->len; i++)
     n_slots += ((InfPlanHost *)plan->hosts->pdata[i])->slots;
-  n_slots *= MIN (range.max_running ?: G_MAXUINT, spec->n_tasks);
+  n_slots *= MIN (range.max_running ?: G_MAXUINT, findings->n_tasks);
   inf_job_planner_init (&planner, context);
-  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   for (guint i = 0; i < planner.n_candidates; i++)
     {
       InfPlanCandidate *node = &planner.candidates[i];

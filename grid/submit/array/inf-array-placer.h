@@ -41,4 +41,4 @@ gint64 inf_array_get_task_lease_us (const InfJobSpec *spec);
 guint64 inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip,
                                           const InfPlan *plan);
 void inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec,
-                                 InfPlan *plan);
+                                 const InfJobFindings *findings, InfPlan *plan);

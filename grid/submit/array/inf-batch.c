@@ -306,8 +306,8 @@ inf_batch_download (InfBatch *self)
       || g_get_monotonic_time () < self->next_download_us || inf_batch_must_merge (self)
       || inf_batch_count_acceptable (self) > 0)
     return;
-  inf_lease_client_collect_async (get_client (self), self->run->job->spec, NULL,
-                                  self->download = g_cancellable_new (), on_downloaded, self);
+  inf_lease_client_collect_async (get_client (self), self->run->job->spec, self->run->job->findings,
+                                  NULL, self->download = g_cancellable_new (), on_downloaded, self);
 }
 
 /**

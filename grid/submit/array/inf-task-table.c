@@ -76,7 +76,7 @@ inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
   g_autoptr (InfTaskTable) self = g_new0 (InfTaskTable, 1);
   self->store = inf_job_store_ref (store);
   self->job = inf_record_ref (job);
-  if (!inf_array_range_parse_or_all (&self->range, job->spec->array, job->spec->n_tasks, error))
+  if (!inf_array_range_parse_or_all (&self->range, job->spec->array, job->findings->n_tasks, error))
     return NULL;
   self->n_tasks = self->range.indices->len;
   self->rows = g_new (InfTaskRow, self->n_tasks);

@@ -266,8 +266,9 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_job_driver_notify_slots (self->driver);
   report_host_stop (self);
   g_autoptr (GPtrArray) clients = list_clients (self);
-  inf_lease_client_collect_async (self->client, self->driver->job->spec, clients,
-                                  self->driver->cancellable, on_collected, self);
+  inf_lease_client_collect_async (self->client, self->driver->job->spec,
+                                  self->driver->job->findings, clients, self->driver->cancellable,
+                                  on_collected, self);
 }
 
 /* Takes the next step, unless the job has moved on. Takes ownership of the collector. */

@@ -23,8 +23,9 @@ is_visible_in (const char *place, const char *folder)
 /* Returns: whether the output with the job path @path has no hidden name below the folder where the
  *   job starts, or below one of its inputs. Those folders may be hidden themselves */
 gboolean
-inf_job_delivery_is_visible (const InfJobSpec *spec, const char *path)
+inf_job_delivery_is_visible (const InfJob *job, const char *path)
 {
+  const InfJobSpec *spec = job->spec;
   const char *working_dir = inf_job_spec_get_working_dir (spec);
 
   if (!has_hidden_name (path))
@@ -40,7 +41,7 @@ inf_job_delivery_is_visible (const InfJobSpec *spec, const char *path)
       if (is_visible_in (place, folder))
         return TRUE;
     }
-  for (char **input = spec->chosen_inputs; input && *input; input++)
+  for (char **input = job->findings->chosen_inputs; *input; input++)
     if (is_visible_in (place, *input))
       return TRUE;
   return FALSE;
@@ -60,7 +61,7 @@ list_pending (const InfJob *job, const InfExportReport *report, InfExportNote fi
       {
         char *path = report->paths[note]->pdata[i];
 
-        g_ptr_array_add (inf_job_delivery_is_visible (job->spec, path) ? visible : hidden, path);
+        g_ptr_array_add (inf_job_delivery_is_visible (job, path) ? visible : hidden, path);
       }
   g_ptr_array_extend (visible, hidden, NULL, NULL);
   for (guint i = 0; i < MIN (visible->len, MAX_PENDING); i++)
@@ -72,12 +73,12 @@ list_pending (const InfJob *job, const InfExportReport *report, InfExportNote fi
 
 /* Adds the paths before the first hidden one. These may end with %INF_JOB_ALL_OUTPUTS. */
 static void
-add_visible (GStrvBuilder *paths, const InfJobSpec *spec, char **pending)
+add_visible (GStrvBuilder *paths, const InfJob *job, char **pending)
 {
   for (; *pending; pending++)
     {
       if (!g_str_equal (*pending, INF_JOB_ALL_OUTPUTS)
-          && !inf_job_delivery_is_visible (spec, *pending))
+          && !inf_job_delivery_is_visible (job, *pending))
         return;
       g_strv_builder_add (paths, *pending);
     }
@@ -89,8 +90,8 @@ inf_job_delivery_list_pending (const InfJob *job)
 {
   g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
 
-  add_visible (paths, job->spec, job->delivery.undelivered);
-  add_visible (paths, job->spec, job->delivery.withheld);
+  add_visible (paths, job, job->delivery.undelivered);
+  add_visible (paths, job, job->delivery.withheld);
   return g_strv_builder_end (paths);
 }
 

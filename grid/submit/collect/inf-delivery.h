@@ -9,5 +9,5 @@ void inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report,
                                   gboolean has_lost_data, gboolean has_conflict);
 void inf_job_delivery_fail (InfJob *job, const GError *error);
 
-gboolean inf_job_delivery_is_visible (const InfJobSpec *spec, const char *path);
+gboolean inf_job_delivery_is_visible (const InfJob *job, const char *path);
 char **inf_job_delivery_list_pending (const InfJob *job);

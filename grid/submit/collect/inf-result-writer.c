@@ -249,19 +249,20 @@ list_search_path (const InfJobSpec *spec)
 static InfResultManifest *
 describe_job (InfJob *job)
 {
-  InfJobSpec *spec = job->spec;
+  const InfJobSpec *spec = job->spec;
+  const InfJobFindings *findings = job->findings;
   InfJobState state = inf_job_get_end_state (job);
   InfResultManifest *manifest = inf_result_manifest_new (
       job->id_text, job->name, inf_job_state_to_text (state), spec->program);
 
   manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
   manifest->summary = g_strdup (job->run.summary);
-  if (inf_object_is_known (&spec->object))
-    manifest->program_sha256 = inf_sha256_to_hex (spec->object.id.bytes);
+  if (inf_object_is_known (&findings->program))
+    manifest->program_sha256 = inf_sha256_to_hex (findings->program.id.bytes);
   inf_set_strv (&manifest->args, g_strdupv (spec->args));
   manifest->start_folder
       = spec->project_dir ? g_strdup (inf_job_spec_get_start_folder (spec)) : NULL;
-  manifest->git_head = g_strdup (spec->git_head);
+  manifest->git_head = g_strdup (findings->git_head);
   inf_set_strv (&manifest->output_patterns, g_strdupv (spec->outputs));
   inf_set_strv (&manifest->checkpoint_patterns, g_strdupv (spec->checkpoint_files));
   inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
@@ -293,7 +294,8 @@ typedef struct
   GHashTable *run_numbers; /* path → last run that wrote or removed the file */
   char *log;               /* the path of the log; NULL if the program never ran */
   char *to;                /* the folder to copy the outputs to, or NULL */
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
+  const InfJobFindings *findings;
   InfJobSnapshot *snapshot; /* decoded from @inputs, or NULL */
   InfArrayResult *array;    /* NULL unless the job is an array */
   guint batch;              /* the number of the batch to merge, or 0 */
@@ -330,7 +332,8 @@ writing_free (gpointer data)
   g_free (writing->to);
   inf_export_report_free (writing->report);
   g_clear_error (&writing->export_error);
-  inf_record_unref (writing->spec);
+  inf_job_spec_unref (writing->spec);
+  inf_job_findings_unref (writing->findings);
   g_string_free (writing->notice, TRUE);
   g_free (writing);
 }
@@ -378,8 +381,8 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
 
   if (!downloaded)
     return FALSE;
-  InfFileList *outputs
-      = inf_output_filter_apply (writing->spec, downloaded, writing->manifest->has_match);
+  InfFileList *outputs = inf_output_filter_apply (writing->spec, writing->findings, downloaded,
+                                                  writing->manifest->has_match);
   g_ptr_array_add (lists, outputs);
   for (guint i = 0; i < outputs->missing->len; i++)
     {
@@ -607,7 +610,9 @@ count_space (const Writing *writing)
       const InfJobPart *part = get_part (writing, i);
       g_autoptr (InfFileList) all = part ? inf_job_part_decode (part, writing->spec, NULL) : NULL;
       g_autoptr (InfFileList) wanted
-          = all ? inf_output_filter_apply (writing->spec, all, writing->manifest->has_match) : NULL;
+          = all ? inf_output_filter_apply (writing->spec, writing->findings, all,
+                                           writing->manifest->has_match)
+                : NULL;
 
       for (guint k = 0; wanted && k < wanted->files->len; k++)
         {
@@ -1005,7 +1010,8 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   writing->run_numbers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->log = g_strdup (job->run.log.path);
   writing->to = is_array || parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
-  writing->spec = inf_record_ref (job->spec);
+  writing->spec = inf_job_spec_ref (job->spec);
+  writing->findings = inf_job_findings_ref (job->findings);
   writing->notice = g_string_new (job->run.notice);
   writing->is_at_limit
       = !is_array && inf_job_get_end_state (job) == INF_JOB_FAILED

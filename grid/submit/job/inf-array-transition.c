@@ -22,9 +22,9 @@ static void
 end_array (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
-  guint n_missing = job->spec->n_tasks - job->tasks.counts.n_done;
+  guint n_missing = job->findings->n_tasks - job->tasks.counts.n_done;
   const InfCause cause
-      = { INF_CAUSE_TASKS_FAILED, .found = n_missing, .requested = job->spec->n_tasks };
+      = { INF_CAUSE_TASKS_FAILED, .found = n_missing, .requested = job->findings->n_tasks };
 
   if (n_missing > 0)
     decide (job, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);

@@ -171,7 +171,7 @@ static const InfField fields[] = {
   { "max-cost", INF_UINT64 (InfJob, max_cost_ucredits), .max = G_MAXINT64 },
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
   { "kept-us", INF_INT64 (InfJob, kept_us), .max = INF_JOB_SPEC_MAX_TIME_US },
-  { "dropped", INF_UINT32 (InfJob, retries.n_dropped) },
+  { "dropped", INF_UINT32 (InfJob, retries.unused) },
   { "failures", INF_UINT32 (InfJob, retries.n_failures) },
   { "earlier-results", INF_UINT32 (InfJob, n_earlier_results) },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
@@ -188,6 +188,8 @@ static const InfField fields[] = {
   { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
   { "reopened-round", INF_UINT32 (InfJob, reopened_run_number), .flags = INF_FIELD_OPTIONAL },
+  { "dropped-hosts", INF_STRV (InfJob, retries.dropped), .flags = INF_FIELD_OPTIONAL },
+  { "read-stdin", INF_BOOLEAN (InfJob, has_read_stdin), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean
@@ -201,10 +203,11 @@ check_job (gpointer record, GError **error)
 }
 
 static void
-init_unsaved (InfJob *job, InfJobSpec *spec)
+init_unsaved (InfJob *job, const InfJobSpec *spec)
 {
   job->id_text = inf_base32_encode (job->id, sizeof job->id);
-  job->spec = inf_record_ref (spec);
+  job->spec = inf_job_spec_ref (spec);
+  job->findings = inf_job_findings_new ();
   job->deadline_us = G_MAXINT64;
   inf_run_attach (&job->run, job, job->id);
   job->retries.busy_hosts = g_ptr_array_new_with_free_func (g_free);
@@ -216,7 +219,8 @@ clear_unsaved (gpointer record)
   InfJob *job = record;
 
   g_free (job->id_text);
-  inf_record_unref (job->spec);
+  inf_job_spec_unref (job->spec);
+  inf_job_findings_unref (job->findings);
   g_clear_pointer (&job->retries.busy_hosts, g_ptr_array_unref);
 }
 
@@ -225,7 +229,7 @@ const InfRecordType inf_job_type
         .check = check_job, .clear = clear_unsaved };
 
 InfJob *
-inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec)
+inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, const InfJobSpec *spec)
 {
   InfJob *job = inf_record_new (&inf_job_type);
 
@@ -338,7 +342,7 @@ inf_run_decode (GBytes *bytes, const InfJob *job)
  *   unfinished one
  */
 InfJob *
-inf_job_decode (GBytes *bytes, InfJobSpec *spec, GError **error)
+inf_job_decode (GBytes *bytes, const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GError) problem = NULL;
   InfJob *job = decode_old_job (bytes, spec) ?: inf_message_decode (&inf_job_type, bytes, &problem);

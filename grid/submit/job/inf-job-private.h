@@ -40,7 +40,8 @@ gboolean inf_job_is_requeued (const InfJob *job);
 
 /* Defined in inf-fields.c. */
 void inf_run_attach (InfRun *run, const InfJob *job, const guint8 id[INF_JOB_ID_SIZE_BYTES]);
-InfJob *inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec);
+InfJob *inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name,
+                       const InfJobSpec *spec);
 
 /* Defined in inf-run.c. */
 void inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *event);

@@ -14,7 +14,7 @@
 
 #define FIRST_HOST_INDEX 2
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, record, name"
+#define COLUMNS "spec, findings, record, name"
 
 struct _InfJobStore
 {
@@ -40,7 +40,8 @@ static const char tables[]
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
       "  save_error TEXT, undelivered INTEGER NOT NULL,"
-      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL);" JOB_INDEXES RUNS_TABLE
+      "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
+      "  findings BLOB);" JOB_INDEXES RUNS_TABLE
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
       "CREATE TABLE tasks (id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL);"
       "CREATE INDEX tasks_by_job ON tasks (job);"
@@ -59,6 +60,10 @@ static const InfDbMigration migrations[] = {
     "DELETE FROM jobs WHERE is_batch; DROP INDEX jobs_by_time; DROP INDEX jobs_by_end;"
     "DROP INDEX jobs_by_state; DROP INDEX jobs_by_delivery;"
     "ALTER TABLE jobs DROP COLUMN is_batch;" JOB_INDEXES },
+  /* The findings were keys of the spec. So they start as its message, under their own name. */
+  { "ALTER TABLE jobs ADD findings BLOB;"
+    "UPDATE jobs SET findings"
+    "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { NULL },
 };
 
@@ -173,6 +178,7 @@ gboolean
 inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
+  g_autoptr (GBytes) findings = inf_message_encode (&inf_job_findings_type, job->findings);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
   gboolean is_undelivered = job->save_error || job->delivery.has_lost_outputs
                             || job->delivery.undelivered[0] || job->delivery.withholds_data;
@@ -180,24 +186,26 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   return inf_db_execute (
              store->db, error,
              "INSERT INTO jobs "
-             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
+             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14) "
              "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
              "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
-             "needs_inputs = ?12, needs_parts = ?13",
+             "needs_inputs = ?12, needs_parts = ?13, findings = ?14",
              INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
              INF_DB_TEXT (inf_job_state_to_text (job->state)),
              INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
              INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
              INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
-             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)))
+             INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
+             INF_DB_BYTES (findings))
          && (inf_job_needs_inputs (job) || delete_inputs (store, &job->run, error))
          && (inf_job_needs_outputs (job) || delete_parts (store, &job->run, error));
 }
 
 typedef struct
 {
-  GBytes *spec; /* NULL if the column is empty */
+  GBytes *spec; /* NULL if the column is empty, like the next two */
+  GBytes *findings;
   GBytes *record;
   char *name;
 } Row;
@@ -208,23 +216,39 @@ row_free (gpointer data)
   Row *row = data;
 
   g_clear_pointer (&row->spec, g_bytes_unref);
+  g_clear_pointer (&row->findings, g_bytes_unref);
   g_clear_pointer (&row->record, g_bytes_unref);
   g_free (row->name);
   g_free (row);
 }
 
 static InfJob *
+decode_columns (const Row *row, GError **error)
+{
+  if (!row->spec || !row->findings || !row->record)
+    {
+      inf_error_set (error, INF_ERROR_CORRUPT, "the job record is corrupt");
+      return NULL;
+    }
+  g_autoptr (InfJobSpec) spec = inf_message_decode (&inf_job_spec_stored_type, row->spec, error);
+  if (!spec || !inf_job_spec_check (spec, error))
+    return NULL;
+  g_autoptr (InfJobFindings) findings
+      = inf_message_decode (&inf_job_findings_type, row->findings, error);
+  if (!findings)
+    return NULL;
+
+  InfJob *job = inf_job_decode (row->record, spec, error);
+  if (job)
+    inf_job_set_findings (job, findings);
+  return job;
+}
+
+static InfJob *
 decode_row (const Row *row, GError **error)
 {
-  g_autoptr (InfJobSpec) spec = NULL;
-  InfJob *job = NULL;
+  InfJob *job = decode_columns (row, error);
 
-  if (row->spec && row->record)
-    spec = inf_message_decode (&inf_job_spec_stored_type, row->spec, error);
-  else
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt");
-  if (spec && inf_job_spec_check (spec, error))
-    job = inf_job_decode (row->record, spec, error);
   if (!job)
     g_prefix_error (error, "job %s: ", row->name);
   return job;
@@ -269,8 +293,8 @@ read_rows (InfDbQuery *query)
   g_autoptr (GPtrArray) rows = g_ptr_array_new_with_free_func (row_free);
   Row row;
 
-  while (
-      inf_db_next (query, INF_DB_INTO (row.spec), INF_DB_INTO (row.record), INF_DB_INTO (row.name)))
+  while (inf_db_next (query, INF_DB_INTO (row.spec), INF_DB_INTO (row.findings),
+                      INF_DB_INTO (row.record), INF_DB_INTO (row.name)))
     g_ptr_array_add (rows, g_memdup2 (&row, sizeof row));
   return query->has_failed ? NULL : (InfJobRows *)g_steal_pointer (&rows);
 }

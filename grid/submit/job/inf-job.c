@@ -35,7 +35,7 @@
  * Returns: (transfer full): a job whose first event must be %INF_JOB_EVENT_SUBMITTED
  */
 InfJob *
-inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
+inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, const InfJobSpec *spec,
              gint64 unix_us)
 {
   InfJob *job = inf_job_alloc (id, name, spec);
@@ -45,6 +45,47 @@ inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpe
   job->state_times[INF_JOB_QUEUED].began_unix_us = unix_us;
   job->is_held = spec->after[0] != NULL;
   return job;
+}
+
+void
+inf_job_set_spec (InfJob *job, const InfJobSpec *spec)
+{
+  const InfJobSpec *old = job->spec;
+
+  job->spec = inf_job_spec_ref (spec);
+  inf_job_spec_unref (old);
+}
+
+void
+inf_job_set_findings (InfJob *job, const InfJobFindings *findings)
+{
+  const InfJobFindings *old = job->findings;
+
+  job->findings = inf_job_findings_ref (findings);
+  inf_job_findings_unref (old);
+}
+
+/* Records the content of a built-in's program, which may change with an update of Infinity. */
+void
+inf_job_set_program (InfJob *job, const InfObject *program)
+{
+  g_autoptr (InfJobFindings) findings = inf_job_findings_copy (job->findings);
+
+  findings->program = *program;
+  inf_job_set_findings (job, findings);
+}
+
+void
+inf_job_note_read_stdin (InfJob *job)
+{
+  job->has_read_stdin = TRUE;
+}
+
+/* Returns whether an attempt without the job's standard input could give a wrong result. */
+gboolean
+inf_job_needs_stdin (const InfJob *job)
+{
+  return job->spec->needs_stdin || job->has_read_stdin;
 }
 
 gboolean
@@ -528,7 +569,9 @@ extend (InfJobTransition *transition, guint64 limit_us)
 
   if (limit_us <= old_us || !inf_job_can_extend (job))
     return;
-  job->spec->time_limit_us = limit_us;
+  g_autoptr (InfJobSpec) extended = inf_job_spec_copy (job->spec);
+  extended->time_limit_us = limit_us;
+  inf_job_set_spec (job, extended);
   inf_run_extend (&job->run, inf_job_get_time_left_us (job));
   inf_job_scale_quote (job, old_us);
 }

@@ -32,7 +32,8 @@ typedef struct
   GPtrArray *busy_hosts; /* likewise: refused for now, but not excluded; not saved */
   guint refusals;
   guint n_failures; /* the retries used since the last newer checkpoint */
-  guint n_dropped;  /* the hosts that were appended to the spec's excluded ones */
+  char **dropped;   /* the names of the hosts that cannot run the program */
+  guint unused;     /* a field of 0.10.0 */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;
@@ -60,12 +61,15 @@ struct _InfJob
   guint8 id[INF_JOB_ID_SIZE_BYTES];
   char *id_text; /* 26 characters of base32 */
   char *name;
-  InfJobSpec *spec;
+  /* An event may replace these two. A function that sends events must hold a reference. */
+  const InfJobSpec *spec;
+  const InfJobFindings *findings;
   InfJobTasks tasks;
   InfRun run;
   gint64 submitted_unix_us;
-  gint64 ended_unix_us; /* when the job first reached SAVING or a final state, or 0 */
-  gboolean uses_mpi;    /* its program is known to load MPI; set while leasing */
+  gint64 ended_unix_us;    /* when the job first reached SAVING or a final state, or 0 */
+  gboolean uses_mpi;       /* its program is known to load MPI; set while leasing */
+  gboolean has_read_stdin; /* its program has got input, which is not stored */
 
   /* While @run is active, these follow it. */
   InfJobState state;
@@ -101,8 +105,10 @@ struct _InfJob
 /* The stored forms. They omit the spec, and the members that are not needed after a restart. */
 extern const InfRecordType inf_job_type, inf_run_type;
 
-InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
-                     gint64 unix_us);
+InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name,
+                     const InfJobSpec *spec, gint64 unix_us);
+void inf_job_set_spec (InfJob *job, const InfJobSpec *spec);
+void inf_job_set_findings (InfJob *job, const InfJobFindings *findings);
 gboolean inf_job_is_array (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
 gint64 inf_job_get_advance_us (const InfJob *job);
@@ -115,6 +121,9 @@ char *inf_job_id_to_slurm (const char *id_text);
 gint64 inf_job_get_time_left_us (const InfJob *job);
 void inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter);
 void inf_job_set_merged_outputs (InfJob *job, guint n_outputs);
+void inf_job_set_program (InfJob *job, const InfObject *program);
+void inf_job_note_read_stdin (InfJob *job);
+gboolean inf_job_needs_stdin (const InfJob *job);
 void inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi);
 void inf_job_shift_times (InfJob *job, gint64 jump_us);
 gboolean inf_job_can_extend (const InfJob *job);
@@ -134,13 +143,12 @@ void inf_job_take_cost (InfJob *job, InfRun *run);
 gboolean inf_job_needs_inputs (const InfJob *job);
 gboolean inf_job_needs_outputs (const InfJob *job);
 gboolean inf_job_has_saved_result (const InfJob *job);
-void inf_job_set_spec (InfJob *job, InfJobSpec *spec);
 const char *inf_job_check_retry (const InfJob *job);
 
 gboolean inf_job_waits_for_hosts (const InfJob *job);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 void inf_job_adopt_software (InfJob *job, const InfRun *run);
 
-InfJob *inf_job_decode (GBytes *bytes, InfJobSpec *spec, GError **error);
+InfJob *inf_job_decode (GBytes *bytes, const InfJobSpec *spec, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJob, inf_record_unref)

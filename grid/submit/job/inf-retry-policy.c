@@ -49,10 +49,10 @@ gboolean
 inf_retry_policy_wants_other_host (const InfRun *run, int wait_status)
 {
   int number = WIFSIGNALED (wait_status) ? WTERMSIG (wait_status) : WEXITSTATUS (wait_status) - 128;
+  gboolean has_dropped_host = run->job->retries.dropped[0] != NULL;
 
-  return number == SIGILL && is_repeatable (run) && run->job->retries.n_dropped == 0
-         && !run->job->spec->needs_stdin
-         && g_strv_length (run->job->spec->excluded) < INF_JOB_SPEC_MAX_NODES;
+  return number == SIGILL && is_repeatable (run) && !has_dropped_host
+         && !inf_job_needs_stdin (run->job);
 }
 
 /* Unlike a host that has failed, this one stays excluded while the job is queued. */
@@ -61,12 +61,11 @@ inf_retry_policy_drop_host (InfJob *job, const char *name)
 {
   g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
 
-  if (g_strv_length (job->spec->excluded) >= INF_JOB_SPEC_MAX_NODES)
+  if (g_strv_length (job->retries.dropped) >= INF_JOB_SPEC_MAX_NODES)
     return;
-  g_strv_builder_addv (names, (const char **)job->spec->excluded);
+  g_strv_builder_addv (names, (const char **)job->retries.dropped);
   g_strv_builder_add (names, name);
-  inf_set_strv (&job->spec->excluded, g_strv_builder_end (names));
-  job->retries.n_dropped++;
+  inf_set_strv (&job->retries.dropped, g_strv_builder_end (names));
   inf_job_set_avoids_submitter (job, FALSE);
 }
 
@@ -190,9 +189,7 @@ inf_retry_policy_restore (InfJob *job)
     return;
   job->retries.refusals = 0;
   g_ptr_array_set_size (job->retries.excluded, 0);
-  for (guint n = g_strv_length (job->spec->excluded); n > 0 && job->retries.n_dropped > 0;
-       job->retries.n_dropped--)
-    inf_set_string (&job->spec->excluded[--n], NULL);
+  inf_set_strv (&job->retries.dropped, g_new0 (char *, 1));
   set_problem (job, INF_ERROR_FAILED, NULL);
 }
 

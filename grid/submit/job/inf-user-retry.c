@@ -23,14 +23,6 @@ inf_job_has_saved_result (const InfJob *job)
   return job->n_earlier_results > 0 || job->state_times[INF_JOB_SAVING].began_unix_us != 0;
 }
 
-/* Replaces the spec of a job before it is retried or released. */
-void
-inf_job_set_spec (InfJob *job, InfJobSpec *spec)
-{
-  inf_record_unref (job->spec);
-  job->spec = inf_record_ref (spec);
-}
-
 /* Returns: (nullable): why the user cannot retry the job now */
 const char *
 inf_job_check_retry (const InfJob *job)
@@ -44,7 +36,28 @@ inf_job_check_retry (const InfJob *job)
     return NULL;
   if (job->state == INF_JOB_DONE)
     return "it has succeeded; submit it again to repeat it";
-  return job->spec->needs_stdin ? "its standard input was not stored; run it again" : NULL;
+  return inf_job_needs_stdin (job) ? "its standard input was not stored; run it again" : NULL;
+}
+
+/* The 'infinity run' that started the job has exited. */
+static void
+detach (InfJob *job)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (job->spec);
+
+  spec->is_attached = FALSE;
+  inf_job_set_spec (job, spec);
+}
+
+/* The retry of an active job does not read its files again. */
+static void
+forget_changes (InfJob *job)
+{
+  g_autoptr (InfJobFindings) findings = inf_job_findings_copy (job->findings);
+
+  findings->is_refreshed = FALSE;
+  findings->n_changed = 0;
+  inf_job_set_findings (job, findings);
 }
 
 static void
@@ -52,13 +65,15 @@ reopen (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  /* The 'infinity run' that started the job has exited. */
-  job->spec->is_attached = FALSE;
+  if (job->spec->is_attached)
+    detach (job);
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
-  job->attempt += !job->is_held;
-  job->n_earlier_results += job->state_times[INF_JOB_SAVING].began_unix_us != 0;
-  if (job->spec->n_changed > 0)
+  if (!job->is_held)
+    job->attempt++;
+  if (job->state_times[INF_JOB_SAVING].began_unix_us != 0)
+    job->n_earlier_results++;
+  if (job->findings->n_changed > 0)
     job->reopened_run_number = job->run.number;
   job->ended_unix_us = 0;
   memset (job->state_times, 0, sizeof job->state_times);
@@ -77,7 +92,7 @@ inf_job_transition_retry (InfJobTransition *transition)
     return;
   inf_retry_policy_restore (job);
   if (!inf_job_is_finished (job))
-    job->spec->n_changed = job->spec->is_refreshed = FALSE;
+    forget_changes (job);
   if (inf_job_is_finished (job))
     reopen (transition);
   else if (job->state == INF_JOB_QUEUED)

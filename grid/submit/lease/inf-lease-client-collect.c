@@ -23,7 +23,8 @@ typedef struct
   InfPeerId host_id;
   InfStore *store;
   InfTreeDownload *download;
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
+  const InfJobFindings *findings;
   InfLeaseOutputs *outputs; /* the host's reply */
   GPtrArray *all_clients;   /* InfLeaseClient for each of the job's hosts */
   gint64 deadline_us;       /* monotonic time limit for other hosts' lists */
@@ -40,7 +41,8 @@ collect_free (Collect *collect)
 {
   g_bytes_unref (collect->statement);
   inf_store_pins_free (collect->synced);
-  inf_record_unref (collect->spec);
+  inf_job_spec_unref (collect->spec);
+  inf_job_findings_unref (collect->findings);
   inf_record_unref (collect->outputs);
   g_ptr_array_unref (collect->all_clients);
   inf_file_list_unref (collect->wanted);
@@ -102,11 +104,12 @@ choose (gpointer data, InfCopy *copy, GError **ret_error)
     }
   collect->has_match = inf_output_filter_has_match (collect->spec, all);
   /* Until all hosts have delivered, the job can still be requeued, and then needs every file. */
-  collect->wanted = inf_output_filter_apply (collect->spec, all, !collect->spec->requeue);
+  collect->wanted
+      = inf_output_filter_apply (collect->spec, collect->findings, all, !collect->spec->requeue);
   if (collect->spec->outputs[0] && !collect->has_match
       && (collect->wanted->files->len < all->files->len
           || collect->wanted->n_missing < all->n_missing))
-    collect->unmatched = inf_output_filter_apply (collect->spec, all, FALSE);
+    collect->unmatched = inf_output_filter_apply (collect->spec, collect->findings, all, FALSE);
   return TRUE;
 }
 
@@ -209,7 +212,8 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
  * exists.
  */
 void
-inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrArray *all_clients,
+inf_lease_client_collect_async (InfLeaseClient *client, const InfJobSpec *spec,
+                                const InfJobFindings *findings, GPtrArray *all_clients,
                                 GCancellable *cancellable, GAsyncReadyCallback callback,
                                 gpointer user_data)
 {
@@ -219,7 +223,8 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   collect->store = inf_store_ref (client->context->store);
   collect->download = inf_tree_download_new (client->context->files, collect->store,
                                              &client->host_id, NULL, collect);
-  collect->spec = inf_record_ref (spec);
+  collect->spec = inf_job_spec_ref (spec);
+  collect->findings = inf_job_findings_ref (findings);
   collect->all_clients = all_clients ? g_ptr_array_ref (all_clients) : g_ptr_array_new ();
   collect->is_running = !all_clients;
   collect->host_id = client->host_id;

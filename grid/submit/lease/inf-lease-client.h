@@ -86,9 +86,10 @@ GBytes *inf_lease_client_get_checkpoint (GAsyncResult *result);
 gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);
 gboolean inf_lease_client_is_contended (InfLeaseClient *client);
 
-void inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec,
-                                     GPtrArray *all_clients, GCancellable *cancellable,
-                                     GAsyncReadyCallback callback, gpointer user_data);
+void inf_lease_client_collect_async (InfLeaseClient *client, const InfJobSpec *spec,
+                                     const InfJobFindings *findings, GPtrArray *all_clients,
+                                     GCancellable *cancellable, GAsyncReadyCallback callback,
+                                     gpointer user_data);
 InfFileList *inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result,
                                               GError **error);
 

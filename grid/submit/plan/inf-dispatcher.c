@@ -221,7 +221,7 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
   for (guint i = 0; i < self->entries->len; i++)
     {
       Entry *entry = self->entries->pdata[i];
-      InfJobSpec *spec = entry->job->spec;
+      const InfJobSpec *spec = entry->job->spec;
       InfJobState state = entry->run->state;
       GPtrArray *hosts = entry->run->hosts;
       gint64 left_us = state > INF_JOB_RUNNING || !entry->runner->driver->drives_job
@@ -372,14 +372,15 @@ limit_spending (InfPlanRequest *request, const InfJob *job)
 
 static InfPlan *
 place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
-           InfScheduleJob *job, const InfJobSpec *spec)
+           InfScheduleJob *job, const InfJobSpec *spec, const InfJobFindings *findings)
 {
   const Entry *entry = job->user_data;
 
-  job->request = inf_job_planner_make_request (planner, spec);
+  job->request = inf_job_planner_make_request (planner, spec, findings);
   if (entry)
     {
       job->request.time_limit_us = inf_job_get_time_left_us (entry->job);
+      job->request.dropped = (const char *const *)entry->job->retries.dropped;
       job->waits_for_hosts = inf_job_waits_for_hosts (entry->job);
       limit_spending (&job->request, entry->job);
       decide_on_submitter (self, planner, entry, &job->request);
@@ -415,7 +416,8 @@ replace_silent_host (InfDispatcher *self, const InfJobPlanner *planner, InfSched
   g_hash_table_insert (job->refusers,
                        inf_peer_id_copy (&inf_run_get_silent_host (entry->run)->peer_id),
                        GINT_TO_POINTER (INF_ERROR_REFUSED));
-  g_autoptr (InfPlan) plan = place_job (self, planner, schedule, job, entry->job->spec);
+  g_autoptr (InfPlan) plan
+      = place_job (self, planner, schedule, job, entry->job->spec, entry->job->findings);
   if (inf_plan_is_possible (plan))
     inf_job_driver_handle (entry->runner->driver,
                            &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
@@ -446,7 +448,9 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
 
       if (!entry->array || !inf_array_wants_hosts (entry->array))
         continue;
-      entry->scheduled.request = inf_job_planner_make_request (planner, entry->job->spec);
+      entry->scheduled.request
+          = inf_job_planner_make_request (planner, entry->job->spec, entry->job->findings);
+      entry->scheduled.request.dropped = (const char *const *)entry->job->retries.dropped;
       entry->scheduled.can_defer = can_defer (entry);
       if (inf_array_is_working (entry->array)
           && self->last_pass_us - entry->ticket_drawn_us >= WORKING_ARRAY_TICKET_US)
@@ -491,8 +495,8 @@ place_jobs (InfDispatcher *self)
         continue;
       track_refusers (self, entry);
       entry->scheduled.can_defer = can_defer (entry);
-      g_autoptr (InfPlan) plan
-          = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
+      g_autoptr (InfPlan) plan = place_job (self, &planner, schedule, &entry->scheduled,
+                                            entry->job->spec, entry->job->findings);
       if (plan && inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS))
         schedule_pass (self, self->last_pass_us + CREDITS_PAUSE_US);
       /* Naming the running job instead would change every queued job whenever one starts. */
@@ -611,7 +615,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
 
 /* Places @spec at the end of the queue, without starting any job. */
 static InfPlan *
-plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
+plan_next_job (InfDispatcher *self, const InfJobSpec *spec, const InfJobFindings *findings)
 {
   g_auto (InfJobPlanner) planner = { 0 };
   InfScheduleJob job = { .waits_for_hosts = spec->wait_for_hosts };
@@ -623,9 +627,10 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
       Entry *entry = self->entries->pdata[i];
 
       if (wants_hosts (entry))
-        inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec));
+        inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec,
+                                   entry->job->findings));
     }
-  return place_job (self, &planner, schedule, &job, spec);
+  return place_job (self, &planner, schedule, &job, spec, findings);
 }
 
 /**
@@ -638,14 +643,15 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
  *   ignores them. It is then possible, but has a cause that says why the job would wait
  */
 InfPlan *
-inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
+inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec,
+                     const InfJobFindings *findings)
 {
   inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
-  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec);
+  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec, findings);
   if (strict->code != INF_ERROR_BUSY)
     return g_steal_pointer (&strict);
 
-  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec);
+  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec, findings);
   if (inf_plan_is_possible (plan))
     plan->cause = inf_record_ref (strict->cause);
   return plan;

@@ -8,5 +8,6 @@ InfDispatcher *inf_dispatcher_new (InfJobContext *context, InfJobStore *job_stor
 void inf_dispatcher_free (InfDispatcher *dispatcher);
 
 void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *array);
-InfPlan *inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec);
+InfPlan *inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec,
+                              const InfJobFindings *findings);
 void inf_dispatcher_peers_changed (InfDispatcher *dispatcher);

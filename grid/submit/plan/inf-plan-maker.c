@@ -150,11 +150,11 @@ get_required_program (const InfJobSpec *spec)
 /* Returns: (nullable): the architecture that hosts must have. An image's is unknown until the image
  *   has been read */
 static const char *
-get_required_arch (const InfJobSpec *spec, const InfPeerInfo *self)
+get_required_arch (const InfJobSpec *spec, const InfJobFindings *findings, const InfPeerInfo *self)
 {
   const char *arch;
 
-  if (spec->software && g_variant_lookup (spec->software, "arch", "&s", &arch))
+  if (findings->software && g_variant_lookup (findings->software, "arch", "&s", &arch))
     return arch;
   return spec->kind == INF_PROGRAM_INSTALLED || spec->image ? NULL : self->arch;
 }
@@ -165,7 +165,8 @@ get_required_arch (const InfJobSpec *spec, const InfPeerInfo *self)
  * Returns: the requirements of @spec; the result borrows from @planner and @spec
  */
 InfPlanRequest
-inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec)
+inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec,
+                              const InfJobFindings *findings)
 {
   guint n_step_ranks = spec->is_exclusive && spec->step_slots > 0
                            ? inf_job_spec_fit_ranks (spec, spec->step_slots - 1) + 1
@@ -189,7 +190,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .balance_ucredits = planner->balance_ucredits,
     .reserved_ucredits = inf_ledger_get_escrowed (planner->context->ledger),
     .program = get_required_program (spec),
-    .arch = get_required_arch (spec, planner->self),
+    .arch = get_required_arch (spec, findings, planner->self),
     .level = planner->self->processor.level,
     .open_mpi_series = inf_job_spec_uses_host_software (spec) ? planner->series : NULL,
     .internet = spec->internet,
@@ -224,12 +225,13 @@ inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanReque
  *   if they were idle
  */
 InfPlan *
-inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
+inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
+                      const InfJobFindings *findings)
 {
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
-  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   for (guint i = 0; i < planner.n_candidates; i++)
     planner.candidates[i].slots_free = planner.candidates[i].slots_total;
   return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
@@ -238,12 +240,12 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
 /* Returns: whether @spec would fit on the online nodes other than @host, if they were idle */
 gboolean
 inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *spec,
-                              const char *host)
+                              const InfJobFindings *findings, const char *host)
 {
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
-  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   request.needs_submitter = TRUE;
   for (guint i = 0; i < planner.n_candidates; i++)
     {
@@ -256,7 +258,8 @@ inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *sp
 
 /* Returns: inf_plan_should_avoid_submitter() for @spec and the currently known nodes */
 gboolean
-inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJobSpec *spec)
+inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJobSpec *spec,
+                                        const InfJobFindings *findings)
 {
   g_auto (InfJobPlanner) planner = { 0 };
   g_autoptr (InfPeerInfo) self
@@ -266,7 +269,7 @@ inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJ
   if (!self)
     return FALSE;
   inf_job_planner_init (&planner, context);
-  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   return inf_plan_should_avoid_submitter (&request, planner.candidates, planner.n_candidates);
 }
 
@@ -280,12 +283,13 @@ inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJ
  * Returns: the maximum cost of a job with @spec
  */
 guint64
-inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec, gint64 time_us)
+inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec,
+                       const InfJobFindings *findings, gint64 time_us)
 {
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
-  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   for (guint i = 0; i < planner.n_candidates; i++)
     {
       InfPlanCandidate *node = &planner.candidates[i];
@@ -326,7 +330,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
   request->duration_us = MIN (run->limit_us, INF_LEASE_MAX_DURATION_US);
   request->advance_us = inf_job_get_advance_us (run->job);
   request->program = g_strdup (get_required_program (spec));
-  request->arch = g_strdup (get_required_arch (spec, self));
+  request->arch = g_strdup (get_required_arch (spec, run->job->findings, self));
   if (inf_job_spec_uses_host_software (spec))
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);
   request->internet = g_strdup (spec->internet);

@@ -29,17 +29,20 @@ typedef struct
 InfCause *inf_job_planner_forecast_credits (const InfJobContext *context);
 void inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context);
 void inf_job_planner_clear (InfJobPlanner *planner);
-InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec);
+InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec,
+                                             const InfJobFindings *findings);
 gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
                                          const InfPlanRequest *request);
 
-InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec);
+InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
+                               const InfJobFindings *findings);
 gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
-                                                 const InfJobSpec *spec);
+                                                 const InfJobSpec *spec,
+                                                 const InfJobFindings *findings);
 gboolean inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *spec,
-                                       const char *host);
+                                       const InfJobFindings *findings, const char *host);
 guint64 inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec,
-                               gint64 time_us);
+                               const InfJobFindings *findings, gint64 time_us);
 gboolean inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent);
 void inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
                                    const InfJobHost *host, InfLeaseRequest *request);

@@ -108,12 +108,18 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
 }
 
 static gboolean
-is_excluded (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+is_among (const InfPlanCandidate *candidate, const char *const *names)
 {
-  for (const char *const *text = request->excluded; text && *text; text++)
+  for (const char *const *text = names; text && *text; text++)
     if (is_named (candidate, *text))
       return TRUE;
   return FALSE;
+}
+
+static gboolean
+is_excluded (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  return is_among (candidate, request->excluded) || is_among (candidate, request->dropped);
 }
 
 static gboolean
@@ -1183,6 +1189,7 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && one->has_budget == other->has_budget && one->budget_ucredits == other->budget_ucredits
          && one->min_run_us == other->min_run_us && are_same_names (one->hosts, other->hosts)
          && are_same_names (one->excluded, other->excluded)
+         && are_same_names (one->dropped, other->dropped)
          && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
          && g_strcmp0 (one->open_mpi_series, other->open_mpi_series) == 0
          && g_strcmp0 (one->internet, other->internet) == 0

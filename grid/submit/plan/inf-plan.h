@@ -83,6 +83,7 @@ typedef struct
  * @hosts: (nullable) (array zero-terminated=1): the names or full ids of the allowed hosts in order
  * of preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
  * @excluded: (nullable) (array zero-terminated=1): the names or full ids of hosts to avoid
+ * @dropped: (nullable) (array zero-terminated=1): likewise, because they cannot run the program
  * @memory_bytes: the memory needed on each host; 0 for any
  * @memory_per_slot_bytes: the memory needed for each slot; 0 if @memory_bytes is set
  * @time_limit_us: the maximum running time, greater than 0
@@ -116,6 +117,7 @@ typedef struct
   guint cpus_per_rank;
   const char *const *hosts;
   const char *const *excluded;
+  const char *const *dropped;
   guint64 memory_bytes;
   guint64 memory_per_slot_bytes;
   gint64 time_limit_us;

@@ -89,7 +89,7 @@ add_array_env (char **env, const InfJob *array)
 {
   g_autofree char *id = inf_job_id_to_slurm (array->id_text);
   g_auto (InfArrayRange) range = { 0 };
-  guint n_tasks = array->spec->n_tasks, first = 1, last = n_tasks, step = 1;
+  guint n_tasks = array->findings->n_tasks, first = 1, last = n_tasks, step = 1;
 
   if (array->spec->array && inf_array_range_parse (&range, array->spec->array, NULL))
     {

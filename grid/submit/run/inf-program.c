@@ -96,7 +96,7 @@ inf_job_program_get_net_member (InfJobProgram *self)
 gboolean
 inf_job_program_can_repeat_stdin (InfJobProgram *self)
 {
-  return self->in ? !inf_job_stdin_is_consumed (self->in) : !self->job->spec->needs_stdin;
+  return self->in ? !inf_job_stdin_is_consumed (self->in) : !inf_job_needs_stdin (self->job);
 }
 
 guint64
@@ -336,14 +336,16 @@ report_exit (InfJobProgram *self, guint run_number, int wait_status)
   };
 
   /* Typed input counts only once there was some. A retry without it could give a wrong result. */
-  self->job->spec->needs_stdin |= self->in && inf_job_stdin_is_consumed (self->in);
+  if (self->in && inf_job_stdin_is_consumed (self->in))
+    inf_job_note_read_stdin (self->job);
   if (inf_run_uses_leases (self->run) && !self->driver->is_suspended
       && inf_retry_policy_wants_other_host (self->run, wait_status))
     {
       const char *host = find_failed_host (self->run, epilogue)
                              ?: ((InfJobHost *)self->run->hosts->pdata[0])->name;
 
-      if (inf_job_planner_fits_without (self->driver->context, self->job->spec, host))
+      if (inf_job_planner_fits_without (self->driver->context, self->job->spec, self->job->findings,
+                                        host))
         event.exit.unfit_host = host;
     }
   flush_lines (self);
@@ -453,7 +455,7 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 open_stdin (InfJobProgram *self, GError **error)
 {
-  if (!self->in && !self->job->spec->needs_stdin)
+  if (!self->in && !inf_job_needs_stdin (self->job))
     return TRUE;
   if (!self->in)
     return inf_error_set (

@@ -36,12 +36,13 @@
 
 typedef struct
 {
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
+  InfJobFindings *findings;
   InfInputNames *names;
   InfApprovals *approvals;
   InfSoftware *software;  /* NULL before detection, or if the job has none */
   GPtrArray *real_inputs; /* of the spec's own inputs */
-  GPtrArray *chosen;      /* ends with NULL; spec->chosen_inputs borrows its items */
+  GPtrArray *chosen;      /* ends with NULL; findings->chosen_inputs borrows its items */
   GPtrArray *aliases;     /* the named paths that lead to inputs through links */
   GPtrArray *offers;
   GHashTable *offered; /* the set of their paths */
@@ -52,7 +53,7 @@ static void
 chooser_clear (Chooser *self)
 {
   if (self->chosen)
-    self->spec->chosen_inputs = g_strdupv ((char **)self->chosen->pdata);
+    self->findings->chosen_inputs = g_strdupv ((char **)self->chosen->pdata);
   g_clear_pointer (&self->names, inf_input_names_free);
   g_clear_pointer (&self->approvals, inf_approvals_free);
   inf_record_unref (self->software);
@@ -90,7 +91,7 @@ static void
 choose (Chooser *self, const char *real)
 {
   g_ptr_array_add (self->chosen, g_strdup (real));
-  self->spec->chosen_inputs = (char **)self->chosen->pdata;
+  self->findings->chosen_inputs = (char **)self->chosen->pdata;
 }
 
 /* Returns: (nullable): the one of @roots that is @real, or that is sent with it */
@@ -202,10 +203,11 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
 {
   const InfJobSpec *spec = self->spec;
 
-  if (is_searched (self, mention) || !inf_mention_may_be_offered (mention, real, spec))
+  if (is_searched (self, mention)
+      || !inf_mention_may_be_offered (mention, real, spec, self->findings))
     return FALSE;
   gboolean is_nearby = inf_path_is_within (real, inf_job_spec_get_working_dir (spec));
-  if (inf_mention_is_sent_unasked (mention, real, spec, self->names))
+  if (inf_mention_is_sent_unasked (mention, real, spec, self->findings, self->names))
     {
       if (is_final || is_nearby)
         choose (self, real);
@@ -264,7 +266,7 @@ static void
 mention_findings (Chooser *self)
 {
   const InfSoftware *software = self->software;
-  g_autofree char *script = inf_script_find (self->spec, 0);
+  g_autofree char *script = inf_script_find (self->spec, self->findings, 0);
 
   for (char **path = software->named_files; path && *path; path++)
     inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
@@ -280,7 +282,8 @@ find_software (Chooser *self, InfSoftwareFinder *finder, const char *const *adde
   for (guint i = 0; i < MAX_DETECTIONS; i++)
     {
       inf_record_unref (self->software);
-      self->software = inf_job_software_find (finder, self->spec, added, copy, error);
+      self->software
+          = inf_job_software_find (finder, self->spec, self->findings, added, copy, error);
       if (!self->software)
         return FALSE;
       mention_findings (self);
@@ -297,14 +300,15 @@ decide_link (const char *link, const char *real, InfLinkUse use, gpointer user_d
   Chooser *self = user_data;
   const InfMention mention = { (char *)real, INF_NAMED_BY_LINK, (char *)link };
 
-  if (use == INF_LINK_COPIED && inf_mention_is_direct (&(InfMention){ (char *)link }, self->spec))
+  if (use == INF_LINK_COPIED
+      && inf_mention_is_direct (&(InfMention){ (char *)link }, self->spec, self->findings))
     return TRUE;
   if (is_input (self, real) || is_program (self, real) || is_software (self, &mention, real))
     return TRUE;
   if (use == INF_LINK_KEPT)
     return decide (self, &mention, real, TRUE);
   if (!inf_job_spec_may_ask (self->spec)
-      || !inf_mention_may_be_offered (&mention, real, self->spec))
+      || !inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
     return FALSE;
   if (find_approval (self, &mention, real))
     return TRUE;
@@ -327,7 +331,7 @@ offer_project (Chooser *self)
       guint n_files;
       guint64 size_bytes;
 
-      inf_input_scan_measure (spec, project, &n_files, &size_bytes);
+      inf_input_scan_measure (spec, self->findings, project, &n_files, &size_bytes);
       needs_approval = inf_project_folder_is_large (n_files, size_bytes);
     }
   if (needs_approval)
@@ -368,7 +372,7 @@ merge_offers (Chooser *self)
         continue;
       g_hash_table_insert (counts, g_strdup (parent), GUINT_TO_POINTER (count));
       if (count == MIN_MERGED_OFFERS && !is_input (self, parent)
-          && inf_mention_may_be_offered (&mention, parent, self->spec))
+          && inf_mention_may_be_offered (&mention, parent, self->spec, self->findings))
         add_offer (self, parent, offer->kind, offer->source, FALSE);
     }
   for (guint i = self->offers->len; i-- > 0;)
@@ -414,17 +418,17 @@ count_unapproved (const GPtrArray *offers)
 
 /* Outputs would otherwise go to the wrong folder, and that folder's files to the hosts. */
 static gboolean
-check_project (InfJobSpec *spec, GError **error)
+check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
 {
   const char *project = inf_job_spec_get_project_dir (spec);
   g_autofree char *id = spec->working_dir ? inf_dir_identify (AT_FDCWD, project) : NULL;
 
-  if (spec->project_id && g_strcmp0 (id, spec->project_id) != 0)
+  if (findings->project_id && g_strcmp0 (id, findings->project_id) != 0)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "its folder '%s' has been moved, removed or replaced; move it back, or "
                           "submit the job again",
                           project);
-  inf_set_string (&spec->project_id, g_steal_pointer (&id));
+  inf_set_string (&findings->project_id, g_steal_pointer (&id));
   return TRUE;
 }
 
@@ -517,9 +521,11 @@ check_links (const Chooser *self, GError **error)
 }
 
 static void
-chooser_init (Chooser *self, InfJobSpec *spec, const char *state_dir, const GPtrArray *task_values)
+chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
+              const char *state_dir, const GPtrArray *task_values)
 {
   self->spec = spec;
+  self->findings = findings;
   self->approvals = inf_approvals_load (state_dir, inf_job_spec_get_project_dir (spec));
   self->real_inputs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->chosen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
@@ -530,13 +536,12 @@ chooser_init (Chooser *self, InfJobSpec *spec, const char *state_dir, const GPtr
   for (guint i = 0; i < spec->inputs->len; i++)
     g_ptr_array_add (self->real_inputs,
                      inf_path_resolve (((InfJobInput *)spec->inputs->pdata[i])->path));
-  g_strfreev (spec->chosen_inputs);
-  spec->chosen_inputs = (char **)self->chosen->pdata;
-  inf_set_strv (&spec->chosen_software, inf_job_spec_may_ask (spec)
-                                            ? g_strdupv (self->approvals->software)
-                                            : g_new0 (char *, 1));
-  inf_file_arguments_note (spec);
-  self->names = inf_input_names_new (spec, task_values);
+  g_strfreev (findings->chosen_inputs);
+  findings->chosen_inputs = (char **)self->chosen->pdata;
+  inf_set_strv (&findings->chosen_software, inf_job_spec_may_ask (spec)
+                                                ? g_strdupv (self->approvals->software)
+                                                : g_new0 (char *, 1));
+  self->names = inf_input_names_new (spec, findings, task_values);
 }
 
 static gboolean
@@ -553,6 +558,7 @@ describe_scan (Chooser *self, GPtrArray *task_values)
 {
   return (InfScanRequest){
     .spec = self->spec,
+    .findings = self->findings,
     .manifest = self->software ? self->software->manifest : NULL,
     .names = self->names,
     .task_values = task_values,
@@ -564,7 +570,9 @@ describe_scan (Chooser *self, GPtrArray *task_values)
 
 /**
  * inf_file_choice_make:
- * @spec: a valid job description; receives its `project_id` and the chosen paths
+ * @spec: a valid job description
+ * @findings: receives its `project_id` and the chosen paths
+ * @old_matches: (nullable): for a retry, the files that `each` matched at submission
  * @context: only its state directory and software finder are used
  * @added: (nullable): the items of #InfJob.added
  * @copy: (nullable): reports the progress of hashing, and can cancel it
@@ -577,15 +585,20 @@ describe_scan (Chooser *self, GPtrArray *task_values)
  * Returns: (transfer full) (nullable): the choice
  */
 InfFileChoice *
-inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context, const char *const *added,
-                      InfCopy *copy, GError **error)
+inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArray *old_matches,
+                      const InfJobContext *context, const char *const *added, InfCopy *copy,
+                      GError **error)
 {
   g_autoptr (GPtrArray) task_values = NULL;
   g_auto (Chooser) self = { 0 };
 
-  if (!check_project (spec, error) || !list_task_values (spec, &task_values, error))
+  if (!check_project (spec, findings, error))
     return NULL;
-  chooser_init (&self, spec, context->state_dir, task_values);
+  if (old_matches)
+    task_values = g_ptr_array_ref (old_matches);
+  else if (!list_task_values (spec, &task_values, error))
+    return NULL;
+  chooser_init (&self, spec, findings, context->state_dir, task_values);
   if (!check_links (&self, error))
     return NULL;
   offer_project (&self);
@@ -595,7 +608,8 @@ inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context, const char
     return NULL;
   consider_mentions (&self, TRUE);
 
-  const InfScanRequest request = describe_scan (&self, task_values);
+  InfScanRequest request = describe_scan (&self, task_values);
+  request.has_old_matches = old_matches != NULL;
   g_autoptr (InfInputScan) scan = inf_input_scan_run (&request, copy, error);
   if (!scan)
     return NULL;
@@ -643,7 +657,8 @@ measure_software (const char *path, InfOfferView *offer)
 
 /* Fills in the sizes of the offers, for the question. Reads no file's content. Blocks. */
 void
-inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec)
+inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec,
+                                const InfJobFindings *findings)
 {
   for (guint i = 0; i < self->offers->len; i++)
     {
@@ -652,7 +667,7 @@ inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec)
       if (offer->kind == INF_OFFER_SOFTWARE)
         measure_software (offer->path, offer);
       else
-        inf_input_scan_measure (spec, offer->path, &offer->n_files, &offer->size_bytes);
+        inf_input_scan_measure (spec, findings, offer->path, &offer->n_files, &offer->size_bytes);
     }
 }
 
@@ -703,7 +718,7 @@ inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
 }
 
 static gboolean
-has_outside_inputs (const InfJobSpec *spec)
+has_outside_inputs (const InfJobSpec *spec, const InfJobFindings *findings)
 {
   const char *project = inf_job_spec_get_project_dir (spec);
 
@@ -714,7 +729,7 @@ has_outside_inputs (const InfJobSpec *spec)
       if (input->path && !inf_path_is_within (input->path, project))
         return TRUE;
     }
-  for (char **path = spec->chosen_inputs; path && *path; path++)
+  for (char **path = findings->chosen_inputs; path && *path; path++)
     if (!inf_path_is_within (*path, project))
       return TRUE;
   return FALSE;
@@ -723,19 +738,19 @@ has_outside_inputs (const InfJobSpec *spec)
 /* Counts the input files for a plan, without the cost of detecting the software. @error must not
  * be %NULL. Blocks. */
 gboolean
-inf_file_choice_count (InfJobSpec *spec, const InfJobContext *context, InfInputCheck *check,
-                       GError **error)
+inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
+                       const InfJobContext *context, InfInputCheck *check, GError **error)
 {
   g_autoptr (GPtrArray) task_values = NULL;
   g_auto (Chooser) self = { 0 };
 
   if (!list_task_values (spec, &task_values, error))
     return FALSE;
-  chooser_init (&self, spec, context->state_dir, task_values);
+  chooser_init (&self, spec, findings, context->state_dir, task_values);
   consider_mentions (&self, TRUE);
 
   const InfScanRequest request = describe_scan (&self, task_values);
   gboolean is_counted = inf_input_scan_count (&request, &check->n_files, &check->size_bytes, error);
-  check->has_outside_inputs = has_outside_inputs (spec);
+  check->has_outside_inputs = has_outside_inputs (spec, findings);
   return is_counted;
 }

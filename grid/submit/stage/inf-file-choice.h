@@ -21,14 +21,16 @@ typedef struct
   char *approval_file;
 } InfFileChoice;
 
-InfFileChoice *inf_file_choice_make (InfJobSpec *spec, const InfJobContext *context,
+InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings,
+                                     GPtrArray *old_matches, const InfJobContext *context,
                                      const char *const *added, InfCopy *copy, GError **error);
 void inf_file_choice_free (InfFileChoice *self);
 
-void inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec);
+void inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec,
+                                     const InfJobFindings *findings);
 gboolean inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
                                  const InfJobContext *context, GError **error);
-gboolean inf_file_choice_count (InfJobSpec *spec, const InfJobContext *context,
-                                InfInputCheck *check, GError **error);
+gboolean inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
+                                const InfJobContext *context, InfInputCheck *check, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileChoice, inf_file_choice_free)

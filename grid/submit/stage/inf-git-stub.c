@@ -70,13 +70,14 @@ add_nested_stub (InfJobSnapshot *snapshot, const char *project, const char *fold
 
 /* Saves the commits of the project, and of the repositories in it, in @snapshot. Blocks. */
 void
-inf_git_stubs_find (InfJobSnapshot *snapshot, const InfJobSpec *spec)
+inf_git_stubs_find (InfJobSnapshot *snapshot, const InfJobSpec *spec,
+                    const InfJobFindings *findings)
 {
   const char *project = inf_job_spec_get_project_dir (spec);
   g_autoptr (GList) folders = g_hash_table_get_keys (snapshot->files->parent_times);
   const InfTree *files = snapshot->files->files;
 
-  if (!inf_project_folder_gets_git_stub (spec))
+  if (!inf_project_folder_gets_git_stub (spec, findings))
     return;
   add_stub (snapshot, "", project);
   for (GList *folder = folders; folder; folder = folder->next)

@@ -83,7 +83,7 @@ inf_held_spec_omit_missing (InfJobSpec *spec)
 InfJobSpec *
 inf_held_spec_dup_existing (const InfJobSpec *spec)
 {
-  InfJobSpec *existing = inf_record_copy (&inf_job_spec_stored_type, spec);
+  InfJobSpec *existing = inf_job_spec_copy (spec);
 
   if (inf_held_spec_reads_later (spec))
     inf_held_spec_omit_missing (existing);
@@ -147,23 +147,4 @@ inf_held_spec_use_saved_script (InfJobSpec *spec, const InfJobSnapshot *saved, I
   inf_job_spec_add_input (spec, place, path);
   inf_set_string (&spec->program, g_steal_pointer (&path));
   return TRUE;
-}
-
-/* Exchanges the fields that the functions above change. */
-void
-inf_held_spec_swap_paths (InfJobSpec *one, InfJobSpec *other)
-{
-  const InfJobSpec specs[] = { *other, *one };
-  InfJobSpec *targets[] = { one, other };
-
-  for (guint i = 0; i < G_N_ELEMENTS (targets); i++)
-    {
-      targets[i]->program = specs[i].program;
-      targets[i]->kind = specs[i].kind;
-      targets[i]->commands = specs[i].commands;
-      targets[i]->inputs = specs[i].inputs;
-      targets[i]->array = specs[i].array;
-      targets[i]->each = specs[i].each;
-      targets[i]->each_line = specs[i].each_line;
-    }
 }

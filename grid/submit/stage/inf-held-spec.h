@@ -9,4 +9,3 @@ InfJobSpec *inf_held_spec_dup_existing (const InfJobSpec *spec);
 void inf_held_spec_omit_missing (InfJobSpec *spec);
 gboolean inf_held_spec_use_saved_script (InfJobSpec *spec, const InfJobSnapshot *saved,
                                          InfStore *store, char **ret_folder, GError **error);
-void inf_held_spec_swap_paths (InfJobSpec *one, InfJobSpec *other);

@@ -25,12 +25,13 @@ starts_as_expected (const char *path, const char *pattern)
 
 /* Checks the main input of @spec, a complete job of @builtin, and estimates its result. Blocks. */
 void
-inf_input_check_builtin (InfInputCheck *check, const InfJobSpec *spec, const InfBuiltin *builtin)
+inf_input_check_builtin (InfInputCheck *check, const InfJobSpec *spec,
+                         const InfJobFindings *findings, const InfBuiltin *builtin)
 {
   const char *name = NULL;
   InfBuiltinSource source = inf_builtin_find_source (builtin, spec->args, &name);
   g_autofree char *path = source == INF_BUILTIN_SOURCE_FILE && name
-                              ? inf_job_spec_find_local_path (spec, name)
+                              ? inf_job_spec_find_local_path (spec, findings, name)
                               : NULL;
   struct stat info = { 0 };
 

@@ -16,4 +16,4 @@ typedef struct
 } InfInputCheck;
 
 void inf_input_check_builtin (InfInputCheck *check, const InfJobSpec *spec,
-                              const InfBuiltin *builtin);
+                              const InfJobFindings *findings, const InfBuiltin *builtin);

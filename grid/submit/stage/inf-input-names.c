@@ -18,6 +18,7 @@
 struct _InfInputNames
 {
   const InfJobSpec *spec;
+  const InfJobFindings *findings;
   GHashTable *paths;      /* a path on the command line, or a parent → InfNaming */
   GPtrArray *mentions;    /* InfMention */
   GHashTable *mentioned;  /* a path among those, or a parent → its highest InfNaming */
@@ -135,7 +136,7 @@ static char *
 locate (const InfInputNames *self, const char *name)
 {
   const InfJobSpec *spec = self->spec;
-  char *path = inf_job_spec_find_local_path (spec, name);
+  char *path = inf_job_spec_find_local_path (spec, self->findings, name);
 
   if (path || (*name != '/' && !spec->working_dir))
     return path;
@@ -208,11 +209,11 @@ add_module (InfInputNames *self, const char *module)
 
 /* The paths in an installed script are its own business, and detection follows them. */
 static gboolean
-is_installed (const InfJobSpec *spec, const char *script)
+is_installed (const InfJobSpec *spec, const InfJobFindings *findings, const char *script)
 {
   g_autofree char *dir = g_path_get_dirname (script);
 
-  if (spec->is_script || inf_job_spec_sends_path (spec, script))
+  if (spec->is_script || inf_job_spec_sends_path (spec, findings, script))
     return FALSE;
   return inf_path_is_in_system (script) || g_str_has_suffix (dir, "bin");
 }
@@ -222,7 +223,7 @@ add_command (InfInputNames *self, guint command)
 {
   const InfJobSpec *spec = self->spec;
   const char *program = inf_job_spec_get_program (spec, command);
-  g_autofree char *script = inf_script_find (spec, command);
+  g_autofree char *script = inf_script_find (spec, self->findings, command);
   const char *previous = "";
   struct stat info;
 
@@ -236,11 +237,11 @@ add_command (InfInputNames *self, guint command)
   if (inf_job_spec_is_local_program (spec, program))
     {
       add_exception (self, program, INF_NAMED_IN_TEXT);
-      if (!is_installed (spec, program))
+      if (!is_installed (spec, self->findings, program))
         inf_input_names_add_script (self, program);
     }
   /* A host could otherwise return a link to some file that only the user can read. */
-  if (*script == '/' && inf_mention_is_direct (&(InfMention){ script }, spec)
+  if (*script == '/' && inf_mention_is_direct (&(InfMention){ script }, spec, self->findings)
       && stat (script, &info) == 0)
     self->ignores_modes |= !(info.st_mode & (S_IRGRP | S_IROTH));
 }
@@ -293,11 +294,13 @@ add_task (InfInputNames *self, const char *value, guint number)
 
 /* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
-inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values)
+inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
+                     const GPtrArray *task_values)
 {
   InfInputNames *self = g_new0 (InfInputNames, 1);
 
   self->spec = spec;
+  self->findings = findings;
   self->paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);

@@ -31,7 +31,8 @@ typedef struct
   char *source;
 } InfMention;
 
-InfInputNames *inf_input_names_new (const InfJobSpec *spec, const GPtrArray *task_values);
+InfInputNames *inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
+                                    const GPtrArray *task_values);
 void inf_input_names_free (InfInputNames *self);
 
 void inf_input_names_add_script (InfInputNames *self, const char *path);

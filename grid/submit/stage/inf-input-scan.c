@@ -41,6 +41,7 @@ typedef struct
   InfInputScan *scan;
   const InfScanRequest *request;
   const InfJobSpec *spec;
+  const InfJobFindings *findings;
   const InfInputNames *names;
   InfCopy *copy;
   const char *working_dir;
@@ -576,7 +577,7 @@ add_matches (Walk *walk, GError **error)
           = g_canonicalize_filename (walk->scan->task_values->pdata[i], walk->working_dir);
 
       /* Before a retry, tasks such as gzip may have removed their files. */
-      if (walk->spec->matches && !g_file_test (source, G_FILE_TEST_EXISTS))
+      if (walk->request->has_old_matches && !g_file_test (source, G_FILE_TEST_EXISTS))
         continue;
       if (!may_follow (walk, source))
         {
@@ -716,9 +717,9 @@ list_task_paths (Walk *walk)
 static gboolean
 add_chosen (Walk *walk, guint *next, GError **error)
 {
-  for (; walk->spec->chosen_inputs[*next]; (*next)++)
+  for (; walk->findings->chosen_inputs[*next]; (*next)++)
     {
-      char *path = walk->spec->chosen_inputs[*next];
+      char *path = walk->findings->chosen_inputs[*next];
 
       if (!add_input (walk, &(InfJobInput){ path, path }, error))
         return FALSE;
@@ -867,14 +868,14 @@ compare_skipped (gconstpointer a, gconstpointer b)
 static gboolean
 is_chosen (const Walk *walk, const char *place)
 {
-  return g_strv_contains ((const char *const *)walk->spec->chosen_inputs, place);
+  return g_strv_contains ((const char *const *)walk->findings->chosen_inputs, place);
 }
 
 /* Returns: whether the job lacks something that is named in the skipped @place */
 static gboolean
 is_missed (const Walk *walk, const char *place)
 {
-  for (char **path = walk->spec->chosen_inputs; *path; path++)
+  for (char **path = walk->findings->chosen_inputs; *path; path++)
     if (inf_path_is_within (*path, place))
       return FALSE;
   return TRUE;
@@ -934,6 +935,7 @@ walk_init (Walk *walk, const InfScanRequest *request, gboolean is_counting)
     .scan = scan,
     .request = request,
     .spec = spec,
+    .findings = request->findings,
     .names = request->names,
     .working_dir = inf_job_spec_get_working_dir (spec),
     .layout = inf_job_layout_new (request->manifest),
@@ -1012,13 +1014,16 @@ refuse_link (const char *link, const char *real, InfLinkUse use, gpointer user_d
 /* Like inf_input_scan_count(), for one more @path of the job. After an error, it counts the files
  * up to there. */
 void
-inf_input_scan_measure (const InfJobSpec *spec, const char *path, guint *ret_n_files,
-                        guint64 *ret_size_bytes)
+inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings, const char *path,
+                        guint *ret_n_files, guint64 *ret_size_bytes)
 {
-  g_autoptr (InfInputNames) names = inf_input_names_new (spec, NULL);
+  g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL);
   g_autoptr (GPtrArray) values = spec->each ? inf_array_list_values (spec, NULL) : NULL;
-  const InfScanRequest request
-      = { .spec = spec, .names = names, .task_values = values, .decide_link = refuse_link };
+  const InfScanRequest request = { .spec = spec,
+                                   .findings = findings,
+                                   .names = names,
+                                   .task_values = values,
+                                   .decide_link = refuse_link };
   g_auto (Walk) walk = { 0 };
 
   walk_init (&walk, &request, TRUE);

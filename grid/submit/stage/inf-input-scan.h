@@ -63,19 +63,21 @@ typedef gboolean (*InfLinkFunc) (const char *link, const char *real, InfLinkUse 
 typedef struct
 {
   const InfJobSpec *spec;
+  const InfJobFindings *findings;
   const InfManifest *manifest;
   const InfInputNames *names;
   GPtrArray *task_values;
   GPtrArray *aliases;
   InfLinkFunc decide_link;
   gpointer user_data;
+  gboolean has_old_matches; /* a retry keeps its tasks, although their files may be gone */
 } InfScanRequest;
 
 InfInputScan *inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error);
 gboolean inf_input_scan_count (const InfScanRequest *request, guint *ret_n_files,
                                guint64 *ret_size_bytes, GError **error);
-void inf_input_scan_measure (const InfJobSpec *spec, const char *path, guint *ret_n_files,
-                             guint64 *ret_size_bytes);
+void inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings,
+                             const char *path, guint *ret_n_files, guint64 *ret_size_bytes);
 char **inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths);
 void inf_input_scan_free (InfInputScan *scan);
 

@@ -120,7 +120,7 @@ static void
 stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
-  InfJobSpec *spec = self->driver->job->spec;
+  const InfJobSpec *spec = self->driver->job->spec;
   const char *user
       = g_environ_getenv (spec->env, "USER") ?: g_environ_getenv (spec->software_env, "USER");
   InfLeasePrepare prepare;
@@ -140,7 +140,7 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   prepare.home_dir = spec->home_dir;
   prepare.user = user && inf_lease_prepare_is_user_name (user) ? (char *)user : NULL;
   prepare.shared_paths = self->staged->shared_paths;
-  prepare.program = spec->object;
+  prepare.program = self->driver->job->findings->program;
   prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;
   prepare.files = self->staged->files;
   prepare.mounts_inputs = self->staged->mounts_inputs;
@@ -223,6 +223,8 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_STAGING))
     return;
   self->staged = inf_job_stager_hash_finish (result, &error);
+  if (self->staged && inf_object_is_known (&self->staged->builtin))
+    inf_job_set_program (self->driver->job, &self->staged->builtin);
   if (self->staged)
     send_files (self);
   else if (wait_for_space (self, error))

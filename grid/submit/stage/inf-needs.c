@@ -31,7 +31,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Needs, needs_free)
 
 typedef struct
 {
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
   InfStore *store;
   GBytes *snapshot;
 } Query;
@@ -39,7 +39,7 @@ typedef struct
 static void
 query_free (Query *query)
 {
-  inf_record_unref (query->spec);
+  inf_job_spec_unref (query->spec);
   inf_store_unref (query->store);
   g_bytes_unref (query->snapshot);
   g_free (query);
@@ -191,11 +191,11 @@ inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **err
  * Checks the programs of @spec, and finds whether they use MPI. Runs in a thread.
  */
 void
-inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
+inf_job_needs_find_async (const InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                           GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  const Query query = { inf_record_ref (spec), inf_store_ref (store), g_bytes_ref (snapshot) };
+  const Query query = { inf_job_spec_ref (spec), inf_store_ref (store), g_bytes_ref (snapshot) };
 
   g_task_set_task_data (task, g_memdup2 (&query, sizeof query), (GDestroyNotify)query_free);
   g_task_run_in_thread (task, find_in_thread);

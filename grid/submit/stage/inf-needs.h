@@ -7,7 +7,7 @@
 #include <gio/gio.h>
 
 gboolean inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **error);
-void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
+void inf_job_needs_find_async (const InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                                GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
                                     gboolean *ret_uses_mpi, InfSoftware **ret_software,

@@ -17,7 +17,8 @@ static const char *const scratch_dirs[]
 
 /* Returns: whether the path leads through no link that a host could have made or matched */
 gboolean
-inf_mention_is_direct (const InfMention *mention, const InfJobSpec *spec)
+inf_mention_is_direct (const InfMention *mention, const InfJobSpec *spec,
+                       const InfJobFindings *findings)
 {
   g_autofree char *path = g_strdup (mention->path);
 
@@ -32,7 +33,7 @@ inf_mention_is_direct (const InfMention *mention, const InfJobSpec *spec)
           g_autofree char *real_parent = inf_path_resolve (parent);
 
           if (inf_path_is_within (real_parent, inf_job_spec_get_project_dir (spec))
-              || inf_job_spec_sends_path (spec, real_parent))
+              || inf_job_spec_sends_path (spec, findings, real_parent))
             return FALSE;
         }
       inf_set_string (&path, g_steal_pointer (&parent));
@@ -118,9 +119,10 @@ is_scratch (const InfMention *mention, const char *real, const InfJobSpec *spec)
 }
 
 static gboolean
-is_system_path (const InfMention *mention, const char *real, const InfJobSpec *spec)
+is_system_path (const InfMention *mention, const char *real, const InfJobSpec *spec,
+                const InfJobFindings *findings)
 {
-  if (inf_job_spec_sends_path (spec, real)
+  if (inf_job_spec_sends_path (spec, findings, real)
       || inf_path_is_within (real, inf_job_spec_get_working_dir (spec)))
     return FALSE;
   /* Detection finds what a script uses in /usr/local, but does not follow the job's links. */
@@ -132,7 +134,8 @@ is_system_path (const InfMention *mention, const char *real, const InfJobSpec *s
 
 /* Returns: whether the user may be asked about @real */
 gboolean
-inf_mention_may_be_offered (const InfMention *mention, const char *real, const InfJobSpec *spec)
+inf_mention_may_be_offered (const InfMention *mention, const char *real, const InfJobSpec *spec,
+                            const InfJobFindings *findings)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   g_autofree char *home = dup_real_home (spec);
@@ -148,7 +151,7 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
   /* The submitting shell has already run these. */
   if (g_regex_match_simple (STARTUP_FILES, real, G_REGEX_RAW, 0))
     return FALSE;
-  return !is_system_path (mention, real, spec) && !is_scratch (mention, real, spec)
+  return !is_system_path (mention, real, spec, findings) && !is_scratch (mention, real, spec)
          && !has_credentials (real, spec) && !is_tool_data (real, spec)
          && !inf_project_folder_ignores (top, real);
 }
@@ -156,7 +159,7 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
 /* Returns: whether the job gets @real without a question, if it may be offered at all */
 gboolean
 inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const InfJobSpec *spec,
-                             const InfInputNames *names)
+                             const InfJobFindings *findings, const InfInputNames *names)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   const char *below = inf_path_get_below (real, working_dir);
@@ -164,7 +167,7 @@ inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const 
   struct stat info;
 
   if (!spec->gets_named_files || stat (real, &info) != 0 || !S_ISREG (info.st_mode)
-      || !inf_mention_is_direct (mention, spec))
+      || !inf_mention_is_direct (mention, spec, findings))
     return FALSE;
   if (!below)
     return mention->naming == INF_NAMED_AS_ARGUMENT && !is_hidden && !spec->never_asks;

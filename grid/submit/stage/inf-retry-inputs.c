@@ -19,7 +19,7 @@
 
 typedef struct
 {
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
   const InfJobContext *context;
   InfStorePins *pins;
   const InfTree *old, *current;
@@ -195,13 +195,14 @@ list_changes (Retry *self, const InfResultManifest *result, GPtrArray *changed, 
  * @snapshot: of the project as it is now
  * @old: the previous snapshot of the job
  * @result: (nullable): its last result
- * @spec: receives the list of changed inputs
+ * @findings: receives the list of changed inputs
  * @pins: receives the files that @snapshot gains
  *
  * Takes the job's own changes out of @snapshot. Blocks.
  */
 gboolean
-inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old, InfJobSpec *spec,
+inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
+                         const InfJobSpec *spec, InfJobFindings *findings,
                          const InfResultManifest *result, const InfJobContext *context,
                          InfStorePins *pins, GError **error)
 {
@@ -222,9 +223,9 @@ inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old, In
     g_ptr_array_add (changed, snapshot->program_path);
   if (!list_changes (&self, result, changed, error))
     return FALSE;
-  spec->n_changed = changed->len;
+  findings->n_changed = changed->len;
   g_ptr_array_set_size (changed, (int)MIN (changed->len, MAX_CHANGED));
-  inf_set_strv (&spec->changed, g_strdupv ((char **)changed->pdata));
+  inf_set_strv (&findings->changed, g_strdupv ((char **)changed->pdata));
   inf_job_snapshot_add_outputs (snapshot, reverted);
   inf_job_snapshot_pin (snapshot, pins);
   return inf_store_pins_sync (pins, error);

@@ -3,5 +3,6 @@
 #include "grid/submit/stage/inf-snapshot.h"
 
 gboolean inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
-                                  InfJobSpec *spec, const InfResultManifest *result,
-                                  const InfJobContext *context, InfStorePins *pins, GError **error);
+                                  const InfJobSpec *spec, InfJobFindings *findings,
+                                  const InfResultManifest *result, const InfJobContext *context,
+                                  InfStorePins *pins, GError **error);

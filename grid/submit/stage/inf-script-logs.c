@@ -6,9 +6,9 @@
 #define NAME_WITH_JOB_ID "^(?!\\.)([^%]|%.)*%\\d*[jJA]"
 
 static gboolean
-is_in_job_folder (const InfJobSpec *spec, const char *path)
+is_in_job_folder (const InfJobSpec *spec, const InfJobFindings *findings, const char *path)
 {
-  g_autofree char *local = inf_job_spec_find_local_path (spec, path);
+  g_autofree char *local = inf_job_spec_find_local_path (spec, findings, path);
 
   return g_strcmp0 (local, path) == 0;
 }
@@ -27,7 +27,7 @@ resolve_folders (const char *path)
 /* Returns: (transfer full) (nullable): the absolute @path relative to the working directory, if it
  *   is in the project or an input. The shell may reach those through a link */
 static char *
-find_in_job_folders (const InfJobSpec *spec, const char *path)
+find_in_job_folders (const InfJobSpec *spec, const InfJobFindings *findings, const char *path)
 {
   g_autofree char *job_path = inf_job_spec_to_job_path (spec, path);
   g_autofree char *place = inf_job_path_to_absolute (inf_job_spec_get_project_dir (spec), job_path);
@@ -36,7 +36,8 @@ find_in_job_folders (const InfJobSpec *spec, const char *path)
   const char *candidates[] = { place, path, real };
 
   for (guint i = 0; i < G_N_ELEMENTS (candidates); i++)
-    if (is_in_job_folder (spec, candidates[i]) && g_utf8_validate (candidates[i], -1, NULL))
+    if (is_in_job_folder (spec, findings, candidates[i])
+        && g_utf8_validate (candidates[i], -1, NULL))
       return inf_path_make_relative (start, candidates[i]);
   return NULL;
 }
@@ -53,18 +54,18 @@ choose_name_in_working_dir (const char *path)
 }
 
 static void
-note_move (InfJobSpec *spec, const char *path, const char *name)
+note_move (InfJobFindings *findings, const char *path, const char *name)
 {
-  const char *earlier = spec->script_notice ?: "";
+  const char *earlier = findings->script_notice ?: "";
   char *notice = g_strdup_printf ("%s%sThe job does not get the folder of %s, so it writes %s "
                                   "instead; to change that, add the folder with --input.",
                                   earlier, *earlier ? " " : "", path, name);
 
-  inf_set_string (&spec->script_notice, notice);
+  inf_set_string (&findings->script_notice, notice);
 }
 
 static void
-place_log (InfJobSpec *spec, char **pattern)
+place_log (const InfJobSpec *spec, InfJobFindings *findings, char **pattern)
 {
   if (!*pattern || g_str_equal (*pattern, "/dev/null"))
     return;
@@ -72,26 +73,27 @@ place_log (InfJobSpec *spec, char **pattern)
     return;
 
   g_autofree char *path = g_canonicalize_filename (*pattern, inf_job_spec_get_working_dir (spec));
-  char *placed = find_in_job_folders (spec, path);
+  char *placed = find_in_job_folders (spec, findings, path);
   if (!placed)
     {
       placed = choose_name_in_working_dir (path);
-      note_move (spec, path, placed);
+      note_move (findings, path, placed);
     }
   inf_set_string (pattern, placed);
 }
 
 /**
  * inf_script_logs_place:
- * @spec: after inf_file_choice_make(), which decides on the job's folders
+ * @spec: of a job that is being submitted
+ * @findings: from inf_file_choice_make(), which decides on the job's folders
  *
  * Makes the output and error files of a job script relative to the working directory. A file
  * outside the job's folders would not come back, so it moves to the working directory, and
  * `script_notice` says so. Blocks.
  */
 void
-inf_script_logs_place (InfJobSpec *spec)
+inf_script_logs_place (InfJobSpec *spec, InfJobFindings *findings)
 {
-  place_log (spec, &spec->output_file);
-  place_log (spec, &spec->error_file);
+  place_log (spec, findings, &spec->output_file);
+  place_log (spec, findings, &spec->error_file);
 }

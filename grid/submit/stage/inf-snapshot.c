@@ -381,7 +381,8 @@ add_input_folder (InfJobSnapshot *snapshot, const InfJobSpec *spec, const InfInp
 }
 
 static void
-list_folders (InfJobSnapshot *snapshot, const InfJobSpec *spec, const InfInputScan *scan)
+list_folders (InfJobSnapshot *snapshot, const InfJobSpec *spec, const InfJobFindings *findings,
+              const InfInputScan *scan)
 {
   if (spec->working_dir)
     inf_result_folders_add (snapshot->folders, "", inf_job_spec_get_project_dir (spec), FALSE);
@@ -398,7 +399,7 @@ list_folders (InfJobSnapshot *snapshot, const InfJobSpec *spec, const InfInputSc
       if (g_str_equal (place, input->path))
         add_input_folder (snapshot, spec, scan, input->path);
     }
-  for (char **path = spec->chosen_inputs; path && *path; path++)
+  for (char **path = findings->chosen_inputs; path && *path; path++)
     add_input_folder (snapshot, spec, scan, *path);
 }
 
@@ -414,7 +415,8 @@ join_values (const GPtrArray *values)
 
 /**
  * inf_job_snapshot_take:
- * @spec: a valid job description; receives the inputs that were skipped
+ * @spec: a valid job description
+ * @findings: receives the commit, and the inputs that were skipped
  * @scan: from inf_file_choice_make(); loses its `task_paths`
  * @pins: keeps the copies in the store; it gains entries even on failure
  * @max_copy_bytes: the size of the largest input that is copied, or
@@ -428,8 +430,9 @@ join_values (const GPtrArray *values)
  * Returns: (transfer full) (nullable): the snapshot
  */
 InfJobSnapshot *
-inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext *context,
-                       InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy, GError **error)
+inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInputScan *scan,
+                       const InfJobContext *context, InfStorePins *pins, guint64 max_copy_bytes,
+                       InfCopy *copy, GError **error)
 {
   g_autoptr (InfJobSnapshot) snapshot = inf_record_new (&snapshot_type);
   inf_file_list_unref (snapshot->files);
@@ -441,7 +444,7 @@ inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext
   inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec));
   inf_set_strv (&snapshot->shell_scripts, inf_job_script_list_shell_scripts (spec));
   inf_set_strv (&snapshot->sent_paths, list_sent_paths (scan));
-  list_folders (snapshot, spec, scan);
+  list_folders (snapshot, spec, findings, scan);
   if (scan->task_values)
     {
       snapshot->task_values = join_values (scan->task_values);
@@ -482,13 +485,13 @@ inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan, const InfJobContext
     return NULL;
   g_autofree char *name = g_path_get_basename (spec->program);
   keep_cached (context, stored, name);
-  inf_set_strv (&spec->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
-  inf_set_string (&spec->git_head,
+  inf_set_strv (&findings->skipped, inf_input_scan_dup_skipped (scan, MAX_SKIPPED));
+  inf_set_string (&findings->git_head,
                   inf_work_tree_read_head (inf_job_spec_get_working_dir (spec), NULL));
-  inf_git_stubs_find (snapshot, spec);
-  spec->divided_bytes = scan->divided_bytes;
-  spec->n_skipped = scan->skipped->len;
-  spec->n_skipped_named = scan->n_skipped_named;
+  inf_git_stubs_find (snapshot, spec, findings);
+  findings->divided_bytes = scan->divided_bytes;
+  findings->n_skipped = scan->skipped->len;
+  findings->n_skipped_named = scan->n_skipped_named;
   return g_steal_pointer (&snapshot);
 }
 

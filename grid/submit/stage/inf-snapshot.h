@@ -73,9 +73,10 @@ typedef struct
   } unused;
 } InfJobSnapshot;
 
-InfJobSnapshot *inf_job_snapshot_take (InfJobSpec *spec, InfInputScan *scan,
-                                       const InfJobContext *context, InfStorePins *pins,
-                                       guint64 max_copy_bytes, InfCopy *copy, GError **error);
+InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings,
+                                       InfInputScan *scan, const InfJobContext *context,
+                                       InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy,
+                                       GError **error);
 
 gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,
                                         const InfJobContext *context, InfStorePins *pins,

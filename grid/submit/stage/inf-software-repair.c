@@ -20,7 +20,8 @@
 typedef struct
 {
   InfJobContext *context;
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
+  const InfJobFindings *findings;
   GBytes *snapshot;
   char **missing;
   char **added_earlier;
@@ -44,7 +45,8 @@ query_free (gpointer data)
   Query *query = data;
 
   inf_job_context_unref (query->context);
-  inf_record_unref (query->spec);
+  inf_job_spec_unref (query->spec);
+  inf_job_findings_unref (query->findings);
   g_bytes_unref (query->snapshot);
   g_strfreev (query->missing);
   g_strfreev (query->added_earlier);
@@ -116,14 +118,14 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           advise_environment (query, sent, missing.name, repair);
           continue;
         }
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (query->spec, package_db, NULL,
-                                                             &missing, &path, query->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          query->spec, query->findings, package_db, NULL, &missing, &path, query->copy, error);
       if (!paths)
         return FALSE;
 
       g_autofree char *label = inf_missing_describe (&missing);
       if (path && !inf_manifest_resolve (sent, path)
-          && !inf_job_spec_sends_path (query->spec, path))
+          && !inf_job_spec_sends_path (query->spec, query->findings, path))
         {
           char *package = inf_software_finder_dup_owner (query->context->software_finder, path);
           Found found = { *item, g_steal_pointer (&label), g_steal_pointer (&path), package };
@@ -186,8 +188,9 @@ find_software (const Query *query, const InfSoftware *old, GArray *list, GError 
     g_strv_builder_add (builder, g_array_index (list, Found, i).item);
 
   g_auto (GStrv) items = g_strv_builder_end (builder);
-  g_autoptr (InfSoftware) found = inf_job_software_find (
-      query->context->software_finder, query->spec, (const char *const *)items, query->copy, error);
+  g_autoptr (InfSoftware) found
+      = inf_job_software_find (query->context->software_finder, query->spec, query->findings,
+                               (const char *const *)items, query->copy, error);
   if (!found)
     return NULL;
 
@@ -202,8 +205,8 @@ find_software (const Query *query, const InfSoftware *old, GArray *list, GError 
     }
   if (found->parts->len == n_parts)
     return g_steal_pointer (&found);
-  return inf_software_finder_upgrade (query->context->software_finder, query->spec, found,
-                                      query->copy, error);
+  return inf_software_finder_upgrade (query->context->software_finder, query->spec, query->findings,
+                                      found, query->copy, error);
 }
 
 /* Sets the fields of @repair that say which entries of @list are in @manifest.
@@ -287,8 +290,9 @@ upgrade_software (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepai
 {
   if (query->no_retry_reason)
     return inf_error_set (error, INF_ERROR_FAILED, "%s", query->no_retry_reason);
-  g_autoptr (InfSoftware) software = inf_software_finder_upgrade (
-      query->context->software_finder, query->spec, snapshot->software, query->copy, error);
+  g_autoptr (InfSoftware) software
+      = inf_software_finder_upgrade (query->context->software_finder, query->spec, query->findings,
+                                     snapshot->software, query->copy, error);
   return software && replace_software (query, snapshot, software, repair, error);
 }
 
@@ -307,8 +311,8 @@ require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *r
                              "submit the job again, and it will get a copy",
                              query->no_retry_reason);
       return inf_learned_software_add (
-          inf_software_finder_get_cache_dir (query->context->software_finder), query->spec, items,
-          error);
+          inf_software_finder_get_cache_dir (query->context->software_finder), query->spec,
+          query->findings, items, error);
     }
   snapshot->needs_copy = TRUE;
   repair->snapshot = inf_job_snapshot_encode (snapshot);
@@ -410,7 +414,8 @@ inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, In
 
   const Query query = {
     .context = inf_job_context_ref (context),
-    .spec = inf_record_ref (run->job->spec),
+    .spec = inf_job_spec_ref (run->job->spec),
+    .findings = inf_job_findings_ref (run->job->findings),
     .snapshot = snapshot,
     .missing = g_strdupv ((char **)run->missing),
     .added_earlier = g_strdupv ((char **)run->added),
@@ -438,7 +443,8 @@ inf_software_repair_finish (GAsyncResult *result, GError **error)
 typedef struct
 {
   char *cache_dir;
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
+  const InfJobFindings *findings;
   char **items;
 } Learning;
 
@@ -448,7 +454,8 @@ learning_free (gpointer data)
   Learning *learning = data;
 
   g_free (learning->cache_dir);
-  inf_record_unref (learning->spec);
+  inf_job_spec_unref (learning->spec);
+  inf_job_findings_unref (learning->findings);
   g_strfreev (learning->items);
   g_free (learning);
 }
@@ -459,7 +466,7 @@ learn_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
   const Learning *learning = task_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_learned_software_add (learning->cache_dir, learning->spec,
+  if (!inf_learned_software_add (learning->cache_dir, learning->spec, learning->findings,
                                  (const char *const *)learning->items, &error))
     g_warning ("cannot save the list of a program's software: %s", error->message);
   g_task_return_boolean (task, TRUE);
@@ -480,7 +487,8 @@ inf_software_repair_learn (InfJobContext *context, InfRun *run, const char *cons
     return;
   g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
   Learning learning = { g_strdup (inf_software_finder_get_cache_dir (context->software_finder)),
-                        inf_record_ref (run->job->spec), g_steal_pointer (&items) };
+                        inf_job_spec_ref (run->job->spec),
+                        inf_job_findings_ref (run->job->findings), g_steal_pointer (&items) };
   g_task_set_task_data (task, g_memdup2 (&learning, sizeof learning), learning_free);
   g_task_run_in_thread (task, learn_in_thread);
 }

@@ -27,8 +27,9 @@ mark_program_package (InfSoftwareFinder *finder, InfSoftware *software, const ch
  * Returns: (transfer full) (nullable): the job's software environment
  */
 InfSoftware *
-inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const char *const *added,
-                       InfCopy *copy, GError **error)
+inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
+                       const InfJobFindings *findings, const char *const *added, InfCopy *copy,
+                       GError **error)
 {
   g_autoptr (GPtrArray) programs = g_ptr_array_new ();
   g_autofree char *task
@@ -45,7 +46,7 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
     }
   g_ptr_array_add (programs, NULL);
   InfSoftware *software = inf_learned_software_find (
-      finder, spec, (const char *const *)programs->pdata, added, copy, error);
+      finder, spec, findings, (const char *const *)programs->pdata, added, copy, error);
   if (software && spec->kind == INF_PROGRAM_OWN && !spec->image)
     mark_program_package (finder, software, spec->program);
   return software;

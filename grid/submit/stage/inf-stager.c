@@ -17,12 +17,11 @@ typedef struct
   InfStore *store;
   InfFileCache *cache; /* NULL, like @keypair, if nothing is cached */
   InfKeypair *keypair;
-  InfJobSpec *spec;
+  const InfJobSpec *spec;
   GBytes *snapshot;
   char *builtin_path; /* the built-in program's path, otherwise NULL */
   GPtrArray *earlier; /* InfJobPart: outputs of earlier attempts, or NULL */
   InfCopy *copy;
-  InfObject builtin;
   InfStagedFiles *staged;
 } Hashing;
 
@@ -47,7 +46,7 @@ hashing_free (Hashing *hashing)
   inf_store_unref (hashing->store);
   inf_file_cache_unref (hashing->cache);
   g_clear_pointer (&hashing->keypair, inf_keypair_unref);
-  inf_record_unref (hashing->spec);
+  inf_job_spec_unref (hashing->spec);
   inf_copy_unref (hashing->copy);
   g_clear_pointer (&hashing->earlier, g_ptr_array_unref);
   g_free (hashing->builtin_path);
@@ -60,9 +59,10 @@ static gboolean
 add_builtin (Hashing *hashing, GError **error)
 {
   if (!inf_store_add_file (hashing->store, hashing->builtin_path, hashing->copy,
-                           &hashing->builtin.id, &hashing->builtin.size_bytes, error))
+                           &hashing->staged->builtin.id, &hashing->staged->builtin.size_bytes,
+                           error))
     return FALSE;
-  inf_store_pins_take (hashing->staged->pins, &hashing->builtin.id);
+  inf_store_pins_take (hashing->staged->pins, &hashing->staged->builtin.id);
   return TRUE;
 }
 
@@ -164,7 +164,7 @@ hash_all (Hashing *hashing, GError **error)
     return FALSE;
   inf_tree_sort (staged->files->files);
   staged->packable = inf_pack_list_inputs (staged->files->files,
-                                           hashing->builtin_path ? &hashing->builtin
+                                           hashing->builtin_path ? &hashing->staged->builtin
                                                                  : snapshot->programs->pdata[0]);
   return inf_file_list_fits_message (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
@@ -178,8 +178,6 @@ hash_in_thread (gpointer data, GError **error)
 
 /**
  * inf_job_stager_hash_async:
- * @spec: the job description; for a built-in program, inf_job_stager_hash_finish() fills in the
- *   program's hash and size
  * @snapshot: the job's encoded #InfJobSnapshot
  * @earlier: (nullable) (element-type InfJobPart): the outputs of earlier attempts, from
  *   inf_job_store_list_earlier_parts()
@@ -189,7 +187,7 @@ hash_in_thread (gpointer data, GError **error)
  * Adds all files of an attempt to the store, in a thread.
  */
 void
-inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GBytes *snapshot,
+inf_job_stager_hash_async (const InfJobContext *context, const InfJobSpec *spec, GBytes *snapshot,
                            GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
@@ -199,7 +197,7 @@ inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GByte
   hashing->store = inf_store_ref (context->store);
   hashing->cache = context->file_cache ? inf_file_cache_ref (context->file_cache) : NULL;
   hashing->keypair = context->keypair ? inf_keypair_ref (context->keypair) : NULL;
-  hashing->spec = inf_record_ref (spec);
+  hashing->spec = inf_job_spec_ref (spec);
   hashing->snapshot = g_bytes_ref (snapshot);
   if (spec->kind == INF_PROGRAM_BUILTIN)
     hashing->builtin_path = inf_portable_find_builtin (spec->program);
@@ -225,7 +223,5 @@ inf_job_stager_hash_finish (GAsyncResult *result, GError **error)
 
   if (!g_task_propagate_boolean (G_TASK (result), error))
     return NULL;
-  if (hashing->builtin_path)
-    hashing->spec->object = hashing->builtin;
   return g_steal_pointer (&hashing->staged);
 }

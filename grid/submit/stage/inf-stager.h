@@ -30,11 +30,13 @@ typedef struct
   char *program_path;
   char **shared_paths;
   gboolean mounts_inputs;
+  InfObject builtin; /* the program of a built-in task; otherwise zero */
 } InfStagedFiles;
 
-void inf_job_stager_hash_async (const InfJobContext *context, InfJobSpec *spec, GBytes *snapshot,
-                                GPtrArray *earlier, InfCopy *copy, GCancellable *cancellable,
-                                GAsyncReadyCallback callback, gpointer user_data);
+void inf_job_stager_hash_async (const InfJobContext *context, const InfJobSpec *spec,
+                                GBytes *snapshot, GPtrArray *earlier, InfCopy *copy,
+                                GCancellable *cancellable, GAsyncReadyCallback callback,
+                                gpointer user_data);
 InfStagedFiles *inf_job_stager_hash_finish (GAsyncResult *result, GError **error);
 
 void inf_staged_files_free (InfStagedFiles *staged);

@@ -99,7 +99,7 @@ load (Fixture *fixture, const char *text)
   g_string_replace (full, "DIR", fixture->dir, 0);
   GVariant *spec = g_variant_parse (G_VARIANT_TYPE_VARDICT, full->str, NULL, NULL, NULL);
   g_autoptr (InfJobSpec) decoded = inf_job_spec_from_dictionary (spec, NULL);
-  inf_job_draft_load (fixture->draft, decoded);
+  inf_job_draft_load (fixture->draft, decoded, NULL);
   return spec;
 }
 
@@ -134,10 +134,10 @@ test_once_is_one_process (Fixture *fixture, gconstpointer data)
   inf_job_draft_set (draft, "slots", "0");
   g_assert_nonnull (inf_job_draft_get_error (draft, "slots"));
 
-  inf_job_draft_load (draft, parallel);
+  inf_job_draft_load (draft, parallel, NULL);
   g_assert_cmpstr (inf_job_draft_get (draft, "run"), ==, "mpi");
   assert_key (fixture, "ranks", "6");
-  inf_job_draft_load (draft, once);
+  inf_job_draft_load (draft, once, NULL);
   g_assert_cmpstr (inf_job_draft_get (draft, "run"), ==, "once");
   inf_job_draft_set (draft, "run", "mpi");
   g_assert_cmpuint (wait_for_spec (fixture)->ranks, ==, 0);
@@ -163,12 +163,12 @@ test_array (Fixture *fixture, gconstpointer data)
 
   inf_job_draft_set (draft, "run", "once");
   g_assert_false (inf_job_spec_is_array (wait_for_spec (fixture)));
-  inf_job_draft_load (draft, spec);
+  inf_job_draft_load (draft, spec, NULL);
   inf_job_draft_reset_advanced (draft);
   assert_key (fixture, "array", "'1-9'");
 
   spec->each = g_strdup ("/data/*");
-  inf_job_draft_load (draft, spec);
+  inf_job_draft_load (draft, spec, NULL);
   assert_key (fixture, "array", "'1-9'");
   assert_key (fixture, "each", "'/data/*'");
 }
@@ -331,7 +331,7 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
       GVariant *value;
       GVariantIter iter;
 
-      inf_job_draft_load (fixture->draft, saved);
+      inf_job_draft_load (fixture->draft, saved, NULL);
       g_variant_iter_init (&iter, spec);
       while (g_variant_iter_loop (&iter, "{&sv}", &key, &value))
         {
@@ -363,7 +363,7 @@ test_program_is_found_in_the_environment (Fixture *fixture, gconstpointer data)
   g_assert_nonnull (strstr (text, program));
 
   inf_job_draft_set (fixture->draft, "activate", "");
-  inf_job_draft_load (fixture->draft, saved);
+  inf_job_draft_load (fixture->draft, saved, NULL);
   g_assert_cmpstr (inf_job_draft_get (fixture->draft, "activate"), ==, fixture->dir);
 }
 
@@ -492,7 +492,7 @@ test_project_stays_implied (Fixture *fixture, gconstpointer data)
   g_autoptr (InfJobSpec) spec = start_in_repository (fixture);
 
   assert_implies_repository (fixture);
-  inf_job_draft_load (fixture->draft, spec);
+  inf_job_draft_load (fixture->draft, spec, NULL);
   assert_implies_repository (fixture);
   g_assert_cmpstr (inf_job_draft_get (fixture->draft, "folder"), ==, spec->working_dir);
   g_assert_false (fixture->draft->has_inputs);
@@ -503,7 +503,7 @@ test_project_stays_implied (Fixture *fixture, gconstpointer data)
 
   g_autofree char *text = inf_job_file_format (spec, fixture->dir);
   g_autoptr (InfJobSpec) saved = inf_job_file_parse (text, strlen (text), fixture->dir, NULL);
-  inf_job_draft_load (fixture->draft, saved);
+  inf_job_draft_load (fixture->draft, saved, NULL);
   inf_job_draft_reset_advanced (fixture->draft);
   g_assert_true (wait_for_spec (fixture)->is_project_implied);
   g_assert_false (wait_for_spec (fixture)->gets_named_files);
@@ -517,7 +517,7 @@ test_patterns_of_submitted_job_keep_their_place (Fixture *fixture, gconstpointer
   g_autoptr (InfJobSpec) spec = start_in_repository (fixture);
 
   inf_set_strv (&spec->outputs, g_strsplit ("run/a.txt logs *.png", " ", -1));
-  inf_job_draft_load (fixture->draft, spec);
+  inf_job_draft_load (fixture->draft, spec, NULL);
   const InfJobSpec *edited = wait_for_spec (fixture);
   for (guint i = 0; spec->outputs[i]; i++)
     {

@@ -5,6 +5,9 @@
 #include <glib/gstdio.h>
 #include <utime.h>
 
+static char *none[] = { NULL };
+static const InfJobFindings no_findings = { .chosen_inputs = none, .chosen_software = none };
+
 static InfJobSpec *
 make_spec (const char *program, const char *args)
 {
@@ -21,7 +24,7 @@ learn (const char *program, const char *args, const char *item)
 {
   g_autoptr (InfJobSpec) spec = make_spec (program, args);
 
-  g_assert_true (inf_learned_software_add (g_get_user_state_dir (), spec,
+  g_assert_true (inf_learned_software_add (g_get_user_state_dir (), spec, &no_findings,
                                            (const char *const[]){ item, NULL }, NULL));
 }
 
@@ -29,7 +32,7 @@ static guint
 count_learned (const char *program, const char *args)
 {
   g_autoptr (InfJobSpec) spec = make_spec (program, args);
-  g_auto (GStrv) items = inf_learned_software_load (g_get_user_state_dir (), spec);
+  g_auto (GStrv) items = inf_learned_software_load (g_get_user_state_dir (), spec, &no_findings);
 
   return g_strv_length (items);
 }

@@ -16,6 +16,9 @@
 #define SITE ".local/lib/python3.9/site-packages/"
 #define ELF "\177ELF"
 
+static char *none[] = { NULL };
+static const InfJobFindings no_findings = { .chosen_inputs = none, .chosen_software = none };
+
 static InfPackageDb *package_db;
 
 static char *
@@ -94,7 +97,7 @@ static void
 assert_scan (const char *command, const char *variable, const char *expected)
 {
   g_autoptr (InfJobSpec) spec = make_spec (command, variable);
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, package_db, spec->program,
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, &no_findings, package_db, spec->program,
                                                  (const char *const *)spec->args, NULL, NULL, NULL);
 
   assert_paths (paths, expected);
@@ -149,7 +152,7 @@ test_job_script (void)
   g_assert_no_errno (chmod (spec->program, 0600));
   spec->is_script = TRUE;
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, package_db, spec->program, NULL, NULL, NULL, NULL);
+      = inf_script_scan (spec, &no_findings, package_db, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "d e awk bc sh work/a work/b work/c");
 }
 
@@ -166,7 +169,7 @@ test_values_are_not_programs (void)
   put ("work/log", ELF);
   spec->is_script = TRUE;
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, package_db, spec->program, NULL, NULL, NULL, NULL);
+      = inf_script_scan (spec, &no_findings, package_db, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "awk bc dc env");
 }
 
@@ -374,7 +377,7 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
 
   g_assert_true (inf_missing_from_text (item, &missing));
   g_autoptr (GPtrArray) paths
-      = inf_script_scan_missing (spec, package_db, NULL, &missing, &path, NULL, NULL);
+      = inf_script_scan_missing (spec, &no_findings, package_db, NULL, &missing, &path, NULL, NULL);
   g_assert_cmpint (path != NULL, ==, is_found);
   assert_paths (paths, expected);
 }
@@ -413,8 +416,8 @@ test_missing_software_is_sought_as_the_job_would (void)
       InfMissing missing;
 
       g_assert_true (inf_missing_from_text (items[i][0], &missing));
-      g_ptr_array_unref (
-          inf_script_scan_missing (spec, package_db, NULL, &missing, &path, NULL, NULL));
+      g_ptr_array_unref (inf_script_scan_missing (spec, &no_findings, package_db, NULL, &missing,
+                                                  &path, NULL, NULL));
       g_assert_cmpstr (path, ==, expected);
     }
 }
@@ -442,7 +445,8 @@ test_cancel (void)
   g_autoptr (GError) error = NULL;
 
   inf_copy_cancel (copy);
-  g_assert_null (inf_script_scan (spec, package_db, spec->program, NULL, NULL, copy, &error));
+  g_assert_null (
+      inf_script_scan (spec, &no_findings, package_db, spec->program, NULL, NULL, copy, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
@@ -458,7 +462,7 @@ test_debian_numpy (void)
       g_test_skip ("python3-numpy is not installed");
       return;
     }
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, package_db, spec->program,
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, &no_findings, package_db, spec->program,
                                                  (const char *const *)spec->args, NULL, NULL, NULL);
   for (guint i = 0; i < paths->len; i++)
     {
@@ -486,9 +490,9 @@ test_unowned_module_in_usr (void)
       return;
     }
   g_autoptr (GPtrArray) owned
-      = inf_script_scan (spec, package_db, spec->program, args, NULL, NULL, NULL);
+      = inf_script_scan (spec, &no_findings, package_db, spec->program, args, NULL, NULL, NULL);
   g_autoptr (GPtrArray) unowned
-      = inf_script_scan (spec, no_packages, spec->program, args, NULL, NULL, NULL);
+      = inf_script_scan (spec, &no_findings, no_packages, spec->program, args, NULL, NULL, NULL);
   g_assert_false (g_ptr_array_find_with_equal_func (owned, numpy, g_str_equal, NULL));
   g_assert_true (g_ptr_array_find_with_equal_func (unowned, numpy, g_str_equal, NULL));
 }

@@ -19,6 +19,7 @@ typedef struct
 {
   char *top;
   InfJobSpec *spec;
+  InfJobFindings *findings;
   InfSoftware *software;
   GStringChunk *strings;
   gboolean says_yes; /* whether the user approves all software that needs it */
@@ -52,6 +53,7 @@ set_up (Fixture *f, gconstpointer data)
   f->top = g_mkdtemp_full (g_strdup ("/tmp/inf-finder-XXXXXX"), 0755);
   f->strings = g_string_chunk_new (1024);
   shell (f, "mkdir -p home/work; echo secret >home/secret");
+  f->findings = inf_job_findings_new ();
   f->spec = inf_job_spec_new (INF_PROGRAM_OWN, "/bin/true");
   f->spec->ranks = 1;
   f->spec->home_dir = g_strdup (expand (f, "@/home"));
@@ -65,6 +67,7 @@ tear_down (Fixture *f, gconstpointer data)
   shell (f, "rm -rf @");
   g_free (f->top);
   inf_record_unref (f->spec);
+  inf_record_unref (f->findings);
   inf_record_unref (f->software);
   g_string_chunk_free (f->strings);
 }
@@ -87,14 +90,14 @@ approve (Fixture *f)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  for (char **path = f->spec->chosen_software; path && *path; path++)
+  for (char **path = f->findings->chosen_software; path && *path; path++)
     {
       if (g_strv_contains ((const char *const *)f->software->unapproved, *path))
         g_error ("the user is asked about %s again", *path);
       g_strv_builder_add (builder, *path);
     }
   g_strv_builder_addv (builder, (const char **)f->software->unapproved);
-  inf_set_strv (&f->spec->chosen_software, g_strv_builder_end (builder));
+  inf_set_strv (&f->findings->chosen_software, g_strv_builder_end (builder));
 }
 
 static GError *
@@ -107,7 +110,8 @@ try_to_find (Fixture *f, const char *program, InfCopy *progress)
   g_free (f->spec->program);
   f->spec->program = g_strdup (programs[0]);
   inf_record_unref (f->software);
-  f->software = inf_software_finder_find (finder, f->spec, programs, NULL, progress, &error);
+  f->software
+      = inf_software_finder_find (finder, f->spec, f->findings, programs, NULL, progress, &error);
   g_assert_true (!f->software != !error);
   if (error || !f->says_yes || !f->software->unapproved[0])
     return error;
@@ -424,7 +428,7 @@ test_words_select_environments (Fixture *f, gconstpointer data)
   f->says_yes = TRUE;
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_clear_pointer (&f->spec->chosen_software, g_strfreev);
+      inf_set_strv (&f->findings->chosen_software, g_new0 (char *, 1));
       find (f, write_job (f, cases[i][0]));
       assert_sent (f, cases[i][1]);
     }
@@ -543,9 +547,9 @@ retry (Fixture *f, const char *items)
   g_autoptr (GError) error = NULL;
 
   inf_record_unref (f->software);
-  f->software
-      = inf_learned_software_find (finder, f->spec, (const char *[]){ f->spec->program, NULL },
-                                   (const char *const *)added, NULL, &error);
+  f->software = inf_learned_software_find (finder, f->spec, f->findings,
+                                           (const char *[]){ f->spec->program, NULL },
+                                           (const char *const *)added, NULL, &error);
   g_assert_no_error (error);
 }
 

@@ -16,7 +16,7 @@ assert_unsent (const char *keys, const char *expected)
   g_autoptr (GVariant) value
       = g_variant_parse (G_VARIANT_TYPE_VARDICT, text->str, NULL, NULL, NULL);
   g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (value, NULL);
-  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, dir);
+  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, NULL, dir);
   g_autofree char *joined = g_strjoinv (" ", unsent);
   g_string_assign (text, joined);
   g_string_replace (text, top, "@", 0);

@@ -51,15 +51,16 @@ test_clear_keeps_entries_in_use (NodeFixture *fixture, gconstpointer data)
 static void
 test_clear_forgets_learned_software (NodeFixture *fixture, gconstpointer data)
 {
+  g_autoptr (InfJobFindings) findings = inf_job_findings_new ();
   const char *dir
       = inf_software_finder_get_cache_dir (inf_node_get_storage (fixture->node)->software_finder);
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/solver");
 
   g_assert_true (
-      inf_learned_software_add (dir, spec, (const char *[]){ "command bc", NULL }, NULL));
-  g_auto (GStrv) before = inf_learned_software_load (dir, spec);
+      inf_learned_software_add (dir, spec, findings, (const char *[]){ "command bc", NULL }, NULL));
+  g_auto (GStrv) before = inf_learned_software_load (dir, spec, findings);
   g_variant_unref (node_fixture_call (fixture, "Host1.ClearCache", NULL));
-  g_auto (GStrv) after = inf_learned_software_load (dir, spec);
+  g_auto (GStrv) after = inf_learned_software_load (dir, spec, findings);
   g_assert_cmpuint (g_strv_length (before), ==, 1);
   g_assert_cmpuint (g_strv_length (after), ==, 0);
 }

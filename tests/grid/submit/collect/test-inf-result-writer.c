@@ -614,7 +614,9 @@ static void
 test_batch_without_a_match (Fixture *f, gconstpointer data)
 {
   start_array (f);
-  inf_set_strv (&f->array->spec->outputs, g_strsplit ("*.dat", " ", -1));
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (f->array->spec);
+  inf_set_strv (&spec->outputs, g_strsplit ("*.dat", " ", -1));
+  inf_job_set_spec (f->array, spec);
   merge (f, 1, "", "a=1");
   finish_array (f, "a=1");
   merge (f, 2, "", "b=2");

@@ -80,8 +80,10 @@ test_invented_checkpoints_end (void)
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 2, FALSE);
-  f.job->spec->requeue = TRUE;
-  f.job->spec->time_limit_us = INF_JOB_SPEC_MAX_TIME_US;
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (f.job->spec);
+  spec->requeue = TRUE;
+  spec->time_limit_us = INF_JOB_SPEC_MAX_TIME_US;
+  inf_job_set_spec (f.job, spec);
   while (f.job->state < INF_JOB_SAVING && f.job->attempt < 2000)
     {
       job_fixture_advance (&f, INF_JOB_RUNNING);
@@ -597,10 +599,11 @@ static void
 init_own_program (JobFixture *f, guint retries)
 {
   job_fixture_init (f, 2, retries, FALSE);
-  InfJobSpec *spec = f->job->spec;
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (f->job->spec);
   spec->kind = INF_PROGRAM_OWN;
   g_free (spec->program);
   spec->program = g_strdup ("/opt/solver");
+  inf_job_set_spec (f->job, spec);
 }
 
 /* Ends a job with a report of a missing command, up to the search for it. */

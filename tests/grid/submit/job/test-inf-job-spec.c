@@ -58,8 +58,6 @@ test_survives_the_dictionary_and_the_variant (void)
                "'retries': <uint32 1>, 'wait-for-hosts': <true>}",
                &error);
   g_assert_no_error (error);
-  memset (spec->object.id.bytes, 1, sizeof spec->object.id.bytes);
-  spec->object.size_bytes = 99;
   g_autoptr (GBytes) stored = inf_message_encode (&inf_job_spec_stored_type, spec);
   g_autoptr (InfJobSpec) copy = inf_message_decode (&inf_job_spec_stored_type, stored, &error);
   g_assert_no_error (error);
@@ -70,8 +68,6 @@ test_survives_the_dictionary_and_the_variant (void)
   g_assert_true (g_bytes_equal (stored, again));
   g_assert_true (g_variant_equal (one, two));
   g_assert_cmpuint (copy->inputs->len, ==, 2);
-  g_assert_cmpuint (copy->object.size_bytes, ==, 99);
-  g_assert_true (inf_object_is_known (&copy->object));
 }
 
 static void

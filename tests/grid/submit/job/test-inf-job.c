@@ -250,7 +250,9 @@ test_time_limit_stops_the_program (void)
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 0, FALSE);
-  f.job->spec->time_limit_us = 1500000;
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (f.job->spec);
+  spec->time_limit_us = 1500000;
+  inf_job_set_spec (f.job, spec);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1500000 + 2 * G_TIME_SPAN_MINUTE);
   assert_actions (job_fixture_expire (&f), "terminate oak ash");

@@ -18,6 +18,7 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfJobSpec *spec;
+  InfJobFindings *findings;
   InfManifest *manifest;
   InfJobContext context;
 } Fixture;
@@ -44,6 +45,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->context.store = fixture->store;
   fixture->pins = inf_store_pins_new (fixture->store);
   fixture->copy = inf_copy_new ();
+  fixture->findings = inf_job_findings_new ();
   fixture->spec = inf_job_spec_new (INF_PROGRAM_OWN, program);
   shell (fixture, "mkdir case; echo old >case/solve");
 }
@@ -67,6 +69,7 @@ tear_down (Fixture *fixture, gconstpointer data)
     g_thread_yield ();
   g_clear_pointer (&fixture->manifest, inf_manifest_unref);
   inf_record_unref (fixture->spec);
+  inf_record_unref (fixture->findings);
   inf_copy_unref (fixture->copy);
   inf_store_unref (fixture->store);
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
@@ -87,8 +90,8 @@ choose_files (Fixture *fixture, GError **error)
 {
   fixture->spec->no_software = TRUE;
   fixture->context.state_dir = fixture->dir;
-  g_autoptr (InfFileChoice) choice
-      = inf_file_choice_make (fixture->spec, &fixture->context, NULL, fixture->copy, error);
+  g_autoptr (InfFileChoice) choice = inf_file_choice_make (
+      fixture->spec, fixture->findings, NULL, &fixture->context, NULL, fixture->copy, error);
 
   return choice ? g_steal_pointer (&choice->scan) : NULL;
 }
@@ -102,12 +105,12 @@ keep_link (const char *link, const char *real, InfLinkUse use, gpointer user_dat
 static InfInputScan *
 scan_beside_software (Fixture *fixture, GError **error)
 {
-  g_autoptr (InfInputNames) names = inf_input_names_new (fixture->spec, NULL);
+  g_autoptr (InfInputNames) names = inf_input_names_new (fixture->spec, fixture->findings, NULL);
   g_autoptr (GPtrArray) aliases = g_ptr_array_new ();
   const InfScanRequest request
-      = { fixture->spec, fixture->manifest, names, NULL, aliases, keep_link };
+      = { fixture->spec, fixture->findings, fixture->manifest, names, NULL, aliases, keep_link };
 
-  inf_set_strv (&fixture->spec->chosen_inputs, g_new0 (char *, 1));
+  inf_set_strv (&fixture->findings->chosen_inputs, g_new0 (char *, 1));
   return inf_input_scan_run (&request, fixture->copy, error);
 }
 
@@ -120,8 +123,9 @@ take (Fixture *fixture, GError **error)
 
   if (!scan)
     return NULL;
-  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
-      fixture->spec, scan, &fixture->context, fixture->pins, MAX_COPY_BYTES, fixture->copy, error);
+  g_autoptr (InfJobSnapshot) snapshot
+      = inf_job_snapshot_take (fixture->spec, fixture->findings, scan, &fixture->context,
+                               fixture->pins, MAX_COPY_BYTES, fixture->copy, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }
@@ -176,7 +180,7 @@ assert_sends (Fixture *fixture, const char *expected_files, const char *expected
         g_string_append_printf (text, "->%s", file->target);
     }
   g_assert_cmpstr (text->str, ==, expected_files);
-  g_autofree char *skipped = g_strjoinv (" ", fixture->spec->skipped);
+  g_autofree char *skipped = g_strjoinv (" ", fixture->findings->skipped);
   g_assert_cmpstr (skipped, ==, expected_skipped);
 }
 
@@ -220,8 +224,8 @@ test_matches_are_inputs (Fixture *fixture, gconstpointer data)
   assert_tasks (fixture, "./-a.fa|b c.fa|d.fa|l.fa|ref.fa|t.fa", "");
   shell (fixture, "truncate -s 101M case/d.fa/x");
   assert_tasks (fixture, "./-a.fa|b c.fa|d.fa|l.fa|ref.fa|t.fa", "-a.fa|b c.fa|d.fa|l.fa||");
-  inf_set_string (&spec->each, g_strdup ("{s*,../case/d*/}"));
-  assert_tasks (fixture, "../case/d.fa|solve", "d.fa|");
+  inf_set_string (&spec->each, g_strdup ("../case/{s*,d*/}"));
+  assert_tasks (fixture, "../case/d.fa|../case/solve", "d.fa|");
 
   inf_set_string (&spec->each, g_strdup ("z*"));
   assert_refused (fixture, INF_ERROR_INVALID, "no file matches");

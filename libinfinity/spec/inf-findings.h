@@ -1,0 +1,56 @@
+#pragma once
+
+#include "common/inf-object.h"
+#include "common/record/inf-record.h"
+
+/**
+ * InfJobFindings:
+ * @program: the content of the job's first program; zero if that is installed on the hosts. A
+ *   built-in's is found again for each attempt
+ * @software: (nullable): from inf_software_summarize(), if the job has a software environment
+ * @n_tasks: of an array; 0 for another job, or until a dependent array has been released
+ * @script_notice: (nullable): says which directives of a job script were ignored or changed
+ * @project_id: (nullable): from inf_dir_identify(), to notice that the project was replaced
+ * @git_head: (nullable): the commit that was checked out
+ * @chosen_inputs: the absolute paths that the job gets in addition to the inputs of its spec
+ * @chosen_software: the approved places outside the shell's own software
+ * @skipped: the first of the paths that the input folders were sent without
+ * @n_skipped: the number of all such paths
+ * @n_skipped_named: how many of them the job names. These come first in @skipped
+ * @divided_bytes: the size of the files that only one task of an array gets; or 0
+ * @is_refreshed: whether the last retry has read the project again
+ * @changed: the first of the inputs that had changed at that retry
+ * @n_changed: the number of all such inputs
+ *
+ * What infinityd has found out about a job by reading the user's files. It does so at submission,
+ * and again when the job is released or retried. Like its spec, a job's findings are constant: a
+ * change replaces them with a copy, so that threads can go on reading the old ones.
+ */
+typedef struct
+{
+  InfObject program;
+  GVariant *software;
+  guint n_tasks;
+  char *script_notice;
+  char *project_id;
+  char *git_head;
+  char **chosen_inputs;
+  char **chosen_software;
+  char **skipped;
+  guint n_skipped;
+  guint n_skipped_named;
+  guint64 divided_bytes;
+  gboolean is_refreshed;
+  char **changed;
+  guint n_changed;
+} InfJobFindings;
+
+extern const InfRecordType inf_job_findings_type;
+
+InfJobFindings *inf_job_findings_new (void);
+InfJobFindings *inf_job_findings_copy (const InfJobFindings *findings);
+const InfJobFindings *inf_job_findings_ref (const InfJobFindings *findings);
+void inf_job_findings_unref (const InfJobFindings *findings);
+void inf_job_findings_set_software (InfJobFindings *findings, GVariant *summary);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobFindings, inf_record_unref)
