@@ -17,6 +17,14 @@
 
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 #define MAX_SCRIPT_BYTES (1 << 20)
+/* A venv can be active on top of a conda environment. */
+#define MAX_ACTIVE_PREFIXES 2
+
+/* A line such as 'export NAME="$CONDA_PREFIX/path"'. The groups are the name and the path. */
+#define CONDA_ASSIGNMENT "^\\s*export (\\w+)=\"?\\$\\{?CONDA_PREFIX\\}?\"?([\\w/.+-]*)\"?\\s*$"
+/* A line of .Renviron that sets a library path. The groups are the name and the value. */
+#define R_LIBRARY_SETTING "^\\h*(R_LIBS(?:_USER|_SITE)?)\\h*=\\h*[\"']?([^\"'\\r\\n]*)"
+#define SYSTEM_DIRECTORY "^/(usr|s?bin|lib\\w*|opt)/"
 
 /**
  * inf_activation_is_known_variable:
@@ -30,6 +38,21 @@ inf_activation_is_known_variable (const char *entry)
   g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
 
   return inf_tools_match (INF_TOOL_SOFTWARE_VARIABLES, name);
+}
+
+static gboolean
+is_selected (const char *entry)
+{
+  switch (inf_environment_classify (entry))
+    {
+    case INF_VARIABLE_SECRET:
+    case INF_VARIABLE_LOCAL:
+      return FALSE;
+    case INF_VARIABLE_TEXT:
+      return inf_activation_is_known_variable (entry);
+    default:
+      return TRUE;
+    }
 }
 
 /**
@@ -50,10 +73,8 @@ inf_activation_select (const char *const *environment, GError **error)
   for (; *environment; environment++)
     {
       const char *entry = *environment;
-      InfVariableKind kind = inf_environment_classify (entry);
 
-      if (kind == INF_VARIABLE_SECRET || kind == INF_VARIABLE_LOCAL
-          || (kind == INF_VARIABLE_TEXT && !inf_activation_is_known_variable (entry)))
+      if (!is_selected (entry))
         continue;
       if (!g_utf8_validate (entry, -1, NULL))
         {
@@ -78,7 +99,26 @@ inf_activation_get_prefix (const char *const *environment)
   const char *venv = g_environ_getenv ((char **)environment, "VIRTUAL_ENV");
   const char *conda = g_environ_getenv ((char **)environment, "CONDA_PREFIX");
 
-  return venv && *venv ? venv : conda && *conda ? conda : NULL;
+  if (venv && *venv)
+    return venv;
+  if (conda && *conda)
+    return conda;
+  return NULL;
+}
+
+/* Returns: (transfer full) (nullable): the colon-separated @list without the paths in @prefix;
+ *   %NULL if it has no others */
+static char *
+remove_paths_in (const char *list, const char *prefix)
+{
+  g_auto (GStrv) paths = g_strsplit (list, ":", -1);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (char **path = paths; *path; path++)
+    if (!inf_path_is_within (*path, prefix))
+      g_strv_builder_add (builder, *path);
+  g_auto (GStrv) kept = g_strv_builder_end (builder);
+  return kept[0] ? g_strjoinv (":", kept) : NULL;
 }
 
 /* Removes the paths in @prefix from every variable, and the variables that have no others. */
@@ -90,17 +130,16 @@ deactivate (char **environment, const char *prefix)
 
   for (char **entry = old; *entry; entry++)
     {
-      int name_length = (int)strcspn (*entry, "=");
-      g_auto (GStrv) paths = g_strsplit (*entry + name_length + !!(*entry)[name_length], ":", -1);
-      g_autoptr (GString) kept = g_string_new (NULL);
-      guint n_kept = 0;
+      const char *equals = strchr (*entry, '=');
 
-      for (char **path = paths; *path; path++)
-        if (!inf_path_is_within (*path, prefix))
-          g_string_append_printf (kept, "%s%s", n_kept++ > 0 ? ":" : "", *path);
-      g_autofree char *changed = g_strdup_printf ("%.*s=%s", name_length, *entry, kept->str);
-      if (n_kept > 0 && !g_str_has_prefix (changed, "CONDA_DEFAULT_ENV="))
-        g_strv_builder_add (remaining, changed);
+      if (!equals || g_str_has_prefix (*entry, "CONDA_DEFAULT_ENV="))
+        continue;
+      g_autofree char *value = remove_paths_in (equals + 1, prefix);
+      if (!value)
+        continue;
+      g_autofree char *name = g_strndup (*entry, (gsize)(equals - *entry));
+      g_autofree char *changed = g_strconcat (name, "=", value, NULL);
+      g_strv_builder_add (remaining, changed);
     }
   return g_strv_builder_end (remaining);
 }
@@ -124,8 +163,7 @@ read_conda_scripts (char **environment, const char *prefix)
   g_autofree char *folder = g_build_filename (prefix, "etc", "conda", "activate.d", NULL);
   g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
   g_autoptr (GRegex) assignment
-      = g_regex_new ("^\\s*export (\\w+)=\"?\\$\\{?CONDA_PREFIX\\}?\"?([\\w/.+-]*)\"?\\s*$",
-                     G_REGEX_MULTILINE | G_REGEX_RAW, 0, NULL);
+      = g_regex_new (CONDA_ASSIGNMENT, G_REGEX_MULTILINE | G_REGEX_RAW, 0, NULL);
   const char *name;
 
   while (dir && (name = g_dir_read_name (dir)))
@@ -167,10 +205,12 @@ inf_activation_switch_prefix (const char *const *environment, const char *prefix
 
   if (g_str_equal (active ?: "", prefix))
     return g_steal_pointer (&result);
-  /* A venv can be active on top of a conda environment. */
-  for (guint i = 0; i < 2 && (active = inf_activation_get_prefix ((const char *const *)result));
-       i++)
-    result = deactivate (result, active);
+  for (guint i = 0; i < MAX_ACTIVE_PREFIXES; i++)
+    {
+      active = inf_activation_get_prefix ((const char *const *)result);
+      if (active)
+        result = deactivate (result, active);
+    }
   if (!*prefix)
     return g_steal_pointer (&result);
 
@@ -212,23 +252,32 @@ append_variable (const GMatchInfo *match, GString *result, gpointer environment)
   return FALSE;
 }
 
+/* Returns: (transfer full): the path of the .Renviron that R would read; it need not exist */
+static char *
+find_renviron (char **environment, const char *working_dir)
+{
+  const char *chosen = g_environ_getenv (environment, "R_ENVIRON_USER");
+  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
+
+  if (chosen)
+    return g_canonicalize_filename (chosen, working_dir);
+  if (inf_dir_has_entry (working_dir, ".Renviron"))
+    return g_canonicalize_filename (".Renviron", working_dir);
+  return g_canonicalize_filename (".Renviron", home);
+}
+
 /* R users set their library paths in .Renviron, which is not sent because it often holds tokens.
  * The file is described under "Startup" in R's reference manual. */
 static char **
 read_r_libraries (char **environment, const char *working_dir)
 {
-  const char *chosen = g_environ_getenv (environment, "R_ENVIRON_USER");
-  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
-  g_autofree char *path = g_canonicalize_filename (
-      chosen ?: ".Renviron",
-      chosen || inf_dir_has_entry (working_dir, ".Renviron") ? working_dir : home);
+  g_autofree char *path = find_renviron (environment, working_dir);
   g_autofree char *text = read_script (path);
 
   if (!text)
     return environment;
   g_autoptr (GRegex) setting
-      = g_regex_new ("^\\h*(R_LIBS(?:_USER|_SITE)?)\\h*=\\h*[\"']?([^\"'\\r\\n]*)",
-                     G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+      = g_regex_new (R_LIBRARY_SETTING, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
   g_autoptr (GRegex) variable = g_regex_new ("\\$\\{(\\w+)\\}", G_REGEX_RAW, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
 
@@ -274,9 +323,10 @@ select_tool_variables (char **environment)
 gboolean
 inf_activation_is_image_path (const char *program)
 {
-  return g_path_is_absolute (program)
-         && (g_regex_match_simple ("^/(usr|s?bin|lib\\w*|opt)/", program, 0, 0)
-             || !g_file_test (program, G_FILE_TEST_EXISTS));
+  if (!g_path_is_absolute (program))
+    return FALSE;
+  return g_regex_match_simple (SYSTEM_DIRECTORY, program, 0, 0)
+         || !g_file_test (program, G_FILE_TEST_EXISTS);
 }
 
 static gboolean
@@ -315,10 +365,10 @@ inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment,
   for (const char *const *entry = environment; *entry; entry++)
     {
       g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+      gboolean is_requested = g_strv_contains ((const char *const *)spec->exported, name);
+      gboolean is_sent = g_environ_getenv (selected, name) || g_environ_getenv (spec->env, name);
 
-      if (g_strv_contains ((const char *const *)spec->exported, name)
-          && !g_environ_getenv (selected, name) && !g_environ_getenv (spec->env, name)
-          && inf_environment_classify (*entry) != INF_VARIABLE_LOCAL)
+      if (is_requested && !is_sent && inf_environment_classify (*entry) != INF_VARIABLE_LOCAL)
         return inf_error_set (error, INF_ERROR_DENIED,
                               "a script cannot send your variable %s to the hosts; write %s=VALUE, "
                               "or submit it with '--env %s'",
@@ -342,7 +392,8 @@ inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment,
 gboolean
 inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **error)
 {
-  const char *prefix = spec->activate ?: inf_activation_get_prefix (environment) ?: "";
+  const char *active = inf_activation_get_prefix (environment) ?: "";
+  const char *prefix = spec->activate ?: active;
   g_auto (GStrv) switched = inf_activation_switch_prefix (environment, prefix, error);
 
   if (!switched)

@@ -34,9 +34,11 @@ inf_array_range_parse (InfArrayRange *range, const char *text, GError **error)
 gboolean
 inf_array_range_parse_or_all (InfArrayRange *range, const char *text, guint n_tasks, GError **error)
 {
-  g_autofree char *all = g_strdup_printf ("1-%u%s", n_tasks, text ?: "");
+  if (text && *text != '%')
+    return inf_array_range_parse (range, text, error);
 
-  return inf_array_range_parse (range, text && *text != '%' ? text : all, error);
+  g_autofree char *all = g_strdup_printf ("1-%u%s", n_tasks, text ?: "");
+  return inf_array_range_parse (range, all, error);
 }
 
 void

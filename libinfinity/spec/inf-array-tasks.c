@@ -16,20 +16,69 @@
 
 #define MAX_LINE_BYTES 8192
 #define MAX_LIST_MIB 64
+/* Spreadsheets write this at the start of a file. */
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+/* Such as {1}, {2/.}, {%} and {//}. */
+#define OTHER_PLACEHOLDER "^\\{([1-9]\\d*[/.]*|%|//)\\}$"
+
+typedef struct
+{
+  const char *text;
+  gboolean drops_directory;
+  gboolean drops_extension;
+  gboolean is_number;
+} Placeholder;
+
+static const Placeholder placeholders[] = {
+  { "{}" },
+  { "{.}", .drops_extension = TRUE },
+  { "{/}", .drops_directory = TRUE },
+  { "{/.}", .drops_directory = TRUE, .drops_extension = TRUE },
+  { "{#}", .is_number = TRUE },
+};
+
+/* Returns: (nullable): the placeholder that @text starts with */
+static const Placeholder *
+match_placeholder (const char *text)
+{
+  for (gsize i = 0; i < G_N_ELEMENTS (placeholders); i++)
+    if (g_str_has_prefix (text, placeholders[i].text))
+      return &placeholders[i];
+  return NULL;
+}
 
 /* Returns: (nullable): the first {}, {.}, {/}, {/.} or {#} in @arg */
 const char *
 inf_array_find_placeholder (const char *arg)
 {
-  for (const char *start = arg; (arg = strchr (arg, '{')); arg++)
+  for (const char *at = strchr (arg, '{'); at; at = strchr (at + 1, '{'))
     {
-      const char *end = arg + 1 + (arg[1] == '/');
+      const Placeholder *placeholder = match_placeholder (at);
 
-      if (end[*end == '.'] == '}'
-          || (g_str_has_prefix (arg, "{#}") && (arg == start || arg[-1] != '$')))
-        return arg;
+      if (!placeholder)
+        continue;
+      /* ${#} is a shell's number of arguments. */
+      if (placeholder->is_number && at > arg && at[-1] == '$')
+        continue;
+      return at;
     }
   return NULL;
+}
+
+static void
+append_value (GString *text, const Placeholder *placeholder, const char *value, guint number)
+{
+  const char *slash = strrchr (value, '/');
+  const char *name = slash ? slash + 1 : value;
+  const char *start = placeholder->drops_directory ? name : value;
+  const char *extension = strrchr (name, '.');
+
+  if (placeholder->is_number && number > 0)
+    g_string_append_printf (text, "%u", number);
+  else if (placeholder->drops_extension && extension)
+    g_string_append_len (text, start, extension - start);
+  else
+    g_string_append (text, start);
 }
 
 /* Returns: (transfer full): @arg with @value for each placeholder. A "/" in the placeholder removes
@@ -37,40 +86,44 @@ inf_array_find_placeholder (const char *arg)
 char *
 inf_array_expand (const char *arg, const char *value, guint number)
 {
-  const char *name = strchr (value, '/') ? strrchr (value, '/') + 1 : value;
   GString *text = g_string_new (NULL);
+  const char *at;
 
-  for (const char *at; (at = inf_array_find_placeholder (arg)); arg = strchr (at, '}') + 1)
+  while ((at = inf_array_find_placeholder (arg)))
     {
-      const char *start = at[1] == '/' ? name : value;
-      const char *end = strchr (at, '}')[-1] == '.' ? strrchr (name, '.') : NULL;
+      const Placeholder *placeholder = match_placeholder (at);
 
       g_string_append_len (text, arg, at - arg);
-      if (at[1] == '#' && number > 0)
-        g_string_append_printf (text, "%u", number);
-      else
-        g_string_append_len (text, start, end ? end - start : -1);
+      append_value (text, placeholder, value, number);
+      arg = at + strlen (placeholder->text);
     }
-  return g_string_free (g_string_append (text, arg), FALSE);
+  g_string_append (text, arg);
+  return g_string_free (text, FALSE);
 }
 
 /* Returns: (transfer full) (nullable): "out" for an @arg such as "out/{}.txt" or "--to=out/{}" */
 char *
 inf_array_dup_folder (const char *arg)
 {
-  const char *at = inf_array_find_placeholder (arg), *equals = strchr (arg, '=');
-  const char *slash = at ? memrchr (arg, '/', (gsize)(at - arg)) : NULL;
+  const char *at = inf_array_find_placeholder (arg);
 
-  if (slash && equals && equals < slash)
-    arg = equals + 1;
-  return slash ? g_strndup (arg, (gsize)(slash - arg)) : NULL;
+  if (!at)
+    return NULL;
+  const char *slash = memrchr (arg, '/', (gsize)(at - arg));
+  if (!slash)
+    return NULL;
+  const char *equals = strchr (arg, '=');
+  const char *start = equals && equals < slash ? equals + 1 : arg;
+  return g_strndup (start, (gsize)(slash - start));
 }
 
 static void
 add_command_words (const InfShellWord *words, guint n_words, gpointer list)
 {
-  /* A bare command name is looked up in PATH. */
-  for (guint i = strpbrk (words[0].text, "/=<>") ? 0 : 1; i < n_words; i++)
+  /* Such a name is looked up in PATH, so it names no file of the job. */
+  gboolean starts_with_bare_name = !strpbrk (words[0].text, "/=<>");
+
+  for (guint i = starts_with_bare_name ? 1 : 0; i < n_words; i++)
     {
       g_auto (GStrv) parts = g_strsplit_set (words[i].text, "<>", -1);
 
@@ -81,6 +134,13 @@ add_command_words (const InfShellWord *words, guint n_words, gpointer list)
 static void
 skip_comment (const char *line, gpointer list)
 {
+}
+
+/* Returns: whether @word is a shell's -c, alone or with other letters as in -ec */
+static gboolean
+is_command_option (const char *word)
+{
+  return word[0] == '-' && word[1] != '-' && strchr (word, 'c');
 }
 
 /**
@@ -99,12 +159,18 @@ inf_array_list_words (const InfJobSpec *spec, guint command, const char *line)
   const char *previous = inf_job_spec_get_program (spec, command);
   gboolean has_shell = FALSE;
 
-  for (char **arg = inf_job_spec_get_args (spec, command); *arg; previous = *arg++)
+  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
-      has_shell |= g_strv_contains (shells, basename (previous));
-      if (has_shell && previous[0] == '-' && previous[1] != '-' && strchr (previous, 'c'))
-        inf_shell_lex (line && g_str_equal (*arg, "{}") ? line : *arg, &funcs, list);
+      if (g_strv_contains (shells, basename (previous)))
+        has_shell = TRUE;
+      if (has_shell && is_command_option (previous))
+        {
+          const char *code = line && g_str_equal (*arg, "{}") ? line : *arg;
+
+          inf_shell_lex (code, &funcs, list);
+        }
       g_strv_builder_add (list, *arg);
+      previous = *arg;
     }
   return g_strv_builder_end (list);
 }
@@ -126,7 +192,7 @@ inf_array_find_unsupported (const InfJobSpec *spec)
 {
   for (guint i = 0; i <= spec->commands->len; i++)
     for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
-      if (g_regex_match_simple ("^\\{([1-9]\\d*[/.]*|%|//)\\}$", *arg, G_REGEX_RAW, 0))
+      if (g_regex_match_simple (OTHER_PLACEHOLDER, *arg, G_REGEX_RAW, 0))
         return *arg;
   return NULL;
 }
@@ -137,8 +203,9 @@ inf_array_complete_args (InfJobSpec *spec)
 {
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
 
-  if ((!spec->each && !spec->each_line) || has_placeholder (spec)
-      || inf_array_find_unsupported (spec))
+  if (!spec->each && !spec->each_line)
+    return;
+  if (has_placeholder (spec) || inf_array_find_unsupported (spec))
     return;
   g_strv_builder_addv (args, (const char **)spec->args);
   g_strv_builder_add (args, "{}");
@@ -208,21 +275,40 @@ check_matches (const char *pattern, const GPtrArray *matches, GError **error)
   return TRUE;
 }
 
+/* Returns: (transfer full): a pattern for glob() that matches only @text */
+static char *
+escape_pattern (const char *text)
+{
+  GString *pattern = g_string_new (NULL);
+
+  for (const char *c = text; *c; c++)
+    {
+      if (strchr ("*?[\\{}", *c))
+        g_string_append_c (pattern, '\\');
+      g_string_append_c (pattern, *c);
+    }
+  return g_string_free (pattern, FALSE);
+}
+
+/* The matches of a relative pattern are relative too. */
 static gboolean
 add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
 {
   g_autofree char *dir
       = *spec->each == '/' ? g_strdup ("") : g_strconcat (spec->working_dir, "/", NULL);
-  g_autoptr (GString) pattern = g_string_new (NULL);
+  g_autofree char *escaped_dir = escape_pattern (dir);
+  g_autofree char *pattern = g_strconcat (escaped_dir, spec->each, NULL);
   glob_t found = { 0 };
+  int status = glob (pattern, GLOB_BRACE | GLOB_NOSORT, is_glob_error, &found);
 
-  for (const char *c = dir; *c; c++)
-    g_string_append_printf (pattern, "%s%c", strchr ("*?[\\{}", *c) ? "\\" : "", *c);
-  g_string_append (pattern, spec->each);
-  int status = glob (pattern->str, GLOB_BRACE | GLOB_NOSORT, is_glob_error, &found);
   for (gsize i = 0; status == 0 && i < found.gl_pathc; i++)
-    add_match (values,
-               found.gl_pathv[i] + (g_str_has_prefix (found.gl_pathv[i], dir) ? strlen (dir) : 0));
+    {
+      const char *path = found.gl_pathv[i];
+
+      if (g_str_has_prefix (path, dir))
+        path += strlen (dir);
+      add_match (values, path);
+    }
   globfree (&found);
   if (status != 0 && status != GLOB_NOMATCH)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot read all folders that '%s' matches",
@@ -230,29 +316,42 @@ add_local_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
   return check_matches (spec->each, values, error);
 }
 
-static gboolean
-add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
+static void
+add_matching_inputs (GPtrArray *values, const InfJobSpec *spec)
 {
-  g_autoptr (GPtrArray) all = g_ptr_array_new_with_free_func (g_free);
-
-  for (guint i = 0; inf_array_matches_inputs (spec) && i < spec->inputs->len; i++)
+  for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
 
       if (input->name && fnmatch (spec->each, input->name, FNM_PATHNAME | FNM_PERIOD) == 0)
-        add_match (all, input->name);
+        add_match (values, input->name);
     }
-  if (!inf_array_matches_inputs (spec) && !add_local_matches (all, spec, error))
+}
+
+static gboolean
+add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
+{
+  g_autoptr (GPtrArray) all = g_ptr_array_new_with_free_func (g_free);
+  gboolean matches_inputs = inf_array_matches_inputs (spec);
+
+  if (matches_inputs)
+    add_matching_inputs (all, spec);
+  else if (!add_local_matches (all, spec, error))
     return FALSE;
+  if (all->len == 0)
+    {
+      const char *advice
+          = matches_inputs ? " among the inputs; use an absolute pattern for local files" : "";
+
+      return inf_error_set (error, INF_ERROR_INVALID, "no file matches '%s'%s", spec->each, advice);
+    }
+
+  /* The alternatives in braces may match the same file. */
   g_ptr_array_sort (all, inf_compare_strings);
   for (guint i = 0; i < all->len; i++)
     if (i == 0 || !g_str_equal (all->pdata[i], all->pdata[i - 1]))
       g_ptr_array_add (values, g_strdup (all->pdata[i]));
-  return values->len > 0
-         || inf_error_set (error, INF_ERROR_INVALID, "no file matches '%s'%s", spec->each,
-                           inf_array_matches_inputs (spec)
-                               ? " among the inputs; use an absolute pattern for local files"
-                               : "");
+  return TRUE;
 }
 
 static gboolean
@@ -273,8 +372,9 @@ add_lines (GPtrArray *values, const char *path, GError **error)
   if (!g_utf8_validate_len (text, size_bytes, NULL))
     return inf_error_set (error, INF_ERROR_INVALID, "cannot read '%s': it is not UTF-8 text", path);
 
-  /* Spreadsheets write a byte order mark. */
-  const char *line = text + (g_str_has_prefix (text, "\xef\xbb\xbf") ? 3 : 0);
+  const char *line = text;
+  if (g_str_has_prefix (line, BYTE_ORDER_MARK))
+    line += strlen (BYTE_ORDER_MARK);
   for (guint number = 1; *line && values->len <= INF_JOB_SPEC_MAX_TASKS; number++)
     {
       gsize length = strcspn (line, "\r\n");
@@ -282,13 +382,18 @@ add_lines (GPtrArray *values, const char *path, GError **error)
       if (length > MAX_LINE_BYTES)
         return inf_error_set (error, INF_ERROR_INVALID, "%s:%u: the line is longer than %d bytes",
                               path, number, MAX_LINE_BYTES);
-      if (strspn (line, " \t") < length)
+      gboolean is_blank = strspn (line, " \t") >= length;
+      if (!is_blank)
         g_ptr_array_add (values, g_strndup (line, length));
-      line += length + (line[length] == '\r');
-      line += *line == '\n';
+      line += length;
+      if (*line == '\r')
+        line++;
+      if (*line == '\n')
+        line++;
     }
-  return values->len > 0
-         || inf_error_set (error, INF_ERROR_INVALID, "'%s' has no lines to run tasks for", path);
+  if (values->len == 0)
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' has no lines to run tasks for", path);
+  return TRUE;
 }
 
 static gboolean
@@ -301,6 +406,16 @@ add_indices (GPtrArray *values, const char *text, GError **error)
   for (guint i = 0; i < range.indices->len; i++)
     g_ptr_array_add (values, g_strdup_printf ("%u", g_array_index (range.indices, guint32, i)));
   return TRUE;
+}
+
+static gboolean
+add_values (GPtrArray *values, const InfJobSpec *spec, GError **error)
+{
+  if (spec->each)
+    return add_matches (values, spec, error);
+  if (spec->each_line)
+    return add_lines (values, spec->each_line, error);
+  return add_indices (values, spec->array, error);
 }
 
 /**
@@ -318,9 +433,7 @@ inf_array_list_values (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GPtrArray) values = g_ptr_array_new_with_free_func (g_free);
 
-  if (!(spec->each        ? add_matches (values, spec, error)
-        : spec->each_line ? add_lines (values, spec->each_line, error)
-                          : add_indices (values, spec->array, error)))
+  if (!add_values (values, spec, error))
     return NULL;
   if (values->len <= INF_JOB_SPEC_MAX_TASKS)
     return g_steal_pointer (&values);
@@ -339,9 +452,10 @@ inf_array_count_tasks (const InfJobSpec *spec, InfJobFindings *findings, guint n
 
   if (!inf_array_range_parse_or_all (&range, spec->array, n_values, error))
     return FALSE;
-  const guint32 *indices = (const guint32 *)range.indices->data;
-  if ((spec->each || spec->each_line)
-      && (indices[0] == 0 || indices[range.indices->len - 1] > n_values))
+  guint32 first = g_array_index (range.indices, guint32, 0);
+  guint32 last = g_array_index (range.indices, guint32, range.indices->len - 1);
+  gboolean has_list = spec->each || spec->each_line;
+  if (has_list && (first == 0 || last > n_values))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid array '%s': the %s are numbered from 1 to %u", spec->array,
                           spec->each ? "files" : "lines", n_values);

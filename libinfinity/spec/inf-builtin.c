@@ -74,6 +74,20 @@ static const InfField builtin_fields[] = {
 };
 
 static gboolean
+excludes_input (const InfBuiltin *builtin, const InfBuiltinParameter *parameter)
+{
+  return builtin->input && *parameter->excludes
+         && g_str_equal (parameter->excludes, builtin->input->name);
+}
+
+/* A form can switch to such a parameter without the user typing anything. */
+static gboolean
+can_generate_input (const InfBuiltin *builtin, const InfBuiltinParameter *parameter)
+{
+  return *parameter->initial && excludes_input (builtin, parameter);
+}
+
+static gboolean
 derive_members (gpointer record, GError **error)
 {
   InfBuiltin *builtin = record;
@@ -86,8 +100,7 @@ derive_members (gpointer record, GError **error)
       parameter->id = g_strconcat ("parameter:", parameter->name, NULL);
       if (!builtin->input && parameter->type == INF_BUILTIN_FILE)
         builtin->input = parameter;
-      else if (builtin->input && !builtin->generator && *parameter->initial
-               && g_str_equal (parameter->excludes, builtin->input->name))
+      else if (!builtin->generator && can_generate_input (builtin, parameter))
         builtin->generator = parameter;
     }
   return TRUE;
@@ -139,8 +152,9 @@ inf_builtin_parameter_has_option (const InfBuiltinParameter *parameter, const ch
 const char *
 inf_builtin_parameter_get_file (const InfBuiltinParameter *parameter, const char *value)
 {
-  if (!value || (parameter->type != INF_BUILTIN_FILE && !*parameter->file_prefix)
-      || !g_str_has_prefix (value, parameter->file_prefix))
+  gboolean may_name_file = parameter->type == INF_BUILTIN_FILE || *parameter->file_prefix;
+
+  if (!value || !may_name_file || !g_str_has_prefix (value, parameter->file_prefix))
     return NULL;
   return value + strlen (parameter->file_prefix);
 }
@@ -153,6 +167,28 @@ has_letter (const InfBuiltinParameter *parameter, char letter)
   return g_str_has_prefix (parameter->option, "--") && parameter->option[2] == letter;
 }
 
+static gboolean
+is_option (const char *word)
+{
+  return word[0] == '-' && word[1] != '\0';
+}
+
+static gboolean
+is_long_option (const char *word)
+{
+  return g_str_has_prefix (word, "--");
+}
+
+static gboolean
+is_option_of (const InfBuiltinParameter *parameter, const char *word)
+{
+  if (!is_long_option (word))
+    return has_letter (parameter, word[1]);
+  if (g_str_equal (word, "--"))
+    return FALSE;
+  return strncmp (parameter->option, word, strcspn (word, "=")) == 0;
+}
+
 /* Returns the parameter that getopt would match @word to: by its long option, an abbreviation, or
  * its short option, which defaults to the first letter. */
 static const InfBuiltinParameter *
@@ -161,10 +197,8 @@ match_option (const InfBuiltin *builtin, const char *word)
   for (guint i = 0; i < builtin->parameters->len; i++)
     {
       const InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
-      const char *option = parameter->option;
 
-      if (word[1] != '-' ? has_letter (parameter, word[1])
-                         : word[2] && strncmp (option, word, strcspn (word, "=")) == 0)
+      if (is_option_of (parameter, word))
         return parameter;
     }
   return NULL;
@@ -181,25 +215,55 @@ get_attached_value (const char *word)
   return word[2] ? word + 2 : NULL;
 }
 
-/* Returns the next parameter that an option in @args sets, and advances @args past it. */
+/* Finds the parameter that the option @word sets. Short options can be combined, as in "-Od DATA".
+ * The result is then that of the first letter that takes a value, or else of the last.
+ *
+ * @ret_value: (out) (nullable): the value that is attached to the option */
+static const InfBuiltinParameter *
+match_word (const InfBuiltin *builtin, const char *word, const char **ret_value)
+{
+  if (is_long_option (word))
+    {
+      *ret_value = get_attached_value (word);
+      return match_option (builtin, word);
+    }
+  for (const char *letter = word + 1;; letter++)
+    {
+      const char option[] = { '-', *letter, '\0' };
+      const InfBuiltinParameter *parameter = match_option (builtin, option);
+      gboolean is_last = letter[1] == '\0';
+
+      *ret_value = is_last ? NULL : letter + 1;
+      if (!parameter || parameter->type != INF_BUILTIN_BOOLEAN || is_last)
+        return parameter;
+    }
+}
+
+/* Returns the next parameter that an option in @args sets, and advances @args past it.
+ *
+ * @ret_value: (out) (nullable): its value */
 static const InfBuiltinParameter *
 next_option (const InfBuiltin *builtin, char ***args, const char **ret_value)
 {
   while (**args)
     {
-      const char *word = *(*args)++;
-      const InfBuiltinParameter *parameter
-          = *word == '-' && word[1] ? match_option (builtin, word) : NULL;
+      const char *word = **args;
 
-      /* Short options can be combined, as in "-Od DATA". */
-      while (parameter && parameter->type == INF_BUILTIN_BOOLEAN && word[1] != '-' && word[2])
-        parameter = match_option (builtin, (char[]){ '-', (++word)[1], '\0' });
-      if (!parameter || parameter->type == INF_BUILTIN_BOOLEAN)
+      (*args)++;
+      if (!is_option (word))
+        continue;
+
+      const InfBuiltinParameter *parameter = match_word (builtin, word, ret_value);
+      if (!parameter)
+        continue;
+      if (parameter->type == INF_BUILTIN_BOOLEAN)
         *ret_value = NULL;
-      else if (!(*ret_value = get_attached_value (word)) && **args)
-        *ret_value = *(*args)++;
-      if (parameter)
-        return parameter;
+      else if (!*ret_value && **args)
+        {
+          *ret_value = **args;
+          (*args)++;
+        }
+      return parameter;
     }
   return NULL;
 }
@@ -208,9 +272,10 @@ next_option (const InfBuiltin *builtin, char ***args, const char **ret_value)
 gboolean
 inf_builtin_has_side_effects (const InfBuiltin *builtin, char **args)
 {
+  const InfBuiltinParameter *parameter;
   const char *value;
 
-  for (const InfBuiltinParameter *parameter; (parameter = next_option (builtin, &args, &value));)
+  while ((parameter = next_option (builtin, &args, &value)))
     if (parameter->has_side_effects)
       return TRUE;
   return FALSE;
@@ -220,9 +285,10 @@ inf_builtin_has_side_effects (const InfBuiltin *builtin, char **args)
 gboolean
 inf_builtin_names_file (const InfBuiltin *builtin, char **args, const char *name)
 {
+  const InfBuiltinParameter *parameter;
   const char *value;
 
-  for (const InfBuiltinParameter *parameter; (parameter = next_option (builtin, &args, &value));)
+  while ((parameter = next_option (builtin, &args, &value)))
     if (parameter != builtin->input
         && g_strcmp0 (inf_builtin_parameter_get_file (parameter, value), name) == 0)
       return TRUE;
@@ -233,10 +299,13 @@ inf_builtin_names_file (const InfBuiltin *builtin, char **args, const char *name
 guint64
 inf_builtin_estimate_output (const InfBuiltin *builtin, char **args, guint64 input_bytes)
 {
-  guint64 n_items = input_bytes, item_bytes = input_bytes ? builtin->input->output_bytes : 0, total;
+  guint64 n_items = input_bytes;
+  guint64 item_bytes = input_bytes > 0 ? builtin->input->output_bytes : 0;
+  guint64 total;
+  const InfBuiltinParameter *parameter;
   const char *value;
 
-  for (const InfBuiltinParameter *parameter; (parameter = next_option (builtin, &args, &value));)
+  while ((parameter = next_option (builtin, &args, &value)))
     {
       if (parameter == builtin->generator && value)
         g_ascii_string_to_unsigned (value, 10, 0, G_MAXUINT64, &n_items, NULL);
@@ -272,9 +341,10 @@ inf_builtin_find_source (const InfBuiltin *builtin, char **args, const char **re
     {
       /* Keep scanning after a non-option argument, because a later option can still select
        * standard input, as in "URL --input -". */
-      if (**args != '-' || !(*args)[1])
+      if (!is_option (*args))
         {
-          operand = operand && !g_str_equal (*args, "-") ? operand : *args;
+          if (!operand || g_str_equal (*args, "-"))
+            operand = *args;
           continue;
         }
 
@@ -285,14 +355,19 @@ inf_builtin_find_source (const InfBuiltin *builtin, char **args, const char **re
       if (!parameter)
         {
           source = INF_BUILTIN_SOURCE_UNKNOWN;
-          args += has_next && *args[1] != '-';
+          /* The next word may be its value. */
+          if (has_next && *args[1] != '-')
+            args++;
           continue;
         }
       if (has_next && parameter->type != INF_BUILTIN_BOOLEAN)
-        value = *++args;
+        {
+          args++;
+          value = *args;
+        }
       if (parameter == input)
         return get_source_of_file (value, ret_file);
-      if (!operand && *parameter->excludes && g_str_equal (parameter->excludes, input->name))
+      if (!operand && excludes_input (builtin, parameter))
         return INF_BUILTIN_SOURCE_OTHER;
     }
   return operand ? get_source_of_file (operand, ret_file) : source;

@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+/* A condition and its jobs. Slurm's "?" for alternatives is not supported. */
+#define DEPENDENCY_ITEM "^after(ok|any|notok)(:[^:?]+)+$"
+
 /**
  * inf_dependency_parse:
  * @text: a job, or a list as for the --dependency option of sbatch
@@ -15,6 +18,7 @@ char **
 inf_dependency_parse (const char *text, GError **error)
 {
   g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
+  /* An empty text would have no items, and so would not be refused. */
   g_auto (GStrv) items = g_strsplit (*text ? text : ",", ",", -1);
 
   for (char **item = items; *item; item++)
@@ -23,7 +27,7 @@ inf_dependency_parse (const char *text, GError **error)
       g_auto (GStrv) words = g_strsplit (full, ":", -1);
 
       if (g_str_equal (*item, "singleton")
-          || !g_regex_match_simple ("^after(ok|any|notok)(:[^:?]+)+$", full, G_REGEX_RAW, 0))
+          || !g_regex_match_simple (DEPENDENCY_ITEM, full, G_REGEX_RAW, 0))
         {
           inf_error_set (error, INF_ERROR_INVALID,
                          "unsupported dependency '%s': write JOB, afterok:JOB, afterany:JOB or "
@@ -54,5 +58,9 @@ inf_dependency_get_job (const char *dependency)
 gboolean
 inf_dependency_is_met (const char *dependency, gboolean has_succeeded)
 {
-  return !g_str_has_prefix (dependency, has_succeeded ? "afternotok:" : "afterok:");
+  if (g_str_has_prefix (dependency, "afterok:"))
+    return has_succeeded;
+  if (g_str_has_prefix (dependency, "afternotok:"))
+    return !has_succeeded;
+  return TRUE;
 }

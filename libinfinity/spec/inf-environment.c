@@ -11,12 +11,14 @@
 
 #define MAX_SHORT_CHARACTERS 16
 
+/* Names such as API_KEY or DB_PWD. Short words count only as a whole part of the name. */
 static const char secret_pattern[]
     = "(?i)^[^=]*(TOKEN|SECRET|PASS(W|PHRASE|FILE|CODE|\\d*[_=])|KEY|CRED|AUTH|COOKIE|LICEN[CS]E"
       "|PRIVATE|BEARER|PSWD|\\wPWD|\\wPW=)|^(\\w*_)?(PWD|PAT|PW|PIN|OTP|PSK|JWT)\\d*[_=]"
       /* A value can hold a login, as in a URL or a connection string. */
       "|://[^/]*@|=[^/:]+:[^/]+@|=.*(token|secret|passw(or)?d|pwd|key)=";
 
+/* Variables that describe this machine or this shell, and would be wrong on a host. */
 static const char local_pattern[]
     = "^("
       /* The shell and the terminal */
@@ -48,12 +50,18 @@ static const char local_pattern[]
       ")=|^(TE?MP|TEMPDIR|ENV)=/|^\\w+=\\(\\) ";
 
 static const char locale_pattern[] = "^(LANG|LANGUAGE|LC_\\w+|LOCPATH)=";
+/* A decimal number, also with Fortran's exponent "d". */
 static const char number_pattern[] = "^\\w+=[-+]?(\\d+\\.?\\d*|\\.\\d+)([eEdD][-+]?\\d+)?\\z";
 
 /* A path that is not anchored must have an extension, or folders in lowercase. Base64 has
  * neither. */
 static const char path_pattern[] = "^((~|\\.\\.?)?(/(?!.* -).*)?|[\\w./+-]+\\.[A-Za-z]\\w{0,4}"
                                    "|[a-z0-9_-]+/[a-z0-9_./-]*)\\z";
+
+/* One item of --export, at the end of the previous one. The groups are its name, and for an
+ * assignment the "=" and the value without its quotes. */
+static const char export_item_pattern[]
+    = "\\G([A-Za-z_]\\w*)(?|(=)'([^']*)'|(=)\"([^\"]*)\"|(=)([^,]*))?(?:,|\\z)";
 
 static GOnce once = G_ONCE_INIT;
 static GRegex *secret, *local, *locale, *number, *path;
@@ -104,6 +112,19 @@ is_path_list (const char *value)
   return TRUE;
 }
 
+/* Returns: whether the value of @entry is too short or too plain to be a secret */
+static gboolean
+is_setting (const char *entry)
+{
+  const char *value = strchr (entry, '=') + 1;
+
+  if (g_utf8_strlen (value, -1) <= MAX_SHORT_CHARACTERS)
+    return TRUE;
+  if (g_str_has_prefix (entry, "TZ=") || g_str_has_prefix (entry, "USER="))
+    return TRUE;
+  return g_regex_match (number, entry, 0, NULL) || is_path_list (value);
+}
+
 /* Returns: whether NAME=VALUE looks like a secret, even if it also describes this machine */
 gboolean
 inf_environment_is_secret (const char *entry)
@@ -132,12 +153,7 @@ inf_environment_classify (const char *entry)
   if (g_regex_match (locale, entry, 0, NULL))
     return INF_VARIABLE_LOCALE;
 
-  const char *value = strchr (entry, '=') + 1;
-  if (g_utf8_strlen (value, -1) <= MAX_SHORT_CHARACTERS || g_regex_match (number, entry, 0, NULL)
-      || g_str_has_prefix (entry, "TZ=") || g_str_has_prefix (entry, "USER=")
-      || is_path_list (value))
-    return INF_VARIABLE_SETTING;
-  return INF_VARIABLE_TEXT;
+  return is_setting (entry) ? INF_VARIABLE_SETTING : INF_VARIABLE_TEXT;
 }
 
 /**
@@ -151,10 +167,9 @@ inf_environment_classify (const char *entry)
 char **
 inf_environment_parse_export (const char *list, char ***ret_assignments, GError **error)
 {
-  g_autoptr (GRegex) item
-      = g_regex_new ("\\G([A-Za-z_]\\w*)(?|(=)'([^']*)'|(=)\"([^\"]*)\"|(=)([^,]*))?(?:,|\\z)",
-                     G_REGEX_RAW, 0, NULL);
-  g_autoptr (GStrvBuilder) names = g_strv_builder_new (), assignments = g_strv_builder_new ();
+  g_autoptr (GRegex) item = g_regex_new (export_item_pattern, G_REGEX_RAW, 0, NULL);
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+  g_autoptr (GStrvBuilder) assignments = g_strv_builder_new ();
   g_autoptr (GMatchInfo) match = NULL;
   guint n_names = 0;
   int end = 0;

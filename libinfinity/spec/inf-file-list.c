@@ -136,8 +136,7 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
 /**
  * inf_file_list_note_removals:
  * @list: the output files that one host produced
- * @run_number: the number of the job's run in which that host ran; later runs have higher
- *   numbers
+ * @run_number: of the run in which that host ran
  * @run_numbers: maps each path (owned by the table) to the latest run that changed it
  *
  * Records the paths that the job removed in @run_numbers, so that the caller can skip older
@@ -178,8 +177,9 @@ inf_link_target_is_safe (const char *path, const char *target)
 
   while (g_str_has_prefix (rest, "../"))
     rest += strlen ("../");
-  return inf_link_stays_inside (path, target)
-         && (g_str_equal (rest, "..") || g_str_equal (rest, ".") || inf_job_path_is_safe (rest));
+  gboolean has_safe_names
+      = g_str_equal (rest, "..") || g_str_equal (rest, ".") || inf_job_path_is_safe (rest);
+  return has_safe_names && inf_link_stays_inside (path, target);
 }
 
 /* Returns: (transfer full): @target without empty and "." components */
@@ -193,8 +193,10 @@ inf_link_target_clean (const char *target)
     if (**name && !g_str_equal (*name, "."))
       g_string_append_printf (clean, "%s/", *name);
   if (clean->len == 0)
-    g_string_append (clean, "./");
-  return g_string_free (g_string_truncate (clean, MAX (clean->len - 1, 1)), FALSE);
+    g_string_append (clean, ".");
+  else if (clean->len > 1)
+    g_string_truncate (clean, clean->len - strlen ("/"));
+  return g_string_free (clean, FALSE);
 }
 
 /**
@@ -236,9 +238,10 @@ char *
 inf_link_target_to_list (const char *working_dir, const char *path, const char *target)
 {
   g_autofree char *clean = inf_link_target_clean (target);
+  gboolean is_safe = g_path_is_absolute (clean) ? inf_job_path_is_safe (clean + 1)
+                                                : inf_link_target_is_safe (path + 1, clean);
 
-  if (*clean == '/' ? !inf_job_path_is_safe (clean + 1)
-                    : !inf_link_target_is_safe (path + 1, clean))
+  if (!is_safe)
     return NULL;
   g_autofree char *destination = inf_link_get_destination (path, clean);
   g_autofree char *from = inf_job_path_from_absolute (working_dir, path);
@@ -317,9 +320,22 @@ inf_file_list_encode (InfFileList *list)
     removed[i] = list->removed->pdata[i];
   inf_tree_sort (dirs);
   inf_tree_sort (list->files);
-  g_autoptr (GBytes) files = inf_tree_encode (list->files), parents = inf_tree_encode (dirs);
+  g_autoptr (GBytes) files = inf_tree_encode (list->files);
+  g_autoptr (GBytes) parents = inf_tree_encode (dirs);
   const EncodedList encoded = { files, parents, list->missing, list->n_missing, removed };
   return inf_message_encode (&encoded_list_type, &encoded);
+}
+
+static gboolean
+decode_trees (const EncodedList *encoded, InfTree *files, InfTree *dirs, GError **error)
+{
+  if (!inf_tree_decode (files, encoded->files, &rules, error))
+    return FALSE;
+  if (!inf_tree_decode (dirs, encoded->parents, &rules, error))
+    return FALSE;
+  if (encoded->n_missing < encoded->missing->len)
+    return inf_field_reject (error, "wrong number of missing files");
+  return TRUE;
 }
 
 /**
@@ -341,10 +357,7 @@ inf_file_list_decode (GBytes *bytes, GError **error)
     return NULL;
   g_autoptr (InfFileList) list = inf_file_list_new ();
   g_autoptr (InfTree) dirs = inf_tree_new ();
-  if (!inf_tree_decode (list->files, encoded->files, &rules, error)
-      || !inf_tree_decode (dirs, encoded->parents, &rules, error)
-      || (encoded->n_missing < encoded->missing->len
-          && !inf_field_reject (error, "wrong number of missing files")))
+  if (!decode_trees (encoded, list->files, dirs, error))
     {
       g_prefix_error (error, "invalid file list: ");
       return NULL;
@@ -401,9 +414,13 @@ const InfFieldType inf_field_file_list = { "ay", pack_list, unpack_list, clear_l
 gboolean
 inf_file_list_check_stored (const InfFileList *list, const InfObject *stored, GError **error)
 {
-  gboolean is_valid = inf_object_is_known (stored)
-                          ? stored->size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES && !list->files->len
-                          : stored->size_bytes == 0;
+  gboolean is_valid;
 
-  return is_valid || inf_field_reject (error, "the stored file list is too large or unexpected");
+  if (inf_object_is_known (stored))
+    is_valid = stored->size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES && list->files->len == 0;
+  else
+    is_valid = stored->size_bytes == 0;
+  if (!is_valid)
+    return inf_field_reject (error, "the stored file list is too large or unexpected");
+  return TRUE;
 }

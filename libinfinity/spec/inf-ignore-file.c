@@ -24,17 +24,21 @@ pattern_clear (gpointer data)
   g_strfreev (((Pattern *)data)->components);
 }
 
-/* Removes trailing spaces from @line, except for a space that is escaped with a backslash. */
+/* Removes a final carriage return and trailing spaces, except for a space after a backslash. */
 static void
 trim_end (char *line)
 {
   char *end = line;
 
-  for (char *c = line; *c && !(*c == '\r' && !c[1]); c++)
-    if (*c == '\\' && c[1])
-      end = ++c + 1;
-    else if (*c != ' ')
-      end = c + 1;
+  for (char *c = line; *c && !g_str_equal (c, "\r"); c++)
+    {
+      gboolean is_escape = *c == '\\' && c[1];
+
+      if (is_escape)
+        c++;
+      if (is_escape || *c != ' ')
+        end = c + 1;
+    }
   *end = '\0';
 }
 
@@ -46,7 +50,8 @@ add_line (InfIgnoreFile *file, char *line)
   if (*line == '#')
     return;
   trim_end (line);
-  line += pattern.is_negated;
+  if (pattern.is_negated)
+    line++;
   pattern.needs_directory = g_str_has_suffix (line, "/");
   if (pattern.needs_directory)
     line[strlen (line) - 1] = '\0';
@@ -55,11 +60,14 @@ add_line (InfIgnoreFile *file, char *line)
 
   /* Treat "./name" as "/name". In Git it matches nothing, but here that would send a file that
    * the user meant to exclude. */
-  line += g_str_has_prefix (line, "./");
+  if (g_str_has_prefix (line, "./"))
+    line += strlen (".");
   /* A pattern without a slash matches at any depth. A final "**" needs at least one component. */
-  g_autofree char *anchored
-      = g_strconcat (strchr (line, '/') ? "" : ANY_DEPTH "/", line + (*line == '/'),
-                     g_str_has_suffix (line, "/" ANY_DEPTH) ? "/*" : "", NULL);
+  const char *start = strchr (line, '/') ? "" : ANY_DEPTH "/";
+  const char *end = g_str_has_suffix (line, "/" ANY_DEPTH) ? "/*" : "";
+  if (*line == '/')
+    line++;
+  g_autofree char *anchored = g_strconcat (start, line, end, NULL);
   pattern.components = g_strsplit (anchored, "/", -1);
   g_array_append_val (file->patterns, pattern);
 }
@@ -74,9 +82,10 @@ InfIgnoreFile *
 inf_ignore_file_parse (const char *text)
 {
   InfIgnoreFile *file = g_new0 (InfIgnoreFile, 1);
-  g_auto (GStrv) lines = g_strsplit (
-      g_str_has_prefix (text, BYTE_ORDER_MARK) ? text + strlen (BYTE_ORDER_MARK) : text, "\n", -1);
 
+  if (g_str_has_prefix (text, BYTE_ORDER_MARK))
+    text += strlen (BYTE_ORDER_MARK);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
   file->patterns = g_array_new (FALSE, FALSE, sizeof (Pattern));
   g_array_set_clear_func (file->patterns, pattern_clear);
   for (char **line = lines; *line; line++)
@@ -103,7 +112,8 @@ components_match (char **pattern, char **name)
   while (*name)
     if (*pattern && g_str_equal (*pattern, ANY_DEPTH))
       {
-        retry_pattern = ++pattern;
+        pattern++;
+        retry_pattern = pattern;
         retry_name = name;
       }
     else if (*pattern && fnmatch (*pattern, *name, 0) == 0)
@@ -113,8 +123,9 @@ components_match (char **pattern, char **name)
       }
     else if (retry_pattern)
       {
+        retry_name++;
         pattern = retry_pattern;
-        name = ++retry_name;
+        name = retry_name;
       }
     else
       return FALSE;

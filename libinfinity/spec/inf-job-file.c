@@ -36,8 +36,14 @@ get_strings (const InfField *field, gpointer record, guint *ret_n_strings)
 {
   char **member = G_STRUCT_MEMBER_P (record, field->offset);
 
-  *ret_n_strings = field->type == &inf_field_strv ? g_strv_length (*(char ***)member) : 1;
-  return field->type == &inf_field_strv ? *(char ***)member : member;
+  if (field->type != &inf_field_strv)
+    {
+      *ret_n_strings = 1;
+      return member;
+    }
+  char **list = *(char ***)member;
+  *ret_n_strings = g_strv_length (list);
+  return list;
 }
 
 /* Checks the text or the paths that were read into @field, and makes the paths absolute. */
@@ -52,10 +58,14 @@ resolve_field (const InfField *field, gpointer record, const char *folder)
     return TRUE;
   char **strings = get_strings (field, record, &n_strings);
   for (guint i = 0; i < n_strings; i++)
-    if (!is_printable (strings[i]))
-      return FALSE;
-    else if (field->flags & INF_FIELD_PATH && (!may_be_name || strchr (strings[i], '/')))
-      inf_set_string (&strings[i], g_canonicalize_filename (strings[i], folder));
+    {
+      if (!is_printable (strings[i]))
+        return FALSE;
+
+      gboolean is_name = may_be_name && !strchr (strings[i], '/');
+      if (field->flags & INF_FIELD_PATH && !is_name)
+        inf_set_string (&strings[i], g_canonicalize_filename (strings[i], folder));
+    }
   return TRUE;
 }
 
@@ -67,6 +77,22 @@ refuse_entry (const char *name, GError **error)
 }
 
 static gboolean
+read_key (GKeyFile *file, const char *group, const InfField *field, gpointer record,
+          const char *folder, GError **error)
+{
+  /* The codec's message lists the choices or the range, which the user cannot guess. */
+  if (field->names || field->min)
+    return inf_field_read_key (field, record, file, group, error);
+  if (inf_field_read_key (field, record, file, group, NULL)
+      && resolve_field (field, record, folder))
+    return TRUE;
+
+  g_autofree char *place = g_strdup_printf ("[%s] %s", group, field->key);
+  return inf_field_reject (error, _ ("Invalid value for “%s”."),
+                           g_str_equal (group, GROUP) ? field->key : place);
+}
+
+static gboolean
 read_group (GKeyFile *file, const char *group, const InfRecordType *type, gpointer record,
             const char *folder, GError **error)
 {
@@ -74,25 +100,14 @@ read_group (GKeyFile *file, const char *group, const InfRecordType *type, gpoint
 
   for (char **key = keys; *key; key++)
     {
+      if (g_str_equal (group, GROUP) && g_str_equal (*key, "Version"))
+        continue;
+
       const InfField *field = inf_record_find_key (type, group, *key);
-
-      if (!field && !(g_str_equal (group, GROUP) && g_str_equal (*key, "Version")))
+      if (!field)
         return refuse_entry (*key, error);
-      /* The codec's message lists the choices or the range, which the user cannot guess. */
-      if (field && (field->names || field->min))
-        {
-          if (!inf_field_read_key (field, record, file, group, error))
-            return FALSE;
-        }
-      else if (field
-               && !(inf_field_read_key (field, record, file, group, NULL)
-                    && resolve_field (field, record, folder)))
-        {
-          g_autofree char *place = g_strdup_printf ("[%s] %s", group, *key);
-
-          return inf_field_reject (error, _ ("Invalid value for “%s”."),
-                                   g_str_equal (group, GROUP) ? *key : place);
-        }
+      if (!read_key (file, group, field, record, folder, error))
+        return FALSE;
     }
   return TRUE;
 }
@@ -124,29 +139,38 @@ read_command (GKeyFile *file, const char *group, const char *folder, InfJobSpec 
   g_ptr_array_add (spec->commands, command);
   if (!read_group (file, group, &inf_job_command_type, command, folder, error))
     return FALSE;
-  return (*command->program && command->ranks > 0
-          && spec->commands->len <= INF_JOB_SPEC_MAX_COMMANDS)
-         || inf_field_reject (error, _ ("Invalid value for “%s”."), group);
+  if (!*command->program || command->ranks == 0 || spec->commands->len > INF_JOB_SPEC_MAX_COMMANDS)
+    return inf_field_reject (error, _ ("Invalid value for “%s”."), group);
+  return TRUE;
+}
+
+/* Reads a group other than the main one. */
+static gboolean
+read_further_group (GKeyFile *file, const char *group, const char *folder, InfJobSpec *spec,
+                    GError **error)
+{
+  if (g_str_has_prefix (group, INPUT_GROUP))
+    return read_input (file, group, folder, spec, error);
+  if (g_str_has_prefix (group, PROGRAM_GROUP))
+    return read_command (file, group, folder, spec, error);
+  return refuse_entry (group, error);
 }
 
 static gboolean
 read_groups (GKeyFile *file, const char *folder, InfJobSpec *spec, GError **error)
 {
   g_auto (GStrv) groups = g_key_file_get_groups (file, NULL);
-  gboolean is_valid = read_group (file, GROUP, &inf_job_spec_type, spec, folder, error);
 
-  for (char **group = groups; is_valid && *group; group++)
-    if (g_str_has_prefix (*group, INPUT_GROUP))
-      is_valid = read_input (file, *group, folder, spec, error);
-    else if (g_str_has_prefix (*group, PROGRAM_GROUP))
-      is_valid = read_command (file, *group, folder, spec, error);
-    else if (!g_str_equal (*group, GROUP))
-      is_valid = refuse_entry (*group, error);
+  if (!read_group (file, GROUP, &inf_job_spec_type, spec, folder, error))
+    return FALSE;
+  for (char **group = groups; *group; group++)
+    if (!g_str_equal (*group, GROUP) && !read_further_group (file, *group, folder, spec, error))
+      return FALSE;
+  if (!*spec->program)
+    return inf_field_reject (error, _ ("The job file does not specify a program."));
   /* Saving a job must not turn the repository above its folder into an input that needs no yes. */
   spec->is_project_implied = spec->project_dir && inf_job_spec_has_input (spec, spec->project_dir);
-  return is_valid
-         && (*spec->program
-             || inf_field_reject (error, _ ("The job file does not specify a program.")));
+  return TRUE;
 }
 
 /* GKeyFile merges groups of the same name, which would silently drop an input or a program. */
@@ -158,9 +182,30 @@ check_groups_are_unique (const char *data, gsize length_bytes, GError **error)
   g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
 
   for (char **line = lines; *line; line++)
-    if (*g_strstrip (*line) == '[' && !g_hash_table_add (seen, *line))
-      return inf_field_reject (error, _ ("The group “%s” appears more than once."), *line);
+    {
+      g_strstrip (*line);
+      if (**line != '[')
+        continue;
+      if (g_hash_table_contains (seen, *line))
+        return inf_field_reject (error, _ ("The group “%s” appears more than once."), *line);
+      g_hash_table_add (seen, *line);
+    }
   return TRUE;
+}
+
+static gboolean
+load_key_file (GKeyFile *file, const char *data, gsize length_bytes, GError **error)
+{
+  if (length_bytes > INF_JOB_FILE_MAX_BYTES)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "%s",
+                          _ ("The file is too large to be a job file."));
+  if (!g_utf8_validate (data, (gssize)length_bytes, NULL)
+      || !g_key_file_load_from_data (file, data, length_bytes, G_KEY_FILE_NONE, NULL)
+      || !g_key_file_has_group (file, GROUP))
+    return inf_field_reject (error, _ ("This is not a job file."));
+  if (g_key_file_get_integer (file, GROUP, "Version", NULL) != VERSION)
+    return inf_field_reject (error, _ ("This job file version is not supported."));
+  return check_groups_are_unique (data, length_bytes, error);
 }
 
 /**
@@ -179,31 +224,21 @@ inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GE
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   g_autoptr (GKeyFile) file = g_key_file_new ();
 
-  if (length_bytes > INF_JOB_FILE_MAX_BYTES)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                         _ ("The file is too large to be a job file."));
-  else if (!g_utf8_validate (data, (gssize)length_bytes, NULL)
-           || !g_key_file_load_from_data (file, data, length_bytes, G_KEY_FILE_NONE, NULL)
-           || !g_key_file_has_group (file, GROUP))
-    inf_field_reject (error, _ ("This is not a job file."));
-  else if (g_key_file_get_integer (file, GROUP, "Version", NULL) != VERSION)
-    inf_field_reject (error, _ ("This job file version is not supported."));
-  else if (check_groups_are_unique (data, length_bytes, error)
-           && read_groups (file, folder, spec, error))
-    return g_steal_pointer (&spec);
-  return NULL;
+  if (!load_key_file (file, data, length_bytes, error) || !read_groups (file, folder, spec, error))
+    return NULL;
+  return g_steal_pointer (&spec);
 }
 
 /* Makes paths under the job file's folder relative, so that the folder can be moved. */
 static char *
 make_relative (const char *path, const char *folder)
 {
-  gsize length = strlen (folder);
+  const char *below = inf_path_get_below (path, folder);
 
   if (g_str_equal (path, folder))
     return g_strdup ("./");
-  if (length > 1 && g_str_has_prefix (path, folder) && path[length] == '/' && path[length + 1])
-    return g_strconcat (".", path + length, NULL);
+  if (below && *below && !g_str_equal (folder, "/"))
+    return g_strconcat ("./", below, NULL);
   return g_strdup (path);
 }
 
@@ -228,7 +263,10 @@ write_group (GKeyFile *file, const char *group, const InfRecordType *type, gpoin
       g_autofree char *raw
           = field->key ? g_key_file_get_value (file, group, field->key, NULL) : NULL;
 
-      if (raw && (!*raw || (field->unit && !field->initial && g_str_equal (raw, "0"))))
+      if (!raw)
+        continue;
+      gboolean is_unset_limit = field->unit && !field->initial && g_str_equal (raw, "0");
+      if (!*raw || is_unset_limit)
         g_key_file_remove_key (file, group, field->key, NULL);
     }
 }

@@ -6,6 +6,14 @@
 /* Leaves space within PATH_MAX for the files below a shared directory. */
 #define MAX_SHARED_PATH_BYTES 1000
 
+/* A component that is empty, "." or "..". */
+#define IRREGULAR_COMPONENT "/\\.{0,2}(/|$)"
+/* The folders that the sandbox itself provides. */
+#define SANDBOX_PATHS "^/(proc|dev(?!/shm/)|sys|infinity)(/|$)"
+/* The folders that programs cannot do without. */
+#define PROGRAM_FOLDERS "^(/usr(/local)?)?/(s?bin|lib(x?32|64|exec)?|etc)(/|$)"
+#define PARENTS_OF_SOFTWARE "^/usr(/local)?(/share|/include)?$|^/(opt|run|var|var/lib|var/tmp)$"
+
 /**
  * inf_path_get_below:
  *
@@ -17,9 +25,13 @@ inf_path_get_below (const char *path, const char *dir)
 {
   gsize length = g_str_equal (dir, "/") ? 0 : strlen (dir);
 
-  if (strncmp (path, dir, length) != 0 || (path[length] && path[length] != '/'))
+  if (strncmp (path, dir, length) != 0)
     return NULL;
-  return path + length + (path[length] == '/');
+
+  const char *rest = path + length;
+  if (*rest == '/')
+    return rest + 1;
+  return *rest == '\0' ? rest : NULL;
 }
 
 /* Returns: whether @path is @dir or inside it */
@@ -33,9 +45,10 @@ inf_path_is_within (const char *path, const char *dir)
 gboolean
 inf_path_is_in_system (const char *path)
 {
-  return (inf_path_is_within (path, "/usr") || inf_path_is_within (path, "/bin")
-          || inf_path_is_within (path, "/sbin") || inf_path_is_within (path, "/lib"))
-         && !inf_path_is_within (path, "/usr/local");
+  if (inf_path_is_within (path, "/usr"))
+    return !inf_path_is_within (path, "/usr/local");
+  return inf_path_is_within (path, "/bin") || inf_path_is_within (path, "/sbin")
+         || inf_path_is_within (path, "/lib");
 }
 
 /* Returns: (transfer full): @path without symbolic links, or unchanged if it doesn't exist */
@@ -61,6 +74,7 @@ inf_path_make_relative (const char *link_path, const char *path)
   GString *target = g_string_new (NULL);
   guint n_common = 0;
 
+  /* The last name of @link_path is the link itself, and the others are its folders. */
   while (from[0] && from[n_common + 1] && g_strcmp0 (from[n_common], to[n_common]) == 0)
     n_common++;
   for (guint i = n_common; from[i] && from[i + 1]; i++)
@@ -68,8 +82,10 @@ inf_path_make_relative (const char *link_path, const char *path)
   for (guint i = n_common; to[i]; i++)
     g_string_append_printf (target, "%s/", to[i]);
   if (target->len == 0)
-    g_string_append (target, "./");
-  return g_string_free (g_string_truncate (target, target->len - 1), FALSE);
+    g_string_append (target, ".");
+  else
+    g_string_truncate (target, target->len - strlen ("/"));
+  return g_string_free (target, FALSE);
 }
 
 gboolean
@@ -86,7 +102,7 @@ inf_job_path_from_absolute (const char *working_dir, const char *path)
 
   if (below && !inf_job_path_is_outside (below))
     return g_strdup (below);
-  return g_strconcat (INF_JOB_FOLDER_OUTSIDE, path[1] ? path : "", NULL);
+  return g_strconcat (INF_JOB_FOLDER_OUTSIDE, g_str_equal (path, "/") ? "" : path, NULL);
 }
 
 /* Returns: (transfer full): the path of @job_path in the sandbox */
@@ -114,9 +130,7 @@ inf_job_folder_can_hold (const char *path)
   for (const char *c = path; *c; c = g_utf8_next_char (c))
     if (!g_unichar_isprint (g_utf8_get_char (c)))
       return FALSE;
-  return *path == '/'
-         && !g_regex_match_simple ("/\\.{0,2}(/|$)|^/(proc|dev(?!/shm/)|sys|infinity)(/|$)", path,
-                                   0, 0);
+  return *path == '/' && !g_regex_match_simple (IRREGULAR_COMPONENT "|" SANDBOX_PATHS, path, 0, 0);
 }
 
 /**
@@ -132,10 +146,7 @@ gboolean
 inf_job_folder_can_cover (const char *dir)
 {
   return inf_job_folder_can_hold (dir)
-         && !g_regex_match_simple ("^(/usr(/local)?)?/(s?bin|lib(x?32|64|exec)?|etc)(/|$)"
-                                   "|^/usr(/local)?(/share|/include)?$"
-                                   "|^/(opt|run|var|var/lib|var/tmp)$",
-                                   dir, 0, 0);
+         && !g_regex_match_simple (PROGRAM_FOLDERS "|" PARENTS_OF_SOFTWARE, dir, 0, 0);
 }
 
 /**

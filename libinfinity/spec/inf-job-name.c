@@ -11,7 +11,10 @@ is_printable (const char *name, gsize length)
 {
   /* Lists have many names, and nearly all are ASCII. */
   while (length > 0 && g_ascii_isprint (*name) && *name != '/')
-    name++, length--;
+    {
+      name++;
+      length--;
+    }
   if (length > 0 && !g_utf8_validate (name, (gssize)length, NULL))
     return FALSE;
   for (const char *c = name; c < name + length; c = g_utf8_next_char (c))
@@ -26,22 +29,36 @@ is_printable (const char *name, gsize length)
 static gboolean
 is_safe_component (const char *name, gsize length)
 {
-  return length > 0 && length <= INF_JOB_NAME_MAX_BYTES && name[0] != '.' && name[0] != '-'
-         && is_printable (name, length) && !memchr (name, '\\', length);
+  if (length == 0 || length > INF_JOB_NAME_MAX_BYTES)
+    return FALSE;
+  if (name[0] == '.' || name[0] == '-')
+    return FALSE;
+  return is_printable (name, length) && !memchr (name, '\\', length);
 }
 
 /* Returns whether @name is allowed as one component of an input or output path. Hidden files are
- * allowed because programs create them as outputs.
- * "..\" would escape the directory when a result archive is unpacked on Windows. */
+ * allowed because programs create them as outputs. The rest of the path follows @name. */
 static gboolean
 is_file_name (const char *name, gsize length)
 {
-  gboolean is_dots = length > 0 && length <= 2 && strncmp (name, "..", length) == 0;
+  if (length == 0 || length > FILE_NAME_MAX_BYTES)
+    return FALSE;
 
-  return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_dots
-         && (!g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX)
-             || (!name[length] && inf_workflow_file_is_queue (name)))
-         && !g_strstr_len (name, (gssize)length, "..\\") && is_printable (name, length);
+  gboolean is_dots = length <= 2 && strncmp (name, "..", length) == 0;
+  /* This would leave the directory when an archive of the result is unpacked on Windows. */
+  gboolean has_windows_parent = g_strstr_len (name, (gssize)length, "..\\") != NULL;
+  if (is_dots || has_windows_parent)
+    return FALSE;
+
+  /* Of Infinity's own files, only a workflow's queue may pass between nodes. */
+  if (g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX))
+    {
+      gboolean is_last = name[length] == '\0';
+
+      if (!is_last || !inf_workflow_file_is_queue (name))
+        return FALSE;
+    }
+  return is_printable (name, length);
 }
 
 /**

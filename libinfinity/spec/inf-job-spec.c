@@ -308,8 +308,12 @@ inf_job_spec_new (InfProgramKind kind, const char *program)
 
   inf_set_string (&spec->program, g_strdup (program));
   spec->kind = kind;
-  spec->nodes = spec->slots = 1;
-  spec->has_kind = spec->has_nodes = spec->has_slots = spec->has_retries = TRUE;
+  spec->has_kind = TRUE;
+  spec->nodes = 1;
+  spec->has_nodes = TRUE;
+  spec->slots = 1;
+  spec->has_slots = TRUE;
+  spec->has_retries = TRUE;
   return spec;
 }
 
@@ -451,8 +455,9 @@ guint64
 inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots)
 {
   /* The default share of a whole host is all of its memory. */
-  return spec->memory_bytes > 0 || spec->is_exclusive ? spec->memory_bytes
-                                                      : spec->memory_per_slot_bytes * slots;
+  if (spec->memory_bytes > 0 || spec->is_exclusive)
+    return spec->memory_bytes;
+  return spec->memory_per_slot_bytes * slots;
 }
 
 gboolean

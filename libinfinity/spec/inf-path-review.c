@@ -32,6 +32,38 @@ get_folder (const char *path)
   return g_path_get_dirname (absolute);
 }
 
+static gboolean
+set_file_error (int number, GError **error)
+{
+  g_set_error_literal (error, G_FILE_ERROR, g_file_error_from_errno (number), g_strerror (number));
+  return FALSE;
+}
+
+/* Reads up to @max_bytes of the file @path into @buffer. */
+static gboolean
+read_start (const char *path, char *buffer, gsize max_bytes, gsize *ret_size_bytes, GError **error)
+{
+  FILE *file = fopen (path, "re");
+
+  if (!file)
+    return set_file_error (errno, error);
+  *ret_size_bytes = fread (buffer, 1, max_bytes, file);
+  int saved = errno;
+  gboolean has_failed = ferror (file);
+  fclose (file);
+  if (has_failed)
+    return set_file_error (saved, error);
+  return TRUE;
+}
+
+static gboolean
+check_folder (const char *folder, GError **error)
+{
+  if (!g_utf8_validate (folder, -1, NULL))
+    return inf_error_set (error, INF_ERROR_INVALID, "its folder's path is not valid UTF-8");
+  return TRUE;
+}
+
 /**
  * inf_job_paths_read_file:
  *
@@ -44,23 +76,18 @@ inf_job_paths_read_file (const char *path, GError **error)
   g_autofree char *folder = get_folder (path);
   /* One extra byte lets the parser detect a file that is too large. */
   g_autofree char *data = g_malloc (INF_JOB_FILE_MAX_BYTES + 1);
-  FILE *file = fopen (path, "re");
-  gsize size_bytes = file ? fread (data, 1, INF_JOB_FILE_MAX_BYTES + 1, file) : 0;
-  int saved = errno;
+  gsize size_bytes = 0;
   InfJobSpec *spec = NULL;
 
-  if (!file || ferror (file))
-    g_set_error_literal (error, G_FILE_ERROR, g_file_error_from_errno (saved), g_strerror (saved));
-  else if (!g_utf8_validate (folder, -1, NULL))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "its folder's path is not valid UTF-8");
-  else
+  if (read_start (path, data, INF_JOB_FILE_MAX_BYTES + 1, &size_bytes, error)
+      && check_folder (folder, error))
     spec = inf_job_file_parse (data, size_bytes, folder, error);
-  if (file)
-    fclose (file);
   if (!spec)
-    g_prefix_error (error, "cannot read job file '%s': ", path);
-  else if (!spec->working_dir)
+    {
+      g_prefix_error (error, "cannot read job file '%s': ", path);
+      return NULL;
+    }
+  if (!spec->working_dir)
     spec->working_dir = g_steal_pointer (&folder);
   return spec;
 }
@@ -69,14 +96,15 @@ inf_job_paths_read_file (const char *path, GError **error)
 static char *
 resolve (const char *path)
 {
-  g_autofree char *parent = g_strdup (path);
-  char *real;
+  g_autofree char *existing = g_strdup (path);
+  g_autofree char *real = realpath (existing, NULL);
 
-  while (!(real = realpath (*parent ? parent : "/", NULL)) && strchr (parent, '/'))
-    *strrchr (parent, '/') = '\0';
-  char *resolved = g_build_filename (real ? real : "/", path + strlen (parent), NULL);
-  free (real);
-  return resolved;
+  while (!real && strchr (existing, '/'))
+    {
+      *strrchr (existing, '/') = '\0';
+      real = realpath (existing, NULL);
+    }
+  return g_build_filename (real ?: "/", path + strlen (existing), NULL);
 }
 
 /* The kernel follows links even if the resolved path is too long for realpath(). */
@@ -125,9 +153,15 @@ static gboolean
 is_approved (const Review *review, const char *real, gboolean is_software)
 {
   for (guint i = 0; i < review->approved->len; i++)
-    if (is_software ? inf_path_is_within (real, review->approved->pdata[i])
-                    : g_str_equal (real, review->approved->pdata[i]))
-      return TRUE;
+    {
+      const char *approved = review->approved->pdata[i];
+
+      if (g_str_equal (real, approved))
+        return TRUE;
+      /* An approved environment includes its programs. */
+      if (is_software && inf_path_is_within (real, approved))
+        return TRUE;
+    }
   return is_software && inf_path_is_within (real, "/usr");
 }
 
@@ -149,10 +183,13 @@ static void
 review_variable (Review *review, const char *entry, const char *working_dir)
 {
   gboolean is_preload = g_str_has_prefix (entry, "LD_PRELOAD=");
+  const char *equals = strchr (entry, '=');
 
-  if (!strchr (entry, '=') || !(is_preload || inf_activation_is_known_variable (entry)))
+  if (!equals)
     return;
-  g_auto (GStrv) paths = g_strsplit_set (strchr (entry, '=') + 1, is_preload ? ": " : ":", -1);
+  if (!is_preload && !inf_activation_is_known_variable (entry))
+    return;
+  g_auto (GStrv) paths = g_strsplit_set (equals + 1, is_preload ? ": " : ":", -1);
   for (char **path = paths; *path; path++)
     {
       g_autofree char *absolute = g_canonicalize_filename (*path, working_dir);
@@ -226,8 +263,10 @@ inf_job_paths_list (const char *job_file, const InfJobSpec *spec, const char *co
   g_autofree char *real_folder = resolve (folder);
   g_autoptr (GPtrArray) real_approved = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) sent = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Review review
-      = { real_folder, real_approved, sent, g_ptr_array_new_with_free_func (job_path_free) };
+  Review review = { .folder = real_folder,
+                    .approved = real_approved,
+                    .sent = sent,
+                    .paths = g_ptr_array_new_with_free_func (job_path_free) };
 
   for (; approved && *approved; approved++)
     g_ptr_array_add (real_approved, resolve (*approved));

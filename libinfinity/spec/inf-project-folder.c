@@ -27,11 +27,19 @@ is_private (const char *path)
 {
   g_autofree char *real = inf_path_resolve (path);
   const char *child = "";
+  char *slash;
 
-  for (char *slash; (slash = strrchr (real, '/')); *slash = '\0', child = slash + 1)
-    if (inf_file_name_is_private (slash + 1)
-        || (inf_dir_is_node_state (real) && !g_str_equal (child, "results")))
-      return TRUE;
+  while ((slash = strrchr (real, '/')))
+    {
+      const char *name = slash + 1;
+
+      if (inf_file_name_is_private (name))
+        return TRUE;
+      if (inf_dir_is_node_state (real) && !g_str_equal (child, "results"))
+        return TRUE;
+      *slash = '\0';
+      child = name;
+    }
   return FALSE;
 }
 
@@ -41,25 +49,35 @@ inf_project_folder_is_usable (const char *folder)
   return inf_job_folder_can_cover (folder) && !is_private (folder);
 }
 
+/* @path: (nullable) */
+static gboolean
+leads_to (const char *path, const char *real)
+{
+  g_autofree char *resolved = path ? inf_path_resolve (path) : NULL;
+
+  return g_strcmp0 (resolved, real) == 0;
+}
+
 /* Returns: whether @folder is a place where unrelated files collect, such as Downloads, or is in a
  *   hidden folder of the home directory, such as ~/.config */
 gboolean
 inf_project_folder_is_general (const char *folder)
 {
-  g_autofree char *real = inf_path_resolve (folder), *home = inf_path_resolve (g_get_home_dir ());
+  g_autofree char *real = inf_path_resolve (folder);
+  g_autofree char *home = inf_path_resolve (g_get_home_dir ());
   g_autofree char *downloads = g_build_filename (g_get_home_dir (), "Downloads", NULL);
-  const char *others[G_USER_N_DIRECTORIES + 3] = { downloads, "/tmp", g_get_tmp_dir () };
+  const char *below_home = inf_path_get_below (real, home);
 
+  if (inf_path_is_within (home, real))
+    return TRUE;
+  if (below_home && *below_home == '.')
+    return TRUE;
+  if (leads_to (downloads, real) || leads_to ("/tmp", real) || leads_to (g_get_tmp_dir (), real))
+    return TRUE;
   for (GUserDirectory i = 0; i < G_USER_N_DIRECTORIES; i++)
-    others[3 + i] = g_get_user_special_dir (i);
-  for (guint i = 0; i < G_N_ELEMENTS (others); i++)
-    {
-      g_autofree char *other = others[i] ? inf_path_resolve (others[i]) : NULL;
-
-      if (g_strcmp0 (other, real) == 0)
-        return TRUE;
-    }
-  return inf_path_is_within (home, real) || *(inf_path_get_below (real, home) ?: "") == '.';
+    if (leads_to (g_get_user_special_dir (i), real))
+      return TRUE;
+  return FALSE;
 }
 
 /* Another user could otherwise make a shared folder, with all that is in it, the project. */
@@ -108,23 +126,27 @@ is_used (const InfJobSpec *spec, const char *project)
   return inf_arguments_name_path_in (spec, project);
 }
 
+/* The nearest ignore file with a pattern for @path decides. */
 static gboolean
 is_ignored (const char *path)
 {
   g_autofree char *dir = g_strdup (path);
-  InfIgnoreMatch match = INF_IGNORE_NO_MATCH;
+  char *slash;
 
-  for (char *slash; match == INF_IGNORE_NO_MATCH && (slash = strrchr (dir, '/'));)
+  while ((slash = strrchr (dir, '/')))
     {
       *slash = '\0';
       g_autofree char *name = g_strconcat (dir, "/" INF_IGNORE_FILE_NAME, NULL);
       g_autofree char *text = inf_script_text_read (name);
       g_autoptr (InfIgnoreFile) file = inf_ignore_file_parse (text ?: "");
 
-      match = inf_ignore_file_match (file, path + strlen (dir) + 1,
-                                     g_file_test (path, G_FILE_TEST_IS_DIR));
+      const char *below = path + strlen (dir) + 1;
+      InfIgnoreMatch match
+          = inf_ignore_file_match (file, below, g_file_test (path, G_FILE_TEST_IS_DIR));
+      if (match != INF_IGNORE_NO_MATCH)
+        return match == INF_IGNORE_EXCLUDED;
     }
-  return match == INF_IGNORE_EXCLUDED;
+  return FALSE;
 }
 
 /* Returns: whether @path, which is in @folder, or one of its parents there is hidden or ignored */
@@ -177,7 +199,8 @@ inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
   const char *top = has_project ? project : dir;
 
   spec->gets_named_files = TRUE;
-  if ((!spec->to || g_str_equal (spec->to, dir)) && access (top, W_OK) == 0)
+  gboolean has_other_destination = spec->to && !g_str_equal (spec->to, dir);
+  if (!has_other_destination && access (top, W_OK) == 0)
     inf_set_string (&spec->to, g_strdup (top));
   inf_set_string (&spec->project_dir, g_str_equal (top, dir) ? NULL : g_strdup (top));
   if (!has_project)
@@ -186,6 +209,7 @@ inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
   add_folder (spec, project);
   if (!spec->project_dir)
     return;
+  /* The project would be sent without such a working directory. */
   if (has_skipped_name (project, dir) || inf_dir_has_entry (dir, "pyvenv.cfg"))
     add_folder (spec, dir);
   anchor_patterns (spec->outputs, dir);

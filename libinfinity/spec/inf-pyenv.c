@@ -20,17 +20,30 @@ read_version_file (const char *folder, const char *name)
   return text;
 }
 
+/* Returns: (transfer full) (nullable): the nearest .python-version from @working_dir upward */
+static char *
+read_local_version (const char *working_dir)
+{
+  g_autofree char *folder = g_strdup (working_dir);
+
+  for (;;)
+    {
+      char *text = read_version_file (*folder ? folder : "/", ".python-version");
+      char *slash = strrchr (folder, '/');
+
+      if (text || !slash)
+        return text;
+      *slash = '\0';
+    }
+}
+
 /* Lists the selected versions as `pyenv version-name` does. Some entries may be empty. */
 static char **
 list_selected (char **environment, const char *root, const char *working_dir)
 {
-  g_autofree char *folder = g_strdup (working_dir);
   const char *chosen = g_environ_getenv (environment, "PYENV_VERSION");
-  g_autofree char *text = chosen && *chosen ? g_strdup (chosen) : NULL;
+  g_autofree char *text = chosen && *chosen ? g_strdup (chosen) : read_local_version (working_dir);
 
-  while (!text && !(text = read_version_file (*folder ? folder : "/", ".python-version"))
-         && strchr (folder, '/'))
-    *strrchr (folder, '/') = '\0';
   if (!text)
     text = read_version_file (root, "version");
   return g_strsplit_set (text ?: "", ": \t\r\n", -1);
@@ -53,8 +66,9 @@ find_programs (const char *root, const char *version)
       const char *rest = name + strlen (version);
       if (!*rest)
         return g_build_filename (versions, name, "bin", NULL);
-      if (*rest != '.' || rest[strspn (rest, "." G_CSET_DIGITS)]
-          || (newest && strverscmp (name, newest) < 0))
+      gboolean is_release = *rest == '.' && strspn (rest, "." G_CSET_DIGITS) == strlen (rest);
+      gboolean is_older = newest && strverscmp (name, newest) < 0;
+      if (!is_release || is_older)
         continue;
       g_free (newest);
       newest = g_strdup (name);

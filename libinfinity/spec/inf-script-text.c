@@ -1,51 +1,64 @@
 #include "libinfinity/spec/inf-script-text.h"
 
+#include "common/inf-fd.h"
+
+#include <elf.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define MAX_SCRIPT_BYTES (1 << 20)
+#define SHELL_SHEBANG "\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s"
+/* A name without an extension, or with that of a shell or a job script. */
+#define SHELL_SCRIPT_NAME "(/\\.?[^./]+|sh|\\.slurm|\\.sbatch)$"
 
 /* Of all comments and directives, only that for the standard input names a file to be read. */
 #define SKIPPED_TEXT "(?:^|\\s)#(?!SBATCH.*\\s(?:-i|--input)).*|--exclude[= ]\\S+"
+/* A path may start with the home directory, with another variable, or on its own. */
 #define HOME_PREFIX "(?<home>~|\\$\\{?HOME\\}?)\"?/"
 #define VARIABLE_PREFIX "\\$(?:\\w+|\\{.*?\\}|\\(.*?\\))\"?/"
 #define WORD_START "(?<![\\w$*?})])"
+/* After a quote, the whole string is a candidate too, because a name may have spaces. */
 #define QUOTED_TEXT "(?=(?<=[\"'])(?<quoted>[^\"'\\n{%*$]+)|)"
 #define PATH_PATTERN                                                                               \
   SKIPPED_TEXT "|(?:" HOME_PREFIX "|" VARIABLE_PREFIX "|" WORD_START ")" QUOTED_TEXT               \
                "(?<word>[-+./\\w\\x80-\\xff]+)"
+
+static gboolean
+is_compiled (int fd)
+{
+  char magic[SELFMAG];
+
+  return pread (fd, magic, SELFMAG, 0) == SELFMAG && memcmp (magic, ELFMAG, SELFMAG) == 0;
+}
 
 /* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file, unless it is
  *   a compiled program */
 char *
 inf_script_text_read (const char *path)
 {
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   struct stat info;
-  char *text = NULL, magic[4];
 
-  if (fd < 0)
+  if (fd < 0 || fstat (fd, &info) != 0)
     return NULL;
-  if (fstat (fd, &info) == 0 && S_ISREG (info.st_mode)
-      && (pread (fd, magic, 4, 0) != 4 || memcmp (magic, "\177ELF", 4) != 0))
-    {
-      gsize size_bytes = (gsize)MIN (info.st_size, MAX_SCRIPT_BYTES);
+  if (!S_ISREG (info.st_mode) || is_compiled (fd))
+    return NULL;
 
-      text = g_malloc0 (size_bytes + 1);
-      if (read (fd, text, size_bytes) < 0)
-        *text = '\0';
-    }
-  close (fd);
+  gsize size_bytes = (gsize)MIN (info.st_size, MAX_SCRIPT_BYTES);
+  char *text = g_malloc0 (size_bytes + 1);
+  if (read (fd, text, size_bytes) < 0)
+    *text = '\0';
   return text;
 }
 
+/* A shell also runs a script that names no interpreter. */
 gboolean
 inf_script_text_is_shell (const char *text)
 {
   return !g_str_has_prefix (text, "#!")
-         || g_regex_match_simple ("\\A#!.*[/ ](ba|da|k|z|t?c)?sh\\s", text, G_REGEX_RAW, 0);
+         || g_regex_match_simple (SHELL_SHEBANG, text, G_REGEX_RAW, 0);
 }
 
 /**
@@ -90,9 +103,8 @@ char **
 inf_script_text_read_paths (const char *path)
 {
   g_autofree char *text = inf_script_text_read (path) ?: g_strdup ("");
-  gboolean may_be_shell
-      = g_str_has_prefix (text, "#!")
-        || g_regex_match_simple ("(/\\.?[^./]+|sh|\\.slurm|\\.sbatch)$", path, G_REGEX_RAW, 0);
+  gboolean may_be_shell = g_str_has_prefix (text, "#!")
+                          || g_regex_match_simple (SHELL_SCRIPT_NAME, path, G_REGEX_RAW, 0);
 
   return inf_script_text_find_paths (text, may_be_shell && inf_script_text_is_shell (text));
 }

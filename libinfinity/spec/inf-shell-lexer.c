@@ -20,6 +20,16 @@ typedef struct
   gboolean is_after_test; /* whether the last command was `[` or `test`, followed by && or || */
 } Lexer;
 
+/* The state of one list of commands: a script, a subshell or a command substitution. */
+typedef struct
+{
+  GArray *words;       /* the InfShellWord items of the current command */
+  char end;            /* the character that ends the list */
+  gboolean is_data;    /* the words are the elements of a shell array, and not commands */
+  gboolean is_pattern; /* the lexer is in a pattern of `case`, where ")" does not end the list */
+  gboolean is_test;    /* the lexer is inside `[[ … ]]` */
+} List;
+
 static void read_list (Lexer *lexer, char end, gboolean is_data);
 
 static void
@@ -31,6 +41,14 @@ word_clear (gpointer data)
   g_free (word->source);
 }
 
+/* Unlike strchr(), does not find the NUL. */
+static gboolean
+is_one_of (char c, const char *characters)
+{
+  return c != '\0' && strchr (characters, c);
+}
+
+/* Advances past @text, if that comes next. */
 static gboolean
 skip (Lexer *lexer, const char *text)
 {
@@ -45,7 +63,30 @@ static void
 skip_brackets (Lexer *lexer, char open, char close, guint depth)
 {
   for (; *lexer->at && depth > 0; lexer->at++)
-    depth += (guint)((*lexer->at == open) - (*lexer->at == close));
+    {
+      if (*lexer->at == open)
+        depth++;
+      else if (*lexer->at == close)
+        depth--;
+    }
+}
+
+/* Advances past the character that closes a quote or a list, unless the script lacks it. */
+static void
+skip_closing (Lexer *lexer)
+{
+  if (*lexer->at)
+    lexer->at++;
+}
+
+/* Moves one character to @text. With @has_escapes, a backslash before it is dropped. */
+static void
+read_character (Lexer *lexer, gboolean has_escapes, GString *text)
+{
+  if (has_escapes && *lexer->at == '\\' && lexer->at[1])
+    lexer->at++;
+  g_string_append_c (text, *lexer->at);
+  lexer->at++;
 }
 
 /* Returns: whether it read an expansion with brackets or backquotes */
@@ -74,11 +115,9 @@ read_quoted (Lexer *lexer, char quote, gboolean has_escapes, GString *text)
     {
       if (quote == '"' && read_expansion (lexer, text))
         continue;
-      if (has_escapes && *lexer->at == '\\' && lexer->at[1])
-        lexer->at++;
-      g_string_append_c (text, *lexer->at++);
+      read_character (lexer, has_escapes, text);
     }
-  lexer->at += *lexer->at != '\0';
+  skip_closing (lexer);
 }
 
 static gboolean
@@ -86,12 +125,16 @@ is_word_end (const Lexer *lexer, const GString *text, char end)
 {
   const char *at = lexer->at;
 
-  /* "2>&1" and "&>log" are redirections */
-  if (*at == '&' && (at[1] == '>' || (text->len > 0 && strchr ("<>", at[-1]))))
+  if (*at == '\0')
+    return TRUE;
+  /* The "&" of a redirection, as in "&>log" and "2>&1", belongs to the word. */
+  if (*at == '&' && at[1] == '>')
+    return FALSE;
+  if (*at == '&' && text->len > 0 && is_one_of (at[-1], "<>"))
     return FALSE;
   if (at[0] == '<' && at[1] == '<')
     return TRUE;
-  return *at == end || strchr (" \t\r\n;&|()", *at);
+  return *at == end || is_one_of (*at, " \t\r\n;&|()");
 }
 
 static InfShellWord
@@ -110,12 +153,9 @@ read_word (Lexer *lexer, char end)
     else if (skip (lexer, "\""))
       read_quoted (lexer, '"', TRUE, text);
     else
-      {
-        lexer->at += *lexer->at == '\\' && lexer->at[1];
-        g_string_append_c (text, *lexer->at++);
-      }
-  return (InfShellWord){ g_string_free (text, FALSE),
-                         g_strndup (start, (gsize)(lexer->at - start)) };
+      read_character (lexer, TRUE, text);
+  return (InfShellWord){ .text = g_string_free (text, FALSE),
+                         .source = g_strndup (start, (gsize)(lexer->at - start)) };
 }
 
 /* Returns: (transfer full): the rest of the line, without the newline */
@@ -124,8 +164,9 @@ read_line (Lexer *lexer)
 {
   gsize length = strcspn (lexer->at, "\n");
 
+  char *line = g_strndup (lexer->at, length);
   lexer->at += length;
-  return g_strndup (lexer->at - length, length);
+  return line;
 }
 
 static void
@@ -136,7 +177,9 @@ skip_here_documents (Lexer *lexer)
       g_autofree char *line = read_line (lexer);
 
       skip (lexer, "\n");
-      i += g_str_equal (g_strstrip (line), lexer->delimiters->pdata[i]);
+      g_strstrip (line);
+      if (g_str_equal (line, lexer->delimiters->pdata[i]))
+        i++;
     }
   g_ptr_array_set_size (lexer->delimiters, 0);
 }
@@ -161,6 +204,7 @@ read_comment (Lexer *lexer)
     lexer->funcs->comment (line, lexer->user_data);
 }
 
+/* @from_end: 1 for the last word */
 static gboolean
 is_word_at (GArray *words, guint from_end, const char *source)
 {
@@ -168,29 +212,67 @@ is_word_at (GArray *words, guint from_end, const char *source)
          && g_str_equal (g_array_index (words, InfShellWord, words->len - from_end).source, source);
 }
 
-/* Call this after adding a word to @words. */
-static void
-note_branches (Lexer *lexer, GArray *words)
+/* Returns: whether the last word stands where a shell would recognize a reserved word */
+static gboolean
+is_last_word_a_name (GArray *words)
 {
-  g_array_index (words, InfShellWord, words->len - 1).is_conditional
-      = lexer->n_branches > 0 || lexer->is_after_test;
-  if (words->len > 1 && !is_word_at (words, 2, "then") && !is_word_at (words, 2, "else")
-      && !is_word_at (words, 2, "do") && !is_word_at (words, 2, "{"))
+  static const char *const openers[] = { "then", "else", "do", "{", NULL };
+
+  if (words->len == 1)
+    return TRUE;
+  return g_strv_contains (openers, g_array_index (words, InfShellWord, words->len - 2).source);
+}
+
+/* Counts the `if` and `case` commands that the last word starts or ends. */
+static void
+count_branches (Lexer *lexer, GArray *words)
+{
+  gboolean opens = is_word_at (words, 1, "if") || is_word_at (words, 1, "case");
+  gboolean closes = is_word_at (words, 1, "fi") || is_word_at (words, 1, "esac");
+
+  if (!is_last_word_a_name (words))
     return;
-  if (is_word_at (words, 1, "if") || is_word_at (words, 1, "case"))
+  if (opens)
     lexer->n_branches++;
-  else if (is_word_at (words, 1, "fi") || is_word_at (words, 1, "esac"))
-    lexer->n_branches -= lexer->n_branches > 0;
+  else if (closes && lexer->n_branches > 0)
+    lexer->n_branches--;
 }
 
 static void
-end_command (Lexer *lexer, GArray *words, gboolean is_data, gboolean is_pattern)
+add_word (Lexer *lexer, List *list)
 {
-  if (words->len > 0 && is_data && lexer->funcs->array)
-    lexer->funcs->array ((InfShellWord *)words->data, words->len, lexer->user_data);
-  else if (words->len > 0 && !is_data && !is_pattern)
-    lexer->funcs->command ((InfShellWord *)words->data, words->len, lexer->user_data);
-  g_array_set_size (words, 0);
+  GArray *words = list->words;
+  InfShellWord word = read_word (lexer, list->is_pattern ? '\0' : list->end);
+
+  word.is_conditional = lexer->n_branches > 0 || lexer->is_after_test;
+  g_array_append_val (words, word);
+  count_branches (lexer, words);
+
+  if (is_word_at (words, 1, "[["))
+    list->is_test = TRUE;
+  else if (is_word_at (words, 1, "]]"))
+    list->is_test = FALSE;
+
+  if (is_word_at (words, 1, "esac"))
+    list->is_pattern = FALSE;
+  else if (is_word_at (words, 3, "case") && is_word_at (words, 1, "in"))
+    list->is_pattern = TRUE;
+}
+
+/* Reports the words that have been read, and forgets them. */
+static void
+end_command (Lexer *lexer, List *list)
+{
+  const InfShellWord *words = (const InfShellWord *)list->words->data;
+  guint n_words = list->words->len;
+
+  if (n_words == 0)
+    return;
+  if (list->is_data && lexer->funcs->array)
+    lexer->funcs->array (words, n_words, lexer->user_data);
+  else if (!list->is_data && !list->is_pattern)
+    lexer->funcs->command (words, n_words, lexer->user_data);
+  g_array_set_size (list->words, 0);
 }
 
 static void
@@ -202,67 +284,106 @@ end_function_header (Lexer *lexer, GArray *words)
   g_array_set_size (words, 0);
 }
 
-/* Reads commands up to and including the character @end.
- *
- * @is_data: %TRUE if the words are the elements of a shell array, and must not be reported as
- *   commands */
+static gboolean
+is_test_command (GArray *words)
+{
+  return is_word_at (words, 1, "]") || is_word_at (words, 1, "]]")
+         || is_word_at (words, words->len, "test");
+}
+
+static gboolean
+is_at_separator (const Lexer *lexer)
+{
+  if (*lexer->at == '&')
+    return lexer->at[1] != '>';
+  return is_one_of (*lexer->at, "\n;|)");
+}
+
+static void
+read_separator (Lexer *lexer, List *list)
+{
+  char separator = *lexer->at;
+
+  lexer->at++;
+  if (list->words->len > 0)
+    lexer->is_after_test = is_one_of (separator, "&|") && is_test_command (list->words);
+  end_command (lexer, list);
+  list->is_test = FALSE;
+  if (separator == '\n')
+    skip_here_documents (lexer);
+
+  /* In `case`, a pattern ends at ")", and the next one starts after ";;". */
+  if (separator == ')')
+    list->is_pattern = FALSE;
+  else if (separator == ';' && !list->is_pattern)
+    list->is_pattern = skip (lexer, ";");
+}
+
+/* Advances past one piece of text that has no meaning here. Returns whether there was one. */
+static gboolean
+skip_blank (Lexer *lexer, const List *list)
+{
+  static const char *const blanks[] = { " ", "\t", "\r", "\\\n", "<<<" };
+
+  for (gsize i = 0; i < G_N_ELEMENTS (blanks); i++)
+    if (skip (lexer, blanks[i]))
+      return TRUE;
+  /* A pattern of `case` may start with a bracket. */
+  return list->is_pattern && skip (lexer, "(");
+}
+
+static void
+read_token (Lexer *lexer, List *list)
+{
+  /* A bracket after one of these has the elements of an array, or of a pattern such as @(a|b). */
+  gboolean may_start_data = lexer->at > lexer->start && is_one_of (lexer->at[-1], "=@!?*+");
+
+  if (skip_blank (lexer, list))
+    return;
+  if (list->is_test && is_one_of (*lexer->at, "&|()"))
+    lexer->at++;
+  else if (*lexer->at == '#')
+    read_comment (lexer);
+  else if (skip (lexer, "<<"))
+    read_delimiter (lexer, list->end);
+  else if (skip (lexer, "(("))
+    skip_brackets (lexer, '(', ')', 2);
+  else if (skip (lexer, "()"))
+    end_function_header (lexer, list->words);
+  else if (skip (lexer, "("))
+    read_list (lexer, ')', may_start_data);
+  else if (is_at_separator (lexer))
+    read_separator (lexer, list);
+  else
+    add_word (lexer, list);
+}
+
+static gboolean
+is_at_list_end (const Lexer *lexer, const List *list)
+{
+  if (*lexer->at == '\0')
+    return TRUE;
+  if (list->is_pattern || (list->is_test && list->end == ')'))
+    return FALSE;
+  return *lexer->at == list->end;
+}
+
+/* Reads commands up to and including the character @end. For @is_data, see #List. */
 static void
 read_list (Lexer *lexer, char end, gboolean is_data)
 {
   g_autoptr (GArray) words = g_array_new (FALSE, FALSE, sizeof (InfShellWord));
-  gboolean is_pattern = FALSE, is_test = FALSE;
+  List list = { .words = words, .end = end, .is_data = is_data };
 
   g_array_set_clear_func (words, word_clear);
-  if (++lexer->nesting > MAX_NESTING)
+  lexer->nesting++;
+  /* An untrusted script must not exhaust the stack, so the rest of it is skipped. */
+  if (lexer->nesting > MAX_NESTING)
     lexer->at += strlen (lexer->at);
-  while (*lexer->at && (*lexer->at != end || is_pattern || (is_test && end == ')')))
-    {
-      gboolean is_array = lexer->at > lexer->start && strchr ("=@!?*+", lexer->at[-1]);
-
-      if (skip (lexer, " ") || skip (lexer, "\t") || skip (lexer, "\r") || skip (lexer, "\\\n")
-          || skip (lexer, "<<<") || (is_pattern && skip (lexer, "(")))
-        continue;
-      if (is_test && strchr ("&|()", *lexer->at))
-        lexer->at++;
-      else if (*lexer->at == '#')
-        read_comment (lexer);
-      else if (skip (lexer, "<<"))
-        read_delimiter (lexer, end);
-      else if (skip (lexer, "(("))
-        skip_brackets (lexer, '(', ')', 2);
-      else if (skip (lexer, "()"))
-        end_function_header (lexer, words);
-      else if (skip (lexer, "("))
-        read_list (lexer, ')', is_array);
-      else if (strchr ("\n;|)", *lexer->at) || (*lexer->at == '&' && lexer->at[1] != '>'))
-        {
-          char separator = *lexer->at++;
-
-          if (words->len > 0)
-            lexer->is_after_test = strchr ("&|", separator)
-                                   && (is_word_at (words, 1, "]") || is_word_at (words, 1, "]]")
-                                       || is_word_at (words, words->len, "test"));
-          end_command (lexer, words, is_data, is_pattern);
-          is_test = FALSE;
-          if (separator == '\n')
-            skip_here_documents (lexer);
-          is_pattern = separator != ')' && (is_pattern || (separator == ';' && skip (lexer, ";")));
-        }
-      else
-        {
-          InfShellWord word = read_word (lexer, is_pattern ? '\0' : end);
-
-          g_array_append_val (words, word);
-          note_branches (lexer, words);
-          is_test = is_word_at (words, 1, "[[") || (is_test && !is_word_at (words, 1, "]]"));
-          if (is_word_at (words, 1, "esac"))
-            is_pattern = FALSE;
-          else if (is_word_at (words, 3, "case") && is_word_at (words, 1, "in"))
-            is_pattern = TRUE;
-        }
-    }
-  end_command (lexer, words, is_data, is_pattern);
-  lexer->at += *lexer->at != '\0';
+  while (!is_at_list_end (lexer, &list))
+    read_token (lexer, &list);
+  end_command (lexer, &list);
+  skip_closing (lexer);
   lexer->nesting--;
 }
 
@@ -276,7 +397,9 @@ void
 inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data)
 {
   g_autoptr (GPtrArray) delimiters = g_ptr_array_new_with_free_func (g_free);
-  Lexer lexer = { script, script, funcs, user_data, delimiters, 0 };
+  Lexer lexer = {
+    .start = script, .at = script, .funcs = funcs, .user_data = user_data, .delimiters = delimiters
+  };
 
   read_list (&lexer, '\0', FALSE);
 }

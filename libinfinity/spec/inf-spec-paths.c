@@ -9,6 +9,12 @@
 
 /* The names and paths that follow from a job spec. */
 
+#define SCRIPT_NAME "(^|/)\\S+\\.(py|sh|bash|R|jl|pl)$"
+/* These run the command that follows "run". */
+#define PROJECT_RUNNER "(^|/)(uv|pixi)$"
+/* The folders that a job without its own software gets from its host. */
+#define HOST_FOLDERS "^/(usr|s?bin|lib\\w*|etc)(/|$)"
+
 /* Returns: (transfer full): a safe file name based on @name. The contents of @name are
  *   overwritten */
 static char *
@@ -20,26 +26,40 @@ make_safe (char *name, gsize max_bytes)
   return g_strdup (inf_job_name_is_safe (name) ? name : "job");
 }
 
+static gboolean
+is_script_name (const char *word)
+{
+  return g_regex_match_simple (SCRIPT_NAME, word, 0, 0);
+}
+
+/* For a command such as "uv run …", which has at least two arguments. */
+static const char *
+find_script_of_runner (const InfJobSpec *spec)
+{
+  for (char **arg = spec->args; *arg; arg++)
+    if (is_script_name (*arg))
+      return *arg;
+
+  /* Without a script, the word after "run" is a command. */
+  const char *command = spec->args[1];
+  return *command == '-' ? spec->program : command;
+}
+
 /* Returns "sim.py" for "python3 -u sim.py", and the program if it is not given a script. */
 static const char *
 find_script (const InfJobSpec *spec)
 {
-  const char *pattern = "(^|/)\\S+\\.(py|sh|bash|R|jl|pl)$";
-  char **arg = spec->args;
+  gboolean is_job_script = spec->is_script && !spec->is_workflow;
 
-  if ((spec->is_script && !spec->is_workflow)
-      || g_regex_match_simple (pattern, spec->program, 0, 0))
+  if (is_job_script || is_script_name (spec->program))
     return spec->program;
-  if (g_regex_match_simple ("(^|/)(uv|pixi)$", spec->program, 0, 0) && *arg && arg[1])
-    {
-      while (*arg && !g_regex_match_simple (pattern, *arg, 0, 0))
-        arg++;
-      /* Without a script, the word after "run" is a command or a task. */
-      return *arg ?: *spec->args[1] != '-' ? spec->args[1] : spec->program;
-    }
+  if (g_regex_match_simple (PROJECT_RUNNER, spec->program, 0, 0) && g_strv_length (spec->args) >= 2)
+    return find_script_of_runner (spec);
+
+  char **arg = spec->args;
   while (*arg && **arg == '-')
     arg++;
-  return *arg && g_regex_match_simple (pattern, *arg, 0, 0) ? *arg : spec->program;
+  return *arg && is_script_name (*arg) ? *arg : spec->program;
 }
 
 /**
@@ -160,8 +180,10 @@ inf_job_spec_find_local_path (const InfJobSpec *spec, const InfJobFindings *find
 gboolean
 inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program)
 {
-  return g_path_is_absolute (program)
-         && !(spec->kind == INF_PROGRAM_INSTALLED && g_str_equal (program, spec->program));
+  gboolean is_installed
+      = spec->kind == INF_PROGRAM_INSTALLED && g_str_equal (program, spec->program);
+
+  return g_path_is_absolute (program) && !is_installed;
 }
 
 /**
@@ -179,7 +201,8 @@ char *
 inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
-  g_autofree char *name = g_path_get_basename (program), *dir = g_path_get_dirname (program);
+  g_autofree char *name = g_path_get_basename (program);
+  g_autofree char *dir = g_path_get_dirname (program);
 
   if (!inf_job_spec_is_local_program (spec, program))
     return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
@@ -194,9 +217,9 @@ inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
         return g_canonicalize_filename (moved, working_dir);
     }
   /* The hosts' own /usr is read-only, so nothing can be added to it. */
-  if (!inf_job_folder_can_hold (program)
-      || (spec->no_software && g_regex_match_simple ("^/(usr|s?bin|lib\\w*|etc)(/|$)", dir, 0, 0)
-          && !inf_path_get_below (program, working_dir)))
+  gboolean is_in_host_folder = spec->no_software && g_regex_match_simple (HOST_FOLDERS, dir, 0, 0)
+                               && !inf_path_is_within (program, working_dir);
+  if (is_in_host_folder || !inf_job_folder_can_hold (program))
     return g_build_filename (working_dir, name, NULL);
   return g_strdup (program);
 }
@@ -205,10 +228,26 @@ inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
 static char *
 resolve_alias (const char *path, const char *alias)
 {
-  const char *below = alias && *alias == '/' ? inf_path_get_below (path, alias) : NULL;
-  g_autofree char *real = below ? realpath (alias, NULL) : NULL;
+  if (!alias || *alias != '/')
+    return NULL;
+  const char *below = inf_path_get_below (path, alias);
+  if (!below)
+    return NULL;
+  g_autofree char *real = realpath (alias, NULL);
+  if (!real || !g_utf8_validate (real, -1, NULL))
+    return NULL;
+  return g_build_filename (real, below, NULL);
+}
 
-  return real && g_utf8_validate (real, -1, NULL) ? g_build_filename (real, below, NULL) : NULL;
+/* Returns: (transfer full) (nullable): the real form of @path, if it starts with the shell's name
+ *   for the working or the home directory. Those names may lead through links */
+static char *
+resolve_aliases (const InfJobSpec *spec, const char *path)
+{
+  if (inf_path_is_within (path, inf_job_spec_get_working_dir (spec)))
+    return NULL;
+  return resolve_alias (path, g_environ_getenv (spec->env, "PWD"))
+             ?: resolve_alias (path, spec->home_dir);
 }
 
 /**
@@ -225,10 +264,7 @@ inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text)
   if (*text != '/' && !strstr (text, "../") && !g_str_equal (text, ".."))
     return g_strdup (text);
   g_autofree char *path = g_canonicalize_filename (text, working_dir);
-  g_autofree char *real = NULL;
-  if (!inf_path_get_below (path, working_dir)
-      && !(real = resolve_alias (path, g_environ_getenv (spec->env, "PWD"))))
-    real = resolve_alias (path, spec->home_dir);
+  g_autofree char *real = resolve_aliases (spec, path);
   g_autofree char *job_path
       = inf_job_path_from_absolute (inf_job_spec_get_project_dir (spec), real ? real : path);
   return g_strdup (*job_path ? job_path : ".");
@@ -275,8 +311,9 @@ inf_job_patterns_may_match_below (char **patterns, const char *dir)
     {
       const char *pattern = g_str_has_prefix (*patterns, "./") ? *patterns + 2 : *patterns;
 
-      if (inf_job_pattern_matches (pattern, dir)
-          || strncmp (pattern, prefix, MIN (strcspn (pattern, "*?"), strlen (prefix))) == 0)
+      /* Up to its first wildcard, the pattern must agree with the directory. */
+      gsize n_compared = MIN (strcspn (pattern, "*?"), strlen (prefix));
+      if (inf_job_pattern_matches (pattern, dir) || strncmp (pattern, prefix, n_compared) == 0)
         return TRUE;
     }
   return FALSE;
@@ -308,6 +345,16 @@ inf_job_spec_carries_over (const InfJobSpec *spec, const char *path)
   return spec->requeue || inf_job_spec_is_checkpoint_file (spec, path);
 }
 
+/* Returns: the length of the symbol that @text starts with, such as "%x" or "%4j"; or 0 */
+static gsize
+measure_symbol (const char *text)
+{
+  if (*text != '%')
+    return 0;
+  const char *letter = text + 1 + strspn (text + 1, G_CSET_DIGITS);
+  return *letter ? (gsize)(letter - text) + 1 : 0;
+}
+
 /* Returns: (transfer full): a glob for Slurm's file name @pattern, such as "%x-%4j.out" */
 static char *
 to_glob (const InfJobSpec *spec, const char *pattern)
@@ -316,11 +363,15 @@ to_glob (const InfJobSpec *spec, const char *pattern)
 
   for (const char *at = pattern; *at; at++)
     {
-      gboolean is_symbol = *at == '%' && at[1 + strspn (at + 1, G_CSET_DIGITS)];
+      gsize symbol_length = measure_symbol (at);
 
-      g_string_append_c (glob, is_symbol ? '*' : *at);
-      if (is_symbol)
-        at += 1 + strspn (at + 1, G_CSET_DIGITS);
+      if (symbol_length == 0)
+        {
+          g_string_append_c (glob, *at);
+          continue;
+        }
+      g_string_append_c (glob, '*');
+      at += symbol_length - 1;
     }
   if (g_str_has_prefix (pattern, "../"))
     return inf_job_spec_to_job_path (spec, glob->str);
@@ -339,13 +390,13 @@ matches_script_file (const InfJobSpec *spec, const char *pattern, const char *pa
 char **
 inf_job_spec_list_log_patterns (const InfJobSpec *spec)
 {
-  char **patterns = g_new0 (char *, 3), **next = patterns;
+  GPtrArray *patterns = g_ptr_array_new_null_terminated (2, NULL, TRUE);
 
   if (spec->output_file)
-    *next++ = to_glob (spec, spec->output_file);
+    g_ptr_array_add (patterns, to_glob (spec, spec->output_file));
   if (spec->error_file)
-    *next = to_glob (spec, spec->error_file);
-  return patterns;
+    g_ptr_array_add (patterns, to_glob (spec, spec->error_file));
+  return (char **)g_ptr_array_free (patterns, FALSE);
 }
 
 /**
@@ -357,15 +408,19 @@ inf_job_spec_list_log_patterns (const InfJobSpec *spec)
 gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
-  return !spec->outputs[0] || inf_job_patterns_match (spec->outputs, path)
-         || inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path)
-         || (spec->is_workflow && inf_workflow_file_classify (path, FALSE));
+  if (!spec->outputs[0] || inf_job_patterns_match (spec->outputs, path))
+    return TRUE;
+  /* The job's own records come back whatever the patterns say. */
+  if (inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path))
+    return TRUE;
+  return spec->is_workflow && inf_workflow_file_classify (path, FALSE) != INF_WORKFLOW_FILE_OTHER;
 }
 
 /* Returns whether the job path @path is a job script's output or error file. */
 gboolean
 inf_job_spec_is_script_log (const InfJobSpec *spec, const char *path)
 {
-  return (spec->is_script && matches_script_file (spec, spec->output_file ?: "slurm-%j.out", path))
-         || (spec->error_file && matches_script_file (spec, spec->error_file, path));
+  if (spec->is_script && matches_script_file (spec, spec->output_file ?: "slurm-%j.out", path))
+    return TRUE;
+  return spec->error_file && matches_script_file (spec, spec->error_file, path);
 }

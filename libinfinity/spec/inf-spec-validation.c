@@ -9,6 +9,7 @@
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
+#include <limits.h>
 #include <string.h>
 
 /* The rules for a complete job spec that its field table cannot express. */
@@ -16,6 +17,14 @@
 /* The smallest memory limit that a job may request. With less, the sandbox may be killed as it
  * starts. A smaller value usually means that the user mistook the unit. */
 #define MIN_MEMORY_BYTES (16 << 20)
+/* A Debian package's name, optionally with its architecture. */
+#define PACKAGE_NAME "^[a-z0-9][a-z0-9+.-]{0,200}(:[a-z0-9-]{1,32})?$"
+
+static gboolean
+is_absolute_path (const char *text)
+{
+  return g_path_is_absolute (text) && strlen (text) < PATH_MAX;
+}
 
 static gboolean
 validate_program (InfProgramKind kind, const char *program, GError **error)
@@ -27,7 +36,7 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
         return TRUE;
       return inf_error_set (error, INF_ERROR_INVALID, "invalid built-in task name '%s'", program);
     case INF_PROGRAM_OWN:
-      if (g_path_is_absolute (program) && strlen (program) < 4096)
+      if (is_absolute_path (program))
         {
           g_autofree char *base = g_path_get_basename (program);
           if (inf_job_name_is_safe (base))
@@ -56,10 +65,11 @@ validate_args (const InfJobSpec *spec, char **args, GError **error)
     size += strlen (*args) + 1;
   for (char **variable = spec->env; *variable; variable++)
     size += strlen (*variable) + 1;
-  return size <= INF_JOB_SPEC_MAX_ARGS_BYTES
-         || inf_error_set (error, INF_ERROR_TOO_LARGE,
-                           "argument list too long: %zu bytes with the environment (limit: %d)",
-                           size, INF_JOB_SPEC_MAX_ARGS_BYTES);
+  if (size > INF_JOB_SPEC_MAX_ARGS_BYTES)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "argument list too long: %zu bytes with the environment (limit: %d)",
+                          size, INF_JOB_SPEC_MAX_ARGS_BYTES);
+  return TRUE;
 }
 
 static gboolean
@@ -73,20 +83,26 @@ validate_env (char **env, GError **error)
 }
 
 static gboolean
+is_valid_input_name (const char *name)
+{
+  if (*name == '/')
+    return inf_job_folder_can_hold (name);
+  return inf_job_path_is_safe (name) || g_str_equal (name, INF_JOB_INPUT_TOP);
+}
+
+static gboolean
 validate_input (const InfJobInput *input, GHashTable *names, GError **error)
 {
   if (!input->name)
     return inf_error_set (error, INF_ERROR_INVALID, "input '%s' has no name",
                           input->path ? input->path : "");
-  if (*input->name == '/'
-          ? !inf_job_folder_can_hold (input->name)
-          : !inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
+  if (!is_valid_input_name (input->name))
     return inf_error_set (
         error, INF_ERROR_INVALID,
         "invalid input name '%s': expected a printable path without '..', outside "
         "/proc, /dev, /sys and /infinity",
         input->name);
-  if (!input->path || !g_path_is_absolute (input->path) || strlen (input->path) >= 4096)
+  if (!input->path || !is_absolute_path (input->path))
     return inf_error_set (error, INF_ERROR_INVALID, "input '%s' needs an absolute path, not '%s'",
                           input->name, input->path ? input->path : "");
   if (!g_hash_table_add (names, input->name))
@@ -142,15 +158,18 @@ validate_number (const char *label, guint64 value, guint64 min, guint64 max, GEr
 }
 
 static gboolean
-validate_commands (const InfJobSpec *spec, GError **error)
+validate_further_commands (const InfJobSpec *spec, GError **error)
 {
   for (guint i = 0; i < spec->commands->len; i++)
     {
       const InfJobCommand *command = spec->commands->pdata[i];
 
-      if (!validate_args (spec, command->args, error)
-          || (!g_str_equal (command->program, spec->program)
-              && !validate_program (INF_PROGRAM_OWN, command->program, error)))
+      if (!validate_args (spec, command->args, error))
+        return FALSE;
+      /* The first program has been checked, and may be of another kind. */
+      if (g_str_equal (command->program, spec->program))
+        continue;
+      if (!validate_program (INF_PROGRAM_OWN, command->program, error))
         return FALSE;
     }
   return TRUE;
@@ -168,13 +187,21 @@ validate_ranks (const InfJobSpec *spec, GError **error)
                           "a job that uses all free slots cannot set a number of ranks or slots");
   if (spec->all_slots)
     return validate_number ("the number of nodes", spec->nodes, 1, INF_JOB_SPEC_MAX_NODES, error);
-  if (!validate_number ("the number of ranks", spec->ranks, spec->commands->len > 0 ? 1 : 0,
-                        INF_JOB_SPEC_MAX_RANKS, error)
-      || !validate_number ("the number of slots per node", spec->slots, spec->ranks > 0 ? 0 : 1,
-                           INF_JOB_SPEC_MAX_SLOTS, error)
-      || !validate_number ("the number of nodes", spec->nodes, spec->slots > 0 ? 1 : 0,
-                           INF_JOB_SPEC_MAX_NODES, error))
+
+  /* A count may be 0 if it follows from another one. */
+  guint min_ranks = spec->commands->len > 0 ? 1 : 0;
+  guint min_slots = spec->ranks > 0 ? 0 : 1;
+  guint min_nodes = spec->slots > 0 ? 1 : 0;
+  if (!validate_number ("the number of ranks", spec->ranks, min_ranks, INF_JOB_SPEC_MAX_RANKS,
+                        error))
     return FALSE;
+  if (!validate_number ("the number of slots per node", spec->slots, min_slots,
+                        INF_JOB_SPEC_MAX_SLOTS, error))
+    return FALSE;
+  if (!validate_number ("the number of nodes", spec->nodes, min_nodes, INF_JOB_SPEC_MAX_NODES,
+                        error))
+    return FALSE;
+
   guint ranks = inf_job_spec_count_ranks (spec);
   if (spec->slots > 0 && ranks > spec->nodes * inf_job_spec_fit_ranks (spec, spec->slots))
     return inf_error_set (error, INF_ERROR_INVALID,
@@ -213,24 +240,24 @@ validate_host_slots (const InfJobSpec *spec, GError **error)
     {
       guint slots;
       g_autofree char *name = inf_host_slots_parse (*entry, &slots);
+      gboolean has_valid_slots
+          = inf_job_spec_fit_ranks (spec, slots) > 0 && slots <= INF_JOB_SPEC_MAX_SLOTS;
+      gboolean is_repeated = inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL);
 
-      if (inf_job_spec_fit_ranks (spec, slots) == 0 || slots > INF_JOB_SPEC_MAX_SLOTS
-          || inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL))
+      if (!has_valid_slots || is_repeated)
         return inf_error_set (error, INF_ERROR_INVALID,
                               "invalid host '%s': list each host once, with %u to %d slots", *entry,
                               MAX (spec->cpus_per_rank, 1), INF_JOB_SPEC_MAX_SLOTS);
     }
   if (spec->slots > 0 || spec->nodes != g_strv_length (spec->hosts))
-    g_set_error_literal (
-        error, INF_ERROR, INF_ERROR_INVALID,
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
         "a host list with slot counts conflicts with the number of nodes or slots");
-  else if (inf_job_spec_count_ranks (spec) > inf_job_spec_fit_listed_ranks (spec))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "%u ranks do not fit in the %u slots of the host list",
-                 inf_job_spec_count_ranks (spec), n_slots);
-  else
-    return TRUE;
-  return FALSE;
+  if (inf_job_spec_count_ranks (spec) > inf_job_spec_fit_listed_ranks (spec))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "%u ranks do not fit in the %u slots of the host list",
+                          inf_job_spec_count_ranks (spec), n_slots);
+  return TRUE;
 }
 
 static gboolean
@@ -269,10 +296,36 @@ is_valid_log (const char *path)
   return inf_job_path_is_safe (path);
 }
 
+/* @path: (nullable) */
+static gboolean
+validate_log (const InfJobSpec *spec, const char *path, GError **error)
+{
+  if (!path)
+    return TRUE;
+  if (!spec->is_script)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "only a job script can have an output or error file");
+  if (!is_valid_log (path))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid output file '%s': expected the path of a file", path);
+  return TRUE;
+}
+
+/* Returns: the slots that the job has on all its hosts together, unless it takes whole hosts */
+static guint
+count_slots (const InfJobSpec *spec)
+{
+  if (spec->slots > 0)
+    return spec->nodes * spec->slots;
+
+  guint n_listed = inf_host_slots_count ((const char *const *)spec->hosts);
+  guint n_for_ranks = spec->ranks * MAX (spec->cpus_per_rank, 1);
+  return MAX (n_listed, n_for_ranks);
+}
+
 static gboolean
 validate_script (const InfJobSpec *spec, GError **error)
 {
-  const char *files[] = { spec->output_file, spec->error_file };
   const char *conflict = spec->is_workflow ? find_workflow_conflict (spec) : NULL;
 
   if (conflict)
@@ -282,23 +335,15 @@ validate_script (const InfJobSpec *spec, GError **error)
                           "a job script must be the job's only program, and not a built-in task");
   if (spec->is_exclusive && !spec->is_script)
     return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
-  guint n_slots = spec->slots > 0 ? spec->nodes * spec->slots
-                                  : MAX (inf_host_slots_count ((const char *const *)spec->hosts),
-                                         spec->ranks * MAX (spec->cpus_per_rank, 1));
+  guint n_slots = count_slots (spec);
   /* The size of whole hosts is known only to the planner. */
   if (spec->step_slots > n_slots && !spec->all_slots && !spec->is_exclusive)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "the script calls srun or mpirun with tasks for %u slots, but the job "
                           "has %u; raise --ntasks, or lower the -n of that call",
                           spec->step_slots, n_slots);
-  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
-    if (files[i] && !spec->is_script)
-      return inf_error_set (error, INF_ERROR_INVALID,
-                            "only a job script can have an output or error file");
-    else if (files[i] && !is_valid_log (files[i]))
-      return inf_error_set (error, INF_ERROR_INVALID,
-                            "invalid output file '%s': expected the path of a file", files[i]);
-  return TRUE;
+  return validate_log (spec, spec->output_file, error)
+         && validate_log (spec, spec->error_file, error);
 }
 
 /* inf_array_list_values() checks the tasks themselves. */
@@ -319,12 +364,6 @@ find_array_conflict (const InfJobSpec *spec)
   return NULL;
 }
 
-static gboolean
-is_absolute_path (const char *text)
-{
-  return g_path_is_absolute (text) && strlen (text) < 4096;
-}
-
 static const char *
 find_software_conflict (const InfJobSpec *spec)
 {
@@ -342,20 +381,18 @@ find_software_conflict (const InfJobSpec *spec)
 static gboolean
 validate_with (const char *item, GError **error)
 {
-  g_autofree char *folder = g_canonicalize_filename (item, "/");
-
-  if (!is_absolute_path (item)
-      && !g_regex_match_simple ("^[a-z0-9][a-z0-9+.-]{0,200}(:[a-z0-9-]{1,32})?$", item,
-                                G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "invalid --with value '%s': expected a Debian package or a path", item);
-  else if (is_absolute_path (item) && inf_path_get_below (g_get_home_dir (), folder))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "cannot send '%s': it contains your whole home directory; choose a subfolder",
-                 item);
-  else
+  if (g_regex_match_simple (PACKAGE_NAME, item, G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
     return TRUE;
-  return FALSE;
+  if (!is_absolute_path (item))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid --with value '%s': expected a Debian package or a path", item);
+
+  g_autofree char *folder = g_canonicalize_filename (item, "/");
+  if (inf_path_is_within (g_get_home_dir (), folder))
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "cannot send '%s': it contains your whole home directory; choose a subfolder", item);
+  return TRUE;
 }
 
 static gboolean
@@ -375,6 +412,33 @@ validate_software (const InfJobSpec *spec, GError **error)
   return validate_env (spec->software_env, error) && validate_env (spec->tool_env, error)
          && validate_number ("the size in bytes of your environment variables", strlen (variables),
                              0, INF_JOB_SPEC_MAX_ARGS_BYTES, error);
+}
+
+/* Validates the first program, its arguments and the variables. */
+static gboolean
+validate_command (const InfJobSpec *spec, GError **error)
+{
+  /* An image's program may be named by its path. */
+  gboolean is_image_path
+      = spec->kind == INF_PROGRAM_INSTALLED && spec->image && g_path_is_absolute (spec->program);
+  InfProgramKind kind = is_image_path ? INF_PROGRAM_OWN : spec->kind;
+
+  return validate_program (kind, spec->program, error) && validate_args (spec, spec->args, error)
+         && validate_env (spec->env, error);
+}
+
+static gboolean
+validate_files (const InfJobSpec *spec, GError **error)
+{
+  return validate_inputs (spec, error) && validate_patterns (spec->outputs, error)
+         && validate_patterns (spec->checkpoint_files, error);
+}
+
+static gboolean
+validate_hosts (const InfJobSpec *spec, GError **error)
+{
+  return validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
+         && validate_host_slots (spec, error);
 }
 
 /**
@@ -404,7 +468,7 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
         "invalid job name '%s': it must be usable as a folder name, and not start with "
         "'.' or '-'",
         spec->name);
-  if (spec->to && (!g_path_is_absolute (spec->to) || strlen (spec->to) >= 4096))
+  if (spec->to && !is_absolute_path (spec->to))
     return inf_error_set (error, INF_ERROR_INVALID, "output directory '%s' is not an absolute path",
                           spec->to);
   if (spec->internet && !inf_name_list_is_valid (spec->internet))
@@ -414,19 +478,16 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "%u hosts requested, but the host list has only %u", spec->nodes,
                           g_strv_length (spec->hosts));
-  /* An image's program may be named by its path. */
-  gboolean is_image_path
-      = spec->kind == INF_PROGRAM_INSTALLED && spec->image && g_path_is_absolute (spec->program);
-  return validate_program (is_image_path ? INF_PROGRAM_OWN : spec->kind, spec->program, error)
-         && validate_args (spec, spec->args, error) && validate_env (spec->env, error)
-         && validate_software (spec, error) && validate_inputs (spec, error)
-         && validate_patterns (spec->outputs, error)
-         && validate_patterns (spec->checkpoint_files, error) && validate_commands (spec, error)
-         && validate_ranks (spec, error) && validate_names (spec->hosts, error)
-         && validate_names (spec->excluded, error) && validate_host_slots (spec, error)
-         && validate_script (spec, error)
-         && validate_memory (inf_job_spec_get_memory_bytes (spec, MAX (spec->cpus_per_rank, 1)),
-                             error);
+  if (!validate_command (spec, error) || !validate_software (spec, error))
+    return FALSE;
+  if (!validate_files (spec, error) || !validate_further_commands (spec, error))
+    return FALSE;
+  if (!validate_ranks (spec, error) || !validate_hosts (spec, error))
+    return FALSE;
+  if (!validate_script (spec, error))
+    return FALSE;
+  return validate_memory (inf_job_spec_get_memory_bytes (spec, MAX (spec->cpus_per_rank, 1)),
+                          error);
 }
 
 /* Like inf_job_spec_check(), for a spec that was changed or made without the codec. */

@@ -10,11 +10,23 @@
 /* Finds the arguments that name a local file that the job won't have. Cluster users expect a shared
  * file system, but a job has only its inputs. */
 
+/* The software that a job without its own gets from its host. */
+#define HOST_SOFTWARE "^/(usr|s?bin|lib\\w*)/"
+/* The paths that every sandbox has. */
+#define SANDBOX_PATHS                                                                              \
+  "^/(proc|sys|dev(?!/shm/))/|^/(tmp|var/tmp|usr|etc|dev|proc|sys)$|^/etc/(passwd|group|hosts)$"
+/* The text before the name of an output, such as "-o", "--log-file" or "out=". */
+#define OUTPUT_OPTION                                                                              \
+  "^-o$|^of=$|^(-+([\\w-]*[-_])?|(?=.*=$))"                                                        \
+  "(out(put)?|log|save|screen|results?)([-_]?(file|path|name|to))?=?$"
+
 typedef struct
 {
   const char *local_dir;
   const char *working_dir;
-  const char *aliases[2]; /* $PWD and $HOME, whose links the job has too; either may be NULL */
+  /* The job has the links in these two, so they lead to the same folders. Either may be NULL. */
+  const char *shell_dir;
+  const char *home_dir;
   gboolean uses_host_software;
   const char *inside; /* the folder of inf_arguments_name_path_in(), or NULL */
   GPtrArray *present; /* the absolute paths of the inputs and programs in the job */
@@ -22,41 +34,49 @@ typedef struct
   GPtrArray *unsent;
 } Search;
 
+/* If *@place starts with @alias (nullable), replaces that part by its real path. */
+static void
+resolve_alias (char **place, const char *alias)
+{
+  if (!alias || *alias != '/')
+    return;
+  const char *below = inf_path_get_below (*place, alias);
+  if (!below)
+    return;
+  g_autofree char *real = realpath (alias, NULL);
+  if (real)
+    inf_set_string (place, g_build_filename (real, below, NULL));
+}
+
 /* Returns: (transfer full): the canonical path that the job reaches through @path */
 static char *
 locate (const Search *search, const char *path)
 {
   char *place = g_canonicalize_filename (path, search->working_dir);
 
-  for (guint i = 0; i < G_N_ELEMENTS (search->aliases); i++)
-    {
-      const char *alias = search->aliases[i];
-      const char *below = alias && *alias == '/' ? inf_path_get_below (place, alias) : NULL;
-      g_autofree char *real = below ? realpath (alias, NULL) : NULL;
-
-      if (!real)
-        continue;
-      g_autofree char *old = place;
-      place = g_build_filename (real, below, NULL);
-    }
+  resolve_alias (&place, search->shell_dir);
+  resolve_alias (&place, search->home_dir);
   return place;
 }
 
+/* Returns: whether the job has something at @place */
 static gboolean
 is_present (const Search *search, const char *place)
 {
   for (guint i = 0; i < search->present->len; i++)
-    if (inf_path_get_below (place, search->present->pdata[i])
-        || inf_path_get_below (search->present->pdata[i], place))
+    if (inf_path_is_within (place, search->present->pdata[i])
+        || inf_path_is_within (search->present->pdata[i], place))
       return TRUE;
-  if (search->uses_host_software
-      && g_regex_match_simple ("^/(usr|s?bin|lib\\w*)/", place, G_REGEX_RAW, 0))
+  if (search->uses_host_software && g_regex_match_simple (HOST_SOFTWARE, place, G_REGEX_RAW, 0))
     return TRUE;
-  return inf_path_get_below (search->working_dir, place)
-         || inf_path_is_within (INF_JOB_FOLDER_SCRATCH, place)
-         || g_regex_match_simple ("^/(proc|sys|dev(?!/shm/))/|^/(tmp|var/tmp|usr|etc|dev|proc|sys)$"
-                                  "|^/etc/(passwd|group|hosts)$",
-                                  place, G_REGEX_RAW, 0);
+  if (inf_path_is_within (search->working_dir, place)
+      || inf_path_is_within (INF_JOB_FOLDER_SCRATCH, place))
+    return TRUE;
+  if (g_regex_match_simple (SANDBOX_PATHS, place, G_REGEX_RAW, 0))
+    return TRUE;
+
+  g_autofree char *home = search->home_dir ? locate (search, search->home_dir) : NULL;
+  return g_strcmp0 (place, home) == 0;
 }
 
 /* An output file of an earlier run is not worth a warning. */
@@ -66,9 +86,7 @@ is_output (const Search *search, const char *option, const char *place)
   for (guint i = 0; i < search->outputs->len; i++)
     if (g_str_equal (search->outputs->pdata[i], place))
       return TRUE;
-  return g_regex_match_simple ("^-o$|^of=$|^(-+([\\w-]*[-_])?|(?=.*=$))"
-                               "(out(put)?|log|save|screen|results?)([-_]?(file|path|name|to))?=?$",
-                               option, G_REGEX_RAW, 0);
+  return g_regex_match_simple (OUTPUT_OPTION, option, G_REGEX_RAW, 0);
 }
 
 /* @option: the text before @value: the previous argument, or "NAME=" */
@@ -77,14 +95,16 @@ check_value (Search *search, const char *option, const char *value)
 {
   g_autofree char *local = g_canonicalize_filename (value, search->local_dir);
   g_autofree char *place = locate (search, value);
-  g_autofree char *home = search->aliases[1] ? locate (search, search->aliases[1]) : NULL;
   struct stat info;
 
   /* The job always has its working directory, but not the files in it. */
   if (search->inside && g_str_equal (place, search->working_dir) && *value == '.')
     g_ptr_array_add (search->unsent, g_strdup ("."));
-  if (!*value || stat (local, &info) != 0 || is_present (search, place)
-      || g_strcmp0 (place, home) == 0 || !(S_ISDIR (info.st_mode) || S_ISREG (info.st_mode)))
+  if (!*value || stat (local, &info) != 0)
+    return;
+  if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
+    return;
+  if (is_present (search, place))
     return;
   if (search->inside)
     value = inf_path_get_below (place, search->inside);
@@ -105,31 +125,53 @@ check_module (Search *search, const char *name)
   check_value (search, "", file);
 }
 
+/* Checks the value of an argument NAME=VALUE, and each item of a list such as "a:b". */
+static void
+check_parts (Search *search, const char *arg)
+{
+  const char *equals = strchr (arg, '=');
+  const char *value = equals ? equals + 1 : arg;
+
+  if (equals)
+    {
+      g_autofree char *option = g_strndup (arg, (gsize)(value - arg));
+
+      if (!strchr (option, ' '))
+        check_value (search, option, value);
+    }
+  if (!strchr (value, ':') || strchr (arg, ' '))
+    return;
+  g_auto (GStrv) list = g_strsplit (value, ":", -1);
+  for (char **item = list; *item; item++)
+    check_value (search, "", *item);
+}
+
 static void
 check_arguments (Search *search, char **args)
 {
   for (guint i = 0; args[i]; i++)
     {
-      const char *equals = strchr (args[i], '=');
-      g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
+      const char *previous = i > 0 ? args[i - 1] : "";
 
       if (!*args[i])
         continue;
-      check_value (search, i > 0 ? args[i - 1] : "", args[i]);
-      if (search->inside && i > 0 && g_str_equal (args[i - 1], "-m"))
+      check_value (search, previous, args[i]);
+      if (search->inside && g_str_equal (previous, "-m"))
         check_module (search, args[i]);
       /* A host can name an output "a=b", and the shell can match it. */
       g_autofree char *local = g_canonicalize_filename (args[i], search->local_dir);
-      if (g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
-        continue;
-      if (option && !strchr (option, ' '))
-        check_value (search, option, equals + 1);
-
-      g_auto (GStrv) list = g_strsplit (equals ? equals + 1 : args[i], ":", -1);
-      for (char **item = list; list[0] && list[1] && *item; item++)
-        if (!strchr (args[i], ' '))
-          check_value (search, "", *item);
+      if (!g_file_test (local, G_FILE_TEST_EXISTS | G_FILE_TEST_IS_SYMLINK))
+        check_parts (search, args[i]);
     }
+}
+
+/* Returns: (transfer full): the words to check in the task with @value, before their expansion */
+static char **
+list_task_words (const Search *search, const InfJobSpec *spec, guint command, const char *value)
+{
+  if (!search->inside)
+    return g_strdupv (inf_job_spec_get_args (spec, command));
+  return inf_array_list_words (spec, command, spec->each_line ? value : NULL);
 }
 
 /* Checks the arguments of each task, including the words of `sh -c` if they are in the working
@@ -143,9 +185,8 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
   for (guint i = 0; values && i < MIN (values->len, INF_JOB_SPEC_MAX_INPUTS + 1); i++)
     {
       const char *value = values->pdata[i];
-      g_auto (GStrv) args
-          = search->inside ? inf_array_list_words (spec, command, spec->each_line ? value : NULL)
-                           : g_strdupv (inf_job_spec_get_args (spec, command));
+      guint number = spec->each || spec->each_line ? i + 1 : 0;
+      g_auto (GStrv) args = list_task_words (search, spec, command, value);
 
       if (!g_utf8_validate (value, -1, NULL))
         continue;
@@ -157,11 +198,15 @@ check_tasks (Search *search, const InfJobSpec *spec, guint command)
 
           if (folder && search->inside)
             check_value (search, "", folder);
-          inf_set_string (
-              arg, inf_array_expand (*arg, value, spec->each || spec->each_line ? i + 1 : 0));
+          inf_set_string (arg, inf_array_expand (*arg, value, number));
           /* Options stay, because they say what the next word is. */
-          if (**arg != '-' && !g_hash_table_add (checked, g_strdup (*arg)))
+          if (**arg == '-')
+            continue;
+          /* An empty word is skipped, so tasks do not check the same one again. */
+          if (g_hash_table_contains (checked, *arg))
             **arg = '\0';
+          else
+            g_hash_table_add (checked, g_strdup (*arg));
         }
       check_arguments (search, args);
       if (spec->each)
@@ -191,7 +236,8 @@ list_unsent (const InfJobSpec *spec, const InfJobFindings *findings, const char 
   g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
   Search search = { .local_dir = local_dir,
                     .working_dir = inf_job_spec_get_working_dir (spec),
-                    .aliases = { g_environ_getenv (spec->env, "PWD"), spec->home_dir },
+                    .shell_dir = g_environ_getenv (spec->env, "PWD"),
+                    .home_dir = spec->home_dir,
                     .uses_host_software = spec->no_software,
                     .inside = inside,
                     .present = present,

@@ -6,6 +6,10 @@
 /* Reads the files of gitrepository-layout(5), because running git would run the commands in a
  * repository's configuration. These functions block. */
 
+#define COMMIT "([0-9a-f]{40,64})"
+/* The name has no ".." and no backslash, because it becomes part of a path and of a pattern. */
+#define SYMBOLIC_REF "^ref: (?!.*\\.\\.)(refs/[^\\\\\r\n]+)"
+
 /* Returns: (transfer full) (nullable): the top of the Git work tree that contains @dir */
 char *
 inf_work_tree_find (const char *dir)
@@ -22,12 +26,14 @@ inf_work_tree_find (const char *dir)
 static char *
 read_match (const char *dir, const char *name, const char *pattern)
 {
-  g_autofree char *path = g_build_filename (dir, name, NULL), *text = inf_script_text_read (path);
+  g_autofree char *path = g_build_filename (dir, name, NULL);
+  g_autofree char *text = inf_script_text_read (path);
   g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
 
-  return text && regex && g_regex_match (regex, text, 0, &match) ? g_match_info_fetch (match, 1)
-                                                                 : NULL;
+  if (!text || !regex || !g_regex_match (regex, text, 0, &match))
+    return NULL;
+  return g_match_info_fetch (match, 1);
 }
 
 /**
@@ -43,15 +49,21 @@ inf_work_tree_read_head (const char *dir, char **ret_branch)
 
   if (!top)
     return NULL;
+
+  /* In a linked work tree, .git names a folder that has only HEAD, and "commondir" the rest. */
   g_autofree char *linked = read_match (top, ".git", "^gitdir: ([^\r\n]+)");
   g_autofree char *git_dir = g_canonicalize_filename (linked ?: ".git", top);
   g_autofree char *common = read_match (git_dir, "commondir", "([^\r\n]+)");
   g_autofree char *common_dir = g_canonicalize_filename (common ?: ".", git_dir);
-  g_autofree char *ref = read_match (git_dir, "HEAD", "^ref: (?!.*\\.\\.)(refs/[^\\\\\r\n]+)");
-  g_autofree char *packed = g_strdup_printf ("^([0-9a-f]{40,64}) \\Q%s\\E$", ref ?: "HEAD");
-
-  if (ret_branch && ref && g_utf8_validate (ref, -1, NULL))
+  g_autofree char *ref = read_match (git_dir, "HEAD", SYMBOLIC_REF);
+  if (!ref)
+    return read_match (git_dir, "HEAD", "^" COMMIT "$");
+  if (ret_branch && g_utf8_validate (ref, -1, NULL))
     *ret_branch = g_strdup (ref);
-  return read_match (ref ? common_dir : git_dir, ref ?: "HEAD", "^([0-9a-f]{40,64})$")
-             ?: read_match (common_dir, "packed-refs", packed);
+
+  char *commit = read_match (common_dir, ref, "^" COMMIT "$");
+  if (commit)
+    return commit;
+  g_autofree char *packed_line = g_strdup_printf ("^" COMMIT " \\Q%s\\E$", ref);
+  return read_match (common_dir, "packed-refs", packed_line);
 }
