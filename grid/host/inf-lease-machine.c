@@ -134,8 +134,11 @@ set_reason (InfLeaseMachine *self, const char *reason, const InfHostFault *fault
     return;
   self->end_reason = g_strdup (reason);
   if (fault)
-    self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason),
-                                  fault->is_over_limit, fault->is_reclaimed };
+    {
+      g_assert (!self->fault.reason);
+      self->fault = *fault;
+      self->fault.reason = g_strdup (fault->reason);
+    }
 }
 
 static InfLeaseActions
@@ -166,7 +169,8 @@ begin_terminating (InfLeaseMachine *self)
 {
   if (!advance (self, INF_LEASE_PHASE_RUNNING, INF_LEASE_PHASE_TERMINATING))
     return;
-  self->terminating.grace_end_us = self->terminating.notice_end_us = G_MAXINT64;
+  self->terminating.grace_end_us = G_MAXINT64;
+  self->terminating.notice_end_us = G_MAXINT64;
   self->terminating.is_time_over = FALSE;
 }
 
@@ -186,6 +190,7 @@ withdraw (InfLeaseMachine *self, const char *reason, gint64 end_us)
     return begin_stopping (self, self->phase < INF_LEASE_PHASE_RUNNING ? reason : NULL);
   set_reason (self, reason, NULL);
   begin_terminating (self);
+  g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   self->terminating.grace_end_us = MIN (self->terminating.grace_end_us, end_us);
   return actions;
 }
@@ -194,6 +199,7 @@ static InfLeaseActions
 end_funded_time (InfLeaseMachine *self, const InfLeaseReadings *readings)
 {
   begin_terminating (self);
+  g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   /* The first host was paid for longer, and must not take the loss of this one for success. */
   if (!readings->is_first_host && self->terminating.notice_end_us == G_MAXINT64)
     return begin_stopping (self, "its paid time ended before that of the first host");
@@ -238,15 +244,15 @@ handle_deadline (InfLeaseMachine *self, const InfLeaseReadings *readings)
     return begin_stopping (self, "the submitter did not start the program in time");
   if (now_us >= readings->unpaid_us)
     return begin_stopping (self, "the lease was not paid");
+  /* No other phase has a deadline of its own. */
+  g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   if (now_us >= self->terminating.grace_end_us)
     return begin_stopping (self, NULL);
   return begin_stopping (self, "another host of the job announced that it would stop, but did not");
 }
 
-/* Ignores events that do not apply to the current phase. */
-InfLeaseActions
-inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *readings,
-                          const InfLeaseEvent *event)
+static InfLeaseActions
+dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeaseEvent *event)
 {
   gint64 now_us = readings->now_us;
 
@@ -335,4 +341,35 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
       return close_lease (self);
     }
   return 0;
+}
+
+/* Asserts what holds after every event, in whatever order a submitter causes them. */
+static void
+check_invariants (const InfLeaseMachine *self, InfLeasePhase from, InfLeaseActions actions)
+{
+  gboolean has_staging_failed
+      = from == INF_LEASE_PHASE_STAGING && self->phase == INF_LEASE_PHASE_SIGNED;
+
+  g_assert (self->phase >= from || has_staging_failed);
+  /* A bill is final, so nothing of the job may run any more. */
+  if (actions & INF_LEASE_DO_SETTLE)
+    g_assert (self->phase >= INF_LEASE_PHASE_STOPPED && self->phase != from);
+  if (actions & INF_LEASE_DO_TERMINATE)
+    g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
+  if (actions & INF_LEASE_DO_FORGET)
+    g_assert (self->phase == INF_LEASE_PHASE_CLOSED);
+  if (self->storage == INF_LEASE_SYNCING)
+    g_assert (self->phase == INF_LEASE_PHASE_STOPPED);
+}
+
+/* Ignores events that do not apply to the current phase. */
+InfLeaseActions
+inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *readings,
+                          const InfLeaseEvent *event)
+{
+  InfLeasePhase from = self->phase;
+  InfLeaseActions actions = dispatch (self, readings, event);
+
+  check_invariants (self, from, actions);
+  return actions;
 }

@@ -171,7 +171,8 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
     return G_MAXINT64;
   if (meter->is_started)
     {
-      gint64 paid_us = (gint64)meter->covers_ms * 1000, grace_us = terms_of (meter)->grace_us;
+      gint64 paid_us = (gint64)meter->covers_ms * 1000;
+      gint64 grace_us = terms_of (meter)->grace_us;
       gint64 left_us = MAX_GRACES * grace_us + paid_us / UNPAID_PART - meter->outage_us;
 
       /* Vouchers cost nothing once the clock has stopped, so they must not extend the lease. */
@@ -234,11 +235,17 @@ inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, g
 {
   gint64 served_us = (gint64)served_ms * 1000;
 
-  meter->is_launched = meter->is_started = meter->is_clock_stopped = meter->is_finished = TRUE;
-  meter->final_ms = meter->covers_ms = served_ms;
+  g_assert (!meter->is_started && !meter->is_finished);
+  meter->is_launched = TRUE;
+  meter->is_started = TRUE;
+  meter->is_clock_stopped = TRUE;
+  meter->is_finished = TRUE;
+  meter->covers_ms = served_ms;
+  meter->final_ms = served_ms;
   meter->finished_us = now_us - MIN (age_us, served_us + INF_QUOTA_STORING_US);
   meter->stopped_us = meter->finished_us;
-  meter->signed_us = meter->start_us = meter->finished_us - served_us;
+  meter->start_us = meter->finished_us - served_us;
+  meter->signed_us = meter->start_us;
 }
 
 /* Returns: how long to retain the lease and its files after inf_meter_host_finish() */
@@ -258,20 +265,31 @@ take (gint64 *taken_us, gint64 total_us)
   return new_us;
 }
 
+/* Returns how long the program had run at @end_us, including unpaid outages. */
+static gint64
+get_ran_us (const InfMeterHost *meter, gint64 end_us)
+{
+  gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : end_us;
+
+  if (meter->is_started)
+    return ran_until_us - meter->start_us + meter->outage_us;
+  if (meter->is_launched)
+    return ran_until_us - meter->launched_us;
+  return 0;
+}
+
 /* Returns: how the lease has spent the time since the last call, or since it was signed */
 InfUsedTime
 inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us)
 {
-  gint64 *taken_us = meter->taken.unpaid_us, total_us[INF_UNPAID_N_KINDS] = { 0 };
+  gint64 *taken_us = meter->taken.unpaid_us;
+  gint64 total_us[INF_UNPAID_N_KINDS] = { 0 };
   gint64 end_us = meter->is_finished ? meter->finished_us : now_us;
-  gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : end_us;
-  gint64 ran_us = meter->is_started    ? ran_until_us - meter->start_us + meter->outage_us
-                  : meter->is_launched ? ran_until_us - meter->launched_us
-                                       : 0;
+  gint64 ran_us = get_ran_us (meter, end_us);
   gint64 paid_us = (gint64)inf_meter_host_get_served_ms (meter, now_us) * 1000;
   gint64 waited_us = end_us - meter->signed_us - ran_us;
   gint64 grace_s = MAX (terms_of (meter)->grace_us, INF_PAY_GRACE_US) / G_USEC_PER_SEC;
-  InfUsedTime used = { take (&meter->taken.paid_us, paid_us) };
+  InfUsedTime used = { .paid_us = take (&meter->taken.paid_us, paid_us) };
 
   total_us[INF_UNPAID_TRANSFERRING] = MIN (waited_us - taken_us[INF_UNPAID_WAITING],
                                            (gint64)meter->files_bytes * TRANSFER_US_PER_BYTE);
@@ -300,6 +318,7 @@ inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
 {
   if (!meter->is_finished)
     return FALSE;
+  g_assert (meter->final_ms <= meter->covers_ms); /* only what a voucher covers is billed */
   memcpy (ret_bill->lease_id, terms_of (meter)->lease_id, sizeof ret_bill->lease_id);
   ret_bill->served_ms = meter->final_ms;
   ret_bill->amount_ucredits = inf_price_cost (terms_of (meter)->price_ucredits, meter->final_ms);

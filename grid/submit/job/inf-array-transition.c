@@ -26,6 +26,7 @@ end_array (InfJobTransition *transition)
   const InfCause cause
       = { INF_CAUSE_TASKS_FAILED, .found = n_missing, .requested = job->findings->n_tasks };
 
+  g_assert (job->state == INF_JOB_RUNNING);
   if (n_missing > 0)
     decide (job, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
   else

@@ -12,12 +12,12 @@
  *
  *  - While it has a run (inf-run.c), the job passes events to it and shows its state.
  *  - The deadline of QUEUED is a week from when the attempt was first queued, this node started, or
- * the grid was last only busy. A job that is held for other jobs has none. SAVING waits only for
- * the local disk.
+ *    the grid was last only busy. A job that is held for other jobs has none. SAVING waits only for
+ *    the local disk.
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
  *  - The user can send a job from FAILED or CANCELLED back to PLANNING.
- *  - A run is one plan. Each reply carries the run of its action, which identifies stale
+ *  - Each plan starts a run. A reply carries the run number of its action, which identifies stale
  *    replies. A refused lease starts a new run; a lost host also starts a new attempt. */
 
 #define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
@@ -154,14 +154,20 @@ inf_job_list_last_hosts (const InfJob *job)
 {
   GPtrArray *hosts = g_ptr_array_new ();
 
-  g_ptr_array_extend (hosts, job->run.hosts, NULL, NULL);
-  for (guint i = 0; job->run.hosts->len == 0 && i < job->past_hosts->len; i++)
+  if (job->run.hosts->len > 0)
+    {
+      g_ptr_array_extend (hosts, job->run.hosts, NULL, NULL);
+      return hosts;
+    }
+  /* The past hosts are in the order of their runs, and only the last run counts. */
+  for (guint i = 0; i < job->past_hosts->len; i++)
     {
       InfJobHost *host = job->past_hosts->pdata[i];
+      const InfJobHost *first = hosts->len > 0 ? hosts->pdata[0] : NULL;
 
       if (host->attempt == job->attempt)
         break;
-      if (hosts->len > 0 && ((InfJobHost *)hosts->pdata[0])->run_number != host->run_number)
+      if (first && first->run_number != host->run_number)
         g_ptr_array_set_size (hosts, 0);
       g_ptr_array_add (hosts, host);
     }
@@ -247,6 +253,8 @@ inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint6
 {
   InfJob *job = transition->job;
 
+  g_assert (state < INF_JOB_N_STATES);
+  g_assert (timeout_us >= 0);
   inf_state_times_advance (job->state_times, job->state, state, transition->unix_us);
   job->state = state;
   if (state >= INF_JOB_SAVING && job->ended_unix_us == 0)
@@ -281,12 +289,13 @@ inf_job_transition_begin_run (InfJobTransition *transition)
 static gboolean
 hides_problem (const InfJob *job, const InfCause *cause)
 {
-  for (guint i = 0; job->retries.problem && cause && cause->unusable && i < cause->unusable->len;
-       i++)
+  if (!job->retries.problem || !cause || !cause->unusable)
+    return FALSE;
+  for (guint i = 0; i < cause->unusable->len; i++)
     {
-      InfCauseCode code = ((InfUnusableHost *)cause->unusable->pdata[i])->cause->code;
+      const InfUnusableHost *host = cause->unusable->pdata[i];
 
-      if (code == INF_CAUSE_FAILED_BEFORE)
+      if (host->cause->code == INF_CAUSE_FAILED_BEFORE)
         return TRUE;
     }
   return FALSE;
@@ -332,8 +341,9 @@ finish_job (InfJobTransition *transition)
 {
   InfJobState state = inf_job_get_end_state (transition->job);
 
-  inf_job_transition_enter (
-      transition, transition->job->save_error && state == INF_JOB_DONE ? INF_JOB_FAILED : state, 0);
+  if (state == INF_JOB_DONE && transition->job->save_error)
+    state = INF_JOB_FAILED;
+  inf_job_transition_enter (transition, state, 0);
   inf_run_transition_act (transition, INF_JOB_ACTION_FINISHED);
 }
 
@@ -379,6 +389,7 @@ save_failed (InfJobTransition *transition, const InfJobEvent *event)
 static void
 in_saving (InfJobTransition *transition, const InfJobEvent *event)
 {
+  g_assert (transition->job->state == INF_JOB_SAVING);
   switch (event->type)
     {
     case INF_JOB_EVENT_SAVED:
@@ -396,13 +407,29 @@ in_saving (InfJobTransition *transition, const InfJobEvent *event)
     }
 }
 
+/* Returns whether @job is queued, instead of failing, if it gets no hosts because of @code. */
+static gboolean
+may_wait (const InfJob *job, InfError code)
+{
+  if (inf_job_is_requeued (job))
+    return TRUE;
+  return code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts;
+}
+
+/* Returns whether the job skips a host that it could not reach. */
+static gboolean
+skips_unreachable_host (const InfJob *job)
+{
+  return inf_cause_is (job->retries.problem, INF_CAUSE_HOST_REFUSED)
+         && job->retries.problem_code == INF_ERROR_UNREACHABLE && job->retries.excluded->len > 0;
+}
+
 /* Lets a job that gets no hosts wait in the queue, or fails it. */
 static void
 lack_hosts (InfJobTransition *transition, InfError code, const InfCause *cause)
 {
   InfJob *job = transition->job;
-  gboolean can_wait = inf_job_is_requeued (job)
-                      || (code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts);
+  gboolean can_wait = may_wait (job, code);
   InfCause adapted;
 
   /* The remedy names the job, but equal jobs share a plan. */
@@ -413,9 +440,7 @@ lack_hosts (InfJobTransition *transition, InfError code, const InfCause *cause)
       cause = &adapted;
     }
   /* The planner knows only that a host has failed, and would suggest a smaller job. */
-  if (code == INF_ERROR_NO_HOSTS && cause
-      && inf_cause_is (job->retries.problem, INF_CAUSE_HOST_REFUSED)
-      && job->retries.problem_code == INF_ERROR_UNREACHABLE && job->retries.excluded->len > 0)
+  if (code == INF_ERROR_NO_HOSTS && cause && skips_unreachable_host (job))
     {
       adapted = *cause;
       adapted.remedy = INF_REMEDY_NETWORK;
@@ -497,9 +522,11 @@ renew_deadline_if_busy (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  if (job->error_code == INF_ERROR_BUSY && !job->is_held
-      && !inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST))
-    job->deadline_us = job->queue_deadline_us = transition->now_us + MAX_QUEUED_US;
+  if (job->error_code != INF_ERROR_BUSY || job->is_held
+      || inf_cause_is (job->cause, INF_CAUSE_ABOVE_MAX_COST))
+    return;
+  job->queue_deadline_us = transition->now_us + MAX_QUEUED_US;
+  job->deadline_us = job->queue_deadline_us;
 }
 
 static void
@@ -507,6 +534,7 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
 
+  g_assert (job->state == INF_JOB_QUEUED);
   renew_deadline_if_busy (transition);
   switch (event->type)
     {
@@ -535,30 +563,35 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
     }
 }
 
+static gboolean
+leads_to_another_run (InfJobOutcome outcome)
+{
+  return outcome == INF_JOB_OUTCOME_RETRY || outcome == INF_JOB_OUTCOME_REPLAN
+         || outcome == INF_JOB_OUTCOME_QUEUE;
+}
+
 /* Returns whether the program is running and has not been told to stop, or will run again. */
 gboolean
 inf_job_can_extend (const InfJob *job)
 {
   if (inf_job_spec_is_array (job->spec))
     return FALSE;
-  if (job->state <= INF_JOB_RUNNING)
-    return job->state < INF_JOB_RUNNING || job->outcome == INF_JOB_OUTCOME_NONE;
-  return job->state < INF_JOB_SAVING
-         && (job->outcome == INF_JOB_OUTCOME_RETRY || job->outcome == INF_JOB_OUTCOME_REPLAN
-             || job->outcome == INF_JOB_OUTCOME_QUEUE);
+  if (job->state < INF_JOB_RUNNING)
+    return TRUE;
+  if (job->state == INF_JOB_RUNNING)
+    return job->outcome == INF_JOB_OUTCOME_NONE;
+  return job->state < INF_JOB_SAVING && leads_to_another_run (job->outcome);
 }
 
 /* Returns whether the user should be warned of the time limit, and can still raise it. */
 gboolean
 inf_job_is_near_time_limit (const InfJob *job)
 {
-  if (job->state != INF_JOB_RUNNING || !inf_job_can_extend (job))
+  if (job->state != INF_JOB_RUNNING || !inf_job_can_extend (job) || job->run.hosts->len == 0)
     return FALSE;
-  /* The program may have ended while this node was away. */
-  return job->run.hosts->len > 0
-         && inf_time_limit_is_near (job->spec->time_limit_us,
-                                    job->kept_us
-                                        + ((InfJobHost *)job->run.hosts->pdata[0])->served_us);
+  /* The program may have ended while this node was away, so the host's count of the time applies. */
+  const InfJobHost *first_host = job->run.hosts->pdata[0];
+  return inf_time_limit_is_near (job->spec->time_limit_us, job->kept_us + first_host->served_us);
 }
 
 static void
@@ -582,6 +615,8 @@ between_runs (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJobState state = transition->job->state;
 
+  g_assert (!inf_run_is_active (&transition->job->run));
+  g_assert (!inf_job_is_finished (transition->job));
   if (state == INF_JOB_SAVING && event->type == INF_JOB_EVENT_RESTARTED)
     inf_job_transition_save (transition);
   else if (state == INF_JOB_SAVING)
@@ -597,6 +632,21 @@ between_runs (InfJobTransition *transition, const InfJobEvent *event)
     in_planning (transition, event);
 }
 
+/* Asks again for the release of the leases that earlier runs were still closing. */
+static void
+release_past_leases (InfJobTransition *transition)
+{
+  GPtrArray *hosts = transition->job->past_hosts;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      InfJobHost *host = hosts->pdata[i];
+
+      if (host->lease == INF_JOB_LEASE_CLOSING)
+        inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, host->run_number, host);
+    }
+}
+
 static void
 dispatch (InfJobTransition *transition, const InfJobEvent *event)
 {
@@ -607,13 +657,8 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
 
   if (inf_job_is_array (job) && inf_job_transition_in_array (transition, event))
     return;
-  for (guint i = 0; !is_stale && event->type == INF_JOB_EVENT_RESTARTED && i < job->past_hosts->len;
-       i++)
-    {
-      InfJobHost *host = job->past_hosts->pdata[i];
-      if (host->lease == INF_JOB_LEASE_CLOSING)
-        inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, host->run_number, host);
-    }
+  if (event->type == INF_JOB_EVENT_RESTARTED && !is_stale)
+    release_past_leases (transition);
   /* Even a finished job can be blocked, while its final state is not on disk yet. */
   if (event->type == INF_JOB_EVENT_BLOCKED)
     inf_run_set_blocked (&job->run, event->reason);
@@ -655,7 +700,7 @@ follow_run (InfJobTransition *transition)
     job->queue_deadline_us = 0;
   if (outcome == INF_JOB_OUTCOME_QUEUE)
     enqueue (transition, job->retries.problem_code, job->retries.problem);
-  else if (outcome >= INF_JOB_OUTCOME_RETRY)
+  else if (leads_to_another_run (outcome))
     inf_job_transition_begin_run (transition);
   else
     inf_job_transition_end (transition, outcome, run->error_code, run->cause);

@@ -33,9 +33,16 @@ finish_run (InfJobTransition *transition)
     inf_run_transition_enter (transition, INF_RUN_ENDED, 0);
 }
 
+static gboolean
+is_open (const InfJobHost *host)
+{
+  return host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED;
+}
+
 static void
 abandon (InfJobTransition *transition, InfJobHost *host)
 {
+  g_assert (is_open (host));
   host->lease = INF_JOB_LEASE_CLOSED;
   inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, transition->run->number, host);
 }
@@ -51,12 +58,6 @@ finish_run_when_settled (InfJobTransition *transition)
   finish_run (transition);
 }
 
-static gboolean
-is_open (const InfJobHost *host)
-{
-  return host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED;
-}
-
 /* Closes every lease that a host has granted or may have granted. If there is no such lease, the
  * run ends at once. */
 void
@@ -67,7 +68,8 @@ inf_run_transition_settle (InfJobTransition *transition)
   gboolean any_open = FALSE;
 
   for (guint i = 0; i < run->hosts->len; i++)
-    any_open = any_open || is_open (run->hosts->pdata[i]);
+    if (is_open (run->hosts->pdata[i]))
+      any_open = TRUE;
   if (any_open)
     inf_run_transition_enter (transition, INF_JOB_SETTLING, SETTLE_TIMEOUT_US);
   for (guint i = 0; i < run->hosts->len; i++)
@@ -107,6 +109,7 @@ settle_when_collected (InfJobTransition *transition)
 {
   InfRun *run = transition->run;
 
+  g_assert (run->state == INF_JOB_COLLECTING);
   for (guint i = 0; i < run->hosts->len; i++)
     if (wants_outputs (run) && !is_collected (run->hosts->pdata[i]))
       return;
@@ -129,7 +132,9 @@ stop_meter (InfJobTransition *transition)
 {
   InfRun *run = transition->run;
 
-  for (guint i = 0; run->is_metered && i < run->hosts->len; i++)
+  if (!run->is_metered)
+    return;
+  for (guint i = 0; i < run->hosts->len; i++)
     {
       InfJobHost *host = run->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD)
@@ -155,6 +160,8 @@ inf_run_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
 {
   InfRun *run = transition->run;
 
+  g_assert (run->state == INF_JOB_RUNNING);
+  g_assert (outcome != INF_JOB_OUTCOME_NONE);
   run->outcome = outcome;
   inf_run_set_cause (run, code, cause);
   run->deadline_us = transition->now_us + INF_JOB_MAX_GRACE_US;
@@ -169,6 +176,7 @@ inf_run_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
 {
   InfRun *run = transition->run;
 
+  g_assert (run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE);
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
@@ -201,6 +209,7 @@ inf_run_transition_end (InfJobTransition *transition, InfJobOutcome outcome, Inf
 {
   InfRun *run = transition->run;
 
+  g_assert (outcome != INF_JOB_OUTCOME_NONE);
   run->outcome = outcome;
   inf_run_set_cause (run, code, cause);
   switch (run->state)
@@ -264,13 +273,15 @@ static InfCause
 describe_exit (const InfJobExit *exit)
 {
   int status = WEXITSTATUS (exit->wait_status);
-  InfCauseCode code = status == EXIT_BAD_DATA ? INF_CAUSE_BAD_DATA
-                      : status == EXIT_IO     ? INF_CAUSE_IO_ERROR
-                                              : INF_CAUSE_EXITED;
+  InfCauseCode code = INF_CAUSE_EXITED;
 
   if (WIFSIGNALED (exit->wait_status))
     return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (exit->wait_status),
                        .detail = exit->detail };
+  if (status == EXIT_BAD_DATA)
+    code = INF_CAUSE_BAD_DATA;
+  else if (status == EXIT_IO)
+    code = INF_CAUSE_IO_ERROR;
   return (InfCause){ code, .status = status, .detail = exit->detail,
                      .error_line = exit->error_line };
 }
@@ -393,6 +404,7 @@ inf_run_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
 {
   InfRun *run = transition->run;
 
+  g_assert (run->state == INF_JOB_COLLECTING);
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
@@ -456,6 +468,19 @@ settling_deadline (InfJobTransition *transition)
     }
 }
 
+/* Returns the running time that a bill stands for. The host's last report can be seconds old, but
+ * its bill covers the whole run. The result is at most the time that has passed, so that the user
+ * can see if a bill is too high. */
+static gint64
+get_billed_us (const InfJobTransition *transition, const InfJobHost *host, guint64 paid_ucredits)
+{
+  double billed_us = (double)paid_ucredits * G_USEC_PER_SEC / host->price_ucredits;
+  gint64 began_unix_us = transition->run->state_times[INF_JOB_RUNNING].began_unix_us;
+  gint64 passed_us = MAX (transition->unix_us - began_unix_us, 0);
+
+  return (gint64)MIN (billed_us, passed_us);
+}
+
 /* Handles a host's reply about its lease during SETTLING. */
 static void
 handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
@@ -471,13 +496,8 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
       inf_resource_use_add (&transition->run->resources, &event->resources);
       if (transition->run->is_metered)
         host->spent_ucredits = event->paid_ucredits;
-      /* The host's last report can be seconds old, but its bill covers the whole run. A bill for
-       * more time than has passed must stay visible as such. */
       if (host->run_us > 0 && host->price_ucredits > 0 && event->paid_ucredits > 0)
-        host->run_us = (gint64)MIN (
-            (double)event->paid_ucredits * G_USEC_PER_SEC / host->price_ucredits,
-            MAX (transition->unix_us - transition->run->state_times[INF_JOB_RUNNING].began_unix_us,
-                 0));
+        host->run_us = get_billed_us (transition, host, event->paid_ucredits);
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
     abandon (transition, host);
@@ -487,6 +507,7 @@ void
 inf_run_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
                                 const InfJobEvent *event)
 {
+  g_assert (transition->run->state == INF_JOB_SETTLING);
   if (transition->run->in_state.phase == INF_JOB_PHASE_FINDING_SOFTWARE)
     {
       if (inf_run_transition_in_finding_software (transition, event))
@@ -514,6 +535,20 @@ inf_run_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
   finish_run_when_settled (transition);
 }
 
+/* Returns whether nothing can change the outcome of @run any more. */
+static gboolean
+has_final_outcome (const InfRun *run)
+{
+  if (run->outcome == INF_JOB_OUTCOME_CANCELLED)
+    return TRUE;
+  /* Missing software can still turn a failure or a success into a retry. */
+  if (run->missing[0])
+    return FALSE;
+  if (run->outcome == INF_JOB_OUTCOME_DONE)
+    return run->state >= INF_JOB_SETTLING;
+  return run->outcome == INF_JOB_OUTCOME_FAILED;
+}
+
 /* Cancels the run. A run that has already failed or completed keeps that outcome, but stops
  * waiting for the program or its outputs. */
 void
@@ -521,13 +556,7 @@ inf_run_transition_cancel (InfJobTransition *transition, const char *text)
 {
   InfRun *run = transition->run;
   InfJobOutcome outcome = run->outcome;
-  /* Missing software can still turn either outcome into a retry. */
-  gboolean is_decided
-      = outcome == INF_JOB_OUTCOME_CANCELLED
-        || (!run->missing[0]
-            && (outcome == INF_JOB_OUTCOME_FAILED
-                || (outcome == INF_JOB_OUTCOME_DONE && run->state >= INF_JOB_SETTLING)));
-
+  gboolean is_decided = has_final_outcome (run);
   InfCause cause = { INF_CAUSE_CANCELLED, .detail = text };
 
   if (run->state == INF_JOB_RUNNING && is_decided)

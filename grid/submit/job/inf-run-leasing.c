@@ -55,11 +55,13 @@ finish_leasing (InfJobTransition *transition)
   InfRun *run = transition->run;
   gboolean all_held = TRUE;
 
+  g_assert (inf_run_are_hosts_ready (run));
   for (guint i = 0; i < run->hosts->len; i++)
     {
       const InfJobHost *host = run->hosts->pdata[i];
-      all_held
-          = all_held && host->lease == INF_JOB_LEASE_HELD && host->contact == INF_JOB_CONTACT_OK;
+
+      if (host->lease != INF_JOB_LEASE_HELD || host->contact != INF_JOB_CONTACT_OK)
+        all_held = FALSE;
     }
   if (all_held)
     {
@@ -119,6 +121,7 @@ void
 inf_run_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
                                const InfJobEvent *event)
 {
+  g_assert (transition->run->state == INF_JOB_LEASING);
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_INCOMPATIBLE:

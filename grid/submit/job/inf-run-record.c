@@ -99,12 +99,14 @@ inf_run_is_detached (const InfRun *run)
 gboolean
 inf_run_waits_for_outputs (const InfRun *run)
 {
-  return inf_job_is_prepaid (run->job) && run->state == INF_JOB_COLLECTING
-         && run->in_state.phase != INF_JOB_PHASE_STOPPING
-         && (run->outcome == INF_JOB_OUTCOME_DONE || inf_run_is_batch (run)
-             || (run->cause
-                 && (run->cause->code == INF_CAUSE_TIME_LIMIT
-                     || run->cause->code == INF_CAUSE_OUT_OF_CREDITS)));
+  gboolean is_downloading
+      = run->state == INF_JOB_COLLECTING && run->in_state.phase != INF_JOB_PHASE_STOPPING;
+  gboolean has_used_its_time = inf_cause_is (run->cause, INF_CAUSE_TIME_LIMIT)
+                               || inf_cause_is (run->cause, INF_CAUSE_OUT_OF_CREDITS);
+
+  if (!inf_job_is_prepaid (run->job) || !is_downloading)
+    return FALSE;
+  return run->outcome == INF_JOB_OUTCOME_DONE || inf_run_is_batch (run) || has_used_its_time;
 }
 
 /**
@@ -221,7 +223,7 @@ inf_run_add_no_internet (InfRun *run)
               "with --internet, or send the downloaded files with --with.");
 }
 
-/* Copies those warnings from @batch. */
+/* Copies the warnings about missing software and servers from @batch. */
 void
 inf_run_add_batch_not_found (InfRun *sum, const InfRun *batch)
 {
@@ -395,7 +397,10 @@ inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us)
     {
       InfJobHost *total = sum->hosts->pdata[i];
 
-      total->spent_ucredits = total->promised_ucredits = total->price_ucredits = total->index = 0;
+      total->spent_ucredits = 0;
+      total->promised_ucredits = 0;
+      total->price_ucredits = 0;
+      total->index = 0;
       inf_job_host_reset_state (total);
     }
   for (guint i = 0; i < batches->len; i++)
@@ -405,17 +410,18 @@ inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us)
       for (guint k = 0; k < batch->hosts->len; k++)
         count_host (sum, batch, batch->hosts->pdata[k]);
       batch->progress = sum->progress;
-      is_computing |= batch->state == INF_JOB_RUNNING && !batch->in_state.status;
-      shown = shown ?: batch->in_state.status ? batch : NULL;
+      if (batch->state == INF_JOB_RUNNING && !batch->in_state.status)
+        is_computing = TRUE;
+      if (!shown && batch->in_state.status)
+        shown = batch;
     }
   if (sum->job->state != INF_JOB_RUNNING)
     return;
   /* Transfers and outages matter to the user only while no task runs. */
   InfJobStateData *data = &sum->in_state;
   const char *wait_reason = sum->job->outcome == INF_JOB_OUTCOME_NONE ? sum->job->reason : NULL;
-  inf_set_string (&data->status, g_strdup (is_computing ? NULL
-                                           : shown      ? shown->in_state.status
-                                                        : wait_reason));
+  const char *status = shown ? shown->in_state.status : wait_reason;
+  inf_set_string (&data->status, is_computing ? NULL : g_strdup (status));
   data->is_blocked = !shown || shown->in_state.is_blocked;
   data->transferred = shown ? shown->in_state.transferred : 0;
 }

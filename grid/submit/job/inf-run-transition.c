@@ -59,16 +59,27 @@ inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind)
     host->contact = INF_JOB_CONTACT_LOST;
 }
 
+static InfCauseCode
+get_loss_code (InfJobLossKind kind)
+{
+  switch (kind)
+    {
+    case INF_JOB_LOSS_DEAD:
+      return INF_CAUSE_HOST_DIED;
+    case INF_JOB_LOSS_UNREACHABLE:
+      return INF_CAUSE_LINK_LOST;
+    case INF_JOB_LOSS_FORGOTTEN:
+      return INF_CAUSE_HOST_FORGOT;
+    default:
+      return INF_CAUSE_HOST_STOPPED;
+    }
+}
+
 /* Returns: a cause that borrows from the arguments */
 InfCause
 inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss)
 {
-  InfCauseCode code = loss->kind == INF_JOB_LOSS_DEAD          ? INF_CAUSE_HOST_DIED
-                      : loss->kind == INF_JOB_LOSS_UNREACHABLE ? INF_CAUSE_LINK_LOST
-                      : loss->kind == INF_JOB_LOSS_FORGOTTEN   ? INF_CAUSE_HOST_FORGOT
-                                                               : INF_CAUSE_HOST_STOPPED;
-
-  return (InfCause){ code, .host = host->name, .phase = inf_job_state_to_text (run->state),
+  return (InfCause){ get_loss_code (loss->kind), .host = host->name, .phase = inf_job_state_to_text (run->state),
                      .detail = loss->detail };
 }
 
@@ -92,6 +103,7 @@ inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint6
 {
   InfRun *run = transition->run;
 
+  g_assert (state >= INF_JOB_LEASING && state <= INF_RUN_ENDED);
   if (run->state == INF_JOB_RUNNING)
     record_end_of_run (run, transition->unix_us);
   inf_state_times_advance (run->state_times, run->state, state, transition->unix_us);
@@ -151,8 +163,9 @@ inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, 
 
   if (transition->actions->len > 0)
     action = transition->actions->pdata[transition->actions->len - 1];
-  if (!action || action->type != type || action->run_number != run_number
-      || action->hosts->len == 0)
+  gboolean can_join = action && action->type == type && action->run_number == run_number
+                      && action->hosts->len > 0;
+  if (!can_join)
     {
       action = inf_job_action_new (type, run_number);
       g_ptr_array_add (transition->actions, action);

@@ -33,6 +33,13 @@
 #define IDLE_MILLI_PER_SLOT 50
 #define MAX_IDLE_MILLI 500
 
+/* Returns whether the program has received SIGTERM, and may still exit by itself. */
+static gboolean
+is_in_grace (const InfRun *run)
+{
+  return run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE;
+}
+
 static void
 begin_state (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
              InfJobActionType type)
@@ -61,6 +68,7 @@ finish_state (InfJobTransition *transition)
       begin_state (transition, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
       return;
     default:
+      g_assert (transition->run->state == INF_JOB_LAUNCHING);
       transition->run->is_metered = TRUE;
       inf_run_fund (transition->run, transition->run->funded_us);
       begin_state (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->run),
@@ -81,7 +89,7 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
     finish_state (transition);
 }
 
-/* Returns whether other hosts may be chosen without using a retry. */
+/* Marks the run as refused, and returns whether other hosts may be chosen without using a retry. */
 static gboolean
 use_free_run (InfRun *run)
 {
@@ -98,6 +106,9 @@ fail_state (InfJobTransition *transition, InfJobHost *host, InfJobEventType type
     [INF_JOB_CHECKING] = INF_CAUSE_CHECKING_FAILED,
     [INF_JOB_LAUNCHING] = INF_CAUSE_LAUNCHING_FAILED,
   };
+
+  g_assert (transition->run->state >= INF_JOB_STAGING);
+  g_assert (transition->run->state <= INF_JOB_LAUNCHING);
   const InfCause cause
       = { codes[transition->run->state], .host = host ? host->name : NULL, .detail = message };
 
@@ -192,6 +203,7 @@ is_reply_for_state (InfJobState state, InfJobEventType type)
       return type == INF_JOB_EVENT_LAUNCHED || type == INF_JOB_EVENT_LAUNCH_FAILED
              || type == INF_JOB_EVENT_PROGRAM_EXITED;
     default:
+      g_assert (state == INF_JOB_RUNNING);
       return type == INF_JOB_EVENT_PROGRAM_EXITED;
     }
 }
@@ -227,11 +239,12 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
 /* Handles an event in STAGING, CHECKING, LAUNCHING or RUNNING, where any failure ends the
  * attempt. */
 static void
-handle_in_setup_state (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+handle_in_leased_state (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
 
-  if (run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE)
+  g_assert (inf_run_uses_leases (run));
+  if (is_in_grace (run))
     {
       inf_run_transition_in_grace (transition, host, event);
       return;
@@ -293,6 +306,7 @@ restarted (InfJobTransition *transition)
         inf_run_transition_collect (transition);
       return;
     default:
+      g_assert (run->state == INF_JOB_SETTLING);
       inf_run_transition_settle (transition);
       return;
     }
@@ -329,7 +343,7 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
   gboolean can_replan
       = run->state == INF_JOB_LEASING && (run->job->spec->wait_for_hosts || use_free_run (run));
 
-  if (run->state == INF_JOB_RUNNING && run->outcome != INF_JOB_OUTCOME_NONE)
+  if (is_in_grace (run))
     inf_run_transition_stop_program (transition);
   else if (run->state <= INF_JOB_RUNNING)
     inf_run_transition_end (
@@ -367,7 +381,7 @@ node_failed (InfJobTransition *transition, const char *text)
                        && transition->run->state < INF_JOB_LAUNCHING
                        && use_free_run (transition->run);
 
-  if (transition->run->state == INF_JOB_RUNNING && transition->run->outcome != INF_JOB_OUTCOME_NONE)
+  if (is_in_grace (transition->run))
     inf_run_transition_stop_program (transition);
   else if (transition->run->state <= INF_JOB_RUNNING)
     inf_run_transition_end (transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
@@ -387,6 +401,53 @@ record_answer (InfRun *run, const char *text)
 }
 
 static void
+record_silence (InfRun *run, InfJobHost *host)
+{
+  g_autoptr (InfCause) cause = inf_run_describe_silence (run, host);
+
+  inf_set_string (&run->in_state.status, inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE));
+  run->in_state.is_blocked = TRUE;
+  run->in_state.silent_host = host;
+}
+
+static void
+record_usage (InfJobHost *host, const InfJobEvent *event, gint64 now_us)
+{
+  gboolean is_unknown = host->in_state.cpu_milli < 0 || event->usage.cpu_milli < 0;
+  gboolean is_busy
+      = event->usage.cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI);
+
+  if (is_unknown || is_busy)
+    host->in_state.busy_us = now_us;
+  host->in_state.is_idle = now_us - host->in_state.busy_us >= G_TIME_SPAN_MINUTE;
+  host->in_state.cpu_milli = event->usage.cpu_milli;
+  host->in_state.memory_used_bytes = event->usage.memory_bytes;
+  host->in_state.network_bytes_s = event->usage.network_bytes_s;
+}
+
+/* Records what the program has reported about its progress and its result. */
+static void
+record_report (InfRun *run, const InfJobEvent *event)
+{
+  gboolean has_started = run->state == INF_JOB_LAUNCHING || run->state == INF_JOB_RUNNING;
+  gboolean has_fraction = event->report.fraction >= 0 && event->report.fraction <= 1;
+
+  if (event->report.answer)
+    record_answer (run, event->report.answer);
+  if (event->report.summary)
+    inf_set_string (&run->summary,
+                    inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
+  if (!event->report.text)
+    return;
+  run->workflow = event->report.counts;
+  if (has_started && has_fraction)
+    run->progress = event->report.fraction;
+  inf_set_string (&run->progress_text,
+                  inf_sanitize_line (event->report.text, -1, MAX_PROGRESS_BYTES));
+}
+
+/* Records the figures that @event brings for the user. They never change the run's state. */
+static void
 record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
 {
   InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
@@ -396,39 +457,12 @@ record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
       host->spent_ucredits = MAX (host->spent_ucredits, event->spent.ucredits);
       host->served_us = MAX (host->served_us, event->spent.served_us);
     }
-  if (event->type == INF_JOB_EVENT_HOST_SILENT && host)
-    {
-      g_autoptr (InfCause) cause = inf_run_describe_silence (run, host);
-
-      inf_set_string (&run->in_state.status, inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE));
-      run->in_state.is_blocked = TRUE;
-      run->in_state.silent_host = host;
-    }
-  if (event->type == INF_JOB_EVENT_USAGE && host && run->state == INF_JOB_RUNNING)
-    {
-      if (host->in_state.cpu_milli < 0 || event->usage.cpu_milli < 0
-          || event->usage.cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI))
-        host->in_state.busy_us = now_us;
-      host->in_state.is_idle = now_us - host->in_state.busy_us >= G_TIME_SPAN_MINUTE;
-      host->in_state.cpu_milli = event->usage.cpu_milli;
-      host->in_state.memory_used_bytes = event->usage.memory_bytes;
-      host->in_state.network_bytes_s = event->usage.network_bytes_s;
-    }
-  if (event->type != INF_JOB_EVENT_REPORTED)
-    return;
-  if (event->report.answer)
-    record_answer (run, event->report.answer);
-  if (event->report.summary)
-    inf_set_string (&run->summary,
-                    inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
-  if (!event->report.text)
-    return;
-  run->workflow = event->report.counts;
-  if ((run->state == INF_JOB_LAUNCHING || run->state == INF_JOB_RUNNING)
-      && event->report.fraction >= 0 && event->report.fraction <= 1)
-    run->progress = event->report.fraction;
-  inf_set_string (&run->progress_text,
-                  inf_sanitize_line (event->report.text, -1, MAX_PROGRESS_BYTES));
+  else if (event->type == INF_JOB_EVENT_HOST_SILENT && host)
+    record_silence (run, host);
+  else if (event->type == INF_JOB_EVENT_USAGE && host && run->state == INF_JOB_RUNNING)
+    record_usage (host, event, now_us);
+  else if (event->type == INF_JOB_EVENT_REPORTED)
+    record_report (run, event);
 }
 
 static void
@@ -449,7 +483,7 @@ handle_in_state (InfJobTransition *transition, const InfJobEvent *event)
       inf_run_transition_in_settling (transition, host, event);
       return;
     default:
-      handle_in_setup_state (transition, host, event);
+      handle_in_leased_state (transition, host, event);
       return;
     }
 }
@@ -460,8 +494,12 @@ inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *ev
 {
   InfRun *run = transition->run;
 
-  run->is_over_limit |= event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_over_limit;
-  run->is_reclaimed |= event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_reclaimed;
+  g_assert (inf_run_is_active (run));
+  if (event->type == INF_JOB_EVENT_HOST_LOST)
+    {
+      run->is_over_limit |= event->loss.is_over_limit;
+      run->is_reclaimed |= event->loss.is_reclaimed;
+    }
   switch (event->type)
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:

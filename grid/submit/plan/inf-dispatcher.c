@@ -43,7 +43,7 @@ typedef struct
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   gint64 ticket_drawn_us;
-  guint first_round; /* the job's run when it was added */
+  guint first_run_number; /* of the job's run when it was added */
   guint n_refusals;
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
@@ -327,7 +327,7 @@ list_lost_hosts (InfDispatcher *self, const Entry *entry)
     {
       InfJobHost *host = job->past_hosts->pdata[i];
 
-      if (host->run_number >= entry->first_round && host->contact != INF_JOB_CONTACT_OK
+      if (host->run_number >= entry->first_run_number && host->contact != INF_JOB_CONTACT_OK
           && is_offline (self, &host->peer_id))
         g_ptr_array_add (lost, &host->peer_id);
     }
@@ -603,7 +603,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
   entry->array = array ? g_object_ref (array) : NULL;
   entry->job = runner->driver->job;
   entry->run = runner->driver->run;
-  entry->first_round = entry->run->number;
+  entry->first_run_number = entry->run->number;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
