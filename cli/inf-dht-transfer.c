@@ -188,8 +188,9 @@ finish_get (Transfer *self, GError **error)
   if (inf_terminal_is_stdout ())
     inf_progress_hide (self->progress);
   self->n_done++;
-  return fputs (line, stdout) >= 0
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the export");
+  if (fputs (line, stdout) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the export");
+  return TRUE;
 }
 
 /* Prints the keys with @prefix to standard output. It fails if any may be missing. */
@@ -220,10 +221,11 @@ inf_dht_transfer_export (InfDBusDht1 *dht, const char *prefix, GError **error)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the export");
   inf_progress_hide (self.progress);
   inf_terminal_message ("Exported %u %s.", self.n_done, get_noun (self.n_done));
-  return (!is_incomplete && !self.is_stale && self.n_failed == 0)
-         || inf_error_set (error, INF_ERROR_UNREACHABLE,
-                           "the export may be incomplete, because replicas are offline; retry when "
-                           "more nodes are online");
+  if (!is_incomplete && !self.is_stale && self.n_failed == 0)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_UNREACHABLE,
+                        "the export may be incomplete, because replicas are offline; retry when "
+                        "more nodes are online");
 }
 
 static void
@@ -355,7 +357,8 @@ inf_dht_transfer_import (InfDBusDht1 *dht, FILE *input, GError **error)
   inf_terminal_message ("Imported %u %s.", self.n_done, get_noun (self.n_done));
   if (self.n_expired > 0)
     inf_terminal_message ("Skipped %u expired %s.", self.n_expired, get_noun (self.n_expired));
-  return self.n_failed == 0
-         || inf_error_set (error, INF_ERROR_FAILED, "%u line%s not imported", self.n_failed,
-                           self.n_failed == 1 ? " was" : "s were");
+  if (self.n_failed != 0)
+    return inf_error_set (error, INF_ERROR_FAILED, "%u line%s not imported", self.n_failed,
+                          self.n_failed == 1 ? " was" : "s were");
+  return TRUE;
 }

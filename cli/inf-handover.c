@@ -68,9 +68,9 @@ inf_handover_wait_for_exit (InfClient *client, GError **error)
   wait_init (&wait);
   gboolean has_exited = inf_client_wait_closed (client, TIMEOUT_S * 1000);
   wait_clear (&wait);
-  return has_exited
-         || inf_error_set (
-             error, INF_ERROR_TIMED_OUT,
-             "infinityd did not exit within %d s; see daemon.log in the state directory",
-             TIMEOUT_S);
+  if (!has_exited)
+    return inf_error_set (
+        error, INF_ERROR_TIMED_OUT,
+        "infinityd did not exit within %d s; see daemon.log in the state directory", TIMEOUT_S);
+  return TRUE;
 }

@@ -245,7 +245,8 @@ run_thread (gpointer unused)
 
       if (!g_queue_is_empty (&shared.waiters))
         sync_for_waiters ();
-      if ((database = find_database (needs_checkpoint)))
+      database = find_database (needs_checkpoint);
+      if (database)
         {
           /* If this checkpoint fails, or the writer adds frames meanwhile, retry once the WAL
            * has grown further. */

@@ -38,7 +38,8 @@ inf_sha256_new_recording (gsize step_bytes, GByteArray *states)
   InfSha256 *hash = inf_sha256_new ();
 
   hash->states = states;
-  hash->step_bytes = hash->step_left_bytes = step_bytes;
+  hash->step_bytes = step_bytes;
+  hash->step_left_bytes = step_bytes;
   return hash;
 }
 

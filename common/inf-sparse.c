@@ -61,8 +61,9 @@ sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
 static gboolean
 write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **error)
 {
-  return inf_fd_pwrite_all (fd, data, n_bytes, offset)
-         || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write the file");
+  if (!inf_fd_pwrite_all (fd, data, n_bytes, offset))
+    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write the file");
+  return TRUE;
 }
 
 /**

@@ -40,8 +40,9 @@ sync_parent (const char *path, GError **error)
 {
   g_autofree char *dir = g_path_get_dirname (path);
 
-  return inf_fd_sync_path (dir)
-         || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot sync '%s'", dir);
+  if (!inf_fd_sync_path (dir))
+    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot sync '%s'", dir);
+  return TRUE;
 }
 
 /* Blocks until the new name is on disk. */

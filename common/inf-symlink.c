@@ -40,7 +40,8 @@ inf_symlink_resolve (const char *path, InfReadLinkFunc read_link, gpointer user_
       g_string_truncate (resolved, *target == '/' ? 0 : parent_length);
       char *expanded = g_strconcat (target, rest, NULL);
       g_free (pending);
-      rest = pending = expanded;
+      rest = expanded;
+      pending = expanded;
     }
   if (resolved->len == 0)
     g_string_append_c (resolved, '/');

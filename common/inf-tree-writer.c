@@ -177,7 +177,9 @@ copy_file (int parent, const char *name, InfTreeUse use, const InfTreeEntry *ent
   if (!must_hash && needs_hash (use, source)
       && !copy_object (&entry->object, fd, -1, TRUE, NULL, error))
     return FALSE;
-  return close (g_steal_fd (&fd)) == 0 || fail (error);
+  if (close (g_steal_fd (&fd)) != 0)
+    return fail (error);
+  return TRUE;
 }
 
 static mode_t
@@ -219,13 +221,17 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
                               ? openat (parent, name, DIRECTORY_FLAGS)
                               : -1;
 
-      return (fd >= 0 && (use != INF_TREE_READ_ONLY || fchmod (fd, 0755) == 0)) || fail (error);
+      if (fd >= 0 && (use != INF_TREE_READ_ONLY || fchmod (fd, 0755) == 0))
+        return TRUE;
+      return fail (error);
     }
   if (entry->kind == INF_ENTRY_LINK)
     {
       if (use != INF_TREE_READ_ONLY && !inf_link_stays_inside (entry->path, entry->target))
         return inf_error_set (error, INF_ERROR_INVALID, "the link may point outside the folder");
-      return symlinkat (entry->target, parent, name) == 0 || fail (error);
+      if (symlinkat (entry->target, parent, name) != 0)
+        return fail (error);
+      return TRUE;
     }
   if (!source->path || use == INF_TREE_RESULT)
     return copy_file (parent, name, use, entry, source, error);
@@ -247,7 +253,9 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
       || inf_file_time_from_timespec (&info.st_mtim) != entry->mtime_unix_ns
       || info.st_uid != geteuid () || keeps_extended_attributes (source->path, FALSE))
     return inf_error_set (error, INF_ERROR_FAILED, "a hard link would have the wrong attributes");
-  return linkat (AT_FDCWD, source->path, parent, name, 0) == 0 || fail (error);
+  if (linkat (AT_FDCWD, source->path, parent, name, 0) != 0)
+    return fail (error);
+  return TRUE;
 }
 
 static gboolean

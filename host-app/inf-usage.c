@@ -101,7 +101,8 @@ on_earnings (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) days = inf_reply_decode_list (&inf_earning_day_type, reply);
   if (!days)
     return;
-  self->rest_of_week_ucredits = self->rest_of_month_ucredits = 0;
+  self->rest_of_week_ucredits = 0;
+  self->rest_of_month_ucredits = 0;
   for (guint age = 0; age < days->len; age++)
     {
       const InfEarningDay *day = days->pdata[days->len - 1 - age];

@@ -110,7 +110,9 @@ bool
 inf_output_file_write (InfOutputFile *file, const char *data, size_t size_bytes,
                        InfBuiltinError *error)
 {
-  return inf_write_all (file->fd, data, size_bytes) || fail_with_errno (file, "write", error);
+  if (!inf_write_all (file->fd, data, size_bytes))
+    return fail_with_errno (file, "write", error);
+  return true;
 }
 
 static bool

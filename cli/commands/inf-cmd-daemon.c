@@ -208,11 +208,12 @@ enable_user_unit (GError **error)
                                    running ? NULL : "--now", NULL }))
     return inf_error_set (error, INF_ERROR_FAILED, "cannot enable '%s'; log in as %s and retry",
                           path, user);
-  return lingers
-         || inf_error_set (
-             error, INF_ERROR_DENIED,
-             "the node will start at login, but not at boot; run 'sudo loginctl enable-linger %s'",
-             user);
+  if (!lingers)
+    return inf_error_set (
+        error, INF_ERROR_DENIED,
+        "the node will start at login, but not at boot; run 'sudo loginctl enable-linger %s'",
+        user);
+  return TRUE;
 }
 
 static int

@@ -218,8 +218,10 @@ list_shared (InfDBusFiles1 *files, const char *node, GError **error)
       GPtrArray *page;
 
       if (!inf_dbus_files1_call_list_shared_sync (files, node, after ? after : "", &rows, &next,
-                                                  NULL, error)
-          || !(page = inf_record_list_from_variant (&inf_finding_view_type, rows, error)))
+                                                  NULL, error))
+        return NULL;
+      page = inf_record_list_from_variant (&inf_finding_view_type, rows, error);
+      if (!page)
         return NULL;
       g_ptr_array_extend_and_steal (all, page);
       if (all->len > MAX_SHARED_FILES)
@@ -386,7 +388,8 @@ save_own_copy (InfDBusFiles1 *files, const char *file, const char *to, const GEr
   g_autoptr (GBytes) contents = g_mapped_file_get_bytes (saved);
   g_autofree char *sha256 = g_compute_checksum_for_bytes (G_CHECKSUM_SHA256, contents);
   transfer.sha256 = sha256;
-  transfer.size_bytes = transfer.received_bytes = g_bytes_get_size (contents);
+  transfer.received_bytes = g_bytes_get_size (contents);
+  transfer.size_bytes = transfer.received_bytes;
   return report_transfer (&transfer, 0, error);
 }
 

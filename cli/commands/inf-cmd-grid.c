@@ -227,7 +227,10 @@ run_join (char **arguments, GError **error)
   const char *text = arguments[0];
 
   if (!text || g_str_equal (text, "-"))
-    text = typed = inf_passphrase_read_stdin ("Invite code or token", error);
+    {
+      typed = inf_passphrase_read_stdin ("Invite code or token", error);
+      text = typed;
+    }
   InfDBusNode1 *node
       = text ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
   if (!node

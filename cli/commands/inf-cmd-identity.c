@@ -39,8 +39,12 @@ run_create (char **arguments, GError **error)
 
   if (!identity)
     return INF_EXIT_FAILURE;
-  if (!opt_no_passphrase && !(passphrase = inf_passphrase_read_new (opt_passphrase_fd, error)))
-    return INF_EXIT_USAGE;
+  if (!opt_no_passphrase)
+    {
+      passphrase = inf_passphrase_read_new (opt_passphrase_fd, error);
+      if (!passphrase)
+        return INF_EXIT_USAGE;
+    }
   if (!inf_dbus_identity1_call_register_sync (identity, opt_name ? opt_name : g_get_host_name (),
                                               passphrase ? passphrase : "", NULL, error))
     return INF_EXIT_FAILURE;
@@ -58,9 +62,12 @@ run_unlock (char **arguments, GError **error)
 
   if (!identity)
     return INF_EXIT_FAILURE;
-  if (inf_dbus_identity1_get_sealed (identity)
-      && !(passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error)))
-    return INF_EXIT_USAGE;
+  if (inf_dbus_identity1_get_sealed (identity))
+    {
+      passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error);
+      if (!passphrase)
+        return INF_EXIT_USAGE;
+    }
   if (!inf_dbus_identity1_call_unlock_sync (
           identity, passphrase ? passphrase : "",
           inf_record_to_variant (&inf_unlock_options_type, &options), NULL, error))
@@ -92,11 +99,18 @@ run_passphrase (char **arguments, GError **error)
 
   if (!identity)
     return INF_EXIT_FAILURE;
-  if (is_sealed
-      && !(old_passphrase = inf_passphrase_read (opt_passphrase_fd, "Current passphrase", error)))
-    return INF_EXIT_FAILURE;
-  if (!opt_no_passphrase && !(new_passphrase = inf_passphrase_read_new (opt_passphrase_fd, error)))
-    return INF_EXIT_FAILURE;
+  if (is_sealed)
+    {
+      old_passphrase = inf_passphrase_read (opt_passphrase_fd, "Current passphrase", error);
+      if (!old_passphrase)
+        return INF_EXIT_FAILURE;
+    }
+  if (!opt_no_passphrase)
+    {
+      new_passphrase = inf_passphrase_read_new (opt_passphrase_fd, error);
+      if (!new_passphrase)
+        return INF_EXIT_FAILURE;
+    }
   if (!inf_dbus_identity1_call_change_passphrase_sync (identity, old_passphrase ?: "",
                                                        new_passphrase ?: "", NULL, error))
     return INF_EXIT_FAILURE;
@@ -175,10 +189,13 @@ run_import (char **arguments, GError **error)
   g_autoptr (InfPassphrase) passphrase = NULL;
   gsize size;
 
-  if (!g_file_get_contents (arguments[0], &content, &size, error)
-      || !(identity = inf_client_get_identity (inf_daemon_connection_open (error), error)))
+  if (!g_file_get_contents (arguments[0], &content, &size, error))
     return INF_EXIT_FAILURE;
-  if (!(passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error)))
+  identity = inf_client_get_identity (inf_daemon_connection_open (error), error);
+  if (!identity)
+    return INF_EXIT_FAILURE;
+  passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error);
+  if (!passphrase)
     return INF_EXIT_USAGE;
   if (!inf_dbus_identity1_call_import_sync (
           identity, g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, content, size, 1), passphrase,

@@ -102,8 +102,10 @@ warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
   guint32 total;
 
   if (!inf_dbus_jobs1_call_list_range_sync (jobs, "undelivered", 0, MAX_NAMED_UNDELIVERED, &total,
-                                            &rows, NULL, error)
-      || !(newest = inf_record_list_from_variant (&inf_job_view_type, rows, error)))
+                                            &rows, NULL, error))
+    return FALSE;
+  newest = inf_record_list_from_variant (&inf_job_view_type, rows, error);
+  if (!newest)
     return FALSE;
   for (guint i = 0; i < newest->len; i++)
     g_string_append_printf (names, "%s%s", i > 0 ? ", " : "",
@@ -156,8 +158,10 @@ choose_job (const char *name, GError **error)
 
   if (jobs && name)
     return g_strdup (name);
-  if (!jobs || !inf_dbus_jobs1_call_list_range_sync (jobs, "", 0, 1, NULL, &rows, NULL, error)
-      || !(newest = inf_record_list_from_variant (&inf_job_view_type, rows, error)))
+  if (!jobs || !inf_dbus_jobs1_call_list_range_sync (jobs, "", 0, 1, NULL, &rows, NULL, error))
+    return NULL;
+  newest = inf_record_list_from_variant (&inf_job_view_type, rows, error);
+  if (!newest)
     return NULL;
   if (newest->len > 0)
     return g_strdup (((InfJobView *)newest->pdata[0])->id);

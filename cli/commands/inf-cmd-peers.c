@@ -74,8 +74,10 @@ run_peers (char **arguments, GError **error)
   if (!inf_list_begin (inf_peer_list_columns, &status, error))
     return status;
   node = inf_client_get_node (inf_daemon_connection_open (error), error);
-  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
-      || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
+  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error))
+    return INF_EXIT_FAILURE;
+  peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error);
+  if (!peers)
     return INF_EXIT_FAILURE;
   inf_peer_columns_set_peers (peers);
   status = inf_list_print (

@@ -78,8 +78,10 @@ show_result (InfDBusResults1 *results, const char *name, GError **error)
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (InfResultView) result = NULL;
 
-  if (!inf_dbus_results1_call_get_sync (results, name, &reply, NULL, error)
-      || !(result = inf_record_from_variant (&inf_result_view_type, reply, error)))
+  if (!inf_dbus_results1_call_get_sync (results, name, &reply, NULL, error))
+    return INF_EXIT_FAILURE;
+  result = inf_record_from_variant (&inf_result_view_type, reply, error);
+  if (!result)
     return INF_EXIT_FAILURE;
   if (inf_list_options.is_json)
     return inf_list_print_record (record_columns, reply);
@@ -103,8 +105,10 @@ verify (InfDBusResults1 *results, const char *name, GError **error)
   g_autoptr (GPtrArray) checks = NULL;
   guint n_wrong = 0;
 
-  if (!inf_dbus_results1_call_verify_sync (results, name, &rows, NULL, error)
-      || !(checks = inf_record_list_from_variant (&inf_output_check_view_type, rows, error)))
+  if (!inf_dbus_results1_call_verify_sync (results, name, &rows, NULL, error))
+    return INF_EXIT_FAILURE;
+  checks = inf_record_list_from_variant (&inf_output_check_view_type, rows, error);
+  if (!checks)
     return INF_EXIT_FAILURE;
   int status = inf_list_print (verified_columns, "name", rows, "The result has no files.", error);
   for (guint i = 0; i < checks->len; i++)
@@ -234,8 +238,14 @@ run_results (char **arguments, GError **error)
   if (!inf_list_begin (columns, &status, error))
     return status;
   results = inf_client_get_results (inf_daemon_connection_open (error), error);
-  if (!results || (arguments[0] && !(name = resolve_name (results, arguments[0], error))))
+  if (!results)
     return INF_EXIT_FAILURE;
+  if (arguments[0])
+    {
+      name = resolve_name (results, arguments[0], error);
+      if (!name)
+        return INF_EXIT_FAILURE;
+    }
   if (opt_verify)
     return verify (results, name, error);
   if (opt_to)
@@ -244,8 +254,10 @@ run_results (char **arguments, GError **error)
     return make_archive (results, name, error);
   if (name)
     return show_result (results, name, error);
-  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error)
-      || !(all = inf_record_list_from_variant (&inf_result_view_type, list, error)))
+  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
+    return INF_EXIT_FAILURE;
+  all = inf_record_list_from_variant (&inf_result_view_type, list, error);
+  if (!all)
     return INF_EXIT_FAILURE;
   status = inf_list_print (list_columns, "name", list, "No results yet.", error);
   if (status == INF_EXIT_SUCCESS && all->len > 0 && !inf_list_options.is_json
@@ -260,8 +272,10 @@ remove_old (InfDBusResults1 *results, gint64 before_unix_us, GError **error)
   g_autoptr (GVariant) list = NULL;
   g_autoptr (GPtrArray) old = NULL;
 
-  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error)
-      || !(old = inf_record_list_from_variant (&inf_result_view_type, list, error)))
+  if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
+    return INF_EXIT_FAILURE;
+  old = inf_record_list_from_variant (&inf_result_view_type, list, error);
+  if (!old)
     return INF_EXIT_FAILURE;
   for (guint i = old->len; i-- > 0;)
     {

@@ -44,8 +44,10 @@ find_builtin (const char *program, InfBuiltin **ret_builtin, GError **error)
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) builtins = NULL;
 
-  if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &reply, NULL, error)
-      || !(builtins = inf_record_list_from_variant (&inf_builtin_type, reply, error)))
+  if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &reply, NULL, error))
+    return FALSE;
+  builtins = inf_record_list_from_variant (&inf_builtin_type, reply, error);
+  if (!builtins)
     return FALSE;
   InfBuiltin *builtin = inf_builtin_find (builtins, program);
   if (builtin)
@@ -278,8 +280,10 @@ warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
   if (!names[0])
     return TRUE;
   InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
-  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
-      || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
+  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error))
+    return FALSE;
+  peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error);
+  if (!peers)
     return FALSE;
   for (guint i = 0; names[i]; i++)
     if (!has_peer (peers, names[i]))
@@ -315,8 +319,14 @@ fetch_plan (const InfJobSpec *spec, GError **error)
   g_autoptr (InfPreviewView) preview = NULL;
   g_autoptr (GVariant) plan = NULL;
 
-  if (!jobs || (spec->image && !(preview = inf_job_preview_fetch (spec, error))))
+  if (!jobs)
     return NULL;
+  if (spec->image)
+    {
+      preview = inf_job_preview_fetch (spec, error);
+      if (!preview)
+        return NULL;
+    }
   if (preview)
     return inf_record_copy (&inf_plan_view_type, &preview->plan);
   if (!inf_dbus_jobs1_call_plan_sync (jobs, inf_job_spec_to_dictionary (spec), &plan, NULL, error))
@@ -545,8 +555,10 @@ run_run (char **arguments, GError **error)
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   if ((!reads_input && !check_unread_input (ARRAY_INPUT_REASON, error))
-      || (builtin && !connect_builtin_input (builtin, spec, &reads_input, error))
-      || !(plan = check_plan (spec, error)))
+      || (builtin && !connect_builtin_input (builtin, spec, &reads_input, error)))
+    return fail_submission (spec, error);
+  plan = check_plan (spec, error);
+  if (!plan)
     return fail_submission (spec, error);
   while (TRUE)
     {
@@ -613,7 +625,10 @@ run_submit (char **arguments, GError **error)
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  if (!jobs || !check_submit_input (builtin, spec, error) || !(plan = check_plan (spec, error)))
+  if (!jobs || !check_submit_input (builtin, spec, error))
+    return fail_submission (spec, error);
+  plan = check_plan (spec, error);
+  if (!plan)
     return fail_submission (spec, error);
   g_autoptr (GVariant) reply = NULL;
   do
@@ -645,8 +660,12 @@ run_submit (char **arguments, GError **error)
         inf_terminal_print (line);
       return INF_EXIT_SUCCESS;
     }
-  if (!job && !(job = inf_client_fetch_job (jobs, id, error)))
-    return INF_EXIT_FAILURE;
+  if (!job)
+    {
+      job = inf_client_fetch_job (jobs, id, error);
+      if (!job)
+        return INF_EXIT_FAILURE;
+    }
   inf_job_report_json (job);
   return INF_EXIT_SUCCESS;
 }

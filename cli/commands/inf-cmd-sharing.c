@@ -153,8 +153,10 @@ print_earnings (GError **error)
 
   if (!resources
       || !inf_dbus_resources1_call_get_earnings_sync (resources, (guint)MAX (opt_days, 0), &days,
-                                                      NULL, error)
-      || !(rows = make_earning_rows (days, error)))
+                                                      NULL, error))
+    return INF_EXIT_FAILURE;
+  rows = make_earning_rows (days, error);
+  if (!rows)
     return INF_EXIT_FAILURE;
   return inf_list_print (earning_columns, "day-unix", rows, "No earnings in this period.", error);
 }

@@ -126,10 +126,11 @@ listen_on (GSocketListener *listener, const char *ip, guint local_port, GError *
                                      NULL, NULL, &cause))
     return TRUE;
   gboolean is_used = g_error_matches (cause, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE);
-  return (!is_used && strchr (ip, ':'))
-         || inf_error_set (error, INF_ERROR_FAILED,
-                           "cannot listen on local port %u: %s; choose another with LOCAL:%s",
-                           local_port, is_used ? "it is in use" : cause->message, port);
+  if (!is_used && strchr (ip, ':'))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_FAILED,
+                        "cannot listen on local port %u: %s; choose another with LOCAL:%s",
+                        local_port, is_used ? "it is in use" : cause->message, port);
 }
 
 static int
@@ -175,7 +176,10 @@ inf_job_forward_run (char **arguments, GError **error)
     }
   port = g_strdup (ports[1] ?: ports[0]);
   g_set_object (&jobs, inf_client_get_jobs (inf_daemon_connection_open (error), error));
-  if (!jobs || !(job = inf_client_fetch_job (jobs, arguments[0], error)))
+  if (!jobs)
+    return INF_EXIT_FAILURE;
+  job = inf_client_fetch_job (jobs, arguments[0], error);
+  if (!job)
     return INF_EXIT_FAILURE;
   if (job->state >= INF_JOB_DONE || job->is_array)
     {

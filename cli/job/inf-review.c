@@ -68,7 +68,10 @@ list_paths (const char *job_file, const InfJobSpec *spec, const InfJobOptions *o
   from_file.env = env;
   if (inf_record_options_get (&options->fields, "each")
       || inf_record_options_get (&options->fields, "each-line"))
-    from_file.each = from_file.each_line = NULL;
+    {
+      from_file.each = NULL;
+      from_file.each_line = NULL;
+    }
   if (prefix && g_strcmp0 (prefix, active_prefix) != 0)
     from_file.activate = (char *)prefix;
   return inf_job_paths_list (job_file, &from_file, (const char *const *)approved->pdata);

@@ -29,7 +29,8 @@ inf_job_channel_open (InfJobChannel *self, InfDBusJobs1 *jobs, const char *job, 
       g_clear_error (error);
       g_usleep (POLL_MS * 1000);
     }
-  if ((self->fd = g_unix_fd_list_get (fds, g_variant_get_handle (handle), error)) < 0)
+  self->fd = g_unix_fd_list_get (fds, g_variant_get_handle (handle), error);
+  if (self->fd < 0)
     return FALSE;
   self->unsent = g_byte_array_new ();
   return TRUE;
@@ -83,8 +84,11 @@ handle_frame (InfJobChannel *self, int *ret_status, GError **error)
     return inf_error_set (error, INF_ERROR_UNREACHABLE,
                           "the job has stopped, or the connection to its host was lost");
   if (type == INF_STEP_STDOUT || type == INF_STEP_STDERR)
-    return self->on_output (self, type == INF_STEP_STDERR, data, size_bytes)
-           || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the command's output");
+    {
+      if (!self->on_output (self, type == INF_STEP_STDERR, data, size_bytes))
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the command's output");
+      return TRUE;
+    }
   if (type != INF_STEP_EXIT || size_bytes != 1)
     return inf_error_set (error, INF_ERROR_BAD_DATA, "the job's host sent an invalid reply");
   *ret_status = data[0];

@@ -114,7 +114,8 @@ inf_array_map_measure (GtkWidget *widget, GtkOrientation orientation, int for_si
                     ? (self->n_cells - 1) / (for_size / self->cell_px) + 1
                     : 1;
 
-  *minimum = *natural = n_lines * self->cell_px;
+  *natural = n_lines * self->cell_px;
+  *minimum = *natural;
 }
 
 static gboolean

@@ -197,7 +197,8 @@ choose (InfArrayPanel *self, int position, int n_candidates)
     return;
   self->loading = g_cancellable_new ();
   self->position = position;
-  self->is_stale = self->seeks_failure = FALSE;
+  self->is_stale = FALSE;
+  self->seeks_failure = FALSE;
   update_map (self);
   gtk_widget_set_visible (GTK_WIDGET (self->log), TRUE);
   inf_dbus_jobs1_call_list_array_tasks (jobs, self->job->view.id, "", position, n_candidates,

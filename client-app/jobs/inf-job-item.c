@@ -100,8 +100,12 @@ inf_job_item_format_reason (InfJobItem *self)
     return g_strdup (job->summary);
   if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)
     return g_strdup (job->cause->error_line);
-  if (has_cause && (text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)))
-    return text;
+  if (has_cause)
+    {
+      text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE);
+      if (text)
+        return text;
+    }
   return g_strdup (self->is_active && !(is_queued && *job->reason) ? job->progress_text
                                                                    : job->reason);
 }

@@ -225,8 +225,10 @@ on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) builtins = NULL;
 
   /* After an error, jobs are shown by their names. */
-  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, NULL)
-      || !(builtins = inf_reply_decode_list (&inf_builtin_type, reply)))
+  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, NULL))
+    return;
+  builtins = inf_reply_decode_list (&inf_builtin_type, reply);
+  if (!builtins)
     return;
   for (guint i = 0; i < builtins->len; i++)
     {

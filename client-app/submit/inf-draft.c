@@ -404,7 +404,9 @@ build_spec (InfJobDraft *self)
   for (guint i = 0; builtin && i < builtin->parameters->len; i++)
     write_parameter (self, builtin->parameters->pdata[i], args, spec);
   /* infinityd has other defaults for these fields than the form shows. */
-  spec->has_nodes = spec->has_retries = spec->has_internet = TRUE;
+  spec->has_nodes = TRUE;
+  spec->has_retries = TRUE;
+  spec->has_internet = TRUE;
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     if (!g_strv_contains (not_settings, inf_job_spec_type.fields[i].name)
         && !inf_job_draft_is_array_field (inf_job_spec_type.fields[i].name))

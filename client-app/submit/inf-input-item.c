@@ -60,7 +60,8 @@ static void
 inf_input_item_init (InfInputItem *self)
 {
   self->cancellable = g_cancellable_new ();
-  self->size_bytes = self->n_lines = -1;
+  self->size_bytes = -1;
+  self->n_lines = -1;
 }
 
 /* The home folder has keys and passwords, which must not reach other nodes. */

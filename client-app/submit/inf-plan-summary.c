@@ -257,7 +257,8 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   if (text->invites)
     button.label = g_strdup (_ ("Invite"));
   /* Nodes may come online later. */
-  text->can_run = text->queues = spec->wait_for_hosts || (lacks_nodes && !button.label);
+  text->queues = spec->wait_for_hosts || (lacks_nodes && !button.label);
+  text->can_run = text->queues;
   text->n_nodes = MAX (spec->nodes, 1);
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");

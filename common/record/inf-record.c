@@ -209,9 +209,10 @@ inf_record_to_variant (const InfRecordType *type, gconstpointer record)
 static gboolean
 check_type (GVariant *value, const char *signature, GError **error)
 {
-  return g_variant_is_of_type (value, G_VARIANT_TYPE (signature))
-         || inf_field_reject (error, "must have type %s, not %.40s", signature,
-                              g_variant_get_type_string (value));
+  if (!g_variant_is_of_type (value, G_VARIANT_TYPE (signature)))
+    return inf_field_reject (error, "must have type %s, not %.40s", signature,
+                             g_variant_get_type_string (value));
+  return TRUE;
 }
 
 /**

@@ -53,7 +53,8 @@ publish (InfCapacity *self)
   info->slots_free = hosting && (!is_paused || self->admits_own_jobs)
                          ? info->slots_total - MIN (used, info->slots_total)
                          : 0;
-  info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
+  self->announced_load_milli = inf_machine_load_milli ();
+  info->load_milli = self->announced_load_milli;
   inf_set_string (&info->arch, g_strdup (machine->arch));
   inf_set_string (&info->os, g_strdup (machine->os));
   inf_set_string (

@@ -322,8 +322,9 @@ inf_identity_set_cloned (InfIdentity *identity, gboolean is_cloned, GError **err
   g_clear_pointer (&identity->successor, inf_keypair_unref);
   if (is_cloned)
     return inf_secret_file_save (identity->state_dir, CLONED_NAME, empty, error);
-  return g_unlink (path) == 0 || errno == ENOENT
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot remove '%s'", path);
+  if (g_unlink (path) != 0 && errno != ENOENT)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot remove '%s'", path);
+  return TRUE;
 }
 
 /* Returns: (transfer none): the new key with which a clone enrolls. Every attempt uses the same

@@ -357,12 +357,13 @@ check_no_keys_are_lost (InfNode *self, GError **error)
   if (!dht || !account->membership || !inf_account_is_only_member (account))
     return TRUE;
   guint n_keys = count_user_keys (dht);
-  return n_keys == 0
-         || inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
-                           "leaving the grid '%s' deletes its %u DHT key%s; run 'infinity dht "
-                           "export' first to save a copy",
-                           inf_membership_get_grid (account->membership)->name, n_keys,
-                           n_keys == 1 ? "" : "s");
+  if (n_keys != 0)
+    return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
+                          "leaving the grid '%s' deletes its %u DHT key%s; run 'infinity dht "
+                          "export' first to save a copy",
+                          inf_membership_get_grid (account->membership)->name, n_keys,
+                          n_keys == 1 ? "" : "s");
+  return TRUE;
 }
 
 static void

@@ -127,11 +127,17 @@ inf_node_new (const char *state_dir, GError **error)
   g_autoptr (InfNode) self = g_object_new (INF_TYPE_NODE, NULL);
   g_autofree char *builtins = inf_paths_data ("tasks");
 
-  if (!inf_settings_load (&self->settings, state_dir, error)
-      || !(self->storage = inf_storage_open (state_dir, error))
-      || !(self->resources = inf_usage_monitor_new (state_dir, error))
-      || !(self->account = inf_account_open (self->storage->state_dir, self->resources,
-                                             on_ledger_changed, self, error)))
+  if (!inf_settings_load (&self->settings, state_dir, error))
+    return NULL;
+  self->storage = inf_storage_open (state_dir, error);
+  if (!self->storage)
+    return NULL;
+  self->resources = inf_usage_monitor_new (state_dir, error);
+  if (!self->resources)
+    return NULL;
+  self->account = inf_account_open (self->storage->state_dir, self->resources, on_ledger_changed,
+                                    self, error);
+  if (!self->account)
     return NULL;
   const InfSessionParts parts = {
     .storage = self->storage,

@@ -237,9 +237,12 @@ inf_state_upgrade (const char *state_dir, const InfStateMigration *migrations, G
   g_autoptr (GBytes) current = inf_state_encode_version (migrations);
   g_autoptr (GBytes) saved = NULL;
 
-  if (g_file_test (path, G_FILE_TEST_EXISTS)
-      && !(saved = inf_secret_file_load (state_dir, INF_STATE_VERSION_FILE, error)))
-    return FALSE;
+  if (g_file_test (path, G_FILE_TEST_EXISTS))
+    {
+      saved = inf_secret_file_load (state_dir, INF_STATE_VERSION_FILE, error);
+      if (!saved)
+        return FALSE;
+    }
   int version = decode_version (state_dir, saved, migrations, error);
   if (!version || !check_databases (state_dir, outdated, error)
       || !install_files (state_dir, migrations, version, error)

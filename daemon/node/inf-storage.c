@@ -63,7 +63,8 @@ use_local_disk (InfStorage *self, const char *link, GError **error)
   self->store = g_steal_pointer (&store);
   inf_set_string (&self->local_dir, g_strdup (dir));
   g_autoptr (GFile) file = g_file_new_for_path (dir);
-  if ((self->local_monitor = g_file_monitor_file (file, G_FILE_MONITOR_NONE, NULL, NULL)))
+  self->local_monitor = g_file_monitor_file (file, G_FILE_MONITOR_NONE, NULL, NULL);
+  if (self->local_monitor)
     g_signal_connect_swapped (self->local_monitor, "changed", G_CALLBACK (exit_if_deleted), self);
   return TRUE;
 }
@@ -91,7 +92,8 @@ inf_storage_open (const char *state_dir, GError **error)
   self->state_dir = g_strdup (state_dir);
   self->local_dir = g_strdup (state_dir);
   self->local_fd = -1;
-  if (!(self->store = inf_store_new (objects, error)))
+  self->store = inf_store_new (objects, error);
+  if (!self->store)
     return NULL;
   if (!inf_paths_should_use_local_disk (state_dir) || !use_local_disk (self, link, &reason))
     {
@@ -105,9 +107,14 @@ inf_storage_open (const char *state_dir, GError **error)
   if (reason)
     g_message ("the cache and job folders stay on the network file system: %s", reason->message);
   g_autofree char *software = g_build_filename (self->local_dir, "software", NULL);
-  if (!(self->file_cache = inf_file_cache_new (software, self->store, error))
-      || !(self->provenance = inf_provenance_open (provenance, error))
-      || !(self->job_store = inf_job_store_open (jobs, error)))
+  self->file_cache = inf_file_cache_new (software, self->store, error);
+  if (!self->file_cache)
+    return NULL;
+  self->provenance = inf_provenance_open (provenance, error);
+  if (!self->provenance)
+    return NULL;
+  self->job_store = inf_job_store_open (jobs, error);
+  if (!self->job_store)
     return NULL;
   inf_store_defer_removal (self->store);
   self->software_finder = inf_software_finder_new (local_software, self->file_cache);

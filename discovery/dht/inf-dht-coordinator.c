@@ -571,7 +571,8 @@ begin_read (gpointer data)
 
   if (op->is_waiting)
     op->n_rereads = 0;
-  op->is_waiting = op->has_changed = FALSE;
+  op->is_waiting = FALSE;
+  op->has_changed = FALSE;
   g_ptr_array_set_size (op->seen, 0);
   inf_dht_quorum_clear (&op->quorum);
   inf_dht_quorum_ask (&op->quorum, request, on_read);

@@ -222,9 +222,10 @@ inf_dht_item_attach_value (InfDhtItem *item, InfDhtSigner *signer, GBytes *value
   hash_bytes (bytes, hash, sizeof hash);
   if (memcmp (hash, item->value_hash, sizeof hash) == 0)
     return set_value (item, signer, bytes, error);
-  return !inf_dht_item_is_live (item, now_unix_us)
-         || inf_error_set (error, INF_ERROR_CORRUPT,
-                           "the value of '%s' does not match its signature", item->key);
+  if (inf_dht_item_is_live (item, now_unix_us))
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "the value of '%s' does not match its signature", item->key);
+  return TRUE;
 }
 
 /* @item: (nullable) */

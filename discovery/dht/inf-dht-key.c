@@ -45,11 +45,12 @@ check_peer_writer (const char *key, const InfPeerId *writer, GError **error)
   g_autofree char *id = inf_peer_id_to_text (writer);
   g_autofree char *own = g_strdup_printf ("peer/%s/", id);
 
-  return g_str_has_prefix (key, own)
-         || inf_error_set (
-             error, INF_ERROR_DENIED,
-             "cannot write '%s': it belongs to another node; this node's keys start with '%s'", key,
-             own);
+  if (!g_str_has_prefix (key, own))
+    return inf_error_set (
+        error, INF_ERROR_DENIED,
+        "cannot write '%s': it belongs to another node; this node's keys start with '%s'", key,
+        own);
+  return TRUE;
 }
 
 static gboolean
@@ -60,9 +61,10 @@ check_job_writer (const char *key, const InfPeerId *writer, GError **error)
   gsize size_bytes;
   g_autofree guint8 *id = inf_base32_decode (text, &size_bytes);
 
-  return (id && size_bytes == INF_OWNED_ID_SIZE_BYTES && inf_owned_id_belongs_to (id, writer))
-         || inf_error_set (error, INF_ERROR_DENIED,
-                           "cannot write '%s': only the job's submitter can write it", key);
+  if (id && size_bytes == INF_OWNED_ID_SIZE_BYTES && inf_owned_id_belongs_to (id, writer))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "cannot write '%s': only the job's submitter can write it", key);
 }
 
 /**

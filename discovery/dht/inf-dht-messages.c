@@ -28,7 +28,9 @@ check_request (gpointer record, GError **error)
 
   if (!inf_dht_request_is_write (request))
     return inf_dht_key_check (request->key ? request->key : "", error);
-  return request->header || inf_error_set (error, INF_ERROR_INVALID, "a DHT write has no item");
+  if (!request->header)
+    return inf_error_set (error, INF_ERROR_INVALID, "a DHT write has no item");
+  return TRUE;
 }
 
 static const char *const request_type_names[]
@@ -72,8 +74,9 @@ check_batch (gpointer record, GError **error)
 
   for (guint i = 0; i < requests->len; i++)
     n_reads += !inf_dht_request_is_write (requests->pdata[i]);
-  return n_reads <= INF_DHT_BATCH_MAX_READS
-         || inf_error_set (error, INF_ERROR_TOO_LARGE, "a DHT batch has too many reads");
+  if (n_reads > INF_DHT_BATCH_MAX_READS)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "a DHT batch has too many reads");
+  return TRUE;
 }
 
 static const InfField batch_fields[] = {

@@ -189,7 +189,8 @@ inf_dht_peers_count_members (InfDhtPeers *self)
 static void
 reset_sync (InfDhtPeer *peer)
 {
-  peer->pulled = peer->pushed = (InfDhtShardSet){ 0 };
+  peer->pushed = (InfDhtShardSet){ 0 };
+  peer->pulled = peer->pushed;
   peer->generation++;
 }
 
@@ -210,7 +211,8 @@ inf_dht_peers_set_online (InfDhtPeers *self, const InfPeerId *id, guint64 sessio
   peer->state = INF_DHT_PEER_ONLINE;
   peer->session = session;
   peer->departure = INF_DHT_STAYING;
-  peer->is_unreachable = peer->has_usage = FALSE;
+  peer->is_unreachable = FALSE;
+  peer->has_usage = FALSE;
   peer->n_failures = 0;
   reset_sync (peer);
   save_peer (self, peer);

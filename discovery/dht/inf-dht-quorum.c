@@ -132,7 +132,8 @@ begin_round (InfDhtQuorum *self, InfDhtRequest *request, GSourceOnceFunc on_done
   inf_record_unref (self->request);
   self->request = inf_record_ref (request);
   self->on_done = on_done;
-  self->needs_all = self->can_widen = FALSE;
+  self->needs_all = FALSE;
+  self->can_widen = FALSE;
   g_clear_pointer (&self->votes, g_array_unref);
   self->votes = g_array_new (FALSE, FALSE, sizeof (InfDhtVote));
   g_array_set_clear_func (self->votes, clear_vote);

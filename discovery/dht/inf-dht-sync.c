@@ -417,7 +417,8 @@ begin_session (Partner *partner, gboolean is_behind)
   partner->pulling = partner->pull;
   partner->pushing = partner->push;
   partner->n_pages = 0;
-  partner->is_refused = partner->peer->is_sync_due = FALSE;
+  partner->is_refused = FALSE;
+  partner->peer->is_sync_due = FALSE;
   port->call (&partner->peer->id, &inf_dht_hello_method, &hello, on_hello, partner,
               port->user_data);
 }
@@ -433,7 +434,10 @@ assign_shards (InfDhtSync *self, const InfDhtSummary *summary)
 
   g_hash_table_iter_init (&iter, self->partners);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&partner))
-    partner->pull = partner->push = (InfDhtShardSet){ 0 };
+    {
+      partner->push = (InfDhtShardSet){ 0 };
+      partner->pull = partner->push;
+    }
   for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
     {
       gboolean is_replica = inf_dht_peers_get_own_rank (peers, shard) < INF_DHT_N_REPLICAS;
@@ -496,7 +500,10 @@ plan_session (InfDhtSync *self, Partner *partner, const InfDhtSummary *summary)
   gint64 now_us = get_now (self);
 
   if (partner->peer_session != peer->session || peer->state != INF_DHT_PEER_ONLINE)
-    partner->retry_us = partner->n_failed_sessions = 0;
+    {
+      partner->retry_us = 0;
+      partner->n_failed_sessions = 0;
+    }
   partner->peer_session = peer->session;
   if (partner->is_running || peer->state != INF_DHT_PEER_ONLINE)
     return is_behind;

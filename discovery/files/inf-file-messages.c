@@ -64,8 +64,9 @@ check_found (gpointer record, GError **error)
 {
   const InfFileFound *found = record;
 
-  return found->is_present || (found->size_bytes == 0 && !found->name)
-         || inf_field_reject (error, "a missing file has no size or name");
+  if (found->is_present || (found->size_bytes == 0 && !found->name))
+    return TRUE;
+  return inf_field_reject (error, "a missing file has no size or name");
 }
 
 static const InfField found_fields[] = {
@@ -101,8 +102,9 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Request, inf_record_unref)
 static gboolean
 check_request (gpointer record, GError **error)
 {
-  return g_bytes_get_size (((Request *)record)->ids) % sizeof (InfObjectId) == 0
-         || inf_field_reject (error, "the last id is incomplete");
+  if (g_bytes_get_size (((Request *)record)->ids) % sizeof (InfObjectId) != 0)
+    return inf_field_reject (error, "the last id is incomplete");
+  return TRUE;
 }
 
 static const InfField request_fields[] = {

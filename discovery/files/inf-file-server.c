@@ -274,7 +274,8 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   served->id = request->object.id;
   if (request->is_to_leecher)
     {
-      if (!(served->offer = find_offer (self, request)))
+      served->offer = find_offer (self, request);
+      if (!served->offer)
         return refuse_as_missing (error);
     }
   else if (!may_fetch (self, &served->peer_id, &served->id, error))

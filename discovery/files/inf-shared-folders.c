@@ -98,7 +98,8 @@ watch_folders (InfSharedFolders *self)
         continue;
       if (!g_hash_table_steal_extended (before, path, &key, &monitor))
         {
-          if (!(monitor = g_file_monitor (file, G_FILE_MONITOR_NONE, NULL, NULL)))
+          monitor = g_file_monitor (file, G_FILE_MONITOR_NONE, NULL, NULL);
+          if (!monitor)
             continue;
           g_signal_connect_swapped (monitor, "changed", G_CALLBACK (schedule_scan), self);
           /* A file may have appeared between the scan and the start of monitoring. */
@@ -139,7 +140,8 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
   g_hash_table_iter_init (&iter, self->index->files);
   while (g_hash_table_iter_next (&iter, (gpointer *)&path, (gpointer *)&file))
     {
-      if (!(names = g_hash_table_lookup (contents, file)))
+      names = g_hash_table_lookup (contents, file);
+      if (!names)
         {
           names = g_ptr_array_new_null_terminated (1, NULL, TRUE);
           g_hash_table_insert (contents, file, names);

@@ -345,7 +345,10 @@ arrive (Work *work)
   /* Cancel the downloads from peers that claimed a different, wrong size for the file. */
   g_cancellable_cancel (work->cancellable);
   if (inf_store_stat (work->transfers->store, &work->info.object, &object))
-    work->info.size_bytes = work->info.got_bytes = object.size_bytes;
+    {
+      work->info.got_bytes = object.size_bytes;
+      work->info.size_bytes = work->info.got_bytes;
+    }
   emit_changed (work);
   work->saving = inf_copy_new ();
   if (work->offer)

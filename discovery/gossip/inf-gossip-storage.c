@@ -258,7 +258,8 @@ gather_state (InfGossipStorage *storage, InfGossipCore *core)
   InfGossipState *state = inf_record_new (&inf_gossip_state_type);
 
   state->incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation);
-  state->session = storage->session = MAX (storage->session, inf_swim_get_session (swim));
+  storage->session = MAX (storage->session, inf_swim_get_session (swim));
+  state->session = storage->session;
   state->place = storage->place;
   inf_sealer_save_windows (inf_gossip_core_get_sealer (core), state->windows);
   choose_peers (storage, swim);

@@ -101,7 +101,8 @@ ensure_row (InfMemberTable *table, const InfPublicKey *key)
   row = g_new0 (Row, 1);
   row->member.id = id;
   row->member.key = *key;
-  row->member.joined_unix_us = row->member.removed_unix_us = MAX_DATE_UNIX_US;
+  row->member.joined_unix_us = MAX_DATE_UNIX_US;
+  row->member.removed_unix_us = MAX_DATE_UNIX_US;
   g_hash_table_insert (table->rows, &row->member.id, row);
   return row;
 }

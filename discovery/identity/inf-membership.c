@@ -216,9 +216,10 @@ inf_membership_check_authority (const InfMembership *membership, InfStatementKin
     [INF_STATEMENT_DISMISSAL] = "only the recovery key can dismiss administrators",
   };
 
-  return inf_statement_set_may_sign (membership->statements,
-                                     inf_keypair_get_public_key (membership->keypair), kind)
-         || inf_error_set (error, INF_ERROR_DENIED, "%s", messages[kind]);
+  if (!inf_statement_set_may_sign (membership->statements,
+                                   inf_keypair_get_public_key (membership->keypair), kind))
+    return inf_error_set (error, INF_ERROR_DENIED, "%s", messages[kind]);
+  return TRUE;
 }
 
 /* Returns: (nullable): a current or removed member, valid until the membership changes */

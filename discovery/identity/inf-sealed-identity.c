@@ -188,7 +188,10 @@ inf_sealed_identity_from_bytes (GBytes *bytes, GError **error)
 {
   g_autoptr (InfSealedIdentity) self = inf_message_decode (&sealed_type, bytes, error);
 
-  if (!self || !(self->header = inf_message_decode (&header_type, self->header_bytes, error)))
+  if (!self)
+    return NULL;
+  self->header = inf_message_decode (&header_type, self->header_bytes, error);
+  if (!self->header)
     return NULL;
   self->bytes = g_bytes_ref (bytes);
   return g_steal_pointer (&self);

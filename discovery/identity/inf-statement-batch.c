@@ -133,9 +133,12 @@ inf_statement_batch_decode (GBytes *bytes, GError **error)
   g_autoptr (GPtrArray) statements = inf_record_list_new ();
   g_autoptr (Batch) batch = NULL;
 
-  if (inf_message_has_type (&batch_type, bytes)
-      && !(batch = inf_message_decode (&batch_type, bytes, error)))
-    return NULL;
+  if (inf_message_has_type (&batch_type, bytes))
+    {
+      batch = inf_message_decode (&batch_type, bytes, error);
+      if (!batch)
+        return NULL;
+    }
   for (guint i = 0; i < (batch ? batch->items->len : 1); i++)
     {
       InfStatement *statement = inf_statement_from_bytes (

@@ -24,10 +24,10 @@ check_kept (gpointer record, GError **error)
   const InfStatement *statement = record;
   gsize size_bytes = g_bytes_get_size (statement->kept);
 
-  return size_bytes == 0
-         || (statement->kind == INF_STATEMENT_DISMISSAL
-             && size_bytes % sizeof (InfStatementId) == 0)
-         || inf_field_reject (error, "invalid list of kept statements");
+  if (size_bytes == 0
+      || (statement->kind == INF_STATEMENT_DISMISSAL && size_bytes % sizeof (InfStatementId) == 0))
+    return TRUE;
+  return inf_field_reject (error, "invalid list of kept statements");
 }
 
 static const char *const kind_names[] = { "removal", "appointment", "dismissal", "grant", NULL };

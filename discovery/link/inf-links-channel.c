@@ -332,7 +332,8 @@ inf_links_open_direct_channel_async (InfLinks *links, const InfPeerId *peer_id, 
 
   op->request = header ? g_bytes_ref (header) : g_bytes_new (NULL, 0);
   op->splice = *splice;
-  op->owns_splice = op->needs_direct = TRUE;
+  op->owns_splice = TRUE;
+  op->needs_direct = TRUE;
   inf_links_submit (links, op);
   inf_links_op_unref (op);
 }

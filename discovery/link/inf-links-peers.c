@@ -388,7 +388,8 @@ on_peer_unreachable (InfLinksDial *failed, const GError *error)
   peer->dialing = NULL;
   g_hash_table_remove (failed->links->dialable, id);
   fail_waiting (peer, error);
-  if ((peer = g_hash_table_lookup (failed->links->peers, id)))
+  peer = g_hash_table_lookup (failed->links->peers, id);
+  if (peer)
     remove_idle_peer (failed->links, peer);
 }
 

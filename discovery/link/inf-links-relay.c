@@ -111,8 +111,9 @@ on_target_answered (GObject *links, GAsyncResult *result, gpointer data)
 static gboolean
 check_direct (InfLinkIncoming *incoming, GError **error)
 {
-  return inf_link_incoming_is_direct (incoming)
-         || inf_error_set (error, INF_ERROR_REFUSED, "relaying requires a direct link");
+  if (!inf_link_incoming_is_direct (incoming))
+    return inf_error_set (error, INF_ERROR_REFUSED, "relaying requires a direct link");
+  return TRUE;
 }
 
 static gboolean

@@ -46,9 +46,10 @@ resolve_host (const char *host, GArray *addresses, GCancellable *cancellable, GE
       if (inf_address_from_text (ip, g_network_address_get_port (parsed), &address))
         g_array_append_val (addresses, address);
     }
-  return addresses->len > 0
-         || inf_error_set (error, INF_ERROR_NOT_FOUND,
-                           "cannot resolve '%s'; check the name, or use an IP address", host);
+  if (addresses->len == 0)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "cannot resolve '%s'; check the name, or use an IP address", host);
+  return TRUE;
 }
 
 static gboolean

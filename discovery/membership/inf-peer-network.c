@@ -149,10 +149,11 @@ on_last_peer_dialed (GObject *source, GAsyncResult *result, gpointer user_data)
 gboolean
 inf_peer_network_check_not_removed (InfPeerNetwork *self, GError **error)
 {
-  return !self->is_removed
-         || inf_error_set (error, INF_ERROR_REFUSED,
-                           "this node was removed from the grid; run 'infinity grid leave', then "
-                           "join with a new invite");
+  if (self->is_removed)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this node was removed from the grid; run 'infinity grid leave', then "
+                          "join with a new invite");
+  return TRUE;
 }
 
 /* Call this after removing @peer, whose rejection of this node then means nothing. */

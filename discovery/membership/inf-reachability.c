@@ -105,7 +105,9 @@ start_round (gpointer user_data)
   g_autoptr (GPtrArray) peers = inf_gossip_list (self->gossip);
   g_autoptr (GPtrArray) witnesses = g_ptr_array_new ();
 
-  self->timer = self->n_reached = self->n_failed = 0;
+  self->timer = 0;
+  self->n_reached = 0;
+  self->n_failed = 0;
   self->n_rounds++;
   self->remoteness = INF_REMOTENESS_SAME_SITE;
   for (guint i = 0; i < peers->len; i++)

@@ -466,7 +466,8 @@ add_tree (InfCachedInputs *self)
   entry->id = self->project_id;
   /* The tree needs no sync, because all of it is hashed after a restart. */
   entry->state = INF_CACHE_ENTRY_SYNCED;
-  entry->tree_bytes = entry->record_bytes = inf_content_file_get_disk_bytes (1);
+  entry->record_bytes = inf_content_file_get_disk_bytes (1);
+  entry->tree_bytes = entry->record_bytes;
   inf_cache_entry_describe (entry, self->project_name);
   self->own = layer_new (entry, TRUE);
   self->own->index = inf_tree_index_new ();
@@ -491,9 +492,12 @@ write_entry (InfCachedInputs *self, int top_fd, const InfTreeEntry *entry, const
   /* Without an overlay, exec() fails while a download thread has the file open for writing. */
   gboolean is_moved = spare_path && (self->own || !inf_tree_entry_is_executable (entry))
                       && inf_store_move_out (store, &entry->object.id, spare_path, timeout_us);
-  if (entry->kind == INF_ENTRY_FILE && !is_moved
-      && (fd = inf_store_open_object (store, &entry->object.id, &size_bytes, error)) < 0)
-    return FALSE;
+  if (entry->kind == INF_ENTRY_FILE && !is_moved)
+    {
+      fd = inf_store_open_object (store, &entry->object.id, &size_bytes, error);
+      if (fd < 0)
+        return FALSE;
+    }
   const InfTreeSource source = { fd, copy, .path = is_moved ? spare_path : NULL };
   if (!inf_tree_write (top_fd, INF_TREE_WRITABLE, entry, &source, error))
     return FALSE;

@@ -100,7 +100,8 @@ plan_entry (InfCachedSoftware *software)
   guint64 tree_bytes = inf_content_file_get_disk_bytes (1);
   guint n_old = entry->contents->len;
 
-  entry->n_files = entry->n_tree_inodes = 0;
+  entry->n_files = 0;
+  entry->n_tree_inodes = 0;
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
       const InfTreeEntry *file = get_file (software, i);
@@ -226,8 +227,11 @@ receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpoi
 
   g_mutex_lock (&cache->lock);
   if (is_ok && path && !content->is_present)
-    is_ok = content->is_present
-        = inf_store_adopt_cached (cache->store, g_steal_pointer (&path), &file->object.id, error);
+    {
+      content->is_present
+          = inf_store_adopt_cached (cache->store, g_steal_pointer (&path), &file->object.id, error);
+      is_ok = content->is_present;
+    }
   if (is_ok)
     {
       inf_content_add_owner (content, software->entry->owner);
@@ -274,8 +278,10 @@ find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
       g_autoptr (GError) local_error = NULL;
       int fd;
 
-      if (!need || need->is_met
-          || (fd = inf_host_usr_open (software->cache->usr, get_file (software, i))) < 0)
+      if (!need || need->is_met)
+        continue;
+      fd = inf_host_usr_open (software->cache->usr, get_file (software, i));
+      if (fd < 0)
         continue;
       receive (software, need, inf_content_file_read_fd, GINT_TO_POINTER (fd), copy, &local_error);
       close (fd);

@@ -518,7 +518,8 @@ measure (InfFileCache *cache, Usage *ret_usage)
       count_entry (cache, entry, FALSE, &exempt);
   for (guint i = 0; i < pinned->len; i++)
     count_entry (cache, pinned->pdata[i], TRUE, &usage);
-  cache->pinned_bytes = usage.pinned_bytes = usage.used_bytes;
+  usage.pinned_bytes = usage.used_bytes;
+  cache->pinned_bytes = usage.pinned_bytes;
   for (guint i = 0; i < unpinned->len; i++)
     count_entry (cache, unpinned->pdata[i], FALSE, &usage);
   g_ptr_array_sort (unpinned, compare_last_use);

@@ -186,8 +186,9 @@ read_source (int fd, const InfPackFiles *files, guint index, guint8 *buffer, Inf
       left_bytes -= (guint64)n;
     }
   inf_sha256_finish (hash, digest);
-  return !can_change || memcmp (digest, entry->object.id.bytes, sizeof digest) == 0
-         || refuse_source (files, index, 0, error);
+  if (can_change && memcmp (digest, entry->object.id.bytes, sizeof digest) != 0)
+    return refuse_source (files, index, 0, error);
+  return TRUE;
 }
 
 static int
@@ -212,9 +213,10 @@ open_source (const InfPackFiles *files, guint index, GError **error)
 static gboolean
 write_file (gpointer fd, const void *data, gsize size_bytes, GError **error)
 {
-  return inf_fd_write_all (GPOINTER_TO_INT (fd), data, size_bytes)
-         || inf_error_set_errno (error, inf_error_code_for_write (errno),
-                                 "cannot pack the job's files");
+  if (!inf_fd_write_all (GPOINTER_TO_INT (fd), data, size_bytes))
+    return inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                "cannot pack the job's files");
+  return TRUE;
 }
 
 /**

@@ -106,7 +106,10 @@ fall_back_to_link (gpointer conversation)
   /* If the MPI connection was established, reset the flags so that further messages start a new
    * one. Otherwise leave them set, so that a connection that failed to start is not retried. */
   if (self->wire)
-    self->has_sent = self->has_received = FALSE;
+    {
+      self->has_sent = FALSE;
+      self->has_received = FALSE;
+    }
   g_clear_pointer (&self->wire, inf_chat_wire_close);
   g_clear_pointer (&self->pair, inf_chat_pair_free);
   if (!self->reply_timer)
@@ -433,7 +436,8 @@ suspend_conversation (gpointer peer, gpointer conversation, gpointer user_data)
 {
   Conversation *self = conversation;
 
-  self->has_sent = self->has_received = FALSE;
+  self->has_sent = FALSE;
+  self->has_received = FALSE;
   fall_back_to_link (self);
 }
 

@@ -19,9 +19,10 @@ check_message (gpointer record, GError **error)
   InfChatMessage *message = record;
 
   inf_peer_id_of_key (&message->author, &message->author_id);
-  return message->verb != INF_CHAT_MESSAGE
-         || inf_peer_id_equal (&message->subject, &(InfPeerId){ 0 })
-         || inf_field_reject (error, "a message to the room has no subject");
+  if (message->verb == INF_CHAT_MESSAGE
+      && !inf_peer_id_equal (&message->subject, &(InfPeerId){ 0 }))
+    return inf_field_reject (error, "a message to the room has no subject");
+  return TRUE;
 }
 
 static void

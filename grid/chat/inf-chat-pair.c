@@ -118,8 +118,9 @@ admit_peer (InfChatPairs *pairs, const InfPeerInfo *peer, GError **error)
       limiter = g_new0 (InfRateLimiter, 1);
       g_hash_table_insert (pairs->limiters, g_memdup2 (&peer->id, sizeof peer->id), limiter);
     }
-  return inf_rate_limiter_take (limiter, start_rate, 1, g_get_monotonic_time ())
-         || inf_error_set (error, INF_ERROR_REFUSED, "too many MPI pairs were started recently");
+  if (!inf_rate_limiter_take (limiter, start_rate, 1, g_get_monotonic_time ()))
+    return inf_error_set (error, INF_ERROR_REFUSED, "too many MPI pairs were started recently");
+  return TRUE;
 }
 
 static InfChatPair *

@@ -345,9 +345,10 @@ may_enter (InfChatRoom *room, const Guest *guest, gint64 now_us, GError **error)
     return TRUE;
   if (room->guests->len > INF_CHAT_MAX_GUESTS)
     return inf_error_set (error, INF_ERROR_REFUSED, "the room is full");
-  return count_sessions (room, &guest->peer) < INF_CHAT_MAX_SESSIONS
-         || inf_error_set (error, INF_ERROR_REFUSED,
-                           "this node has too many sessions in the room; leave one first");
+  if (count_sessions (room, &guest->peer) >= INF_CHAT_MAX_SESSIONS)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this node has too many sessions in the room; leave one first");
+  return TRUE;
 }
 
 /* The history is read in the same step in which the guest starts to receive new messages, so no

@@ -65,9 +65,14 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   struct stat info;
 
   if (lstat (path, &info) != 0
-      || !(S_ISREG (info.st_mode) || S_ISDIR (info.st_mode) || S_ISLNK (info.st_mode))
-      || (S_ISLNK (info.st_mode) && (length = readlink (path, target, sizeof target)) <= 0))
+      || !(S_ISREG (info.st_mode) || S_ISDIR (info.st_mode) || S_ISLNK (info.st_mode)))
     return NULL;
+  if (S_ISLNK (info.st_mode))
+    {
+      length = readlink (path, target, sizeof target);
+      if (length <= 0)
+        return NULL;
+    }
 
   InfFile *file = g_new0 (InfFile, 1);
   file->parent = dir;

@@ -200,7 +200,8 @@ hash_open_file (InfFile *file, int fd, guint8 *buffer, InfCopy *progress, GError
 
       for (guint64 offset = 0; n > 0 && offset < file->version.size_bytes; offset += (guint64)n)
         {
-          if ((n = TEMP_FAILURE_RETRY (pread (fd, buffer, BUFFER_BYTES, (off_t)offset))) < 0)
+          n = TEMP_FAILURE_RETRY (pread (fd, buffer, BUFFER_BYTES, (off_t)offset));
+          if (n < 0)
             return fail_to_read (file, INF_ERROR_FAILED, g_strerror (errno), error);
           inf_sha256_update (hash, buffer, (gsize)n);
           if (!inf_copy_advance (progress, (guint64)n, error))

@@ -192,8 +192,13 @@ search (InfLoader *self, const Object *object, const char *name)
   for (const Object *each = object; each; program = each, each = each->needed_by)
     if (!path && !object->elf->runpath && !each->elf->runpath)
       path = search_dirs (self, each, each->elf->rpath, name);
-  if (path || (path = search_dirs (self, program, self->library_path, name))
-      || (path = search_dirs (self, object, object->elf->runpath, name)))
+  if (path)
+    return path;
+  path = search_dirs (self, program, self->library_path, name);
+  if (path)
+    return path;
+  path = search_dirs (self, object, object->elf->runpath, name);
+  if (path)
     return path;
 
   GPtrArray *cached = g_hash_table_lookup (self->cache, name);
@@ -276,7 +281,8 @@ inf_loader_list_libraries (InfLoader *self, InfFile *file, const char *path, gbo
 
           if (!*name || !g_hash_table_add (loaded, name))
             continue;
-          if ((found = search (self, object, name)))
+          found = search (self, object, name);
+          if (found)
             {
               g_ptr_array_add (paths, found);
               add_object (self, objects, object,

@@ -266,7 +266,8 @@ import_rpm (InfPackageDb *self, const char *cache_dir)
 {
   g_autoptr (GError) error = NULL;
 
-  if (!(self->rpm_dir = inf_rpm_find_database ()))
+  self->rpm_dir = inf_rpm_find_database ();
+  if (!self->rpm_dir)
     return NULL;
   inf_set_string (&self->admin_dir, g_build_filename (cache_dir, "rpm", NULL));
   inf_set_string (&self->stamp, read_stamp (self));
@@ -305,7 +306,8 @@ inf_package_db_read (const char *admin_dir, const char *cache_dir)
     inf_set_string (&status, import_rpm (self, cache_dir));
   for (char *paragraph = status, *end; paragraph; paragraph = end ? end + 2 : NULL)
     {
-      if ((end = strstr (paragraph, "\n\n")))
+      end = strstr (paragraph, "\n\n");
+      if (end)
         *end = '\0';
       parse_package (self, paragraph);
     }

@@ -336,8 +336,12 @@ add_unowned (InfPackageSet *self, InfFile *dir, InfSoftwarePart *part, GPtrArray
           || !inf_system_file_is_shareable (child) || inf_file_name_is_private (child->name)
           || g_str_equal (child->name, "__pycache__"))
         continue;
-      if (!part && !(part = find_dir_owner (self, dir)))
-        return;
+      if (!part)
+        {
+          part = find_dir_owner (self, dir);
+          if (!part)
+            return;
+        }
       if ((is_listed || !S_ISDIR (child->mode))
           && inf_package_db_find_owner (self->package_db, child->path))
         continue;

@@ -493,11 +493,12 @@ static gboolean
 add_hydra (Search *search, InfFile *mpich, GError **error)
 {
   use_launcher (search, inf_find_hydra_of_library (search->tree, mpich));
-  return search->software->launcher
-         || inf_error_set (error, INF_ERROR_NOT_FOUND,
-                           "cannot find the mpiexec.hydra that belongs to '%s'; install the "
-                           "package mpich",
-                           mpich->path);
+  if (!search->software->launcher)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "cannot find the mpiexec.hydra that belongs to '%s'; install the "
+                          "package mpich",
+                          mpich->path);
+  return TRUE;
 }
 
 /* A launcher starts only its own library's ranks as one job. With any other, each process would
@@ -822,7 +823,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
       || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
                                progress, error))
     return NULL;
-  if ((software->functions = inf_replay_generate (replay)))
+  software->functions = inf_replay_generate (replay);
+  if (software->functions)
     add_stand_ins (&search, places, &stand_ins);
   software->named_files = g_strdupv ((char **)own_files->pdata);
   software->unapproved = inf_trust_list_unapproved (trust);

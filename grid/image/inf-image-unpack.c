@@ -150,8 +150,10 @@ inf_image_unpack (int fd, guint64 size_bytes, InfFileCache *cache, InfCacheEntry
   g_autoptr (InfImageLayout) layout = NULL;
 
   inf_copy_expect (copy, size_bytes);
-  if (!inf_image_unpack_tar (&unpacker, fd, tree, FALSE, NULL, error)
-      || !(archive = inf_image_tree_to_manifest (tree, "unknown", error)))
+  if (!inf_image_unpack_tar (&unpacker, fd, tree, FALSE, NULL, error))
+    return NULL;
+  archive = inf_image_tree_to_manifest (tree, "unknown", error);
+  if (!archive)
     return NULL;
   if (!inf_image_has_layout (archive))
     manifest = inf_manifest_ref (archive);

@@ -66,7 +66,8 @@ save_image (InfFileCache *cache, InfCacheEntry *entry, InfSoftware *software, GE
       inf_file_cache_add_content (cache, entry, tree->pdata[i]);
   inf_file_cache_drop_contents (cache, entry, n_unpacked);
   part->size_bytes = software->manifest->content_bytes;
-  part->n_files = entry->n_files = entry->contents->len;
+  entry->n_files = entry->contents->len;
+  part->n_files = entry->n_files;
   entry->record_bytes = inf_content_file_get_disk_bytes (g_bytes_get_size (manifest)
                                                          + entry->n_files * sizeof (InfObject));
   inf_sha256_of_data (g_bytes_get_data (manifest, NULL), g_bytes_get_size (manifest),

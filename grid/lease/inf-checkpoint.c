@@ -17,8 +17,9 @@ check_checkpoint (gpointer record, GError **error)
 {
   const InfCheckpoint *checkpoint = record;
 
-  return checkpoint->list.size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES
-         || inf_field_reject (error, "the stored file list is too large");
+  if (checkpoint->list.size_bytes > INF_FILE_LIST_MAX_SIZE_BYTES)
+    return inf_field_reject (error, "the stored file list is too large");
+  return TRUE;
 }
 
 static const InfField checkpoint_fields[] = {
@@ -127,8 +128,9 @@ read_list (gpointer data, InfCopy *copy, GError **error)
   for (guint i = 0; i < list->files->len; i++)
     is_wanted &= inf_job_patterns_match (fetch->patterns, inf_tree_get (list->files, i)->path);
   inf_tree_download_add_tree (fetch->download, list->files);
-  return (is_wanted && list->n_missing == 0)
-         || inf_error_set (error, INF_ERROR_INVALID, "the checkpoint lists other files");
+  if (is_wanted && list->n_missing == 0)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID, "the checkpoint lists other files");
 }
 
 static gboolean

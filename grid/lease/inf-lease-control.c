@@ -120,8 +120,9 @@ check_progress (gpointer record, GError **error)
 {
   const InfLeaseProgress *progress = record;
 
-  return progress->done_bytes <= progress->size_bytes
-         || inf_field_reject (error, "more bytes are done than the total");
+  if (progress->done_bytes > progress->size_bytes)
+    return inf_field_reject (error, "more bytes are done than the total");
+  return TRUE;
 }
 
 static const InfField progress_fields[] = {

@@ -23,10 +23,10 @@ check_program (const InfLeasePrepare *prepare, GError **error)
     return inf_field_reject (error, "the program's path is not allowed");
   if (is_own && inf_object_is_known (&prepare->manifest))
     return TRUE;
-  return inf_object_is_known (&prepare->program)
-             == (prepare->program_kind == INF_PROGRAM_BUILTIN || has_path)
-         || inf_field_reject (error,
-                              "the program must be either installed or identified by a hash");
+  if (inf_object_is_known (&prepare->program)
+      != (prepare->program_kind == INF_PROGRAM_BUILTIN || has_path))
+    return inf_field_reject (error, "the program must be either installed or identified by a hash");
+  return TRUE;
 }
 
 static gboolean

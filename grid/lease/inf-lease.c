@@ -18,8 +18,9 @@ check_terms (gpointer record, GError **error)
 {
   const InfLeaseTerms *terms = record;
 
-  return terms->expires_unix_us > terms->signed_unix_us
-         || inf_field_reject (error, "it expires before it was signed");
+  if (terms->expires_unix_us <= terms->signed_unix_us)
+    return inf_field_reject (error, "it expires before it was signed");
+  return TRUE;
 }
 
 static const InfField terms_fields[] = {

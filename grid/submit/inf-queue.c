@@ -1145,8 +1145,12 @@ prepare_retry (InfJobQueue *self, Submission *retry, const InfJobLimits *limits,
   spec->memory_bytes = limits->memory_bytes ?: spec->memory_bytes;
   retry->is_check = job->is_held && inf_held_spec_reads_later (spec);
   g_autoptr (InfTaskTable) table = NULL;
-  if (spec->each && !job->is_held && !(table = inf_task_table_load (self->job_store, job, error)))
-    return FALSE;
+  if (spec->each && !job->is_held)
+    {
+      table = inf_task_table_load (self->job_store, job, error);
+      if (!table)
+        return FALSE;
+    }
   retry->task_values = table ? g_bytes_ref (table->value_bytes) : NULL;
   retry->snapshot = inf_job_store_get_inputs (self->job_store, job->id_text, error);
   return retry->snapshot && inf_job_spec_validate (spec, error);

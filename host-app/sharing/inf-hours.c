@@ -38,7 +38,8 @@ read_ranges (InfHours *hours, GVariant *rule, gboolean is_overnight)
   GVariantIter iter;
   guint day, from, to;
 
-  hours->days = hours->whole_days = 0;
+  hours->days = 0;
+  hours->whole_days = 0;
   g_variant_iter_init (&iter, rule);
   while (g_variant_iter_next (&iter, "(uuu)", &day, &from, &to))
     {

@@ -345,8 +345,9 @@ static gboolean
 unpack_cause (const InfField *field, gpointer member, GVariant *value, GError **error)
 {
   *(InfCause **)member = inf_cause_from_variant (value);
-  return *(InfCause **)member || !field->min || g_variant_n_children (value) == 0
-         || inf_field_reject (error, "must be a known cause");
+  if (*(InfCause **)member || !field->min || g_variant_n_children (value) == 0)
+    return TRUE;
+  return inf_field_reject (error, "must be a known cause");
 }
 
 static void

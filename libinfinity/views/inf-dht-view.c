@@ -126,8 +126,9 @@ check_put_options (gpointer record, GError **error)
 {
   const InfDhtWriteOptions *options = record;
 
-  return !options->ttl_s || !options->expires_unix
-         || inf_field_reject (error, "give either 'ttl-s' or 'expires-unix'");
+  if (options->ttl_s && options->expires_unix)
+    return inf_field_reject (error, "give either 'ttl-s' or 'expires-unix'");
+  return TRUE;
 }
 
 static const InfField put_fields[] = {
@@ -158,8 +159,9 @@ check_exported_key (gpointer record, GError **error)
 {
   const InfDhtExportedKey *exported = record;
 
-  return exported->value.has_text != exported->value.has_base64
-         || inf_field_reject (error, "give either 'value' or 'value-base64'");
+  if (exported->value.has_text == exported->value.has_base64)
+    return inf_field_reject (error, "give either 'value' or 'value-base64'");
+  return TRUE;
 }
 
 static const InfField exported_fields[] = {

@@ -31,19 +31,21 @@ open_file (InfBodySpool *spool, InfBuiltinError *error)
       if (spool->fd >= 0)
         unlink (name);
     }
-  return spool->fd >= 0
-         || inf_builtin_error_set (error, INF_BUILTIN_IO,
-                                   "cannot create a temporary file for a response body: %s",
-                                   strerror (errno));
+  if (spool->fd < 0)
+    return inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                  "cannot create a temporary file for a response body: %s",
+                                  strerror (errno));
+  return true;
 }
 
 static bool
 write_file (InfBodySpool *spool, const char *data, size_t size_bytes, InfBuiltinError *error)
 {
-  return inf_write_all (spool->fd, data, size_bytes)
-         || inf_builtin_error_set (error, INF_BUILTIN_IO,
-                                   "cannot write a response body to a temporary file: %s",
-                                   strerror (errno));
+  if (!inf_write_all (spool->fd, data, size_bytes))
+    return inf_builtin_error_set (error, INF_BUILTIN_IO,
+                                  "cannot write a response body to a temporary file: %s",
+                                  strerror (errno));
+  return true;
 }
 
 /* Appends to the body. Sets INF_BUILTIN_IO on failure, such as a full disk. */

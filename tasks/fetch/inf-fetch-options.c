@@ -164,11 +164,12 @@ take_urls (InfFetchOptions *options, char **words, int n_words, InfBuiltinError 
     n_readers += strcmp (options->headers[i], "@-") == 0;
   for (int i = 0; i < options->n_data; i++)
     n_readers += strcmp (options->data[i].text, "@-") == 0;
-  return n_readers <= 1
-         || inf_builtin_error_set (
-             error, INF_BUILTIN_USAGE,
-             "standard input can provide only one of the URL list, the headers "
-             "and the data");
+  if (n_readers > 1)
+    return inf_builtin_error_set (
+        error, INF_BUILTIN_USAGE,
+        "standard input can provide only one of the URL list, the headers "
+        "and the data");
+  return true;
 }
 
 /**

@@ -73,9 +73,10 @@ add_header (InfFetchRequest *self, const char *line, size_t length, InfBuiltinEr
         "--header: cannot set 'Host', which the proxy takes from the URL");
   append (&self->header_lines, line, length);
   append (&self->header_lines, "\n", 1);
-  return self->header_lines.size_bytes <= MAX_HEADER_BYTES
-         || inf_builtin_error_set (error, INF_BUILTIN_USAGE,
-                                   "--header: more than %zu bytes in total", MAX_HEADER_BYTES);
+  if (self->header_lines.size_bytes > MAX_HEADER_BYTES)
+    return inf_builtin_error_set (error, INF_BUILTIN_USAGE,
+                                  "--header: more than %zu bytes in total", MAX_HEADER_BYTES);
+  return true;
 }
 
 static bool
@@ -102,16 +103,18 @@ read_data (InfFetchRequest *self, const InfFetchData *data, InfBuiltinError *err
       append (&self->body, data->text, strlen (data->text));
       return true;
     }
-  if (!(text = inf_input_file_read (data->text + 1, MAX_BODY_BYTES, &size_bytes, error)))
+  text = inf_input_file_read (data->text + 1, MAX_BODY_BYTES, &size_bytes, error);
+  if (!text)
     return false;
   for (size_t i = 0; i < size_bytes; i++)
     if (data->is_binary || (text[i] != '\r' && text[i] != '\n'))
       text[n_kept++] = text[i];
   append (&self->body, text, n_kept);
   free (text);
-  return self->body.size_bytes <= MAX_BODY_BYTES
-         || inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
-                                   "--data: more than %zu bytes in total", MAX_BODY_BYTES);
+  if (self->body.size_bytes > MAX_BODY_BYTES)
+    return inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
+                                  "--data: more than %zu bytes in total", MAX_BODY_BYTES);
+  return true;
 }
 
 /* Reads and checks the headers and the data that the options give. As in curl, several pieces of
@@ -143,7 +146,8 @@ inf_fetch_request_read (InfFetchRequest *self, InfBuiltinError *error)
 static void
 add_to_list (struct curl_slist **list, const char *line)
 {
-  if (!(*list = curl_slist_append (*list, line)))
+  *list = curl_slist_append (*list, line);
+  if (!*list)
     abort ();
 }
 

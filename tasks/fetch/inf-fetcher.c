@@ -351,10 +351,13 @@ begin_transfer (InfFetcher *self, Fetch *fetch)
 
   self->free_transfers = transfer->next;
   transfer->fetch = fetch;
-  transfer->problem[0] = transfer->curl_error[0] = '\0';
+  transfer->problem[0] = '\0';
+  transfer->curl_error[0] = '\0';
   transfer->body_bytes = 0;
-  transfer->is_saving = transfer->is_stored = false;
-  transfer->header_bytes = transfer->n_header_lines = 0;
+  transfer->is_saving = false;
+  transfer->is_stored = false;
+  transfer->header_bytes = 0;
+  transfer->n_header_lines = 0;
   inf_body_spool_reset (&transfer->body);
   EVP_DigestInit_ex (transfer->payload, self->sha256, NULL);
   clock_gettime (CLOCK_REALTIME, &transfer->started);

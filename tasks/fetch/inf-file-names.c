@@ -103,7 +103,8 @@ inf_file_names_reserve (InfFetchList *list, const char *name, size_t length)
 
   if ((n & (n - 1)) == 0) /* the capacity is a power of two */
     list->earlier_names = inf_builtin_realloc (list->earlier_names, n ? 2 * n : 1, sizeof (char *));
-  if (!(list->earlier_names[n] = strndup (name, length)))
+  list->earlier_names[n] = strndup (name, length);
+  if (!list->earlier_names[n])
     abort ();
 }
 

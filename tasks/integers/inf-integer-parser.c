@@ -140,7 +140,8 @@ inf_integers_parse (const char *text, size_t size_bytes, const InfIntegerSink *s
       if (p == end)
         return true;
       parse->bad_offset = (size_t)(p - text);
-      if (!(p = parse_token (sink, p, end, parse)))
+      p = parse_token (sink, p, end, parse);
+      if (!p)
         return false;
     }
 }

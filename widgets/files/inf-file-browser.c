@@ -355,7 +355,8 @@ on_file_removed (InfFileBrowser *self, const char *sha256)
       return;
     }
   InfFileRow row = item->row;
-  row.is_shared = row.is_local = FALSE;
+  row.is_shared = FALSE;
+  row.is_local = FALSE;
   inf_item_set_record (item, &row);
   refilter (self);
 }

@@ -152,7 +152,10 @@ on_peers_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) peers = NULL;
 
   if (!inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (proxy), &reply, result, NULL)
-      || !self->service || !(peers = inf_reply_decode_list (&inf_peer_view_type, reply)))
+      || !self->service)
+    return;
+  peers = inf_reply_decode_list (&inf_peer_view_type, reply);
+  if (!peers)
     return;
   for (guint i = 0; i < peers->len; i++)
     {

@@ -264,7 +264,9 @@ inf_log_buffer_clear (InfLogBuffer *self)
   g_queue_clear_full (&self->lines, line_free);
   g_queue_push_tail (&self->lines, line_new ());
   self->sanitizer = (InfLogSanitizer){ 0 };
-  self->size_bytes = self->n_inserted = self->n_stale = 0;
+  self->size_bytes = 0;
+  self->n_inserted = 0;
+  self->n_stale = 0;
   self->is_truncated = FALSE;
   gtk_text_buffer_set_text (GTK_TEXT_BUFFER (self), "", 0);
   g_signal_emit (self, updated_signal, 0);

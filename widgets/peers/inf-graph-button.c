@@ -124,7 +124,8 @@ create_layout (InfGraphButton *self, InfGraphLabel label)
       g_string_truncate (text, g_utf8_offset_to_pointer (text->str, MAX_NAME_CHARS) - text->str);
       g_string_append (text, "…");
     }
-  bold->end_index = dim->start_index = (guint)text->len;
+  dim->start_index = (guint)text->len;
+  bold->end_index = dim->start_index;
   pango_attr_list_insert (attributes, bold);
   pango_attr_list_insert (attributes, dim);
   if (label != INF_GRAPH_LABEL_NAME)

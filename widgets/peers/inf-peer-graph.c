@@ -331,7 +331,8 @@ update_layout (InfPeerGraph *self, float width, float height)
       g_clear_pointer (&self->drawn_edges, gsk_render_node_unref);
       update_edges (self);
     }
-  self->are_nodes_placed = self->are_labels_placed = TRUE;
+  self->are_nodes_placed = TRUE;
+  self->are_labels_placed = TRUE;
 }
 
 static void

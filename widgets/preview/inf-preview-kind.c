@@ -117,7 +117,8 @@ inf_preview_kind_guess (const guint8 *head, gsize n_head, const guint8 *tail, gs
   *ret_mime_type = NULL;
   if (!n_head)
     return INF_PREVIEW_EMPTY;
-  if ((*ret_mime_type = find_picture (head, n_head)))
+  *ret_mime_type = find_picture (head, n_head);
+  if (*ret_mime_type)
     return INF_PREVIEW_PICTURE;
   if (trimmed_head > sign && are_digits (head + sign, trimmed_head - sign)
       && trimmed_tail > tail_sign && are_digits (tail + tail_sign, trimmed_tail - tail_sign))

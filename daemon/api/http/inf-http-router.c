@@ -170,5 +170,7 @@ inf_http_parse_body (InfHttpCall *call)
 
   if (g_str_equal (call->route->method, "POST") && has_content_type (call, INF_HTTP_JSON_TYPE))
     call->object = inf_http_body_parse (call->body, &error);
-  return !error || refuse (call, MHD_HTTP_BAD_REQUEST, INF_ERROR_INVALID, error->message);
+  if (error)
+    return refuse (call, MHD_HTTP_BAD_REQUEST, INF_ERROR_INVALID, error->message);
+  return TRUE;
 }

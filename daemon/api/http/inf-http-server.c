@@ -404,7 +404,8 @@ on_request (void *server, struct MHD_Connection *connection, const char *target,
 
   if (!request)
     {
-      *state = request = g_memdup2 (&(Request){ server, connection }, sizeof *request);
+      request = g_memdup2 (&(Request){ server, connection }, sizeof *request);
+      *state = request;
       return on_headers (request, method, target);
     }
   if (*size_bytes > 0)

@@ -150,9 +150,10 @@ check_limits (InfWebDownloads *self, InfHttpCall *call, GError **error)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "a client may run only %d downloads at a time; try again later",
                           MAX_RUNNING_PER_CLIENT);
-  return self->running->len < MAX_RUNNING
-         || inf_error_set (error, INF_ERROR_REFUSED,
-                           "too many downloads are running; try again later");
+  if (self->running->len >= MAX_RUNNING)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "too many downloads are running; try again later");
+  return TRUE;
 }
 
 /**

@@ -214,7 +214,10 @@ inf_web_key_check_token (const InfWebKey *key, const char *token, char **ret_nod
     return is_same (token, key->secret) || is_same (token, key->page_token)
                ? INF_WEB_CALLER_OWNER
                : INF_WEB_CALLER_ANONYMOUS;
-  if (dot - token > 2 * INF_NAME_MAX_BYTES || !(node = read_node (key, token, dot)))
+  if (dot - token > 2 * INF_NAME_MAX_BYTES)
+    return INF_WEB_CALLER_ANONYMOUS;
+  node = read_node (key, token, dot);
+  if (!node)
     return INF_WEB_CALLER_ANONYMOUS;
   *ret_node = node;
   return INF_WEB_CALLER_NODE;

@@ -84,7 +84,8 @@ inf_web_handle_find_resources (InfHttpCall *call, InfWeb *web, GError **error)
       InfObjectId id;
       if (!read_hash (*hash, &id, error))
         return;
-      if ((file = inf_owner_files_lookup (owner_files, &id)))
+      file = inf_owner_files_lookup (owner_files, &id);
+      if (file)
         g_variant_builder_add_value (&found, describe_file (file));
     }
   inf_http_call_respond (call, 200, g_variant_builder_end (&found));

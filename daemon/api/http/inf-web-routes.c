@@ -292,8 +292,9 @@ handle_array_builtins (InfHttpCall *call, InfWeb *web, GError **error)
 static gboolean
 require_query (InfHttpCall *call, const char *key, GError **error)
 {
-  return inf_http_call_get_query (call, key)
-         || inf_error_set (error, INF_ERROR_INVALID, "the parameter '%s' is missing", key);
+  if (!inf_http_call_get_query (call, key))
+    return inf_error_set (error, INF_ERROR_INVALID, "the parameter '%s' is missing", key);
+  return TRUE;
 }
 
 static void

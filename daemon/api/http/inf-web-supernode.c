@@ -57,13 +57,20 @@ inf_web_handle_register (InfHttpCall *call, InfWeb *web, GError **error)
   g_autofree char *address = NULL;
   g_autoptr (GPtrArray) resources = NULL;
 
-  if (!inf_view_require_grid (web->node, error)
-      || !(request = inf_record_json_read (&inf_registration_type, object, error))
-      || !(name = read_name (call, request, error))
-      || !(address = inf_guests_make_address (request->location,
-                                              inf_http_call_get_remote_address (call), error))
-      || !(resources = list_resources (request))
-      || !inf_guests_register (web->guests, name, address, resources, error))
+  if (!inf_view_require_grid (web->node, error))
+    return;
+  request = inf_record_json_read (&inf_registration_type, object, error);
+  if (!request)
+    return;
+  name = read_name (call, request, error);
+  if (!name)
+    return;
+  address
+      = inf_guests_make_address (request->location, inf_http_call_get_remote_address (call), error);
+  if (!address)
+    return;
+  resources = list_resources (request);
+  if (!resources || !inf_guests_register (web->guests, name, address, resources, error))
     return;
   g_variant_dict_insert (&dict, "name", "s", name);
   g_variant_dict_insert (&dict, "address", "s", address);

@@ -103,7 +103,10 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
         {
           g_autoptr (JsonObject) object = inf_http_body_parse (content, error);
 
-          if (!object || !(spec = inf_http_body_read_job (object, error)))
+          if (!object)
+            return NULL;
+          spec = inf_http_body_read_job (object, error);
+          if (!spec)
             return NULL;
           lists_inputs = json_object_has_member (object, "inputs");
         }

@@ -55,10 +55,13 @@ start_server (InfWeb *web, GError **error)
   g_free (web->fingerprint);
   web->address = g_strdup ("");
   web->fingerprint = g_strdup ("");
-  if (!is_plain
-      && !(certificate
-           = inf_web_certificate_load (inf_node_get_storage (web->node)->state_dir, host, error)))
-    return FALSE;
+  if (!is_plain)
+    {
+      certificate
+          = inf_web_certificate_load (inf_node_get_storage (web->node)->state_dir, host, error);
+      if (!certificate)
+        return FALSE;
+    }
   const InfHttpListenOptions listen_options = { .address = is_local ? NULL : settings->web_address,
                                                 .port = settings->web_port,
                                                 .certificate = certificate };

@@ -17,8 +17,9 @@ typedef struct
 static gboolean
 require_absolute (const char *path, GError **error)
 {
-  return g_path_is_absolute (path)
-         || inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path", path);
+  if (!g_path_is_absolute (path))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path", path);
+  return TRUE;
 }
 
 /* On success, the file is pinned. */
@@ -197,7 +198,10 @@ inf_ops_send_file (InfOp *op, const char *path, const char *peer_text, const cha
   g_autofree char *name = g_path_get_basename (path);
   InfPeerInfo *peer;
 
-  if (!require_absolute (path, error) || !(peer = inf_node_find_peer (op->node, peer_text, error)))
+  if (!require_absolute (path, error))
+    return;
+  peer = inf_node_find_peer (op->node, peer_text, error);
+  if (!peer)
     return;
   inf_op_own (op, peer, (GDestroyNotify)inf_peer_info_unref);
   if (peer->is_self)

@@ -172,7 +172,9 @@ check_inputs (InfOp *op, GError **error)
   else if (!is_submission)
     count_inputs (request);
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
-  return !is_submission || !refusal || inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
+  if (is_submission && refusal)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
+  return TRUE;
 }
 
 static gboolean
@@ -711,10 +713,13 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean ha
       inf_error_set (error, INF_ERROR_INVALID, "unknown job state '%s'", filter);
       return;
     }
-  if (jobs
-      && !(listing->rows = inf_job_queue_select (jobs, filter, offset, MIN (limit, MAX_LISTED),
-                                                 &listing->total, error)))
-    return;
+  if (jobs)
+    {
+      listing->rows = inf_job_queue_select (jobs, filter, offset, MIN (limit, MAX_LISTED),
+                                            &listing->total, error);
+      if (!listing->rows)
+        return;
+    }
   inf_op_own (op, listing->rows, (GDestroyNotify)inf_job_rows_free);
   listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}")),
                                  (GDestroyNotify)g_variant_builder_unref);

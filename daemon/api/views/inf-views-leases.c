@@ -90,7 +90,8 @@ inf_view_describe_lease (InfNode *node, InfHostedJob *job)
       view.price = job->size.price_ucredits;
       view.cpu_milli = MAX (view.cpu_milli, 0);
       view.memory_used_bytes = MAX (view.memory_used_bytes, 0);
-      view.ended_unix = view.kept_until_unix = 0;
+      view.ended_unix = 0;
+      view.kept_until_unix = 0;
       view.end_reason = "";
     }
   return inf_record_to_variant (&inf_lease_view_type, &view);

@@ -114,7 +114,8 @@ usage_of (InfUsageMonitor *self, InfHostLease *lease)
     return usage;
   usage = g_new0 (Usage, 1);
   usage->values = unknown;
-  usage->at_us = usage->traffic_at_us = g_get_monotonic_time ();
+  usage->traffic_at_us = g_get_monotonic_time ();
+  usage->at_us = usage->traffic_at_us;
   g_hash_table_insert (self->usages, g_object_ref (lease), usage);
   return usage;
 }

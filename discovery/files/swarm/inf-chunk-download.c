@@ -227,7 +227,8 @@ begin_chunk (InfChunkDownload *self)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
-  if (!(self->current = g_async_queue_try_pop (self->requested)))
+  self->current = g_async_queue_try_pop (self->requested);
+  if (!self->current)
     return fail_protocol (self);
   self->current->data = g_queue_pop_head (&self->spare_buffers) ?: g_malloc (INF_CHUNK_BYTES);
   self->got_bytes = 0;

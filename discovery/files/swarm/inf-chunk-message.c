@@ -5,8 +5,9 @@
 static gboolean
 check_request (gpointer record, GError **error)
 {
-  return inf_object_is_chunked (((InfChunkRequest *)record)->object.size_bytes)
-         || inf_field_reject (error, "an object of this size has no chunks");
+  if (!inf_object_is_chunked (((InfChunkRequest *)record)->object.size_bytes))
+    return inf_field_reject (error, "an object of this size has no chunks");
+  return TRUE;
 }
 
 static const InfField request_fields[] = {

@@ -95,7 +95,8 @@ inf_swarm_plan_new (guint64 size_bytes, const guint8 *is_present, guint32 seed, 
       = is_present ? g_memdup2 (is_present, plan->n_chunks) : g_malloc0 (plan->n_chunks);
   plan->sources = g_ptr_array_new_with_free_func (source_free);
   plan->random = g_rand_new_with_seed (seed);
-  plan->supplied_until_us = plan->arrived_us = now_us;
+  plan->supplied_until_us = now_us;
+  plan->arrived_us = now_us;
   for (guint i = 0; i < plan->n_chunks; i++)
     plan->present_bytes += plan->is_present[i] ? inf_chunk_get_size (size_bytes, i) : 0;
   return plan;

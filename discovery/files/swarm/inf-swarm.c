@@ -436,12 +436,14 @@ on_chunk_event (const InfChunkEvent *event, gpointer user_data)
       inf_swarm_plan_have (self->plan, source->planned, event->number);
       break;
     case INF_CHUNK_EVENT_PROGRESS:
-      self->active_us = source->last_data_us = now_us;
+      self->active_us = now_us;
+      source->last_data_us = now_us;
       if (source->planned)
         inf_swarm_source_set_progress (source->planned, event->number);
       break;
     case INF_CHUNK_EVENT_ARRIVED:
-      self->active_us = source->last_data_us = now_us;
+      self->active_us = now_us;
+      source->last_data_us = now_us;
       source->n_arrived++;
       if (source->state == SOURCE_DISPUTING)
         adopt_list (self, source);

@@ -159,7 +159,8 @@ inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *r
   if (!address)
     return;
   InfContact *contact = inf_peer_ensure_contact (peer);
-  contact->has_address = contact->is_confirmed = TRUE;
+  contact->has_address = TRUE;
+  contact->is_confirmed = TRUE;
   contact->address = *address;
 }
 

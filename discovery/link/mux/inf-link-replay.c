@@ -234,7 +234,8 @@ void
 inf_link_replay_resume (InfLinkReplay *self)
 {
   inf_le_write (self->own_count, COUNT_BYTES, self->received_bytes);
-  self->own_count_left = self->peer_count_left = COUNT_BYTES;
+  self->own_count_left = COUNT_BYTES;
+  self->peer_count_left = COUNT_BYTES;
 }
 
 /* Returns: whether the peer's count has yet to arrive on the replacement connection */

@@ -163,7 +163,9 @@ open_channels (Handshake *self, GError **error)
   while (!self->ssh.in_channel && ssh_is_connected (self->ssh.session))
     if (ssh_event_dopoll (self->ssh.event, INF_LINK_HANDSHAKE_MS) == SSH_ERROR)
       break;
-  return self->ssh.in_channel || fail_ssh (self, "the peer did not open an SSH channel", error);
+  if (!self->ssh.in_channel)
+    return fail_ssh (self, "the peer did not open an SSH channel", error);
+  return TRUE;
 }
 
 static gboolean

@@ -65,8 +65,10 @@ void
 inf_link_pump_init (InfLinkPump *pump)
 {
   pump->epoll_fd = -1;
-  pump->in.pump = pump->out.pump = pump;
-  pump->in.fd = pump->out.fd = -1;
+  pump->in.pump = pump;
+  pump->out.pump = pump;
+  pump->in.fd = -1;
+  pump->out.fd = -1;
 }
 
 /**

@@ -71,7 +71,10 @@ inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, int fd,
   session->peer_name = g_strdup (peer_name);
   session->login.mode = name ? INF_LINK_SESSION_MEMBER : INF_LINK_SESSION_ENROLLMENT;
   if (name)
-    session->login.name = session->public_name = *name;
+    {
+      session->public_name = *name;
+      session->login.name = session->public_name;
+    }
   session->credential = credential ? g_bytes_ref (credential) : NULL;
   session->peer_id = *inf_endpoint_get_peer_id (endpoint);
   return session;

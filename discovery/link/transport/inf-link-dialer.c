@@ -164,7 +164,8 @@ take_step (InfLinkDialer *self, gint64 now_us)
           fail_candidate (candidate, g_strerror (ETIMEDOUT));
         }
     }
-  if ((candidate = find_in_state (self, CONNECTED)))
+  candidate = find_in_state (self, CONNECTED);
+  if (candidate)
     {
       candidate->state = SHAKING_HANDS;
       candidate->deadline_us = now_us + HANDSHAKE_PAUSE_US;
@@ -172,7 +173,8 @@ take_step (InfLinkDialer *self, gint64 now_us)
           = self->funcs->connected (candidate->fd, &candidate->target.route, self->user_data);
       return candidate->deadline_us;
     }
-  if (!(candidate = find_in_state (self, WAITING)))
+  candidate = find_in_state (self, WAITING);
+  if (!candidate)
     return next_us;
   gint64 start_us = self->last_start_us + candidate->transport->delay_ms * G_TIME_SPAN_MILLISECOND;
   if (now_us < start_us && find_in_state (self, CONNECTING))

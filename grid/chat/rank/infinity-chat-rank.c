@@ -135,13 +135,18 @@ write_wire (Rank *rank)
   ssize_t size = send (rank->wire_fd, rank->in + rank->n_written, rank->n_in - rank->n_written,
                        MSG_DONTWAIT | MSG_NOSIGNAL);
 
+  /* After an error, infinityd has closed the socket, and the next read sees its end. */
   if (size < 0 && errno != EAGAIN && errno != EINTR)
-    rank->n_in = rank->n_written = 0; /* infinityd closed the socket; the next read sees EOF */
+    {
+      rank->n_in = 0;
+      rank->n_written = 0;
+    }
   else if (size > 0)
     rank->n_written += (size_t)size;
   if (rank->n_written < rank->n_in)
     return;
-  rank->n_in = rank->n_written = 0;
+  rank->n_in = 0;
+  rank->n_written = 0;
   receive (rank);
 }
 

@@ -487,8 +487,9 @@ inf_checkpoint_sender_start (InfJobContext *context, InfLeaseFiles *files,
   self->make_space = make_space;
   self->user_data = user_data;
   self->began_us = g_get_monotonic_time ();
-  self->due_us = self->next_scan_us
+  self->next_scan_us
       = self->began_us + MAX ((gint64)self->prepare->checkpoint_interval_us, MIN_PAUSE_US);
+  self->due_us = self->next_scan_us;
   self->n_open_min = G_MAXUINT;
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_peer_gone), self, 0);
   g_signal_connect_object (context->gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);

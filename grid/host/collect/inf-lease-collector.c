@@ -148,7 +148,8 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
   run->collector = self;
   run->task = g_task_new (NULL, NULL, callback, user_data);
   run->pins = inf_store_pins_new (self->context->store);
-  run->copy = self->copy = inf_copy_new ();
+  self->copy = inf_copy_new ();
+  run->copy = self->copy;
   run->outputs = inf_record_new (&inf_lease_outputs_type);
   memcpy (run->outputs->lease_id, inf_lease_get_terms (self->lease)->lease_id,
           INF_LEASE_ID_SIZE_BYTES);

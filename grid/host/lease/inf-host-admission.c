@@ -130,11 +130,12 @@ inf_host_admission_check_pays (InfHostAdmission *self, const InfPeerId *submitte
   gint64 blocked_us = inf_quotas_get_blocked_us (self->leases->quotas, submitter,
                                                  INF_UNPAID_RUNNING, g_get_monotonic_time ());
 
-  return blocked_us == 0
-         || inf_error_set (error, INF_ERROR_REFUSED,
-                           "lease refused: your jobs ran unpaid on this host for too long; "
-                           "try other hosts, or again in %d min",
-                           (int)(blocked_us / G_TIME_SPAN_MINUTE + 1));
+  if (blocked_us != 0)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "lease refused: your jobs ran unpaid on this host for too long; "
+                          "try other hosts, or again in %d min",
+                          (int)(blocked_us / G_TIME_SPAN_MINUTE + 1));
+  return TRUE;
 }
 
 /* Refuses a job that the owner has stopped for a while. Its retry would otherwise return at once.

@@ -130,7 +130,8 @@ scan_if_due (Watched *watched, gint64 now_us)
       = { inf_host_lease_dup_job_path (lease), fstat (folder_fd, &folder) == 0 ? folder.st_dev : 0,
           inf_host_lease_get_pid (lease), !inf_host_lease_holds_slots (lease) };
   watched->scanning = g_cancellable_new ();
-  watched->scan_began_us = watched->next_scan_us = now_us;
+  watched->scan_began_us = now_us;
+  watched->next_scan_us = now_us;
   g_autoptr (GTask) task = g_task_new (NULL, watched->scanning, on_scanned, watched);
   g_task_set_task_data (task, g_memdup2 (&scan, sizeof scan), scan_free);
   g_task_run_in_thread (task, scan_in_thread);

@@ -72,7 +72,9 @@ inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
 static void
 inf_lease_sandbox_init (InfLeaseSandbox *self)
 {
-  self->controls_fd = self->out_fd = self->error_fd = -1;
+  self->controls_fd = -1;
+  self->out_fd = -1;
+  self->error_fd = -1;
   self->log = inf_lease_log_new ();
   self->cancellable = g_cancellable_new ();
 }
@@ -121,8 +123,9 @@ open_controls (InfLeaseSandbox *self, const char *path, GError **error)
   /* The job may run as a different user. The directory's mode keeps all other users out. */
   if (self->controls_fd < 0 && mkfifo (path, 0644) == 0 && chmod (path, 0644) == 0)
     self->controls_fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
-  return self->controls_fd >= 0
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+  if (self->controls_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+  return TRUE;
 }
 
 /* Replaces the controls that the job has not read yet. They mean nothing to this node. */
@@ -407,7 +410,10 @@ static gboolean
 make_pipes (int pipes[3][2], GError **error)
 {
   for (guint i = 0; i < 3; i++)
-    pipes[i][0] = pipes[i][1] = -1;
+    {
+      pipes[i][0] = -1;
+      pipes[i][1] = -1;
+    }
   for (guint i = 0; i < 3; i++)
     if (!g_unix_open_pipe (pipes[i], FD_CLOEXEC, error))
       {

@@ -144,7 +144,8 @@ inf_lease_spool_restore (InfLeaseSpool *self, const char *dir)
       || offset > G_MAXINT64)
     return;
   self->file_offset = offset;
-  self->size_bytes = self->buffer_offset = offset + (guint64)info.st_size - FILE_HEADER_BYTES;
+  self->buffer_offset = offset + (guint64)info.st_size - FILE_HEADER_BYTES;
+  self->size_bytes = self->buffer_offset;
 }
 
 static void

@@ -129,7 +129,8 @@ inf_lease_dir_restore (const char *path, const InfLeasePrepare *prepare)
 {
   InfLeaseDir *dir = lease_dir_new (path, prepare->working_dir, prepare->shared_paths);
 
-  dir->is_restored = dir->is_kept = TRUE;
+  dir->is_restored = TRUE;
+  dir->is_kept = TRUE;
   return dir;
 }
 
@@ -395,9 +396,9 @@ save_inputs (InfLeaseDir *dir, GError **error)
   inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
   dir->filled_unix_ns = inf_fd_get_ctime_ns (fd);
-  return (fd >= 0
-          && inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes)))
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+  if (fd >= 0 && inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes)))
+    return TRUE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
 }
 
 /* Returns: (transfer full) (nullable): a copy of @restored that knows the staged files */

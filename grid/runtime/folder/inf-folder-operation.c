@@ -295,7 +295,10 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
           /* Let the client cache the attributes only if it does not have the file open.
            * Otherwise its kernel would also rely on the cached attributes when reading the file. */
           if (!inf_folder_handles_find_any (self->handles, out->entry_out.nodeid))
-            out->entry_out.entry_valid_nsec = out->entry_out.attr_valid_nsec = LISTED_NS;
+            {
+              out->entry_out.entry_valid_nsec = LISTED_NS;
+              out->entry_out.attr_valid_nsec = LISTED_NS;
+            }
         }
       handle->listing_offset = entry->d_off;
       used_bytes += size_bytes;

@@ -45,7 +45,8 @@ read_status (InfHttpFraming *self)
       || strspn (code, "0123456789") != 3)
     return FALSE;
   self->status = (guint)g_ascii_strtoull (code, NULL, 10);
-  self->has_length = self->is_chunked = FALSE;
+  self->has_length = FALSE;
+  self->is_chunked = FALSE;
   self->left_bytes = 0;
   return self->status != 101; /* Status 101 switches to another protocol. */
 }
@@ -66,18 +67,21 @@ read_header (InfHttpFraming *self, gboolean is_whole)
   gboolean may_frame = is_whole && !self->has_length && !self->is_chunked;
   const char *value;
 
-  if ((value = find_value (self, "Content-Length:")))
+  value = find_value (self, "Content-Length:");
+  if (value)
     {
       self->has_length = TRUE;
       return may_frame
              && g_ascii_string_to_unsigned (value, 10, 0, G_MAXINT64, &self->left_bytes, NULL);
     }
-  if ((value = find_value (self, "Transfer-Encoding:")))
+  value = find_value (self, "Transfer-Encoding:");
+  if (value)
     {
       self->is_chunked = TRUE;
       return may_frame && g_ascii_strcasecmp (value, "chunked") == 0;
     }
-  if ((value = find_value (self, "Connection:")) && strcasestr (value, "close"))
+  value = find_value (self, "Connection:");
+  if (value && strcasestr (value, "close"))
     self->is_last = TRUE;
   return TRUE;
 }

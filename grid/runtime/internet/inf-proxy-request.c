@@ -100,8 +100,11 @@ read_first_line (InfProxyRequest *request, const char *line, GError **error)
   target = fields[1];
   request->is_tunnel = g_str_equal (fields[0], "CONNECT");
   if (request->is_tunnel)
-    return (read_authority (request, target, strlen (target), 0) && request->port != 0)
-           || refuse_request (error, "expected a host and a port to connect to");
+    {
+      if (read_authority (request, target, strlen (target), 0) && request->port != 0)
+        return TRUE;
+      return refuse_request (error, "expected a host and a port to connect to");
+    }
   if (g_ascii_strncasecmp (target, "http://", 7) != 0)
     return refuse_request (error, "expected a URL that begins with http://");
   authority = target + 7;

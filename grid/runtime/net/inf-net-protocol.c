@@ -5,8 +5,9 @@ check_header (gpointer record, GError **error)
 {
   const InfNetHeader *header = record;
 
-  return header->source_index != header->destination_index
-         || inf_field_reject (error, "the source and the destination are the same");
+  if (header->source_index == header->destination_index)
+    return inf_field_reject (error, "the source and the destination are the same");
+  return TRUE;
 }
 
 static const InfField net_header_fields[] = {
@@ -43,8 +44,9 @@ check_participant (gpointer record, GError **error)
   InfParticipant *participant = record;
 
   inf_peer_id_of_key (&participant->public_key, &participant->peer_id);
-  return (participant->slots == 0) == (participant->index == 1)
-         || inf_field_reject (error, "a host must have slots, and the submitter must have none");
+  if ((participant->slots == 0) != (participant->index == 1))
+    return inf_field_reject (error, "a host must have slots, and the submitter must have none");
+  return TRUE;
 }
 
 static const InfField participant_fields[] = {

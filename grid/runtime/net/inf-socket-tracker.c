@@ -105,7 +105,8 @@ inf_socket_tracker_add (InfSocketTracker *self, int fd)
     return FALSE;
   struct in6_addr peer_host = inf_link_host_from_native ((struct sockaddr *)&peer);
   tracked->own_host = inf_link_host_from_native ((struct sockaddr *)&own);
-  tracked->flowing_us = tracked->addressed_us = g_get_monotonic_time ();
+  tracked->addressed_us = g_get_monotonic_time ();
+  tracked->flowing_us = tracked->addressed_us;
   tracked->query = (struct inet_diag_req_v2){
     .sdiag_family = own.sin6_family,
     .sdiag_protocol = IPPROTO_TCP,

@@ -67,8 +67,9 @@ check_attempt (InfJobCheckpoints *self, const InfCheckpoint *checkpoint, GError 
 {
   const InfJobHost *first = get_first_host (self);
 
-  return (first && memcmp (checkpoint->lease_id, first->lease_id, sizeof first->lease_id) == 0)
-         || inf_error_set (error, INF_ERROR_REFUSED, "the checkpoint is from another attempt");
+  if (first && memcmp (checkpoint->lease_id, first->lease_id, sizeof first->lease_id) == 0)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_REFUSED, "the checkpoint is from another attempt");
 }
 
 static gboolean

@@ -750,12 +750,15 @@ merge_outputs (Writing *writing, GError **error)
       = writing->merged ? (InfJobPart *)part_of (writing->parts, &writing->merged->host) : NULL;
 
   read_snapshot (writing);
-  if (part
-      && (!(writing->base = inf_file_list_decode (writing->merged->outputs, error))
+  if (part)
+    {
+      writing->base = inf_file_list_decode (writing->merged->outputs, error);
+      if (!writing->base
           || !inf_job_part_subtract (part, writing->base,
                                      writing->snapshot ? writing->snapshot->files->files : NULL,
-                                     error)))
-    return FALSE;
+                                     error))
+        return FALSE;
+    }
   /* An interrupted export must end before its files change again. */
   if (!inf_array_result_open (array, writing->manifest, writing->spec, error)
       || !inf_array_result_export (array, &writing->report, error))

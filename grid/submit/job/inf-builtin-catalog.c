@@ -31,8 +31,10 @@ add_builtin (InfBuiltinCatalog *catalog, const char *directory, const char *file
   gsize size_bytes;
   InfBuiltin *builtin;
 
-  if (!g_file_get_contents (path, &text, &size_bytes, error)
-      || !(builtin = inf_builtin_form_parse (name, text, size_bytes, "", error)))
+  if (!g_file_get_contents (path, &text, &size_bytes, error))
+    return FALSE;
+  builtin = inf_builtin_form_parse (name, text, size_bytes, "", error);
+  if (!builtin)
     return FALSE;
   g_ptr_array_add (catalog->builtins, builtin);
   g_hash_table_insert (catalog->forms, builtin->name, g_steal_pointer (&text));

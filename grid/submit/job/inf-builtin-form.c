@@ -36,8 +36,9 @@ check_key (const Form *form, const InfRecordType *type, const char *group, const
     return inf_field_reject (error, "[%s] has an unknown key '%s'", group, key);
   if (reason)
     return inf_field_reject (error, "[%s] %s: %s", group, key, reason->message);
-  return strlen (value) <= MAX_TEXT_BYTES
-         || inf_field_reject (error, "[%s] %s is longer than %d bytes", group, key, MAX_TEXT_BYTES);
+  if (strlen (value) > MAX_TEXT_BYTES)
+    return inf_field_reject (error, "[%s] %s is longer than %d bytes", group, key, MAX_TEXT_BYTES);
+  return TRUE;
 }
 
 static gboolean
@@ -45,7 +46,9 @@ require (const Form *form, const char *group, const char *key, GError **error)
 {
   g_autofree char *text = g_key_file_get_string (form->file, group, key, NULL);
 
-  return (text && *text) || inf_field_reject (error, "[%s] %s is required", group, key);
+  if (text && *text)
+    return TRUE;
+  return inf_field_reject (error, "[%s] %s is required", group, key);
 }
 
 /* Reads @group into @record, with its texts in the form's language. */
@@ -83,8 +86,9 @@ check_range (const Form *form, const char *group, InfBuiltinParameter *parameter
     parameter->minimum = 0;
   if (parameter->type == INF_BUILTIN_SIZE && parameter->minimum < 0)
     return inf_field_reject (error, "[%s] Minimum must not be negative", group);
-  return parameter->minimum <= parameter->maximum
-         || inf_field_reject (error, "[%s] Minimum is greater than Maximum", group);
+  if (parameter->minimum > parameter->maximum)
+    return inf_field_reject (error, "[%s] Minimum is greater than Maximum", group);
+  return TRUE;
 }
 
 static gboolean

@@ -208,7 +208,10 @@ inf_job_spec_complete (InfJobSpec *spec, const InfBuiltinCatalog *builtins, GErr
   if (!spec->has_retries && (!spec->is_attached || inf_job_spec_resumes (spec))
       && !(builtin && inf_builtin_has_side_effects (builtin, spec->args)))
     spec->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
-  spec->has_kind = spec->has_nodes = spec->has_slots = spec->has_retries = TRUE;
+  spec->has_kind = TRUE;
+  spec->has_nodes = TRUE;
+  spec->has_slots = TRUE;
+  spec->has_retries = TRUE;
   spec->has_separate_folders = spec->separate_folders;
   if (!complete_internet (spec, builtin, error) || !inf_job_spec_check (spec, error)
       || (builtin && !connect_builtin_inputs (spec, builtin, error)))

@@ -38,7 +38,9 @@ unpack_peers (const InfField *field, gpointer member, GVariant *value, GError **
   init_peers (field, member);
   for (gsize i = 0; i < size_bytes / sizeof *ids; i++)
     g_ptr_array_add (*(GPtrArray **)member, inf_peer_id_copy (&ids[i]));
-  return size_bytes % sizeof *ids == 0 || inf_field_reject (error, "must be a list of peer ids");
+  if (size_bytes % sizeof *ids != 0)
+    return inf_field_reject (error, "must be a list of peer ids");
+  return TRUE;
 }
 
 static void
@@ -197,9 +199,10 @@ check_job (gpointer record, GError **error)
 {
   const InfJob *job = record;
 
-  return job->n_software_retries == 0 || job->tasks.n_batches > 0
-         || job->n_software_retries < job->attempt
-         || inf_field_reject (error, "'software-retries' must be less than 'attempt'");
+  if (job->n_software_retries == 0 || job->tasks.n_batches > 0
+      || job->n_software_retries < job->attempt)
+    return TRUE;
+  return inf_field_reject (error, "'software-retries' must be less than 'attempt'");
 }
 
 static void

@@ -589,7 +589,8 @@ inf_job_is_near_time_limit (const InfJob *job)
 {
   if (job->state != INF_JOB_RUNNING || !inf_job_can_extend (job) || job->run.hosts->len == 0)
     return FALSE;
-  /* The program may have ended while this node was away, so the host's count of the time applies. */
+  /* The program may have ended while this node was away, so the host's count of the time applies.
+   */
   const InfJobHost *first_host = job->run.hosts->pdata[0];
   return inf_time_limit_is_near (job->spec->time_limit_us, job->kept_us + first_host->served_us);
 }

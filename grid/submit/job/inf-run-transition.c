@@ -79,8 +79,8 @@ get_loss_code (InfJobLossKind kind)
 InfCause
 inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss)
 {
-  return (InfCause){ get_loss_code (loss->kind), .host = host->name, .phase = inf_job_state_to_text (run->state),
-                     .detail = loss->detail };
+  return (InfCause){ get_loss_code (loss->kind), .host = host->name,
+                     .phase = inf_job_state_to_text (run->state), .detail = loss->detail };
 }
 
 static void

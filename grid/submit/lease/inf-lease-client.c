@@ -252,11 +252,15 @@ check_lease_id (InfLeaseClient *self, const InfLeaseTerms *terms, GError **error
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
   if (terms->price_ucredits == 0)
-    return inf_owned_id_belongs_to (terms->lease_id, inf_lease_client_get_host_id (self))
-           || inf_error_set (error, INF_ERROR_INVALID, "the lease's id belongs to another node");
+    {
+      if (!inf_owned_id_belongs_to (terms->lease_id, inf_lease_client_get_host_id (self)))
+        return inf_error_set (error, INF_ERROR_INVALID, "the lease's id belongs to another node");
+      return TRUE;
+    }
   inf_pair_make_lease_id (&pair, terms->number, id);
-  return memcmp (id, terms->lease_id, sizeof id) == 0
-         || inf_error_set (error, INF_ERROR_INVALID, "the lease's id does not match its number");
+  if (memcmp (id, terms->lease_id, sizeof id) != 0)
+    return inf_error_set (error, INF_ERROR_INVALID, "the lease's id does not match its number");
+  return TRUE;
 }
 
 static void

@@ -356,7 +356,8 @@ find_memory_that_satisfies (const InfPlanRequest *request, const InfPlanCandidat
   InfPlanRequest relaxed = *request;
   const InfPlanCandidate *last;
 
-  relaxed.memory_bytes = relaxed.memory_per_slot_bytes = 0;
+  relaxed.memory_bytes = 0;
+  relaxed.memory_per_slot_bytes = 0;
   g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates);
   if (usable->len < request->nodes)
     return 0;

@@ -203,7 +203,8 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
   /* The first host's output continues during the grace period. */
   if (follower != self->followers->pdata[0])
     {
-      event.loss.has_survivors = self->is_stopping = TRUE;
+      event.loss.has_survivors = TRUE;
+      self->is_stopping = TRUE;
       g_signal_emit_by_name (self, "event", &event);
       return;
     }

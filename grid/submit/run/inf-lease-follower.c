@@ -68,8 +68,11 @@ take_reply (InfLeaseFollower *self, const InfLeaseFollowed *reply, gint64 asked_
   const guint8 *data = g_bytes_get_data (reply->data, &size_bytes);
   InfSpoolFrame frame;
 
-  self->was_away = self->is_unreachable = self->is_lost = FALSE;
-  self->silent_s = self->unanswered_s = 0;
+  self->was_away = FALSE;
+  self->is_unreachable = FALSE;
+  self->is_lost = FALSE;
+  self->silent_s = 0;
+  self->unanswered_s = 0;
   self->online_boottime_us = inf_clock_get_boottime_us ();
   while (
       done_bytes < size_bytes && !is_stopped (self)
@@ -109,7 +112,8 @@ on_followed (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   else if (inf_error_is_not_found (error))
     {
-      self->has_ended = self->is_forgotten = TRUE;
+      self->has_ended = TRUE;
+      self->is_forgotten = TRUE;
       inf_set_string (&self->end_reason, g_strdup (error->message));
     }
   else
@@ -186,7 +190,8 @@ on_timer (gpointer user_data)
   if (self->asked_us != 0 && inf_lease_client_get_outage_us (self->client) == 0)
     {
       /* On a slow link, a host accepts vouchers while a long reply is still arriving. */
-      self->silent_s = self->unanswered_s = 0;
+      self->silent_s = 0;
+      self->unanswered_s = 0;
       return G_SOURCE_CONTINUE;
     }
   judge_silence (self);

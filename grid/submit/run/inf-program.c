@@ -623,6 +623,8 @@ inf_job_program_reset (InfJobProgram *self)
       inf_job_launcher_detach (self->launcher);
       g_clear_object (&self->launcher);
     }
-  self->is_stopping = self->is_running = self->has_lost_daemon = FALSE;
+  self->is_stopping = FALSE;
+  self->is_running = FALSE;
+  self->has_lost_daemon = FALSE;
   self->n_terminating = 0;
 }

@@ -233,9 +233,12 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
   if (g_str_equal (source, place) && g_hash_table_contains (walk->matches, source))
     return TRUE;
   if (fstatat (dir_fd, strrchr (source, '/') + 1, &own, AT_SYMLINK_NOFOLLOW) != 0)
-    return errno == ENOENT
-           || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
-                                   source);
+    {
+      if (errno != ENOENT)
+        return inf_error_set_errno (error, inf_error_code_for_read (errno),
+                                    "cannot read input '%s'", source);
+      return TRUE;
+    }
   if (!S_ISLNK (own.st_mode) || stat (source, &info) != 0 || !S_ISDIR (info.st_mode))
     info = own;
 
@@ -360,8 +363,12 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "cannot read input '%s': not a regular file or directory", source);
-  if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, walk->names, error)))
-    return FALSE;
+  if (S_ISDIR (info.st_mode))
+    {
+      filter = inf_input_filter_new (source, walk->names, error);
+      if (!filter)
+        return FALSE;
+    }
   if (S_ISDIR (info.st_mode) || !inf_job_layout_share_parent (walk->layout, place))
     inf_job_layout_share (walk->layout, place);
   walk->filter = filter;
@@ -682,7 +689,10 @@ list_task_paths (Walk *walk)
 
       paths[i] = to_job_path (walk, place);
       if (same)
-        *same = *paths[i] = '\0';
+        {
+          *same = '\0';
+          *paths[i] = '\0';
+        }
       g_hash_table_insert (owners, place, paths[i]);
     }
   share_match (walk, owners, ".", NULL);

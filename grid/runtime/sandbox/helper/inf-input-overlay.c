@@ -97,6 +97,7 @@ inf_input_overlay_mount (const char *job_dir, char **layers, GError **error)
         return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create an idmapped mount");
       append_dir (options, fds, layer == layers ? ",lowerdir=" : ":", *layer);
     }
-  return mount ("inputs", job_dir, "overlay", MS_NOSUID | MS_NODEV, options->str) == 0
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount an overlay on the inputs");
+  if (mount ("inputs", job_dir, "overlay", MS_NOSUID | MS_NODEV, options->str) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount an overlay on the inputs");
+  return TRUE;
 }

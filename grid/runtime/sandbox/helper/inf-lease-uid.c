@@ -136,7 +136,8 @@ chown_below (int parent_fd, const char *name, uid_t uid, gid_t gid, guint depth)
 gboolean
 inf_lease_uid_chown_tree (const char *dir, uid_t uid, gid_t gid, GError **error)
 {
-  return chown_below (AT_FDCWD, dir, uid, gid, 0)
-         || inf_error_set_errno (error, INF_ERROR_FAILED,
-                                 "cannot change the ownership of '%s' to user %u", dir, uid);
+  if (!chown_below (AT_FDCWD, dir, uid, gid, 0))
+    return inf_error_set_errno (error, INF_ERROR_FAILED,
+                                "cannot change the ownership of '%s' to user %u", dir, uid);
+  return TRUE;
 }

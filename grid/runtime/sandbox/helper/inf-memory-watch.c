@@ -425,7 +425,8 @@ scan_until_exceeded (gpointer data)
           self->wants_scan = TRUE;
           continue;
         }
-      self->doubt_since_us = self->stalled_us = 0;
+      self->doubt_since_us = 0;
+      self->stalled_us = 0;
       if (used_bytes > self->limit_bytes)
         {
           self->exceeded_bytes = used_bytes;

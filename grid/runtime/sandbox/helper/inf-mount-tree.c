@@ -279,8 +279,9 @@ split_on_new_tmpfs (InfMountTree *self, InfPathFd point_fd, InfPathFd source_fd,
   if (!split (self, fd, source_fd, node, error))
     return FALSE;
   /* A job could otherwise fill memory by writing there. */
-  return mount_setattr (fd, "", AT_EMPTY_PATH, &read_only, sizeof read_only) == 0
-         || fail_to_mount (node, error);
+  if (mount_setattr (fd, "", AT_EMPTY_PATH, &read_only, sizeof read_only) != 0)
+    return fail_to_mount (node, error);
+  return TRUE;
 }
 
 /* Shows @source_fd, which is -1 for an empty directory, and the children of @node at @point_fd. */

@@ -23,8 +23,9 @@
 static gboolean
 write_own (const char *name, const char *value, GError **error)
 {
-  return inf_proc_write ("/proc/self", name, value)
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "/proc/self/%s", name);
+  if (!inf_proc_write ("/proc/self", name, value))
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "/proc/self/%s", name);
+  return TRUE;
 }
 
 /**

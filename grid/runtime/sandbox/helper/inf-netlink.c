@@ -70,10 +70,12 @@ run_request (InfNetlink *netlink, const struct nlmsghdr *request, const char *me
   Message reply;
   gssize size;
 
-  if (mnl_socket_sendto (netlink, request, request->nlmsg_len) >= 0
-      && (size = mnl_socket_recvfrom (netlink, &reply, sizeof reply)) >= 0
-      && mnl_cb_run (&reply, (gsize)size, 0, 0, NULL, NULL) == MNL_CB_STOP)
-    return TRUE;
+  if (mnl_socket_sendto (netlink, request, request->nlmsg_len) >= 0)
+    {
+      size = mnl_socket_recvfrom (netlink, &reply, sizeof reply);
+      if (size >= 0 && mnl_cb_run (&reply, (gsize)size, 0, 0, NULL, NULL) == MNL_CB_STOP)
+        return TRUE;
+    }
   int code = errno;
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "%s: %s", message_prefix,
                g_strerror (code));

@@ -672,14 +672,20 @@ set_up (Helper *helper, GError **error)
   helper->root = inf_sandbox_root_new (config, error);
   if (!helper->root)
     return FALSE;
-  if (config->guards_sockets
-      && !(helper->guard = inf_socket_guard_new (config, helper->setup->control_fd, error)))
-    return FALSE;
+  if (config->guards_sockets)
+    {
+      helper->guard = inf_socket_guard_new (config, helper->setup->control_fd, error);
+      if (!helper->guard)
+        return FALSE;
+    }
   if (!inf_namespaces_drop_capabilities (0, error) || !watch_everything (helper, error))
     return FALSE;
-  if (config->polls_memory
-      && !(helper->memory_watch = inf_memory_watch_new (config->limits.memory_bytes, error)))
-    return FALSE;
+  if (config->polls_memory)
+    {
+      helper->memory_watch = inf_memory_watch_new (config->limits.memory_bytes, error);
+      if (!helper->memory_watch)
+        return FALSE;
+    }
   if (folder_fd >= 0)
     helper->folder_pid = inf_sandbox_command_start_folder (config, folder_fd, error);
   return helper->folder_pid >= 0;

@@ -689,8 +689,8 @@ inf_socket_guard_new (const InfSandboxConfig *config, int control_fd, GError **e
   self->config = config;
   self->control_fd = control_fd;
   self->listener_at_port[INF_FOLDER_PORT] = LISTENER_LAUNCHER; /* listens outside the guard */
-  if ((self->job_socket = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0
-      || (self->root_fd = open ("/", O_PATH | O_CLOEXEC)) < 0
+  self->job_socket = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (self->job_socket < 0 || (self->root_fd = open ("/", O_PATH | O_CLOEXEC)) < 0
       || socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, self->commands_fds) < 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot set up direct sockets");
@@ -721,9 +721,10 @@ inf_socket_guard_enter (InfSocketGuard *self, GError **error)
 {
   int listener_fd = inf_socket_filter_install ();
 
-  return (listener_fd >= 0 && inf_sandbox_send_descriptor (self->commands_fds[1], listener_fd))
-         || inf_error_set_errno (error, INF_ERROR_UNSUPPORTED,
-                                 "cannot trap socket calls, which needs Linux 5.19");
+  if (listener_fd >= 0 && inf_sandbox_send_descriptor (self->commands_fds[1], listener_fd))
+    return TRUE;
+  return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED,
+                              "cannot trap socket calls, which needs Linux 5.19");
 }
 
 /**
