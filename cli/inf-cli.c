@@ -251,7 +251,11 @@ move_target_option (int argc, char **argv)
 {
   if (argc < 4 || !g_str_equal (argv[1], "host"))
     return;
-  int n_words = g_str_equal (argv[2], "--on") ? 2 : g_str_has_prefix (argv[2], "--on=") ? 1 : 0;
+  int n_words = 0;
+  if (g_str_equal (argv[2], "--on"))
+    n_words = 2;
+  else if (g_str_has_prefix (argv[2], "--on="))
+    n_words = 1;
   char *command = argv[2 + n_words];
 
   if (!command)

@@ -104,30 +104,64 @@ static GVariant *
 query_node (InfWords words)
 {
   g_autoptr (InfClient) client = inf_client_connect_running (CONNECT_TIMEOUT_MS, NULL);
-  InfDBusNode1 *node = NULL;
-  InfDBusHost1 *host = NULL;
-  InfDBusJobs1 *jobs = NULL;
-  InfDBusResults1 *results = NULL;
-  InfDBusFiles1 *files = NULL;
-  InfDBusChat1 *chat = NULL;
   GVariant *rows = NULL;
 
   if (!client)
     return NULL;
-  if (words == INF_WORDS_PEERS && (node = inf_client_get_node (client, NULL)))
-    inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL);
-  if (words == INF_WORDS_LEASES && (host = inf_client_get_host (client, NULL)))
-    inf_dbus_host1_call_list_leases_sync (host, &rows, NULL, NULL);
-  if (words == INF_WORDS_JOBS && (jobs = inf_client_get_jobs (client, NULL)))
-    inf_dbus_jobs1_call_list_sync (jobs, "", &rows, NULL, NULL);
-  if (words == INF_WORDS_PROGRAMS && (jobs = inf_client_get_jobs (client, NULL)))
-    inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &rows, NULL, NULL);
-  if (words == INF_WORDS_RESULTS && (results = inf_client_get_results (client, NULL)))
-    inf_dbus_results1_call_list_sync (results, &rows, NULL, NULL);
-  if (words == INF_WORDS_FILES && (files = inf_client_get_files (client, NULL)))
-    inf_dbus_files1_call_list_sync (files, &rows, NULL, NULL);
-  if (words == INF_WORDS_ROOMS && (chat = inf_client_get_chat (client, NULL)))
-    inf_dbus_chat1_call_list_sync (chat, &rows, NULL, NULL);
+  switch (words)
+    {
+    case INF_WORDS_PEERS:
+      {
+        InfDBusNode1 *node = inf_client_get_node (client, NULL);
+        if (node)
+          inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL);
+        break;
+      }
+    case INF_WORDS_LEASES:
+      {
+        InfDBusHost1 *host = inf_client_get_host (client, NULL);
+        if (host)
+          inf_dbus_host1_call_list_leases_sync (host, &rows, NULL, NULL);
+        break;
+      }
+    case INF_WORDS_JOBS:
+      {
+        InfDBusJobs1 *jobs = inf_client_get_jobs (client, NULL);
+        if (jobs)
+          inf_dbus_jobs1_call_list_sync (jobs, "", &rows, NULL, NULL);
+        break;
+      }
+    case INF_WORDS_PROGRAMS:
+      {
+        InfDBusJobs1 *jobs = inf_client_get_jobs (client, NULL);
+        if (jobs)
+          inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &rows, NULL, NULL);
+        break;
+      }
+    case INF_WORDS_RESULTS:
+      {
+        InfDBusResults1 *results = inf_client_get_results (client, NULL);
+        if (results)
+          inf_dbus_results1_call_list_sync (results, &rows, NULL, NULL);
+        break;
+      }
+    case INF_WORDS_FILES:
+      {
+        InfDBusFiles1 *files = inf_client_get_files (client, NULL);
+        if (files)
+          inf_dbus_files1_call_list_sync (files, &rows, NULL, NULL);
+        break;
+      }
+    case INF_WORDS_ROOMS:
+      {
+        InfDBusChat1 *chat = inf_client_get_chat (client, NULL);
+        if (chat)
+          inf_dbus_chat1_call_list_sync (chat, &rows, NULL, NULL);
+        break;
+      }
+    default:
+      break;
+    }
   return rows;
 }
 

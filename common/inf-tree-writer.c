@@ -270,6 +270,23 @@ set_time (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entr
   return TRUE;
 }
 
+/* Creates @entry as @name in @parent. If @temporary is not NULL, the entry has that name until it
+ * is complete. */
+static gboolean
+create_in (int parent, const char *name, const char *temporary, InfTreeUse use,
+           const InfTreeEntry *entry, const InfTreeSource *source, GError **error)
+{
+  gboolean has_time = use != INF_TREE_READ_ONLY || (entry->kind == INF_ENTRY_FILE && !source->path);
+
+  if (!create (parent, temporary ?: name, use, entry, source, error))
+    return FALSE;
+  if (has_time && !set_time (parent, temporary ?: name, use, entry, error))
+    return FALSE;
+  if (temporary && renameat (parent, temporary, parent, name) != 0)
+    return fail (error);
+  return TRUE;
+}
+
 /**
  * inf_tree_write:
  * @source: (nullable): needed for a regular file
@@ -284,7 +301,6 @@ inf_tree_write (int top_fd, InfTreeUse use, const InfTreeEntry *entry, const Inf
                 GError **error)
 {
   static int counter;
-  gboolean has_time = use != INF_TREE_READ_ONLY || (entry->kind == INF_ENTRY_FILE && !source->path);
   g_autofree char *temporary = NULL;
   const char *name;
 
@@ -292,11 +308,11 @@ inf_tree_write (int top_fd, InfTreeUse use, const InfTreeEntry *entry, const Inf
     temporary = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
   inf_autofd int parent
       = inf_tree_open_parent (top_fd, entry->path, get_directory_mode (use), &name);
-  if ((parent >= 0 || fail (error)) && create (parent, temporary ?: name, use, entry, source, error)
-      && (!has_time || set_time (parent, temporary ?: name, use, entry, error))
-      && (!temporary || renameat (parent, temporary, parent, name) == 0 || fail (error)))
+  if (parent < 0)
+    fail (error);
+  else if (create_in (parent, name, temporary, use, entry, source, error))
     return TRUE;
-  if (temporary && parent >= 0)
+  else if (temporary)
     unlinkat (parent, temporary, 0);
   g_autofree char *shown = inf_sanitize_line (entry->path, -1, MAX_SHOWN_PATH_BYTES);
   g_prefix_error (error, "cannot write '%s': ", shown);

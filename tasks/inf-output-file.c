@@ -165,8 +165,10 @@ give_name (InfOutputFile *file)
 bool
 inf_output_file_commit (InfOutputFile *file, InfBuiltinError *error)
 {
-  bool is_named = give_name (file) || fail_with_errno (file, "write", error);
+  bool is_named = give_name (file);
 
+  if (!is_named)
+    fail_with_errno (file, "write", error);
   inf_output_file_discard (file);
   return is_named;
 }

@@ -49,7 +49,9 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfBuiltinError *
           inf_fetch_list_add (list, c, length);
         c += length + (c[length] != '\0');
       }
-  if (options->input && (text = inf_input_file_read (options->input, SIZE_MAX, &size_bytes, error)))
+  if (options->input)
+    text = inf_input_file_read (options->input, SIZE_MAX, &size_bytes, error);
+  if (text)
     inf_fetch_list_add_lines (list, text, size_bytes);
   if (list->n_urls == 0 && options->input && strcmp (options->input, "-") != 0)
     inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA, "'%.256s' contains no URLs",
@@ -164,7 +166,10 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
           && inf_fetcher_step (self->fetcher, error))
         inf_fetch_output_flush (output, error);
       is_busy |= send_report (self, error);
-      wait_ms = is_busy ? 0 : wait_ms < MAX_WAIT_MS ? wait_ms + 1 : MAX_WAIT_MS;
+      if (is_busy)
+        wait_ms = 0;
+      else if (wait_ms < MAX_WAIT_MS)
+        wait_ms++;
       if (!is_busy)
         inf_fetcher_wait (self->fetcher, wait_ms);
     }

@@ -54,7 +54,9 @@ choose_filter (GError **error)
                    "unknown job state '%s'; valid states: %s", opt_state, known);
       return NULL;
     }
-  return opt_state ? opt_state : opt_all ? "" : "active";
+  if (opt_state)
+    return opt_state;
+  return opt_all ? "" : "active";
 }
 
 /* Fetches the matching jobs, or the tasks of @array, in pages. Returns an `aa{sv}`, or NULL on

@@ -53,8 +53,9 @@ show_peer (const char *name, GError **error)
     return INF_EXIT_FAILURE;
   /* The peer list provides the neighbors' names and the data to estimate the round-trip time. If
    * the call fails, print the peer without them. */
-  if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL)
-      && (peers = inf_reply_decode_list (&inf_peer_view_type, rows)))
+  if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL))
+    peers = inf_reply_decode_list (&inf_peer_view_type, rows);
+  if (peers)
     inf_peer_columns_set_peers (peers);
   status = inf_list_print_record (inf_peer_record_columns, peer);
   inf_peer_columns_clear ();

@@ -1,7 +1,5 @@
 #include "cli/job/inf-dry-run.h"
 
-#include "cli/inf-copy-call.h"
-#include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
@@ -78,22 +76,6 @@ list_withheld (char **passed)
     if (g_utf8_validate (*name, -1, NULL) && !g_environ_getenv (passed, *name))
       g_strv_builder_add (withheld, *name);
   return g_strv_builder_end (withheld);
-}
-
-/* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
-InfPreviewView *
-inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
-{
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  g_autoptr (GVariant) reply
-      = jobs ? inf_copy_call (
-            jobs, "Preview",
-            g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
-            !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
-             : NULL;
-  g_autoptr (GVariant) preview = reply ? g_variant_get_child_value (reply, 0) : NULL;
-
-  return preview ? inf_record_from_variant (&inf_preview_view_type, preview, error) : NULL;
 }
 
 /* Prints the inputs, software and variables of the job @spec, as tables or as JSON. Then prints

@@ -184,9 +184,12 @@ send_files (InfJobSpec *spec, const InfBuiltin *builtin, char **arguments, GErro
                        spec->program, option, spec->program);
           return FALSE;
         }
-      if (!parameter && word[1] != '-'
-          && (parameter = find_option (builtin, (char[]){ '-', word[1], '\0' })))
-        offset = 2;
+      if (!parameter && word[1] != '-')
+        {
+          parameter = find_option (builtin, (char[]){ '-', word[1], '\0' });
+          if (parameter)
+            offset = 2;
+        }
       follows_unknown = !parameter && offset == 0;
       if (!parameter || parameter->type == INF_BUILTIN_BOOLEAN || (offset == 0 && !arguments[1]))
         continue;

@@ -1,9 +1,10 @@
 #include "cli/job/inf-question.h"
 
+#include "cli/inf-copy-call.h"
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
-#include "cli/job/inf-dry-run.h"
 #include "cli/job/inf-report.h"
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -47,6 +48,23 @@ show_path (const char *path)
   g_autofree char *abbreviated = inf_job_report_abbreviate_path (path);
 
   return inf_text_make_safe (abbreviated);
+}
+
+/* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
+InfPreviewView *
+inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+
+  if (!jobs)
+    return NULL;
+  GVariant *arguments = g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID);
+  gboolean shows_progress = !inf_list_options.is_quiet && inf_terminal_is_stderr ();
+  g_autoptr (GVariant) reply = inf_copy_call (jobs, "Preview", arguments, shows_progress, error);
+  if (!reply)
+    return NULL;
+  g_autoptr (GVariant) preview = g_variant_get_child_value (reply, 0);
+  return inf_record_from_variant (&inf_preview_view_type, preview, error);
 }
 
 /* Returns: (transfer full): an indented line for each of the approved or the other @offers */

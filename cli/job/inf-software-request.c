@@ -88,10 +88,11 @@ inf_software_request_resolve_with (const char *text)
 static gboolean
 check_path (const char *option, const char *path, GError **error)
 {
-  int saved = !g_utf8_validate (path, -1, NULL) ? EILSEQ : access (path, R_OK) == 0 ? 0 : errno;
+  gboolean is_utf8 = g_utf8_validate (path, -1, NULL);
 
-  if (saved == 0)
+  if (is_utf8 && access (path, R_OK) == 0)
     return TRUE;
+  int saved = is_utf8 ? errno : EILSEQ;
   g_autofree char *shown = g_filename_display_name (path);
   g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "cannot read '%s' for %s: %s",
                shown, option, g_strerror (saved));
@@ -142,7 +143,9 @@ find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GEr
     absolute = inf_local_path_make_absolute (program);
   else if (is_task || !inf_activation_is_used (spec))
     return g_strdup (program);
-  else if (!(absolute = find_in_path (spec, program, error)))
+  else
+    absolute = find_in_path (spec, program, error);
+  if (!absolute)
     return NULL;
   if (inf_local_path_may_appear (spec, absolute))
     return g_steal_pointer (&absolute);

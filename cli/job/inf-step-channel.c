@@ -66,9 +66,14 @@ read_input (InfJobChannel *self)
 static gboolean
 receive (int fd, void *data, gsize size_bytes)
 {
-  for (gssize n, done = 0; (gsize)done < size_bytes; done += n)
-    if ((n = read (fd, (char *)data + done, size_bytes - done)) <= 0)
-      return FALSE;
+  for (gsize done = 0; done < size_bytes;)
+    {
+      gssize n = read (fd, (char *)data + done, size_bytes - done);
+
+      if (n <= 0)
+        return FALSE;
+      done += (gsize)n;
+    }
   return TRUE;
 }
 

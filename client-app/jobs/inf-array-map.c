@@ -147,7 +147,9 @@ on_key_pressed (InfArrayMap *self, guint key, guint code, GdkModifierType modifi
     return choose (self, self->selected - step);
   if (key == GDK_KEY_Right || key == GDK_KEY_Down)
     return choose (self, self->selected < 0 ? 0 : self->selected + step);
-  return choose (self, key == GDK_KEY_Home ? 0 : key == GDK_KEY_End ? self->n_cells - 1 : -1);
+  if (key == GDK_KEY_Home)
+    return choose (self, 0);
+  return choose (self, key == GDK_KEY_End ? self->n_cells - 1 : -1);
 }
 
 static void

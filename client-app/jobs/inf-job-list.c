@@ -206,8 +206,9 @@ on_results_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) results = NULL;
 
-  if (!inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &reply, result, &error)
-      || !(results = inf_record_list_from_variant (&inf_result_view_type, reply, &error)))
+  if (inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &reply, result, &error))
+    results = inf_record_list_from_variant (&inf_result_view_type, reply, &error);
+  if (!results)
     {
       fail_loading (self, error);
       return;

@@ -69,7 +69,8 @@ renew_cancellable (InfJobResult *self)
 {
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  return self->cancellable = g_cancellable_new ();
+  self->cancellable = g_cancellable_new ();
+  return self->cancellable;
 }
 
 /* Cancels the previous call. Hashing can take longer than the default timeout. */

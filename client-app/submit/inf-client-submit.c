@@ -321,8 +321,9 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) tasks = NULL;
 
-  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, &error)
-      || !(tasks = inf_record_list_from_variant (&inf_builtin_type, reply, &error)))
+  if (inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, &error))
+    tasks = inf_record_list_from_variant (&inf_builtin_type, reply, &error);
+  if (!tasks)
     {
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;

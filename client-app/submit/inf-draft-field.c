@@ -118,9 +118,12 @@ inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
   if (!g_utf8_validate (text, -1, NULL))
     return fail (ret_error, _ ("This file name is not allowed in a job. Rename the file."));
   if (field->type == &inf_field_strv)
-    return (arguments = split_arguments (text))
-               ? g_variant_new ("^as", arguments)
-               : fail (ret_error, _ ("A closing quotation mark is missing."));
+    {
+      arguments = split_arguments (text);
+      if (!arguments)
+        return fail (ret_error, _ ("A closing quotation mark is missing."));
+      return g_variant_new ("^as", arguments);
+    }
   /* No row edits such a field, so the text is from inf_job_field_format(). */
   if (field->record)
     return g_variant_parse (NULL, text, NULL, NULL, NULL);

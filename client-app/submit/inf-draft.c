@@ -945,10 +945,15 @@ match_parameter (const InfBuiltinParameter *parameter, char **args, const char *
     *ret_value = *rest == '-' ? NULL : rest;
   else if (parameter->type == INF_BUILTIN_BOOLEAN)
     *ret_value = *rest ? NULL : "true";
+  else if (*rest && is_short)
+    *ret_value = rest;
   else if (*rest)
-    *ret_value = is_short ? rest : *rest == '=' ? rest + 1 : NULL;
+    *ret_value = *rest == '=' ? rest + 1 : NULL;
   else
-    return (*ret_value = args[1]) ? 2 : 0;
+    {
+      *ret_value = args[1];
+      return *ret_value ? 2 : 0;
+    }
   return *ret_value ? 1 : 0;
 }
 

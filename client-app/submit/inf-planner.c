@@ -115,8 +115,9 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (InfPlanView) plan = NULL;
 
-  if (!inf_dbus_jobs1_call_plan_finish (INF_DBUS_JOBS1 (source), &reply, result, &error)
-      || !(plan = inf_record_from_variant (&inf_plan_view_type, reply, &error)))
+  if (inf_dbus_jobs1_call_plan_finish (INF_DBUS_JOBS1 (source), &reply, result, &error))
+    plan = inf_record_from_variant (&inf_plan_view_type, reply, &error);
+  if (!plan)
     {
       if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         fail_round (self, error);

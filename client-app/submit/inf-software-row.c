@@ -143,8 +143,12 @@ on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_
   g_autoptr (GVariant) dict = reply ? g_variant_get_child_value (reply, 0) : NULL;
   if (!reply)
     show_status (self, error->message, TRUE);
-  else if ((self->view = inf_reply_decode (&inf_preview_view_type, dict)))
-    show_preview (self, self->view);
+  else
+    {
+      self->view = inf_reply_decode (&inf_preview_view_type, dict);
+      if (self->view)
+        show_preview (self, self->view);
+    }
   g_signal_emit_by_name (self, "changed");
 }
 

@@ -106,9 +106,13 @@ inf_field_parse_quantity (const InfField *field, const char *text, GError **erro
     is_parsed = inf_quantity_parse_duration (text, &number, error);
   else if (field->unit == INF_UNIT_MICROCREDITS)
     is_parsed = inf_quantity_parse_credits (text, &number, error);
-  else if (!(is_parsed = g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT64, &number, NULL)))
-    g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                 "'%s' is not a whole number of at least 0", text);
+  else
+    {
+      is_parsed = g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT64, &number, NULL);
+      if (!is_parsed)
+        g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                     "'%s' is not a whole number of at least 0", text);
+    }
   if (!is_parsed)
     return NULL;
 

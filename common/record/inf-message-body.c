@@ -168,7 +168,9 @@ get_plain_text (const InfField *field, gconstpointer member)
   if (!is_plain_string (field))
     return NULL;
   const char *text = *(char *const *)member;
-  return !text ? "" : g_utf8_validate (text, -1, NULL) ? text : NULL;
+  if (!text)
+    return "";
+  return g_utf8_validate (text, -1, NULL) ? text : NULL;
 }
 
 static void
@@ -364,7 +366,10 @@ read_field (const InfField *field, gpointer record, Layout layout, Span span)
   if (is_little_endian_integer (field))
     return read_integer (field, member, span);
   if (field->type == &inf_field_boolean)
-    return (*(gboolean *)member = span.data[0]) <= 1;
+    {
+      *(gboolean *)member = span.data[0];
+      return span.data[0] <= 1;
+    }
   if (is_plain_string (field) || field->type == &inf_field_enum)
     return read_text (field, member, span);
   if (field->type == &inf_field_bytes || field->type == &inf_field_fixed_bytes)

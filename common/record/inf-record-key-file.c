@@ -73,9 +73,13 @@ read_value (const InfField *field, GKeyFile *file, const char *group, GError **e
     }
   else if (g_strcmp0 (signature, "b") == 0)
     return inf_key_parse_boolean (raw, error);
-  else if ((text = g_key_file_get_string (file, group, key, &problem)) && !problem)
-    return *signature == 's' ? g_variant_new_string (text)
-                             : inf_field_parse_integer (field, g_strstrip (text), error);
+  else
+    {
+      text = g_key_file_get_string (file, group, key, &problem);
+      if (text && !problem)
+        return *signature == 's' ? g_variant_new_string (text)
+                                 : inf_field_parse_integer (field, g_strstrip (text), error);
+    }
   inf_field_reject (error, "must be UTF-8, with each backslash doubled");
   return NULL;
 }

@@ -134,8 +134,12 @@ decode_header (Merge *merge, InfDhtContext *context, GBytes *header)
   InfDhtItem *item = g_hash_table_lookup (merge->decoded, header);
   guint n_senders = GPOINTER_TO_UINT (g_hash_table_lookup (merge->n_senders, header));
 
-  if (!item && (item = inf_dht_item_decode (context->signer, header, n_senders < 2, NULL)))
-    g_hash_table_insert (merge->decoded, header, item);
+  if (!item)
+    {
+      item = inf_dht_item_decode (context->signer, header, n_senders < 2, NULL);
+      if (item)
+        g_hash_table_insert (merge->decoded, header, item);
+    }
   return item;
 }
 

@@ -263,7 +263,9 @@ inf_shared_folders_new (const char *state_dir, InfStore *store)
   self->completing = g_ptr_array_new ();
   self->monitors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, monitor_free);
   self->hashing = inf_copy_new ();
-  if (saved && !(self->index = inf_folder_index_decode (saved, &error)))
+  if (saved)
+    self->index = inf_folder_index_decode (saved, &error);
+  if (saved && !self->index)
     inf_damaged_file_quarantine (self->index_path, error->message, NULL);
   if (!self->index)
     self->index = inf_folder_index_new ((const char *[]){ NULL });

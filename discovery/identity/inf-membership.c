@@ -430,11 +430,14 @@ inf_membership_merge (InfMembership *membership, GBytes *batch, gint64 now_unix_
       InfStatement *statement = statements->pdata[i];
       if (!inf_statement_set_accepts (membership->statements, statement))
         continue;
-      is_valid = inf_statement_verify (statement, membership->grid)
-                 || inf_error_set (error, INF_ERROR_CORRUPT, "a membership statement is forged");
-      if (is_valid)
-        inf_statement_set_add (membership->statements, statement, now_unix_us);
-      has_changed |= is_valid;
+      is_valid = inf_statement_verify (statement, membership->grid);
+      if (!is_valid)
+        {
+          inf_error_set (error, INF_ERROR_CORRUPT, "a membership statement is forged");
+          break;
+        }
+      inf_statement_set_add (membership->statements, statement, now_unix_us);
+      has_changed = TRUE;
     }
   if (has_changed)
     update_members (membership);

@@ -265,24 +265,33 @@ caller_free (Caller *caller)
   g_free (caller);
 }
 
+/* Gives the caller's socket to the ticket that its @hello names, if that ticket expects it. @hello
+ * is still unread in the socket. */
+static void
+redeem_ticket (Caller *caller, Hello *hello)
+{
+  Ticket *ticket = find_ticket (caller->links, NULL, &hello->token);
+
+  if (!ticket || ticket->fd >= 0 || !IN6_ARE_ADDR_EQUAL (&ticket->host, &caller->host))
+    return;
+  if (recv (caller->fd, hello, sizeof *hello, MSG_DONTWAIT) != sizeof *hello)
+    return;
+  ticket->hello = *hello;
+  ticket->fd = g_steal_fd (&caller->fd);
+  confirm_if_arrived (ticket);
+}
+
 static gboolean
 identify_caller (gpointer data)
 {
   Caller *caller = data;
-  Ticket *ticket;
   Hello hello;
 
   if (recv (caller->fd, &hello, sizeof hello, MSG_PEEK | MSG_DONTWAIT) != sizeof hello
       || memcmp (hello.magic, MAGIC, sizeof hello.magic) != 0)
     inf_links_accept_fd (caller->links, g_steal_fd (&caller->fd), &(InfLinkRoute){ 0 });
-  else if ((ticket = find_ticket (caller->links, NULL, &hello.token)) && ticket->fd < 0
-           && IN6_ARE_ADDR_EQUAL (&ticket->host, &caller->host)
-           && recv (caller->fd, &hello, sizeof hello, MSG_DONTWAIT) == sizeof hello)
-    {
-      ticket->hello = hello;
-      ticket->fd = g_steal_fd (&caller->fd);
-      confirm_if_arrived (ticket);
-    }
+  else
+    redeem_ticket (caller, &hello);
   g_ptr_array_remove (caller->links->callers, caller);
   return G_SOURCE_REMOVE;
 }
@@ -426,10 +435,16 @@ on_linked (GObject *source, GAsyncResult *result, gpointer data)
   GError *error = NULL;
 
   if (!inf_links_connect_finish (links, result, &error))
-    g_task_return_error (task, error);
-  else if ((opening->remote = find_neighbor (links, &opening->peer_id, TRUE)))
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  opening->remote = find_neighbor (links, &opening->peer_id, TRUE);
+  if (!opening->remote && !opening->must_dial)
+    accepted = find_neighbor (links, &opening->peer_id, FALSE);
+  if (opening->remote)
     call_peer (task, "socket.expect", on_expected);
-  else if (!opening->must_dial && (accepted = find_neighbor (links, &opening->peer_id, FALSE)))
+  else if (accepted)
     call_peer (task, "socket.dial", on_dialed_back);
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNSUPPORTED, "the link leaves the subnet");

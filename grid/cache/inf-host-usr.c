@@ -169,14 +169,14 @@ compare_entry (InfHostUsr *usr, int usr_fd, const InfTreeEntry *entry, InfCopy *
         return MATCH_PRIVATE;
       return inf_path_is_in_module_dir (entry->path) ? MATCH_HIDDEN : MATCH_SAME;
     }
+  gboolean is_executable = (info.st_mode & S_IXOTH) != 0;
+  if (!could_be_copy (&info, entry) || is_executable != inf_tree_entry_is_executable (entry))
+    return MATCH_DIFFERENT;
   /* dpkg preserves modification times, so they identify a version as in rsync's quick check.
    * OSTree and Nix give all files the time 0 or 1 instead. */
-  return could_be_copy (&info, entry)
-                 && !!(info.st_mode & S_IXOTH) == inf_tree_entry_is_executable (entry)
-                 && ((info.st_mtime == entry->mtime_unix_ns / INF_NS_PER_S && info.st_mtime > 1)
-                     || has_same_hash (usr, entry, &info, copy))
-             ? MATCH_SAME
-             : MATCH_DIFFERENT;
+  if (info.st_mtime == entry->mtime_unix_ns / INF_NS_PER_S && info.st_mtime > 1)
+    return MATCH_SAME;
+  return has_same_hash (usr, entry, &info, copy) ? MATCH_SAME : MATCH_DIFFERENT;
 }
 
 /* Returns: the index of the directory that contains entry @index, which is not at the top level.

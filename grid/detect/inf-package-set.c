@@ -368,8 +368,10 @@ add_all_unowned (InfPackageSet *self)
       InfSoftwarePart *part = g_hash_table_lookup (
           self->parts, inf_package_db_lookup (self->package_db, generated_settings[i].package));
 
-      if (part && (dir = inf_file_tree_lookup (self->tree, NULL, generated_settings[i].dir, NULL))
-          && S_ISDIR (((InfFile *)dir)->mode))
+      if (!part)
+        continue;
+      dir = inf_file_tree_lookup (self->tree, NULL, generated_settings[i].dir, NULL);
+      if (dir && S_ISDIR (((InfFile *)dir)->mode))
         add_unowned (self, dir, part, links);
     }
   for (guint i = 0; i < links->len; i++)

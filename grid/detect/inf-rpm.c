@@ -106,8 +106,11 @@ export_package (char **output, const char *info_dir, GString *status, GError **e
   char *fields[N_FIELDS];
 
   for (Field i = 0; i < N_FIELDS; i++)
-    if (!(fields[i] = strsep (output, "\n")) || (i <= ARCH && strchr (fields[i], '/')))
-      return inf_error_set (error, INF_ERROR_INVALID, "unexpected output from rpm");
+    {
+      fields[i] = strsep (output, "\n");
+      if (!fields[i] || (i <= ARCH && strchr (fields[i], '/')))
+        return inf_error_set (error, INF_ERROR_INVALID, "unexpected output from rpm");
+    }
   if (g_str_equal (fields[ARCH], "noarch"))
     strcpy (fields[ARCH], "all");
   /* "same" puts the architecture in the names of the package's files in @info_dir. */

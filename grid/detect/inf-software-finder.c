@@ -946,19 +946,27 @@ inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
     }
   /* A file may have moved to another package, and a link may lead to one. */
   for (guint i = 0; i < old->manifest->entries->len; i++)
-    if ((file = find_left_out (tree, old, i)) && !inf_software_is_saved (old, i)
-        && !inf_closure_has_path (closure, file->path))
-      inf_closure_add_mentioned (closure, file->path, FALSE);
+    {
+      file = find_left_out (tree, old, i);
+      if (file && !inf_software_is_saved (old, i) && !inf_closure_has_path (closure, file->path))
+        inf_closure_add_mentioned (closure, file->path, FALSE);
+    }
   if (!inf_closure_finish (closure, error))
     return NULL;
   for (guint i = 0; i < old->manifest->entries->len; i++)
-    if ((file = find_left_out (tree, old, i)))
-      inf_file_tree_include (tree, file, &unlisted);
+    {
+      file = find_left_out (tree, old, i);
+      if (file)
+        inf_file_tree_include (tree, file, &unlisted);
+    }
   /* The packages may have edited files that @old was refused. */
   GPtrArray *files = inf_file_tree_get_included (tree);
   for (guint i = 0; i < files->len; i++)
-    if (!inf_tree_lookup (old->manifest->entries, (file = files->pdata[i])->path))
-      file->chooser = INF_CHOOSER_UPGRADE;
+    {
+      file = files->pdata[i];
+      if (!inf_tree_lookup (old->manifest->entries, file->path))
+        file->chooser = INF_CHOOSER_UPGRADE;
+    }
   if (!inf_closure_check (closure, error)
       || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
                                progress, error)

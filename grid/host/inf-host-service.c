@@ -102,11 +102,14 @@ on_lease_call (InfRpcCall *call, gpointer request, gpointer user_data)
       = method->method == &inf_method_lease_stop
             ? inf_deleted_leases_lookup (leases->deleted, id, inf_rpc_get_peer_id (call))
             : NULL;
-  InfHostLease *lease;
 
   if (deleted)
-    inf_rpc_return (call, &deleted->stopped);
-  else if ((lease = inf_lease_table_find_for (leases, call, id)))
+    {
+      inf_rpc_return (call, &deleted->stopped);
+      return;
+    }
+  InfHostLease *lease = inf_lease_table_find_for (leases, call, id);
+  if (lease)
     method->serve (lease, call);
 }
 

@@ -157,9 +157,15 @@ inf_image_unpack (int fd, guint64 size_bytes, InfFileCache *cache, InfCacheEntry
     return NULL;
   if (!inf_image_has_layout (archive))
     manifest = inf_manifest_ref (archive);
-  else if (!(layout = inf_image_layout_read (&unpacker, archive, error))
-           || !(manifest = apply_layers (&unpacker, layout, error)))
-    return NULL;
+  else
+    {
+      layout = inf_image_layout_read (&unpacker, archive, error);
+      if (!layout)
+        return NULL;
+      manifest = apply_layers (&unpacker, layout, error);
+      if (!manifest)
+        return NULL;
+    }
   if (!(layout && layout->arch) && !detect_arch (&unpacker, manifest, error))
     return NULL;
 

@@ -96,11 +96,11 @@ unpack (InfFileCache *cache, InfCacheEntry *entry, int fd, guint64 size_bytes, I
   g_autoptr (InfSoftware) software = inf_image_unpack (fd, size_bytes, cache, entry, copy, error);
   g_autofree char *key_now = fstat (fd, &now) == 0 ? dup_key (&now) : NULL;
   g_mutex_lock (&cache->lock);
-  gboolean is_ok
-      = software
-        && (g_strcmp0 (entry->name, key_now) == 0
-            || inf_error_set (error, INF_ERROR_FAILED, "it changed while it was being read"))
-        && save_image (cache, entry, software, error);
+  gboolean is_ok = FALSE;
+  if (software && g_strcmp0 (entry->name, key_now) != 0)
+    inf_error_set (error, INF_ERROR_FAILED, "it changed while it was being read");
+  else if (software)
+    is_ok = save_image (cache, entry, software, error);
   entry->state = is_ok ? INF_CACHE_ENTRY_BUILT : INF_CACHE_ENTRY_INCOMPLETE;
   g_cond_broadcast (&cache->has_changed);
   return is_ok ? g_steal_pointer (&software) : NULL;
@@ -133,9 +133,13 @@ read_archive (int fd, const char *path, const struct stat *info, InfFileCache *c
 
   entry->archive = g_intern_string (path);
   inf_cache_entry_describe (entry, name);
-  if (inf_file_cache_await_entry (cache, entry, copy, error)
-      && (entry->state == INF_CACHE_ENTRY_INCOMPLETE || !(software = load_image (entry))))
-    software = unpack (cache, entry, fd, (guint64)info->st_size, copy, error);
+  if (inf_file_cache_await_entry (cache, entry, copy, error))
+    {
+      if (entry->state != INF_CACHE_ENTRY_INCOMPLETE)
+        software = load_image (entry);
+      if (!software)
+        software = unpack (cache, entry, fd, (guint64)info->st_size, copy, error);
+    }
   if (software && !sync_image (cache, entry, error))
     g_clear_pointer (&software, inf_record_unref);
   if (software)

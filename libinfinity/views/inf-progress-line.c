@@ -139,7 +139,10 @@ try_special (InfProgressParser *parser, const char *text)
   if (parser->is_raw)
     return FALSE;
   if (g_str_equal (text, INF_REPORT_RAW))
-    return parser->is_raw = TRUE;
+    {
+      parser->is_raw = TRUE;
+      return TRUE;
+    }
   if (!skip_word (&text, INF_REPORT_PREFIX))
     return FALSE;
   if (skip_word (&text, STEPS_WORD))

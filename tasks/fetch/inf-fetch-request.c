@@ -86,8 +86,11 @@ read_header_file (InfFetchRequest *self, const char *path, InfBuiltinError *erro
   char *text = inf_input_file_read (path, MAX_HEADER_BYTES, &size_bytes, error);
 
   for (size_t at = 0, length; error->status == INF_BUILTIN_OK && at < size_bytes; at += length + 1)
-    if ((length = strcspn (text + at, "\r\n")) > 0)
-      add_header (self, text + at, length, error);
+    {
+      length = strcspn (text + at, "\r\n");
+      if (length > 0)
+        add_header (self, text + at, length, error);
+    }
   free (text);
   return error->status == INF_BUILTIN_OK;
 }

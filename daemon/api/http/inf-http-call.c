@@ -361,5 +361,6 @@ send_error (InfOp *op, GError *error)
 InfOp *
 inf_http_call_begin_op (InfHttpCall *call, InfNode *node, InfOpValueFunc send)
 {
-  return call->op = inf_op_new (node, call, send ? send : send_no_content, send_error);
+  call->op = inf_op_new (node, call, send ? send : send_no_content, send_error);
+  return call->op;
 }

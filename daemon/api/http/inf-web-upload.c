@@ -158,9 +158,16 @@ inf_web_upload_read (const char *content_type, GBytes *body, GError **error)
   g_autoptr (SoupMultipart) multipart
       = g_bytes_get_size (body) > 0 ? soup_multipart_new_from_message (headers, body) : NULL;
   if (!multipart)
-    inf_error_set (error, INF_ERROR_INVALID, "the request body is not valid " INF_WEB_UPLOAD_TYPE);
-  else if ((upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", error))
-           && (upload->spec = read_parts (multipart, upload->directory, error)))
-    return g_steal_pointer (&upload);
-  return NULL;
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "the request body is not valid " INF_WEB_UPLOAD_TYPE);
+      return NULL;
+    }
+  upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", error);
+  if (!upload->directory)
+    return NULL;
+  upload->spec = read_parts (multipart, upload->directory, error);
+  if (!upload->spec)
+    return NULL;
+  return g_steal_pointer (&upload);
 }

@@ -50,7 +50,8 @@ inf_op_own (InfOp *op, gpointer pointer, GDestroyNotify destroy)
 gpointer
 inf_op_set_data (InfOp *op, gconstpointer data, gsize size_bytes)
 {
-  return op->data = inf_op_own (op, g_memdup2 (data, size_bytes), g_free);
+  op->data = inf_op_own (op, g_memdup2 (data, size_bytes), g_free);
+  return op->data;
 }
 
 /* Sets the result for a later inf_op_return(). Takes @value, and returns whether it is set. */

@@ -74,8 +74,12 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
   GVariant *value = NULL;
   GError *error = NULL;
 
-  if (inf_rpc_call_finish (result, &page, &error) && !(value = describe_page (listing, page)))
-    inf_error_set (&error, INF_ERROR_CORRUPT, "%s sent an invalid list", listing->peer->name);
+  if (inf_rpc_call_finish (result, &page, &error))
+    {
+      value = describe_page (listing, page);
+      if (!value)
+        inf_error_set (&error, INF_ERROR_CORRUPT, "%s sent an invalid list", listing->peer->name);
+    }
   g_prefix_error (&error, "cannot list the files of %s: ", listing->node);
   inf_op_return (op, value, error);
 }
@@ -143,12 +147,16 @@ inf_ops_list_shared (InfOp *op, const char *node, const char *after, GError **er
     return;
   /* Guests choose their own names, so they must not stand in for a member, even an offline one. */
   g_autoptr (GError) reason = NULL;
-  InfPeerInfo *peer;
   InfPeerId id;
   inf_node_name_resolve (inf_node_get_account (op->node)->membership, node, &id, &reason);
   if (inf_error_is_not_found (reason))
     inf_registry_search_async (inf_node_get_registry (op->node), (const char *[]){ term, NULL },
                                NULL, on_guest_found, op);
-  else if ((peer = inf_node_find_peer (op->node, node, error)))
-    request_page (op, peer, error);
+  else
+    {
+      InfPeerInfo *peer = inf_node_find_peer (op->node, node, error);
+
+      if (peer)
+        request_page (op, peer, error);
+    }
 }

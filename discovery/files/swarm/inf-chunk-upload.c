@@ -237,7 +237,9 @@ inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *sp
   self->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (self->wake_fd < 0 || (spec->partial_fd >= 0 && self->file_fd < 0))
     inf_error_set_errno (error, INF_ERROR_FAILED, "cannot send a file");
-  else if ((self->fd = inf_chunk_socket_open (&splice, error)) >= 0)
+  else
+    self->fd = inf_chunk_socket_open (&splice, error);
+  if (self->fd >= 0)
     is_running = inf_thread_pool_try_run (&pool, upload_in_thread, self, error);
   if (!is_running)
     {

@@ -97,11 +97,13 @@ inf_saved_lease_write (InfJobContext *context, const char *dir, const InfSavedLe
   complete.boot_id = boot_id;
   g_autoptr (GBytes) bytes = inf_signed_encode (&saved_type, &complete, context->keypair);
   /* GLib's own atomic replacement would wait for the disk. */
-  return g_file_set_contents_full (temporary, g_bytes_get_data (bytes, NULL),
-                                   (gssize)g_bytes_get_size (bytes), G_FILE_SET_CONTENTS_NONE, 0600,
-                                   error)
-         && (g_rename (temporary, path) == 0
-             || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path));
+  if (!g_file_set_contents_full (temporary, g_bytes_get_data (bytes, NULL),
+                                 (gssize)g_bytes_get_size (bytes), G_FILE_SET_CONTENTS_NONE, 0600,
+                                 error))
+    return FALSE;
+  if (g_rename (temporary, path) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
+  return TRUE;
 }
 
 static InfSavedLease *

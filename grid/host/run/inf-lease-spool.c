@@ -180,7 +180,7 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
                             || inf_fd_write_all (fd, &range->file_offset, FILE_HEADER_BYTES))
                         && inf_fd_pwrite_all (fd, range->data, range->size_bytes, range->position);
 
-  g_task_return_int (task, is_written ? 0 : errno ? errno : EIO);
+  g_task_return_int (task, is_written ? 0 : (errno ?: EIO));
 }
 
 static void update (InfLeaseSpool *self);

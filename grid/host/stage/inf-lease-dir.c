@@ -935,9 +935,9 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
   list_removed (&walk);
   inf_write_modes_read (outputs->files, dir->files->files, dir->job_path, dir->working_dir);
   g_usleep (TICK_US);
-  return is_copied
-         && (!walk.is_incomplete
-             || inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read"));
+  if (is_copied && walk.is_incomplete)
+    return inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read");
+  return is_copied;
 }
 
 /* Makes the inputs that a saved checkpoint has changed stay outputs, even if the job restores them.

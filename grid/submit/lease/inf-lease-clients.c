@@ -378,9 +378,12 @@ restore_client (InfJobHosts *self, const InfJobHost *host)
   for (guint i = 0; escrows && !lease && i < escrows->len; i++)
     {
       const InfLedgerEscrow *held = escrows->pdata[i];
-      if (held->lease && is_lease_of (self, host, held)
-          && (lease = inf_lease_from_bytes (held->lease, NULL)))
-        signed_ucredits = held->signed_ucredits;
+      if (held->lease && is_lease_of (self, host, held))
+        {
+          lease = inf_lease_from_bytes (held->lease, NULL);
+          if (lease)
+            signed_ucredits = held->signed_ucredits;
+        }
     }
   if (!lease && host->signed_lease && host->lease == INF_JOB_LEASE_HELD)
     lease = inf_lease_from_bytes (host->signed_lease, NULL);

@@ -188,7 +188,7 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
       event.loss.kind = fault->is_lost ? INF_JOB_LOSS_UNREACHABLE : INF_JOB_LOSS_STOPPED;
       event.host = inf_lease_client_get_host_id (
           INF_LEASE_FOLLOWER (self->followers->pdata[position])->client);
-      event.loss.detail = fault->is_lost ? NULL : fault->reason ? fault->reason : "no reason given";
+      event.loss.detail = fault->is_lost ? NULL : (fault->reason ?: "no reason given");
     }
   else if (follower->is_forgotten)
     {

@@ -35,7 +35,7 @@ struct _InfJobLog
   guint64 size_bytes;
   gboolean is_truncated;
   guint64 n_replayed_bytes; /* how much of the coming output the log already has */
-  int switches_fd;
+  int switches_fd = -1;
   guint64 n_switches;
   InfEpilogue epilogue;
   InfMissingReports missing;
@@ -102,10 +102,11 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   struct stat info;
   inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   guint64 n_switches;
-  int switches_fd;
+  int switches_fd = -1;
 
-  if (fd < 0 || fstat (fd, &info) != 0
-      || (switches_fd = open_switches (path, O_WRONLY | O_CREAT, &n_switches)) < 0)
+  if (fd >= 0 && fstat (fd, &info) == 0)
+    switches_fd = open_switches (path, O_WRONLY | O_CREAT, &n_switches);
+  if (switches_fd < 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       return NULL;
@@ -417,7 +418,9 @@ inf_job_log_open_files (const char *path, GError **error)
 
   if (fds[0] < 0 && errno == ENOENT)
     return g_unix_fd_list_new ();
-  if (fds[0] >= 0 && (fds[1] = open_switches (path, O_RDONLY | O_CREAT, &n_switches)) >= 0)
+  if (fds[0] >= 0)
+    fds[1] = open_switches (path, O_RDONLY | O_CREAT, &n_switches);
+  if (fds[1] >= 0)
     return g_unix_fd_list_new_from_array (fds, 2);
   inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   inf_fd_clear (&fds[0]);

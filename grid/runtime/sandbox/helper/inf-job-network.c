@@ -183,8 +183,11 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
   else if (inside_fd < 0 || unshare (CLONE_NEWNET) < 0)
     inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch network namespace");
   else if (set_up_outside (network, inside_fd, error))
-    ok = setns (inside_fd, CLONE_NEWNET) == 0
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch network namespace");
+    {
+      ok = setns (inside_fd, CLONE_NEWNET) == 0;
+      if (!ok)
+        inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch network namespace");
+    }
   if (ok)
     use_reno ();
   return ok && inf_netlink_set_up (netlink, INSIDE, error)

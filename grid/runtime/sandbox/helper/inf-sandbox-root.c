@@ -136,7 +136,6 @@ inf_sandbox_root_new (InfSandboxConfig *config, GError **error)
   InfSandboxRoot *self
       = mmap (NULL, sizeof *self, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   int fds[2];
-  pid_t pid;
 
   if (self == MAP_FAILED)
     {
@@ -151,7 +150,10 @@ inf_sandbox_root_new (InfSandboxConfig *config, GError **error)
       self->is_ready = assemble (config, error);
       return self->is_ready ? self : NULL;
     }
-  if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0 || (pid = fork ()) < 0)
+  pid_t pid = -1;
+  if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) == 0)
+    pid = fork ();
+  if (pid < 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED,
                            "cannot start the process that mounts the job's folder");

@@ -203,6 +203,17 @@ refuse_families (scmp_filter_ctx filter)
   return result;
 }
 
+static guint
+count_conditions (const Rule *rule)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < G_N_ELEMENTS (rule->conditions); i++)
+    if (rule->conditions[i].op != 0)
+      n++;
+  return n;
+}
+
 static int
 add_table (scmp_filter_ctx filter, const Rule *table, guint n)
 {
@@ -210,8 +221,7 @@ add_table (scmp_filter_ctx filter, const Rule *table, guint n)
 
   for (const Rule *rule = table; rule < table + n && result == 0; rule++)
     result = seccomp_rule_add_array (filter, SCMP_ACT_ERRNO (rule->error), rule->number,
-                                     !!rule->conditions[0].op + !!rule->conditions[1].op,
-                                     rule->conditions);
+                                     count_conditions (rule), rule->conditions);
   return result;
 }
 

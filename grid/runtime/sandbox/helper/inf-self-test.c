@@ -127,10 +127,11 @@ try_guard (char **ret_found, GError **error)
     return FALSE;
   continue_in_child ();
   alarm (CONNECT_TIMEOUT_MS / 1000);
-  return inf_socket_guard_enter (guard, error)
-         && (bind (socket (AF_UNIX, SOCK_STREAM, 0), &unnamed, sizeof unnamed) == 0
-             || inf_error_set_errno (error, INF_ERROR_UNSUPPORTED,
-                                     "cannot make a job's socket calls"));
+  if (!inf_socket_guard_enter (guard, error))
+    return FALSE;
+  if (bind (socket (AF_UNIX, SOCK_STREAM, 0), &unnamed, sizeof unnamed) != 0)
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot make a job's socket calls");
+  return TRUE;
 }
 
 static gboolean
@@ -181,10 +182,13 @@ try_input_overlay (char **ret_found, GError **error)
       || (drops_user && chown ("job", lease.uid, lease.uid) != 0) || unshare (CLONE_NEWNS) != 0
       || mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare an overlay");
-  return inf_input_overlay_mount ("job", (char *[]){ (char *)"inputs", NULL }, error)
-         && (!drops_user || inf_lease_uid_drop (&lease, error))
-         && ((rmdir ("job/a/b") == 0 && mkdir ("job/a/b", 0700) == 0)
-             || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to an overlay"));
+  if (!inf_input_overlay_mount ("job", (char *[]){ (char *)"inputs", NULL }, error))
+    return FALSE;
+  if (drops_user && !inf_lease_uid_drop (&lease, error))
+    return FALSE;
+  if (rmdir ("job/a/b") != 0 || mkdir ("job/a/b", 0700) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to an overlay");
+  return TRUE;
 }
 
 static void

@@ -690,7 +690,8 @@ inf_socket_guard_new (const InfSandboxConfig *config, int control_fd, GError **e
   self->control_fd = control_fd;
   self->listener_at_port[INF_FOLDER_PORT] = LISTENER_LAUNCHER; /* listens outside the guard */
   self->job_socket = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (self->job_socket < 0 || (self->root_fd = open ("/", O_PATH | O_CLOEXEC)) < 0
+  self->root_fd = open ("/", O_PATH | O_CLOEXEC);
+  if (self->job_socket < 0 || self->root_fd < 0
       || socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, self->commands_fds) < 0)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot set up direct sockets");
