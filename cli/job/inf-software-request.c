@@ -123,7 +123,7 @@ is_in_image (const InfJobSpec *spec, const char *program)
 /* Returns the absolute path of @program. The name of a built-in task, or of a program of the hosts
  * or the image, is returned as it is. */
 static char *
-find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GError **error)
+find_program (const InfJobSpec *spec, const char *program, gboolean is_builtin, GError **error)
 {
   g_autofree char *absolute = NULL;
   g_autoptr (GError) problem = NULL;
@@ -141,7 +141,7 @@ find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GEr
     }
   if (strchr (program, '/'))
     absolute = inf_local_path_make_absolute (program);
-  else if (is_task || !inf_activation_is_used (spec))
+  else if (is_builtin || !inf_activation_is_used (spec))
     return g_strdup (program);
   else
     absolute = find_in_path (spec, program, error);
@@ -167,12 +167,12 @@ find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GEr
 }
 
 static char *
-resolve_program (const InfJobSpec *spec, guint index, gconstpointer is_task, GError **error)
+resolve_program (const InfJobSpec *spec, guint index, gconstpointer is_builtin, GError **error)
 {
   const char *written = inf_job_spec_get_program (spec, index);
 
   if (index == 0)
-    return find_program (spec, written, *(const gboolean *)is_task, error);
+    return find_program (spec, written, *(const gboolean *)is_builtin, error);
   if (g_str_equal (written, spec->program))
     return g_strdup (written);
   if ((strchr (written, '/') && !is_in_image (spec, written)) || inf_activation_is_used (spec))
@@ -186,7 +186,7 @@ resolve_program (const InfJobSpec *spec, guint index, gconstpointer is_task, GEr
 
 /**
  * inf_software_request_complete:
- * @is_task: whether the program is a built-in task, which never uses the active environment
+ * @is_builtin: whether the program is a built-in task, which never uses the active environment
  * @error: a #GFileError for an unreadable path, an %INF_EXIT_ERROR if a program cannot be run, a
  *   #GOptionError, or %INF_ERROR_INVALID
  *
@@ -194,7 +194,7 @@ resolve_program (const InfJobSpec *spec, guint index, gconstpointer is_task, GEr
  * of the programs by their paths. infinityd reports conflicts between the options.
  */
 gboolean
-inf_software_request_complete (InfJobSpec *spec, gboolean is_task, GError **error)
+inf_software_request_complete (InfJobSpec *spec, gboolean is_builtin, GError **error)
 {
   g_auto (GStrv) environment = g_get_environ ();
 
@@ -203,11 +203,11 @@ inf_software_request_complete (InfJobSpec *spec, gboolean is_task, GError **erro
       return FALSE;
   if (spec->image && !check_image (spec->image, error))
     return FALSE;
-  if (!is_task && inf_activation_is_used (spec)
+  if (!is_builtin && inf_activation_is_used (spec)
       && !inf_activation_put (spec, (const char *const *)environment, error))
     return FALSE;
-  if (!is_task && !inf_activation_is_used (spec)
+  if (!is_builtin && !inf_activation_is_used (spec)
       && !inf_activation_pass_variables (spec, (const char *const *)environment, error))
     return FALSE;
-  return inf_job_spec_resolve_programs (spec, resolve_program, &is_task, error);
+  return inf_job_spec_resolve_programs (spec, resolve_program, &is_builtin, error);
 }

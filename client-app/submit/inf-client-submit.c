@@ -286,7 +286,7 @@ create_input_row (gpointer input, gpointer self)
 static void
 create_rows (InfClientSubmit *self)
 {
-  const InfBuiltin *task = inf_job_draft_get_builtin (self->draft);
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self->draft);
   GtkListBox *lists[] = { self->parameter_list, self->generator_list, self->option_list };
   GtkListBoxRow *row;
 
@@ -295,14 +295,14 @@ create_rows (InfClientSubmit *self)
       while ((row = gtk_list_box_get_row_at_index (lists[i], 0)))
         gtk_list_box_remove (lists[i], GTK_WIDGET (row));
     }
-  for (guint i = 0; task && i < task->parameters->len; i++)
+  for (guint i = 0; builtin && i < builtin->parameters->len; i++)
     {
-      const InfBuiltinParameter *parameter = task->parameters->pdata[i];
-      GtkListBox *list = parameter == task->generator                    ? self->generator_list
+      const InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
+      GtkListBox *list = parameter == builtin->generator                 ? self->generator_list
                          : parameter->is_required || !*parameter->option ? self->parameter_list
                                                                          : self->option_list;
 
-      if (parameter != task->input)
+      if (parameter != builtin->input)
         gtk_list_box_append (list, inf_form_row_new_for_parameter (self->draft, parameter));
     }
   gtk_widget_set_visible (GTK_WIDGET (self->parameter_list),
@@ -314,16 +314,16 @@ create_rows (InfClientSubmit *self)
 }
 
 static void
-on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfClientSubmit) self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) reply = NULL;
-  g_autoptr (GPtrArray) tasks = NULL;
+  g_autoptr (GPtrArray) builtins = NULL;
 
   if (inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, &error))
-    tasks = inf_record_list_from_variant (&inf_builtin_type, reply, &error);
-  if (!tasks)
+    builtins = inf_record_list_from_variant (&inf_builtin_type, reply, &error);
+  if (!builtins)
     {
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
@@ -336,8 +336,8 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfJobSpec) spec = g_steal_pointer (&self->pending);
   gboolean is_reload = has_builtins (self);
 
-  inf_job_draft_set_builtins (self->draft, tasks);
-  inf_builtin_tiles_set_builtins (self->tiles, tasks);
+  inf_job_draft_set_builtins (self->draft, builtins);
+  inf_builtin_tiles_set_builtins (self->tiles, builtins);
   if (is_reload)
     create_rows (self);
   if (spec)
@@ -376,7 +376,7 @@ on_model_changed (InfClientSubmit *self)
       self->loading = g_cancellable_new ();
       inf_dbus_jobs1_call_list_tasks (
           inf_service_get_jobs (inf_client_model_get_service (self->model)), get_language (),
-          self->loading, on_tasks_listed, g_object_ref (self));
+          self->loading, on_builtins_listed, g_object_ref (self));
     }
 }
 

@@ -11,7 +11,7 @@
 /**
  * InfPlanner:
  *
- * Keeps the plan of a job current in an #InfPlanSummary. One round lists the peers if the grid has
+ * Keeps the plan of a job current in an #InfPlanSummary. One query lists the peers if the grid has
  * changed, and then plans the job. If the request leaves the number of nodes open, the planner uses
  * as many as are suitable, up to DEFAULT_NODES unless the task defaults to all.
  *
@@ -32,14 +32,14 @@ struct _InfPlanner
 
   guint timeout_id;
   gint64 started_us;
-  GCancellable *round;  /* NULL between rounds */
-  gboolean is_outdated; /* the grid changed during the round */
+  GCancellable *query;  /* NULL between queries */
+  gboolean is_outdated; /* the grid changed during the query */
   InfJobSpec *trial;    /* the specification being planned */
 };
 
 G_DEFINE_FINAL_TYPE (InfPlanner, inf_planner, G_TYPE_OBJECT)
 
-static void schedule_round (InfPlanner *self, guint interval_ms);
+static void schedule_query (InfPlanner *self, guint interval_ms);
 static void try_spec (InfPlanner *self, InfJobSpec *spec);
 
 /* Takes @spec, which may be %NULL. */
@@ -78,33 +78,33 @@ create_first_trial (InfPlanner *self)
 }
 
 static void
-cancel_round (InfPlanner *self)
+cancel_query (InfPlanner *self)
 {
   g_clear_handle_id (&self->timeout_id, g_source_remove);
-  g_cancellable_cancel (self->round);
-  g_clear_object (&self->round);
+  g_cancellable_cancel (self->query);
+  g_clear_object (&self->query);
   if (self->is_outdated)
     g_clear_pointer (&self->hosts, g_ptr_array_unref);
   self->is_outdated = FALSE;
 }
 
 static void
-finish_round (InfPlanner *self)
+finish_query (InfPlanner *self)
 {
   gboolean is_outdated = self->is_outdated;
 
-  cancel_round (self);
+  cancel_query (self);
   if (is_outdated)
-    schedule_round (self, GRID_INTERVAL_MS);
+    schedule_query (self, GRID_INTERVAL_MS);
 }
 
 static void
-fail_round (InfPlanner *self, GError *error)
+fail_query (InfPlanner *self, GError *error)
 {
   g_dbus_error_strip_remote_error (error);
   if (self->request)
     inf_plan_summary_set_message (self->summary, _ ("The job cannot run"), error->message, "");
-  finish_round (self);
+  finish_query (self);
 }
 
 static void
@@ -120,7 +120,7 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!plan)
     {
       if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-        fail_round (self, error);
+        fail_query (self, error);
       return;
     }
   guint n_found = plan->cause ? plan->cause->found : 0;
@@ -132,7 +132,7 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   take_spec (&self->spec, inf_record_ref (self->trial));
-  finish_round (self);
+  finish_query (self);
   inf_plan_summary_set_plan (self->summary, plan, self->spec);
 }
 
@@ -142,7 +142,7 @@ try_spec (InfPlanner *self, InfJobSpec *spec)
 {
   take_spec (&self->trial, spec);
   inf_dbus_jobs1_call_plan (inf_service_get_jobs (inf_client_model_get_service (self->model)),
-                            inf_job_spec_to_dictionary (spec), self->round, on_planned, self);
+                            inf_job_spec_to_dictionary (spec), self->query, on_planned, self);
 }
 
 static void
@@ -156,7 +156,7 @@ plan_request (InfPlanner *self)
   if (self->request)
     inf_plan_summary_set_message (self->summary, _ ("This node is not connected to the grid"),
                                   _ ("Connect to run jobs."), _ ("Connect"));
-  finish_round (self);
+  finish_query (self);
 }
 
 static void
@@ -202,44 +202,44 @@ on_peers_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       plan_request (self);
     }
   else if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    fail_round (self, error);
+    fail_query (self, error);
 }
 
 static gboolean
-start_round (gpointer user_data)
+start_query (gpointer user_data)
 {
   InfPlanner *self = user_data;
 
   self->timeout_id = 0;
   self->started_us = g_get_monotonic_time ();
-  self->round = g_cancellable_new ();
+  self->query = g_cancellable_new ();
   if (self->hosts)
     plan_request (self);
   else
-    inf_dbus_node1_call_list_peers (self->node, self->round, on_peers_listed, self);
+    inf_dbus_node1_call_list_peers (self->node, self->query, on_peers_listed, self);
   return G_SOURCE_REMOVE;
 }
 
-/* Starts a round as soon as the last one is @interval_ms old. */
+/* Starts a query as soon as the last one is @interval_ms old. */
 static void
-schedule_round (InfPlanner *self, guint interval_ms)
+schedule_query (InfPlanner *self, guint interval_ms)
 {
   gint64 wait_ms = interval_ms - (g_get_monotonic_time () - self->started_us) / 1000;
 
   if (self->node && !self->timeout_id)
-    self->timeout_id = g_timeout_add (MAX (wait_ms, 0), start_round, self);
+    self->timeout_id = g_timeout_add (MAX (wait_ms, 0), start_query, self);
 }
 
 static void
 on_grid_changed (InfPlanner *self)
 {
-  if (self->round)
+  if (self->query)
     {
       self->is_outdated = TRUE;
       return;
     }
   g_clear_pointer (&self->hosts, g_ptr_array_unref);
-  schedule_round (self, GRID_INTERVAL_MS);
+  schedule_query (self, GRID_INTERVAL_MS);
 }
 
 /* Most updates are only about round-trip times and the load. */
@@ -276,7 +276,7 @@ follow_node (InfPlanner *self)
       g_signal_handlers_disconnect_by_data (self->node, self);
       inf_service_release_peers (service);
     }
-  cancel_round (self);
+  cancel_query (self);
   g_clear_pointer (&self->hosts, g_ptr_array_unref);
   g_set_object (&self->node, node);
   if (!node)
@@ -285,7 +285,7 @@ follow_node (InfPlanner *self)
   g_signal_connect_swapped (node, "peer-joined", G_CALLBACK (on_grid_changed), self);
   g_signal_connect_swapped (node, "peer-gone", G_CALLBACK (on_grid_changed), self);
   g_signal_connect_swapped (node, "peer-changed", G_CALLBACK (on_peer_changed), self);
-  schedule_round (self, 0);
+  schedule_query (self, 0);
 }
 
 static void
@@ -342,7 +342,7 @@ inf_planner_set_active (InfPlanner *self, gboolean is_active)
 void
 inf_planner_set_request (InfPlanner *self, InfJobSpec *request)
 {
-  cancel_round (self);
+  cancel_query (self);
   take_spec (&self->request, request ? inf_record_ref (request) : NULL);
   take_spec (&self->spec, request ? create_first_trial (self) : NULL);
   InfPlanText text = self->summary->text;
@@ -351,7 +351,7 @@ inf_planner_set_request (InfPlanner *self, InfJobSpec *request)
   else
     text.can_run = FALSE;
   inf_item_set_record (self->summary, &text);
-  schedule_round (self, request ? EDIT_INTERVAL_MS : 0);
+  schedule_query (self, request ? EDIT_INTERVAL_MS : 0);
 }
 
 /* Returns (transfer none) the specification to submit or save, or %NULL without a request. */

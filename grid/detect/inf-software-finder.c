@@ -880,10 +880,10 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                           const InfJobFindings *findings, const char *const *programs,
                           const char *const *extra, InfCopy *progress, GError **error)
 {
-  g_autofree char *task_image
+  g_autofree char *builtin_image
       = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find ("runtime/tasks.tar") : NULL;
   InfSoftware *software
-      = task_image    ? inf_image_read (task_image, self->images, progress, error)
+      = builtin_image ? inf_image_read (builtin_image, self->images, progress, error)
         : spec->image ? inf_image_find_for_job (spec, programs, self->images, progress, error)
                       : find_installed (self, spec, findings, programs, extra, progress, error);
 

@@ -622,19 +622,21 @@ inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint 
                           GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
-  g_autoptr (GPtrArray) builtins = NULL;
   guint total;
 
   if (!job)
     return;
   if (*state && !g_strv_contains (inf_array_task_state_names, state))
-    inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
-  else if ((builtins = inf_job_queue_list_tasks (inf_node_get_jobs (op->node), job, state, offset,
-                                                 MIN (limit, MAX_LISTED), &total, error)))
-    inf_op_return (op,
-                   g_variant_new ("(u@aa{sv})", total,
-                                  inf_record_list_to_variant (&inf_array_task_view_type, builtins)),
-                   NULL);
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "unknown task state '%s'", state);
+      return;
+    }
+  g_autoptr (GPtrArray) tasks = inf_job_queue_list_tasks (
+      inf_node_get_jobs (op->node), job, state, offset, MIN (limit, MAX_LISTED), &total, error);
+  if (!tasks)
+    return;
+  GVariant *rows = inf_record_list_to_variant (&inf_array_task_view_type, tasks);
+  inf_op_return (op, g_variant_new ("(u@aa{sv})", total, rows), NULL);
 }
 
 GVariant *

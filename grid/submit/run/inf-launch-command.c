@@ -40,7 +40,7 @@ set_number (char **env, const char *name, guint64 number)
 /* As in Slurm, a script that has whole hosts but no number of tasks gets one task on each host, and
  * its mpirun gets all slots. */
 static gboolean
-has_uncounted_tasks (const InfJobSpec *spec)
+has_uncounted_ranks (const InfJobSpec *spec)
 {
   return spec->is_exclusive && spec->all_slots;
 }
@@ -59,7 +59,7 @@ add_slurm_env (char **env, InfRun *run)
     env = set_number (env, "SLURM_RESTART_COUNT", run->attempt - run->n_software_retries - 1);
   if (spec->cpus_per_rank > 0)
     env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
-  if (has_uncounted_tasks (spec))
+  if (has_uncounted_ranks (spec))
     env = g_environ_setenv (env, INF_STEP_ALL_SLOTS_VARIABLE, "1", TRUE);
   if (spec->memory_bytes > 0)
     env = set_number (env, "SLURM_MEM_PER_NODE", spec->memory_bytes >> 20);
@@ -240,7 +240,7 @@ inf_job_command_open_setups (InfRun *run, const InfJobCommandOptions *options, G
     {
       const InfJobHost *host = job_hosts->pdata[i];
       guint task_slots = spec->is_exclusive && spec->slots > 0 ? spec->slots : host->slots;
-      guint n_ranks = has_uncounted_tasks (spec) ? 1 : inf_job_spec_fit_ranks (spec, task_slots);
+      guint n_ranks = has_uncounted_ranks (spec) ? 1 : inf_job_spec_fit_ranks (spec, task_slots);
       g_autoptr (InfLease) lease = spec->is_workflow && host->signed_lease
                                        ? inf_lease_from_bytes (host->signed_lease, NULL)
                                        : NULL;

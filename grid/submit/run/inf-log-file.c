@@ -35,7 +35,7 @@ struct _InfJobLog
   guint64 size_bytes;
   gboolean is_truncated;
   guint64 n_replayed_bytes; /* how much of the coming output the log already has */
-  int switches_fd = -1;
+  int switches_fd;
   guint64 n_switches;
   InfEpilogue epilogue;
   InfMissingReports missing;

@@ -36,7 +36,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 
 /* Returns the dictionary for the space-separated @options, and the words from @first on. */
 static GVariant *
-build_valist (const char *options, const InfBuiltin *task, GError **error, const char *first,
+build_valist (const char *options, const InfBuiltin *builtin, GError **error, const char *first,
               va_list args)
 {
   InfJobOptions parsed = { .fields = { &inf_job_spec_type } };
@@ -55,7 +55,8 @@ build_valist (const char *options, const InfBuiltin *task, GError **error, const
   for (const char *word = first; word; word = va_arg (args, const char *))
     g_ptr_array_add (words, (gpointer)word);
   g_ptr_array_add (words, NULL);
-  g_autoptr (InfJobSpec) spec = inf_job_request_build (&parsed, task, (char **)words->pdata, error);
+  g_autoptr (InfJobSpec) spec
+      = inf_job_request_build (&parsed, builtin, (char **)words->pdata, error);
   inf_record_options_clear (&parsed.fields);
   return spec ? g_variant_ref_sink (inf_job_spec_to_dictionary (spec)) : NULL;
 }
@@ -76,7 +77,7 @@ build (const char *options, GError **error, const char *first, ...)
 static GVariant *
 build_task (GError **error, const char *first, ...)
 {
-  g_autoptr (InfBuiltin) task = inf_record_from_variant (
+  g_autoptr (InfBuiltin) builtin = inf_record_from_variant (
       &inf_builtin_type,
       g_variant_new_parsed ("{'parameters': <[{'type': <'file'>, 'option': <'--input'>},"
                             " {'type': <'integer'>, 'option': <'--seed'>},"
@@ -87,7 +88,7 @@ build_task (GError **error, const char *first, ...)
   va_list args;
 
   va_start (args, first);
-  spec = build_valist (NULL, task, error, first, args);
+  spec = build_valist (NULL, builtin, error, first, args);
   va_end (args);
   return spec;
 }
@@ -276,8 +277,8 @@ test_other_software_gets_no_local_paths (Fixture *fixture, gconstpointer data)
       assert_key (spec, "program", "'true'");
       assert_key (spec, "software-env", NULL);
     }
-  g_autoptr (GVariant) task = build_task (NULL, "taskadd", NULL);
-  assert_key (task, "software-env", NULL);
+  g_autoptr (GVariant) builtin = build_task (NULL, "taskadd", NULL);
+  assert_key (builtin, "software-env", NULL);
 }
 
 static void

@@ -33,11 +33,11 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) reply = g_variant_ref_sink (g_variant_new_parsed (tasks_text));
-  g_autoptr (GPtrArray) tasks = inf_record_list_from_variant (&inf_builtin_type, reply, NULL);
+  g_autoptr (GPtrArray) builtins = inf_record_list_from_variant (&inf_builtin_type, reply, NULL);
 
   fixture->dir = g_dir_make_tmp ("inf-draft-XXXXXX", NULL);
   fixture->draft = g_object_new (INF_TYPE_JOB_DRAFT, NULL);
-  inf_job_draft_set_builtins (fixture->draft, tasks);
+  inf_job_draft_set_builtins (fixture->draft, builtins);
 }
 
 static void
@@ -285,7 +285,7 @@ static void
 test_arguments_send_no_files (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = make_file (fixture, "key", "secret", -1);
-  g_autoptr (GVariant) task = load (
+  g_autoptr (GVariant) builtin = load (
       fixture, "{'program': <'taskadd'>, 'args': <['--input', 'DIR/key', '--resume=DIR/key']>}");
 
   assert_key (fixture, "inputs", "[]");
