@@ -286,28 +286,28 @@ inf_node_get_blocked_reason (InfNode *node)
 static void
 on_session_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GTask) builtin = user_data;
-  InfNode *node = g_task_get_source_object (builtin);
+  g_autoptr (GTask) task = user_data;
+  InfNode *node = g_task_get_source_object (task);
 
   inf_connector_close (node->connector);
-  g_task_return_boolean (builtin, TRUE);
+  g_task_return_boolean (task, TRUE);
 }
 
 static void
 on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GTask) builtin = user_data;
-  InfSession *session = get_session (g_task_get_source_object (builtin));
+  g_autoptr (GTask) task = user_data;
+  InfSession *session = get_session (g_task_get_source_object (task));
 
   if (!session)
     {
-      g_task_return_boolean (builtin, TRUE);
+      g_task_return_boolean (task, TRUE);
       return;
     }
   /* This node may stay away for long, so give submitters time to download their output files. */
   gboolean has_leases = !inf_lease_table_is_idle (session->host->leases);
   inf_session_stop_async (session, "is shutting down", has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0,
-                          FALSE, on_session_stopped, g_steal_pointer (&builtin));
+                          FALSE, on_session_stopped, g_steal_pointer (&task));
 }
 
 /**
@@ -319,10 +319,10 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) builtin = g_task_new (node, NULL, callback, user_data);
+  g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
 
   inf_copy_tracker_stop_async (node->storage->copies, on_copies_stopped,
-                               g_steal_pointer (&builtin));
+                               g_steal_pointer (&task));
 }
 
 const InfSettings *
