@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-failed-parts.h"
 #include "results/inf-merge-journal.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
@@ -11,7 +12,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 /* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
@@ -30,7 +30,12 @@
 #define GROWTH_DIVISOR 16
 #define MAX_GROWING_FILES 1000
 
-#define NO_ROWS G_MAXUINT64
+/* The number of merged tasks of a batch whose final outputs are merged. */
+#define ALL_TASKS G_MAXUINT
+/* The batch number of a record that no merge has caused. */
+#define NO_BATCH 0
+/* In a record's removals, this starts a path in the result, as opposed to a job path. */
+#define RESULT_PATH_MARK "/"
 
 typedef InfResultManifestOutput Output;
 
@@ -39,20 +44,18 @@ struct _InfArrayResult
   InfResults *results;
   InfJobSpec *spec;
   InfResultManifest *manifest; /* its inputs are only those at the paths of outputs */
-  int dir_fd;
-  int journal_fd;
-  guint64 journal_bytes;
-  GHashTable *batches;   /* number → how many of its tasks are merged */
-  GHashTable *removed;   /* the set of inputs that batches have removed */
-  GHashTable *dropped;   /* path → the exported #InfObject of an output that a batch removed */
-  GHashTable *changed;   /* the set of the paths of outputs that are uncommitted or due */
-  GHashTable *failed;    /* path → each #InfOutputPart that a failed task appended */
-  GPtrArray *new_failed; /* those that are uncommitted */
-  GHashTable *reported; /* path in the sandbox → each #InfOutputPart in the report of the batch */
-  GStrvBuilder *gone;   /* uncommitted removals; a leading slash marks a path in the result */
-  guint n_recorded_missing;
-  guint n_growing;
-  guint n_tasks; /* see #InfMergeRecord */
+  int dir_fd;                  /* -1 while the result is closed */
+  int journal_fd;              /* likewise; holds the lock */
+  guint64 journal_bytes;       /* how much of the journal has been applied to @manifest */
+  GHashTable *batches;         /* number → how many of its tasks are merged, or ALL_TASKS */
+  GHashTable *removed;         /* the set of inputs that batches have removed */
+  GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
+  GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
+  InfFailedParts *failed_parts;
+  GStrvBuilder *gone;       /* the uncommitted removals, as in #InfMergeRecord */
+  guint n_recorded_missing; /* how many of the manifest's missing files the journal has */
+  guint n_growing;          /* how many outputs were created by appending to them */
+  guint n_tasks;            /* of the current merge, as in #InfMergeRecord */
 };
 
 InfArrayResult *
@@ -62,15 +65,13 @@ inf_array_result_new (InfResults *results)
 
   self->results = inf_results_ref (results);
   self->manifest = inf_record_new (&inf_result_manifest_type);
-  self->dir_fd = self->journal_fd = -1;
+  self->dir_fd = -1;
+  self->journal_fd = -1;
   self->batches = g_hash_table_new (NULL, NULL);
   self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  self->failed
-      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_ptr_array_unref);
-  self->reported = g_hash_table_new_similar (self->failed);
-  self->new_failed = inf_record_list_new ();
+  self->failed_parts = inf_failed_parts_new ();
   self->gone = g_strv_builder_new ();
   return self;
 }
@@ -85,43 +86,56 @@ inf_array_result_free (InfArrayResult *self)
   g_hash_table_unref (self->removed);
   g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
-  g_hash_table_unref (self->failed);
-  g_hash_table_unref (self->reported);
-  g_ptr_array_unref (self->new_failed);
+  inf_failed_parts_free (self->failed_parts);
   g_strv_builder_unref (self->gone);
   g_free (self);
 }
 
-/* Both a manifest and a record have these fields. */
+/* Copies the fields that both a manifest and a record have. */
 #define COPY_TOTALS(to, from)                                                                      \
-  ((to)->n_missing = (from)->n_missing, (to)->n_scratch = (from)->n_scratch,                       \
-   (to)->n_harmless = (from)->n_harmless, (to)->has_match = (from)->has_match,                     \
-   (to)->creating_attempt = (from)->creating_attempt)
+  G_STMT_START                                                                                     \
+  {                                                                                                \
+    (to)->n_missing = (from)->n_missing;                                                           \
+    (to)->n_scratch = (from)->n_scratch;                                                           \
+    (to)->n_harmless = (from)->n_harmless;                                                         \
+    (to)->has_match = (from)->has_match;                                                           \
+    (to)->creating_attempt = (from)->creating_attempt;                                             \
+  }                                                                                                \
+  G_STMT_END
 
-static void
-add_part (GHashTable *table, InfOutputPart *part, gboolean is_first)
+static gboolean
+is_open (InfArrayResult *self)
 {
-  if (is_first || !g_hash_table_contains (table, part->path))
-    g_hash_table_insert (table, g_strdup (part->path), inf_record_list_new ());
-  g_ptr_array_add (g_hash_table_lookup (table, part->path), inf_record_ref (part));
+  return self->dir_fd >= 0 && self->journal_fd >= 0;
 }
 
 /* Sets the untrusted @parts (nullable) that the next batch to be merged has reported. */
 void
 inf_array_result_set_parts (InfArrayResult *self, const GPtrArray *parts)
 {
-  g_hash_table_remove_all (self->reported);
-  for (guint i = 0; parts && i < parts->len; i++)
-    add_part (self->reported, parts->pdata[i], FALSE);
+  inf_failed_parts_set_report (self->failed_parts, parts);
 }
 
-static void
-note_batch (InfArrayResult *self, const InfMergeRecord *record)
+/* Returns: (transfer none): a record's @removal without its RESULT_PATH_MARK, if it has one */
+static const char *
+skip_mark (const char *removal)
 {
+  if (g_str_has_prefix (removal, RESULT_PATH_MARK))
+    return removal + strlen (RESULT_PATH_MARK);
+  return removal;
+}
+
+/* Updates the bookkeeping for a @record that is in the journal, and whose files the manifest has.
+ */
+static void
+note_record (InfArrayResult *self, const InfMergeRecord *record)
+{
+  guint n_merged_tasks = record->n_tasks > 0 ? record->n_tasks : ALL_TASKS;
+
   g_hash_table_insert (self->batches, GUINT_TO_POINTER (record->batch),
-                       GUINT_TO_POINTER (record->n_tasks ?: G_MAXUINT));
-  for (char **path = record->removed; *path; path++)
-    g_hash_table_add (self->removed, g_strdup (*path + (**path == '/')));
+                       GUINT_TO_POINTER (n_merged_tasks));
+  for (char **removal = record->removed; *removal; removal++)
+    g_hash_table_add (self->removed, g_strdup (skip_mark (*removal)));
   for (guint i = 0; i < record->outputs->len; i++)
     {
       const Output *output = record->outputs->pdata[i];
@@ -131,10 +145,7 @@ note_batch (InfArrayResult *self, const InfMergeRecord *record)
       else
         g_hash_table_remove (self->changed, output->entry.path);
     }
-  for (guint i = 0; i < record->failed->len; i++)
-    add_part (self->failed, record->failed->pdata[i],
-              ((InfOutputPart *)record->failed->pdata[i])->index == 0);
-  g_ptr_array_set_size (self->new_failed, 0);
+  inf_failed_parts_commit (self->failed_parts, record->failed);
   self->n_recorded_missing = self->manifest->missing->len;
 }
 
@@ -144,11 +155,19 @@ find (InfArrayResult *self, const char *path)
   return (Output *)inf_tree_lookup (self->manifest->outputs, path);
 }
 
-static void
-drop_output (InfArrayResult *self, const char *job_path)
+/* Returns: (transfer full): the path in the result that a record's @removal refers to */
+static char *
+locate_removal (const char *removal)
 {
-  g_autofree char *path
-      = *job_path == '/' ? g_strdup (job_path + 1) : inf_result_path_for_array (job_path);
+  if (g_str_has_prefix (removal, RESULT_PATH_MARK))
+    return g_strdup (skip_mark (removal));
+  return inf_result_path_for_array (removal);
+}
+
+/* Takes the output at @path, if there is one, out of the manifest. Its file stays. */
+static void
+drop_output (InfArrayResult *self, const char *path)
+{
   const Output *output = find (self, path);
 
   if (!output)
@@ -160,12 +179,42 @@ drop_output (InfArrayResult *self, const char *job_path)
                             inf_tree_search (self->manifest->outputs, path));
 }
 
+/* Repeats the changes of a @record that was read from the journal. */
+static void
+apply_record (InfArrayResult *self, const InfMergeRecord *record)
+{
+  InfResultManifest *manifest = self->manifest;
+
+  for (char **removal = record->removed; *removal; removal++)
+    {
+      g_autofree char *path = locate_removal (*removal);
+
+      drop_output (self, path);
+    }
+  for (guint i = 0; i < record->outputs->len; i++)
+    {
+      const Output *output = record->outputs->pdata[i];
+      Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
+
+      added->merge = output->merge;
+      added->is_spare = output->is_spare;
+    }
+  for (guint i = 0; i < record->inputs->len; i++)
+    inf_result_manifest_add_input (manifest, record->inputs->pdata[i]);
+  for (guint i = 0; i < record->missing->len; i++)
+    g_ptr_array_add (manifest->missing, inf_record_ref (record->missing->pdata[i]));
+  COPY_TOTALS (manifest, record);
+  note_record (self, record);
+}
+
+/* Applies the records of the journal that this object has not seen yet. */
 static gboolean
 replay (InfArrayResult *self, GError **error)
 {
   InfResultManifest *manifest = self->manifest;
   guint n_damaged = 0;
 
+  g_assert (is_open (self));
   for (;;)
     {
       g_autoptr (InfMergeRecord) record = NULL;
@@ -180,28 +229,24 @@ replay (InfArrayResult *self, GError **error)
         }
       if (!record)
         break;
-      for (char **path = record->removed; *path; path++)
-        drop_output (self, *path);
-      for (guint i = 0; i < record->outputs->len; i++)
-        {
-          const Output *output = record->outputs->pdata[i];
-          Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
-
-          added->merge = output->merge;
-          added->is_spare = output->is_spare;
-        }
-      for (guint i = 0; i < record->inputs->len; i++)
-        inf_result_manifest_add_input (manifest, record->inputs->pdata[i]);
-      for (guint i = 0; i < record->missing->len; i++)
-        g_ptr_array_add (manifest->missing, inf_record_ref (record->missing->pdata[i]));
-      COPY_TOTALS (manifest, record);
-      note_batch (self, record);
+      apply_record (self, record);
     }
   manifest->n_missing += n_damaged;
   /* Without a journal, any outputs that were merged before are lost. */
   if (self->journal_bytes == 0)
     manifest->n_missing = manifest->n_harmless + manifest->n_merged_outputs;
   return TRUE;
+}
+
+/* Opens the folder of the result @name, and locks its journal. */
+static gboolean
+open_files (InfArrayResult *self, const char *name, GError **error)
+{
+  self->dir_fd = inf_results_open_folder (self->results, name, error);
+  if (self->dir_fd < 0)
+    return FALSE;
+  self->journal_fd = inf_merge_journal_open (self->dir_fd, error);
+  return self->journal_fd >= 0;
 }
 
 static void
@@ -216,10 +261,9 @@ share_list (GPtrArray **to, GPtrArray *from)
 InfTree *
 inf_array_result_read (InfArrayResult *self, const char *name, GError **error)
 {
-  if ((self->dir_fd = inf_results_open_folder (self->results, name, error)) < 0
-      || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
+  if (!open_files (self, name, error) || !replay (self, error))
     return NULL;
-  return replay (self, error) ? self->manifest->outputs : NULL;
+  return self->manifest->outputs;
 }
 
 /* Writes @output to the empty file @fd, without the parts that failed tasks have appended.
@@ -228,23 +272,13 @@ gboolean
 inf_array_result_copy_finished (InfArrayResult *self, const InfResultManifestOutput *output,
                                 const char *path, int fd, GError **error)
 {
-  const GPtrArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
-  guint n_parts = parts ? parts->len : 0;
   inf_autofd int from_fd = inf_result_file_open (self->dir_fd, path, error);
-  const InfOutputPart last = { .start = output->entry.object.size_bytes };
-  off_t offset = 0;
 
-  for (guint i = 0; from_fd >= 0 && i <= n_parts; i++)
-    {
-      InfOutputPart part = i < n_parts ? *(InfOutputPart *)parts->pdata[i] : last;
-
-      for (errno = ENODATA; (guint64)offset < part.start;)
-        if (sendfile (fd, from_fd, &offset, part.start - (guint64)offset) <= 0)
-          return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot copy '%s'",
-                                      path);
-      offset = MAX (offset, (off_t)part.end);
-    }
-  return from_fd >= 0;
+  if (from_fd < 0)
+    return FALSE;
+  if (!inf_failed_parts_copy_rest (self->failed_parts, &output->entry, from_fd, fd))
+    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot copy '%s'", path);
+  return TRUE;
 }
 
 static gboolean remove_failed_rows (InfArrayResult *self, GError **error);
@@ -262,21 +296,23 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
 {
   g_autofree char *folder = inf_results_get_path (self->results, manifest->job_name);
   g_autoptr (InfResultManifest) before = self->manifest;
+  gboolean is_first_use = self->journal_bytes == 0;
 
+  g_assert (self->dir_fd < 0 && self->journal_fd < 0);
   self->manifest = inf_record_ref (manifest);
   self->spec = spec;
   if (g_mkdir_with_parents (folder, 0700) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
-  gboolean is_first = self->journal_bytes == 0;
-  if ((self->dir_fd = inf_results_open_folder (self->results, manifest->job_name, error)) < 0
-      || (self->journal_fd = inf_merge_journal_open (self->dir_fd, error)) < 0)
+  if (!open_files (self, manifest->job_name, error))
     return FALSE;
   unlinkat (self->dir_fd, INF_RESULTS_MANIFEST, 0);
+
   COPY_TOTALS (manifest, before);
   if ((guint64)lseek (self->journal_fd, 0, SEEK_END) < self->journal_bytes)
     {
       /* The user has deleted the folder. */
-      self->journal_bytes = self->n_recorded_missing = 0;
+      self->journal_bytes = 0;
+      self->n_recorded_missing = 0;
       g_hash_table_remove_all (self->changed);
     }
   else
@@ -285,7 +321,12 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, InfJob
       share_list (&manifest->inputs, before->inputs);
       share_list (&manifest->missing, before->missing);
     }
-  return replay (self, error) && (!is_first || remove_failed_rows (self, error));
+  if (!replay (self, error))
+    return FALSE;
+  /* Each attempt starts with a new object. */
+  if (is_first_use)
+    return remove_failed_rows (self, error);
+  return TRUE;
 }
 
 /* Unlocks the result. The object keeps its list of files for the next batch. */
@@ -301,9 +342,12 @@ inf_array_result_close (InfArrayResult *self)
 gboolean
 inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks)
 {
+  gpointer merged = g_hash_table_lookup (self->batches, GUINT_TO_POINTER (number));
+  guint n_wanted_tasks = n_tasks > 0 ? n_tasks : ALL_TASKS;
+
+  g_assert (is_open (self));
   self->n_tasks = n_tasks;
-  return GPOINTER_TO_UINT (g_hash_table_lookup (self->batches, GUINT_TO_POINTER (number)))
-         < (n_tasks ?: G_MAXUINT);
+  return GPOINTER_TO_UINT (merged) < n_wanted_tasks;
 }
 
 static gboolean
@@ -312,17 +356,34 @@ is_wanted (InfArrayResult *self, const Output *output)
   return inf_job_spec_wants_output (self->spec, inf_result_path_get_job_path (output->entry.path));
 }
 
-/* @can_wait: whether exporting it now would cost too much */
+/* Returns whether the changed @output may be exported before the array ends. */
+static gboolean
+may_export_early (InfArrayResult *self, const Output *output)
+{
+  /* Each export of a conflicting file would leave another copy beside it. */
+  if (output->merge.note == INF_EXPORT_CONFLICT)
+    return FALSE;
+  return self->spec->to && is_wanted (self, output);
+}
+
+/* Schedules @output for the next commit.
+ * @can_wait: whether exporting it before the array ends would cost too much */
 static void
 mark_changed (InfArrayResult *self, Output *output, gboolean can_wait)
 {
-  /* Each export of a conflicting file would leave another copy beside it. */
-  gboolean is_due = self->spec->to && !can_wait && output->merge.note != INF_EXPORT_CONFLICT
-                    && is_wanted (self, output);
+  gboolean is_due = !can_wait && may_export_early (self, output);
 
   output->merge.attempt = self->manifest->attempt;
   output->merge.state = is_due ? INF_OUTPUT_DUE : INF_OUTPUT_DEFERRED;
   g_hash_table_add (self->changed, g_strdup (output->entry.path));
+}
+
+static gboolean
+has_content (int fd, const InfObject *content)
+{
+  if ((guint64)lseek (fd, 0, SEEK_END) != content->size_bytes)
+    return FALSE;
+  return inf_result_file_starts_with (fd, content);
 }
 
 /* Like inf_result_file_examine(), but also checks that @fd has the content of @entry. */
@@ -330,12 +391,10 @@ static InfOutputVersion
 examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 {
   /* A link can only be replaced. */
-  InfOutputVersion version
-      = inf_result_file_examine (fd, entry->target ? INF_WRITE_REPLACED : entry->write_mode, input);
+  InfWriteMode mode = entry->target ? INF_WRITE_REPLACED : entry->write_mode;
+  InfOutputVersion version = inf_result_file_examine (fd, mode, input);
 
-  if (version.growth != INF_GROWTH_NONE
-      && ((guint64)lseek (fd, 0, SEEK_END) != entry->object.size_bytes
-          || !inf_result_file_starts_with (fd, &entry->object)))
+  if (version.growth != INF_GROWTH_NONE && !has_content (fd, &entry->object))
     version.growth = INF_GROWTH_NONE;
   return version;
 }
@@ -347,7 +406,8 @@ locate (InfArrayResult *self, const char *job_path)
   return inf_job_path_to_absolute (inf_job_spec_get_project_dir (self->spec), job_path);
 }
 
-/* Programs take the first free name such as "runs/1", so each slot has a different run in it. */
+/* Returns whether @job_path is in a folder such as "runs/1" that was not sent. Programs take the
+ * first free number, so such a folder has unrelated data in each batch. */
 static gboolean
 is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
 {
@@ -360,8 +420,8 @@ is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
     {
       g_autofree char *folder = g_strndup (job_path, (gsize)(slash - job_path));
 
-      if (g_ascii_isdigit (slash[-1])
-          && !g_strv_contains ((const char **)self->manifest->sent_paths, folder))
+      gboolean ends_in_digit = g_ascii_isdigit (slash[-1]);
+      if (ends_in_digit && !g_strv_contains ((const char **)self->manifest->sent_paths, folder))
         return TRUE;
     }
   return FALSE;
@@ -382,104 +442,7 @@ is_scratch (InfArrayResult *self, const char *job_path)
                                     &submitted->object);
 }
 
-/* @old_fd: the file of @old, or -1 if nothing can be appended to it */
-static InfMeetingOutcome
-meet (InfArrayResult *self, const Output *old, int old_fd, const InfTreeEntry *file,
-      InfOutputVersion version, const InfTreeEntry *input)
-{
-  const InfResultManifest *manifest = self->manifest;
-  InfMeeting meeting = {
-    .input = input,
-    .output = version,
-    .other.mode = old->entry.write_mode,
-    .is_equal = inf_result_file_equal (&old->entry, file),
-    .saw_other = inf_result_file_equal (&old->entry, input),
-    .is_retry = old->merge.is_replaceable && old->merge.attempt < manifest->attempt,
-    .is_one_array = TRUE,
-    .is_scratch = is_scratch (self, file->path),
-  };
-
-  /* A file without a hash has passed the full check before. */
-  if (old_fd < 0 || inf_object_is_known (&old->entry.object))
-    meeting.other = examine (old_fd, &old->entry, input);
-  else if (!input || inf_result_file_starts_with (old_fd, &input->object))
-    meeting.other.growth = INF_GROWTH_LINES;
-  return inf_output_rule_decide (&meeting);
-}
-
-/* An empty part stands for changes that a retry cannot undo. */
-static void
-add_failed (InfArrayResult *self, InfResultMergeState *merge, const char *path, guint64 start,
-            guint64 end)
-{
-  inf_record_list_add (self->new_failed, &inf_output_part_type,
-                       &(InfOutputPart){ (char *)path, merge->n_failed_parts++, start, end });
-}
-
-/* Records in @merge what failed tasks have done to @file.
- * @from: where its new rows begin, or NO_ROWS
- * @to: where they begin in the result's file
- * @updated_fd: its content, or -1 if tasks have only appended to it */
-static void
-mark_failures (InfArrayResult *self, InfResultMergeState *merge, const InfTreeEntry *file,
-               guint64 from, guint64 to, int updated_fd)
-{
-  g_autofree char *place = locate (self, file->path),
-                  *path = inf_result_path_for_array (file->path);
-  const GPtrArray *parts = g_hash_table_lookup (self->reported, place);
-  gboolean is_partial = FALSE;
-
-  for (guint i = 0; parts && i < parts->len; i++)
-    {
-      const InfOutputPart *part = parts->pdata[i];
-
-      if (self->n_tasks > 0 && part->index >= self->n_tasks)
-        break;
-      is_partial = part->is_partial;
-      /* The task that created an updated table has also written its header. */
-      gboolean is_rows = updated_fd < 0
-                         || (part->start > 0 && part->start < part->end
-                             && inf_result_file_is_line_start (updated_fd, part->start)
-                             && inf_result_file_is_line_start (updated_fd, part->end));
-      if (is_rows && from <= part->start && part->start < part->end
-          && part->end <= file->object.size_bytes)
-        add_failed (self, merge, path, part->start - from + to, part->end - from + to);
-      else if (file->kind == INF_ENTRY_FILE && part->start + part->end > 0
-               && (from == NO_ROWS ? merge->n_failed_parts == 0 : !is_rows && from <= part->start))
-        add_failed (self, merge, path, 0, 0);
-    }
-  merge->is_replaceable &= is_partial;
-}
-
-static gboolean
-append_rows (InfArrayResult *self, Output *output, int table_fd, const InfTreeEntry *file,
-             const InfTreeEntry *input, int fd, GError **error)
-{
-  InfTreeEntry *entry = &output->entry;
-  InfResultMergeState *merge = &output->merge;
-  guint64 offset = input ? input->object.size_bytes : 0;
-  guint64 size_bytes = entry->object.size_bytes + file->object.size_bytes - offset;
-  guint64 exported_bytes = merge->exported.size_bytes;
-
-  if (entry->object.size_bytes > offset && file->object.size_bytes > offset)
-    {
-      if (offset == 0)
-        merge->repeats_header = (merge->repeats_header || !merge->is_combined)
-                                && inf_result_file_repeats_header (fd, table_fd);
-      merge->is_combined = TRUE;
-    }
-  if (!inf_result_file_append (table_fd, fd, offset, entry->path, error))
-    return FALSE;
-  mark_failures (self, merge, file, offset, entry->object.size_bytes, -1);
-  entry->object = (InfObject){ .size_bytes = size_bytes };
-  entry->mtime_unix_ns = MAX (entry->mtime_unix_ns, file->mtime_unix_ns);
-  output->verified_ctime_ns = 0;
-  mark_changed (self, output,
-                size_bytes > LARGE_FILE_BYTES
-                    && size_bytes - exported_bytes < exported_bytes / GROWTH_DIVISOR);
-  return TRUE;
-}
-
+/* Returns: (transfer full): where @output is kept when a later attempt replaces it */
 static char *
 get_backup_path (const Output *output)
 {
@@ -492,38 +455,43 @@ static gboolean
 back_up (InfArrayResult *self, const Output *output, GError **error)
 {
   g_autofree char *path = get_backup_path (output);
-  struct stat info;
 
-  inf_tree_stat (self->dir_fd, path, &info);
-  if (info.st_mode != 0)
+  /* An interrupted merge may have moved the file already, or the user may have deleted it. */
+  if (inf_result_file_exists (self->dir_fd, path)
+      || !inf_result_file_exists (self->dir_fd, output->entry.path))
     return TRUE;
-  inf_tree_stat (self->dir_fd, output->entry.path, &info);
-  return info.st_mode == 0
-         || inf_result_file_move (self->dir_fd, output->entry.path, self->dir_fd, path, error);
+  return inf_result_file_move (self->dir_fd, output->entry.path, self->dir_fd, path, error);
 }
 
 static void
 unlink_output (InfArrayResult *self, const Output *output)
 {
-  const char *name;
-  inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
+  int flags = output->entry.kind == INF_ENTRY_DIRECTORY ? AT_REMOVEDIR : 0;
 
-  if (parent >= 0)
-    unlinkat (parent, name, output->entry.kind == INF_ENTRY_DIRECTORY ? AT_REMOVEDIR : 0);
+  inf_result_file_unlink (self->dir_fd, output->entry.path, flags);
+}
+
+/* Returns: (transfer full): where the conflicting version of @job_path from @host is kept */
+static char *
+get_own_copy_path (const InfResultManifestHost *host, const char *job_path)
+{
+  return g_strconcat (INF_RESULT_PATH_PREFIX, host->name, "/", job_path, NULL);
 }
 
 /* Deletes the conflicting version of @job_path from an earlier checkpoint of the batch. */
 static void
 remove_own_copy (InfArrayResult *self, const char *job_path)
 {
-  const InfResultManifestHost *host = self->manifest->hosts->pdata[0];
-  g_autofree char *path = g_strconcat ("/" INF_RESULT_PATH_PREFIX, host->name, "/", job_path, NULL);
+  g_autofree char *path = get_own_copy_path (self->manifest->hosts->pdata[0], job_path);
+  const Output *copy = find (self, path);
 
-  if (!find (self, path + 1))
+  if (!copy)
     return;
-  unlink_output (self, find (self, path + 1));
+  unlink_output (self, copy);
   drop_output (self, path);
-  g_strv_builder_add (self->gone, path);
+
+  g_autofree char *removal = g_strconcat (RESULT_PATH_MARK, path, NULL);
+  g_strv_builder_add (self->gone, removal);
 }
 
 /**
@@ -540,30 +508,16 @@ inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
   g_autofree char *path = inf_result_path_for_array (input->path);
   const Output *output = find (self, path);
 
+  g_assert (is_open (self));
   remove_own_copy (self, input->path);
-  if (!output || !inf_result_file_equal (&output->entry, input)
+  if (!output)
+    return TRUE;
+  if (!inf_result_file_equal (&output->entry, input)
       || output->entry.mtime_unix_ns > input->mtime_unix_ns)
-    return !output;
-  unlink_output (self, output);
-  drop_output (self, input->path);
-  return TRUE;
-}
-
-/* Returns whether @input is the user's edit of @old, which an earlier attempt has delivered. */
-static gboolean
-is_edited (InfArrayResult *self, const Output *old, const InfTreeEntry *input)
-{
-  if (!input || old->merge.attempt == self->manifest->attempt || !self->spec->to
-      || !inf_object_is_known (&old->merge.exported) || old->merge.note == INF_EXPORT_CONFLICT
-      || inf_object_equal (&input->object, &old->merge.exported)
-      || inf_result_file_equal (input, inf_tree_lookup (self->manifest->inputs, input->path)))
     return FALSE;
-  const InfResultFolder *folder
-      = inf_result_folders_find_input (self->manifest->folders, input->path);
-  inf_autofd int to_fd = open (folder ? folder->path : self->spec->to, O_PATH | O_CLOEXEC);
-  InfTreeEntry local = *input;
-  local.path = inf_result_folder_get_below (folder, input->path);
-  return inf_result_file_check (to_fd, &local, NULL) == INF_RESULT_VERIFIED;
+  unlink_output (self, output);
+  drop_output (self, path);
+  return TRUE;
 }
 
 /* Returns whether an entry of another type keeps @file from being written at @path. */
@@ -571,9 +525,450 @@ static gboolean
 is_obstructed (InfArrayResult *self, const InfTreeEntry *file, const char *path)
 {
   struct stat info;
+  gboolean is_reachable = inf_tree_stat (self->dir_fd, path, &info);
 
-  return !inf_tree_stat (self->dir_fd, path, &info)
-         || (info.st_mode != 0 && S_ISDIR (info.st_mode) != (file->kind == INF_ENTRY_DIRECTORY));
+  if (!is_reachable)
+    return TRUE;
+  if (info.st_mode == 0)
+    return FALSE;
+  if (file->kind == INF_ENTRY_DIRECTORY)
+    return !S_ISDIR (info.st_mode);
+  return S_ISDIR (info.st_mode);
+}
+
+/* One file of a batch on its way into the result. */
+typedef struct
+{
+  /* These are the arguments of inf_array_result_add(). */
+  const InfResultManifestHost *host;
+  const InfTreeEntry *file;
+  const InfTreeEntry *input;
+  const InfTreeEntry *previous;
+  int fd;
+  gboolean is_verified;
+
+  const char *path;       /* where the file belongs in the result */
+  Output *old;            /* the output that is there, or NULL; invalid once the file replaces it */
+  const Output *own_copy; /* the conflicting version from the batch's last checkpoint, or NULL */
+  InfOutputVersion version;
+  gboolean has_rows;     /* the file only adds rows to what get_base() returns */
+  gboolean follows_own;  /* @old is from the batch's last checkpoint */
+  gboolean follows_edit; /* @input is the user's edit of @old */
+} Addition;
+
+/* Returns: (nullable): the version of the file whose content the result has accounted for */
+static const InfTreeEntry *
+get_base (const Addition *addition)
+{
+  return addition->previous ? addition->previous : addition->input;
+}
+
+static guint64
+get_base_bytes (const Addition *addition)
+{
+  const InfTreeEntry *base = get_base (addition);
+
+  return base ? base->object.size_bytes : 0;
+}
+
+/* Returns whether the result has an output of the same kind at the file's path. */
+static gboolean
+has_counterpart (const Addition *addition)
+{
+  return addition->old && addition->old->entry.kind == addition->file->kind;
+}
+
+/* Returns whether the file adds nothing to the result. */
+static gboolean
+is_redundant (InfArrayResult *self, const Addition *addition)
+{
+  const InfTreeEntry *file = addition->file;
+
+  if (addition->old && !addition->previous && inf_result_file_equal (file, addition->input))
+    return TRUE;
+  if (file->kind != INF_ENTRY_DIRECTORY)
+    return FALSE;
+  return has_counterpart (addition)
+         || inf_result_manifest_has_below (self->manifest, addition->path);
+}
+
+static gboolean
+only_adds_rows (const Addition *addition)
+{
+  const InfTreeEntry *previous = addition->previous;
+
+  if (!inf_output_rule_is_appended (addition->version, addition->input))
+    return FALSE;
+  if (!previous)
+    return TRUE;
+  /* After a checkpoint, only rows that continue the merged ones can be added. */
+  if (addition->own_copy || previous->kind != INF_ENTRY_FILE)
+    return FALSE;
+  return inf_result_file_starts_with (addition->fd, &previous->object);
+}
+
+static gboolean
+follows_own_checkpoint (const Addition *addition)
+{
+  const Output *old = addition->old;
+
+  if (!has_counterpart (addition) || addition->own_copy)
+    return FALSE;
+  /* If another batch wrote the same content, the output is no longer only this batch's. */
+  return inf_result_file_equal (&old->entry, addition->previous) && !old->merge.is_repeated;
+}
+
+/* Returns whether an earlier attempt has delivered @output to the destination. */
+static gboolean
+is_delivered_earlier (InfArrayResult *self, const Output *output)
+{
+  const InfResultMergeState *merge = &output->merge;
+
+  if (!self->spec->to || merge->attempt == self->manifest->attempt)
+    return FALSE;
+  return inf_object_is_known (&merge->exported) && merge->note != INF_EXPORT_CONFLICT;
+}
+
+/* Returns whether the user's folder has @input now. */
+static gboolean
+is_in_destination (InfArrayResult *self, const InfTreeEntry *input)
+{
+  const InfResultFolder *folder
+      = inf_result_folders_find_input (self->manifest->folders, input->path);
+  inf_autofd int to_fd = open (folder ? folder->path : self->spec->to, O_PATH | O_CLOEXEC);
+  InfTreeEntry local = *input;
+
+  local.path = inf_result_folder_get_below (folder, input->path);
+  return inf_result_file_check (to_fd, &local, NULL) == INF_RESULT_VERIFIED;
+}
+
+/* Returns whether the batch started with the user's edit of an earlier attempt's output. */
+static gboolean
+follows_users_edit (InfArrayResult *self, const Addition *addition)
+{
+  const InfTreeEntry *input = addition->input;
+
+  if (!has_counterpart (addition) || addition->previous || !input)
+    return FALSE;
+  if (!is_delivered_earlier (self, addition->old))
+    return FALSE;
+  /* An edit is neither the delivered version nor the one that was submitted at first. */
+  if (inf_object_equal (&input->object, &addition->old->merge.exported))
+    return FALSE;
+  if (inf_result_file_equal (input, inf_tree_lookup (self->manifest->inputs, input->path)))
+    return FALSE;
+  return is_in_destination (self, input);
+}
+
+/* Compares the file with its counterpart.
+ * @table_fd: the counterpart's file, or -1 if nothing can be appended to it */
+static InfMeetingOutcome
+meet (InfArrayResult *self, const Addition *addition, int table_fd)
+{
+  const Output *old = addition->old;
+  const InfTreeEntry *input = addition->input;
+  InfMeeting meeting = {
+    .input = input,
+    .output = addition->version,
+    .other.mode = old->entry.write_mode,
+    .is_equal = inf_result_file_equal (&old->entry, addition->file),
+    .saw_other = inf_result_file_equal (&old->entry, input),
+    .is_retry = old->merge.is_replaceable && old->merge.attempt < self->manifest->attempt,
+    .is_one_array = TRUE,
+    .is_scratch = is_scratch (self, addition->file->path),
+  };
+
+  /* A table loses its hash when rows are appended, so one without a hash was examined then. */
+  if (table_fd < 0 || inf_object_is_known (&old->entry.object))
+    meeting.other = examine (table_fd, &old->entry, input);
+  else if (!input || inf_result_file_starts_with (table_fd, &input->object))
+    meeting.other.growth = INF_GROWTH_LINES;
+  return inf_output_rule_decide (&meeting);
+}
+
+/* @table_fd: as for meet() */
+static InfMeetingOutcome
+choose_outcome (InfArrayResult *self, const Addition *addition, int table_fd)
+{
+  if (!has_counterpart (addition))
+    return INF_MEETING_CONFLICT;
+  if (addition->follows_own || addition->follows_edit)
+    return INF_MEETING_REPLACE;
+
+  InfMeetingOutcome outcome = meet (self, addition, table_fd);
+  if (!addition->own_copy)
+    return outcome;
+  /* A file that was set aside at an earlier checkpoint stays there. */
+  if (outcome == INF_MEETING_SPARE || outcome == INF_MEETING_SAME)
+    return INF_MEETING_SPARE;
+  return INF_MEETING_CONFLICT;
+}
+
+/* Records in @merge what failed tasks have done to the file. The other arguments are as in
+ * #InfMergedFile. */
+static void
+mark_failures (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge,
+               guint64 rows_start, guint64 result_start, int updated_fd)
+{
+  g_autofree char *sandbox_path = locate (self, addition->file->path);
+  const InfMergedFile file = {
+    .entry = addition->file,
+    .sandbox_path = sandbox_path,
+    .result_path = addition->path,
+    .n_tasks = self->n_tasks,
+    .rows_start = rows_start,
+    .result_start = result_start,
+    .updated_fd = updated_fd,
+  };
+
+  inf_failed_parts_add_reported (self->failed_parts, &file, merge);
+}
+
+/* Returns whether a table of @size_bytes has grown too little to be worth another export. */
+static gboolean
+has_grown_little (guint64 size_bytes, guint64 exported_bytes)
+{
+  return size_bytes > LARGE_FILE_BYTES
+         && size_bytes - exported_bytes < exported_bytes / GROWTH_DIVISOR;
+}
+
+/* Appends the file's new rows to its counterpart, which is open as @table_fd. */
+static gboolean
+append_rows (InfArrayResult *self, const Addition *addition, int table_fd, GError **error)
+{
+  const InfTreeEntry *file = addition->file;
+  Output *table = addition->old;
+  InfResultMergeState *merge = &table->merge;
+  guint64 offset = get_base_bytes (addition);
+  guint64 old_bytes = table->entry.object.size_bytes;
+  guint64 new_bytes = old_bytes + file->object.size_bytes - offset;
+  gboolean both_have_rows = old_bytes > offset && file->object.size_bytes > offset;
+
+  g_assert (table_fd >= 0 && addition->has_rows);
+  /* The warning about a header applies only if every part so far has had it. */
+  if (both_have_rows && offset == 0 && (!merge->is_combined || merge->repeats_header))
+    merge->repeats_header = inf_result_file_repeats_header (addition->fd, table_fd);
+  if (both_have_rows)
+    merge->is_combined = TRUE;
+  if (!inf_result_file_append (table_fd, addition->fd, offset, table->entry.path, error))
+    return FALSE;
+  mark_failures (self, addition, merge, offset, old_bytes, -1);
+
+  /* Hashing the table after each batch would take quadratic time, so that waits for the export. */
+  table->entry.object = (InfObject){ .size_bytes = new_bytes };
+  table->entry.mtime_unix_ns = MAX (table->entry.mtime_unix_ns, file->mtime_unix_ns);
+  table->verified_ctime_ns = 0;
+  mark_changed (self, table, has_grown_little (new_bytes, merge->exported.size_bytes));
+  return TRUE;
+}
+
+/* Keeps the counterpart, which has the same content as the file. */
+static void
+keep_identical (InfArrayResult *self, const Addition *addition, gboolean is_repeated)
+{
+  InfResultMergeState *merge = &addition->old->merge;
+
+  if (is_repeated)
+    merge->is_repeated = TRUE;
+  mark_failures (self, addition, merge, INF_NO_ROWS, 0, -1);
+  g_hash_table_add (self->changed, g_strdup (addition->path));
+}
+
+/* Prepares for the file to replace its counterpart, which is backed up if its content would be
+ * lost. Sets @ret_merge to the state of the new output. */
+static gboolean
+prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeState *ret_merge,
+                     GError **error)
+{
+  const Output *old = addition->old;
+  gboolean old_is_input = inf_result_file_equal (&old->entry, addition->input);
+  gboolean continues_old = addition->follows_own || old_is_input
+                           || inf_result_file_equal (&old->entry, addition->file);
+  InfResultMergeState merge = old->merge;
+
+  if (!continues_old)
+    {
+      if (!back_up (self, old, error))
+        return FALSE;
+      merge.replaces_attempt = TRUE;
+    }
+  else if (old->entry.object.size_bytes > 0)
+    addition->version.mode = inf_output_rule_chain (old->entry.write_mode, addition->version.mode);
+
+  /* A task may have read the earlier attempt's file, and then the result has no copy of it. */
+  if (old_is_input && !addition->has_rows && old->merge.attempt < self->manifest->attempt)
+    merge.needs_backup = TRUE;
+  *ret_merge = merge;
+  return TRUE;
+}
+
+/* Returns the state of an output at a path that has none. */
+static InfResultMergeState
+get_initial_state (InfArrayResult *self, const char *path)
+{
+  /* The destination may still have a version that a batch has removed from the result. */
+  const InfObject *exported = g_hash_table_lookup (self->dropped, path);
+  /* mark_failures() clears this unless only failed tasks wrote the file. */
+  InfResultMergeState merge = { .is_replaceable = TRUE };
+
+  if (exported)
+    merge.exported = *exported;
+  return merge;
+}
+
+/* Returns whether the file has only gained whole lines, although tasks opened it for updating. */
+static gboolean
+is_updated_table (const Addition *addition)
+{
+  if (addition->file->write_mode != INF_WRITE_UPDATED)
+    return FALSE;
+
+  InfOutputVersion version
+      = inf_result_file_examine (addition->fd, INF_WRITE_APPENDED, get_base (addition));
+  return version.growth == INF_GROWTH_LINES;
+}
+
+/* Like mark_failures(), for a file that was copied into the result as a whole. */
+static void
+mark_failures_in_copy (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge)
+{
+  int updated_fd = addition->has_rows ? -1 : addition->fd;
+  guint64 start = INF_NO_ROWS;
+
+  if (addition->has_rows || is_updated_table (addition))
+    start = get_base_bytes (addition);
+  else if (merge->n_failed_parts > 0)
+    {
+      /* The file was rewritten, so the earlier rows of failed tasks can no longer be found. */
+      merge->n_failed_parts = 0;
+      inf_failed_parts_add_permanent (self->failed_parts, addition->path, merge);
+    }
+  mark_failures (self, addition, merge, start, start, updated_fd);
+}
+
+static Output *
+write_output (InfArrayResult *self, const Addition *addition, const char *path, GError **error)
+{
+  return inf_results_write (self->dir_fd, self->manifest, addition->host, addition->file, path,
+                            addition->fd, addition->is_verified, error);
+}
+
+/* Writes the file at its own path, with the state @merge. That replaces any counterpart. */
+static gboolean
+write_in_place (InfArrayResult *self, const Addition *addition, InfResultMergeState merge,
+                GError **error)
+{
+  const InfTreeEntry *input = addition->input;
+  gboolean is_new = addition->old == NULL;
+  gboolean can_wait = FALSE;
+  Output *added = write_output (self, addition, addition->path, error);
+
+  if (!added)
+    return FALSE;
+  mark_failures_in_copy (self, addition, &merge);
+  if (addition->own_copy)
+    remove_own_copy (self, addition->file->path);
+  added->merge = merge;
+  added->entry.write_mode = addition->version.mode;
+
+  /* The input of a replacement is an earlier output, and not the user's file, unless edited. */
+  gboolean has_users_input = input && (is_new || addition->follows_edit);
+  if (has_users_input && input->kind != INF_ENTRY_DIRECTORY)
+    inf_result_manifest_add_input (self->manifest, input);
+
+  if (is_new && addition->has_rows)
+    {
+      can_wait = self->n_growing >= MAX_GROWING_FILES;
+      self->n_growing++;
+    }
+  mark_changed (self, added, can_wait);
+  return TRUE;
+}
+
+/* Writes the file into the folder of its host, because its own path is taken. */
+static gboolean
+write_aside (InfArrayResult *self, const Addition *addition, gboolean is_spare, GError **error)
+{
+  const InfTreeEntry *file = addition->file;
+  const Output *own_copy = addition->own_copy;
+  InfResultMergeState merge = { 0 };
+  g_autofree char *aside = NULL;
+
+  if (own_copy)
+    {
+      merge = own_copy->merge;
+      aside = g_strdup (own_copy->entry.path);
+      if (own_copy->entry.kind != file->kind)
+        remove_own_copy (self, file->path);
+    }
+  else
+    aside = inf_result_path_choose_aside (self->manifest, addition->host, file->path);
+
+  /* With this code, the caller skips the file. Repeating the merge would not help, and would let
+   * one host block the whole array. */
+  if (is_obstructed (self, file, aside))
+    return inf_error_set (error, INF_ERROR_INVALID, "another output is in the way of '%s'", aside);
+  Output *added = write_output (self, addition, aside, error);
+  if (!added)
+    return FALSE;
+  added->merge = merge;
+  added->is_spare = is_spare;
+  mark_changed (self, added, is_spare);
+  return TRUE;
+}
+
+static gboolean
+write_in_place_or_aside (InfArrayResult *self, const Addition *addition, InfResultMergeState merge,
+                         GError **error)
+{
+  g_autoptr (GError) local = NULL;
+
+  if (write_in_place (self, addition, merge, &local))
+    return TRUE;
+  /* A file of an interrupted merge may be in the way, which makes this one a conflict too. */
+  if (is_obstructed (self, addition->file, addition->path))
+    return write_aside (self, addition, FALSE, error);
+  return inf_error_set (error, local->code, "%s", local->message);
+}
+
+static gboolean
+merge_file (InfArrayResult *self, Addition *addition, GError **error)
+{
+  g_autoptr (GError) local = NULL;
+  inf_autofd int table_fd = -1;
+  InfResultMergeState merge;
+
+  if (inf_result_path_is_free (self->manifest, addition->path))
+    {
+      g_assert (addition->old == NULL);
+      merge = get_initial_state (self, addition->path);
+      return write_in_place_or_aside (self, addition, merge, error);
+    }
+
+  /* Truncating the table drops the rows of an interrupted merge. */
+  if (has_counterpart (addition) && addition->has_rows)
+    table_fd = inf_result_file_truncate (self->dir_fd, &addition->old->entry, &local);
+  if (local)
+    return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
+
+  InfMeetingOutcome outcome = choose_outcome (self, addition, table_fd);
+  switch (outcome)
+    {
+    case INF_MEETING_APPEND:
+      return append_rows (self, addition, table_fd, error);
+    case INF_MEETING_SAME:
+    case INF_MEETING_REPEATED:
+      keep_identical (self, addition, outcome == INF_MEETING_REPEATED);
+      return TRUE;
+    case INF_MEETING_REPLACE:
+      if (!prepare_replacement (self, addition, &merge, error))
+        return FALSE;
+      return write_in_place_or_aside (self, addition, merge, error);
+    case INF_MEETING_SPARE:
+    case INF_MEETING_CONFLICT:
+      return write_aside (self, addition, outcome == INF_MEETING_SPARE, error);
+    }
+  g_assert_not_reached ();
 }
 
 /**
@@ -589,119 +984,35 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
                       const InfTreeEntry *file, const InfTreeEntry *input,
                       const InfTreeEntry *previous, int fd, gboolean is_verified, GError **error)
 {
-  InfResultManifest *manifest = self->manifest;
   g_autofree char *path = inf_result_path_for_array (file->path);
-  Output *old = find (self, path), *added = NULL;
-  gboolean is_alike = old && old->entry.kind == file->kind;
-  InfOutputVersion version = examine (fd, file, input);
-  gboolean has_rows = inf_output_rule_is_appended (version, input);
-  const InfObject *exported = g_hash_table_lookup (self->dropped, path);
-  InfResultMergeState merge = old ? old->merge : (InfResultMergeState){ 0 };
-  g_autoptr (GError) local = NULL;
+  g_autofree char *own_copy_path = get_own_copy_path (host, file->path);
+  Addition addition = {
+    .host = host,
+    .file = file,
+    .input = input,
+    .previous = previous,
+    .fd = fd,
+    .is_verified = is_verified,
+    .path = path,
+    .old = find (self, path),
+    .own_copy = previous ? find (self, own_copy_path) : NULL,
+  };
 
-  g_autofree char *own_path
-      = g_strconcat (INF_RESULT_PATH_PREFIX, host->name, "/", file->path, NULL);
-  const Output *own = previous ? find (self, own_path) : NULL;
-  gboolean follows_own
-      = is_alike && !own && inf_result_file_equal (&old->entry, previous) && !merge.is_repeated;
-
+  g_assert (is_open (self));
   /* The report is only about the folder of the first host, whose files come first. */
-  if (host != manifest->hosts->pdata[0])
-    g_hash_table_remove_all (self->reported);
-  /* Only rows that continue the merged ones can be added. */
-  if (has_rows && previous
-      && (own || previous->kind != INF_ENTRY_FILE
-          || !inf_result_file_starts_with (fd, &previous->object)))
-    has_rows = FALSE;
-  if ((old && inf_result_file_equal (file, input) && !previous)
-      || (file->kind == INF_ENTRY_DIRECTORY
-          && (is_alike || inf_result_manifest_has_below (manifest, path))))
+  if (host != self->manifest->hosts->pdata[0])
+    inf_failed_parts_set_report (self->failed_parts, NULL);
+  if (is_redundant (self, &addition))
     return TRUE;
-  /* This drops the rows of an interrupted merge. */
-  inf_autofd int table_fd
-      = is_alike && has_rows ? inf_result_file_truncate (self->dir_fd, &old->entry, &local) : -1;
-  if (local)
-    return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
-  gboolean follows_edit = is_alike && !previous && is_edited (self, old, input);
-  InfMeetingOutcome outcome
-      = is_alike ? meet (self, old, table_fd, file, version, input) : INF_MEETING_CONFLICT;
-  if (follows_own || follows_edit)
-    outcome = INF_MEETING_REPLACE;
-  else if (own && outcome != INF_MEETING_SPARE)
-    outcome = outcome == INF_MEETING_SAME ? INF_MEETING_SPARE : INF_MEETING_CONFLICT;
-  if (outcome == INF_MEETING_APPEND)
-    return append_rows (self, old, table_fd, file, previous ?: input, fd, error);
-  if (outcome == INF_MEETING_SAME || outcome == INF_MEETING_REPEATED)
-    {
-      old->merge.is_repeated |= outcome == INF_MEETING_REPEATED;
-      mark_failures (self, &old->merge, file, NO_ROWS, 0, -1);
-      g_hash_table_add (self->changed, g_strdup (path));
-      return TRUE;
-    }
-  gboolean replaces = outcome == INF_MEETING_REPLACE;
-  if (replaces && !follows_own && !inf_result_file_equal (&old->entry, input)
-      && !inf_result_file_equal (&old->entry, file))
-    {
-      if (!back_up (self, old, error))
-        return FALSE;
-      merge.replaces_attempt = TRUE;
-    }
-  else if (replaces && old->entry.object.size_bytes > 0)
-    version.mode = inf_output_rule_chain (old->entry.write_mode, version.mode);
-  /* A task may have read the earlier attempt's file, and then the result has no copy of it. */
-  if (replaces && !has_rows && old->merge.attempt < manifest->attempt
-      && inf_result_file_equal (&old->entry, input))
-    merge.needs_backup = TRUE;
-  if (!old && exported)
-    merge.exported = *exported;
-  merge.is_replaceable |= !old;
-  if (replaces || inf_result_path_is_free (manifest, path))
-    added = inf_results_write (self->dir_fd, manifest, host, file, path, fd, is_verified, &local);
-  if (added)
-    {
-      const InfTreeEntry *base = previous ?: input;
-      gboolean has_grown = has_rows
-                           || (file->write_mode == INF_WRITE_UPDATED
-                               && inf_result_file_examine (fd, INF_WRITE_APPENDED, base).growth
-                                      == INF_GROWTH_LINES);
-      guint64 start = !has_grown ? NO_ROWS : base ? base->object.size_bytes : 0;
 
-      if (!has_grown && merge.n_failed_parts > 0)
-        {
-          merge.n_failed_parts = 0;
-          add_failed (self, &merge, path, 0, 0);
-        }
-      mark_failures (self, &merge, file, start, start, has_rows ? -1 : fd);
-      if (own)
-        remove_own_copy (self, file->path);
-      added->merge = merge;
-      added->entry.write_mode = version.mode;
-      if ((!replaces || follows_edit) && input && input->kind != INF_ENTRY_DIRECTORY)
-        inf_result_manifest_add_input (manifest, input);
-      mark_changed (self, added, has_rows && !replaces && self->n_growing++ >= MAX_GROWING_FILES);
-      return TRUE;
-    }
-  /* A file of an interrupted merge may be in the way, which makes this one a conflict too. */
-  if (local && !is_obstructed (self, file, path))
-    return inf_error_set (error, local->code, "%s", local->message);
-  merge = own ? own->merge : (InfResultMergeState){ 0 };
-  g_autofree char *aside
-      = own ? g_strdup (own_path) : inf_result_path_choose_aside (manifest, host, file->path);
-  if (own && own->entry.kind != file->kind)
-    remove_own_copy (self, file->path);
-  /* Repeating the merge would not help, and would let one host block the whole array. */
-  if (is_obstructed (self, file, aside))
-    return inf_error_set (error, INF_ERROR_INVALID, "another output is in the way of '%s'", aside);
-  added = inf_results_write (self->dir_fd, manifest, host, file, aside, fd, is_verified, error);
-  if (!added)
-    return FALSE;
-  added->merge = merge;
-  added->is_spare = outcome == INF_MEETING_SPARE;
-  mark_changed (self, added, added->is_spare);
-  return TRUE;
+  addition.version = examine (fd, file, input);
+  addition.has_rows = only_adds_rows (&addition);
+  addition.follows_own = follows_own_checkpoint (&addition);
+  addition.follows_edit = follows_users_edit (self, &addition);
+  return merge_file (self, &addition, error);
 }
 
-/* Returns: (transfer container) */
+/* Returns: (transfer container): the outputs that are uncommitted or due, sorted by path */
 static InfTree *
 list_changed (InfArrayResult *self)
 {
@@ -709,12 +1020,29 @@ list_changed (InfArrayResult *self)
   GHashTableIter iter;
   gpointer path;
 
-  for (g_hash_table_iter_init (&iter, self->changed); g_hash_table_iter_next (&iter, &path, NULL);)
-    g_ptr_array_add (outputs, find (self, path));
+  g_hash_table_iter_init (&iter, self->changed);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    {
+      Output *output = find (self, path);
+
+      g_assert (output != NULL);
+      g_ptr_array_add (outputs, output);
+    }
   inf_tree_sort (outputs);
   return outputs;
 }
 
+/* Appends the submitted version of @job_path to @inputs, if there is one. */
+static void
+list_input (InfArrayResult *self, const char *job_path, GPtrArray *inputs)
+{
+  InfTreeEntry *input = inf_tree_lookup (self->manifest->inputs, job_path);
+
+  if (input)
+    g_ptr_array_add (inputs, input);
+}
+
+/* Commits the state of @outputs, and the removals of batch @number, to the journal. */
 static gboolean
 write_record (InfArrayResult *self, guint number, InfTree *outputs, char **removed, GError **error)
 {
@@ -722,89 +1050,135 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_autoptr (GPtrArray) missing = g_ptr_array_new ();
   InfMergeRecord record = {
-    number, outputs, inputs, missing, removed, .n_tasks = self->n_tasks, .failed = self->new_failed
+    .batch = number,
+    .outputs = outputs,
+    .inputs = inputs,
+    .missing = missing,
+    .removed = removed,
+    .n_tasks = self->n_tasks,
+    .failed = inf_failed_parts_get_uncommitted (self->failed_parts),
   };
 
-  for (guint i = 0; number > 0 && i < outputs->len; i++)
-    {
-      InfTreeEntry *input = inf_tree_lookup (
-          manifest->inputs, inf_result_path_get_job_path (inf_tree_get (outputs, i)->path));
-
-      if (input)
-        g_ptr_array_add (inputs, input);
-    }
-  for (; removed && *removed; removed++)
-    {
-      InfTreeEntry *input = inf_tree_lookup (manifest->inputs, *removed);
-
-      if (input)
-        g_ptr_array_add (inputs, input);
-    }
+  g_assert (is_open (self));
+  if (number != NO_BATCH)
+    for (guint i = 0; i < outputs->len; i++)
+      list_input (self, inf_result_path_get_job_path (inf_tree_get (outputs, i)->path), inputs);
+  for (char **removal = removed; *removal; removal++)
+    list_input (self, *removal, inputs);
   for (guint i = self->n_recorded_missing; i < manifest->missing->len; i++)
     g_ptr_array_add (missing, manifest->missing->pdata[i]);
   COPY_TOTALS (&record, manifest);
+
   if (!inf_merge_journal_write (self->journal_fd, &self->journal_bytes, &record, error))
     return FALSE;
-  note_batch (self, &record);
+  note_record (self, &record);
   return TRUE;
 }
 
-/* A retry runs the failed tasks again, so their rows must go. Each file is rebuilt from its backup,
- * which can be repeated after a crash. */
+/* Commits a change to @outputs that is not part of a merge. */
+static gboolean
+record_outputs (InfArrayResult *self, InfTree *outputs, GError **error)
+{
+  char *no_removals[] = { NULL };
+
+  if (outputs->len == 0)
+    return TRUE;
+  return write_record (self, NO_BATCH, outputs, no_removals, error);
+}
+
+/* Returns whether @output has changes from tasks that failed in an earlier attempt. */
+static gboolean
+has_earlier_failures (InfArrayResult *self, const Output *output)
+{
+  if (output->merge.n_failed_parts == 0 || output->merge.attempt == self->manifest->attempt)
+    return FALSE;
+  /* An output that drop_unwanted() will remove does not matter. */
+  return !self->manifest->has_match || is_wanted (self, output);
+}
+
+/* Returns whether a retried task will write @output anew, without reading it first. */
+static gboolean
+will_be_rewritten (InfArrayResult *self, const Output *output)
+{
+  /* Tasks that run one at a time may read what they wrote before they failed. */
+  gboolean is_serial = self->spec->array && g_str_has_suffix (self->spec->array, "%1");
+
+  if (is_serial || output->entry.write_mode != INF_WRITE_REPLACED)
+    return FALSE;
+  return is_scratch (self, inf_result_path_get_job_path (output->entry.path));
+}
+
+/* Returns how many changes of failed tasks @output will still have after the retry. */
+static guint
+count_lasting_failures (InfArrayResult *self, const Output *output)
+{
+  if (output->merge.is_replaceable || will_be_rewritten (self, output))
+    return 0;
+  return inf_failed_parts_count_permanent (self->failed_parts, output->entry.path);
+}
+
+/* Rebuilds @table without the rows of failed tasks. The source is its backup, so this can be
+ * repeated after a crash.
+ * @rebuilt: receives @table, unless its file is gone */
+static gboolean
+rebuild_table (InfArrayResult *self, Output *table, InfTree *rebuilt, GError **error)
+{
+  gboolean stays_partial = count_lasting_failures (self, table) > 0;
+  g_autofree char *backup = get_backup_path (table);
+
+  if (!back_up (self, table, error))
+    return FALSE;
+  /* A file that the user has deleted from the result is left to fail verification. */
+  if (faccessat (self->dir_fd, backup, F_OK, 0) != 0)
+    return TRUE;
+  inf_autofd int fd = inf_result_file_open_empty (self->dir_fd, table->entry.path, error);
+  if (fd < 0 || !inf_array_result_copy_finished (self, table, backup, fd, error))
+    return FALSE;
+
+  table->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
+  table->merge.n_failed_parts = 0;
+  if (stays_partial)
+    inf_failed_parts_add_permanent (self->failed_parts, table->entry.path, &table->merge);
+  table->merge.state = INF_OUTPUT_DEFERRED;
+  g_ptr_array_add (rebuilt, table);
+  return TRUE;
+}
+
+/* A retry runs the failed tasks again, so the rows that they appended must go. */
 static gboolean
 remove_failed_rows (InfArrayResult *self, GError **error)
 {
-  g_autoptr (InfTree) tables = g_ptr_array_new ();
+  g_autoptr (InfTree) rebuilt = g_ptr_array_new ();
 
   for (guint i = 0; i < self->manifest->outputs->len; i++)
     {
       Output *output = self->manifest->outputs->pdata[i];
-      const char *name;
 
-      if (output->merge.n_failed_parts == 0 || output->merge.attempt == self->manifest->attempt
-          || (self->manifest->has_match && !is_wanted (self, output)))
+      if (!has_earlier_failures (self, output))
         continue;
-      const GPtrArray *parts = g_hash_table_lookup (self->failed, output->entry.path);
-      guint n_empty = 0;
-      for (guint k = 0; parts && k < parts->len; k++)
-        n_empty += ((InfOutputPart *)parts->pdata[k])->end == 0;
-      /* A retried task may read what it wrote before it failed. */
-      gboolean is_rewritten
-          = output->entry.write_mode == INF_WRITE_REPLACED
-            && is_scratch (self, inf_result_path_get_job_path (output->entry.path))
-            && !g_str_has_suffix (self->spec->array ?: "", "%1");
-      gboolean stays_partial = n_empty > 0 && !output->merge.is_replaceable && !is_rewritten;
-      if (!parts || n_empty == parts->len)
-        {
-          output->merge.n_failed_parts = stays_partial ? n_empty : 0;
-          continue;
-        }
-      g_autofree char *backup = get_backup_path (output);
-      if (!back_up (self, output, error))
+      if (!inf_failed_parts_has_rows (self->failed_parts, output->entry.path))
+        output->merge.n_failed_parts = count_lasting_failures (self, output);
+      else if (!rebuild_table (self, output, rebuilt, error))
         return FALSE;
-      /* A file that the user has deleted from the result is left to fail verification. */
-      if (faccessat (self->dir_fd, backup, F_OK, 0) != 0)
-        continue;
-      inf_autofd int parent = inf_tree_open_parent (self->dir_fd, output->entry.path, 0, &name);
-      inf_autofd int fd
-          = parent < 0 ? -1
-                       : openat (parent, name,
-                                 O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
-      if (fd < 0)
-        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'",
-                                    output->entry.path);
-      if (!inf_array_result_copy_finished (self, output, backup, fd, error))
-        return FALSE;
-      output->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
-      output->merge.n_failed_parts = 0;
-      if (stays_partial)
-        add_failed (self, &output->merge, output->entry.path, 0, 0);
-      output->merge.state = INF_OUTPUT_DEFERRED;
-      g_ptr_array_add (tables, output);
     }
-  return tables->len == 0
-         || (inf_result_file_sync (self->dir_fd, tables, error)
-             && write_record (self, 0, tables, (char *[]){ NULL }, error));
+  if (!inf_result_file_sync (self->dir_fd, rebuilt, error))
+    return FALSE;
+  return record_outputs (self, rebuilt, error);
+}
+
+/* Creates the array's destination if it is missing, unless it is the project. The journal records
+ * that, so that the exports of all batches treat it as a new directory. */
+static void
+create_destination (InfArrayResult *self)
+{
+  const char *to = self->spec->to;
+
+  if (!to || inf_result_folders_is_project_path (self->manifest->folders, to))
+    return;
+  if (g_file_test (to, G_FILE_TEST_EXISTS))
+    return;
+  if (g_mkdir_with_parents (to, 0777) == 0)
+    self->manifest->creating_attempt = self->manifest->attempt;
 }
 
 /* Makes the added files durable. @removed is the set of inputs that batch @number removed. */
@@ -816,16 +1190,13 @@ inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed
 
   g_strv_builder_addv (self->gone, inputs);
   g_auto (GStrv) paths = g_strv_builder_end (self->gone);
-  gboolean may_create
-      = self->spec->to
-        && !inf_result_folders_is_project_path (self->manifest->folders, self->spec->to);
-  if (may_create && !g_file_test (self->spec->to, G_FILE_TEST_EXISTS)
-      && g_mkdir_with_parents (self->spec->to, 0777) == 0)
-    self->manifest->creating_attempt = self->manifest->attempt;
-  return inf_result_file_sync (self->dir_fd, outputs, error)
-         && write_record (self, number, outputs, paths, error);
+  create_destination (self);
+  if (!inf_result_file_sync (self->dir_fd, outputs, error))
+    return FALSE;
+  return write_record (self, number, outputs, paths, error);
 }
 
+/* Hashes the tables among @outputs, copies all to any destination, and commits their new state. */
 static gboolean
 export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report, GError **error)
 {
@@ -833,8 +1204,9 @@ export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report
     {
       InfTreeEntry *entry = outputs->pdata[i];
 
-      if (entry->kind == INF_ENTRY_FILE && !inf_object_is_known (&entry->object)
-          && !inf_result_file_rehash (self->dir_fd, entry, error))
+      if (entry->kind != INF_ENTRY_FILE || inf_object_is_known (&entry->object))
+        continue;
+      if (!inf_result_file_rehash (self->dir_fd, entry, error))
         return FALSE;
     }
   if (self->spec->to)
@@ -843,7 +1215,7 @@ export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report
       *report = inf_results_export_merged (self->results, self->manifest, outputs, self->spec->to,
                                            self->spec->replaces);
     }
-  return outputs->len == 0 || write_record (self, 0, outputs, (char *[]){ NULL }, error);
+  return record_outputs (self, outputs, error);
 }
 
 /**
@@ -858,10 +1230,13 @@ inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError 
 {
   g_autoptr (InfTree) outputs = list_changed (self);
 
-  return outputs->len == 0 || export_outputs (self, outputs, report, error);
+  if (outputs->len == 0)
+    return TRUE;
+  return export_outputs (self, outputs, report, error);
 }
 
-/* Batches keep all files until one has a match, in case the output patterns are mistyped. */
+/* Deletes the files that match no output pattern. They were merged before any file had a match, in
+ * case the patterns were mistyped. */
 static void
 drop_unwanted (InfArrayResult *self)
 {
@@ -879,24 +1254,65 @@ drop_unwanted (InfArrayResult *self)
   share_list (&self->manifest->outputs, wanted);
 }
 
-/* A file such as log.lammps is an input of the next run, whose tasks will replace it again. */
+/* Records the files of which one version was picked from several, such as log.lammps. They become
+ * inputs of the next array, whose tasks may then replace them without a conflict. */
 static gboolean
 record_scratch (InfArrayResult *self, GError **error)
 {
+  InfProvenance *provenance = inf_results_get_provenance (self->results);
+
   for (guint i = 0; i < self->manifest->outputs->len; i++)
     {
       const Output *output = self->manifest->outputs->pdata[i];
+
+      if (!output->is_spare)
+        continue;
       const char *job_path = inf_result_path_get_job_path (output->entry.path);
       g_autofree char *path = inf_result_path_for_array (job_path);
+      const Output *picked = find (self, path);
+      if (!picked)
+        continue;
       g_autofree char *place = locate (self, job_path);
-      const Output *chosen = output->is_spare ? find (self, path) : NULL;
-
-      if (chosen
-          && !inf_provenance_add_scratch (inf_results_get_provenance (self->results), place,
-                                          &chosen->entry.object, error))
+      if (!inf_provenance_add_scratch (provenance, place, &picked->entry.object, error))
         return FALSE;
     }
   return TRUE;
+}
+
+/* Adds the notes of the outputs that earlier batches have @exported to @report. */
+static void
+report_earlier_exports (InfExportReport *report, const InfTree *exported)
+{
+  for (guint i = 0; i < exported->len; i++)
+    {
+      const Output *output = exported->pdata[i];
+      const char *job_path = inf_result_path_get_job_path (output->entry.path);
+
+      if (output->merge.note != INF_EXPORT_NO_NOTE)
+        g_ptr_array_add (report->paths[output->merge.note], g_strdup (job_path));
+    }
+}
+
+/* If one batch's output at @path was delivered before another batch removed it, this adds the
+ * delivered version to the inputs. The deletion can then be repeated in the destination. */
+static void
+add_removed_output_as_input (InfArrayResult *self, const char *path)
+{
+  const InfObject *delivered = g_hash_table_lookup (self->dropped, path);
+
+  if (!delivered || !inf_object_is_known (delivered))
+    return;
+  if (inf_tree_lookup (self->manifest->inputs, path))
+    return;
+
+  const InfTreeEntry input = {
+    .path = path,
+    .object = *delivered,
+    .mtime_unix_ns = g_get_real_time () * 1000,
+    /* A host wrote the file, so it must fail inf_output_rule_is_submitted(). */
+    .write_mode = INF_WRITE_UPDATED,
+  };
+  inf_array_result_add_input (self, &input);
 }
 
 /**
@@ -916,6 +1332,7 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
   GHashTableIter iter;
   gpointer path;
 
+  g_assert (is_open (self));
   if (self->manifest->has_match)
     drop_unwanted (self);
   for (guint i = 0; i < self->manifest->outputs->len; i++)
@@ -927,31 +1344,22 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
       else if (self->spec->to || !inf_object_is_known (&output->entry.object))
         g_ptr_array_add (rest, output);
     }
-  if (rest->len + exported->len + g_hash_table_size (self->removed) > 0
-      && !export_outputs (self, rest, report, error))
-    return FALSE;
-  for (guint i = 0; *report && i < exported->len; i++)
-    {
-      const Output *output = exported->pdata[i];
 
-      if (output->merge.note != INF_EXPORT_NO_NOTE)
-        g_ptr_array_add ((*report)->paths[output->merge.note],
-                         g_strdup (inf_result_path_get_job_path (output->entry.path)));
+  /* Even an export of no files creates the report, which the notes and the deletions need. */
+  gboolean needs_report = exported->len > 0 || g_hash_table_size (self->removed) > 0;
+  if (rest->len > 0 || needs_report)
+    {
+      if (!export_outputs (self, rest, report, error))
+        return FALSE;
     }
-  for (g_hash_table_iter_init (&iter, self->removed); g_hash_table_iter_next (&iter, &path, NULL);)
-    {
-      const InfObject *copy = g_hash_table_lookup (self->dropped, path);
+  if (*report)
+    report_earlier_exports (*report, exported);
 
+  g_hash_table_iter_init (&iter, self->removed);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    {
       g_hash_table_add (removed, g_strdup (path));
-      if (!copy || !inf_object_is_known (copy) || inf_tree_lookup (self->manifest->inputs, path))
-        continue;
-      /* One batch's output was delivered before it became the input that another removed. A host
-       * wrote it, so it must fail inf_output_rule_is_submitted(). */
-      const InfTreeEntry input = { .path = path,
-                                   .object = *copy,
-                                   .mtime_unix_ns = g_get_real_time () * 1000,
-                                   .write_mode = INF_WRITE_UPDATED };
-      inf_array_result_add_input (self, &input);
+      add_removed_output_as_input (self, path);
     }
   return record_scratch (self, error);
 }
@@ -961,9 +1369,12 @@ void
 inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input)
 {
   g_autofree char *path = inf_result_path_for_array (input->path);
+  InfTree *inputs = self->manifest->inputs;
+  /* The inputs must stay a valid tree too, so they get the same check as outputs. */
+  const InfResultManifest inputs_as_outputs = { .outputs = inputs };
 
-  if (!find (self, path) && self->manifest->inputs->len < INF_FILE_LIST_MAX_FILES
-      && inf_result_path_is_free (&(InfResultManifest){ .outputs = self->manifest->inputs },
-                                  input->path))
+  if (find (self, path) || inputs->len >= INF_FILE_LIST_MAX_FILES)
+    return;
+  if (inf_result_path_is_free (&inputs_as_outputs, input->path))
     inf_result_manifest_add_input (self->manifest, input);
 }

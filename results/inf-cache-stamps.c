@@ -1,13 +1,11 @@
 #include "results/inf-cache-stamps.h"
 
 #include "common/inf-fd.h"
-#include "common/inf-sparse.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-result-file.h"
 
 #include <string.h>
-#include <sys/stat.h>
 
 /* A stamp says which code has computed the cached results below its folder. It is code itself, so
  * it is copied only on request. Results without it, or under another stamp, would later pass for
@@ -45,39 +43,44 @@ inf_cache_stamps_free (InfCacheStamps *self)
 }
 
 static gboolean
-exists (int dir_fd, const char *path)
-{
-  struct stat info;
-
-  inf_tree_stat (dir_fd, path, &info);
-  return info.st_mode != 0;
-}
-
-static gboolean
 hash_output (InfCacheStamps *self, const char *path, InfObject *object)
 {
   inf_autofd int fd = inf_result_file_open (self->result_fd, path, NULL);
 
   if (fd < 0)
     return FALSE;
-  return inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, object->id.bytes, &object->size_bytes, NULL);
+  return inf_result_file_hash (fd, object, NULL);
 }
 
+/* Returns whether the user has asked for the output @path by its exact name. */
+static gboolean
+is_requested (const InfExportFacts *facts, const char *path)
+{
+  char **requests = facts->names;
+
+  if (!requests[0])
+    requests = inf_result_manifest_get_users_patterns (facts->manifest);
+  return inf_output_filter_names_exactly (requests, path);
+}
+
+/* Returns whether the job had a stamp at @path that the destination neither has nor gets. */
 static gboolean
 is_mismatch (InfCacheStamps *self, const InfExportFacts *facts, const char *path)
 {
   const InfTreeEntry *input = inf_tree_lookup (facts->manifest->inputs, path);
-  char **requests
-      = facts->names[0] ? facts->names : inf_result_manifest_get_users_patterns (facts->manifest);
-  /* An array's manifest lists only the outputs of its latest tasks. */
-  gboolean is_output = exists (self->result_fd, path);
+  /* An array's manifest lists only the outputs of its latest tasks, so the folder is checked. */
+  gboolean is_output = inf_result_file_exists (self->result_fd, path);
   const char *local_path = inf_result_folder_get_below (self->input_folder, path);
-  InfTreeEntry stamp = { .path = path };
+  InfTreeEntry stamp = { .kind = INF_ENTRY_FILE };
 
   if (!is_output && !input)
     return FALSE;
-  if (!local_path || !exists (self->destination_fd, local_path))
-    return !is_output || !inf_output_filter_names_exactly (requests, path);
+  if (!local_path || !inf_result_file_exists (self->destination_fd, local_path))
+    {
+      gboolean will_be_copied = is_output && is_requested (facts, path);
+
+      return !will_be_copied;
+    }
   if (!is_output)
     stamp = *input;
   else if (!hash_output (self, path, &stamp.object))
@@ -98,7 +101,8 @@ folder_has_mismatch (InfCacheStamps *self, const InfExportFacts *facts, const ch
     {
       g_autofree char *path = g_build_filename (folder, *name, NULL);
 
-      has_mismatch |= is_mismatch (self, facts, path);
+      if (is_mismatch (self, facts, path))
+        has_mismatch = TRUE;
     }
   g_hash_table_insert (self->mismatches, g_strdup (folder), GINT_TO_POINTER (has_mismatch));
   return has_mismatch;

@@ -10,65 +10,107 @@
 
 /* The rules for copying outputs to a user's directory. Their names and content come from an
  * untrusted host, so no change to an existing directory may run the host's code or disclose a file
- * without the user's consent. Nothing here performs I/O. */
+ * without the user's consent. Nothing here performs I/O. Start reading at apply_rules(). */
 
+#define ELF_MAGIC "\177ELF"
+#define ZIP_MAGIC "PK\3\4"
+
+/* An output, with the conclusions that several rules share. */
+typedef struct
+{
+  const InfExportFacts *facts;
+  const InfTreeEntry *input; /* the version that the job started with, or NULL */
+  gboolean is_record;        /* see %INF_WORKFLOW_FILE_RECORD */
+  gboolean is_named;         /* the user has asked for it by its exact name */
+  gboolean is_code;          /* its own name or content shows that it is code */
+  gboolean is_script;        /* it is code, or the local file is a script */
+  gboolean is_program;       /* it is a script, or the local file is another kind of program */
+} Output;
+
+/* Returns whether a file that starts with @magic has one of the headers that tools.ini lists. */
 static gboolean
-has_header (const char magic[4], InfToolKey key)
+has_header (const char magic[INF_EXPORT_MAGIC_BYTES], InfToolKey key)
 {
   for (const char *const *header = inf_tools_get (key); *header; header++)
-    if (strncmp (magic, *header, MIN (strlen (*header), 4)) == 0)
+    if (strncmp (magic, *header, MIN (strlen (*header), INF_EXPORT_MAGIC_BYTES)) == 0)
       return TRUE;
   return FALSE;
 }
 
 static gboolean
-has_shebang (const char magic[4], gboolean is_executable)
+has_shebang (const char magic[INF_EXPORT_MAGIC_BYTES], gboolean is_executable)
 {
-  return memcmp (magic, "#!", 2) == 0
-         && (is_executable || !has_header (magic, INF_TOOL_DATA_HEADERS));
+  if (memcmp (magic, "#!", 2) != 0)
+    return FALSE;
+  /* Some data formats start with these two characters as well. */
+  return is_executable || !has_header (magic, INF_TOOL_DATA_HEADERS);
+}
+
+static gboolean
+local_is_compiled (const InfExportFacts *facts)
+{
+  return memcmp (facts->local_magic, ELF_MAGIC, INF_EXPORT_MAGIC_BYTES) == 0;
+}
+
+static const char *
+get_base_name (const char *path)
+{
+  const char *slash = strrchr (path, '/');
+
+  return slash ? slash + 1 : path;
 }
 
 static gboolean
 has_code_name (const InfExportFacts *facts)
 {
-  gboolean is_zip = memcmp (facts->magic, "PK\3\4", 4) == 0;
-  gboolean is_link = facts->kind == INF_ENTRY_LINK;
+  gboolean is_zip = memcmp (facts->magic, ZIP_MAGIC, INF_EXPORT_MAGIC_BYTES) == 0;
 
-  return inf_tools_match (INF_TOOL_CODE, facts->path)
-         || (!is_zip && inf_tools_match (INF_TOOL_CODE_UNLESS_ZIP, facts->path))
-         || (is_link && inf_tools_match (INF_TOOL_CODE_LINKS, facts->path));
+  if (inf_tools_match (INF_TOOL_CODE, facts->path))
+    return TRUE;
+  if (!is_zip && inf_tools_match (INF_TOOL_CODE_UNLESS_ZIP, facts->path))
+    return TRUE;
+  return facts->kind == INF_ENTRY_LINK && inf_tools_match (INF_TOOL_CODE_LINKS, facts->path);
 }
 
-/* Sourced files can have any name. */
 static gboolean
 is_code_file (const InfExportFacts *facts)
 {
-  const char *slash = strrchr (facts->path, '/');
-
-  return has_code_name (facts) || has_shebang (facts->magic, facts->is_executable)
-         || has_header (facts->magic, INF_TOOL_CODE_HEADERS)
-         || g_strv_contains ((const char **)facts->manifest->shell_scripts,
-                             slash ? slash + 1 : facts->path);
+  if (facts->kind == INF_ENTRY_DIRECTORY)
+    return FALSE;
+  if (has_code_name (facts) || has_shebang (facts->magic, facts->is_executable))
+    return TRUE;
+  if (has_header (facts->magic, INF_TOOL_CODE_HEADERS))
+    return TRUE;
+  /* A file that a shell sources can have any name, and needs no header. */
+  return g_strv_contains ((const char **)facts->manifest->shell_scripts,
+                          get_base_name (facts->path));
 }
 
-/* Whether the job was a command such as "bash PATH" or "python3 -u PATH". */
+/* Returns whether the job ran the output's path with a command such as "python3 -u PATH". */
 static gboolean
-is_interpreted (const InfResultManifest *manifest, const char *path)
+is_interpreted (const InfExportFacts *facts)
 {
+  const InfResultManifest *manifest = facts->manifest;
+  /* A command reaches a script in an input folder by another path than its job path. */
+  const char *path = facts->is_input_folder ? get_base_name (facts->path) : facts->path;
+  const char *below_start = inf_path_get_below (path, manifest->start_folder ?: ".");
   char **argument = manifest->args;
 
-  path = inf_path_get_below (path, manifest->start_folder ?: ".") ?: path;
+  if (below_start)
+    path = below_start;
   while (*argument && **argument == '-')
     argument++;
-  if (!*argument || !strstr (*argument, path)
-      || !inf_tools_match (INF_TOOL_INTERPRETERS, manifest->program))
+  if (!*argument || !strstr (*argument, path))
     return FALSE;
-  /* The argument may be absolute, and the manifest has only job paths. */
+  if (!inf_tools_match (INF_TOOL_INTERPRETERS, manifest->program))
+    return FALSE;
+
   g_autofree char *script = g_canonicalize_filename (*argument, "/");
   g_autofree char *suffix = g_strconcat ("/", path, NULL);
-  return **argument == '/' || g_str_has_prefix (*argument, "../")
-             ? g_str_has_suffix (script, suffix)
-             : g_str_equal (script, suffix);
+  /* The manifest has only job paths, so only the end of such an argument can be compared. */
+  if (**argument == '/' || g_str_has_prefix (*argument, "../"))
+    return g_str_has_suffix (script, suffix);
+  return g_str_equal (script, suffix);
 }
 
 /* Tools run code from these files as soon as the user starts them in the folder. */
@@ -83,68 +125,95 @@ has_refused_name (const char *path)
   return FALSE;
 }
 
-/* Some tools also keep software and settings in their metadata folder, and run those.
- * @names: the rest of a path */
+/* Returns whether a path leads to the part of a tool's metadata folder in which the tool keeps
+ * software or settings that it runs.
+ * @names: the components of the path, from the metadata folder on */
 static gboolean
 may_be_tool_software (char **names)
 {
   for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
     {
-      const char *const *parts = tool->values[INF_TOOL_METADATA_PARTS];
+      const char *const *harmless_parts = tool->values[INF_TOOL_METADATA_PARTS];
 
-      if (*parts && g_str_equal (tool->values[INF_TOOL_METADATA][0], names[0]))
-        return !names[1] || !g_strv_contains (parts, names[1]);
+      if (*harmless_parts && g_str_equal (tool->values[INF_TOOL_METADATA][0], names[0]))
+        return !names[1] || !g_strv_contains (harmless_parts, names[1]);
     }
   return FALSE;
 }
 
-/* Whether a hidden or option-like component of the path lacks the user's consent. */
+/* Returns whether component @index of a path is a tool's metadata, which needs no consent. */
+static gboolean
+is_harmless_metadata (char **components, guint index)
+{
+  const char *name = components[index];
+
+  /* Tools put a .gitignore into their own folders, so its folder decides. */
+  if (index > 0 && g_str_equal (name, ".gitignore"))
+    name = components[index - 1];
+  return inf_file_name_is_metadata (name) && !may_be_tool_software (components + index);
+}
+
+/* Returns whether the component @name of the output's path is ordinary, or the user expects it. */
+static gboolean
+is_allowed_component (const InfExportFacts *facts, const char *name, gboolean is_folder)
+{
+  char **patterns = inf_result_manifest_get_users_patterns (facts->manifest);
+
+  if (inf_output_filter_allows (patterns, facts->job_path, name))
+    return TRUE;
+  if (inf_output_filter_allows (facts->names, facts->job_path, name))
+    return TRUE;
+  if (!is_folder || inf_file_name_is_private (name))
+    return FALSE;
+  return g_strv_contains ((const char **)facts->manifest->hidden_names, name);
+}
+
+/* Returns whether a hidden or option-like component of the path lacks the user's consent. */
 static gboolean
 is_hidden (const InfExportFacts *facts)
 {
   g_auto (GStrv) components = g_strsplit (facts->job_path, "/", -1);
-  char **patterns = inf_result_manifest_get_users_patterns (facts->manifest);
 
-  for (char **name = components; *name; name++)
+  for (guint i = 0; components[i]; i++)
     {
-      gboolean is_folder = name[1] || facts->kind == INF_ENTRY_DIRECTORY;
+      gboolean is_folder = components[i + 1] || facts->kind == INF_ENTRY_DIRECTORY;
 
-      /* Tools put a .gitignore into their own folders. */
-      if (inf_file_name_is_metadata (
-              name > components && g_str_equal (*name, ".gitignore") ? name[-1] : *name)
-          && !may_be_tool_software (name))
+      if (is_harmless_metadata (components, i))
         continue;
-      if (!inf_output_filter_allows (patterns, facts->job_path, *name)
-          && !inf_output_filter_allows (facts->names, facts->job_path, *name)
-          && !(is_folder && !inf_file_name_is_private (*name)
-               && g_strv_contains ((const char **)facts->manifest->hidden_names, *name)))
+      if (!is_allowed_component (facts, components[i], is_folder))
         return TRUE;
     }
   return FALSE;
 }
 
-/* Whether one of @patterns matches @path, and starts with @folder. */
+/* Returns whether one of @patterns matches @path, and starts with @folder. */
 static gboolean
 names_folder (char **patterns, const char *folder, const char *path)
 {
-  for (; *patterns; patterns++)
-    if (inf_path_is_within (*patterns + (g_str_has_prefix (*patterns, "./") ? 2 : 0), folder)
-        && inf_job_pattern_matches (*patterns, path))
-      return TRUE;
+  for (char **pattern = patterns; *pattern; pattern++)
+    {
+      const char *start = g_str_has_prefix (*pattern, "./") ? *pattern + strlen ("./") : *pattern;
+
+      if (inf_path_is_within (start, folder) && inf_job_pattern_matches (*pattern, path))
+        return TRUE;
+    }
   return FALSE;
 }
 
-/* Whether the output is in a folder that was not sent, and that the user has not asked for. */
+/* Returns whether the output is in a folder that was not sent, and that the user has not named. */
 static gboolean
 is_in_unsent_folder (const InfExportFacts *facts)
 {
   const InfResultManifest *manifest = facts->manifest;
-  const char *folder = facts->unsent_folder;
+  char **requests[] = { facts->names, manifest->output_patterns, manifest->checkpoint_patterns,
+                        manifest->log_patterns };
 
-  return folder && !names_folder (facts->names, folder, facts->path)
-         && !names_folder (manifest->output_patterns, folder, facts->path)
-         && !names_folder (manifest->checkpoint_patterns, folder, facts->path)
-         && !names_folder (manifest->log_patterns, folder, facts->path);
+  if (!facts->unsent_folder)
+    return FALSE;
+  for (guint i = 0; i < G_N_ELEMENTS (requests); i++)
+    if (names_folder (requests[i], facts->unsent_folder, facts->path))
+      return FALSE;
+  return TRUE;
 }
 
 /* These names turn their folder into a venv, a conda environment, a node's state directory or a
@@ -160,112 +229,331 @@ changes_folder_kind (const char *path)
   return FALSE;
 }
 
+static Output
+classify (const InfExportFacts *facts, gboolean is_record)
+{
+  const InfResultManifest *manifest = facts->manifest;
+  char **patterns = inf_result_manifest_get_users_patterns (manifest);
+  gboolean is_jobs_program = g_strcmp0 (facts->path, manifest->program_path) == 0;
+  gboolean local_can_run = local_is_compiled (facts) || facts->local_is_executable;
+  Output output = { .facts = facts, .is_record = is_record };
+
+  output.input = inf_tree_lookup (manifest->inputs, facts->path);
+  output.is_named
+      = facts->is_requested || inf_output_filter_names_exactly (patterns, facts->job_path);
+  output.is_code = is_code_file (facts);
+  output.is_script
+      = output.is_code || has_shebang (facts->local_magic, FALSE) || is_interpreted (facts);
+  output.is_program = output.is_script || local_can_run || is_jobs_program;
+  return output;
+}
+
+/* Returns whether the output is of no interest, so that it is left out without a message. Git's
+ * index is such a file, because even "git status" rewrites it. */
+static gboolean
+is_byproduct (const InfExportFacts *facts)
+{
+  return facts->is_spare || g_str_equal (facts->path, ".git/index");
+}
+
+static gboolean
+is_outside_jobs_folders (const InfExportFacts *facts)
+{
+  return inf_job_path_is_outside (facts->job_path) && !facts->is_input_folder;
+}
+
+/* Returns whether the output is never copied, not even if the user names it. */
+static gboolean
+is_refused (const InfExportFacts *facts)
+{
+  return facts->is_in_repository || has_refused_name (facts->path);
+}
+
+/* Returns whether the output could do harm among the user's existing files. */
+static gboolean
+is_risky (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+  gboolean is_new_code = output->is_code && facts->local == INF_LOCAL_NOTHING;
+
+  if (!output->is_record && (is_new_code || is_hidden (facts)))
+    return TRUE;
+  if (is_in_unsent_folder (facts))
+    return TRUE;
+  /* A link in PATH adds a command, and a changed link redirects whatever uses it. */
+  return facts->kind == INF_ENTRY_LINK && (facts->is_in_search_path || facts->local_is_link);
+}
+
+/* Returns whether the output needs a consent that the user has not given. */
+static gboolean
+is_withheld (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+  gboolean has_unknown_target = facts->kind == INF_ENTRY_LINK && !facts->has_known_target;
+
+  /* An output pattern is no consent here, because it is chosen before the link's target is. */
+  if (has_unknown_target && !facts->is_requested)
+    return TRUE;
+  /* Infinity runs an environment's Python, so a pattern is not enough here either. */
+  if (facts->is_in_environment && !facts->is_selected)
+    return TRUE;
+  if (facts->lacks_cache_stamp)
+    return TRUE;
+  if (output->is_named)
+    return FALSE;
+  if (changes_folder_kind (facts->path))
+    return TRUE;
+  return !facts->is_new_directory && is_risky (output);
+}
+
+/* Returns whether the output is a new build of a program that only jobs have written. */
+static gboolean
+is_rebuilt (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+
+  if (!output->is_program || !facts->local_is_from_job)
+    return FALSE;
+  if (output->is_named)
+    return TRUE;
+  /* The user may have reviewed a script, or made a file in PATH executable. */
+  return !output->is_script && !facts->is_in_search_path;
+}
+
+static gboolean
+replaces_earlier_build (const Output *output)
+{
+  return is_rebuilt (output) && output->facts->local_is_executable;
+}
+
+/* Returns whether the local file is a program or script that the output must not replace. */
+static gboolean
+local_is_protected (const Output *output)
+{
+  gboolean is_forced = output->facts->force && output->is_named;
+
+  return output->is_program && !is_rebuilt (output) && !is_forced;
+}
+
+/* Returns whether an executable output may keep that permission. */
+static gboolean
+may_execute (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+
+  if (output->is_named)
+    return TRUE;
+  if (facts->is_in_search_path || output->is_record)
+    return FALSE;
+  return facts->local == INF_LOCAL_NOTHING || replaces_earlier_build (output);
+}
+
+/* Returns whether the lines that the job added may be appended to the local file. */
+static gboolean
+may_merge (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+  gboolean has_delivered_part = facts->was_appended || facts->delivered_bytes > 0;
+
+  if (output->is_program || facts->is_executable)
+    return FALSE;
+  /* With --force, a table that the job created replaces that of an earlier job. */
+  if (facts->force && !output->input && !has_delivered_part)
+    return FALSE;
+  if (facts->local_has_stale_part && !facts->was_appended)
+    return FALSE;
+  return !inf_job_patterns_match (facts->manifest->checkpoint_patterns, facts->path);
+}
+
+/* Returns how the contents of the output and the local file relate. */
+static InfMeetingOutcome
+meet_local_file (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+  const InfMeeting meeting = {
+    .input = output->input,
+    .output = facts->version,
+    .other = facts->local_version,
+    .is_equal = facts->local == INF_LOCAL_SAME,
+    .saw_other = facts->local == INF_LOCAL_SENT || facts->local_is_superseded,
+    .is_protected = !may_merge (output),
+  };
+
+  return inf_output_rule_decide (&meeting);
+}
+
+/* Returns whether the job has appended more than earlier exports have delivered. */
+static gboolean
+has_undelivered_part (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+  guint64 input_bytes = output->input ? output->input->object.size_bytes : 0;
+
+  return !facts->was_appended && facts->size_bytes > input_bytes + facts->delivered_bytes;
+}
+
+static InfExportDecision
+make_decision (InfExportAction action, InfExportNote note)
+{
+  return (InfExportDecision){ .action = action, .note = note };
+}
+
+/* Returns the decision to copy nothing. */
 static InfExportDecision
 leave (InfExportNote note)
 {
-  return (InfExportDecision){ INF_EXPORT_ACTION_NONE, note };
+  return make_decision (INF_EXPORT_ACTION_NONE, note);
 }
 
-/* The first matching rule applies. @is_record: see %INF_WORKFLOW_FILE_RECORD */
+/* Returns the decision to write the output at its own path. */
+static InfExportDecision
+write_output (const Output *output)
+{
+  InfExportDecision decision = make_decision (INF_EXPORT_ACTION_WRITE, INF_EXPORT_NO_NOTE);
+
+  if (!output->facts->is_executable)
+    return decision;
+  if (may_execute (output))
+    decision.is_executable = TRUE;
+  else
+    decision.note = INF_EXPORT_NOT_EXECUTABLE;
+  return decision;
+}
+
+/* Decides about an output that is refused or withheld. @note says which. */
+static InfExportDecision
+keep_in_result (const Output *output, InfExportNote note)
+{
+  const char *path = output->facts->path;
+  gboolean has_hidden_name = path[0] == '.' || strstr (path, "/.");
+
+  if (output->facts->kind == INF_ENTRY_DIRECTORY)
+    return leave (INF_EXPORT_NO_NOTE);
+
+  InfExportDecision decision = leave (note);
+  decision.withholds_data = !output->is_code && !has_hidden_name;
+  return decision;
+}
+
+/* Decides about an output that the destination has already. Only its mode or time can change. */
+static InfExportDecision
+update_identical_file (const Output *output, InfMeetingOutcome outcome)
+{
+  const InfExportFacts *facts = output->facts;
+  InfExportDecision decision = leave (INF_EXPORT_NO_NOTE);
+
+  if (facts->kind != INF_ENTRY_FILE || is_refused (facts) || is_withheld (output))
+    return decision;
+  if (facts->is_executable && !facts->local_is_executable && may_execute (output))
+    return write_output (output);
+  if (!output->is_program)
+    decision.action = INF_EXPORT_ACTION_SET_TIME;
+  decision.is_repeated = outcome == INF_MEETING_REPEATED;
+  return decision;
+}
+
+static InfExportDecision
+keep_local_program (const InfExportFacts *facts)
+{
+  /* Python recreates stale bytecode, so the user need not know. */
+  if (g_str_has_suffix (facts->path, ".pyc"))
+    return leave (INF_EXPORT_NO_NOTE);
+  if (local_is_compiled (facts))
+    return leave (INF_EXPORT_REBUILT);
+  return leave (INF_EXPORT_PROTECTED);
+}
+
+static gboolean
+may_replace_local_file (const Output *output, InfMeetingOutcome outcome)
+{
+  if (outcome == INF_MEETING_REPLACE || output->facts->force)
+    return TRUE;
+  /* A build does not need the old program, which is therefore often not sent. */
+  return !output->input && replaces_earlier_build (output);
+}
+
+static InfExportDecision
+replace_local_file (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+  InfExportDecision decision = write_output (output);
+
+  /* This note causes a backup, which only an array's own intermediate version does not need. */
+  if (facts->local == INF_LOCAL_SENT || !facts->local_is_interim)
+    decision.note = INF_EXPORT_REPLACED;
+  return decision;
+}
+
+/* The first rule that matches applies. @is_record: see %INF_WORKFLOW_FILE_RECORD */
 static InfExportDecision
 apply_rules (const InfExportFacts *facts, gboolean is_record)
 {
-  const InfResultManifest *manifest = facts->manifest;
-  const char *path = facts->path;
-  const InfTreeEntry *input = inf_tree_lookup (manifest->inputs, path);
-  gboolean is_link = facts->kind == INF_ENTRY_LINK;
-  gboolean is_directory = facts->kind == INF_ENTRY_DIRECTORY;
-  gboolean is_named = facts->is_requested
-                      || inf_output_filter_names_exactly (
-                          inf_result_manifest_get_users_patterns (manifest), facts->job_path);
-  gboolean is_trusted = is_named || facts->is_new_directory;
-  gboolean is_code = !is_directory && is_code_file (facts);
-  gboolean is_compiled = memcmp (facts->local_magic, "\177ELF", 4) == 0;
-  /* A command reaches a script in an input folder by another path than its job path. */
-  const char *script_path = facts->is_input_folder ? strrchr (path, '/') + 1 : path;
-  gboolean is_script = is_code || has_shebang (facts->local_magic, FALSE)
-                       || is_interpreted (manifest, script_path);
-  gboolean is_program = is_script || is_compiled || facts->local_is_executable
-                        || g_strcmp0 (path, manifest->program_path) == 0;
-  /* The user may have reviewed a script, or made a file in PATH executable. */
-  gboolean is_rebuilt = is_program && facts->local_is_from_job
-                        && (is_named || !(is_script || facts->is_in_search_path));
-  gboolean is_refused = facts->is_in_repository || has_refused_name (path);
-  gboolean needs_trust = (is_hidden (facts) && !is_record) || is_in_unsent_folder (facts)
-                         || (is_code && !is_record && facts->local == INF_LOCAL_NOTHING)
-                         || (is_link && (facts->is_in_search_path || facts->local_is_link));
-  /* An output pattern is chosen before the host chooses the link's target. */
-  gboolean is_foreign_link = is_link && !facts->has_known_target && !facts->is_requested;
-  /* Infinity runs an environment's Python, so a pattern is not enough. */
-  gboolean changes_environment = facts->is_in_environment && !facts->is_selected;
-  gboolean is_withheld = (needs_trust && !is_trusted) || (changes_folder_kind (path) && !is_named)
-                         || is_foreign_link || changes_environment || facts->lacks_cache_stamp;
-  /* With --force, the table of a repeated job replaces that of its last run. */
-  gboolean starts_over
-      = facts->force && !input && !facts->was_appended && facts->delivered_bytes == 0;
-  InfMeetingOutcome outcome = inf_output_rule_decide (&(InfMeeting){
-      .input = input,
-      .output = facts->version,
-      .other = facts->local_version,
-      .is_equal = facts->local == INF_LOCAL_SAME,
-      .saw_other = facts->local == INF_LOCAL_SENT || facts->local_is_superseded,
-      .is_protected = is_program || starts_over || facts->is_executable
-                      || (facts->local_has_stale_part && !facts->was_appended)
-                      || inf_job_patterns_match (manifest->checkpoint_patterns, path),
-  });
-  gboolean has_new_part
-      = outcome == INF_MEETING_APPEND && !facts->was_appended
-        && facts->size_bytes > (input ? input->object.size_bytes : 0) + facts->delivered_bytes;
-  gboolean is_free
-      = facts->local == INF_LOCAL_NOTHING || (is_rebuilt && facts->local_is_executable);
-  gboolean may_execute = is_named || (is_free && !facts->is_in_search_path && !is_record);
-  InfExportDecision write = {
-    INF_EXPORT_ACTION_WRITE,
-    facts->is_executable && !may_execute ? INF_EXPORT_NOT_EXECUTABLE : INF_EXPORT_NO_NOTE,
-    facts->is_executable && may_execute,
-  };
+  const Output output = classify (facts, is_record);
+  InfMeetingOutcome outcome = meet_local_file (&output);
+  gboolean has_new_lines = outcome == INF_MEETING_APPEND && has_undelivered_part (&output);
 
-  /* Even "git status" rewrites the index. */
-  if ((facts->is_spare || g_str_equal (path, ".git/index")) && !facts->is_selected)
+  /* Some outputs are copied only if the user selects them. */
+  if (!facts->is_selected && is_byproduct (facts))
     return leave (INF_EXPORT_NO_NOTE);
-  /* Empty folders are left out silently: many programs create ~/.config/NAME. */
-  if (inf_job_path_is_outside (facts->job_path) && !facts->is_input_folder && !facts->is_selected)
-    return leave (is_directory ? INF_EXPORT_NO_NOTE : INF_EXPORT_OUTSIDE);
-  /* An identical file proves nothing about a new part: another job may have added the same. */
-  if (facts->local == INF_LOCAL_SAME && !has_new_part)
+  if (!facts->is_selected && is_outside_jobs_folders (facts))
     {
-      if (is_refused || is_withheld || facts->kind != INF_ENTRY_FILE)
-        return leave (INF_EXPORT_NO_NOTE);
-      if (write.is_executable && !facts->local_is_executable)
-        return write;
-      return (InfExportDecision){ is_program ? INF_EXPORT_ACTION_NONE : INF_EXPORT_ACTION_SET_TIME,
-                                  .is_repeated = outcome == INF_MEETING_REPEATED };
+      /* Empty folders are not reported, because many programs create ~/.config/NAME. */
+      return leave (facts->kind == INF_ENTRY_DIRECTORY ? INF_EXPORT_NO_NOTE : INF_EXPORT_OUTSIDE);
     }
-  if (is_refused || is_withheld)
-    return is_directory
-               ? leave (INF_EXPORT_NO_NOTE)
-               : (InfExportDecision){ .note = is_refused ? INF_EXPORT_REFUSED : INF_EXPORT_WITHHELD,
-                                      .withholds_data
-                                      = !is_code && *path != '.' && !strstr (path, "/.") };
+
+  /* An identical file can still lack this job's lines: another job may have added the same. */
+  if (facts->local == INF_LOCAL_SAME && !has_new_lines)
+    return update_identical_file (&output, outcome);
+
+  /* These outputs are not written, whatever the destination has at their path. */
+  if (is_refused (facts))
+    return keep_in_result (&output, INF_EXPORT_REFUSED);
+  if (is_withheld (&output))
+    return keep_in_result (&output, INF_EXPORT_WITHHELD);
+
   if (facts->local == INF_LOCAL_BLOCKED)
     return leave (INF_EXPORT_BLOCKED);
   if (facts->local == INF_LOCAL_NOTHING)
-    return write;
+    return write_output (&output);
+
+  /* The destination has another version. */
+  if (has_new_lines)
+    return make_decision (INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED);
   if (outcome == INF_MEETING_APPEND)
-    return has_new_part ? (InfExportDecision){ INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED }
-                        : leave (INF_EXPORT_NO_NOTE);
-  /* Python recreates stale bytecode. */
-  if (is_program && !is_rebuilt && !(facts->force && is_named))
-    return leave (g_str_has_suffix (path, ".pyc") ? INF_EXPORT_NO_NOTE
-                  : is_compiled                   ? INF_EXPORT_REBUILT
-                                                  : INF_EXPORT_PROTECTED);
-  if (facts->local == INF_LOCAL_SENT || !facts->local_is_interim)
-    write.note = INF_EXPORT_REPLACED;
-  /* A build does not need the old program, which is often not sent. */
-  gboolean replaces_unsent = is_rebuilt && facts->local_is_executable && !input;
-  if (outcome == INF_MEETING_REPLACE || facts->force || replaces_unsent)
-    return write;
-  return (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
+    return leave (INF_EXPORT_NO_NOTE);
+  if (local_is_protected (&output))
+    return keep_local_program (facts);
+  if (may_replace_local_file (&output, outcome))
+    return replace_local_file (&output);
+  return make_decision (INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT);
+}
+
+/* A workflow tool writes many files for its own use. This drops the messages about those. */
+static InfExportDecision
+silence_workflow_file (const InfExportFacts *facts, InfWorkflowFile kind,
+                       InfExportDecision decision)
+{
+  switch (decision.note)
+    {
+    case INF_EXPORT_OUTSIDE:
+      /* Tools keep their settings in the home directory. */
+      if (inf_tools_match (INF_TOOL_SETTINGS_FOLDERS, facts->job_path))
+        return leave (INF_EXPORT_NO_NOTE);
+      return decision;
+    case INF_EXPORT_CONFLICT:
+      /* The tool may have left a log on this machine that is ignored, and so was not sent. */
+      if (kind == INF_WORKFLOW_FILE_RECORD)
+        return leave (INF_EXPORT_NO_NOTE);
+      return decision;
+    case INF_EXPORT_NOT_EXECUTABLE:
+    case INF_EXPORT_WITHHELD:
+    case INF_EXPORT_REFUSED:
+      if (kind != INF_WORKFLOW_FILE_OTHER)
+        return make_decision (decision.action, INF_EXPORT_NO_NOTE);
+      return decision;
+    default:
+      return decision;
+    }
 }
 
 /* Returns: what to do with an output, and what to tell the user */
@@ -274,25 +562,9 @@ inf_export_decide (const InfExportFacts *facts)
 {
   if (!facts->manifest->is_workflow || facts->is_selected)
     return apply_rules (facts, FALSE);
+
   InfWorkflowFile kind
       = inf_workflow_file_classify (facts->job_path, facts->kind == INF_ENTRY_LINK);
   InfExportDecision decision = apply_rules (facts, kind == INF_WORKFLOW_FILE_RECORD);
-
-  switch (decision.note)
-    {
-    case INF_EXPORT_OUTSIDE:
-      /* Tools keep their settings in the home directory. */
-      return inf_tools_match (INF_TOOL_SETTINGS_FOLDERS, facts->job_path)
-                 ? leave (INF_EXPORT_NO_NOTE)
-                 : decision;
-    case INF_EXPORT_CONFLICT:
-      /* The log of a run on this machine may be ignored, and then it was not sent. */
-      return kind == INF_WORKFLOW_FILE_RECORD ? leave (INF_EXPORT_NO_NOTE) : decision;
-    case INF_EXPORT_NOT_EXECUTABLE:
-    case INF_EXPORT_WITHHELD:
-    case INF_EXPORT_REFUSED:
-      return kind == INF_WORKFLOW_FILE_OTHER ? decision : (InfExportDecision){ decision.action };
-    default:
-      return decision;
-    }
+  return silence_workflow_file (facts, kind, decision);
 }

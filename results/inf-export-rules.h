@@ -4,6 +4,9 @@
 #include "results/inf-output-rule.h"
 #include "results/inf-result-manifest.h"
 
+/* This many bytes at the start of a file identify scripts, programs and archives. */
+#define INF_EXPORT_MAGIC_BYTES 4
+
 /* What the destination has at an output's path. */
 typedef enum
 {
@@ -40,7 +43,7 @@ typedef struct
   const char *unsent_folder;
   InfEntryKind kind;
   guint64 size_bytes;
-  char magic[4];
+  char magic[INF_EXPORT_MAGIC_BYTES];
   gboolean is_executable;
   gboolean is_selected;       /* @names has the output or a parent */
   gboolean is_requested;      /* @names has the output itself */
@@ -54,7 +57,7 @@ typedef struct
   gboolean was_appended; /* an earlier export put the job's part into the local file */
 
   InfLocalState local;
-  char local_magic[4];
+  char local_magic[INF_EXPORT_MAGIC_BYTES];
   gboolean local_is_executable;
   gboolean local_is_link;
   gboolean local_is_from_job; /* a job created it, and only jobs have changed it */
@@ -68,7 +71,7 @@ typedef struct
 typedef enum
 {
   INF_EXPORT_ACTION_NONE,
-  INF_EXPORT_ACTION_SET_TIME,
+  INF_EXPORT_ACTION_SET_TIME, /* of the local file, which has the same content */
   INF_EXPORT_ACTION_WRITE,
   INF_EXPORT_ACTION_WRITE_BESIDE, /* under a name that includes the job's */
   INF_EXPORT_ACTION_APPEND,       /* the part that the job added to its input */
@@ -78,7 +81,7 @@ typedef struct
 {
   InfExportAction action;
   InfExportNote note;
-  gboolean is_executable;
+  gboolean is_executable;  /* whether the written file gets execute permission */
   gboolean is_repeated;    /* see %INF_MEETING_REPEATED */
   gboolean withholds_data; /* see #InfExportReport */
 } InfExportDecision;

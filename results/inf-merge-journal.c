@@ -97,8 +97,11 @@ inf_merge_journal_open (int dir_fd, GError **error)
                               O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
   if (fd < 0)
-    fail (error);
-  while (fd >= 0 && flock (fd, LOCK_EX) != 0 && errno == EINTR)
+    {
+      fail (error);
+      return -1;
+    }
+  while (flock (fd, LOCK_EX) != 0 && errno == EINTR)
     continue;
   return g_steal_fd (&fd);
 }
@@ -112,29 +115,36 @@ inf_merge_journal_open (int dir_fd, GError **error)
 gboolean
 inf_merge_journal_read (int fd, guint64 *offset, InfMergeRecord **ret_record, GError **error)
 {
-  guint64 end = (guint64)lseek (fd, 0, SEEK_END), start = *offset + sizeof (Header);
+  guint64 file_bytes = (guint64)lseek (fd, 0, SEEK_END);
+  guint64 start = *offset + sizeof (Header);
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   Header header;
 
   *ret_record = NULL;
-  if (start > end)
+  if (start > file_bytes)
     return TRUE;
   if (pread (fd, &header, sizeof header, (off_t)*offset) != sizeof header)
     return fail (error);
   guint64 size_bytes = GUINT64_FROM_LE (header.size_bytes_le);
-  if (size_bytes == 0 || size_bytes > end - start)
+  if (size_bytes == 0 || size_bytes > file_bytes - start)
     return TRUE;
+
   gpointer data = g_malloc (size_bytes);
   g_autoptr (GBytes) bytes = g_bytes_new_take (data, size_bytes);
   if (pread (fd, data, size_bytes, (off_t)start) != (gssize)size_bytes)
     return fail (error);
   inf_sha256_of_data (data, size_bytes, sha256);
-  if (memcmp (sha256, header.sha256, sizeof sha256) == 0)
-    *ret_record = inf_message_decode (&record_type, bytes, NULL);
-  else if (start + size_bytes == end)
+  gboolean is_intact = memcmp (sha256, header.sha256, sizeof sha256) == 0;
+  gboolean is_last = start + size_bytes == file_bytes;
+  if (!is_intact && is_last)
     return TRUE;
+
   *offset = start + size_bytes;
-  return *ret_record || inf_error_set (error, INF_ERROR_CORRUPT, "the list of outputs is damaged");
+  if (is_intact)
+    *ret_record = inf_message_decode (&record_type, bytes, NULL);
+  if (!*ret_record)
+    return inf_error_set (error, INF_ERROR_CORRUPT, "the list of outputs is damaged");
+  return TRUE;
 }
 
 /* Writes and syncs @record. @offset must be where reading ended, and is moved past it. */
@@ -144,12 +154,16 @@ inf_merge_journal_write (int fd, guint64 *offset, const InfMergeRecord *record, 
   g_autoptr (GBytes) bytes = inf_message_encode (&record_type, record);
   gsize size_bytes;
   gconstpointer data = g_bytes_get_data (bytes, &size_bytes);
-  Header header = { GUINT64_TO_LE (size_bytes) };
+  Header header = { .size_bytes_le = GUINT64_TO_LE (size_bytes) };
 
   inf_sha256_of_data (data, size_bytes, header.sha256);
-  if (ftruncate (fd, (off_t)*offset) != 0
-      || !inf_fd_pwrite_all (fd, &header, sizeof header, *offset)
-      || !inf_fd_pwrite_all (fd, data, size_bytes, *offset + sizeof header) || fsync (fd) != 0)
+  /* A crash may have left a part of a record at the end. */
+  if (ftruncate (fd, (off_t)*offset) != 0)
+    return fail (error);
+  if (!inf_fd_pwrite_all (fd, &header, sizeof header, *offset)
+      || !inf_fd_pwrite_all (fd, data, size_bytes, *offset + sizeof header))
+    return fail (error);
+  if (fsync (fd) != 0)
     return fail (error);
   *offset += sizeof header + size_bytes;
   return TRUE;

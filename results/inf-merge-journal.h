@@ -8,8 +8,9 @@
  * @outputs: (element-type InfResultManifestOutput): the new state of those that have changed
  * @inputs: (element-type InfTreeEntry): the submitted versions of new outputs
  * @missing: (element-type InfResultManifestMissing): the new entries
- * @removed: the inputs that the batch removed. Earlier outputs at these paths are gone
- * @n_tasks: those of the merged checkpoint, or 0 after the end of the batch
+ * @removed: the inputs that the batch removed. Earlier outputs at these paths are gone. An entry
+ *   that starts with "/" is a path in the result, and not a job path
+ * @n_tasks: the number of tasks in the merged checkpoint, or 0 after the end of the batch
  *
  * An atomic change to the unfinished result of an array. The other fields are the manifest's.
  */

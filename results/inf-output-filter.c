@@ -6,23 +6,33 @@
 
 #include <string.h>
 
+/* Matches a name that starts with a negative number, such as "-1.5.dat", "-3_a" or "-1e-05". */
+#define NEGATIVE_NUMBER "^-(\\d*[._,]|\\d+(e[-+]?\\d[\\w.]*)?$)"
+
+/* These match parts of a shell command. A hidden name counts at the start of a word, of a path
+ * component, of a value or of the default in "${NAME:-default}". */
+#define COMMENT "(?:^|\\s)#.*"
+#define PATH_IN_HOME "(?:~|HOME[}\"]*)/[^\\s:;]*"
+#define START_OF_NAME "(?:^|(?<=[\\s\"'=/>(]|:-))"
+#define HIDDEN_NAME "\\.[A-Za-z_][-.A-Za-z0-9_]*"
+
 /* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
  * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are
  * allowed, because simulations use such names and no program accepts them as options. */
 static gboolean
 is_risky (const char *component)
 {
-  if (component[0] != '-')
-    return component[0] == '.';
-  return !g_regex_match_simple ("^-(\\d*[._,]|\\d+(e[-+]?\\d[\\w.]*)?$)", component, G_REGEX_RAW,
-                                0);
+  if (component[0] == '-')
+    return !g_regex_match_simple (NEGATIVE_NUMBER, component, G_REGEX_RAW, 0);
+  return component[0] == '.';
 }
 
 static gboolean
 is_cache (const char *component, gboolean may_be_in_home)
 {
-  return inf_tools_match (INF_TOOL_CACHES, component)
-         || (may_be_in_home && inf_tools_match (INF_TOOL_HOME_CACHES, component));
+  if (inf_tools_match (INF_TOOL_CACHES, component))
+    return TRUE;
+  return may_be_in_home && inf_tools_match (INF_TOOL_HOME_CACHES, component);
 }
 
 /* Returns whether some component of @pattern matches @component and starts with the same
@@ -48,15 +58,21 @@ any_names_component (char **patterns, const char *path, const char *component)
   return FALSE;
 }
 
+/* Returns whether @patterns ask for each cache folder in @path. That is so if it has none. */
 static gboolean
 names_caches (char **patterns, const char *path)
 {
   g_auto (GStrv) components = g_strsplit (path, "/", -1);
 
   for (guint i = 0; components[i]; i++)
-    if (is_cache (components[i], i == 0 || inf_job_path_is_outside (path))
-        && !any_names_component (patterns, path, components[i]))
-      return FALSE;
+    {
+      gboolean may_be_in_home = i == 0 || inf_job_path_is_outside (path);
+
+      if (!is_cache (components[i], may_be_in_home))
+        continue;
+      if (!any_names_component (patterns, path, components[i]))
+        return FALSE;
+    }
   return TRUE;
 }
 
@@ -81,16 +97,19 @@ inf_output_filter_allows (char **patterns, const char *path, const char *compone
 void
 inf_output_filter_find_hidden_names (const char *text, GHashTable *names)
 {
+  /* The first two alternatives have no group, and only skip their text. */
   g_autoptr (GRegex) regex
-      = g_regex_new ("(?:^|\\s)#.*|(?:~|HOME[}\"]*)/[^\\s:;]*|(?:^|(?<=[\\s\"'=/"
-                     ">(]|:-))(\\.[A-Za-z_][-.A-Za-z0-9_]*)",
+      = g_regex_new (COMMENT "|" PATH_IN_HOME "|" START_OF_NAME "(" HIDDEN_NAME ")",
                      G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
 
-  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
-       g_match_info_next (match, NULL))
-    if (g_match_info_get_match_count (match) > 1)
-      g_hash_table_add (names, g_match_info_fetch (match, 1));
+  g_regex_match (regex, text, 0, &match);
+  while (g_match_info_matches (match))
+    {
+      if (g_match_info_get_match_count (match) > 1)
+        g_hash_table_add (names, g_match_info_fetch (match, 1));
+      g_match_info_next (match, NULL);
+    }
 }
 
 /**
@@ -105,9 +124,13 @@ inf_output_filter_names_exactly (char **patterns, const char *path)
    * equal the pattern "*". */
   if (strpbrk (path, "*?"))
     return FALSE;
-  for (; *patterns; patterns++)
-    if (g_str_equal (g_str_has_prefix (*patterns, "./") ? *patterns + 2 : *patterns, path))
-      return TRUE;
+  for (char **pattern = patterns; *pattern; pattern++)
+    {
+      const char *name = g_str_has_prefix (*pattern, "./") ? *pattern + strlen ("./") : *pattern;
+
+      if (g_str_equal (name, path))
+        return TRUE;
+    }
   return FALSE;
 }
 
@@ -130,9 +153,10 @@ inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list)
     {
       const InfTreeEntry *file = list->files->pdata[i];
 
+      if (file->kind == INF_ENTRY_DIRECTORY)
+        continue;
       for (char **pattern = spec->outputs; *pattern; pattern++)
-        if (file->kind != INF_ENTRY_DIRECTORY && inf_job_pattern_matches (*pattern, file->path)
-            && !is_unwanted_cache (spec, file->path))
+        if (inf_job_pattern_matches (*pattern, file->path) && !is_unwanted_cache (spec, file->path))
           return TRUE;
     }
   return FALSE;
@@ -143,8 +167,9 @@ is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
 {
   if (inf_path_is_within (path, ".git") && inf_project_folder_gets_git_stub (spec))
     return FALSE;
-  return (!use_patterns || inf_job_spec_wants_output (spec, path))
-         && !is_unwanted_cache (spec, path);
+  if (use_patterns && !inf_job_spec_wants_output (spec, path))
+    return FALSE;
+  return !is_unwanted_cache (spec, path);
 }
 
 /**
@@ -176,6 +201,7 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
       if (file->reason == INF_MISSING_TEMPORARY || is_wanted (spec, file->path, use_patterns))
         inf_file_list_add_missing (wanted, file->path, file->reason);
     }
+  /* The host has only counted the missing files beyond the limit, so those cannot be filtered. */
   wanted->n_missing += list->n_missing - list->missing->len;
   for (guint i = 0; i < list->removed->len; i++)
     g_ptr_array_add (wanted->removed, g_strdup (list->removed->pdata[i]));

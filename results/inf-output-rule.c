@@ -12,15 +12,17 @@ inf_output_rule_is_submitted (const InfTreeEntry *input)
   return input && input->write_mode == INF_WRITE_UNKNOWN;
 }
 
-/* An input that only grew counts as appended to. Every file starts with an empty input, so the
- * host's report takes precedence there. */
+/* Returns whether @version is @input (nullable) with text added at its end. */
 gboolean
 inf_output_rule_is_appended (InfOutputVersion version, const InfTreeEntry *input)
 {
   if (version.mode == INF_WRITE_APPENDED)
     return version.growth != INF_GROWTH_NONE;
-  return version.growth == INF_GROWTH_LINES && input
-         && (input->object.size_bytes > 0 || version.mode == INF_WRITE_UNKNOWN);
+  /* An input that has gained whole lines counts too, however the job opened it. */
+  if (!input || version.growth != INF_GROWTH_LINES)
+    return FALSE;
+  /* Every file starts with an empty input, so the host's report takes precedence there. */
+  return input->object.size_bytes > 0 || version.mode == INF_WRITE_UNKNOWN;
 }
 
 /* Returns: how a file was written, if one task or attempt has continued that of another */
@@ -32,29 +34,47 @@ inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later)
   return earlier == INF_WRITE_REPLACED ? INF_WRITE_UPDATED : earlier;
 }
 
+/* Returns whether two tasks have each overwritten a file whose old content did not matter. With any
+ * other file, they may have read it first, so that keeping one version would lose an update. */
+static gboolean
+are_both_overwritten (const InfMeeting *meeting)
+{
+  if (!meeting->is_one_array || !meeting->is_scratch)
+    return FALSE;
+  return meeting->output.mode == INF_WRITE_REPLACED && meeting->other.mode == INF_WRITE_REPLACED;
+}
+
+static gboolean
+can_combine (const InfMeeting *meeting)
+{
+  if (meeting->is_protected || are_both_overwritten (meeting))
+    return FALSE;
+  if (!inf_output_rule_is_appended (meeting->output, meeting->input)
+      || !inf_output_rule_is_appended (meeting->other, meeting->input))
+    return FALSE;
+  /* An unfinished line is added only to a file that jobs are known to append to. */
+  return meeting->output.growth == INF_GROWTH_LINES || meeting->other.mode == meeting->output.mode;
+}
+
+/* Returns whether two equal versions may be two changes that should both have counted. */
+static gboolean
+may_hide_update (const InfMeeting *meeting)
+{
+  return meeting->input || meeting->is_one_array || meeting->output.mode == INF_WRITE_APPENDED;
+}
+
 InfMeetingOutcome
 inf_output_rule_decide (const InfMeeting *meeting)
 {
-  InfOutputVersion output = meeting->output, other = meeting->other;
-  /* Tasks may have read any other file before they replaced it. */
-  gboolean is_overwritten = meeting->is_one_array && meeting->is_scratch
-                            && output.mode == INF_WRITE_REPLACED && other.mode == output.mode;
-  /* An unfinished line is added only to a file that jobs are known to append to. */
-  gboolean is_appended = inf_output_rule_is_appended (output, meeting->input)
-                         && inf_output_rule_is_appended (other, meeting->input)
-                         && (output.growth == INF_GROWTH_LINES || other.mode == output.mode);
-
   if (meeting->saw_other)
     return INF_MEETING_REPLACE;
-  if (is_appended && !is_overwritten && !meeting->is_protected)
+  if (can_combine (meeting))
     return INF_MEETING_APPEND;
   if (meeting->is_retry)
     return INF_MEETING_REPLACE;
-  if (is_overwritten)
+  if (are_both_overwritten (meeting))
     return meeting->is_equal ? INF_MEETING_SAME : INF_MEETING_SPARE;
   if (!meeting->is_equal)
     return INF_MEETING_CONFLICT;
-  return meeting->input || meeting->is_one_array || output.mode == INF_WRITE_APPENDED
-             ? INF_MEETING_REPEATED
-             : INF_MEETING_SAME;
+  return may_hide_update (meeting) ? INF_MEETING_REPEATED : INF_MEETING_SAME;
 }

@@ -2,7 +2,7 @@
 
 #include "common/inf-db.h"
 #include "common/inf-fd.h"
-#include "common/inf-sparse.h"
+#include "results/inf-result-file.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -14,6 +14,12 @@ struct _InfProvenance
   InfDb *db;
 };
 
+/* Each table has real paths, and the hashes of what was there:
+ *
+ *   delivered  the last file or folder that an export wrote
+ *   created    the last version of a file that a job created, and that only jobs have changed
+ *   appended   each version that consists only of what jobs appended
+ *   scratch    each version that was picked from several that an array's tasks wrote */
 static const char tables[]
     = "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
@@ -38,7 +44,9 @@ inf_provenance_open (const char *path, GError **error)
 
   g_mutex_init (&self->lock);
   self->db = inf_db_open (path, &inf_provenance_schema, error);
-  return self->db ? g_steal_pointer (&self) : NULL;
+  if (!self->db)
+    return NULL;
+  return g_steal_pointer (&self);
 }
 
 InfProvenance *
@@ -73,11 +81,47 @@ identify (const char *path, InfObject *ret_object)
   if (fd < 0 || statx (fd, "", AT_EMPTY_PATH, STATX_TYPE | STATX_INO | STATX_BTIME, &info) != 0)
     return FALSE;
   if (S_ISREG (info.stx_mode))
-    return inf_sparse_copy (fd, -1, G_MAXUINT64, NULL, ret_object->id.bytes,
-                            &ret_object->size_bytes, NULL);
+    return inf_result_file_hash (fd, ret_object, NULL);
+  if (!S_ISDIR (info.stx_mode))
+    return FALSE;
+
   guint64 identity[] = { info.stx_ino, (guint64)info.stx_btime.tv_sec, info.stx_btime.tv_nsec };
   inf_sha256_of_data (identity, sizeof identity, ret_object->id.bytes);
-  return S_ISDIR (info.stx_mode);
+  return TRUE;
+}
+
+static gboolean
+insert_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
+                  GError **error)
+{
+  for (guint i = 0; i < entries->len; i++)
+    {
+      const InfTreeEntry *entry = entries->pdata[i];
+      g_autofree char *path = g_build_filename (directory, entry->path, NULL);
+      InfObject object = entry->object;
+
+      if (entry->kind != INF_ENTRY_FILE && !identify (path, &object))
+        continue;
+      if (!inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
+                           INF_DB_TEXT (path), INF_DB_ID (object.id)))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+insert_created (InfProvenance *self, const char *directory, const InfTree *files, GError **error)
+{
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfTreeEntry *file = files->pdata[i];
+      g_autofree char *path = g_build_filename (directory, file->path, NULL);
+
+      if (!inf_db_execute (self->db, error, "REPLACE INTO created VALUES (?, ?)",
+                           INF_DB_TEXT (path), INF_DB_ID (file->object.id)))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 /* Records that an export has written the files and created the folders @entries in @directory,
@@ -90,23 +134,10 @@ inf_provenance_add_delivered (InfProvenance *self, const char *directory, const 
     return TRUE;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   gboolean ok = inf_db_begin (self->db, error);
-  for (guint i = 0; ok && i < entries->len; i++)
-    {
-      const InfTreeEntry *entry = entries->pdata[i];
-      g_autofree char *path = g_build_filename (directory, entry->path, NULL);
-      InfObject object = entry->object;
-
-      if (entry->kind == INF_ENTRY_FILE || identify (path, &object))
-        ok = inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
-                             INF_DB_TEXT (path), INF_DB_ID (object.id));
-    }
-  for (guint i = 0; ok && created && i < created->len; i++)
-    {
-      g_autofree char *path = g_build_filename (directory, inf_tree_get (created, i)->path, NULL);
-
-      ok = inf_db_execute (self->db, error, "REPLACE INTO created VALUES (?, ?)",
-                           INF_DB_TEXT (path), INF_DB_ID (inf_tree_get (created, i)->object.id));
-    }
+  if (ok)
+    ok = insert_delivered (self, directory, entries, error);
+  if (ok && created)
+    ok = insert_created (self, directory, created, error);
   return inf_db_end (self->db, ok, error);
 }
 
@@ -124,16 +155,21 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
 gboolean
 inf_provenance_has_path (InfProvenance *self, const char *path)
 {
-  return self && find_delivered (self, path, &(InfObjectId){ 0 });
+  InfObjectId delivered;
+
+  if (!self)
+    return FALSE;
+  return find_delivered (self, path, &delivered);
 }
 
 /* Returns: whether an export wrote what @path resolves to, even if it has changed since */
 gboolean
 inf_provenance_was_delivered (InfProvenance *self, const char *path)
 {
-  g_autofree char *real = self ? realpath (path, NULL) : NULL;
-
-  return real && find_delivered (self, real, &(InfObjectId){ 0 });
+  if (!self)
+    return FALSE;
+  g_autofree char *real = realpath (path, NULL);
+  return real && inf_provenance_has_path (self, real);
 }
 
 /* Returns: whether @path resolves to a folder that an export created, or to a file that an export
@@ -141,12 +177,15 @@ inf_provenance_was_delivered (InfProvenance *self, const char *path)
 gboolean
 inf_provenance_is_delivered (InfProvenance *self, const char *path)
 {
-  g_autofree char *real = self ? realpath (path, NULL) : NULL;
   InfObjectId delivered;
   InfObject found;
 
-  return real && find_delivered (self, real, &delivered) && identify (real, &found)
-         && inf_object_id_equal (&found.id, &delivered);
+  if (!self)
+    return FALSE;
+  g_autofree char *real = realpath (path, NULL);
+  if (!real || !find_delivered (self, real, &delivered) || !identify (real, &found))
+    return FALSE;
+  return inf_object_id_equal (&found.id, &delivered);
 }
 
 /* @content: (nullable): that of the real path @path, if it is known
@@ -156,12 +195,18 @@ inf_provenance_is_created (InfProvenance *self, const char *path, const InfObjec
 {
   InfObject found;
 
-  if (!self || (!content && !identify (path, &found)))
+  if (!self)
     return FALSE;
+  if (!content)
+    {
+      if (!identify (path, &found))
+        return FALSE;
+      content = &found;
+    }
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   g_auto (InfDbQuery) query
       = inf_db_query (self->db, NULL, "SELECT 1 FROM created WHERE path = ? AND hash = ?",
-                      INF_DB_TEXT (path), INF_DB_ID ((content ?: &found)->id));
+                      INF_DB_TEXT (path), INF_DB_ID (content->id));
   return inf_db_next (&query);
 }
 
@@ -182,9 +227,12 @@ inf_provenance_add_appended (InfProvenance *self, const char *path, const InfObj
 InfWriteMode
 inf_provenance_get_write_mode (InfProvenance *self, const char *path)
 {
-  g_autofree char *real = self ? realpath (path, NULL) : NULL;
   InfObjectId delivered;
   InfObject found;
+
+  if (!self)
+    return INF_WRITE_UNKNOWN;
+  g_autofree char *real = realpath (path, NULL);
 
   if (!real || !find_delivered (self, real, &delivered) || !identify (real, &found))
     return INF_WRITE_UNKNOWN;

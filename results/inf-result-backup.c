@@ -2,6 +2,25 @@
 
 #include "results/inf-result-file.h"
 
+/* Returns: (transfer full): the folder for the old versions with this number, counted from 1 */
+static char *
+get_folder (guint version)
+{
+  if (version == 1)
+    return g_strdup (INF_RESULTS_BACKUP);
+  return g_strdup_printf (INF_RESULTS_BACKUP "/version-%u", version);
+}
+
+/* Returns whether nothing is at @path, and no file or link is in the place of a parent. */
+static gboolean
+is_unused (int result_fd, const char *path)
+{
+  struct stat info;
+  gboolean is_reachable = inf_tree_stat (result_fd, path, &info);
+
+  return is_reachable && info.st_mode == 0;
+}
+
 /**
  * inf_result_backup_find:
  * @old: a file or link, with its job path
@@ -13,20 +32,14 @@
 char *
 inf_result_backup_find (int result_fd, const InfTreeEntry *old)
 {
-  for (guint n = 1;; n++)
+  for (guint version = 1;; version++)
     {
-      g_autofree char *top = n == 1 ? g_strdup (INF_RESULTS_BACKUP)
-                                    : g_strdup_printf (INF_RESULTS_BACKUP "/version-%u", n);
-      g_autofree char *path = g_build_filename (top, old->path, NULL);
+      g_autofree char *folder = get_folder (version);
+      g_autofree char *path = g_build_filename (folder, old->path, NULL);
       InfTreeEntry backup = *old;
-      struct stat info;
 
       backup.path = path;
-      inf_tree_stat (result_fd, top, &info);
-      if (info.st_mode == 0)
-        return g_steal_pointer (&path);
-      gboolean is_reachable = inf_tree_stat (result_fd, path, &info);
-      if (is_reachable && info.st_mode == 0)
+      if (!inf_result_file_exists (result_fd, folder) || is_unused (result_fd, path))
         return g_steal_pointer (&path);
       if (inf_result_file_check (result_fd, &backup, NULL) == INF_RESULT_VERIFIED)
         return g_steal_pointer (&path);
@@ -46,7 +59,7 @@ inf_result_backup_save (int result_fd, const InfTreeEntry *old, int fd, InfCopy 
                         InfTree *unsynced, GError **error)
 {
   g_autofree char *path = inf_result_backup_find (result_fd, old);
-  const InfTreeSource source = { fd, copy };
+  const InfTreeSource source = { .fd = fd, .copy = copy };
   InfTreeEntry backup = *old;
 
   backup.path = path;

@@ -7,6 +7,11 @@
 /* Accesses files under a directory without following symbolic links. */
 
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
+int inf_result_file_open_empty (int dir_fd, const char *path, GError **error);
+gboolean inf_result_file_exists (int dir_fd, const char *path);
+gboolean inf_result_file_unlink (int dir_fd, const char *path, int flags);
+gboolean inf_result_file_hash (int fd, InfObject *ret_object, GError **error);
+InfObject inf_result_file_hash_target (const char *target);
 InfResultCheck inf_result_file_check (int dir_fd, const InfTreeEntry *entry, InfCopy *copy);
 gboolean inf_result_file_sync (int dir_fd, InfTree *outputs, GError **error);
 gboolean inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int dir_fd,

@@ -10,6 +10,9 @@
 #include <fcntl.h>
 #include <string.h>
 
+/* Matches the folders in which a venv or conda environment keeps its software. */
+#define SOFTWARE_FOLDER "^(s?bin|lib\\w*|etc|share|include)$"
+
 static const InfField fields[] = {
   { "job-path", INF_STRING (InfResultFolder, job_path) },
   { "path", INF_STRING (InfResultFolder, path), .is_valid = g_path_is_absolute },
@@ -24,7 +27,8 @@ inf_result_folders_add (GPtrArray *folders, const char *job_path, const char *pa
                         gboolean is_file)
 {
   g_autofree char *id = inf_dir_identify (AT_FDCWD, path);
-  const InfResultFolder folder = { (char *)job_path, (char *)path, id, is_file };
+  const InfResultFolder folder
+      = { .job_path = (char *)job_path, .path = (char *)path, .id = id, .is_file = is_file };
 
   if (id && g_utf8_validate (path, -1, NULL))
     inf_record_list_add (folders, &inf_result_folder_type, &folder);
@@ -102,7 +106,8 @@ inf_result_folder_is_at (const InfResultFolder *folder, const char *path)
 
   if (g_strcmp0 (id, folder->id) != 0)
     return FALSE;
-  if (g_ascii_isdigit (*id))
+  gboolean has_birth_time = g_ascii_isdigit (id[0]);
+  if (has_birth_time)
     return TRUE;
   /* On a file system without birth times, only the name tells directories apart. */
   g_autofree char *real = inf_path_resolve (path);
@@ -128,7 +133,7 @@ inf_result_folder_open (const InfResultFolder *folder, GError **error)
 gboolean
 inf_result_folder_has_software_name (const char *name)
 {
-  return g_regex_match_simple ("^(s?bin|lib\\w*|etc|share|include)$", name, G_REGEX_RAW, 0);
+  return g_regex_match_simple (SOFTWARE_FOLDER, name, G_REGEX_RAW, 0);
 }
 
 static gboolean
@@ -140,30 +145,44 @@ is_in_installation (const char *path, const char *program)
   return inf_path_is_within (path, folder);
 }
 
-/* An export examines only the folders below its directory. Returns whether an input's directory
- * itself is, or is in, one that would be protected there, and so gets no outputs. Blocks. */
+/* Returns whether Git would take the directory @path for a repository's own files. */
+static gboolean
+is_repository (const char *path)
+{
+  if (!inf_dir_has_entry (path, "HEAD"))
+    return FALSE;
+  return inf_dir_has_entry (path, "refs") || inf_dir_has_entry (path, "commondir");
+}
+
+/* Returns whether the directory @path is one like "bin" in a venv or conda environment. */
+static gboolean
+is_environment_software (const char *path)
+{
+  g_autofree char *name = g_path_get_basename (path);
+  g_autofree char *parent = g_path_get_dirname (path);
+  gboolean is_in_environment
+      = inf_dir_has_entry (parent, "pyvenv.cfg") || inf_dir_has_entry (parent, "conda-meta");
+
+  return is_in_environment && inf_result_folder_has_software_name (name);
+}
+
+/* Returns whether an input's directory gets no outputs, because it is in a system folder, a
+ * repository, an environment's software or Infinity's own files. The export's rules cannot see
+ * that, because they examine only what is below the directory. Blocks. */
 gboolean
 inf_result_folder_is_protected (const InfResultFolder *folder)
 {
   g_autofree char *path = inf_path_resolve (folder->path);
 
-  if (!inf_job_folder_can_cover (path) || is_in_installation (path, "infinityd")
-      || is_in_installation (path, "infinity-sandbox"))
+  if (!inf_job_folder_can_cover (path))
+    return TRUE;
+  if (is_in_installation (path, "infinityd") || is_in_installation (path, "infinity-sandbox"))
     return TRUE;
   while (!g_str_equal (path, "/"))
     {
-      g_autofree char *name = g_path_get_basename (path);
-      g_autofree char *parent = g_path_get_dirname (path);
-      gboolean is_repository
-          = inf_dir_has_entry (path, "HEAD")
-            && (inf_dir_has_entry (path, "refs") || inf_dir_has_entry (path, "commondir"));
-      gboolean is_in_environment
-          = inf_dir_has_entry (parent, "pyvenv.cfg") || inf_dir_has_entry (parent, "conda-meta");
-
-      if (is_repository || inf_dir_is_node_state (path)
-          || (is_in_environment && inf_result_folder_has_software_name (name)))
+      if (is_repository (path) || inf_dir_is_node_state (path) || is_environment_software (path))
         return TRUE;
-      inf_set_string (&path, g_steal_pointer (&parent));
+      inf_set_string (&path, g_path_get_dirname (path));
     }
   return FALSE;
 }

@@ -11,11 +11,14 @@
  * an unset field is null in this file, and the keys of an output depend on its kind. */
 
 #define MAX_DEPTH 16
+#define INDENT_WIDTH 2
 
 static void
 append_line_break (GString *json, guint depth)
 {
-  g_string_append_len (json, "\n        ", 1 + 2 * depth);
+  g_string_append_c (json, '\n');
+  for (guint i = 0; i < depth * INDENT_WIDTH; i++)
+    g_string_append_c (json, ' ');
 }
 
 static void
@@ -30,45 +33,70 @@ write_value (GString *json, GVariant *value, guint depth)
       g_string_append_c (json, *c);
 }
 
+static void write_record (GString *json, const InfRecordType *type, gconstpointer record,
+                          guint depth);
+
+static void
+write_list (GString *json, const InfRecordType *type, const GPtrArray *list, guint depth)
+{
+  g_string_append_c (json, '[');
+  for (guint i = 0; i < list->len; i++)
+    {
+      if (i > 0)
+        g_string_append_c (json, ',');
+      append_line_break (json, depth + 1);
+      write_record (json, type, list->pdata[i], depth + 1);
+    }
+  append_line_break (json, depth);
+  g_string_append_c (json, ']');
+}
+
+static void
+write_field (GString *json, const InfField *field, gconstpointer record, guint depth)
+{
+  gboolean is_nullable = (field->flags & INF_FIELD_NULLABLE) != 0;
+
+  append_line_break (json, depth);
+  g_string_append_c (json, '"');
+  g_string_append (json, field->name);
+  g_string_append (json, "\" : ");
+  if (is_nullable && !G_STRUCT_MEMBER (gpointer, record, field->offset))
+    g_string_append (json, "null");
+  else if (field->type == &inf_field_list)
+    write_list (json, field->record, G_STRUCT_MEMBER (GPtrArray *, record, field->offset), depth);
+  else
+    {
+      g_autoptr (GVariant) value = inf_field_get (field, record);
+
+      write_value (json, value, depth);
+    }
+}
+
+/* Returns whether @type stands for an output, whose fields depend on its kind. */
+static gboolean
+is_output_type (const InfRecordType *type)
+{
+  return type == &inf_result_output_types[0];
+}
+
 static void
 write_record (GString *json, const InfRecordType *type, gconstpointer record, guint depth)
 {
-  if (type == inf_result_output_types)
-    type += ((const InfResultManifestOutput *)record)->entry.kind;
-  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+  if (is_output_type (type))
     {
-      gconstpointer member = G_STRUCT_MEMBER_P (record, field->offset);
+      const InfResultManifestOutput *output = record;
 
-      if (inf_field_is_omitted (field, record))
+      type = &inf_result_output_types[output->entry.kind];
+    }
+  g_string_append_c (json, '{');
+  /* The first field of each type is required, so a comma always has a field before it. */
+  for (guint i = 0; i < type->n_fields; i++)
+    {
+      if (inf_field_is_omitted (&type->fields[i], record))
         continue;
-      g_string_append_c (json, field == type->fields ? '{' : ',');
-      append_line_break (json, depth + 1);
-      g_string_append_c (json, '"');
-      g_string_append (json, field->name);
-      g_string_append (json, "\" : ");
-      if (field->flags & INF_FIELD_NULLABLE && !*(const gpointer *)member)
-        g_string_append (json, "null");
-      else if (field->type == &inf_field_list)
-        {
-          const GPtrArray *list = *(GPtrArray *const *)member;
-
-          g_string_append_c (json, '[');
-          for (guint i = 0; i < list->len; i++)
-            {
-              if (i > 0)
-                g_string_append_c (json, ',');
-              append_line_break (json, depth + 2);
-              write_record (json, field->record, list->pdata[i], depth + 2);
-            }
-          append_line_break (json, depth + 1);
-          g_string_append_c (json, ']');
-        }
-      else
-        {
-          g_autoptr (GVariant) value = inf_field_get (field, record);
-
-          write_value (json, value, depth + 1);
-        }
+      if (i > 0)
+        g_string_append_c (json, ',');
+      write_field (json, &type->fields[i], record, depth + 1);
     }
   append_line_break (json, depth);
   g_string_append_c (json, '}');
@@ -85,7 +113,8 @@ inf_result_manifest_to_json (const InfResultManifest *manifest)
   GString *json = g_string_new (NULL);
 
   write_record (json, &inf_result_manifest_type, manifest, 0);
-  return g_string_free (g_string_append_c (json, '\n'), FALSE);
+  g_string_append_c (json, '\n');
+  return g_string_free (json, FALSE);
 }
 
 static gpointer read_record (const InfRecordType *type, JsonNode *node, GError **error);
@@ -93,10 +122,10 @@ static gpointer read_record (const InfRecordType *type, JsonNode *node, GError *
 static gboolean
 read_list (const InfField *field, GPtrArray *list, JsonNode *node, GError **error)
 {
-  JsonArray *array = JSON_NODE_HOLDS_ARRAY (node) ? json_node_get_array (node) : NULL;
-
-  if (!array)
+  if (!JSON_NODE_HOLDS_ARRAY (node))
     return inf_field_reject (error, "'%s' must be an array", field->name);
+
+  JsonArray *array = json_node_get_array (node);
   if (json_array_get_length (array) > field->max)
     return inf_error_set (error, INF_ERROR_TOO_LARGE, "too many entries in '%s'", field->name);
   for (guint i = 0; i < json_array_get_length (array); i++)
@@ -114,10 +143,11 @@ read_list (const InfField *field, GPtrArray *list, JsonNode *node, GError **erro
 static gboolean
 read_field (const InfField *field, gpointer record, JsonNode *node, GError **error)
 {
+  if (!node && (field->flags & INF_FIELD_OPTIONAL))
+    return TRUE;
   if (!node)
-    return field->flags & INF_FIELD_OPTIONAL
-           || inf_field_reject (error, "'%s' is missing", field->name);
-  if (field->flags & INF_FIELD_NULLABLE && JSON_NODE_HOLDS_NULL (node))
+    return inf_field_reject (error, "'%s' is missing", field->name);
+  if ((field->flags & INF_FIELD_NULLABLE) && JSON_NODE_HOLDS_NULL (node))
     return TRUE;
   if (field->type == &inf_field_list)
     return read_list (field, G_STRUCT_MEMBER (GPtrArray *, record, field->offset), node, error);
@@ -131,25 +161,69 @@ read_field (const InfField *field, gpointer record, JsonNode *node, GError **err
   return FALSE;
 }
 
+static InfEntryKind
+read_output_kind (JsonObject *object)
+{
+  if (json_object_has_member (object, "link"))
+    return INF_ENTRY_LINK;
+  if (json_object_has_member (object, "directory"))
+    return INF_ENTRY_DIRECTORY;
+  return INF_ENTRY_FILE;
+}
+
+static gboolean
+read_fields (const InfRecordType *type, gpointer record, JsonObject *object, GError **error)
+{
+  for (guint i = 0; i < type->n_fields; i++)
+    {
+      const InfField *field = &type->fields[i];
+
+      if (!read_field (field, record, json_object_get_member (object, field->name), error))
+        return FALSE;
+    }
+  if (type->check)
+    return type->check (record, error);
+  return TRUE;
+}
+
 static gpointer
 read_record (const InfRecordType *type, JsonNode *node, GError **error)
 {
-  JsonObject *object = node && JSON_NODE_HOLDS_OBJECT (node) ? json_node_get_object (node) : NULL;
-  gboolean is_valid = object || inf_field_reject (error, "it must be a JSON object");
+  if (!node || !JSON_NODE_HOLDS_OBJECT (node))
+    {
+      inf_field_reject (error, "invalid %s: it must be a JSON object", type->name);
+      return NULL;
+    }
 
-  if (object && type == inf_result_output_types)
-    type += json_object_has_member (object, "link")        ? INF_ENTRY_LINK
-            : json_object_has_member (object, "directory") ? INF_ENTRY_DIRECTORY
-                                                           : INF_ENTRY_FILE;
+  JsonObject *object = json_node_get_object (node);
+  if (is_output_type (type))
+    type = &inf_result_output_types[read_output_kind (object)];
   gpointer record = inf_record_new (type);
-  for (const InfField *field = type->fields; is_valid && field < type->fields + type->n_fields;
-       field++)
-    is_valid = read_field (field, record, json_object_get_member (object, field->name), error);
-  if (is_valid && (!type->check || type->check (record, error)))
-    return record;
-  g_prefix_error (error, "invalid %s: ", type->name);
-  inf_record_unref (record);
-  return NULL;
+  if (!read_fields (type, record, object, error))
+    {
+      g_prefix_error (error, "invalid %s: ", type->name);
+      inf_record_unref (record);
+      return NULL;
+    }
+  return record;
+}
+
+static InfResultManifest *
+parse_manifest (const char *text, gsize size_bytes, GError **error)
+{
+  g_autoptr (JsonParser) parser = json_parser_new_immutable ();
+
+  if (!inf_json_is_safe_to_parse (text, size_bytes, MAX_DEPTH))
+    {
+      inf_field_reject (error, "the manifest is not a JSON object");
+      return NULL;
+    }
+  if (!json_parser_load_from_data (parser, text, (gssize)size_bytes, error))
+    {
+      g_prefix_error (error, "the manifest is not a JSON object: ");
+      return NULL;
+    }
+  return read_record (&inf_result_manifest_type, json_parser_get_root (parser), error);
 }
 
 /**
@@ -163,22 +237,13 @@ read_record (const InfRecordType *type, JsonNode *node, GError **error)
 InfResultManifest *
 inf_result_manifest_from_json (const char *text, gssize size_bytes, GError **error)
 {
-  g_autoptr (JsonParser) parser = json_parser_new_immutable ();
   g_autoptr (GError) local = NULL;
-  InfResultManifest *manifest = NULL;
+  gsize length = size_bytes < 0 ? strlen (text) : (gsize)size_bytes;
+  InfResultManifest *manifest = parse_manifest (text, length, &local);
 
-  if (!inf_json_is_safe_to_parse (text, size_bytes < 0 ? strlen (text) : (gsize)size_bytes,
-                                  MAX_DEPTH))
-    inf_field_reject (&local, "the manifest is not a JSON object");
-  else if (json_parser_load_from_data (parser, text, size_bytes, &local))
-    manifest = read_record (&inf_result_manifest_type, json_parser_get_root (parser), &local);
-  else
-    g_prefix_error (&local, "the manifest is not a JSON object: ");
-  if (local)
-    g_set_error_literal (error, INF_ERROR,
-                         g_error_matches (local, INF_ERROR, INF_ERROR_TOO_LARGE)
-                             ? INF_ERROR_TOO_LARGE
-                             : INF_ERROR_CORRUPT,
-                         local->message);
+  if (g_error_matches (local, INF_ERROR, INF_ERROR_TOO_LARGE))
+    g_propagate_error (error, g_steal_pointer (&local));
+  else if (local)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, local->message);
   return manifest;
 }

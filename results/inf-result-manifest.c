@@ -25,8 +25,9 @@ pack_sha256 (const InfField *field, gconstpointer member)
 static gboolean
 unpack_sha256 (const InfField *field, gpointer member, GVariant *value, GError **error)
 {
-  return inf_sha256_from_hex (g_variant_get_string (value, NULL), member)
-         || inf_field_reject (error, "must be a SHA-256 hash");
+  if (!inf_sha256_from_hex (g_variant_get_string (value, NULL), member))
+    return inf_field_reject (error, "must be a SHA-256 hash");
+  return TRUE;
 }
 
 static GVariant *
@@ -38,8 +39,9 @@ pack_peer (const InfField *field, gconstpointer member)
 static gboolean
 unpack_peer (const InfField *field, gpointer member, GVariant *value, GError **error)
 {
-  return inf_peer_id_from_text (g_variant_get_string (value, NULL), member)
-         || inf_field_reject (error, "must be a peer id");
+  if (!inf_peer_id_from_text (g_variant_get_string (value, NULL), member))
+    return inf_field_reject (error, "must be a peer id");
+  return TRUE;
 }
 
 static GVariant *
@@ -161,11 +163,13 @@ static const InfField link_fields[] = {
   { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
 };
 
-/* The owner of an output may turn it into a link. */
+/* An output that is created as a file can get a link's target later, which must then be freed. */
 static void
 clear_target (gpointer record)
 {
-  g_free ((char *)((Output *)record)->entry.target);
+  Output *output = record;
+
+  g_free ((char *)output->entry.target);
 }
 
 const InfRecordType inf_result_output_types[] = {
@@ -183,9 +187,13 @@ static const InfField missing_fields[] = {
 const InfRecordType inf_result_missing_type
     = { "missing result file", INF_FIELDS (Missing, missing_fields) };
 
-static const InfTreeRules rules
-    = { INF_FILE_LIST_MAX_FILES, inf_job_path_is_safe, inf_link_target_is_safe };
+static const InfTreeRules rules = {
+  .max_entries = INF_FILE_LIST_MAX_FILES,
+  .path_is_valid = inf_job_path_is_safe,
+  .target_is_valid = inf_link_target_is_safe,
+};
 
+/* This lets a list of outputs serve as an #InfTree. */
 G_STATIC_ASSERT (G_STRUCT_OFFSET (Output, entry) == 0);
 
 static gboolean
@@ -197,8 +205,9 @@ check_manifest (gpointer record, GError **error)
   manifest->n_scratch = MIN (manifest->n_scratch, manifest->n_missing);
   inf_tree_sort (manifest->inputs);
   inf_tree_sort (manifest->outputs);
-  return inf_tree_validate (manifest->inputs, &rules, error)
-         && inf_tree_validate (manifest->outputs, &rules, error);
+  if (!inf_tree_validate (manifest->inputs, &rules, error))
+    return FALSE;
+  return inf_tree_validate (manifest->outputs, &rules, error);
 }
 
 static const InfField manifest_fields[] = {

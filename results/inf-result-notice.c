@@ -30,11 +30,16 @@ get_shown_path (const char *job_path)
   return job_path;
 }
 
+/* Appends the first of @names, separated by commas. */
 static void
 append_names (GString *text, const GPtrArray *names)
 {
   for (guint i = 0; i < MIN (names->len, MAX_LISTED); i++)
-    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", get_shown_path (names->pdata[i]));
+    {
+      if (i > 0)
+        g_string_append (text, ", ");
+      g_string_append (text, get_shown_path (names->pdata[i]));
+    }
 }
 
 /* Quotes the argument, because file names come from a host and the user pastes the command into
@@ -43,10 +48,10 @@ static void
 append_argument (GString *text, const char *argument)
 {
   static const char plain[] = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-./_";
-  g_autofree char *quoted
-      = strspn (argument, plain) == strlen (argument) ? NULL : g_shell_quote (argument);
+  gboolean is_plain = strspn (argument, plain) == strlen (argument);
+  g_autofree char *word = is_plain ? g_strdup (argument) : g_shell_quote (argument);
 
-  g_string_append_printf (text, " %s", quoted ? quoted : argument);
+  g_string_append_printf (text, " %s", word);
 }
 
 /* Appends the command that copies a result to a directory of the user's choice. */
@@ -56,6 +61,20 @@ append_fetch_command (GString *text, const char *name)
   g_string_append (text, "infinity results");
   append_argument (text, name);
   g_string_append (text, " --to DIR");
+}
+
+/* Reports the files @paths, which the job left in temporary directories. */
+static void
+add_discarded (GString *notice, const InfResultManifest *manifest, const GPtrArray *paths)
+{
+  if (manifest->n_scratch > 0)
+    inf_result_notice_add (notice, "Scratch files were discarded: ");
+  else
+    inf_result_notice_add (notice, "Warning: files left in temporary directories were discarded: ");
+  append_names (notice, paths);
+  if (paths->len > MAX_LISTED)
+    g_string_append (notice, " and more");
+  g_string_append (notice, ". To keep a file, write it to the working directory.");
 }
 
 /* @has_lost_data: whether to report an error rather than a warning
@@ -70,7 +89,8 @@ inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifes
 
   for (guint i = 0; i < manifest->missing->len; i++)
     {
-      char *path = ((InfResultManifestMissing *)manifest->missing->pdata[i])->path;
+      const InfResultManifestMissing *missing = manifest->missing->pdata[i];
+      char *path = missing->path;
 
       /* Only files outside the job's folder have an absolute path. */
       if (*path != '/')
@@ -80,15 +100,7 @@ inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifes
         g_ptr_array_add (temporary, path);
     }
   if (temporary->len > 0)
-    {
-      inf_result_notice_add (notice, "%s were discarded: ",
-                             manifest->n_scratch > 0
-                                 ? "Scratch files"
-                                 : "Warning: files left in temporary directories");
-      append_names (notice, temporary);
-      g_string_append_printf (notice, "%s. To keep a file, write it to the working directory.",
-                              temporary->len > MAX_LISTED ? " and more" : "");
-    }
+    add_discarded (notice, manifest, temporary);
   if (n_others > 0)
     inf_result_notice_add (
         notice,
@@ -103,7 +115,11 @@ add_outside (GString *notice, const char *name, const GPtrArray *paths)
 {
   inf_result_notice_add (notice, "Files written outside the job's folders are in the result: ");
   for (guint i = 0; i < MIN (paths->len, MAX_LISTED_OUTSIDE); i++)
-    g_string_append_printf (notice, "%s%s", i > 0 ? ", " : "", (char *)paths->pdata[i]);
+    {
+      if (i > 0)
+        g_string_append (notice, ", ");
+      g_string_append (notice, paths->pdata[i]);
+    }
   if (paths->len > MAX_LISTED_OUTSIDE)
     g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED_OUTSIDE);
   g_string_append (notice, ". To copy them, run: ");
@@ -129,6 +145,7 @@ inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifes
     add_outside (notice, manifest->job_name, paths);
 }
 
+/* Adds the message "HEADING: PATH, PATH. ADVICE", unless @paths is empty. */
 static void
 add_list (GString *notice, const char *heading, const GPtrArray *paths, const char *advice)
 {
@@ -141,48 +158,139 @@ add_list (GString *notice, const char *heading, const GPtrArray *paths, const ch
   g_string_append_printf (notice, ". %s", advice);
 }
 
+/* Returns whether an array's @output is in a host's folder, because another has its job path. */
+static gboolean
+is_other_version (const InfResultManifestOutput *output)
+{
+  const char *path = output->entry.path;
+
+  return inf_result_path_get_job_path (path) != path
+         && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS);
+}
+
+/* Returns: (transfer container): the job paths that have other versions, once each
+ * @is_spare: whether to list those with spare versions, or those with conflicting ones */
+static GPtrArray *
+list_other_versions (const InfResultManifest *manifest, gboolean is_spare)
+{
+  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
+  GPtrArray *paths = g_ptr_array_new ();
+
+  if (!manifest->is_array)
+    return paths;
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      char *job_path = (char *)inf_result_path_get_job_path (output->entry.path);
+
+      if (output->is_spare != is_spare || !is_other_version (output))
+        continue;
+      if (!inf_result_folders_contain (manifest->folders, job_path))
+        continue;
+      gboolean is_new = g_hash_table_add (seen, job_path);
+      if (is_new)
+        g_ptr_array_add (paths, job_path);
+    }
+  return paths;
+}
+
+static gboolean
+is_bytecode (const char *path)
+{
+  return strstr (path, "__pycache__/") != NULL;
+}
+
+static gboolean
+is_combined_by_content (const InfResultManifestOutput *output)
+{
+  return output->merge.is_combined && output->entry.write_mode != INF_WRITE_APPENDED;
+}
+
+static gboolean
+repeats_header (const InfResultManifestOutput *output)
+{
+  return output->merge.repeats_header;
+}
+
+static gboolean
+may_have_lost_update (const InfResultManifestOutput *output)
+{
+  const char *job_path = inf_result_path_get_job_path (output->entry.path);
+
+  if (!output->merge.is_repeated || output->entry.object.size_bytes == 0)
+    return FALSE;
+
+  gboolean is_hidden = job_path[0] == '.' || strstr (job_path, "/.");
+  return !is_hidden && !is_bytecode (job_path);
+}
+
+static gboolean
+may_be_partial (const InfResultManifestOutput *output)
+{
+  const char *path = output->entry.path;
+  gboolean has_failed_writer = output->merge.is_replaceable || output->merge.n_failed_parts > 0;
+
+  if (!has_failed_writer || output->entry.kind != INF_ENTRY_FILE)
+    return FALSE;
+  return inf_result_path_get_job_path (path) == path && !is_bytecode (path);
+}
+
+static gboolean
+replaces_attempt (const InfResultManifestOutput *output)
+{
+  return output->merge.replaces_attempt;
+}
+
+/* Like add_list(), for the outputs that @matches accepts. Logs and files outside the job's folders
+ * are not worth a message. */
+static void
+add_matching (GString *notice, const InfResultManifest *manifest,
+              gboolean (*matches) (const InfResultManifestOutput *output), const char *heading,
+              const char *advice)
+{
+  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
+
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+
+      if (!matches (output))
+        continue;
+      const char *job_path = inf_result_path_get_job_path (output->entry.path);
+      if (inf_result_folders_contain (manifest->folders, job_path)
+          && !inf_job_patterns_match (manifest->log_patterns, job_path))
+        g_ptr_array_add (paths, (char *)job_path);
+    }
+  add_list (notice, heading, paths, advice);
+}
+
+static void
+add_partial (GString *notice, const InfResultManifest *manifest)
+{
+  const char *heading
+      = "Warning: the job was stopped at a limit and may have left partial output in";
+  const char *advice = "Check these files before you use them.";
+
+  if (manifest->is_array)
+    heading = "Warning: tasks that failed or were stopped at a limit left partial output in";
+  if (manifest->is_array && !g_str_equal (manifest->state, "done"))
+    advice = "A retry removes the rows that those tasks appended, unless the table has changed.";
+  add_matching (notice, manifest, may_be_partial, heading, advice);
+}
+
 /* Reports the outputs that several tasks or jobs wrote. @folder is the result.
  * Returns: whether the tasks of an array have a conflict */
 gboolean
 inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                               const char *folder)
 {
-  g_autoptr (GPtrArray) conflicts = g_ptr_array_new (), spares = g_ptr_array_new ();
-  g_autoptr (GPtrArray) replaced = g_ptr_array_new (), combined = g_ptr_array_new ();
-  g_autoptr (GPtrArray) repeated = g_ptr_array_new (), headers = g_ptr_array_new ();
-  g_autoptr (GPtrArray) partial = g_ptr_array_new ();
-  g_autoptr (GHashTable) seen_conflicts = g_hash_table_new (g_str_hash, g_str_equal);
-  g_autoptr (GHashTable) seen_spares = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GPtrArray) conflicts = list_other_versions (manifest, FALSE);
+  g_autoptr (GPtrArray) spares = list_other_versions (manifest, TRUE);
   g_autofree char *others
       = g_strdup_printf ("Other versions are in %s/" INF_RESULT_PATH_PREFIX "*", folder);
   g_autofree char *backups
       = g_strdup_printf ("The old versions are in %s/" INF_RESULT_PATH_ATTEMPT "*", folder);
 
-  for (guint i = 0; i < manifest->outputs->len; i++)
-    {
-      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
-      const char *path = output->entry.path, *job_path = inf_result_path_get_job_path (path);
-
-      if (!inf_result_folders_contain (manifest->folders, job_path))
-        continue;
-      if (manifest->is_array && job_path != path && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS)
-          && g_hash_table_add (output->is_spare ? seen_spares : seen_conflicts, (char *)job_path))
-        g_ptr_array_add (output->is_spare ? spares : conflicts, (char *)job_path);
-      if (inf_job_patterns_match (manifest->log_patterns, job_path))
-        continue;
-      if ((output->merge.is_replaceable || output->merge.n_failed_parts > 0) && job_path == path
-          && output->entry.kind == INF_ENTRY_FILE && !strstr (path, "__pycache__/"))
-        g_ptr_array_add (partial, (char *)path);
-      if (output->merge.replaces_attempt)
-        g_ptr_array_add (replaced, (char *)job_path);
-      if (output->merge.is_combined && output->entry.write_mode != INF_WRITE_APPENDED)
-        g_ptr_array_add (combined, (char *)job_path);
-      if (output->merge.repeats_header)
-        g_ptr_array_add (headers, (char *)job_path);
-      if (output->merge.is_repeated && output->entry.object.size_bytes > 0 && *job_path != '.'
-          && !strstr (job_path, "/.") && !strstr (job_path, "__pycache__/"))
-        g_ptr_array_add (repeated, (char *)job_path);
-    }
   add_list (
       notice, "Error: tasks made conflicting changes to", conflicts,
       "The other versions are in the folders " INF_RESULT_PATH_PREFIX
@@ -193,22 +301,17 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
       "1-10%1.");
   add_list (notice, "Several tasks replaced these files, and one version was delivered", spares,
             others);
-  add_list (notice, "Data appended on several slots was combined in", combined,
-            "If tasks overwrite a file instead, give each its own name.");
-  add_list (notice, "Warning: the appended parts begin with the same line in", headers,
-            "If it is a header, create the file with that line before you submit.");
-  add_list (notice, "Warning: tasks or jobs made the same change, and one copy was kept", repeated,
-            "If each change must count, " INF_CONFLICT_ADVICE ".");
-  add_list (
-      notice,
-      manifest->is_array
-          ? "Warning: tasks that failed or were stopped at a limit left partial output in"
-          : "Warning: the job was stopped at a limit and may have left partial output in",
-      partial,
-      g_str_equal (manifest->state, "done") || !manifest->is_array
-          ? "Check these files before you use them."
-          : "A retry removes the rows that those tasks appended, unless the table has changed.");
-  add_list (notice, "The retry replaced earlier outputs", replaced, backups);
+  add_matching (notice, manifest, is_combined_by_content,
+                "Data appended on several slots was combined in",
+                "If tasks overwrite a file instead, give each its own name.");
+  add_matching (notice, manifest, repeats_header,
+                "Warning: the appended parts begin with the same line in",
+                "If it is a header, create the file with that line before you submit.");
+  add_matching (notice, manifest, may_have_lost_update,
+                "Warning: tasks or jobs made the same change, and one copy was kept",
+                "If each change must count, " INF_CONFLICT_ADVICE ".");
+  add_partial (notice, manifest);
+  add_matching (notice, manifest, replaces_attempt, "The retry replaced earlier outputs", backups);
   return conflicts->len > 0;
 }
 
@@ -248,19 +351,36 @@ inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manife
   if (unmatched->len > MAX_LISTED)
     g_string_append (notice, " and more");
   if (unmatched->len == g_strv_length (manifest->output_patterns))
-    g_string_append_printf (notice,
-                            "%s. An output pattern selects files; it does not name a log file",
-                            has_outputs ? ", so all outputs were kept" : "");
+    {
+      if (has_outputs)
+        g_string_append (notice, ", so all outputs were kept");
+      g_string_append (notice, ". An output pattern selects files; it does not name a log file");
+    }
   g_string_append_c (notice, '.');
 }
 
+/* Returns whether a command needs "--" before @files, because one looks like an option. */
 static gboolean
 needs_separator (const GPtrArray *files)
 {
   for (guint i = 0; i < files->len; i++)
-    if (*(char *)files->pdata[i] == '-')
-      return TRUE;
+    {
+      const char *file = files->pdata[i];
+
+      if (file[0] == '-')
+        return TRUE;
+    }
   return FALSE;
+}
+
+/* Appends the command that copies the result @name to @directory. */
+static void
+append_export_command (GString *text, const char *name, const char *directory)
+{
+  g_string_append (text, "infinity results");
+  append_argument (text, name);
+  g_string_append (text, " --to");
+  append_argument (text, directory);
 }
 
 /* @files: (nullable): the outputs to list; replaced by "FILE…" if there are too many
@@ -270,10 +390,7 @@ static void
 append_command (GString *text, const InfExportReport *report, gboolean force,
                 const GPtrArray *files)
 {
-  g_string_append (text, "infinity results");
-  append_argument (text, report->name);
-  g_string_append (text, " --to");
-  append_argument (text, report->directory);
+  append_export_command (text, report->name, report->directory);
   if (force)
     g_string_append (text, " --force");
   if (!files)
@@ -289,8 +406,8 @@ append_command (GString *text, const InfExportReport *report, gboolean force,
     append_argument (text, files->pdata[i]);
 }
 
-/* Another directory gets the outputs for input folders only on request. Those come last in @paths.
- */
+/* Completes a command that copies @paths to another directory. The outputs for input folders, which
+ * come last in @paths, are copied there only if the command names them. */
 static void
 append_outside_argument (GString *text, const GPtrArray *paths)
 {
@@ -298,6 +415,23 @@ append_outside_argument (GString *text, const GPtrArray *paths)
     g_string_append (text, " " INF_JOB_FOLDER_OUTSIDE);
   else if (inf_job_path_is_outside (paths->pdata[paths->len - 1]))
     g_string_append (text, ", and again with the argument " INF_JOB_FOLDER_OUTSIDE);
+}
+
+static void
+append_failure_remedy (GString *text, const InfExportReport *report)
+{
+  const GPtrArray *paths = report->paths[INF_EXPORT_FAILED];
+
+  if (report->lacks_folder)
+    {
+      g_string_append_printf (text, "%s. The outputs remain in the result. To copy them, run: ",
+                              report->error->message);
+      append_fetch_command (text, report->name);
+      append_outside_argument (text, paths);
+      return;
+    }
+  g_string_append_printf (text, "First error: %s. To retry, run: ", report->error->message);
+  append_command (text, report, FALSE, report->is_partial ? paths : NULL);
 }
 
 static void
@@ -344,16 +478,8 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
       append_outside_argument (text, paths);
       break;
     default:
-      if (report->lacks_folder)
-        {
-          g_string_append_printf (text, "%s. The outputs remain in the result. To copy them, run: ",
-                                  report->error->message);
-          append_fetch_command (text, report->name);
-          append_outside_argument (text, paths);
-          break;
-        }
-      g_string_append_printf (text, "First error: %s. To retry, run: ", report->error->message);
-      append_command (text, report, FALSE, report->is_partial ? paths : NULL);
+      g_assert (note == INF_EXPORT_FAILED);
+      append_failure_remedy (text, report);
     }
 }
 
@@ -372,11 +498,9 @@ add_deletions (GString *notice, const InfExportReport *report)
   add_list (notice, left, report->not_deleted, "If they are out of date, delete them yourself.");
 }
 
-/* Returns: (transfer full): the messages about the outputs with a note from @first to @last, with
- * the command that resolves a conflict */
-char *
-inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
-                                 InfExportNote last)
+/* Returns: (transfer full): the start of the message about the outputs with @note */
+static char *
+format_heading (const InfExportReport *report, InfExportNote note)
 {
   static const char *const headings[INF_EXPORT_N_NOTES] = {
     [INF_EXPORT_NOT_EXECUTABLE] = "Warning: files were copied without execute permission to",
@@ -392,6 +516,21 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
     [INF_EXPORT_BLOCKED] = "Error: a symbolic link, directory or file blocks these outputs in",
     [INF_EXPORT_FAILED] = "Error: cannot write these outputs to",
   };
+  guint n_paths = report->paths[note]->len;
+
+  if (note == INF_EXPORT_REPLACED)
+    return g_strdup_printf ("The job changed %u file%s in %s", n_paths, n_paths == 1 ? "" : "s",
+                            report->directory);
+  g_assert (headings[note] != NULL);
+  return g_strdup_printf ("%s %s", headings[note], report->directory);
+}
+
+/* Returns: (transfer full): the messages about the outputs with a note from @first to @last, with
+ * the command that resolves a conflict */
+char *
+inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
+                                 InfExportNote last)
+{
   GString *notice = g_string_new (NULL);
 
   if (first == INF_EXPORT_REPLACED)
@@ -400,15 +539,14 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
     {
       const GPtrArray *paths = report->paths[note];
 
-      if (paths->len > 0 && note == INF_EXPORT_OUTSIDE)
-        add_outside (notice, report->name, paths);
-      if (paths->len == 0 || note == INF_EXPORT_OUTSIDE)
+      if (paths->len == 0)
         continue;
-      g_autofree char *heading
-          = note == INF_EXPORT_REPLACED
-                ? g_strdup_printf ("The job changed %u file%s in %s", paths->len,
-                                   paths->len == 1 ? "" : "s", report->directory)
-                : g_strdup_printf ("%s %s", headings[note], report->directory);
+      if (note == INF_EXPORT_OUTSIDE)
+        {
+          add_outside (notice, report->name, paths);
+          continue;
+        }
+      g_autofree char *heading = format_heading (report, note);
       add_list (notice, heading, paths, "");
       append_remedy (notice, report, note);
     }
@@ -424,7 +562,6 @@ inf_result_notice_format_failure (const char *name, const char *directory, const
   g_string_printf (text,
                    "Error: cannot copy the output files to %s: %s. To retry, run: ", directory,
                    error->message);
-  append_command (text, &(InfExportReport){ .name = (char *)name, .directory = (char *)directory },
-                  FALSE, NULL);
+  append_export_command (text, name, directory);
   return g_string_free (text, FALSE);
 }

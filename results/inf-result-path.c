@@ -17,12 +17,25 @@
 gboolean
 inf_result_path_is_reserved (const char *path)
 {
-  return g_str_equal (path, INF_RESULTS_MANIFEST) || g_str_equal (path, INF_RESULTS_MANIFEST_HASH)
-         || g_str_equal (path, INF_RESULTS_LOG) || g_str_has_prefix (path, INF_RESULT_PATH_PREFIX)
-         || g_str_has_prefix (path, INF_RESULTS_MANIFEST "/")
-         || g_str_has_prefix (path, INF_RESULTS_MANIFEST_HASH "/")
-         || g_str_has_prefix (path, INF_RESULTS_LOG "/") || g_str_equal (path, INF_RESULTS_BACKUP)
-         || g_str_has_prefix (path, INF_RESULTS_BACKUP "/");
+  static const char *const names[]
+      = { INF_RESULTS_MANIFEST, INF_RESULTS_MANIFEST_HASH, INF_RESULTS_LOG, INF_RESULTS_BACKUP };
+
+  for (guint i = 0; i < G_N_ELEMENTS (names); i++)
+    if (inf_path_is_within (path, names[i]))
+      return TRUE;
+  return g_str_has_prefix (path, INF_RESULT_PATH_PREFIX);
+}
+
+/* Cuts the last component off @path. Returns %FALSE if it has only one. */
+static gboolean
+cut_last_component (char *path)
+{
+  char *slash = strrchr (path, '/');
+
+  if (!slash)
+    return FALSE;
+  *slash = '\0';
+  return TRUE;
 }
 
 /* Returns whether there is no output at or under @path, and none of its parents is a file or
@@ -35,10 +48,10 @@ inf_result_path_is_free (const InfResultManifest *manifest, const char *path)
   if (inf_result_manifest_find_output (manifest, path)
       || inf_result_manifest_has_below (manifest, path))
     return FALSE;
-  for (char *slash = strrchr (above, '/'); slash; slash = strrchr (above, '/'))
+  while (cut_last_component (above))
     {
-      *slash = '\0';
       const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, above);
+
       if (output && output->entry.kind != INF_ENTRY_DIRECTORY)
         return FALSE;
     }
@@ -49,17 +62,22 @@ inf_result_path_is_free (const InfResultManifest *manifest, const char *path)
 char *
 inf_result_path_for_array (const char *path)
 {
-  return g_strconcat (inf_result_path_is_reserved (path) ? INF_RESULT_PATH_TASKS : "", path, NULL);
+  if (inf_result_path_is_reserved (path))
+    return g_strconcat (INF_RESULT_PATH_TASKS, path, NULL);
+  return g_strdup (path);
 }
 
+/* Returns: (transfer full): "from-NAME/PATH", or "from-NAME-ID/PATH" if @has_id is set */
 static char *
 path_in_host_folder (const InfResultManifestHost *host, gboolean has_id, const char *path)
 {
   const char *name = inf_job_name_is_safe (host->name) ? host->name : "host";
-  g_autofree char *short_id = inf_peer_id_to_short (&host->peer_id);
 
-  return has_id ? g_strdup_printf (INF_RESULT_PATH_PREFIX "%s-%s/%s", name, short_id, path)
-                : g_strdup_printf (INF_RESULT_PATH_PREFIX "%s/%s", name, path);
+  if (!has_id)
+    return g_strdup_printf (INF_RESULT_PATH_PREFIX "%s/%s", name, path);
+
+  g_autofree char *short_id = inf_peer_id_to_short (&host->peer_id);
+  return g_strdup_printf (INF_RESULT_PATH_PREFIX "%s-%s/%s", name, short_id, path);
 }
 
 /**
@@ -100,13 +118,14 @@ leads_to_output (const InfResultManifest *manifest, const InfResultManifestHost 
 {
   g_autofree char *above = g_strdup (path);
 
-  for (char *end = above + strlen (above); end; end = strrchr (above, '/'))
+  do
     {
-      *end = '\0';
       const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, above);
+
       if (output)
         return inf_peer_id_equal (&output->host, &host->peer_id);
     }
+  while (cut_last_component (above));
   return inf_result_manifest_has_below (manifest, path);
 }
 
@@ -114,13 +133,17 @@ leads_to_output (const InfResultManifest *manifest, const InfResultManifestHost 
 static char *
 locate (const InfResultManifest *manifest, const InfResultManifestHost *host, const char *path)
 {
-  for (int has_id = TRUE; *path && has_id >= FALSE; has_id--)
-    {
-      g_autofree char *moved = path_in_host_folder (host, has_id, path);
+  /* The empty path is the job's folder itself, which never moves. */
+  if (*path == '\0')
+    return g_strdup (path);
 
-      if (leads_to_output (manifest, host, moved))
-        return g_steal_pointer (&moved);
-    }
+  g_autofree char *with_id = path_in_host_folder (host, TRUE, path);
+  if (leads_to_output (manifest, host, with_id))
+    return g_steal_pointer (&with_id);
+
+  g_autofree char *without_id = path_in_host_folder (host, FALSE, path);
+  if (leads_to_output (manifest, host, without_id))
+    return g_steal_pointer (&without_id);
   return manifest->is_array ? inf_result_path_for_array (path) : g_strdup (path);
 }
 
@@ -152,15 +175,22 @@ inf_result_path_retarget (const InfResultManifest *manifest, const InfResultMani
 static void
 order_link (InfTreeEntry *link, guint depth, GHashTable *pending, GPtrArray *ordered)
 {
-  if (!g_hash_table_remove (pending, link->path))
+  gboolean was_pending = g_hash_table_remove (pending, link->path);
+
+  if (!was_pending)
     return;
-  g_autofree char *path = resolve_link (link);
-  for (char *end = path + strlen (path); end && depth < MAX_LINK_DEPTH; end = strrchr (path, '/'))
+  if (depth < MAX_LINK_DEPTH)
     {
-      *end = '\0';
-      InfTreeEntry *next = g_hash_table_lookup (pending, path);
-      if (next)
-        order_link (next, depth + 1, pending, ordered);
+      g_autofree char *path = resolve_link (link);
+
+      do
+        {
+          InfTreeEntry *next = g_hash_table_lookup (pending, path);
+
+          if (next)
+            order_link (next, depth + 1, pending, ordered);
+        }
+      while (cut_last_component (path));
     }
   g_ptr_array_add (ordered, link);
 }
@@ -200,8 +230,10 @@ inf_result_path_order_links_last (const InfFileList *list)
 const char *
 inf_result_path_get_job_path (const char *path)
 {
-  const char *slash = g_str_has_prefix (path, INF_RESULT_PATH_PREFIX) ? strchr (path, '/') : NULL;
+  if (!g_str_has_prefix (path, INF_RESULT_PATH_PREFIX))
+    return path;
 
+  const char *slash = strchr (path, '/');
   return slash ? slash + 1 : path;
 }
 
@@ -211,33 +243,40 @@ get_reserved_path (const char *path)
 {
   const char *job_path = inf_result_path_get_job_path (path);
 
-  return job_path != path && inf_result_path_is_reserved (job_path) ? job_path : NULL;
+  if (job_path == path || !inf_result_path_is_reserved (job_path))
+    return NULL;
+  return job_path;
 }
 
+/* Returns the position of a host in @manifest. Unknown hosts come last. */
 static guint
 get_host_index (const InfResultManifest *manifest, const InfPeerId *peer_id)
 {
-  guint i = 0;
+  for (guint i = 0; i < manifest->hosts->len; i++)
+    {
+      const InfResultManifestHost *host = manifest->hosts->pdata[i];
 
-  while (i < manifest->hosts->len
-         && !inf_peer_id_equal (&((InfResultManifestHost *)manifest->hosts->pdata[i])->peer_id,
-                                peer_id))
-    i++;
-  return i;
+      if (inf_peer_id_equal (&host->peer_id, peer_id))
+        return i;
+    }
+  return manifest->hosts->len;
 }
 
 /* Shorter paths come first, so that no output takes the path at which another one must stay. */
 static int
 compare_reserved (gconstpointer a, gconstpointer b, gpointer manifest)
 {
-  const InfResultManifestOutput *left = *(gconstpointer *)a, *right = *(gconstpointer *)b;
-  const char *one = get_reserved_path (left->entry.path),
-             *other = get_reserved_path (right->entry.path);
+  const InfResultManifestOutput *left = *(gconstpointer *)a;
+  const InfResultManifestOutput *right = *(gconstpointer *)b;
+  const char *left_path = get_reserved_path (left->entry.path);
+  const char *right_path = get_reserved_path (right->entry.path);
 
-  return (int)strlen (one) - (int)strlen (other)
-             ?: strcmp (one, other)
-             ?: (int)get_host_index (manifest, &left->host)
-                    - (int)get_host_index (manifest, &right->host);
+  g_assert (left_path && right_path);
+  if (strlen (left_path) != strlen (right_path))
+    return (int)strlen (left_path) - (int)strlen (right_path);
+  if (!g_str_equal (left_path, right_path))
+    return strcmp (left_path, right_path);
+  return (int)get_host_index (manifest, &left->host) - (int)get_host_index (manifest, &right->host);
 }
 
 /* Adjusts @link, which was at @old_path, if it or its destination has moved. */
@@ -254,9 +293,20 @@ restore_target (const InfResultManifest *manifest, const InfResultManifest *plac
 
   if (!has_moved && g_str_equal (link->entry.path, old_path))
     return;
+  if (has_moved)
+    destination = get_reserved_path (destination);
   g_free ((char *)link->entry.target);
-  link->entry.target = inf_path_make_relative (
-      link->entry.path, has_moved ? get_reserved_path (destination) : destination);
+  link->entry.target = inf_path_make_relative (link->entry.path, destination);
+}
+
+/* Returns whether the output at @path was moved only because its name is reserved. */
+static gboolean
+is_moved_for_name (const InfResultManifest *manifest, const char *path)
+{
+  if (!get_reserved_path (path))
+    return FALSE;
+  /* In an array's result, the other folders have only conflicting versions. */
+  return !manifest->is_array || g_str_has_prefix (path, INF_RESULT_PATH_TASKS);
 }
 
 /**
@@ -273,12 +323,12 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
   g_autoptr (InfResultManifest) placed = inf_record_new (&inf_result_manifest_type);
   g_autoptr (GPtrArray) reserved = g_ptr_array_new ();
 
+  g_assert (outputs->len == manifest->outputs->len);
   for (guint i = 0; i < outputs->len; i++)
     {
       InfResultManifestOutput *output = outputs->pdata[i];
 
-      if (get_reserved_path (output->entry.path)
-          && (!manifest->is_array || g_str_has_prefix (output->entry.path, INF_RESULT_PATH_TASKS)))
+      if (is_moved_for_name (manifest, output->entry.path))
         g_ptr_array_add (reserved, output);
       else
         inf_result_manifest_add_output (placed, &output->entry, &output->host);
@@ -287,9 +337,10 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
   for (guint i = 0; i < reserved->len; i++)
     {
       InfResultManifestOutput *output = reserved->pdata[i];
+      const char *job_path = get_reserved_path (output->entry.path);
 
-      if (inf_result_path_is_free (placed, get_reserved_path (output->entry.path)))
-        output->entry.path = get_reserved_path (output->entry.path);
+      if (inf_result_path_is_free (placed, job_path))
+        output->entry.path = job_path;
       inf_result_manifest_add_output (placed, &output->entry, &output->host);
     }
   for (guint i = 0; i < outputs->len; i++)

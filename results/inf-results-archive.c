@@ -19,14 +19,15 @@
 
 #define BUFFER_SIZE_BYTES (256 * 1024)
 
-typedef int (*Choose) (struct archive *archive);
-
-static const struct
+/* A kind of archive, and the functions of libarchive that select it. */
+typedef struct
 {
   const char *ending;
-  Choose format;
-  Choose filter; /* NULL if the format has its own compression */
-} kinds[] = {
+  int (*set_format) (struct archive *archive);
+  int (*add_filter) (struct archive *archive); /* NULL if the format has its own compression */
+} Kind;
+
+static const Kind kinds[] = {
   { ".zip", archive_write_set_format_zip, NULL },
   { ".tar.gz", archive_write_set_format_pax, archive_write_add_filter_gzip },
   { ".tar.zst", archive_write_set_format_pax, archive_write_add_filter_zstd },
@@ -35,12 +36,14 @@ static const struct
 typedef struct
 {
   struct archive *archive;
+  const Kind *kind;
   const InfResultManifest *manifest;
-  InfCopy *copy; /* receives progress; may be NULL */
-  int from_fd;   /* the result's folder */
-  int to_fd;     /* the archive file */
-  gboolean has_failed;
-  int write_errno; /* errno of the failed write, or 0 */
+  GBytes *json;        /* the text of @manifest */
+  InfCopy *copy;       /* receives progress; may be NULL */
+  int from_fd;         /* the result's folder */
+  int to_fd;           /* the archive file */
+  gboolean has_failed; /* further data is discarded */
+  int write_errno;     /* errno of the failed write, or 0 */
 } Archiving;
 
 /* libarchive frees all its resources only if the archive is closed successfully. Write errors
@@ -50,7 +53,9 @@ on_write (struct archive *archive, void *user_data, const void *data, size_t siz
 {
   Archiving *archiving = user_data;
 
-  if (!archiving->has_failed && !inf_fd_write_all (archiving->to_fd, data, size_bytes))
+  if (archiving->has_failed)
+    return (la_ssize_t)size_bytes;
+  if (!inf_fd_write_all (archiving->to_fd, data, size_bytes))
     {
       archiving->write_errno = errno;
       archiving->has_failed = TRUE;
@@ -91,28 +96,30 @@ begin_output (Archiving *archiving, const InfTreeEntry *output, GError **error)
   archive_entry_set_mtime (entry, mtime.tv_sec, mtime.tv_nsec);
   status = archive_write_header (archiving->archive, entry);
   archive_entry_free (entry);
-  return (status == ARCHIVE_OK && !archiving->has_failed) || set_archive_error (archiving, error);
+  if (status != ARCHIVE_OK || archiving->has_failed)
+    return set_archive_error (archiving, error);
+  return TRUE;
 }
 
 /* Starts an entry for the manifest or the log. */
 static gboolean
 begin_entry (Archiving *archiving, const char *path, guint64 size_bytes, GError **error)
 {
-  const InfTreeEntry own
-      = { .path = (char *)path,
-          .object.size_bytes = size_bytes,
-          .mtime_unix_ns
-          = MIN (archiving->manifest->ended_unix_us, INF_FILE_TIME_MAX_UNIX_NS / 1000) * 1000 };
+  gint64 mtime_unix_us = MIN (archiving->manifest->ended_unix_us, INF_FILE_TIME_MAX_UNIX_NS / 1000);
+  const InfTreeEntry entry
+      = { .path = path, .object.size_bytes = size_bytes, .mtime_unix_ns = mtime_unix_us * 1000 };
 
-  return begin_output (archiving, &own, error);
+  return begin_output (archiving, &entry, error);
 }
 
 static gboolean
 write_data (Archiving *archiving, const void *data, gsize size_bytes, GError **error)
 {
-  return (archive_write_data (archiving->archive, data, size_bytes) == (la_ssize_t)size_bytes
-          && !archiving->has_failed)
-         || set_archive_error (archiving, error);
+  la_ssize_t written_bytes = archive_write_data (archiving->archive, data, size_bytes);
+
+  if (written_bytes != (la_ssize_t)size_bytes || archiving->has_failed)
+    return set_archive_error (archiving, error);
+  return TRUE;
 }
 
 /* Writes at most @size_bytes of @fd to the archive. @found must be zero, and receives their hash
@@ -124,9 +131,14 @@ copy_data (Archiving *archiving, int fd, const char *path, guint64 size_bytes, I
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
 
-  for (gssize n; (n = TEMP_FAILURE_RETRY (
-                      read (fd, buffer, MIN (size_bytes - found->size_bytes, BUFFER_SIZE_BYTES))));)
+  g_assert (found->size_bytes == 0);
+  while (found->size_bytes < size_bytes)
     {
+      gsize wanted_bytes = MIN (size_bytes - found->size_bytes, BUFFER_SIZE_BYTES);
+      gssize n = TEMP_FAILURE_RETRY (read (fd, buffer, wanted_bytes));
+
+      if (n == 0)
+        break;
       if (n < 0)
         return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", path);
       found->size_bytes += (guint64)n;
@@ -157,38 +169,33 @@ add_file (Archiving *archiving, const InfTreeEntry *output, GError **error)
 }
 
 static gboolean
-add_outputs (Archiving *archiving, GError **error)
+add_output (Archiving *archiving, const InfTreeEntry *output, GError **error)
 {
-  GPtrArray *outputs = archiving->manifest->outputs;
-  gboolean ok = TRUE;
-
-  for (guint i = 0; ok && i < outputs->len; i++)
-    {
-      const InfTreeEntry *output = outputs->pdata[i];
-      ok = output->kind == INF_ENTRY_FILE ? add_file (archiving, output, error)
-                                          : begin_output (archiving, output, error);
-    }
-  return ok;
+  if (output->kind == INF_ENTRY_FILE)
+    return add_file (archiving, output, error);
+  return begin_output (archiving, output, error);
 }
 
 static gboolean
 add_text (Archiving *archiving, const char *path, const void *data, gsize size_bytes,
           GError **error)
 {
-  return begin_entry (archiving, path, size_bytes, error)
-         && write_data (archiving, data, size_bytes, error);
+  if (!begin_entry (archiving, path, size_bytes, error))
+    return FALSE;
+  return write_data (archiving, data, size_bytes, error);
 }
 
 static gboolean
-add_manifest (Archiving *archiving, GBytes *json, GError **error)
+add_manifest (Archiving *archiving, GError **error)
 {
-  gsize size;
-  const void *data = g_bytes_get_data (json, &size);
-
-  g_autofree char *hex = g_compute_checksum_for_bytes (G_CHECKSUM_SHA256, json);
+  gsize size_bytes;
+  const void *data = g_bytes_get_data (archiving->json, &size_bytes);
+  g_autofree char *hex = g_compute_checksum_for_bytes (G_CHECKSUM_SHA256, archiving->json);
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
-  return add_text (archiving, INF_RESULTS_MANIFEST, data, size, error)
-         && add_text (archiving, INF_RESULTS_MANIFEST_HASH, line, strlen (line), error);
+
+  if (!add_text (archiving, INF_RESULTS_MANIFEST, data, size_bytes, error))
+    return FALSE;
+  return add_text (archiving, INF_RESULTS_MANIFEST_HASH, line, strlen (line), error);
 }
 
 /* The log is optional: the user may have removed it. */
@@ -201,37 +208,62 @@ add_log (Archiving *archiving, GError **error)
 
   if (fd < 0 || fstat (fd, &info) != 0)
     return TRUE;
-  return begin_entry (archiving, INF_RESULTS_LOG, (guint64)info.st_size, error)
-         && copy_data (archiving, fd, INF_RESULTS_LOG, (guint64)info.st_size, &found, error)
-         && (found.size_bytes == (guint64)info.st_size
-             || inf_error_set (error, INF_ERROR_FAILED, "cannot read '" INF_RESULTS_LOG "'"));
+
+  guint64 size_bytes = (guint64)info.st_size;
+  if (!begin_entry (archiving, INF_RESULTS_LOG, size_bytes, error)
+      || !copy_data (archiving, fd, INF_RESULTS_LOG, size_bytes, &found, error))
+    return FALSE;
+  if (found.size_bytes != size_bytes)
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot read '" INF_RESULTS_LOG "'");
+  return TRUE;
 }
 
 static gboolean
-open_archive (Archiving *archiving, guint kind, GError **error)
+open_archive (Archiving *archiving, GError **error)
 {
-  struct archive *archive = archive_write_new ();
+  struct archive *archive = archiving->archive;
+  const Kind *kind = archiving->kind;
 
-  archiving->archive = archive;
   archive_write_set_bytes_in_last_block (archive, 1);
-  return (kinds[kind].format (archive) == ARCHIVE_OK
-          && (!kinds[kind].filter || kinds[kind].filter (archive) == ARCHIVE_OK)
-          && archive_write_open (archive, archiving, NULL, on_write, NULL) == ARCHIVE_OK)
-         || set_archive_error (archiving, error);
+  if (kind->set_format (archive) != ARCHIVE_OK)
+    return set_archive_error (archiving, error);
+  if (kind->add_filter && kind->add_filter (archive) != ARCHIVE_OK)
+    return set_archive_error (archiving, error);
+  if (archive_write_open (archive, archiving, NULL, on_write, NULL) != ARCHIVE_OK)
+    return set_archive_error (archiving, error);
+  return TRUE;
+}
+
+static gboolean
+fill_archive (Archiving *archiving, GError **error)
+{
+  const InfTree *outputs = archiving->manifest->outputs;
+
+  if (!open_archive (archiving, error))
+    return FALSE;
+  for (guint i = 0; i < outputs->len; i++)
+    if (!add_output (archiving, outputs->pdata[i], error))
+      return FALSE;
+  if (!add_manifest (archiving, error))
+    return FALSE;
+  return add_log (archiving, error);
 }
 
 /* Writes the whole archive. File names are UTF-8 regardless of the process locale, so this
  * temporarily switches the thread's locale, which libarchive uses, to C.UTF-8. */
 static gboolean
-write_all (Archiving *archiving, GBytes *json, guint kind, GError **error)
+write_all (Archiving *archiving, GError **error)
 {
   locale_t utf8 = newlocale (LC_CTYPE_MASK, "C.UTF-8", NULL);
-  locale_t before = utf8 ? uselocale (utf8) : NULL;
-  gboolean ok = open_archive (archiving, kind, error) && add_outputs (archiving, error)
-                && add_manifest (archiving, json, error) && add_log (archiving, error);
+  locale_t before = NULL;
 
+  if (utf8)
+    before = uselocale (utf8);
+  archiving->archive = archive_write_new ();
+  gboolean ok = fill_archive (archiving, error);
   archiving->has_failed = !ok;
-  if ((archive_write_close (archiving->archive) != ARCHIVE_OK || archiving->has_failed) && ok)
+  int status = archive_write_close (archiving->archive);
+  if (ok && (status != ARCHIVE_OK || archiving->has_failed))
     ok = set_archive_error (archiving, error);
   archive_write_free (archiving->archive);
   if (utf8)
@@ -243,14 +275,14 @@ write_all (Archiving *archiving, GBytes *json, guint kind, GError **error)
 }
 
 static gboolean
-find_kind (const char *file, guint *ret_kind, GError **error)
+find_kind (const char *file, const Kind **ret_kind, GError **error)
 {
   if (!g_path_is_absolute (file))
     return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path", file);
   for (guint i = 0; i < G_N_ELEMENTS (kinds); i++)
     if (g_str_has_suffix (file, kinds[i].ending))
       {
-        *ret_kind = i;
+        *ret_kind = &kinds[i];
         return TRUE;
       }
   return inf_error_set (error, INF_ERROR_INVALID,
@@ -258,8 +290,9 @@ find_kind (const char *file, guint *ret_kind, GError **error)
                         file);
 }
 
+/* Sets the total for the progress. */
 static void
-expect (Archiving *archiving)
+expect_content (Archiving *archiving)
 {
   guint64 total_bytes = 0;
   struct stat log;
@@ -274,28 +307,39 @@ expect (Archiving *archiving)
   inf_copy_expect (archiving->copy, total_bytes);
 }
 
-/* Writes the archive next to @file, syncs it, and renames it to @file. */
+/* Fills the open file @temporary, syncs it, and renames it to @file. */
 static gboolean
-write_file (Archiving *archiving, GBytes *json, guint kind, const char *file, GError **error)
+write_and_rename (Archiving *archiving, const char *temporary, const char *file, GError **error)
+{
+  expect_content (archiving);
+  if (!write_all (archiving, error))
+    return FALSE;
+  if (fsync (archiving->to_fd) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
+  /* The user may have cancelled during the sync. */
+  if (!inf_copy_advance (archiving->copy, 0, error))
+    return FALSE;
+  if (g_rename (temporary, file) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
+  return TRUE;
+}
+
+/* Writes the archive to @file, which appears only when it is complete. */
+static gboolean
+write_file (Archiving *archiving, const char *file, GError **error)
 {
   g_autofree char *temporary = g_strconcat (file, ".XXXXXX", NULL);
-  int fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0666);
-  gboolean ok;
+  inf_autofd int fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0666);
 
   if (fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
   archiving->to_fd = fd;
-  expect (archiving);
-  ok = write_all (archiving, json, kind, error);
-  if (ok && fsync (fd) != 0)
-    ok = inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
-  ok = ok && inf_copy_advance (archiving->copy, 0, error);
-  if (ok && g_rename (temporary, file) != 0)
-    ok = inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
-  close (fd);
-  if (!ok)
-    g_unlink (temporary);
-  return ok;
+  if (!write_and_rename (archiving, temporary, file, error))
+    {
+      g_unlink (temporary);
+      return FALSE;
+    }
+  return TRUE;
 }
 
 /**
@@ -312,23 +356,28 @@ gboolean
 inf_results_archive (InfResults *results, const char *name, const char *file, InfCopy *copy,
                      GError **error)
 {
-  Archiving archiving = { .copy = copy, .from_fd = -1, .to_fd = -1 };
-  g_autoptr (InfResultManifest) manifest = NULL;
   g_autoptr (GBytes) json = NULL;
-  gboolean ok = FALSE;
-  guint kind;
+  const Kind *kind;
 
   if (!find_kind (file, &kind, error))
     return FALSE;
-  archiving.from_fd = inf_results_open_folder (results, name, error);
-  if (archiving.from_fd < 0)
+  inf_autofd int from_fd = inf_results_open_folder (results, name, error);
+  if (from_fd < 0)
     return FALSE;
-  manifest = inf_results_load_from (archiving.from_fd, &json, error);
-  archiving.manifest = manifest;
-  if (manifest)
-    ok = write_file (&archiving, json, kind, file, error);
-  else
-    g_prefix_error (error, "result '%s': ", name);
-  close (archiving.from_fd);
-  return ok;
+  g_autoptr (InfResultManifest) manifest = inf_results_load_from (from_fd, &json, error);
+  if (!manifest)
+    {
+      g_prefix_error (error, "result '%s': ", name);
+      return FALSE;
+    }
+
+  Archiving archiving = {
+    .kind = kind,
+    .manifest = manifest,
+    .json = json,
+    .copy = copy,
+    .from_fd = from_fd,
+    .to_fd = -1,
+  };
+  return write_file (&archiving, file, error);
 }

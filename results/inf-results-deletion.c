@@ -3,6 +3,7 @@
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
+#include "results/inf-export-lock.h"
 #include "results/inf-result-backup.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
@@ -21,7 +22,7 @@ typedef struct
   InfExportReport *report;
   InfProvenance *provenance;
   int result_fd;
-  gboolean is_success;
+  gboolean may_delete; /* otherwise the files are only reported */
 
   const InfResultFolder *input_folder; /* NULL for the report's directory */
   char *real_directory;
@@ -51,10 +52,13 @@ is_stale_output (const Deletion *self, const InfTreeEntry *input)
   g_autofree char *path = g_build_filename (self->real_directory, below, NULL);
   struct stat info;
 
-  return inf_tree_stat (self->to_fd, below, &info) && S_ISREG (info.st_mode)
-         && (guint64)info.st_size == input->object.size_bytes
-         && inf_file_time_from_timespec (&info.st_mtim) <= input->mtime_unix_ns
-         && inf_provenance_is_created (self->provenance, path, &input->object);
+  if (!inf_tree_stat (self->to_fd, below, &info) || !S_ISREG (info.st_mode))
+    return FALSE;
+  if ((guint64)info.st_size != input->object.size_bytes)
+    return FALSE;
+  if (inf_file_time_from_timespec (&info.st_mtim) > input->mtime_unix_ns)
+    return FALSE;
+  return inf_provenance_is_created (self->provenance, path, &input->object);
 }
 
 /* Copies the local file into the result, and lists it in @backups. Fails if it is not @input. */
@@ -63,32 +67,35 @@ back_up (const Deletion *self, const InfTreeEntry *input, InfTree *backups)
 {
   inf_autofd int fd = inf_result_file_open (self->to_fd, get_below (self, input->path), NULL);
 
-  return fd >= 0 && inf_result_backup_save (self->result_fd, input, fd, NULL, backups, NULL);
+  if (fd < 0)
+    return FALSE;
+  return inf_result_backup_save (self->result_fd, input, fd, NULL, backups, NULL);
 }
 
 static gboolean
 unlink_local (const Deletion *self, const char *path, int flags)
 {
-  const char *name;
-  inf_autofd int parent = inf_tree_open_parent (self->to_fd, get_below (self, path), 0, &name);
-
-  return parent >= 0 && unlinkat (parent, name, flags) == 0;
+  return inf_result_file_unlink (self->to_fd, get_below (self, path), flags);
 }
 
-/* Removes the empty folders in @removed that jobs created. One that the job kept is an output. */
+/* Removes the folder @removed and its parents, as far as they are empty and jobs created them. */
 static void
 remove_folders (const Deletion *self, const char *removed)
 {
   g_autofree char *folder = g_strconcat (removed, "/", NULL);
+  char *slash;
 
-  for (char *slash; (slash = strrchr (folder, '/'));)
+  while ((slash = strrchr (folder, '/')))
     {
       *slash = '\0';
       if (self->input_folder && g_str_equal (folder, self->input_folder->job_path))
         return;
+      /* An empty folder that the job kept is an output. */
+      if (has_output (self->manifest, folder))
+        continue;
       g_autofree char *path
           = g_build_filename (self->real_directory, get_below (self, folder), NULL);
-      if (!has_output (self->manifest, folder) && g_file_test (path, G_FILE_TEST_IS_DIR)
+      if (g_file_test (path, G_FILE_TEST_IS_DIR)
           && inf_provenance_is_delivered (self->provenance, path))
         unlink_local (self, folder, AT_REMOVEDIR);
     }
@@ -98,49 +105,89 @@ remove_folders (const Deletion *self, const char *removed)
 static void
 report_path (const Deletion *self, GPtrArray *list, const char *path)
 {
-  if (!self->manifest->is_workflow || !inf_workflow_file_classify (path, FALSE))
+  if (!self->manifest->is_workflow
+      || inf_workflow_file_classify (path, FALSE) == INF_WORKFLOW_FILE_OTHER)
     g_ptr_array_add (list, g_strdup (path));
+}
+
+/* Returns whether the directory still has a file or link at @path, which the job no longer had. */
+static gboolean
+is_left_over (const Deletion *self, const char *path)
+{
+  struct stat info;
+
+  inf_tree_stat (self->to_fd, get_below (self, path), &info);
+  if (info.st_mode == 0 || S_ISDIR (info.st_mode))
+    return FALSE;
+  return !has_output (self->manifest, path);
+}
+
+/* @input: (nullable): the submitted version of a file that the job removed */
+static gboolean
+is_deletable (const Deletion *self, const InfTreeEntry *input)
+{
+  char **patterns = self->manifest->output_patterns;
+
+  if (!self->may_delete || !input)
+    return FALSE;
+  /* The job may have renamed such a file to one that was not copied back. */
+  if (patterns[0] && !inf_job_patterns_match (patterns, input->path))
+    return FALSE;
+  return is_stale_output (self, input);
+}
+
+/* Backs up the files in @removed that can be deleted, and reports the others.
+ * @backups: receives the copies, which are not synced yet
+ * Returns: (transfer container): the inputs that have a backup */
+static InfTree *
+back_up_deletable (const Deletion *self, const GPtrArray *removed, InfTree *backups)
+{
+  InfTree *saved = g_ptr_array_new ();
+
+  for (guint i = 0; i < removed->len; i++)
+    {
+      const char *path = removed->pdata[i];
+      InfTreeEntry *input = inf_tree_lookup (self->manifest->inputs, path);
+      gboolean is_saved = FALSE;
+
+      if (!is_left_over (self, path))
+        continue;
+      if (is_deletable (self, input))
+        is_saved = back_up (self, input, backups);
+      if (is_saved)
+        g_ptr_array_add (saved, input);
+      else
+        report_path (self, self->report->not_deleted, path);
+    }
+  return saved;
 }
 
 /* @removed: (element-type utf8): the paths in this directory that the job removed */
 static void
 delete_in_directory (const Deletion *self, const GPtrArray *removed)
 {
-  const InfResultManifest *manifest = self->manifest;
   InfExportReport *report = self->report;
   g_autoptr (InfTree) backups = inf_tree_new ();
-  g_autoptr (GPtrArray) stale = g_ptr_array_new ();
-  struct stat info;
+  g_autoptr (InfTree) saved = back_up_deletable (self, removed, backups);
 
-  for (guint i = 0; i < removed->len; i++)
+  if (!self->may_delete)
+    return;
+  gboolean is_synced = inf_result_file_sync (self->result_fd, backups, NULL);
+
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_export_destination_lock);
+  for (guint i = 0; i < saved->len; i++)
     {
-      const char *path = removed->pdata[i];
-      InfTreeEntry *input = inf_tree_lookup (manifest->inputs, path);
-      /* Otherwise, the job may have renamed the file to one that was not copied back. */
-      gboolean is_selected = !manifest->output_patterns[0]
-                             || inf_job_patterns_match (manifest->output_patterns, path);
+      const InfTreeEntry *input = saved->pdata[i];
+      gboolean is_deleted = FALSE;
 
-      inf_tree_stat (self->to_fd, get_below (self, path), &info);
-      if (info.st_mode == 0 || S_ISDIR (info.st_mode) || has_output (manifest, path))
-        continue;
-      if (self->is_success && is_selected && input && is_stale_output (self, input)
-          && back_up (self, input, backups))
-        g_ptr_array_add (stale, input);
-      else
-        report_path (self, report->not_deleted, path);
-    }
-  gboolean is_success = self->is_success && inf_result_file_sync (self->result_fd, backups, NULL);
-
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_results_destination_lock);
-  for (guint i = 0; i < stale->len; i++)
-    {
-      const InfTreeEntry *input = stale->pdata[i];
-      gboolean is_deleted
-          = is_success && is_stale_output (self, input) && unlink_local (self, input->path, 0);
-
+      /* The file may have changed since its backup was made. */
+      if (is_synced && is_stale_output (self, input))
+        is_deleted = unlink_local (self, input->path, 0);
       report_path (self, is_deleted ? report->deleted : report->not_deleted, input->path);
     }
-  for (guint i = 0; is_success && i < removed->len; i++)
+  if (!is_synced)
+    return;
+  for (guint i = 0; i < removed->len; i++)
     remove_folders (self, removed->pdata[i]);
 }
 
@@ -168,14 +215,25 @@ group_removed (const InfResultManifest *manifest, const InfExportReport *report)
 
   for (char **path = manifest->removed; *path; path++)
     {
-      const InfResultFolder *folder
-          = report->is_project ? inf_result_folders_find_input (manifest->folders, *path) : NULL;
+      const InfResultFolder *folder = NULL;
 
+      if (report->is_project)
+        folder = inf_result_folders_find_input (manifest->folders, *path);
       if (!g_hash_table_contains (groups, folder))
         g_hash_table_insert (groups, (gpointer)folder, g_ptr_array_new ());
       g_ptr_array_add (g_hash_table_lookup (groups, folder), *path);
     }
   return groups;
+}
+
+/* Returns whether the job succeeded and all its data is in the destination. Otherwise a file that
+ * it deleted may be the only copy of some data. */
+static gboolean
+has_delivered_everything (const InfResultManifest *manifest, const InfExportReport *report)
+{
+  if (!g_str_equal (manifest->state, "done") || manifest->n_missing > manifest->n_harmless)
+    return FALSE;
+  return inf_export_report_is_complete (report) && !report->withholds_data;
 }
 
 /**
@@ -191,24 +249,28 @@ inf_results_apply_deletions (InfResults *results, const InfResultManifest *manif
 {
   g_autoptr (GHashTable) groups = group_removed (manifest, report);
   inf_autofd int result_fd = inf_results_open_folder (results, report->name, NULL);
-  gboolean is_success = g_str_equal (manifest->state, "done")
-                        && inf_export_report_is_complete (report) && !report->withholds_data
-                        && manifest->n_missing <= manifest->n_harmless;
-  Deletion self = { manifest, report, inf_results_get_provenance (results), result_fd, is_success };
+  Deletion self = {
+    .manifest = manifest,
+    .report = report,
+    .provenance = inf_results_get_provenance (results),
+    .result_fd = result_fd,
+    .may_delete = has_delivered_everything (manifest, report),
+  };
   GHashTableIter iter;
-  gpointer folder, removed;
+  gpointer key, removed;
 
   g_hash_table_iter_init (&iter, groups);
-  while (g_hash_table_iter_next (&iter, &folder, &removed))
+  while (g_hash_table_iter_next (&iter, &key, &removed))
     {
-      self.input_folder = folder;
-      const char *path = folder ? self.input_folder->path : report->directory;
+      const InfResultFolder *folder = key;
+      const char *path = folder ? folder->path : report->directory;
       g_autofree char *real = inf_path_resolve (path);
-      inf_autofd int to_fd = open_directory (&self, path);
 
+      self.input_folder = folder;
       self.real_directory = real;
-      self.to_fd = to_fd;
-      if (to_fd >= 0)
+      self.to_fd = open_directory (&self, path);
+      if (self.to_fd >= 0)
         delete_in_directory (&self, removed);
+      inf_fd_clear (&self.to_fd);
     }
 }

@@ -10,7 +10,3 @@ InfResultManifestOutput *inf_results_write (int dir_fd, InfResultManifest *manif
                                             int fd, gboolean is_verified, GError **error);
 InfExportReport *inf_results_export_merged (InfResults *results, const InfResultManifest *manifest,
                                             InfTree *outputs, const char *to_dir, gboolean force);
-
-/* Held while files are renamed into a destination, or deleted there. Otherwise two concurrent
- * exports could both read or replace the same file, and one would overwrite the other. */
-extern GMutex inf_results_destination_lock;

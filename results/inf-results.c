@@ -153,13 +153,13 @@ static gboolean
 has_already (const InfResultManifest *manifest, const InfResultManifestHost *host,
              const InfTreeEntry *file)
 {
-  const InfTreeEntry *output = inf_tree_lookup (manifest->outputs, file->path);
   g_autofree char *target = dup_target (manifest, host, file, file->path);
+  InfTreeEntry stored = *file;
 
-  return (output && output->kind == file->kind && inf_object_equal (&output->object, &file->object)
-          && g_strcmp0 (output->target, target) == 0)
-         || (file->kind == INF_ENTRY_DIRECTORY
-             && inf_result_manifest_has_below (manifest, file->path));
+  stored.target = target;
+  if (inf_result_file_equal (inf_tree_lookup (manifest->outputs, file->path), &stored))
+    return TRUE;
+  return file->kind == INF_ENTRY_DIRECTORY && inf_result_manifest_has_below (manifest, file->path);
 }
 
 /**
@@ -182,16 +182,29 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
                  const InfResultManifestHost *host, const InfTreeEntry *file, int fd,
                  gboolean is_verified, GError **error)
 {
-  if (!inf_result_path_is_reserved (file->path) && has_already (manifest, host, file))
+  gboolean is_reserved = inf_result_path_is_reserved (file->path);
+  g_autofree char *aside = NULL;
+
+  if (!is_reserved && has_already (manifest, host, file))
     return TRUE;
-  g_autofree char *aside
-      = inf_result_path_is_reserved (file->path) || !inf_result_path_is_free (manifest, file->path)
-            ? inf_result_path_choose_aside (manifest, host, file->path)
-            : NULL;
+  if (is_reserved || !inf_result_path_is_free (manifest, file->path))
+    aside = inf_result_path_choose_aside (manifest, host, file->path);
+
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  return dir_fd >= 0
-         && inf_results_write (dir_fd, manifest, host, file, aside ?: file->path, fd, is_verified,
-                               error);
+  if (dir_fd < 0)
+    return FALSE;
+  const char *path = aside ?: file->path;
+  return inf_results_write (dir_fd, manifest, host, file, path, fd, is_verified, error) != NULL;
+}
+
+/* Returns whether @file stays inside the result if it is stored at @result_path.
+ * @target: (nullable): the target that a link gets there */
+static gboolean
+is_safe_output (const InfTreeEntry *file, const char *result_path, const char *target)
+{
+  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path))
+    return FALSE;
+  return !target || inf_link_target_is_safe (result_path, target);
 }
 
 /* Like inf_results_add(), but replaces any output at @result_path.
@@ -202,12 +215,12 @@ inf_results_write (int dir_fd, InfResultManifest *manifest, const InfResultManif
                    GError **error)
 {
   g_autofree char *target = dup_target (manifest, host, file, result_path);
-  const InfTreeSource source = { fd, NULL, is_verified ? inf_fd_get_ctime_ns (fd) : 0 };
+  const InfTreeSource source
+      = { .fd = fd, .verified_ctime_ns = is_verified ? inf_fd_get_ctime_ns (fd) : 0 };
   InfTreeEntry entry = *file;
   struct stat written; /* a ctime of 0 means unverified */
 
-  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path)
-      || (target && !inf_link_target_is_safe (result_path, target)))
+  if (!is_safe_output (file, result_path, target))
     {
       inf_error_set (error, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path", file->path,
                      host->name);
@@ -284,12 +297,14 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
   g_autofree char *hex = inf_sha256_to_hex (sha256);
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
+  if (dir_fd < 0)
+    return FALSE;
   /* Each merge has synced its part of an array. */
-  gboolean is_synced
-      = dir_fd >= 0
-        && (manifest->is_array || inf_result_file_sync (dir_fd, manifest->outputs, error));
-  return is_synced && write_file (folder, INF_RESULTS_MANIFEST_HASH, line, error)
-         && write_file (folder, INF_RESULTS_MANIFEST, json, error);
+  if (!manifest->is_array && !inf_result_file_sync (dir_fd, manifest->outputs, error))
+    return FALSE;
+  if (!write_file (folder, INF_RESULTS_MANIFEST_HASH, line, error))
+    return FALSE;
+  return write_file (folder, INF_RESULTS_MANIFEST, json, error);
 }
 
 /**
@@ -314,10 +329,12 @@ inf_results_add_log (InfResults *results, const char *name, const char *path, GE
     return TRUE;
   /* A link from an earlier attempt must not be overwritten in place. */
   g_file_delete (to, NULL, NULL);
-  if (link (path, g_file_peek_path (to)) == 0
-      || g_file_copy (from, to, G_FILE_COPY_OVERWRITE | G_FILE_COPY_NOFOLLOW_SYMLINKS, NULL, NULL,
-                      NULL, &local)
-      || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
+  if (link (path, g_file_peek_path (to)) == 0)
+    return TRUE;
+  if (g_file_copy (from, to, G_FILE_COPY_OVERWRITE | G_FILE_COPY_NOFOLLOW_SYMLINKS, NULL, NULL,
+                   NULL, &local))
+    return TRUE;
+  if (g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
     return TRUE;
   return inf_error_set (error, INF_ERROR_FAILED, "cannot save the job's log: %s", local->message);
 }
@@ -337,12 +354,13 @@ read_file (int dir_fd, const char *name, GError **error)
     }
   g_autofree guint8 *data = g_malloc ((gsize)status.st_size + 1);
   gsize size = 0;
-  gssize n = 1;
-  while (size < (gsize)status.st_size && n > 0)
+  while (size < (gsize)status.st_size)
     {
-      n = read (fd, data + size, (gsize)status.st_size - size);
-      if (n > 0)
-        size += (gsize)n;
+      gssize n = read (fd, data + size, (gsize)status.st_size - size);
+
+      if (n <= 0)
+        break;
+      size += (gsize)n;
     }
   return g_bytes_new_take (g_steal_pointer (&data), size);
 }
@@ -368,6 +386,8 @@ check_manifest_hash (int dir_fd, GBytes *json, GError **error)
   return FALSE;
 }
 
+/* Like inf_results_load(), for the open folder @dir_fd.
+ * @ret_json: (out) (optional) (transfer full): the text of the manifest */
 InfResultManifest *
 inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
 {
@@ -403,9 +423,12 @@ inf_results_load (InfResults *results, const char *name, GError **error)
     }
   InfResultManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
   if (!manifest)
-    g_prefix_error (error, "result '%s': ", name);
-  else /* see inf_results_supersede() */
-    inf_set_string (&manifest->job_name, g_strdup (name));
+    {
+      g_prefix_error (error, "result '%s': ", name);
+      return NULL;
+    }
+  /* The folder has another name than the manifest says after inf_results_supersede(). */
+  inf_set_string (&manifest->job_name, g_strdup (name));
   return manifest;
 }
 
@@ -428,14 +451,17 @@ GPtrArray *
 inf_results_load_superseded (InfResults *results, const InfResultManifest *manifest)
 {
   GPtrArray *found = inf_record_list_new ();
-  g_autofree char *prefix = g_strconcat (manifest->job_name, SUPERSEDED_INFIX, NULL);
-  g_auto (GStrv) names = manifest->n_earlier_results > 0 ? inf_results_list (results, NULL) : NULL;
 
+  if (manifest->n_earlier_results == 0)
+    return found;
+
+  g_autofree char *prefix = g_strconcat (manifest->job_name, SUPERSEDED_INFIX, NULL);
+  g_auto (GStrv) names = inf_results_list (results, NULL);
   for (char **name = names; name && *name; name++)
     {
-      g_autoptr (InfResultManifest) earlier
-          = g_str_has_prefix (*name, prefix) ? inf_results_load (results, *name, NULL) : NULL;
-
+      if (!g_str_has_prefix (*name, prefix))
+        continue;
+      g_autoptr (InfResultManifest) earlier = inf_results_load (results, *name, NULL);
       if (earlier && g_str_equal (earlier->job_id, manifest->job_id))
         g_ptr_array_add (found, g_steal_pointer (&earlier));
     }
@@ -455,13 +481,15 @@ GPtrArray *
 inf_results_verify (InfResults *results, const char *name, GError **error)
 {
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  g_autoptr (InfResultManifest) manifest
-      = dir_fd >= 0 ? inf_results_load_from (dir_fd, NULL, error) : NULL;
-  GPtrArray *files = NULL;
 
-  if (manifest)
-    files = inf_record_list_new ();
-  for (guint i = 0; manifest && i < manifest->outputs->len; i++)
+  if (dir_fd < 0)
+    return NULL;
+  g_autoptr (InfResultManifest) manifest = inf_results_load_from (dir_fd, NULL, error);
+  if (!manifest)
+    return NULL;
+
+  GPtrArray *files = inf_record_list_new ();
+  for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfTreeEntry *output = manifest->outputs->pdata[i];
       InfOutputCheckView *file = inf_record_new (&inf_output_check_view_type);
@@ -536,11 +564,22 @@ inf_results_get_size_bytes (InfResults *results, const InfResultManifest *manife
 {
   g_autofree char *log = g_build_filename (results->dir, manifest->job_name, INF_RESULTS_LOG, NULL);
   struct stat status;
-  guint64 size_bytes = lstat (log, &status) == 0 ? (guint64)status.st_size : 0;
+  guint64 size_bytes = 0;
 
+  if (lstat (log, &status) == 0)
+    size_bytes = (guint64)status.st_size;
   for (guint i = 0; i < manifest->outputs->len; i++)
-    size_bytes += ((const InfTreeEntry *)manifest->outputs->pdata[i])->object.size_bytes;
+    size_bytes += inf_tree_get (manifest->outputs, i)->object.size_bytes;
   return size_bytes;
+}
+
+/* Returns: the size of the result @name, or 0 if its manifest cannot be read */
+static guint64
+load_size_bytes (InfResults *results, const char *name)
+{
+  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, NULL);
+
+  return manifest ? inf_results_get_size_bytes (results, manifest) : 0;
 }
 
 /* Returns the size of all results. Blocks while it reads the manifests that are new since the last
@@ -564,11 +603,7 @@ inf_results_get_total_bytes (InfResults *results)
       char *key = g_strdup_printf ("%s/%" G_GINT64_FORMAT, *name,
                                    inf_file_time_from_timespec (&status.st_ctim));
       const guint64 *known = previous ? g_hash_table_lookup (previous, key) : NULL;
-      g_autoptr (InfResultManifest) manifest
-          = known ? NULL : inf_results_load (results, *name, NULL);
-      guint64 size_bytes = known      ? *known
-                           : manifest ? inf_results_get_size_bytes (results, manifest)
-                                      : 0;
+      guint64 size_bytes = known ? *known : load_size_bytes (results, *name);
 
       g_hash_table_insert (results->sizes, key, g_memdup2 (&size_bytes, sizeof size_bytes));
       total_bytes += size_bytes;
@@ -600,7 +635,9 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
       return -1;
     }
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  int fd = dir_fd >= 0 ? inf_result_file_open (dir_fd, path, error) : -1;
+  if (dir_fd < 0)
+    return -1;
+  int fd = inf_result_file_open (dir_fd, path, error);
   if (fd >= 0 && fstat (fd, &status) == 0)
     *ret_size_bytes = (guint64)status.st_size;
   return fd;

@@ -1,0 +1,142 @@
+#include "results/inf-export-session.h"
+
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+#include "results/inf-export-lock.h"
+#include "results/inf-results-private.h"
+
+/* Another export of a large result can take this long. */
+#define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
+
+/* Returns: (transfer full): an empty report for copying the result @name to @to_dir */
+InfExportReport *
+inf_results_new_report (InfResults *results, const char *name, const char *to_dir)
+{
+  g_autofree char *folder = inf_results_get_path (results, name);
+  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
+
+  return inf_export_report_new (name, to_dir, backup);
+}
+
+/* Returns: the descriptor of the result's folder, which holds its lock, or -1 */
+static int
+lock_result (InfResults *results, const char *name, InfCopy *copy, GError **error)
+{
+  inf_autofd int fd = inf_results_open_folder (results, name, error);
+
+  if (fd < 0)
+    return -1;
+  if (inf_export_lock_directory (fd, RESULT_LOCK_TIMEOUT_US, copy))
+    return g_steal_fd (&fd);
+  /* The wait has ended either by a cancellation or by the timeout. */
+  if (!inf_copy_advance (copy, 0, error))
+    return -1;
+  inf_error_set (error, INF_ERROR_FAILED, "another copy of '%s' is in progress", name);
+  return -1;
+}
+
+/* Messages show the files in an input folder by their absolute paths, so those are names too.
+ * Returns: (transfer full): the job paths for @names (nullable) */
+static char **
+list_requested_paths (const char *const *names)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  for (const char *const *name = names; name && *name; name++)
+    {
+      const char *prefix = g_path_is_absolute (*name) ? INF_JOB_FOLDER_OUTSIDE : "";
+      g_autofree char *path = g_strconcat (prefix, *name, NULL);
+
+      g_strv_builder_add (paths, path);
+    }
+  return g_strv_builder_end (paths);
+}
+
+/* The caller must have locked the result @name. */
+static InfAppendJournal *
+open_journal (InfExportSession *self, InfResults *results, const char *name, GError **error)
+{
+  g_autofree char *folder = inf_results_get_path (results, name);
+
+  return inf_append_journal_open (folder, self->staging_name, error);
+}
+
+static gboolean
+open_superseded_journals (InfExportSession *self, InfResults *results, GError **error)
+{
+  for (guint i = 0; i < self->superseded->len; i++)
+    {
+      const InfResultManifest *earlier = self->superseded->pdata[i];
+      inf_autofd int fd = lock_result (results, earlier->job_name, self->request.copy, error);
+
+      if (fd < 0)
+        return FALSE;
+      InfAppendJournal *journal = open_journal (self, results, earlier->job_name, error);
+      if (!journal)
+        return FALSE;
+      g_ptr_array_add (self->superseded_journals, journal);
+    }
+  return TRUE;
+}
+
+/**
+ * inf_export_session_open:
+ *
+ * Locks the result and reads its journals. Blocks while another export has the lock. @results,
+ * @manifest and the members of @request must outlive the session.
+ *
+ * Returns: (transfer full) (nullable): the session
+ */
+InfExportSession *
+inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
+                         const InfExportRequest *request, GError **error)
+{
+  int result_fd = lock_result (results, manifest->job_name, request->copy, error);
+
+  if (result_fd < 0)
+    return NULL;
+
+  g_autoptr (InfExportSession) self = g_new0 (InfExportSession, 1);
+  self->request = *request;
+  self->manifest = *manifest;
+  if (request->merged)
+    self->manifest.outputs = request->merged;
+  self->all_outputs = manifest->outputs;
+  self->names = list_requested_paths (request->names);
+  self->result_fd = result_fd;
+  self->staging_name = g_strconcat (INF_JOB_PATH_OWN_PREFIX, manifest->job_id, NULL);
+  g_strdelimit (self->staging_name, "/", '-');
+  self->superseded = inf_results_load_superseded (results, manifest);
+  self->superseded_journals = inf_record_list_new ();
+  self->provenance = inf_results_get_provenance (results);
+  self->link_targets = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->writable = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  for (char **path = manifest->sent_paths; *path; path++)
+    g_hash_table_add (self->writable, g_strdup (*path));
+
+  self->report = inf_results_new_report (results, manifest->job_name, request->to_dir);
+  self->report->job_id = g_strdup (manifest->job_id);
+  self->report->is_partial = self->names[0] != NULL;
+
+  self->journal = open_journal (self, results, manifest->job_name, error);
+  if (!self->journal || !open_superseded_journals (self, results, error))
+    return NULL;
+  return g_steal_pointer (&self);
+}
+
+void
+inf_export_session_free (InfExportSession *self)
+{
+  g_strfreev (self->names);
+  g_free (self->staging_name);
+  g_clear_pointer (&self->journal, inf_record_unref);
+  g_ptr_array_unref (self->superseded);
+  g_ptr_array_unref (self->superseded_journals);
+  g_hash_table_unref (self->link_targets);
+  g_hash_table_unref (self->writable);
+  inf_export_report_free (self->report);
+  inf_fd_clear (&self->result_fd);
+  g_free (self);
+}

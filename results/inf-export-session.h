@@ -1,0 +1,55 @@
+#pragma once
+
+#include "results/inf-append-journal.h"
+#include "results/inf-results.h"
+
+/* What the caller of an export asks for. */
+typedef struct
+{
+  const char *to_dir;
+  gboolean force;
+  gboolean is_automatic;    /* @to_dir was chosen at submission, rather than now */
+  const char *const *names; /* the outputs that the user named, or NULL */
+  InfTree *merged;          /* the outputs that are due in an unfinished array, or NULL */
+  InfCopy *copy;            /* receives the progress; may be NULL */
+} InfExportRequest;
+
+/**
+ * InfExportSession:
+ * @manifest: a shallow copy of the result's, which lists only the outputs to export
+ * @all_outputs: those of the whole result, including any that an array has exported before
+ * @names: the job paths of the outputs that the user named; empty for all
+ * @result_fd: the result's folder, which is locked until the session is freed
+ * @staging_name: the name of the temporary folder in each destination
+ * @superseded: (element-type InfResultManifest): the job's results from before a retry
+ * @superseded_journals: (element-type InfAppendJournal): theirs, in the same order
+ * @link_targets: the set of real paths that a new link may lead to, because the job got or wrote
+ *   them
+ * @writable: the set of job paths that were sent, or that are folders known to be from a job
+ *
+ * One export of one result. It has the state that all destination directories share.
+ */
+typedef struct
+{
+  InfExportRequest request;
+  InfResultManifest manifest;
+  const InfTree *all_outputs;
+  char **names;
+  int result_fd;
+  char *staging_name;
+  InfAppendJournal *journal;
+  GPtrArray *superseded;
+  GPtrArray *superseded_journals;
+  InfProvenance *provenance;
+  GHashTable *link_targets;
+  GHashTable *writable;
+  InfExportReport *report;
+} InfExportSession;
+
+InfExportSession *inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
+                                           const InfExportRequest *request, GError **error);
+void inf_export_session_free (InfExportSession *self);
+
+InfExportReport *inf_results_new_report (InfResults *results, const char *name, const char *to_dir);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportSession, inf_export_session_free)

@@ -1,0 +1,627 @@
+#include "results/inf-export-writer.h"
+
+#include "common/inf-db.h"
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "results/inf-export-lock.h"
+#include "results/inf-result-backup.h"
+#include "results/inf-result-file.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+/* No file appears in the destination before all are verified and on disk:
+ *
+ *   1. Copy the outputs to a staging folder in the destination.
+ *   2. Back up the files that they will replace.
+ *   3. Lock the destination, and decide again about the files that have changed meanwhile.
+ *   4. Record the delivery in the provenance and in the append journal.
+ *   5. Rename the staged files into place. */
+
+#define DESTINATION_LOCK_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
+
+struct _InfExportWriter
+{
+  InfExportSession *session;
+  const InfDestination *destination;
+  InfExportExaminer *examiner;
+  int staging_fd;              /* -1 except during inf_export_writer_write_files() */
+  GHashTable *new_directories; /* the set of the parents that did not exist before the export */
+};
+
+static void
+remove_staging (InfExportWriter *self)
+{
+  g_autofree char *path = inf_destination_locate (self->destination, self->session->staging_name);
+
+  /* Anything may have this name. A link must be removed, and not followed. */
+  if (unlink (path) != 0)
+    inf_tree_remove (path, NULL);
+}
+
+/* Removes the staging folder of an export that was killed. All arguments must outlive the result.
+ */
+InfExportWriter *
+inf_export_writer_new (InfExportSession *session, const InfDestination *destination,
+                       InfExportExaminer *examiner)
+{
+  InfExportWriter *self = g_new0 (InfExportWriter, 1);
+
+  g_assert (destination->fd >= 0);
+  self->session = session;
+  self->destination = destination;
+  self->examiner = examiner;
+  self->staging_fd = -1;
+  self->new_directories = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  remove_staging (self);
+  return self;
+}
+
+void
+inf_export_writer_free (InfExportWriter *self)
+{
+  g_assert (self->staging_fd < 0);
+  g_hash_table_unref (self->new_directories);
+  g_free (self);
+}
+
+/* Returns: (transfer full): the absolute path of the local file of @item */
+static char *
+locate (InfExportWriter *self, const InfExportItem *item)
+{
+  return inf_destination_locate (self->destination, item->output.entry.path);
+}
+
+/* Takes @error. */
+static void
+fail (InfExportWriter *self, InfExportItem *item, GError *error)
+{
+  inf_export_item_fail (item, self->session->report, error);
+}
+
+/* Returns whether the local file has changed since the decision about @item. Copying may have taken
+ * minutes, during which the user or another job may have written the file. */
+static gboolean
+has_changed (InfExportWriter *self, const InfExportItem *item)
+{
+  const struct stat *before = &item->existing;
+  struct stat now;
+
+  inf_tree_stat (self->destination->fd, item->output.entry.path, &now);
+  if (now.st_mode != before->st_mode || now.st_ino != before->st_ino)
+    return TRUE;
+  if (now.st_size != before->st_size)
+    return TRUE;
+  return now.st_mtim.tv_sec != before->st_mtim.tv_sec
+         || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec;
+}
+
+/* Copies the output into the staging folder, and verifies it. */
+static gboolean
+stage (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  const InfResultManifestOutput *output = &item->output;
+  inf_autofd int fd = -1;
+
+  g_assert (inf_export_item_is_to_be_written (item));
+  g_assert (output->entry.kind != INF_ENTRY_LINK);
+  if (output->entry.kind == INF_ENTRY_FILE)
+    {
+      fd = inf_result_file_open (self->session->result_fd, item->result_path, error);
+      if (fd < 0)
+        return FALSE;
+    }
+
+  const InfTreeSource source = {
+    .fd = fd,
+    .copy = self->session->request.copy,
+    .verified_ctime_ns = output->verified_ctime_ns,
+  };
+  return inf_tree_write (self->staging_fd, INF_TREE_RESULT, &output->entry, &source, error);
+}
+
+/* Copies the local file or link that @item replaces into the result.
+ * @unsynced: receives the copy */
+static gboolean
+back_up (InfExportWriter *self, const InfExportItem *item, InfCopy *copy, InfTree *unsynced,
+         GError **error)
+{
+  int result_fd = self->session->result_fd;
+  InfTreeEntry old = {
+    .path = item->facts.path,
+    .mode = item->existing.st_mode & 0777,
+    .mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim),
+  };
+
+  if (S_ISLNK (item->existing.st_mode))
+    {
+      g_autofree char *path = locate (self, item);
+      g_autofree char *target = g_file_read_link (path, error);
+
+      if (!target)
+        return FALSE;
+      old.kind = INF_ENTRY_LINK;
+      old.target = target;
+      return inf_result_backup_save (result_fd, &old, -1, copy, unsynced, error);
+    }
+
+  inf_autofd int fd = inf_result_file_open (self->destination->fd, item->output.entry.path, error);
+  if (fd < 0)
+    return FALSE;
+  if (item->facts.local == INF_LOCAL_SENT)
+    old.object = item->input->object;
+  else if (!inf_result_file_hash (fd, &old.object, error))
+    return FALSE;
+  return inf_result_backup_save (result_fd, &old, fd, copy, unsynced, error);
+}
+
+/* Saves the old versions of all @items, before the destination is locked. */
+static gboolean
+back_up_all (InfExportWriter *self, GPtrArray *items, GError **error)
+{
+  g_autoptr (InfTree) backups = inf_tree_new ();
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const InfExportItem *item = items->pdata[i];
+      g_autoptr (GError) local = NULL;
+
+      if (item->decision.note != INF_EXPORT_REPLACED)
+        continue;
+      gboolean is_saved = back_up (self, item, self->session->request.copy, backups, &local);
+      /* If another export was faster, update_decision() makes a new backup. */
+      if (is_saved || has_changed (self, item))
+        continue;
+      g_propagate_prefixed_error (error, g_steal_pointer (&local), "cannot save an old version: ");
+      return FALSE;
+    }
+  return inf_result_file_sync (self->session->result_fd, backups, error);
+}
+
+/* Decides about @item while the destination is locked, and saves any version that it replaces. */
+static void
+decide_finally (InfExportWriter *self, InfExportItem *item)
+{
+  g_autoptr (InfTree) backups = inf_tree_new ();
+  GError *error = NULL;
+
+  inf_export_examiner_decide (self->examiner, item, NULL);
+  if (item->decision.note != INF_EXPORT_REPLACED)
+    return;
+  if (!back_up (self, item, NULL, backups, &error)
+      || !inf_result_file_sync (self->session->result_fd, backups, &error))
+    fail (self, item, error);
+}
+
+/* Decides about the staged @item again, if the destination has changed since the first time. */
+static void
+update_decision (InfExportWriter *self, InfExportItem *item)
+{
+  gboolean is_staged_executable = item->decision.is_executable;
+
+  if (has_changed (self, item)
+      || inf_destination_is_in_repository (self->destination, item->output.entry.path))
+    decide_finally (self, item);
+
+  if (!inf_export_item_is_to_be_written (item)
+      || item->decision.action == INF_EXPORT_ACTION_WRITE_BESIDE)
+    return;
+  /* The staged file has the mode of the first decision. With a wrong one, it replaces nothing. */
+  if (item->decision.is_executable != is_staged_executable)
+    item->decision = (InfExportDecision){ .action = INF_EXPORT_ACTION_WRITE_BESIDE,
+                                          .note = INF_EXPORT_CONFLICT };
+}
+
+/* Returns whether @item brings lines that the job appended. The journal must then record them, so
+ * that a later export does not add them again. */
+static gboolean
+delivers_appended_lines (const InfExportItem *item)
+{
+  if (item->decision.action == INF_EXPORT_ACTION_WRITE)
+    return inf_output_rule_is_appended (item->facts.version, item->input);
+  return item->decision.action == INF_EXPORT_ACTION_APPEND;
+}
+
+/* Replaces the staged output with the local file, followed by the part that the job added. */
+static gboolean
+stage_appended (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  const char *path = item->output.entry.path;
+  guint64 offset = item->input_bytes + item->facts.delivered_bytes;
+  inf_autofd int output_fd = inf_result_file_open (self->staging_fd, path, error);
+
+  if (output_fd < 0)
+    return FALSE;
+  inf_autofd int local_fd = inf_result_file_open (self->destination->fd, path, error);
+  if (local_fd < 0)
+    return FALSE;
+  if (offset == 0 && inf_result_file_repeats_header (output_fd, local_fd))
+    item->merge->repeats_header = TRUE;
+  return inf_result_file_concatenate (local_fd, output_fd, offset, self->staging_fd, path, error);
+}
+
+/* Returns whether the staged file of @item has nothing but lines that jobs appended. */
+static gboolean
+is_all_appended (const InfExportItem *item)
+{
+  if (item->facts.local_version.mode == INF_WRITE_APPENDED)
+    return TRUE;
+  return item->decision.action == INF_EXPORT_ACTION_WRITE && item->input_bytes == 0;
+}
+
+/* Completes the staged file of @item, which has appended lines, and adds it to the journal. */
+static gboolean
+prepare_appended (InfExportWriter *self, InfExportItem *item, GError **error)
+{
+  InfExportSession *session = self->session;
+  const InfTreeEntry *output = &item->output.entry;
+  gboolean extends_local_file = item->decision.action == INF_EXPORT_ACTION_APPEND;
+
+  if (extends_local_file && !stage_appended (self, item, error))
+    return FALSE;
+  inf_autofd int fd = inf_result_file_open (self->staging_fd, output->path, error);
+  if (fd < 0)
+    return FALSE;
+  if (!extends_local_file)
+    item->merged = output->object;
+  else if (!inf_result_file_hash (fd, &item->merged, error))
+    return FALSE;
+
+  inf_append_journal_add (session->journal, self->destination->real_directory, output->path,
+                          &output->object, &item->merged);
+  if (!is_all_appended (item))
+    return TRUE;
+  g_autofree char *path = locate (self, item);
+  return inf_provenance_add_appended (session->provenance, path, &item->merged, error);
+}
+
+/* Returns whether the local file of @item is missing, or only jobs have written it. */
+static gboolean
+has_no_users_content (InfExportWriter *self, const InfExportItem *item)
+{
+  if (item->facts.local == INF_LOCAL_NOTHING)
+    return TRUE;
+
+  g_autofree char *path = locate (self, item);
+  const InfObject *known = item->facts.local == INF_LOCAL_SENT ? &item->input->object : NULL;
+  return inf_provenance_is_created (self->session->provenance, path, known);
+}
+
+/* Adds the file that @item is about to become to @created. If the user had a part in it, the entry
+ * has no hash. It then cancels an earlier record, and matches no file. */
+static void
+list_created (InfExportWriter *self, const InfExportItem *item, InfTree *created)
+{
+  gboolean is_merged = item->decision.action == INF_EXPORT_ACTION_APPEND;
+  InfTreeEntry file = { .path = item->output.entry.path };
+
+  if (has_no_users_content (self, item))
+    file.object = is_merged ? item->merged : item->output.entry.object;
+  inf_tree_add (created, &file);
+}
+
+/* Creates the missing parents of @item, and the output itself if it is a folder. A failure shows
+ * when the output is moved there.
+ * @delivered: receives the new folders */
+static void
+create_folders (InfExportWriter *self, const InfExportItem *item, InfTree *delivered)
+{
+  const InfDestination *destination = self->destination;
+  const char *end = item->facts.kind == INF_ENTRY_DIRECTORY ? "/" : "";
+  g_autofree char *path = g_strconcat (item->output.entry.path, end, NULL);
+
+  for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *name = g_strndup (path, (gsize)(slash - path));
+      const InfTreeEntry folder = {
+        .path = name,
+        .kind = INF_ENTRY_DIRECTORY,
+        .mtime_unix_ns = item->output.entry.mtime_unix_ns,
+      };
+      struct stat info;
+
+      if (!inf_tree_stat (destination->fd, name, &info) || info.st_mode != 0)
+        continue;
+      if (!inf_tree_write (destination->fd, INF_TREE_RESULT, &folder, NULL, NULL))
+        continue;
+      inf_tree_add (delivered, &folder);
+      g_hash_table_add (self->session->link_targets, inf_destination_locate (destination, name));
+    }
+}
+
+/* Creates the folders for @items, and records them and the files before any file appears. An
+ * export that is repeated after a crash then finds its own folders. */
+static gboolean
+record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
+{
+  g_autoptr (InfTree) delivered = inf_tree_new ();
+  g_autoptr (InfTree) created = inf_tree_new ();
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const InfExportItem *item = items->pdata[i];
+      gboolean is_file = item->facts.kind == INF_ENTRY_FILE;
+      gboolean is_written = item->decision.action == INF_EXPORT_ACTION_WRITE;
+      gboolean is_appended = item->decision.action == INF_EXPORT_ACTION_APPEND;
+
+      if (is_file && (is_written || is_appended))
+        list_created (self, item, created);
+      if (is_written)
+        create_folders (self, item, delivered);
+      if (is_file && is_written)
+        inf_tree_add (delivered, &item->output.entry);
+    }
+  if (!inf_provenance_add_delivered (self->session->provenance, self->destination->real_directory,
+                                     delivered, created, error))
+    return FALSE;
+  if (!inf_db_wait_saved ())
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot save state to disk");
+  return TRUE;
+}
+
+/* Returns: the extension of @path with its dot, or the end of @path if it has none */
+static const char *
+find_extension (const char *path)
+{
+  const char *slash = strrchr (path, '/');
+  const char *name = slash ? slash + 1 : path;
+  /* The first character of a hidden name starts no extension. */
+  const char *dot = strrchr (name + 1, '.');
+
+  return dot ? dot : name + strlen (name);
+}
+
+/* Returns whether the conflicting output @item can be written at @path. That is so if the path is
+ * unused, or if an earlier export has written the same output there. */
+static gboolean
+is_free_for (InfExportWriter *self, const InfExportItem *item, const char *path)
+{
+  const InfDestination *destination = self->destination;
+
+  if (g_hash_table_contains (destination->planned, path))
+    return FALSE;
+  if (!inf_result_file_exists (destination->fd, path))
+    return TRUE;
+  return inf_destination_has_entry (destination, &item->output.entry, path, NULL);
+}
+
+/* Returns: (transfer full): a path such as "table.JOB.csv" or "table.JOB.2.csv" */
+static char *
+choose_path_beside (InfExportWriter *self, const InfExportItem *item)
+{
+  const char *path = item->output.entry.path;
+  const char *extension = find_extension (path);
+  g_autofree char *stem = g_strndup (path, (gsize)(extension - path));
+  const char *job_name = self->session->report->name;
+  char *beside = g_strdup_printf ("%s.%s%s", stem, job_name, extension);
+
+  for (guint number = 2; !is_free_for (self, item, beside); number++)
+    inf_set_string (&beside, g_strdup_printf ("%s.%s.%u%s", stem, job_name, number, extension));
+  return beside;
+}
+
+/* Puts the output of @item at @path in the destination. A file comes from the staging folder. */
+static gboolean
+put_output (InfExportWriter *self, const InfExportItem *item, const char *path, GError **error)
+{
+  int to_fd = self->destination->fd;
+  InfTreeEntry output = item->output.entry;
+
+  output.path = path;
+  if (output.kind == INF_ENTRY_DIRECTORY)
+    return inf_tree_write (to_fd, INF_TREE_RESULT, &output, NULL, error);
+  if (output.kind == INF_ENTRY_LINK)
+    return inf_result_file_write_link (to_fd, &output, error);
+  g_assert (self->staging_fd >= 0);
+  return inf_result_file_move (self->staging_fd, item->output.entry.path, to_fd, path, error);
+}
+
+static gboolean
+put_beside (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  InfExportReport *report = self->session->report;
+  g_autofree char *beside = choose_path_beside (self, item);
+
+  if (!put_output (self, item, beside, error))
+    return FALSE;
+  if (!report->first_beside)
+    report->first_beside = inf_destination_to_job_path (self->destination, beside);
+  return TRUE;
+}
+
+static gboolean
+put_in_place (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  const InfTreeEntry *output = &item->output.entry;
+
+  /* The lock keeps out other exports, but not the user's own programs. */
+  if (output->kind != INF_ENTRY_DIRECTORY && has_changed (self, item))
+    return inf_error_set (error, INF_ERROR_FAILED, "'%s' is being changed", output->path);
+  if (!put_output (self, item, output->path, error))
+    return FALSE;
+  if (output->kind == INF_ENTRY_FILE)
+    g_hash_table_add (self->session->link_targets, locate (self, item));
+  return TRUE;
+}
+
+/* Carries out the final decision about @item. A failure affects only that item. */
+static void
+deliver (InfExportWriter *self, InfExportItem *item)
+{
+  GError *error = NULL;
+
+  if (item->decision.action == INF_EXPORT_ACTION_WRITE_BESIDE)
+    put_beside (self, item, &error);
+  else if (inf_export_item_is_to_be_written (item))
+    put_in_place (self, item, &error);
+  if (error)
+    fail (self, item, error);
+}
+
+/* Moves the staged @items into the destination, which the caller has locked. */
+static gboolean
+commit (InfExportWriter *self, GPtrArray *items, GError **error)
+{
+  InfExportSession *session = self->session;
+  g_autoptr (GPtrArray) journaled = g_ptr_array_new ();
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      InfExportItem *item = items->pdata[i];
+      GError *local = NULL;
+
+      update_decision (self, item);
+      if (!delivers_appended_lines (item))
+        continue;
+      if (prepare_appended (self, item, &local))
+        g_ptr_array_add (journaled, item);
+      else
+        fail (self, item, local);
+    }
+  if (!inf_result_file_sync (self->staging_fd, journaled, error)
+      || !record_delivery (self, items, error)
+      || !inf_append_journal_save (session->journal, error))
+    return FALSE;
+  for (guint i = 0; i < items->len; i++)
+    deliver (self, items->pdata[i]);
+
+  /* The renames must reach the disk before a journal confirms them. That of an array's merges
+   * confirms all outputs. */
+  GPtrArray *confirmed = session->request.merged ? items : journaled;
+  inf_result_file_sync (self->destination->fd, confirmed, NULL);
+  return TRUE;
+}
+
+static gboolean
+stage_and_commit (InfExportWriter *self, GPtrArray *items, GError **error)
+{
+  int to_fd = self->destination->fd;
+
+  for (guint i = 0; i < items->len; i++)
+    if (!stage (self, items->pdata[i], error))
+      return FALSE;
+  if (!inf_result_file_sync (self->staging_fd, items, error) || !back_up_all (self, items, error))
+    return FALSE;
+
+  /* Another node may export to the same directory. Any program can hold that lock, so the export
+   * continues after a timeout, and then relies on has_changed(). */
+  inf_export_lock_directory (to_fd, DESTINATION_LOCK_TIMEOUT_US, NULL);
+  g_mutex_lock (&inf_export_destination_lock);
+  gboolean ok = commit (self, items, error);
+  g_mutex_unlock (&inf_export_destination_lock);
+  flock (to_fd, LOCK_UN);
+  return ok;
+}
+
+/* Notes the parents of @item that don't exist yet, for inf_export_writer_set_times(). */
+static void
+note_new_directories (InfExportWriter *self, const InfExportItem *item)
+{
+  const char *path = item->output.entry.path;
+
+  for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
+      struct stat info;
+
+      if (g_hash_table_contains (self->new_directories, parent))
+        continue;
+      if (fstatat (self->destination->fd, parent, &info, AT_SYMLINK_NOFOLLOW) != 0)
+        g_hash_table_add (self->new_directories, g_steal_pointer (&parent));
+    }
+}
+
+/* Returns: the descriptor of the new staging folder, or -1 with errno set */
+static int
+create_staging (InfExportWriter *self)
+{
+  int to_fd = self->destination->fd;
+  const char *name = self->session->staging_name;
+
+  if (mkdirat (to_fd, name, 0700) != 0)
+    return -1;
+  return openat (to_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/**
+ * inf_export_writer_write_files:
+ * @items: (element-type InfExportItem): files and folders that are to be written
+ * @error: is set only if no file was written. A failure of one item is noted in its decision
+ */
+gboolean
+inf_export_writer_write_files (InfExportWriter *self, GPtrArray *items, GError **error)
+{
+  g_assert (self->staging_fd < 0);
+  if (items->len == 0)
+    return TRUE;
+  for (guint i = 0; i < items->len; i++)
+    note_new_directories (self, items->pdata[i]);
+  self->staging_fd = create_staging (self);
+  if (self->staging_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to '%s'",
+                                self->destination->real_directory);
+
+  gboolean ok = stage_and_commit (self, items, error);
+  /* Until the journal is settled, only the staging folder shows which files were renamed. */
+  gboolean is_settled = inf_append_journal_settle (self->session->journal, NULL);
+  if (is_settled || !ok)
+    remove_staging (self);
+  inf_fd_clear (&self->staging_fd);
+  return ok;
+}
+
+/* Decides about @links again, now that their targets are known, and writes those that may be. */
+void
+inf_export_writer_write_links (InfExportWriter *self, GPtrArray *links)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_export_destination_lock);
+  g_autoptr (GError) error = NULL;
+
+  for (guint i = 0; i < links->len; i++)
+    {
+      InfExportItem *link = links->pdata[i];
+
+      g_assert (link->facts.kind == INF_ENTRY_LINK && link->facts.has_known_target);
+      decide_finally (self, link);
+    }
+  if (!record_delivery (self, links, &error))
+    {
+      for (guint i = 0; i < links->len; i++)
+        fail (self, links->pdata[i], g_error_copy (error));
+      return;
+    }
+  for (guint i = 0; i < links->len; i++)
+    deliver (self, links->pdata[i]);
+}
+
+/* Sets the modification times of the files that were skipped as identical, and of the directories
+ * that the export created. Call it last, because each new entry changes its directory's time. */
+void
+inf_export_writer_set_times (InfExportWriter *self)
+{
+  const InfDestination *destination = self->destination;
+  GHashTableIter iter;
+  gpointer path;
+
+  for (guint i = 0; i < destination->items->len; i++)
+    {
+      const InfExportItem *item = destination->items->pdata[i];
+      const InfTreeEntry *output = &item->output.entry;
+
+      if (item->decision.action == INF_EXPORT_ACTION_SET_TIME && !has_changed (self, item))
+        inf_file_time_set (destination->fd, output->path, output->mtime_unix_ns);
+    }
+
+  g_hash_table_iter_init (&iter, self->new_directories);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    {
+      g_autofree char *job_path = inf_destination_to_job_path (destination, path);
+      struct stat info;
+
+      if (fstatat (self->session->result_fd, job_path, &info, AT_SYMLINK_NOFOLLOW) == 0)
+        inf_tree_set_directory_time (destination->fd, path,
+                                     inf_file_time_from_timespec (&info.st_mtim));
+    }
+}
