@@ -70,6 +70,28 @@ inf_ledger_get_accrued (InfLedger *ledger, const guint8 *lease_id, gboolean is_i
   return accrual ? get_amount (accrual, now_us) : 0;
 }
 
+/* Returns whether this node has paid for the lease, or has released its credits. */
+static gboolean
+is_escrow_closed (InfLedger *ledger, const guint8 *lease_id)
+{
+  if (!ledger->db)
+    return FALSE;
+
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, NULL, "SELECT 1 FROM escrows WHERE lease = ?1 AND paid IS NOT NULL",
+      INF_DB_LEASE_ID (lease_id));
+  return inf_db_next (&query);
+}
+
+static void
+remove_accrual (InfLedger *ledger, const InfLedgerAccrual *accrual)
+{
+  guint index = (guint)(accrual - &g_array_index (ledger->accruals, InfLedgerAccrual, 0));
+
+  g_assert (index < ledger->accruals->len);
+  g_array_remove_index_fast (ledger->accruals, index);
+}
+
 /**
  * inf_ledger_accrue:
  *
@@ -84,16 +106,16 @@ inf_ledger_accrue (InfLedger *ledger, const InfLedgerAccrual *accrual)
   gboolean continues = known && rate > 0 && rate == get_rate (known, accrual->time_us);
   gboolean is_empty = accrual->amount_ucredits == 0 && accrual->rate_ucredits == 0;
 
+  if (!known && is_empty)
+    return;
   /* After a crash, a job may count a settled lease as running again. */
-  if (!known && !is_empty && !accrual->is_income
-      && inf_ledger_is_escrow_closed (ledger, accrual->lease_id))
+  if (!known && !accrual->is_income && is_escrow_closed (ledger, accrual->lease_id))
     return;
   if (known)
-    g_array_remove_index_fast (ledger->accruals,
-                               (guint)(known - (InfLedgerAccrual *)ledger->accruals->data));
+    remove_accrual (ledger, known);
   if (!is_empty)
     g_array_append_vals (ledger->accruals, accrual, 1);
-  if (ledger->db && ledger->changed && !continues && (known || !is_empty))
+  if (ledger->db && ledger->changed && !continues)
     ledger->changed (ledger->changed_data);
 }
 
@@ -130,7 +152,8 @@ inf_ledger_end_settlement (InfLedger *ledger, const guint8 *lease_id, gboolean i
 InfCreditsView
 inf_ledger_get_totals (InfLedger *ledger, gint64 now_us)
 {
-  gint64 spent = 0, earned = 0, spending_rate = 0, earning_rate = 0;
+  gint64 spent = 0, spending_rate = 0;
+  gint64 earned = 0, earning_rate = 0;
   InfCreditsView totals = { 0 };
 
   if (!ledger)

@@ -11,6 +11,22 @@
 #define MAX_UNSETTLED_LEASES 128
 G_STATIC_ASSERT (MAX_UNSETTLED_LEASES <= INF_PAIR_MAX_LEASES);
 
+/* Returns: a lease number above all in @record. The clock keeps the numbers rising if the ledger is
+ *   lost, and the ledger does so if the clock is set back */
+static guint64
+choose_number (const InfPairRecord *record, gint64 now_unix_us)
+{
+  guint64 number = MAX ((guint64)now_unix_us, record->total->last_number + 1);
+
+  for (guint i = 0; i < record->leases->len; i++)
+    {
+      const InfPairLease *lease = record->leases->pdata[i];
+
+      number = MAX (number, lease->number + 1);
+    }
+  return number;
+}
+
 /**
  * inf_ledger_open_claim:
  * @terms: (inout): of a paid lease that this node is about to sign; its number and id are set
@@ -37,21 +53,20 @@ inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *
     return inf_error_set (error, INF_ERROR_BUSY,
                           "too many of your earlier leases are not settled; try again later");
 
-  /* The clock keeps the numbers rising if the ledger is lost, and the ledger if the clock is set
-   * back. */
-  guint64 number = MAX ((guint64)terms->signed_unix_us, record->total->last_number + 1);
-  for (guint i = 0; i < record->leases->len; i++)
-    number = MAX (number, ((InfPairLease *)record->leases->pdata[i])->number + 1);
+  guint64 number = choose_number (record, terms->signed_unix_us);
   terms->number = number;
   inf_pair_make_lease_id (&pair, number, terms->lease_id);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean ok = (is_known || inf_ledger_save_record (ledger, record, TRUE, error))
-                && inf_db_execute (ledger->db, error,
-                                   "INSERT INTO claims (lease, listed_job, payer, number, prepaid,"
-                                   " served, is_open) VALUES (?1, ?2, ?3, ?4, 0, 0, 1)",
-                                   INF_DB_ID (terms->lease_id), INF_DB_ID (job_id),
-                                   INF_DB_ID (payer), INF_DB_UINT (number));
+  gboolean ok = TRUE;
+  if (!is_known)
+    ok = inf_ledger_save_record (ledger, record, TRUE, error);
+  if (ok)
+    ok = inf_db_execute (ledger->db, error,
+                         "INSERT INTO claims (lease, listed_job, payer, number, prepaid,"
+                         " served, is_open) VALUES (?1, ?2, ?3, ?4, 0, 0, 1)",
+                         INF_DB_ID (terms->lease_id), INF_DB_ID (job_id), INF_DB_ID (payer),
+                         INF_DB_UINT (number));
   return inf_ledger_end (ledger, ok, error);
 }
 
@@ -86,7 +101,9 @@ gboolean
 inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_us, GError **error)
 {
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  InfLedgerEntry entry = { INF_TRANSACTION_HOSTED, TRUE, job_id, .time_unix_us = now_unix_us };
+  InfLedgerEntry entry = {
+    .kind = INF_TRANSACTION_HOSTED, .is_income = TRUE, .job_id = job_id, .time_unix_us = now_unix_us
+  };
 
   {
     g_auto (InfDbQuery) query = inf_db_query (
@@ -98,10 +115,13 @@ inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix
   }
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean ok = (entry.amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
-                && inf_db_execute (ledger->db, error,
-                                   "UPDATE claims SET is_open = 0, ended = ?2 WHERE lease = ?1",
-                                   INF_DB_LEASE_ID (lease_id), INF_DB_INT (now_unix_us));
+  gboolean ok = TRUE;
+  if (entry.amount_ucredits != 0)
+    ok = inf_ledger_append (ledger, &entry, error);
+  if (ok)
+    ok = inf_db_execute (ledger->db, error,
+                         "UPDATE claims SET is_open = 0, ended = ?2 WHERE lease = ?1",
+                         INF_DB_LEASE_ID (lease_id), INF_DB_INT (now_unix_us));
   return inf_ledger_end_settlement (ledger, lease_id, TRUE, ok, error);
 }
 
@@ -126,10 +146,12 @@ inf_ledger_end_all_claims (InfLedger *ledger, gint64 now_unix_us, GError **error
 
   while (inf_db_next (&query, INF_DB_INTO_ID (id)))
     g_ptr_array_add (ids, g_memdup2 (id, sizeof id));
-  gboolean ok = !query.has_failed;
-  for (guint i = 0; ok && i < ids->len; i++)
-    ok = inf_ledger_end_claim (ledger, ids->pdata[i], now_unix_us, error);
-  return ok;
+  if (query.has_failed)
+    return FALSE;
+  for (guint i = 0; i < ids->len; i++)
+    if (!inf_ledger_end_claim (ledger, ids->pdata[i], now_unix_us, error))
+      return FALSE;
+  return TRUE;
 }
 
 /* Returns: whether the balance of @payer was ever checked; if not, @ret_check is unchanged */

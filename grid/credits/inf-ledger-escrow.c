@@ -52,7 +52,7 @@ load_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, gboo
   return !query.has_failed;
 }
 
-/* Of a lease that must be known. */
+/* Like load_escrow(), but fails if the lease is unknown. */
 static gboolean
 find_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, GError **error)
 {
@@ -60,7 +60,9 @@ find_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, GErr
 
   if (!load_escrow (ledger, lease_id, ret_escrow, &found, error))
     return FALSE;
-  return found || fail_unknown (lease_id, error);
+  if (!found)
+    return fail_unknown (lease_id, error);
+  return TRUE;
 }
 
 static gboolean
@@ -76,16 +78,23 @@ check_available (InfLedger *ledger, guint64 ucredits, GError **error)
                         "not enough credits: %s needed, but only %s available", needed, available);
 }
 
+/* Sets @ucredits aside. The statement then lists the job, although it has cost nothing yet. */
 static gboolean
 reserve (InfLedger *ledger, const Escrow *escrow, guint64 ucredits, gint64 now_unix_us,
          GError **error)
 {
-  const InfLedgerEntry entry = { INF_TRANSACTION_JOB, FALSE, escrow->listed_job, 0, now_unix_us };
+  const InfLedgerEntry entry
+      = { .kind = INF_TRANSACTION_JOB, .job_id = escrow->listed_job, .time_unix_us = now_unix_us };
 
+  g_assert (ledger->is_in_transaction);
+  if (ucredits == 0)
+    return TRUE;
   if (!check_available (ledger, ucredits, error))
     return FALSE;
   ledger->sums.escrowed += (gint64)ucredits;
-  return ucredits == 0 || inf_ledger_append (ledger, &entry, error);
+  /* A reservation never overdraws the account, although a correction can do so later. */
+  g_assert (ledger->sums.escrowed <= inf_ledger_get_settled_balance (ledger));
+  return inf_ledger_append (ledger, &entry, error);
 }
 
 static gboolean
@@ -100,18 +109,18 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
   if (found)
     return inf_error_set (error, INF_ERROR_EXISTS, "credits are already reserved for this lease");
   inf_ledger_get_listed_job (wanted->job_id, wanted->array_id, escrow.listed_job);
-  return reserve (ledger, &escrow, wanted->amount_ucredits, now_unix_us, error)
-         && inf_db_execute (
-             ledger->db, error,
-             "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name, number,"
-             " listed_job, price, boot_id, began_boottime, began)"
-             " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)",
-             INF_DB_ID (wanted->lease_id), INF_DB_ID (wanted->job_id), INF_DB_ID (wanted->host),
-             INF_DB_UINT (wanted->amount_ucredits), INF_DB_BYTES (wanted->lease),
-             INF_DB_TEXT (wanted->name), INF_DB_UINT (wanted->number),
-             INF_DB_ID (escrow.listed_job), INF_DB_UINT (wanted->price_ucredits),
-             INF_DB_TEXT (boot_id), INF_DB_INT (inf_clock_get_boottime_us ()),
-             INF_DB_INT (now_unix_us));
+  if (!reserve (ledger, &escrow, wanted->amount_ucredits, now_unix_us, error))
+    return FALSE;
+  return inf_db_execute (
+      ledger->db, error,
+      "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name, number,"
+      " listed_job, price, boot_id, began_boottime, began)"
+      " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)",
+      INF_DB_ID (wanted->lease_id), INF_DB_ID (wanted->job_id), INF_DB_ID (wanted->host),
+      INF_DB_UINT (wanted->amount_ucredits), INF_DB_BYTES (wanted->lease),
+      INF_DB_TEXT (wanted->name), INF_DB_UINT (wanted->number), INF_DB_ID (escrow.listed_job),
+      INF_DB_UINT (wanted->price_ucredits), INF_DB_TEXT (boot_id),
+      INF_DB_INT (inf_clock_get_boottime_us ()), INF_DB_INT (now_unix_us));
 }
 
 /**
@@ -146,15 +155,18 @@ fail_closed (const Escrow *escrow, GError **error)
                         escrow->paid_ucredits);
 }
 
+/* Loads the open escrow for @wanted, and finds out how much it lacks of the wanted amount. */
 static gboolean
 find_missing (InfLedger *ledger, const InfLedgerEscrow *wanted, Escrow *ret_escrow,
               guint64 *ret_ucredits, GError **error)
 {
   if (!find_escrow (ledger, wanted->lease_id, ret_escrow, error))
     return FALSE;
+  if (ret_escrow->is_closed)
+    return fail_closed (ret_escrow, error);
   *ret_ucredits
       = wanted->amount_ucredits - MIN (ret_escrow->escrowed_ucredits, wanted->amount_ucredits);
-  return !ret_escrow->is_closed || fail_closed (ret_escrow, error);
+  return TRUE;
 }
 
 /* Checks whether inf_ledger_raise_escrows() would succeed. */
@@ -182,12 +194,12 @@ raise_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_
 
   if (!find_missing (ledger, wanted, &escrow, &extra_ucredits, error))
     return FALSE;
-  return reserve (ledger, &escrow, extra_ucredits, now_unix_us, error)
-         && inf_db_execute (
-             ledger->db, error,
-             "UPDATE escrows SET amount = amount + ?2, lease_bytes = ?3 WHERE lease = ?1",
-             INF_DB_ID (escrow.lease_id), INF_DB_UINT (extra_ucredits),
-             INF_DB_BYTES (wanted->lease));
+  if (!reserve (ledger, &escrow, extra_ucredits, now_unix_us, error))
+    return FALSE;
+  return inf_db_execute (
+      ledger->db, error,
+      "UPDATE escrows SET amount = amount + ?2, lease_bytes = ?3 WHERE lease = ?1",
+      INF_DB_ID (escrow.lease_id), INF_DB_UINT (extra_ucredits), INF_DB_BYTES (wanted->lease));
 }
 
 /**
@@ -246,45 +258,50 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
                          INF_DB_LEASE_ID (lease_id), INF_DB_UINT (cumulative_ucredits));
 }
 
-/* The lease's age is the greater by two clocks: the wall clock can be set back, and the boot time
- * stops in a paused virtual machine. After a reboot, neither is reliable and the age is unknown. */
+/* Pays @amount_ucredits from the open @escrow, and releases the rest. */
 static gboolean
-settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, gint64 now_unix_us,
+close_escrow (InfLedger *ledger, const Escrow *escrow, guint64 amount_ucredits, gint64 now_unix_us,
+              GError **error)
+{
+  g_autofree char *boot_id = inf_clock_read_boot_id ();
+  const InfLedgerEntry entry = {
+    .kind = INF_TRANSACTION_JOB,
+    .job_id = escrow->listed_job,
+    .amount_ucredits = -(gint64)amount_ucredits,
+    .time_unix_us = now_unix_us,
+  };
+
+  g_assert (ledger->is_in_transaction);
+  g_assert (!escrow->is_closed && amount_ucredits <= escrow->escrowed_ucredits);
+  ledger->sums.escrowed -= (gint64)escrow->escrowed_ucredits;
+  if (escrow->escrowed_ucredits > 0 && !inf_ledger_append (ledger, &entry, error))
+    return FALSE;
+  /* The lease's age is the greater by two clocks: the wall clock can be set back, and the boot time
+   * stops in a paused virtual machine. After a reboot, the age is unknown. */
+  if (!inf_db_execute (ledger->db, error,
+                       "UPDATE escrows SET amount = 0, paid = ?2, lease_bytes = NULL,"
+                       " age = iif (boot_id = ?3, max (?4 - began_boottime, ?5 - began), NULL),"
+                       " billed = max (billed, ?2) WHERE lease = ?1",
+                       INF_DB_ID (escrow->lease_id), INF_DB_UINT (amount_ucredits),
+                       INF_DB_TEXT (boot_id), INF_DB_INT (inf_clock_get_boottime_us ()),
+                       INF_DB_INT (now_unix_us)))
+    return FALSE;
+  return inf_ledger_correct_paid (ledger, &escrow->host, now_unix_us, error);
+}
+
+static gboolean
+settle (InfLedger *ledger, const Escrow *escrow, guint64 amount_ucredits, gint64 now_unix_us,
         GError **error)
 {
-  guint64 escrowed_ucredits = escrow->escrowed_ucredits;
-  g_autofree char *boot_id = inf_clock_read_boot_id ();
-
-  if (amount_ucredits > escrowed_ucredits)
+  if (amount_ucredits > escrow->escrowed_ucredits)
     return inf_error_set (error, INF_ERROR_NO_CREDITS,
                           "settlement of %" G_GUINT64_FORMAT
                           " micro-credits exceeds the %" G_GUINT64_FORMAT " reserved",
-                          amount_ucredits, escrowed_ucredits);
+                          amount_ucredits, escrow->escrowed_ucredits);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  const InfLedgerEntry entry
-      = { INF_TRANSACTION_JOB, FALSE, escrow->listed_job, -(gint64)amount_ucredits, now_unix_us };
-  ledger->sums.escrowed -= (gint64)escrowed_ucredits;
-  gboolean ok
-      = (escrowed_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
-        && inf_db_execute (ledger->db, error,
-                           "UPDATE escrows SET amount = 0, paid = ?2, lease_bytes = NULL,"
-                           " age = iif (boot_id = ?3, max (?4 - began_boottime, ?5 - began), NULL),"
-                           " billed = max (billed, ?2) WHERE lease = ?1",
-                           INF_DB_ID (escrow->lease_id), INF_DB_UINT (amount_ucredits),
-                           INF_DB_TEXT (boot_id), INF_DB_INT (inf_clock_get_boottime_us ()),
-                           INF_DB_INT (now_unix_us))
-        && inf_ledger_correct_paid (ledger, &escrow->host, now_unix_us, error);
+  gboolean ok = close_escrow (ledger, escrow, amount_ucredits, now_unix_us, error);
   return inf_ledger_end_settlement (ledger, escrow->lease_id, FALSE, ok, error);
-}
-
-/* Returns whether this node has paid for the lease, or has released its credits. */
-gboolean
-inf_ledger_is_escrow_closed (InfLedger *ledger, const guint8 *lease_id)
-{
-  Escrow escrow;
-
-  return ledger->db && find_escrow (ledger, lease_id, &escrow, NULL) && escrow.is_closed;
 }
 
 /**
@@ -308,7 +325,9 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
     return FALSE;
   if (!escrow.is_closed)
     return settle (ledger, &escrow, amount_ucredits, now_unix_us, error);
-  return escrow.paid_ucredits == amount_ucredits || fail_closed (&escrow, error);
+  if (escrow.paid_ucredits != amount_ucredits)
+    return fail_closed (&escrow, error);
+  return TRUE;
 }
 
 /**

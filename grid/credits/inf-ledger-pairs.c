@@ -31,11 +31,12 @@ inf_ledger_save_record (InfLedger *ledger, const InfPairRecord *record, gboolean
                         GError **error)
 {
   /* A host's leases are in the table of claims. */
-  const InfPairRecord total_only = { record->pair, record->signed_total };
+  const InfPairRecord total_only = { .pair = record->pair, .signed_total = record->signed_total };
   g_autoptr (GBytes) bytes
       = inf_message_encode (&inf_pair_record_type, is_income ? &total_only : record);
   InfPeerId peer = record->pair.host;
 
+  g_assert (ledger->is_in_transaction);
   if (is_income)
     inf_peer_id_of_key (&record->pair.payer, &peer);
   return inf_db_execute (ledger->db, error, "REPLACE INTO pairs VALUES (?1, ?2, ?3)",
@@ -46,10 +47,18 @@ static gboolean
 append_correction (InfLedger *ledger, const InfPeerId *peer, gboolean is_income,
                    gint64 amount_ucredits, gint64 now_unix_us, GError **error)
 {
-  const InfLedgerEntry entry
-      = { INF_TRANSACTION_CORRECTION, is_income, peer->bytes, amount_ucredits, now_unix_us, *peer };
+  const InfLedgerEntry entry = {
+    .kind = INF_TRANSACTION_CORRECTION,
+    .is_income = is_income,
+    .job_id = peer->bytes, /* so that each node's corrections add up to one row */
+    .amount_ucredits = amount_ucredits,
+    .time_unix_us = now_unix_us,
+    .peer = *peer,
+  };
 
-  return amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error);
+  if (amount_ucredits == 0)
+    return TRUE;
+  return inf_ledger_append (ledger, &entry, error);
 }
 
 static gboolean
@@ -89,16 +98,20 @@ inf_ledger_get_income (InfLedger *ledger, const InfPeerId *payer, InfPairRecord 
 
   if (!load_record (ledger, payer, TRUE, &record, error))
     return FALSE;
-  for (guint i = 0; record && i < record->total->open->len; i++)
+  if (!record)
+    {
+      *ret_record = NULL;
+      return TRUE;
+    }
+  for (guint i = 0; i < record->total->open->len; i++)
     {
       const guint64 *number = record->total->open->pdata[i];
 
       if (!add_claims (ledger, payer, *number, *number, record->leases, error))
         return FALSE;
     }
-  if (record
-      && !add_claims (ledger, payer, record->total->last_number + 1, G_MAXINT64, record->leases,
-                      error))
+  if (!add_claims (ledger, payer, record->total->last_number + 1, G_MAXINT64, record->leases,
+                   error))
     return FALSE;
   *ret_record = g_steal_pointer (&record);
   return TRUE;
@@ -130,12 +143,12 @@ delete_unused_claims (InfLedger *ledger, const InfPeerId *payer, const InfPairRe
   for (guint i = 0; record && i < record->leases->len; i++)
     {
       const InfPairLease *lease = record->leases->pdata[i];
+      gboolean is_unused = !lease->is_open && lease->served_ucredits == 0;
 
-      if (!lease->is_open && lease->served_ucredits == 0
-          && inf_running_total_covers (total, lease->number)
-          && !inf_db_execute (ledger->db, error,
-                              "DELETE FROM claims WHERE payer = ?1 AND number = ?2",
-                              INF_DB_ID (*payer), INF_DB_UINT (lease->number)))
+      if (!is_unused || !inf_running_total_covers (total, lease->number))
+        continue;
+      if (!inf_db_execute (ledger->db, error, "DELETE FROM claims WHERE payer = ?1 AND number = ?2",
+                           INF_DB_ID (*payer), INF_DB_UINT (lease->number)))
         return FALSE;
     }
   return TRUE;
@@ -144,30 +157,35 @@ delete_unused_claims (InfLedger *ledger, const InfPeerId *payer, const InfPairRe
 static gboolean
 merge_income (InfLedger *ledger, const InfPairRecord *record, gint64 now_unix_us, GError **error)
 {
-  g_autoptr (InfPairRecord) before = NULL, after = NULL;
+  g_autoptr (InfPairRecord) before = NULL;
+  g_autoptr (InfPairRecord) after = NULL;
   InfPeerId payer;
 
   inf_peer_id_of_key (&record->pair.payer, &payer);
   if (!inf_ledger_get_income (ledger, &payer, &before, error))
     return FALSE;
   gboolean is_newer = !before || inf_running_total_compare (record->total, before->total) > 0;
-  if (is_newer
-      && (!inf_ledger_save_record (ledger, record, TRUE, error)
-          || !delete_unused_claims (ledger, &payer, before, record->total, error)))
-    return FALSE;
+  if (is_newer)
+    {
+      if (!inf_ledger_save_record (ledger, record, TRUE, error)
+          || !delete_unused_claims (ledger, &payer, before, record->total, error))
+        return FALSE;
+    }
   for (guint i = 0; i < record->leases->len; i++)
     {
       const InfPairLease *lease = record->leases->pdata[i];
 
-      if ((is_newer || !inf_running_total_covers (before->total, lease->number))
-          && !restore_claim (ledger, &record->pair, &payer, lease, error))
+      if (!is_newer && inf_running_total_covers (before->total, lease->number))
+        continue;
+      if (!restore_claim (ledger, &record->pair, &payer, lease, error))
         return FALSE;
     }
-  return inf_ledger_get_income (ledger, &payer, &after, error)
-         && append_correction (ledger, &payer, TRUE,
-                               (gint64)inf_pair_record_sum (after).paid_ucredits
-                                   - (gint64)inf_pair_record_sum (before).paid_ucredits,
-                               now_unix_us, error);
+  if (!inf_ledger_get_income (ledger, &payer, &after, error))
+    return FALSE;
+
+  gint64 change_ucredits = (gint64)inf_pair_record_sum (after).paid_ucredits
+                           - (gint64)inf_pair_record_sum (before).paid_ucredits;
+  return append_correction (ledger, &payer, TRUE, change_ucredits, now_unix_us, error);
 }
 
 /**
@@ -181,8 +199,10 @@ gboolean
 inf_ledger_merge_income (InfLedger *ledger, const InfPairRecord *record, gint64 now_unix_us,
                          GError **error)
 {
-  return inf_ledger_begin (ledger, error)
-         && inf_ledger_end (ledger, merge_income (ledger, record, now_unix_us, error), error);
+  if (!inf_ledger_begin (ledger, error))
+    return FALSE;
+  gboolean ok = merge_income (ledger, record, now_unix_us, error);
+  return inf_ledger_end (ledger, ok, error);
 }
 
 /* What the ledger has booked for some of a host's leases. */
@@ -264,16 +284,20 @@ inf_ledger_correct_paid (InfLedger *ledger, const InfPeerId *host, gint64 now_un
   gint64 refunded_ucredits;
   Booked booked = { 0 };
 
-  if (!load_record (ledger, host, FALSE, &record, error)
-      || (record && !sum_escrows (ledger, record, &booked, error)))
+  g_assert (ledger->is_in_transaction);
+  if (!load_record (ledger, host, FALSE, &record, error))
     return FALSE;
-  if (!record || booked.n_open > 0)
+  if (!record)
+    return TRUE;
+  if (!sum_escrows (ledger, record, &booked, error))
+    return FALSE;
+  if (booked.n_open > 0)
     return TRUE;
   gint64 due_ucredits = booked.paid_ucredits - (gint64)inf_pair_record_sum (record).paid_ucredits;
-  return get_refunded (ledger, host, &refunded_ucredits, error)
-         && append_correction (ledger, host, FALSE,
-                               inf_balance_add (due_ucredits, -refunded_ucredits), now_unix_us,
-                               error);
+  if (!get_refunded (ledger, host, &refunded_ucredits, error))
+    return FALSE;
+  return append_correction (ledger, host, FALSE, inf_balance_add (due_ucredits, -refunded_ucredits),
+                            now_unix_us, error);
 }
 
 /* A host can send a correct bill, and claim more in its record. */
@@ -321,9 +345,11 @@ inf_ledger_merge_expense (InfLedger *ledger, const InfPairRecord *record, gint64
     return TRUE;
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean ok = inf_ledger_save_record (ledger, record, FALSE, error)
-                && note_bills (ledger, record, error)
-                && inf_ledger_correct_paid (ledger, &record->pair.host, now_unix_us, error);
+  gboolean ok = inf_ledger_save_record (ledger, record, FALSE, error);
+  if (ok)
+    ok = note_bills (ledger, record, error);
+  if (ok)
+    ok = inf_ledger_correct_paid (ledger, &record->pair.host, now_unix_us, error);
   return inf_ledger_end (ledger, ok, error);
 }
 
@@ -363,8 +389,8 @@ inf_ledger_sign_total (InfLedger *ledger, const InfPairRecord *record, gint64 no
 
   if (!load_record (ledger, &record->pair.host, FALSE, &known, error))
     return NULL;
-  if (memcmp (&record->pair.payer, own_key, sizeof *own_key) != 0
-      || (known && raises_settled_bills (record, known->total)))
+  gboolean is_payer = memcmp (&record->pair.payer, own_key, sizeof *own_key) == 0;
+  if (!is_payer || (known && raises_settled_bills (record, known->total)))
     {
       inf_error_set (error, INF_ERROR_DENIED, "the payment record contradicts the payer's ledger");
       return NULL;

@@ -17,7 +17,7 @@ typedef struct
  * InfLedger:
  * @db: %NULL once the ledger is closed
  * @sums: includes the changes of an open database transaction
- * @committed: the same without them
+ * @committed: the same without them, while @is_in_transaction is set
  * @accruals: (element-type InfLedgerAccrual): the unsettled leases
  */
 struct _InfLedger
@@ -28,6 +28,7 @@ struct _InfLedger
   InfKeypair *owner;
   InfLedgerSums sums;
   InfLedgerSums committed;
+  gboolean is_in_transaction;
   GArray *accruals;
   gboolean is_rebuilding;
   InfLedgerChanged changed;
@@ -61,6 +62,7 @@ typedef struct
 gboolean inf_ledger_begin (InfLedger *ledger, GError **error);
 gboolean inf_ledger_append (InfLedger *ledger, const InfLedgerEntry *entry, GError **error);
 gboolean inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error);
+void inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id);
 
 /* inf-ledger-balance.c */
 gint64 inf_ledger_get_settled_balance (InfLedger *ledger);
@@ -72,7 +74,5 @@ gboolean inf_ledger_end_settlement (InfLedger *ledger, const guint8 *lease_id, g
 /* inf-ledger-pairs.c; both need an open database transaction */
 gboolean inf_ledger_save_record (InfLedger *ledger, const InfPairRecord *record, gboolean is_income,
                                  GError **error);
-gboolean inf_ledger_is_escrow_closed (InfLedger *ledger, const guint8 *lease_id);
 gboolean inf_ledger_correct_paid (InfLedger *ledger, const InfPeerId *host, gint64 now_unix_us,
                                   GError **error);
-void inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id);

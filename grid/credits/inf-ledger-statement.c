@@ -1,28 +1,17 @@
 #include "grid/credits/inf-ledger-private.h"
 
-#include "common/inf-base32.h"
-
 #include <string.h>
 
 /* The statement: the entries summed up by job. */
 
-/* Sets @ret_id to the job whose row includes a lease of @job_id. The batches of an array share one
- * row. @array_id is untrusted, and may be %NULL. */
-void
-inf_ledger_get_listed_job (const guint8 *job_id, const char *array_id, guint8 *ret_id)
-{
-  gsize size_bytes = 0;
-  g_autofree guint8 *id = array_id ? inf_base32_decode (array_id, &size_bytes) : NULL;
-
-  memcpy (ret_id, id && size_bytes == INF_JOB_ID_SIZE_BYTES ? id : job_id, INF_JOB_ID_SIZE_BYTES);
-}
-
+/* Adds @share to the last of @shares if that is for the same node, and otherwise appends it. */
 static void
 add_share (GArray *shares, const InfTransactionShare *share)
 {
-  InfTransactionShare *last
-      = shares->len ? &g_array_index (shares, InfTransactionShare, shares->len - 1) : NULL;
+  InfTransactionShare *last = NULL;
 
+  if (shares->len > 0)
+    last = &g_array_index (shares, InfTransactionShare, shares->len - 1);
   if (last && memcmp (&last->peer, &share->peer, sizeof share->peer) == 0)
     {
       last->amount_ucredits += share->amount_ucredits;
@@ -37,16 +26,16 @@ add_share (GArray *shares, const InfTransactionShare *share)
 static gboolean
 read_leases (InfLedger *ledger, InfTransaction *transaction, gint64 now_us, GError **error)
 {
+  static const char submitted[] = "SELECT name, host, -sum (paid), 0, lease, count (*) FROM escrows"
+                                  " WHERE listed_job = ?1 AND paid IS NOT NULL GROUP BY host"
+                                  " UNION ALL SELECT name, host, 0, amount, lease, 1 FROM escrows"
+                                  " WHERE listed_job = ?1 AND paid IS NULL ORDER BY host";
+  static const char hosted[]
+      = "SELECT name, payer, sum (served), 0, lease, count (*) FROM claims"
+        " WHERE listed_job = ?1 AND served > 0 AND NOT is_open GROUP BY payer";
+  const char *sql = transaction->kind == INF_TRANSACTION_JOB ? submitted : hosted;
   g_auto (InfDbQuery) query
-      = inf_db_query (ledger->db, error,
-                      transaction->kind == INF_TRANSACTION_JOB
-                          ? "SELECT name, host, -sum (paid), 0, lease, count (*) FROM escrows"
-                            " WHERE listed_job = ?1 AND paid IS NOT NULL GROUP BY host"
-                            " UNION ALL SELECT name, host, 0, amount, lease, 1 FROM escrows"
-                            " WHERE listed_job = ?1 AND paid IS NULL ORDER BY host"
-                          : "SELECT name, payer, sum (served), 0, lease, count (*) FROM claims"
-                            " WHERE listed_job = ?1 AND served > 0 AND NOT is_open GROUP BY payer",
-                      INF_DB_ID (transaction->job_id));
+      = inf_db_query (ledger->db, error, sql, INF_DB_ID (transaction->job_id));
   InfTransactionShare share;
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   gint64 reserved;
@@ -97,6 +86,22 @@ transaction_free (InfTransaction *transaction)
   g_free (transaction);
 }
 
+/* Lists the nodes that @transaction was with. @peer: the one of a correction */
+static gboolean
+read_shares (InfLedger *ledger, InfTransaction *transaction, const InfPeerId *peer, gint64 now_us,
+             GError **error)
+{
+  if (transaction->kind == INF_TRANSACTION_GRANT || transaction->kind == INF_TRANSACTION_ALLOWANCE)
+    return TRUE;
+  if (transaction->kind != INF_TRANSACTION_CORRECTION)
+    return read_leases (ledger, transaction, now_us, error);
+
+  const InfTransactionShare share
+      = { .peer = *peer, .amount_ucredits = transaction->amount_ucredits };
+  add_share (transaction->shares, &share);
+  return TRUE;
+}
+
 /**
  * inf_ledger_list_transactions:
  * @offset: the number of newest transactions to skip
@@ -133,11 +138,7 @@ inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit, gint
           transaction->balance_ucredits = (gint64)balance;
           transaction->shares = g_array_new (FALSE, FALSE, sizeof (InfTransactionShare));
           g_ptr_array_add (transactions, transaction);
-          if (transaction->kind == INF_TRANSACTION_CORRECTION)
-            add_share (transaction->shares, &(InfTransactionShare){ peer, row.amount_ucredits });
-          else if (transaction->kind != INF_TRANSACTION_GRANT
-                   && transaction->kind != INF_TRANSACTION_ALLOWANCE
-                   && !read_leases (ledger, transaction, now_us, error))
+          if (!read_shares (ledger, transaction, &peer, now_us, error))
             return NULL;
         }
       balance -= (guint64)row.amount_ucredits;

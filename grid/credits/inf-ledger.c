@@ -119,13 +119,15 @@ load_sums (InfLedger *ledger, GError **error)
                     INF_DB_INTO (sums->earned), INF_DB_INTO (sums->paid),
                     INF_DB_INTO (sums->escrowed)))
     return FALSE;
-  return (sums->granted >= 0 && sums->allowances >= 0 && sums->earned >= 0 && sums->paid >= 0
-          && sums->escrowed >= 0)
-         || inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has a negative total",
-                           ledger->path);
+  gboolean has_negative_sum = sums->granted < 0 || sums->allowances < 0 || sums->earned < 0
+                              || sums->paid < 0 || sums->escrowed < 0;
+  if (has_negative_sum)
+    return inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has a negative total",
+                          ledger->path);
+  return TRUE;
 }
 
-/* A new file has none yet. */
+/* Records the owner in a new file. */
 static gboolean
 ensure_account (InfLedger *ledger, GError **error)
 {
@@ -142,9 +144,11 @@ load_account (InfLedger *ledger, GError **error)
   g_auto (InfDbQuery) query = inf_db_query (ledger->db, error, "SELECT owner FROM account");
   InfPublicKey owner;
 
-  if (!inf_db_next (&query, INF_DB_INTO_ID (owner)))
-    return !query.has_failed
-           && inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has no account", ledger->path);
+  gboolean has_account = inf_db_next (&query, INF_DB_INTO_ID (owner));
+  if (query.has_failed)
+    return FALSE;
+  if (!has_account)
+    return inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has no account", ledger->path);
   if (memcmp (&owner, inf_keypair_get_public_key (ledger->owner), sizeof owner) != 0)
     return inf_error_set (
         error, INF_ERROR_DENIED,
@@ -159,7 +163,9 @@ open_file (InfLedger *ledger, GError **error)
 {
   ledger->is_rebuilding = !g_file_test (ledger->path, G_FILE_TEST_EXISTS);
   ledger->db = inf_db_open (ledger->path, &inf_ledger_schema, error);
-  return ledger->db && ensure_account (ledger, error) && load_account (ledger, error);
+  if (!ledger->db || !ensure_account (ledger, error))
+    return FALSE;
+  return load_account (ledger, error);
 }
 
 /**
@@ -171,9 +177,8 @@ open_file (InfLedger *ledger, GError **error)
  *
  * Opens this node's account, or an empty one if the file is damaged and has to be moved aside.
  *
- * However the process ended, it is as some operation left it, at least
- * the last of which inf_db_when_saved() has told that it is on the disk. What is said to others on
- * the strength of an operation must wait for that.
+ * Each operation is atomic, but a crash can undo those that inf_db_when_saved() has not confirmed.
+ * A message to another node that relies on an operation must therefore wait for that.
  *
  * Returns: (transfer full) (nullable): the ledger, closed with inf_ledger_close()
  */
@@ -205,14 +210,15 @@ inf_ledger_open (const char *path, InfKeypair *owner, GError **error)
  * inf_ledger_close:
  * @ledger: (nullable) (transfer full): a ledger
  *
- * Closes the file, so that it can be opened again. Whoever else holds on to the ledger is told so
- * by whatever he tries to book.
+ * Closes the file, so that it can be opened again. Operations through any remaining reference then
+ * fail.
  */
 void
 inf_ledger_close (InfLedger *ledger)
 {
   if (!ledger)
     return;
+  g_assert (!ledger->is_in_transaction);
   g_clear_pointer (&ledger->db, inf_db_close);
   inf_ledger_unref (ledger);
 }
@@ -276,7 +282,7 @@ inf_ledger_end_rebuild (InfLedger *ledger)
 
 /**
  * inf_ledger_set_changed:
- * @changed: (nullable): hears of new entries from now on, instead of who did before
+ * @changed: (nullable): replaces the callback for new entries
  * @user_data: for @changed
  */
 void
@@ -310,13 +316,21 @@ book_difference (InfLedger *ledger, InfTransactionKind kind, gint64 booked_ucred
 {
   gint64 change_ucredits = (gint64)MIN (total_ucredits, INF_UCREDITS_MAX) - booked_ucredits;
   guint8 id[INF_JOB_ID_SIZE_BYTES];
-  const InfLedgerEntry entry = { kind, TRUE, id, change_ucredits, now_unix_us };
+  const InfLedgerEntry entry = {
+    .kind = kind,
+    .is_income = TRUE,
+    .job_id = id,
+    .amount_ucredits = change_ucredits,
+    .time_unix_us = now_unix_us,
+  };
 
   if (change_ucredits == 0)
     return TRUE;
   randombytes_buf (id, sizeof id);
-  return inf_ledger_begin (ledger, error)
-         && inf_ledger_end (ledger, inf_ledger_append (ledger, &entry, error), error);
+  if (!inf_ledger_begin (ledger, error))
+    return FALSE;
+  gboolean ok = inf_ledger_append (ledger, &entry, error);
+  return inf_ledger_end (ledger, ok, error);
 }
 
 /**
