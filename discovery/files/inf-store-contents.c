@@ -1,6 +1,7 @@
 #include "discovery/files/inf-store-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree-writer.h"
 #include "discovery/files/inf-chunk-list.h"
@@ -44,8 +45,8 @@ inf_store_stat (InfStore *store, const InfObjectId *id, InfStoreObject *ret_obje
 
 /* Returns: (transfer full) (element-type InfObjectId): the ids of all objects, including links
  *   to shared files that have changed or disappeared */
-static GArray *
-list_ids (InfStore *store)
+GArray *
+inf_store_list_ids (InfStore *store)
 {
   GArray *ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
 
@@ -67,40 +68,8 @@ list_ids (InfStore *store)
   return ids;
 }
 
-/* Copies an object, unless @to has it or it is shared in place. The copy has no state, like an
- * object from an earlier run. */
-gboolean
-inf_store_mirror (InfStore *from, InfStore *to, const InfObjectId *id, GError **error)
-{
-  g_autofree char *path = inf_store_get_path (from, id);
-  InfObjectId copied;
-
-  if (inf_store_owns (to, id) || g_file_test (path, G_FILE_TEST_IS_SYMLINK))
-    return TRUE;
-  if (!inf_store_add_file (to, path, NULL, &copied, NULL, error))
-    return FALSE;
-  g_mutex_lock (&to->lock);
-  g_hash_table_remove (to->states, &copied);
-  g_mutex_unlock (&to->lock);
-  /* A restored object need not be synced, because the backup remains. */
-  return to != from->backup || inf_store_sync (to, id, error);
-}
-
-/* Protects a new store whose disk may be wiped. Restores the objects that only @backup has, and
- * makes inf_store_sync() copy objects there. Blocks. */
-gboolean
-inf_store_set_backup (InfStore *store, InfStore *backup, GError **error)
-{
-  g_autoptr (GArray) ids = list_ids (backup);
-
-  for (guint i = 0; i < ids->len; i++)
-    if (!inf_store_mirror (backup, store, &g_array_index (ids, InfObjectId, i), error))
-      return FALSE;
-  store->backup = inf_store_ref (backup);
-  return TRUE;
-}
-
-/* Unlike list_ids(), this doesn't read the directories, which the cache can make very large. */
+/* Unlike inf_store_list_ids(), this doesn't read the directories, which the cache can make very
+ * large. */
 static GArray *
 list_known_ids (InfStore *store)
 {
@@ -125,33 +94,13 @@ GArray *
 inf_store_list (InfStore *store)
 {
   GArray *objects = g_array_new (FALSE, FALSE, sizeof (InfStoreObject));
-  g_autoptr (GArray) ids = store->is_swept ? list_known_ids (store) : list_ids (store);
+  g_autoptr (GArray) ids = store->is_swept ? list_known_ids (store) : inf_store_list_ids (store);
   InfStoreObject object;
 
   for (guint i = 0; i < ids->len; i++)
     if (inf_store_stat (store, &g_array_index (ids, InfObjectId, i), &object))
       g_array_append_val (objects, object);
   return objects;
-}
-
-/**
- * inf_store_remove_unneeded:
- * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_REFUSED if the object is in use (pinned)
- *
- * Removes an object that nothing uses, such as one left behind by a crash.
- */
-gboolean
-inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error)
-{
-  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  gboolean was_present = inf_store_has (store, id);
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
-
-  if (inf_store_get_state_locked (store, id).n_pins > 0)
-    return inf_error_set (error, INF_ERROR_REFUSED, "file %.12s… is in use", hex);
-  inf_store_delete_detached (inf_store_release_locked (store, id));
-  return was_present
-         || inf_error_set (error, INF_ERROR_NOT_FOUND, "file %.12s… is not on this node", hex);
 }
 
 /* Returns: (transfer full): the path of the object's resumable partial download */
@@ -168,7 +117,7 @@ inf_store_get_partial_path (InfStore *store, const InfObject *object)
 static void
 remove_leftovers (InfStore *store)
 {
-  g_autoptr (GArray) ids = list_ids (store);
+  g_autoptr (GArray) ids = inf_store_list_ids (store);
 
   for (guint i = 0; i < ids->len; i++)
     {
@@ -210,9 +159,11 @@ inf_store_sweep (InfStore *store)
   store->is_swept = TRUE;
   if (!store->defers_removal)
     remove_leftovers (store);
-  while (
-      inf_store_evict_partial (store, g_get_real_time () / G_USEC_PER_SEC - PARTIAL_MAX_AGE_S, 0))
-    ;
+
+  gint64 oldest_unix_s = g_get_real_time () / G_USEC_PER_SEC - PARTIAL_MAX_AGE_S;
+  gboolean has_evicted = TRUE;
+  while (has_evicted)
+    has_evicted = inf_store_evict_partial (store, oldest_unix_s, 0);
 }
 
 /* Renames @temporary to @path, unless @path exists. */
@@ -224,7 +175,9 @@ name_without_replacing (const char *temporary, const char *path)
   /* Some file systems do not support RENAME_NOREPLACE. */
   if (errno != EINVAL && errno != ENOSYS)
     return FALSE;
-  return link (temporary, path) == 0 && g_unlink (temporary) == 0;
+  if (link (temporary, path) != 0)
+    return FALSE;
+  return g_unlink (temporary) == 0;
 }
 
 /**
@@ -250,7 +203,8 @@ inf_store_end_sending (InfStore *store, const InfObjectId *id)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
 
-  g_ptr_array_remove_fast (store->sending, (gpointer)id);
+  gboolean was_sending = g_ptr_array_remove_fast (store->sending, (gpointer)id);
+  g_assert (was_sending);
   g_cond_broadcast (&store->sent);
 }
 
@@ -260,6 +214,17 @@ has_one_user_locked (InfStore *store, const InfObjectId *id)
   InfObjectState state = inf_store_get_state_locked (store, id);
 
   return state.n_pins == 1 && !state.is_cached && !store->defers_removal;
+}
+
+/* Returns whether @path is a regular file of this user's that has no other name. */
+static gboolean
+is_own_single_file (const char *path)
+{
+  struct stat info;
+
+  if (lstat (path, &info) != 0)
+    return FALSE;
+  return S_ISREG (info.st_mode) && info.st_nlink == 1 && info.st_uid == geteuid ();
 }
 
 /**
@@ -278,16 +243,16 @@ inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gi
   gint64 deadline_us = g_get_monotonic_time () + timeout_us;
   g_autofree char *stored = inf_store_get_path (store, id);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
-  struct stat info;
 
   while (g_ptr_array_find_with_equal_func (store->sending, id, inf_object_id_equal, NULL))
     if (!has_one_user_locked (store, id)
         || !g_cond_wait_until (&store->sent, &store->lock, deadline_us))
       return FALSE;
-  if (!has_one_user_locked (store, id) || !inf_store_get_state_locked (store, id).is_verified
-      || lstat (stored, &info) != 0 || !S_ISREG (info.st_mode) || info.st_nlink != 1
-      || info.st_uid != geteuid () || !inf_path_remove_extended_attributes (stored)
-      || !name_without_replacing (stored, path))
+  if (!has_one_user_locked (store, id) || !inf_store_get_state_locked (store, id).is_verified)
+    return FALSE;
+  if (!is_own_single_file (stored))
+    return FALSE;
+  if (!inf_path_remove_extended_attributes (stored) || !name_without_replacing (stored, path))
     return FALSE;
   inf_store_notify (store, id, FALSE);
   return TRUE;
@@ -318,6 +283,19 @@ copy_verified (InfStore *store, int from, int to, const InfObject *object, const
   return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }
 
+/* Copies @object from @from to the open file @temporary, and renames that to @path. */
+static gboolean
+copy_and_rename (InfStore *store, int from, int to, const InfObject *object, const char *temporary,
+                 const char *path, InfCopy *copy, GError **error)
+{
+  if (!copy_verified (store, from, to, object, path, copy, error))
+    return FALSE;
+  if (name_without_replacing (temporary, path))
+    return TRUE;
+  return inf_error_set_errno (error, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED, "%s",
+                              path);
+}
+
 /**
  * inf_store_save:
  * @path: the absolute destination path
@@ -333,29 +311,19 @@ inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCop
 {
   g_autofree char *folder = g_path_get_dirname (path);
   g_autofree char *temporary = g_build_filename (folder, ".infinity-XXXXXX", NULL);
-  guint64 size_bytes;
-  int from, to;
-  gboolean ok;
+  InfObject object = { .id = *id };
+  inf_autofd int from = inf_store_open_object (store, id, &object.size_bytes, error);
 
-  from = inf_store_open_object (store, id, &size_bytes, error);
   if (from < 0)
     return FALSE;
-  inf_copy_expect (copy, size_bytes);
-  to = g_mkstemp_full (temporary, O_RDWR | O_CLOEXEC, 0666);
-  ok = to >= 0
-       && copy_verified (store, from, to, &(InfObject){ *id, size_bytes }, path, copy, error);
+  inf_copy_expect (copy, object.size_bytes);
+  inf_autofd int to = g_mkstemp_full (temporary, O_RDWR | O_CLOEXEC, 0666);
   if (to < 0)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
-  if (ok && !name_without_replacing (temporary, path))
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
+  if (!copy_and_rename (store, from, to, &object, temporary, path, copy, error))
     {
-      inf_error_set_errno (error, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED, "%s",
-                           path);
-      ok = FALSE;
+      g_unlink (temporary);
+      return FALSE;
     }
-  if (to >= 0)
-    close (to);
-  if (to >= 0 && !ok)
-    g_unlink (temporary);
-  close (from);
-  return ok;
+  return TRUE;
 }

@@ -15,7 +15,7 @@ struct _InfStorePins
   GArray *ids;          /* of InfObjectId */
   GHashTable *grantees; /* set of InfPeerId allowed to download; NULL if none */
   GHashTable *granted;  /* set of InfObjectId they may download */
-  guint n_granted;
+  guint n_granted;      /* how many of @ids are in @granted */
 };
 
 static void
@@ -24,7 +24,8 @@ revoke_grants (InfStorePins *pins)
   if (!pins->grantees)
     return;
   g_mutex_lock (&pins->store->lock);
-  g_ptr_array_remove_fast (pins->store->grants, pins);
+  gboolean was_listed = g_ptr_array_remove_fast (pins->store->grants, pins);
+  g_assert (was_listed);
   g_mutex_unlock (&pins->store->lock);
   g_hash_table_unref (pins->grantees);
   g_hash_table_unref (pins->granted);
@@ -120,8 +121,9 @@ inf_store_pins_sync (InfStorePins *pins, GError **error)
       return TRUE;
     }
   inf_autofd int fd = open (pins->store->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  return (fd >= 0 && syncfs (fd) == 0)
-         || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", pins->store->dir);
+  if (fd < 0 || syncfs (fd) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", pins->store->dir);
+  return TRUE;
 }
 
 /**
@@ -141,10 +143,14 @@ inf_store_pins_grant (InfStorePins *pins, const InfPeerId *peer_id)
       pins->granted = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
       g_ptr_array_add (pins->store->grants, pins);
     }
-  for (; pins->n_granted < pins->ids->len; pins->n_granted++)
-    g_hash_table_add (
-        pins->granted,
-        g_memdup2 (&g_array_index (pins->ids, InfObjectId, pins->n_granted), sizeof (InfObjectId)));
+  g_assert (pins->n_granted <= pins->ids->len);
+  for (guint i = pins->n_granted; i < pins->ids->len; i++)
+    {
+      const InfObjectId *id = &g_array_index (pins->ids, InfObjectId, i);
+
+      g_hash_table_add (pins->granted, g_memdup2 (id, sizeof *id));
+    }
+  pins->n_granted = pins->ids->len;
   g_hash_table_add (pins->grantees, inf_peer_id_copy (peer_id));
 }
 

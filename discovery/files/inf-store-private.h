@@ -40,6 +40,7 @@ struct _InfStore
   gpointer changed_data;
 };
 
+/* inf-store.c */
 gboolean inf_store_is_current (const char *path, const struct stat *file);
 gboolean inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes);
 InfObjectState inf_store_get_state (InfStore *store, const InfObjectId *id);
@@ -47,4 +48,7 @@ InfObjectState inf_store_get_state_locked (InfStore *store, const InfObjectId *i
 char *inf_store_release_locked (InfStore *store, const InfObjectId *id);
 void inf_store_delete_detached (char *path);
 void inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present);
-gboolean inf_store_mirror (InfStore *from, InfStore *to, const InfObjectId *id, GError **error);
+void inf_store_unpin_and_forget (InfStore *store, const InfObjectId *id);
+
+/* inf-store-contents.c */
+GArray *inf_store_list_ids (InfStore *store);

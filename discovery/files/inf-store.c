@@ -11,7 +11,6 @@
 #include <glib/gstdio.h>
 #include <linux/fs.h>
 #include <linux/openat2.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
@@ -44,6 +43,8 @@
 /* The store always leaves this much free disk space, or 1/20 of the disk if that is less. */
 #define RESERVED_BYTES ((guint64)1 << 30)
 #define RESERVED_DIVISOR 20
+/* The unit of st_blocks. */
+#define STAT_BLOCK_BYTES 512
 
 typedef struct
 {
@@ -111,23 +112,21 @@ inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_
 
   while (dir && (name = g_dir_read_name (dir)))
     {
-      g_autofree char *path = g_build_filename (dir_path, name, NULL);
-      int fd = g_str_has_suffix (name, INF_STORE_RESUME_SUFFIX) ? -1
-                                                                : open (path, O_RDONLY | O_CLOEXEC);
       struct stat info;
 
-      if (fd < 0)
+      if (g_str_has_suffix (name, INF_STORE_RESUME_SUFFIX))
         continue;
-      gboolean is_idle = flock (fd, LOCK_EX | LOCK_NB) == 0 && fstat (fd, &info) == 0;
-      if (is_idle)
-        lacking_bytes -= MIN (lacking_bytes, (guint64)info.st_blocks * 512);
-      if (is_idle && info.st_mtime < before_unix_s)
+      g_autofree char *path = g_build_filename (dir_path, name, NULL);
+      inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
+      if (fd < 0 || flock (fd, LOCK_EX | LOCK_NB) != 0 || fstat (fd, &info) != 0)
+        continue;
+      lacking_bytes -= MIN (lacking_bytes, (guint64)info.st_blocks * STAT_BLOCK_BYTES);
+      if (info.st_mtime < before_unix_s)
         {
           before_unix_s = info.st_mtime;
           g_free (oldest);
           oldest = g_steal_pointer (&path);
         }
-      close (fd);
     }
   if (!oldest || lacking_bytes > 0)
     return FALSE;
@@ -192,6 +191,8 @@ inf_store_unref (InfStore *store)
 {
   if (!store || !g_atomic_ref_count_dec (&store->ref_count))
     return;
+  /* Each set of pins and each upload holds a reference. */
+  g_assert (store->grants->len == 0 && store->sending->len == 0);
   inf_store_unref (store->backup);
   g_hash_table_unref (store->states);
   g_ptr_array_unref (store->grants);
@@ -214,8 +215,9 @@ char *
 inf_store_build_path (const char *dir, const InfObjectId *id)
 {
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+  const char subdir[] = { '/', hex[0], hex[1], '/', '\0' };
 
-  return g_strconcat (dir, (char[]){ '/', hex[0], hex[1], '/', '\0' }, hex + 2, NULL);
+  return g_strconcat (dir, subdir, hex + 2, NULL);
 }
 
 char *
@@ -229,9 +231,10 @@ inf_store_get_state_locked (InfStore *store, const InfObjectId *id)
 {
   const InfObjectState *state = g_hash_table_lookup (store->states, id);
 
-  return state
-             ? *state
-             : (InfObjectState){ *id, 0, store->is_swept ? INF_OBJECT_HIDDEN : INF_OBJECT_LISTED };
+  if (state)
+    return *state;
+  return (InfObjectState){ .id = *id,
+                           .visibility = store->is_swept ? INF_OBJECT_HIDDEN : INF_OBJECT_LISTED };
 }
 
 InfObjectState
@@ -355,11 +358,12 @@ get_list_path (InfStore *store, const InfObjectId *id)
 static void
 write_list (InfStore *store, const InfObjectId *id, GBytes *list)
 {
-  g_autofree char *path = list ? get_list_path (store, id) : NULL;
+  if (!list)
+    return;
 
-  if (list)
-    g_file_set_contents_full (path, g_bytes_get_data (list, NULL), (gssize)g_bytes_get_size (list),
-                              G_FILE_SET_CONTENTS_NONE, 0600, NULL);
+  g_autofree char *path = get_list_path (store, id);
+  g_file_set_contents_full (path, g_bytes_get_data (list, NULL), (gssize)g_bytes_get_size (list),
+                            G_FILE_SET_CONTENTS_NONE, 0600, NULL);
 }
 
 /* Like inf_sparse_copy(), but also returns the chunk list, or %NULL for a small object. */
@@ -393,8 +397,9 @@ inf_store_is_current (const char *path, const struct stat *file)
 {
   struct stat name;
 
-  return S_ISREG (file->st_mode) && lstat (path, &name) == 0
-         && (!S_ISLNK (name.st_mode) || is_same_time (&name.st_mtim, &file->st_ctim));
+  if (!S_ISREG (file->st_mode) || lstat (path, &name) != 0)
+    return FALSE;
+  return !S_ISLNK (name.st_mode) || is_same_time (&name.st_mtim, &file->st_ctim);
 }
 
 static void
@@ -444,42 +449,74 @@ inf_store_note_unlinked (InfStore *store, const InfObjectId *id)
     state->ctime = info.st_ctim;
 }
 
+/* Returns whether an existing object stays, instead of being replaced by the file @path. */
 static gboolean
-adopt (InfStore *store, char *path, const InfObjectId *id, gboolean is_for_cache, GError **error)
+is_better_copy (const InfObjectState *state, const struct stat *existing, const char *path)
+{
+  /* A symbolic link to a shared file never replaces a valid object. */
+  if (g_file_test (path, G_FILE_TEST_IS_SYMLINK))
+    return TRUE;
+  /* The cache's trees may have hard links to an intact cached object. */
+  return state->is_cached && state->is_verified && is_same_time (&state->mtime, &existing->st_mtim);
+}
+
+/* Renames @path to the object's path @to, and creates the folder of that if necessary. */
+static gboolean
+rename_to_object (const char *path, const char *to)
+{
+  if (g_rename (path, to) == 0)
+    return TRUE;
+  if (errno != ENOENT)
+    return FALSE;
+
+  g_autofree char *dir = g_path_get_dirname (to);
+  if (g_mkdir (dir, 0700) != 0)
+    return FALSE;
+  return g_rename (path, to) == 0;
+}
+
+/* @ret_existed: (out): whether the store had the object already */
+static gboolean
+adopt_locked (InfStore *store, const char *path, const InfObjectId *id, gboolean is_for_cache,
+              gboolean *ret_existed, GError **error)
 {
   g_autofree char *to = inf_store_get_path (store, id);
-  g_autofree char *to_dir = g_path_get_dirname (to);
-  struct stat info;
-
-  g_mutex_lock (&store->lock);
   InfObjectState *state = ensure_state_locked (store, id);
+  struct stat info;
   gboolean exists = stat (to, &info) == 0 && inf_store_is_current (to, &info);
-  gboolean was_listed = exists && state->visibility == INF_OBJECT_LISTED;
-  /* A symbolic link to a shared file never replaces a valid object. Nothing replaces an intact
-   * cached one, to which the cache's trees may have hard links. */
-  gboolean is_kept = exists
-                     && (g_file_test (path, G_FILE_TEST_IS_SYMLINK)
-                         || (state->is_cached && state->is_verified
-                             && is_same_time (&state->mtime, &info.st_mtim)));
-  gboolean is_stored
-      = is_kept || g_rename (path, to) == 0
-        || (errno == ENOENT && g_mkdir (to_dir, 0700) == 0 && g_rename (path, to) == 0)
-        || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
-  if (is_stored && !is_kept)
-    mark_verified_locked (store, id);
-  if (is_stored && is_for_cache)
+
+  if (!exists || !is_better_copy (state, &info, path))
+    {
+      if (!rename_to_object (path, to))
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
+      mark_verified_locked (store, id);
+    }
+  if (is_for_cache)
     {
       state->is_cached = TRUE;
-      state->visibility = exists ? state->visibility : INF_OBJECT_HIDDEN;
+      if (!exists)
+        state->visibility = INF_OBJECT_HIDDEN;
     }
-  else if (is_stored && !was_listed)
+  else if (!exists || state->visibility != INF_OBJECT_LISTED)
     {
       state->visibility = INF_OBJECT_LISTED;
       inf_store_notify (store, id, TRUE);
     }
+  *ret_existed = exists;
+  return TRUE;
+}
+
+/* Takes @path, and leaves no file there. */
+static gboolean
+adopt (InfStore *store, char *path, const InfObjectId *id, gboolean is_for_cache, GError **error)
+{
+  gboolean existed = FALSE;
+
+  g_mutex_lock (&store->lock);
+  gboolean is_stored = adopt_locked (store, path, id, is_for_cache, &existed, error);
   g_mutex_unlock (&store->lock);
   /* rename() leaves the source in place if both paths are hard links to the same file. */
-  if (exists || !is_stored)
+  if (existed || !is_stored)
     g_unlink (path);
   g_free (path);
   return is_stored;
@@ -529,7 +566,9 @@ inf_store_recall (InfStore *store, const InfObjectId *id)
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
   InfObjectState *state = ensure_state_locked (store, id);
 
-  state->visibility = MAX (state->visibility, INF_OBJECT_RECALLED);
+  g_assert (state->n_pins > 0);
+  if (state->visibility == INF_OBJECT_HIDDEN)
+    state->visibility = INF_OBJECT_RECALLED;
 }
 
 gboolean
@@ -556,9 +595,24 @@ inf_store_pin (InfStore *store, const InfObjectId *id)
 static gboolean
 unpin_locked (InfStore *store, const InfObjectId *id)
 {
-  InfObjectState *state = ensure_state_locked (store, id);
+  InfObjectState *state = g_hash_table_lookup (store->states, id);
 
-  return state->n_pins == 0 || --state->n_pins == 0;
+  /* A pinned object keeps its state, even if its file is lost. */
+  g_assert (state != NULL && state->n_pins > 0);
+  state->n_pins--;
+  return state->n_pins == 0;
+}
+
+/* Releases a pin, but keeps the object. After its last pin, it counts as one from an earlier run.
+ */
+void
+inf_store_unpin_and_forget (InfStore *store, const InfObjectId *id)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
+  gboolean is_unused = unpin_locked (store, id);
+
+  if (is_unused)
+    g_hash_table_remove (store->states, id);
 }
 
 static void
@@ -598,12 +652,14 @@ inf_store_release_locked (InfStore *store, const InfObjectId *id)
 
   if (state.n_pins > 0)
     return NULL;
-  if (!state.is_cached && !store->defers_removal && store->backup)
+  if (state.is_cached || store->defers_removal)
+    {
+      hide_locked (store, id, TRUE);
+      return NULL;
+    }
+  if (store->backup)
     inf_store_remove_unneeded (store->backup, id, NULL);
-  if (!state.is_cached && !store->defers_removal)
-    return detach_locked (store, id);
-  hide_locked (store, id, TRUE);
-  return NULL;
+  return detach_locked (store, id);
 }
 
 static InfThreadPool removers = { .name = "remove", .max_threads = 4 };
@@ -636,7 +692,8 @@ inf_store_unpin (InfStore *store, const InfObjectId *id)
   char *detached = NULL;
 
   g_mutex_lock (&store->lock);
-  if (unpin_locked (store, id))
+  gboolean is_unused = unpin_locked (store, id);
+  if (is_unused)
     detached = inf_store_release_locked (store, id);
   g_mutex_unlock (&store->lock);
   inf_store_delete_detached (detached);
@@ -687,8 +744,13 @@ inf_store_unpin_all (InfStore *store, GArray *ids)
   unneeded->ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   g_mutex_lock (&store->lock);
   for (guint i = 0; i < ids->len; i++)
-    if (unpin_locked (store, &g_array_index (ids, InfObjectId, i)))
-      g_array_append_val (unneeded->ids, g_array_index (ids, InfObjectId, i));
+    {
+      const InfObjectId *id = &g_array_index (ids, InfObjectId, i);
+      gboolean is_unused = unpin_locked (store, id);
+
+      if (is_unused)
+        g_array_append_val (unneeded->ids, *id);
+    }
   g_mutex_unlock (&store->lock);
   g_array_unref (ids);
   inf_thread_pool_push (&removers, remove_unneeded_in_thread, unneeded);
@@ -750,12 +812,26 @@ inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
   if (ioctl (to, FICLONE, fd) == 0)
     is_added = hash_and_adopt (store, path, to, -1, copy, ret_id, ret_size_bytes, error);
   else if (fstat (fd, &info) != 0
-           || inf_store_has_space (store, 0, MIN (info.st_size, info.st_blocks * 512), error))
+           || inf_store_has_space (store, 0, MIN (info.st_size, info.st_blocks * STAT_BLOCK_BYTES),
+                                   error))
     is_added = hash_and_adopt (store, path, fd, to, copy, ret_id, ret_size_bytes, error);
   else
     inf_store_discard (store, path);
   close (to);
   return is_added;
+}
+
+/* Creates the symbolic link @link to @path, which is open as @fd. Sets errno on failure. */
+static gboolean
+create_reference (const char *link, const char *path, int fd)
+{
+  struct stat info;
+
+  if (fstat (fd, &info) != 0 || symlink (path, link) != 0)
+    return FALSE;
+
+  const struct timespec times[] = { info.st_ctim, info.st_ctim };
+  return utimensat (AT_FDCWD, link, times, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /**
@@ -778,20 +854,14 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
   struct open_how how
       = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK, .resolve = RESOLVE_NO_SYMLINKS };
   inf_autofd int fd = (int)syscall (SYS_openat2, AT_FDCWD, path, &how, sizeof how);
-  gboolean is_added = FALSE;
-  struct stat info;
 
-  if (fd >= 0 && fstat (fd, &info) == 0 && symlink (path, link) == 0
-      && utimensat (AT_FDCWD, link, (struct timespec[]){ info.st_ctim, info.st_ctim },
-                    AT_SYMLINK_NOFOLLOW)
-             == 0)
-    is_added = hash_and_adopt (store, link, fd, -1, copy, ret_id, NULL, error);
-  else
+  if (fd < 0 || !create_reference (link, path, fd))
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       inf_store_discard (store, link);
+      return FALSE;
     }
-  return is_added;
+  return hash_and_adopt (store, link, fd, -1, copy, ret_id, NULL, error);
 }
 
 /**
@@ -820,13 +890,32 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
 static gboolean
 has_intact_copy (InfStore *store, const InfObjectId *id, const char *data, gsize size_bytes)
 {
-  g_autofree char *path = inf_store_get_path (store, id), *stored = NULL;
+  g_autofree char *path = inf_store_get_path (store, id);
+  g_autofree char *stored = NULL;
   gsize stored_bytes;
 
-  return inf_store_get_state (store, id).visibility == INF_OBJECT_LISTED
-         && inf_store_owns (store, id) && g_file_get_contents (path, &stored, &stored_bytes, NULL)
-         && stored_bytes == size_bytes
-         && (size_bytes == 0 || memcmp (stored, data, size_bytes) == 0);
+  if (inf_store_get_state (store, id).visibility != INF_OBJECT_LISTED
+      || !inf_store_owns (store, id))
+    return FALSE;
+  if (!g_file_get_contents (path, &stored, &stored_bytes, NULL) || stored_bytes != size_bytes)
+    return FALSE;
+  return size_bytes == 0 || memcmp (stored, data, size_bytes) == 0;
+}
+
+/* Makes sure that the store has the object @id, whose content is @data. */
+static gboolean
+write_object (InfStore *store, const InfObjectId *id, const char *data, gsize size_bytes,
+              GError **error)
+{
+  /* An existing copy may be synced already, which a new one would have to be again. */
+  if (has_intact_copy (store, id, data, size_bytes))
+    return TRUE;
+
+  g_autofree char *path = make_temporary_path (store);
+  if (!g_file_set_contents_full (path, data, (gssize)size_bytes, G_FILE_SET_CONTENTS_NONE, 0400,
+                                 error))
+    return FALSE;
+  return inf_store_adopt (store, g_steal_pointer (&path), id, NULL, error);
 }
 
 /**
@@ -839,18 +928,13 @@ has_intact_copy (InfStore *store, const InfObjectId *id, const char *data, gsize
 gboolean
 inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError **error)
 {
-  g_autofree char *path = make_temporary_path (store);
   gsize size;
   const char *data = g_bytes_get_data (bytes, &size);
   InfObjectId id;
 
   inf_sha256_of_data (data, size, id.bytes);
   inf_store_pin (store, &id);
-  /* An existing copy may be synced already, which a new one would have to be again. */
-  if (!has_intact_copy (store, &id, data, size)
-      && (!g_file_set_contents_full (path, data, (gssize)size, G_FILE_SET_CONTENTS_NONE, 0400,
-                                     error)
-          || !inf_store_adopt (store, g_steal_pointer (&path), &id, NULL, error)))
+  if (!write_object (store, &id, data, size, error))
     {
       inf_store_unpin (store, &id);
       return FALSE;
@@ -923,9 +1007,9 @@ inf_store_owns_verified (InfStore *store, const InfObject *object)
   InfObjectState state = inf_store_get_state (store, &object->id);
   struct stat info;
 
-  return state.is_verified && lstat (path, &info) == 0 && S_ISREG (info.st_mode)
-         && (guint64)info.st_size == object->size_bytes
-         && is_same_time (&state.mtime, &info.st_mtim);
+  if (!state.is_verified || lstat (path, &info) != 0 || !S_ISREG (info.st_mode))
+    return FALSE;
+  return (guint64)info.st_size == object->size_bytes && is_same_time (&state.mtime, &info.st_mtim);
 }
 
 /* Marks an object for verification before its next use. */
@@ -1078,35 +1162,22 @@ inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size
 }
 
 /**
- * inf_store_sync:
- * @id: a pinned object
- * @error: #INF_ERROR_FAILED
+ * inf_store_remove_unneeded:
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_REFUSED if the object is in use (pinned)
  *
- * Syncs an object and its directory entry to disk. Call this before saving any record that refers
- * to the object. Blocks.
+ * Removes an object that nothing uses, such as one left behind by a crash.
  */
 gboolean
-inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
+inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error)
 {
-  g_autofree char *path = inf_store_get_path (store, id);
-  g_autofree char *dir = g_path_get_dirname (path);
-  struct stat info;
-
-  if (stat (path, &info) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-  if (store->backup && !inf_store_mirror (store, store->backup, id, error))
-    return FALSE;
-  /* Jobs in a series have the same software manifest. */
-  g_autofree char *version
-      = g_strdup_printf ("%s %ju %jd.%ld", path + strlen (store->dir), (uintmax_t)info.st_ino,
-                         (intmax_t)info.st_ctime, info.st_ctim.tv_nsec);
-  g_mutex_lock (&store->lock);
-  gboolean is_synced = g_str_equal (version, store->last_synced);
-  g_mutex_unlock (&store->lock);
-  if (!is_synced
-      && !(inf_fd_sync_path (path) && inf_fd_sync_path (dir) && inf_fd_sync_path (store->dir)))
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+  gboolean was_present = inf_store_has (store, id);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
-  g_strlcpy (store->last_synced, version, sizeof store->last_synced);
+
+  if (inf_store_get_state_locked (store, id).n_pins > 0)
+    return inf_error_set (error, INF_ERROR_REFUSED, "file %.12s… is in use", hex);
+  inf_store_delete_detached (inf_store_release_locked (store, id));
+  if (!was_present)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "file %.12s… is not on this node", hex);
   return TRUE;
 }

@@ -49,6 +49,7 @@ typedef struct
   gboolean has_own_name;   /* the owner chose the name */
   InfRpcCall *offer;       /* call of a peer that offers the file, else NULL */
   InfTransferPeer *sender; /* the offering peer; NULL once the offer is accepted */
+  gboolean has_pin;        /* whether it keeps its object in the store */
   GSource *offer_watch;
   gint64 last_attempt_us; /* when the newest attempt began */
   gboolean is_for_client; /* see inf_transfer_queue_begin_for_client() */
@@ -237,8 +238,9 @@ end_transfer (Work *work, InfTransferState state, const char *message)
   work->info.ended_unix_us = g_get_real_time ();
   g_clear_pointer (&work->finder, inf_file_finder_free);
   g_cancellable_cancel (work->cancellable);
-  if (!work->sender)
+  if (work->has_pin)
     inf_store_unpin (self->store, &work->info.object);
+  work->has_pin = FALSE;
   emit_changed (work);
   if (task && state == INF_TRANSFER_DONE)
     g_task_return_boolean (task, TRUE);
@@ -597,6 +599,7 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
   work->info.to = g_strdup (to);
   /* Keep the object in the store for this transfer, even if its other users release it. */
   inf_store_pin (transfers->store, object);
+  work->has_pin = TRUE;
   emit_changed (work);
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
   return &work->info;
@@ -624,6 +627,7 @@ inf_transfer_queue_begin_for_client (InfTransferQueue *transfers, const InfObjec
   work->is_for_client = TRUE;
   work->client_task = g_task_new (NULL, NULL, callback, user_data);
   inf_store_pin (transfers->store, object);
+  work->has_pin = TRUE;
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
   return work->info.id;
 }
@@ -786,6 +790,7 @@ inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to
     return FALSE;
   work->info.to = g_steal_pointer (&path);
   inf_store_pin (transfers->store, &work->info.object);
+  work->has_pin = TRUE;
   add_source (work, g_steal_pointer (&work->sender),
               &(InfFileFound){ .size_bytes = work->info.size_bytes });
   return TRUE;

@@ -667,8 +667,10 @@ holds (const InfObject *object, const InfPeerId *submitter)
 
   g_assert_cmpint (inf_store_owns (store, &object->id), ==, is_held);
   /* Unlike inf_store_pins_free(), this is synchronous. */
+  gboolean is_pinned = inf_store_pins_get_ids (pins)->len > 0;
   inf_store_pins_abandon (pins);
-  inf_store_unpin (store, &object->id);
+  if (is_pinned)
+    inf_store_unpin (store, &object->id);
   return is_held;
 }
 
