@@ -15,7 +15,6 @@
 
 #define TIMEOUT_MS 60000
 #define MAX_EVALUATIONS 128
-#define MASK "/nonexistent/"
 #define CONDA_STAND_IN INF_STEP_ACTIVATION_DIR "/conda"
 #define ACTIVATE_STAND_IN INF_STEP_ACTIVATION_DIR "/activate"
 #define DEACTIVATE_STAND_IN INF_STEP_ACTIVATION_DIR "/deactivate"
@@ -31,37 +30,11 @@
 /* Paths that are not software, and variables that may name any directory of the user's. */
 #define UNSENT_NAMES                                                                               \
   "^(MODULE|(MAN|INFO)PATH$|_?CONDA_(?!PREFIX$))|TMP|TEMP(?!L)|SCRATCH|WORK|CACHE"
-/* Variables that select code, and that the user's shell may point at the job's files. */
-#define CODE_NAMES "PATH$|^LD_|^PYTHON(HOME|PYCACHEPREFIX)$"
-/* Variables with the folders in which the tools look for modules and environments. */
-#define SETTING_NAMES "^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$"
 
 static const char *
 get (const InfScanContext *context, const char *name)
 {
   return g_environ_getenv (context->env, name);
-}
-
-/* The job fails if it reaches @command. It is refused only if that is certain. */
-void
-inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
-{
-  va_list args;
-
-  va_start (args, format);
-  g_autofree char *raw = g_strdup_vprintf (format, args);
-  va_end (args);
-  g_autofree char *reason = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
-  g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
-
-  /* Users cannot change an installed script. */
-  if (scan->is_in_installed_script)
-    return;
-  if (scan->is_conditional || strpbrk (command, "$`"))
-    inf_scan_warn (scan, "'%s' will fail if the job reaches it: %s", shown, reason);
-  else if (!scan->replay->error)
-    g_set_error (&scan->replay->error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                 "cannot send the software for '%s': %s", shown, reason);
 }
 
 static void
@@ -75,103 +48,6 @@ add_stand_in (InfScan *scan, const char *path, const char *target)
     g_hash_table_insert (scan->replay->stand_ins, g_strdup (path), (gpointer)target);
 }
 
-/* Records that the entries of @env are the user's or a tool's, and not a script's. */
-void
-inf_scan_trust_variables (InfScan *scan, char **env)
-{
-  for (; env && *env; env++)
-    {
-      int length = (int)strcspn (*env, "=");
-      g_auto (GStrv) items = g_strsplit (*env + length + !!(*env)[length], ":", -1);
-
-      for (char **item = items; *item; item++)
-        g_hash_table_add (scan->trusted, g_strdup_printf ("%.*s=%s", length, *env, *item));
-    }
-}
-
-static gboolean
-is_trusted (InfScan *scan, const char *name, const char *item)
-{
-  g_autofree char *key = g_strconcat (name, "=", item, NULL);
-
-  return g_hash_table_contains (scan->trusted, key);
-}
-
-/* Returns: whether the entry @item of the variable @name could make a tool run a host's code */
-static gboolean
-needs_mask (InfScan *scan, const InfScanContext *context, const char *name, const char *item,
-            gboolean keeps_approved)
-{
-  g_autofree char *path = g_canonicalize_filename (item, context->dir);
-  g_autofree char *escaped = g_uri_escape_string (item, NULL, FALSE);
-  gboolean exists = g_file_test (path, G_FILE_TEST_EXISTS);
-  gboolean selects_code = inf_scan_matches (CODE_NAMES, name);
-
-  if (is_trusted (scan, name, item))
-    {
-      InfPlace place = selects_code ? inf_trust_classify (scan->trust, path) : INF_PLACE_SOFTWARE;
-
-      return place == INF_PLACE_JOB || place == INF_PLACE_SECRET;
-    }
-  if (!exists)
-    return selects_code || !g_str_equal (escaped, item);
-  if (!keeps_approved)
-    return TRUE;
-  return selects_code ? !inf_trust_may_run (scan->trust, path)
-                      : !inf_trust_may_read (scan->trust, path);
-}
-
-/**
- * inf_scan_mask_variables:
- * @keeps_approved: %FALSE masks each entry that the script has set, unless it is a plain word
- *
- * Variables such as BASH_ENV and PYTHONPATH make a tool run code. Their entries that lead to the
- * job's files are therefore encoded as names of missing files. inf_scan_unmask() restores them.
- *
- * Returns: (transfer full): the environment for a program that detection runs
- */
-char **
-inf_scan_mask_variables (InfScan *scan, const InfScanContext *context, gboolean keeps_approved)
-{
-  g_autoptr (GStrvBuilder) masked = g_strv_builder_new ();
-
-  for (char **entry = context->env; *entry; entry++)
-    {
-      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2), items = g_strsplit (pair[1], ":", -1);
-      gboolean is_setting = inf_scan_matches (SETTING_NAMES, *pair);
-
-      for (char **item = items; *item && !is_setting; item++)
-        if (needs_mask (scan, context, *pair, *item, keeps_approved))
-          {
-            g_autofree char *escaped = g_uri_escape_string (*item, NULL, FALSE);
-
-            inf_set_string (item, g_strconcat (MASK, escaped, "=", NULL));
-          }
-      g_autofree char *value = g_strjoinv (":", items);
-      g_autofree char *joined = g_strconcat (*pair, "=", value, NULL);
-      g_strv_builder_add (masked, joined);
-    }
-  return g_strv_builder_end (masked);
-}
-
-static gboolean
-append_unmasked (const GMatchInfo *match, GString *result, gpointer user_data)
-{
-  g_autofree char *escaped = g_match_info_fetch (match, 1);
-  g_autofree char *text = g_uri_unescape_string (escaped, NULL);
-
-  g_string_append (result, text ?: "");
-  return FALSE;
-}
-
-char *
-inf_scan_unmask (const char *text)
-{
-  g_autoptr (GRegex) mask = g_regex_new (MASK "([^=/]*)=", G_REGEX_RAW, 0, NULL);
-
-  return g_regex_replace_eval (mask, text, -1, 0, 0, append_unmasked, NULL, NULL);
-}
-
 /* Returns: (transfer full): the items of one kind in the output of evaluate.sh */
 static char **
 list_items (GBytes *output, char kind)
@@ -181,8 +57,15 @@ list_items (GBytes *output, char kind)
   const char *data = g_bytes_get_data (output, &size_bytes);
 
   for (gsize at = 0; at < size_bytes; at += strlen (data + at) + 1)
-    if (data[at] == kind && (!strchr ("AB", kind) || inf_environment_is_variable (data + at + 1)))
-      g_ptr_array_add (items, inf_scan_unmask (data + at + 1));
+    {
+      const char *item = data + at + 1;
+      gboolean must_be_variable = kind == 'A' || kind == 'B';
+
+      if (data[at] != kind)
+        continue;
+      if (!must_be_variable || inf_environment_is_variable (item))
+        g_ptr_array_add (items, inf_scan_unmask (item));
+    }
   g_ptr_array_add (items, NULL);
   return (char **)g_ptr_array_free (items, FALSE);
 }
@@ -242,13 +125,13 @@ check_settings (InfScan *scan, const InfScanContext *context, gboolean is_module
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
 
-      if (!inf_scan_matches (SETTING_NAMES, *pair)
+      if (!inf_scan_matches (INF_SCAN_SETTING_NAMES, *pair)
           || g_str_equal (*pair, "MODULEPATH") != is_module)
         continue;
       g_auto (GStrv) items = g_strsplit (pair[1], ":", -1);
       for (char **item = items; *item; item++)
         {
-          gboolean is_users_conda = !is_module && is_trusted (scan, *pair, *item);
+          gboolean is_users_conda = !is_module && inf_scan_is_trusted (scan, *pair, *item);
 
           if (!is_users_conda && !check_tool_path (scan, context, *item, FALSE, error))
             return FALSE;
@@ -268,14 +151,16 @@ check_command (InfScan *scan, const InfScanContext *context, const char *const *
   for (const char *const *arg = argv + 2; *arg; arg++)
     {
       g_autofree char *path = g_canonicalize_filename (*arg, context->dir);
-      gboolean is_path = is_module ? takes_paths || strchr ("./", **arg) : inf_scan_is_conda (path);
+      gboolean looks_like_path = **arg == '.' || **arg == '/' || **arg == '\0';
+      gboolean is_path = is_module ? takes_paths || looks_like_path : inf_scan_is_conda (path);
 
       if (is_path && !check_tool_path (scan, context, *arg, !is_module, error))
         return FALSE;
       takes_paths |= inf_scan_matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
     }
-  return check_tool_path (scan, context, argv[1], FALSE, error)
-         && check_settings (scan, context, is_module, error);
+  if (!check_tool_path (scan, context, argv[1], FALSE, error))
+    return FALSE;
+  return check_settings (scan, context, is_module, error);
 }
 
 /* Sends a file or directory that a variable names. A `bin` directory brings its prefix's data.
@@ -320,7 +205,8 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
                const char *after)
 {
   g_autofree char *entry = g_strconcat (name, "=", after, NULL);
-  g_auto (GStrv) old = g_strsplit (before ?: "", ":", -1), new = g_strsplit (after ?: "", ":", -1);
+  g_auto (GStrv) old = g_strsplit (before ?: "", ":", -1);
+  g_auto (GStrv) new = g_strsplit (after ?: "", ":", -1);
   int n_added = 0;
 
   if (inf_scan_matches (INTERNAL_NAMES, name))
@@ -343,7 +229,7 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
   for (char **item = new; *item; item++)
     if (!g_strv_contains ((const char *const *)old, *item))
       {
-        gboolean is_from_tool = is_trusted (scan, name, *item);
+        gboolean is_from_tool = inf_scan_is_trusted (scan, name, *item);
 
         if (g_str_equal (name, "PATH"))
           g_ptr_array_insert (scan->replay->command_dirs, n_added++, g_strdup (*item));
@@ -357,7 +243,8 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
 static void
 record_changes (InfScan *scan, InfScanContext *context, Command *command, GBytes *output)
 {
-  g_auto (GStrv) unloaded = list_items (output, 'B'), after = list_items (output, 'A');
+  g_auto (GStrv) unloaded = list_items (output, 'B');
+  g_auto (GStrv) after = list_items (output, 'A');
 
   for (char **entry = context->env; *entry; entry++)
     {
@@ -401,7 +288,8 @@ run (InfScan *scan, const InfScanContext *context, const char *const *argv, GErr
   g_auto (GStrv) env = inf_scan_mask_variables (scan, context, FALSE);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  if (scan->n_evaluations++ >= MAX_EVALUATIONS)
+  scan->n_evaluations++;
+  if (scan->n_evaluations > MAX_EVALUATIONS)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "too many such commands");
       return NULL;
@@ -440,14 +328,15 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
       inf_scan_refuse (scan, text, "%s", error->message);
       return FALSE;
     }
-  g_auto (GStrv) status = list_items (output, 'X'), scripts = list_items (output, 'S');
+  g_auto (GStrv) status = list_items (output, 'X');
+  g_auto (GStrv) scripts = list_items (output, 'S');
   g_auto (GStrv) printed = list_items (output, 'O');
   gboolean is_done = g_strcmp0 (*status, "0") == 0;
   if (!*status || (!is_done && !is_module))
     return FALSE;
 
   trust_output (scan, output);
-  Command command = { text, is_module, code };
+  Command command = { .text = text, .is_module = is_module, .code = code };
   g_autofree char *state = is_module ? g_strconcat (get (context, "LOADEDMODULES") ?: "", "|",
                                                     get (context, "MODULEPATH"), NULL)
                                      : g_strconcat (get (context, "CONDA_PREFIX") ?: "", "|",
@@ -473,15 +362,17 @@ is_computed (InfScan *scan, const char *tool, const char *const *args)
   g_autofree char *words = g_strjoinv (" ", (char **)args);
   g_autofree char *text = g_strconcat (tool, " ", words, NULL);
 
-  if (strpbrk (words, "$`"))
-    inf_scan_refuse (scan, text, "the name is only known when the job runs; write it literally");
-  return strpbrk (words, "$`") != NULL;
+  if (!strpbrk (words, "$`"))
+    return FALSE;
+  inf_scan_refuse (scan, text, "the name is only known when the job runs; write it literally");
+  return TRUE;
 }
 
 static char *
 find_module_init (const InfScanContext *context)
 {
-  g_autofree char *own = g_build_filename (get (context, "MODULESHOME") ?: MASK, "init/bash", NULL);
+  g_autofree char *own
+      = g_build_filename (get (context, "MODULESHOME") ?: INF_SCAN_MASK, "init/bash", NULL);
   const char *const files[] = { get (context, MODULE_CHOICE) ?: "", own, "/etc/profile.d/lmod.sh",
                                 "/etc/profile.d/z00_lmod.sh", "/etc/profile.d/modules.sh" };
 
@@ -538,8 +429,11 @@ find_conda (InfScan *scan, const InfScanContext *context, const char *name)
 
   if (initialized)
     inf_trust_select (scan->trust, initialized);
-  for (guint i = 0; !path && i < (strchr (name, '/') ? 1 : G_N_ELEMENTS (names)); i++)
-    path = names[i] ? inf_scan_context_find_command (context, names[i]) : NULL;
+  /* A command with a path has no alternatives. */
+  guint n_names = strchr (name, '/') ? 1 : G_N_ELEMENTS (names);
+  for (guint i = 0; !path && i < n_names; i++)
+    if (names[i])
+      path = inf_scan_context_find_command (context, names[i]);
   return path;
 }
 
@@ -584,7 +478,7 @@ activate (InfScan *scan, InfScanContext *context, const char *program, const cha
   else if (!evaluate (scan, context, "conda", program, args, sourced))
     inf_scan_refuse (scan, text,
                      "conda cannot find that environment on this machine; see 'conda env list'");
-  else if (inf_scan_is_conda (get (context, "CONDA_PREFIX") ?: MASK))
+  else if (inf_scan_is_conda (get (context, "CONDA_PREFIX") ?: INF_SCAN_MASK))
     g_ptr_array_add (scan->replay->paths, g_strdup (get (context, "CONDA_PREFIX")));
 }
 
@@ -601,14 +495,17 @@ scan_conda_run (InfScan *scan, const InfScanContext *outer, const char *program,
     if (inf_scan_matches ("^--(name|prefix)=", *args))
       name = strchr (*args, '=') + 1;
     else if (args[1] && inf_scan_matches ("^(-n|--name|-p|--prefix)$", *args))
-      name = *++args;
+      {
+        args++;
+        name = *args;
+      }
     else if (args[1] && g_str_equal (*args, "--cwd"))
       args++;
   inf_scan_context_copy (&context, outer);
   if (name)
     activate (scan, &context, program, (const char *const[]){ "activate", name, NULL }, sourced);
   for (guint i = 0; i < sourced->len; i++)
-    inf_scan_shell (scan, &context, "/bin/sh", (const char *const[]){ sourced->pdata[i], NULL });
+    inf_scan_shell_file (scan, &context, sourced->pdata[i]);
   inf_scan_command (scan, &context, args);
 }
 
@@ -657,8 +554,9 @@ inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *
 {
   if (inf_scan_matches ("^(module|ml)$", argv[0]))
     return scan_module (scan, context, argv, sourced);
-  return inf_scan_matches ("(^|/)(conda|mamba|micromamba)$", argv[0])
-         && scan_conda (scan, context, argv[0], argv + 1, sourced);
+  if (inf_scan_matches ("(^|/)(conda|mamba|micromamba)$", argv[0]))
+    return scan_conda (scan, context, argv[0], argv + 1, sourced);
+  return FALSE;
 }
 
 /* Returns: (transfer full) (nullable): the output of `conda info --base` */
@@ -713,14 +611,18 @@ scan_activate_file (InfScan *scan, InfScanContext *context, const char *path,
   gboolean is_activate = !g_str_has_suffix (argv[0], "deactivate");
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
+  gboolean is_computed_path = strpbrk (argv[0], "$`") != NULL;
   /* A computed path with an argument probably leads to the usual conda. */
-  if (path ? !choose_conda (scan, context, path, "../conda")
-           : strchr (argv[0], '/') && !(argv[1] && strpbrk (argv[0], "$`")))
+  gboolean means_usual_conda = !strchr (argv[0], '/') || (is_computed_path && argv[1]);
+
+  if (path && !choose_conda (scan, context, path, "../conda"))
+    return FALSE;
+  if (!path && !means_usual_conda)
     {
       /* Without an argument, it may belong to a venv that the job creates. */
-      if (!path && argv[1])
+      if (argv[1])
         inf_scan_refuse (scan, argv[0], "there is no such file on this machine");
-      else if (!path && !strpbrk (argv[0], "$`") && !scan->is_in_installed_script)
+      else if (!is_computed_path && !scan->is_in_installed_script)
         inf_scan_warn (scan, "the script sources '%s', which does not exist on this machine",
                        argv[0]);
       return FALSE;

@@ -132,7 +132,8 @@ static void
 add_pkg_config_file (InfScan *scan, const InfScanContext *context, const char *name)
 {
   g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
-  g_autofree char *file = g_strconcat (name, ".pc", NULL), *lower = g_ascii_strdown (file, -1);
+  g_autofree char *file = g_strconcat (name, ".pc", NULL);
+  g_autofree char *lower = g_ascii_strdown (file, -1);
 
   inf_scan_context_list_dirs (context, "PKG_CONFIG_PATH", dirs);
   g_ptr_array_add (dirs, g_strdup ("/usr/local/lib/pkgconfig"));
@@ -148,6 +149,17 @@ add_pkg_config_file (InfScan *scan, const InfScanContext *context, const char *n
     }
 }
 
+/* Returns: the directory of the option -I, -L or -isystem that @words starts with */
+static const char *
+get_option_dir (const char *const *words)
+{
+  gboolean is_attached = words[0][2] != '\0' && !g_str_equal (words[0], "-isystem");
+
+  if (is_attached)
+    return words[0] + 2;
+  return words[1] ?: ".";
+}
+
 /* Scans a command line, or the words of a build file. */
 static void
 scan_words (InfScan *scan, const InfScanContext *context, const char *const *words)
@@ -156,12 +168,13 @@ scan_words (InfScan *scan, const InfScanContext *context, const char *const *wor
 
   for (; *words; words++)
     {
-      const char *word = *words, *slash = strrchr (word, '/');
+      const char *word = *words;
+      const char *slash = strrchr (word, '/');
       gboolean is_include = g_str_has_prefix (word, "-I") || g_str_equal (word, "-isystem");
 
       if (is_include || g_str_has_prefix (word, "-L"))
         add_search_dir (is_include ? build->include_dirs : build->library_dirs,
-                        word[2] && word[1] != 'i' ? word + 2 : words[1] ?: ".", context->dir);
+                        get_option_dir (words), context->dir);
       else if (!is_new (scan, "build word", word))
         continue;
       else if (g_str_has_prefix (word, "-l") && !slash)
@@ -233,7 +246,10 @@ extend_rule (Makefile *makefile, const char *name, const char *words)
   GString *rule = g_hash_table_lookup (makefile->rules, name);
 
   if (!rule)
-    g_hash_table_insert (makefile->rules, g_strdup (name), rule = g_string_new (NULL));
+    {
+      rule = g_string_new (NULL);
+      g_hash_table_insert (makefile->rules, g_strdup (name), rule);
+    }
   g_string_append_printf (rule, "# %s\n", words);
   return rule;
 }
@@ -258,11 +274,10 @@ static void
 read_makefile (InfScan *scan, Makefile *makefile, const char *name, guint depth)
 {
   g_autofree char *path = g_canonicalize_filename (name, makefile->dir);
-  g_autofree char *raw
-      = depth < MAX_MAKEFILE_DEPTH && inf_scan_visit (scan, makefile->goals->str, path)
-            ? inf_scan_read (scan, path)
-            : NULL;
 
+  if (depth >= MAX_MAKEFILE_DEPTH || !inf_scan_visit (scan, makefile->goals->str, path))
+    return;
+  g_autofree char *raw = inf_scan_read (scan, path);
   if (!raw)
     return;
   g_autoptr (GRegex) reference = g_regex_new ("\\$\\((\\w+)\\)", G_REGEX_RAW, 0, NULL);
@@ -323,15 +338,23 @@ scan_make (InfScan *scan, const InfScanContext *outer, const char *const *args)
   inf_scan_context_copy (&context, outer);
   for (const char *const *arg = args; *arg; arg++)
     if (g_str_equal (*arg, "-C") && arg[1])
-      inf_set_string (&context.dir, g_canonicalize_filename (*++arg, context.dir));
+      {
+        arg++;
+        inf_set_string (&context.dir, g_canonicalize_filename (*arg, context.dir));
+      }
     else if (g_str_equal (*arg, "-f") && arg[1])
-      names[0] = *++arg, names[1] = NULL;
+      {
+        arg++;
+        names[0] = *arg;
+        names[1] = NULL;
+      }
     else if (inf_environment_is_variable (*arg))
       inf_scan_context_assign (&context, *arg);
     else
       g_string_append_printf (goals, " %s", *arg);
 
-  Makefile makefile = { context.dir, args, script, goals, rules };
+  Makefile makefile
+      = { .dir = context.dir, .args = args, .variables = script, .goals = goals, .rules = rules };
   for (const char **name = names; *name && g_hash_table_size (rules) == 0; name++)
     read_makefile (scan, &makefile, *name, 0);
   g_string_append (script, "$CC $CPPFLAGS $CFLAGS $LDFLAGS $LDLIBS\n");
@@ -346,14 +369,15 @@ scan_make (InfScan *scan, const InfScanContext *outer, const char *const *args)
       list_targets (rule->str, targets);
       g_hash_table_remove (rules, targets->pdata[i]);
     }
-  inf_scan_shell (scan, &context, "/bin/sh", (const char *const[]){ "-c", script->str, NULL });
+  inf_scan_shell_command (scan, &context, script->str);
 }
 
 /* Adds the library that an MPI compiler links, which selects the job's launcher. */
 static void
 add_mpi_library (InfScan *scan, const InfScanContext *context, const char *compiler)
 {
-  g_autofree char *real = inf_path_resolve (compiler), *prefix = inf_scan_dup_prefix (real);
+  g_autofree char *real = inf_path_resolve (compiler);
+  g_autofree char *prefix = inf_scan_dup_prefix (real);
   g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
   gboolean is_mpich = g_str_has_suffix (real, ".mpich");
 
@@ -369,10 +393,10 @@ add_mpi_library (InfScan *scan, const InfScanContext *context, const char *compi
     add_installed (scan, library, library);
   scan->build->has_mpi = TRUE;
   /* Debian's compilers don't depend on their headers. */
-  scan_text (scan, context,
-             !inf_scan_is_packaged (scan, real) ? "-lmpi"
-             : is_mpich                         ? "mpich"
-                                                : "ompi");
+  if (inf_scan_is_packaged (scan, real))
+    scan_text (scan, context, is_mpich ? "mpich" : "ompi");
+  else
+    scan_text (scan, context, "-lmpi");
 }
 
 /**
@@ -387,7 +411,8 @@ gboolean
 inf_scan_build_command (InfScan *scan, const InfScanContext *context, const char *path,
                         const char *const *args)
 {
-  const char *name = strrchr (path, '/') + 1, *needs = get_needs (name);
+  const char *name = strrchr (path, '/') + 1;
+  const char *needs = get_needs (name);
 
   if (!needs)
     return FALSE;
@@ -444,8 +469,12 @@ queue_tree (InfScan *scan, const char *path, const GRegex *wanted, guint *n_list
     queue_file (scan, path);
   if (!dir || inf_scan_is_conda (path) || inf_dir_has_entry (path, "pyvenv.cfg"))
     return;
-  for (const char *name; (name = g_dir_read_name (dir)) && ++*n_listed < MAX_LISTED_FILES;)
+  const char *name;
+  while ((name = g_dir_read_name (dir)))
     {
+      (*n_listed)++;
+      if (*n_listed >= MAX_LISTED_FILES)
+        return;
       g_autofree char *child = g_build_filename (path, name, NULL);
 
       if (*name != '.'
@@ -477,10 +506,14 @@ add_header (InfScan *scan, const char *name)
     }
   g_autofree char *dir = inf_path_resolve (path);
   char *end = g_strrstr (dir, "/include/");
+  const char *unpackaged_path = NULL;
   if (end)
-    end[strlen ("/include")] = '\0';
+    {
+      end[strlen ("/include")] = '\0';
+      unpackaged_path = inf_path_is_in_system (dir) ? path : dir;
+    }
   /* Links such as /usr/local/cuda must work too. */
-  if (add_installed (scan, path, !end ? NULL : inf_path_is_in_system (dir) ? path : dir))
+  if (add_installed (scan, path, unpackaged_path))
     {
       inf_scan_add (scan, path);
       queue_file (scan, path);

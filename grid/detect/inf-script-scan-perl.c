@@ -148,13 +148,19 @@ inf_scan_perl (InfScan *scan, const InfScanContext *context, const char *interpr
       g_string_append_printf (code, "use %s;\n", *args + 2);
     else if ((*args)[1] == 'I' && ((*args)[2] || args[1]))
       {
-        const char *dir = (*args)[2] ? *args + 2 : *++args;
+        const char *dir = *args + 2;
 
+        if (*dir == '\0')
+          {
+            args++;
+            dir = *args;
+          }
         g_ptr_array_add (dirs, g_canonicalize_filename (dir, context->dir));
       }
     else if ((g_str_has_suffix (*args, "e") || g_str_has_suffix (*args, "E")) && args[1])
       {
-        g_string_append_printf (code, "%s\n", *++args);
+        args++;
+        g_string_append_printf (code, "%s\n", *args);
         has_code = TRUE;
       }
 

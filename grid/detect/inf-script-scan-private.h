@@ -3,7 +3,13 @@
 #include "grid/detect/inf-script-scan.h"
 #include "grid/detect/inf-source-file.h"
 
+/* No program can be found below this folder. */
+#define INF_SCAN_MASK "/nonexistent/"
+/* Matches the variables with the folders in which tools look for modules and environments. */
+#define INF_SCAN_SETTING_NAMES "^(MODULEPATH|CONDA_ENVS_\\w+|CONDARC|MAMBA_ROOT_PREFIX)$"
+
 typedef struct _InfScanBuild InfScanBuild;
+typedef struct _InfScanDispatcher InfScanDispatcher;
 
 /**
  * InfScan:
@@ -27,6 +33,7 @@ typedef struct _InfScanBuild InfScanBuild;
  */
 typedef struct
 {
+  const InfScanDispatcher *dispatcher;
   const InfJobSpec *spec;
   const InfPackageDb *package_db;
   InfCopy *copy;
@@ -72,6 +79,15 @@ typedef void (*InfScanLanguageFunc) (InfScan *scan, const InfScanContext *contex
 typedef char *(*InfScanModuleFunc) (InfScan *scan, const InfScanContext *context,
                                     const char *interpreter, const char *name);
 
+/* Commands can nest, so each scanner may find one that belongs to another. It passes that on with
+ * inf_scan_command() or inf_scan_shell_command(), which call these functions. */
+struct _InfScanDispatcher
+{
+  void (*scan_command) (InfScan *scan, const InfScanContext *context, const char *const *argv);
+  InfScanLanguageFunc scan_shell;
+};
+
+/* inf-scan.c */
 gboolean inf_scan_step (InfScan *scan);
 gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
 void inf_scan_add (InfScan *scan, const char *path);
@@ -88,15 +104,17 @@ char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
 void inf_scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
                              const char *script, const char *const *args);
-void inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char *name,
-                            const char *const *args);
+void inf_scan_shell_command (InfScan *scan, const InfScanContext *context, const char *code);
+void inf_scan_shell_file (InfScan *scan, const InfScanContext *context, const char *path);
 
 gboolean inf_scan_is_packaged (InfScan *scan, const char *path);
 gboolean inf_scan_is_below (const char *path, const char *dir);
 char *inf_scan_dup_prefix (const char *program);
 gboolean inf_scan_is_conda (const char *prefix);
 void inf_scan_add_matches (GPtrArray *paths, const char *pattern);
+char *inf_scan_find_system_library (const char *name);
 
+/* inf-scan-context.c */
 void inf_scan_context_copy (InfScanContext *copy, const InfScanContext *context);
 void inf_scan_context_clear (InfScanContext *context);
 void inf_scan_context_assign (InfScanContext *context, const char *assignment);
@@ -105,10 +123,16 @@ void inf_scan_context_list_dirs (const InfScanContext *context, const char *vari
                                  GPtrArray *dirs);
 char *inf_scan_context_find_command (const InfScanContext *context, const char *name);
 
+/* inf-scan-mask.c */
 char **inf_scan_mask_variables (InfScan *scan, const InfScanContext *context,
                                 gboolean keeps_approved);
 char *inf_scan_unmask (const char *text);
 void inf_scan_trust_variables (InfScan *scan, char **env);
+gboolean inf_scan_is_trusted (InfScan *scan, const char *name, const char *item);
+
+/* The scanners, in inf-script-scan-*.c */
+void inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char *name,
+                            const char *const *args);
 
 gboolean inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *argv,
                               GPtrArray *sourced);
@@ -135,7 +159,6 @@ char *inf_scan_r_package (InfScan *scan, const InfScanContext *context, const ch
                           const char *name);
 char *inf_scan_perl_module (InfScan *scan, const InfScanContext *context, const char *interpreter,
                             const char *name);
-char *inf_scan_find_system_library (const char *name);
 
 /* @text need not be UTF-8. */
 static inline gboolean

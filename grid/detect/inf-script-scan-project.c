@@ -61,7 +61,15 @@ read_arguments (Call *call, const char *const *args)
         gboolean has_value = inf_scan_matches (VALUE_OPTIONS, name)
                              || (call->tool == &pixi && g_str_equal (name, "-m"));
 
-        value = value ? value + 1 : has_value && args[1] ? *++args : "";
+        if (value)
+          value++;
+        else if (has_value && args[1])
+          {
+            args++;
+            value = *args;
+          }
+        else
+          value = "";
         g_hash_table_insert (call->options, name, (char *)value);
       }
   call->command = args;
@@ -73,12 +81,20 @@ get_option (const Call *call, const char *name, const char *alias)
   return g_hash_table_lookup (call->options, name) ?: g_hash_table_lookup (call->options, alias);
 }
 
+/* Returns: (nullable): the project or manifest that the command or its environment names */
+static const char *
+get_chosen_project (const Call *call)
+{
+  if (call->tool == &pixi)
+    return get_option (call, "--manifest-path", "-m");
+  return get_option (call, "--project", "") ?: g_environ_getenv (call->context.env, "UV_PROJECT");
+}
+
 /* Finds the nearest manifest. A member of a uv workspace uses the workspace's environment. */
 static void
 find_project (Call *call)
 {
-  const char *start = call->tool == &pixi ? get_option (call, "--manifest-path", "-m")
-                      : get_option (call, "--project", "") ?: g_environ_getenv (call->context.env, "UV_PROJECT");
+  const char *start = get_chosen_project (call);
   g_autofree char *dir = g_canonicalize_filename (start ?: ".", call->context.dir);
 
   for (; *dir; *strrchr (dir, '/') = '\0')
@@ -87,10 +103,12 @@ find_project (Call *call)
       g_autofree char *path
           = g_build_filename (dir, has_own ? "pixi.toml" : "pyproject.toml", NULL);
       g_autofree char *text = inf_scan_read (call->scan, path);
-      const char *table = call->root                        ? "[tool.uv.workspace"
-                          : call->tool == &pixi && !has_own ? "[tool.pixi"
-                                                            : "";
+      const char *table = ""; /* that the manifest must have */
 
+      if (call->root)
+        table = "[tool.uv.workspace";
+      else if (call->tool == &pixi && !has_own)
+        table = "[tool.pixi";
       if (text ? !strstr (text, table) : !g_file_test (path, G_FILE_TEST_EXISTS))
         continue;
       inf_set_string (&call->root, g_strdup (dir));
@@ -197,8 +215,9 @@ scan_task (const Call *call)
   if (inf_scan_matches ("^.*feature\\.|default-environment.*$", found[0])
       && !get_option (call, "--environment", "-e"))
     inf_scan_refuse (call->scan, call->text, "name the task's environment with 'pixi run -e NAME'");
-  inf_scan_shell (call->scan, &(InfScanContext){ call->context.env, call->root }, "/bin/sh",
-                  (const char *const[]){ "-c", found[1], NULL });
+
+  const InfScanContext context = { .env = call->context.env, .dir = call->root };
+  inf_scan_shell_command (call->scan, &context, found[1]);
 }
 
 static void
@@ -263,7 +282,8 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
     return;
 
   g_autoptr (GHashTable) options = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Call call = { scan, .tool = g_str_equal (name, uv.name) ? &uv : &pixi, .options = options };
+  Call call
+      = { .scan = scan, .tool = g_str_equal (name, uv.name) ? &uv : &pixi, .options = options };
   read_arguments (&call, args);
   if (g_strcmp0 (call.verb, "run") != 0 && g_strcmp0 (call.verb, call.tool->install_verb) != 0)
     return;

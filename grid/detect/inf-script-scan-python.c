@@ -246,20 +246,28 @@ python_clear (Python *python)
   g_free (python->scope);
 }
 
+/* Returns: the start of the next line, or the end of the text */
+static const char *
+skip_line (const char *line)
+{
+  const char *end = line + strcspn (line, "\n");
+
+  return *end == '\n' ? end + 1 : end;
+}
+
 /* Lists the top-level files and directories in a distribution's RECORD. */
 static void
 parse_record (const char *text, GPtrArray *items)
 {
   g_autoptr (GHashTable) seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
-  for (const char *at = text; *at; at += *at != '\0')
+  for (const char *at = text; *at; at = skip_line (at))
     {
       g_autofree char *name = g_strndup (at, strcspn (at, "/,\n"));
 
       if (*name && *name != '.' && !g_str_equal (name, "__pycache__")
           && g_hash_table_add (seen, g_strdup (name)))
         g_ptr_array_add (items, g_steal_pointer (&name));
-      at += strcspn (at, "\n");
     }
 }
 
@@ -300,7 +308,7 @@ parse_requirements (const char *text, GPtrArray *items)
 {
   static const char field[] = "Requires-Dist: ";
 
-  for (const char *at = text; *at && *at != '\n'; at += *at != '\0')
+  for (const char *at = text; *at && *at != '\n'; at = skip_line (at))
     {
       g_autofree char *line = g_strndup (at, strcspn (at, "\n"));
       const char *extra = strstr (line, "extra ==");
@@ -308,7 +316,6 @@ parse_requirements (const char *text, GPtrArray *items)
       if (g_str_has_prefix (line, field))
         add_requirement_item (items, line + strlen (field),
                               extra ? extra + strlen ("extra ==") : NULL);
-      at += strlen (line);
     }
 }
 
@@ -346,7 +353,10 @@ add_owner (Python *python, const char *dir, const char *name, Module *distributi
   GPtrArray *owners = g_hash_table_lookup (python->owners, key);
 
   if (!owners)
-    g_hash_table_insert (python->owners, g_steal_pointer (&key), owners = g_ptr_array_new ());
+    {
+      owners = g_ptr_array_new ();
+      g_hash_table_insert (python->owners, g_steal_pointer (&key), owners);
+    }
   g_ptr_array_add (owners, distribution);
 }
 
@@ -747,17 +757,21 @@ import_unresolved (Python *python)
 static void
 follow_queues (Python *python)
 {
-  for (Module *module;; g_free (module))
+  for (;;)
     {
       if (g_queue_is_empty (&python->modules) && python->unresolved->len > 0)
         import_unresolved (python);
-      if ((module = g_queue_pop_head (&python->modules)))
-        scan_module (python, module);
-      else if ((module = g_queue_pop_head (&python->distributions)))
-        scan_distribution (python, module);
-      else
+
+      gboolean is_module = !g_queue_is_empty (&python->modules);
+      g_autofree Module *next
+          = g_queue_pop_head (is_module ? &python->modules : &python->distributions);
+      if (!next)
         return;
-      g_free (module->path);
+      if (is_module)
+        scan_module (python, next);
+      else
+        scan_distribution (python, next);
+      module_clear (next);
     }
 }
 
@@ -952,7 +966,8 @@ read_options (const char *const **args, const char **ret_value)
       if (!option)
         continue;
       *ret_value = option[1] ? option + 1 : **args;
-      *args += !option[1] && **args;
+      if (!option[1] && **args)
+        (*args)++;
       if (*option == 'c' || *option == 'm')
         return *option;
     }

@@ -127,8 +127,12 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
   g_autofree char *home = g_build_filename (prefix, "lib/R", NULL);
 
   /* The interpreter is either PREFIX/bin/R or R_HOME/bin/R. */
-  *r = (R){ scan, context, g_strdup (g_file_test (home, G_FILE_TEST_IS_DIR) ? home : prefix),
-            g_ptr_array_new_with_free_func (g_free), 0 };
+  *r = (R){
+    .scan = scan,
+    .context = context,
+    .home = g_strdup (g_file_test (home, G_FILE_TEST_IS_DIR) ? home : prefix),
+    .libraries = g_ptr_array_new_with_free_func (g_free),
+  };
   inf_scan_context_list_dirs (context, "R_LIBS", r->libraries);
   add_user_libraries (r);
   if (inf_scan_is_packaged (scan, r->home))
@@ -246,8 +250,9 @@ inf_scan_r (InfScan *scan, const InfScanContext *context, const char *interprete
   for (; *args && !g_str_equal (*args, "--args"); args++)
     if (g_str_equal (*args, "-e") && args[1])
       {
-        g_auto (GStrv) items = inf_source_parse_text (*++args, parse_code);
+        g_auto (GStrv) items = inf_source_parse_text (args[1], parse_code);
 
+        args++;
         scan_items (&r, items);
         script = NULL;
       }

@@ -83,12 +83,15 @@ evaluate (const Shell *shell, const char *expression)
     return g_strdup (value);
   if (g_str_equal (rest, "%/*") && value)
     return g_path_get_dirname (value);
-  rest += *rest == ':';
+  if (*rest == ':')
+    rest++;
   if ((*rest != '-' && *rest != '=') || strlen (rest) > MAX_DEFAULT_BYTES)
     return NULL;
+  if (value)
+    return g_strdup (value);
   g_autoptr (GString) fallback = g_string_new (rest + 1);
   g_string_replace (fallback, "\"", "", 0);
-  return value ? g_strdup (value) : expand (shell, &(InfShellWord){ fallback->str, fallback->str });
+  return expand (shell, &(InfShellWord){ .text = fallback->str, .source = fallback->str });
 }
 
 /* Returns: (transfer full) (nullable): the output of `$(pwd)`, `$(conda info --base)`, and the many
@@ -108,8 +111,10 @@ substitute (const Shell *shell, const char *command)
 static const char *
 skip_expansion (const char *at)
 {
-  char open = *++at, close = open == '(' ? ')' : '}';
+  char open = at[1];
+  char close = open == '(' ? ')' : '}';
 
+  at++;
   if (open != '(' && open != '{')
     {
       while (g_ascii_isalnum (*at) || *at == '_')
@@ -118,7 +123,10 @@ skip_expansion (const char *at)
     }
   for (int depth = 0; *at;)
     {
-      depth += (*at == open) - (*at == close);
+      if (*at == open)
+        depth++;
+      else if (*at == close)
+        depth--;
       at++;
       if (depth == 0)
         break;
@@ -149,7 +157,8 @@ assume_project_venv (const Shell *shell, GString *word)
       if (g_file_test (marker, G_FILE_TEST_IS_REGULAR)
           && inf_trust_may_run (shell->scan->trust, marker))
         {
-          g_string_insert (g_string_erase (word, offset, name - named), offset, dir);
+          g_string_erase (word, offset, name - named);
+          g_string_insert (word, offset, dir);
           return;
         }
       *strrchr (dir, '/') = '\0';
@@ -174,12 +183,16 @@ expand (const Shell *shell, const InfShellWord *word)
     else if (*at == '$')
       {
         const char *end = skip_expansion (at);
-        gsize n_brackets = (at[1] == '(' || at[1] == '{') && end - at >= 3;
+        gboolean has_brackets = (at[1] == '(' || at[1] == '{') && end - at >= 3;
+        gsize n_brackets = has_brackets ? 1 : 0; /* on each side */
         g_autofree char *inner
             = g_strndup (at + 1 + n_brackets, (gsize)(end - at) - 1 - 2 * n_brackets);
         g_autofree char *value = at[1] == '(' ? substitute (shell, inner) : evaluate (shell, inner);
 
-        g_string_append_len (result, value ? value : at, value ? -1 : end - at);
+        if (value)
+          g_string_append (result, value);
+        else
+          g_string_append_len (result, at, end - at);
         at = end;
       }
     else
@@ -206,8 +219,13 @@ expand_words (const Shell *shell, const InfShellWord *words, guint n_words, char
       if (*redirection == '<' || *redirection == '>')
         {
           gboolean is_separate = !redirection[strspn (redirection, "<>")] && i + 1 < n_words;
-          g_autofree char *next = is_separate ? expand (shell, &words[++i]) : NULL;
+          g_autofree char *next = NULL;
 
+          if (is_separate)
+            {
+              i++;
+              next = expand (shell, &words[i]);
+            }
           if (*source == '<' && !*ret_stdin_path)
             *ret_stdin_path = g_canonicalize_filename (next ? next : text + 1, shell->context.dir);
         }
@@ -282,15 +300,33 @@ scan_activation (Shell *shell, const char *const *argv)
 {
   g_autoptr (GPtrArray) sourced = g_ptr_array_new_with_free_func (g_free);
   gboolean is_source = (g_str_equal (*argv, ".") || g_str_equal (*argv, "source")) && argv[1];
-  gboolean is_handled
-      = is_source ? inf_scan_activation_file (shell->scan, &shell->context, argv + 1, shell->args,
-                                              sourced)
-                  : !g_hash_table_contains (shell->functions, *argv)
-                        && inf_scan_activation (shell->scan, &shell->context, argv, sourced);
+  gboolean is_handled = FALSE;
 
+  if (is_source)
+    is_handled
+        = inf_scan_activation_file (shell->scan, &shell->context, argv + 1, shell->args, sourced);
+  else if (!g_hash_table_contains (shell->functions, *argv))
+    is_handled = inf_scan_activation (shell->scan, &shell->context, argv, sourced);
   for (guint i = 0; i < sourced->len; i++)
     source_file (shell, sourced->pdata[i]);
   return is_handled;
+}
+
+/* Returns whether the command @name can work only if this machine has installed it. */
+static gboolean
+needs_installed_file (const Shell *shell, const char *name)
+{
+  /* The job may create a command at any other path. */
+  static const char plain_name_or_system_path[] = "^(/(opt|usr)/[\\w.+/-]+|\\w[\\w.+-]*)$";
+
+  if (!inf_scan_matches (plain_name_or_system_path, name)
+      || inf_scan_matches (PROVIDED_COMMANDS, name))
+    return FALSE;
+  if (shell->scan->spec->is_workflow && inf_program_is_from_slurm (name))
+    return FALSE;
+  if (g_hash_table_contains (shell->functions, name))
+    return FALSE;
+  return !g_strv_contains (prefixes, name) && !g_strv_contains (builtins, name);
 }
 
 /* Warns if this machine lacks the command @argv of the user's script, or the one that it launches.
@@ -311,12 +347,9 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
         continue;
       g_autofree char *path = inf_scan_context_find_command (context, *word);
       g_autofree char *local = g_canonicalize_filename (*word, context->dir);
-      if (path || !inf_scan_matches ("^(/(opt|usr)/[\\w.+/-]+|\\w[\\w.+-]*)$", *word)
-          || inf_scan_matches (PROVIDED_COMMANDS, *word)
-          || (scan->spec->is_workflow && inf_program_is_from_slurm (*word))
-          || g_hash_table_contains (shell->functions, *word) || g_strv_contains (prefixes, *word)
-          || g_strv_contains (builtins, *word)
-          || (word > argv && g_file_test (local, G_FILE_TEST_EXISTS)))
+      if (path || !needs_installed_file (shell, *word))
+        return;
+      if (word > argv && g_file_test (local, G_FILE_TEST_EXISTS))
         return;
       /* The value of a launcher's option. */
       if (word - argv > 1
@@ -377,7 +410,9 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
 static void
 note_named_path (Shell *shell, const char *word)
 {
-  const char *name = strchr (word, '=') && !strchr ("./", *word) ? strchr (word, '=') + 1 : word;
+  const char *equals = strchr (word, '=');
+  gboolean starts_as_path = word[0] == '.' || word[0] == '/';
+  const char *name = equals && !starts_as_path ? equals + 1 : word;
 
   if (!strchr (name, '/') || shell->scan->is_in_installed_script)
     return;
@@ -549,8 +584,10 @@ find_function_keyword (const InfShellWord *words, guint n_words, gpointer user_d
 static void
 scan_text (Shell *shell, const char *text)
 {
-  static const InfShellFuncs definitions = { find_function_keyword, on_comment, on_function };
-  static const InfShellFuncs commands = { on_command, on_comment, .array = on_array };
+  static const InfShellFuncs definitions
+      = { .command = find_function_keyword, .comment = on_comment, .function = on_function };
+  static const InfShellFuncs commands
+      = { .command = on_command, .comment = on_comment, .array = on_array };
 
   inf_shell_lex (text, &definitions, shell);
   inf_shell_lex (text, &commands, shell);
@@ -593,7 +630,9 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
     if ((*args)[1] != '-')
       {
         has_command |= strchr (*args, 'c') != NULL;
-        args += strpbrk (*args, "oO") && args[1];
+        /* These options have a value. */
+        if (strpbrk (*args, "oO") && args[1])
+          args++;
       }
   if (!*args)
     return;

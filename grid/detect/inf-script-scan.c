@@ -6,23 +6,14 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
-#include <glob.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* Finds the software that a command uses by reading its scripts. It never runs them, so it
  * misses names that a script computes. The job then fails on the host, and is retried with the
  * missing software. The same happens when a scan reaches one of its limits. */
 
 #define MAX_DEPTH 16
-#define MAX_STEPS 200000
-#define MAX_READ_BYTES (256 * 1024 * 1024)
 #define MAX_INTERPRETERS 16
-#define MAX_VARIABLES (2 * INF_JOB_SPEC_MAX_ENV + 256)
-#define MAX_SEARCH_DIRS 128
-#define MAX_PATH_BYTES 8192
 #define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
@@ -80,298 +71,13 @@ static const char *const script_launchers[] = {
 static const char *const script_commands[]
     = { "module", "ml", "scontrol", "sacct", "sstat", "seff", "squeue", "sinfo", NULL };
 
-/* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
-gboolean
-inf_scan_step (InfScan *scan)
-{
-  if (scan->n_steps >= MAX_STEPS || scan->read_bytes > MAX_READ_BYTES)
-    return FALSE;
-  scan->n_steps++;
-  return inf_copy_advance (scan->copy, 0, NULL);
-}
-
-/* Returns: whether @key is new in @scope, and the scan may continue */
-gboolean
-inf_scan_visit (InfScan *scan, const char *scope, const char *key)
-{
-  return g_hash_table_add (scan->visited, g_strconcat (scope, "\n", key, NULL))
-         && inf_scan_step (scan);
-}
-
-/* Adds @path to the result if it exists, and #InfTrust admits it. */
-void
-inf_scan_add (InfScan *scan, const char *path)
-{
-  gboolean is_note = scan->is_optional && scan->notes;
-
-  if (!inf_scan_visit (scan, is_note ? "optional" : "result", path)
-      || !g_file_test (path, G_FILE_TEST_EXISTS))
-    return;
-  if (inf_trust_admit (scan->trust, path) || scan->lists_unapproved)
-    g_ptr_array_add (is_note ? scan->notes->optional : scan->paths, g_strdup (path));
-}
-
-/* Adds a package by way of one of its data files. */
-static void
-add_package (InfScan *scan, const InfPackage *package)
-{
-  g_autofree char *list = inf_package_db_read_file_list (scan->package_db, package);
-  struct stat info;
-
-  for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
-    if (!inf_scan_is_below (path, "/etc") && lstat (path, &info) == 0 && S_ISREG (info.st_mode)
-        && !(info.st_mode & 0111))
-      {
-        inf_scan_add (scan, path);
-        return;
-      }
-}
-
-/* Adds the installed modules that the package of the module @path recommends or suggests. It may
- * also suggest compilers, editors and TeX, which are left out. */
-void
-inf_scan_add_optional_packages (InfScan *scan, const char *path)
-{
-  static const char modules[] = "^(python3-|r-(cran|bioc)-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)";
-  g_autofree char *real_path = inf_path_resolve (path);
-  const InfPackage *owner
-      = scan->is_optional ? NULL : inf_package_db_find_owner (scan->package_db, real_path);
-
-  if (!owner || !g_regex_match_simple (modules, owner->name, G_REGEX_RAW, 0)
-      || !inf_scan_visit (scan, "optional packages", owner->name))
-    return;
-
-  g_autofree char *relations = g_strconcat (owner->recommends, ",", owner->suggests, NULL);
-  g_autoptr (GPtrArray) others = inf_package_db_list_related (scan->package_db, owner, relations);
-  scan->is_optional = TRUE;
-  for (guint i = 0; i < others->len; i++)
-    if (g_regex_match_simple (modules, ((InfPackage *)others->pdata[i])->name, G_REGEX_RAW, 0))
-      add_package (scan, others->pdata[i]);
-  scan->is_optional = FALSE;
-}
-
-void
-inf_scan_warn (InfScan *scan, const char *format, ...)
-{
-  va_list args;
-
-  va_start (args, format);
-  if (scan->notes)
-    g_ptr_array_add (scan->notes->warnings, g_strdup_vprintf (format, args));
-  va_end (args);
-}
-
-/* Records a script, module, file or folder of the user's that the job may need as an input. */
-void
-inf_scan_add_own_file (InfScan *scan, const char *path)
-{
-  if (scan->notes && g_file_test (path, G_FILE_TEST_IS_REGULAR | G_FILE_TEST_IS_DIR)
-      && inf_scan_visit (scan, "own file", path))
-    g_ptr_array_add (scan->notes->own_files, g_strdup (path));
-}
-
-/* Returns: (transfer full): the absolute path of a script that an interpreter runs. The user's own
- *   scripts are inputs, so it is added to the result only if it is part of a package. */
-char *
-inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name)
-{
-  char *path = g_canonicalize_filename (name, context->dir);
-
-  if (inf_path_is_in_system (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
-    inf_scan_add (scan, path);
-  else
-    inf_scan_add_own_file (scan, path);
-  return path;
-}
-
-/* Returns: whether @word, or its part after "=", names a file of an environment, which is then
- * sent. The job has its own conda, so conda's files don't select the base environment */
-gboolean
-inf_scan_select_environment (InfScan *scan, const InfScanContext *context, const char *word)
-{
-  const char *name = strchr (word, '=') ? strchr (word, '=') + 1 : word;
-
-  if (scan->is_in_installed_script || !strchr (name, '/')
-      || inf_scan_matches ("/(conda|mamba|micromamba|(de)?activate)(\\.sh)?$", name))
-    return FALSE;
-  g_autofree char *path = g_canonicalize_filename (name, context->dir);
-  g_autofree char *prefix = inf_prefix_dup_environment (path);
-  if (prefix && inf_scan_visit (scan, "environment file", path))
-    g_ptr_array_add (scan->replay->paths, g_steal_pointer (&path));
-  return prefix != NULL;
-}
-
-/* Returns: (transfer full) (nullable): the text of a script, unless #InfTrust withholds it */
-char *
-inf_scan_read (InfScan *scan, const char *path)
-{
-  if (!inf_trust_may_read (scan->trust, path))
-    return NULL;
-  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
-  if (!text)
-    return NULL;
-  scan->read_bytes += strlen (text);
-  return g_steal_pointer (&text);
-}
-
-/* Returns: (transfer full): the items in a file; none if #InfTrust withholds it */
-char **
-inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
-{
-  if (!inf_scan_step (scan) || !inf_trust_may_read (scan->trust, path))
-    return g_new0 (char *, 1);
-  return inf_source_parse (path, parser, &scan->read_bytes);
-}
-
-/* Returns: whether @path is @dir or inside it */
-gboolean
-inf_scan_is_below (const char *path, const char *dir)
-{
-  return dir && inf_path_is_within (path, dir);
-}
-
-/* Returns: whether a package owns @path, so that one file is enough to select all that it needs */
-gboolean
-inf_scan_is_packaged (InfScan *scan, const char *path)
-{
-  gpointer is_owned;
-
-  if (!g_hash_table_lookup_extended (scan->ownership, path, NULL, &is_owned))
-    {
-      g_autofree char *real_path = inf_path_resolve (path);
-
-      is_owned = GINT_TO_POINTER (!inf_scan_is_below (real_path, "/usr/local")
-                                  && inf_package_db_find_owner (scan->package_db, real_path));
-      g_hash_table_insert (scan->ownership, g_strdup (path), is_owned);
-    }
-  return is_owned != NULL;
-}
-
-/* Returns: (transfer full): PREFIX for PREFIX/bin/program */
-char *
-inf_scan_dup_prefix (const char *program)
-{
-  return g_canonicalize_filename ("../..", program);
-}
-
-gboolean
-inf_scan_is_conda (const char *prefix)
-{
-  g_autofree char *records = g_build_filename (prefix, "conda-meta", NULL);
-
-  return g_file_test (records, G_FILE_TEST_IS_DIR);
-}
-
-/* Appends the paths that match the shell pattern, in sorted order. */
-void
-inf_scan_add_matches (GPtrArray *paths, const char *pattern)
-{
-  glob_t matches = { 0 };
-
-  if (glob (pattern, 0, NULL, &matches) == 0)
-    for (gsize i = 0; i < matches.gl_pathc; i++)
-      g_ptr_array_add (paths, g_strdup (matches.gl_pathv[i]));
-  globfree (&matches);
-}
-
-/* Returns: (transfer full) (nullable): the library in the loader's default directories */
-char *
-inf_scan_find_system_library (const char *name)
-{
-  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
-
-  g_ptr_array_add (dirs, g_strdup ("/usr/lib/" INF_MULTIARCH));
-  g_ptr_array_add (dirs, g_strdup ("/usr/lib"));
-  g_ptr_array_add (dirs, g_strdup ("/usr/local/lib"));
-  for (guint i = 0; i < dirs->len; i++)
-    {
-      g_autofree char *path = g_build_filename (dirs->pdata[i], name, NULL);
-
-      if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
-        return g_steal_pointer (&path);
-    }
-  return NULL;
-}
-
-void
-inf_scan_context_copy (InfScanContext *copy, const InfScanContext *context)
-{
-  *copy
-      = (InfScanContext){ g_strdupv (context->env), g_strdup (context->dir), context->stdin_path };
-}
-
-void
-inf_scan_context_clear (InfScanContext *context)
-{
-  g_clear_pointer (&context->env, g_strfreev);
-  g_clear_pointer (&context->dir, g_free);
-}
-
-/* @assignment: NAME=VALUE */
-void
-inf_scan_context_assign (InfScanContext *context, const char *assignment)
-{
-  g_auto (GStrv) parts = g_strsplit (assignment, "=", 2);
-
-  if (parts[0] && parts[1]
-      && (g_strv_length (context->env) < MAX_VARIABLES
-          || g_environ_getenv (context->env, parts[0])))
-    context->env = g_environ_setenv (context->env, parts[0], parts[1], TRUE);
-}
-
-/* Puts the commands of the environment @prefix first in PATH. */
-void
-inf_scan_context_activate (InfScanContext *context, const char *prefix)
-{
-  g_autofree char *assignment = g_strdup_printf ("PATH=%s/bin:%.*s", prefix, MAX_PATH_BYTES,
-                                                 g_environ_getenv (context->env, "PATH") ?: "");
-
-  inf_scan_context_assign (context, assignment);
-}
-
-/* Appends the directories of a search path such as PATH to @dirs, as absolute paths. */
-void
-inf_scan_context_list_dirs (const InfScanContext *context, const char *variable, GPtrArray *dirs)
-{
-  const char *value = g_environ_getenv (context->env, variable);
-  g_auto (GStrv) names = g_strsplit (value ? value : "", ":", MAX_SEARCH_DIRS);
-
-  for (char **name = names; *name; name++)
-    g_ptr_array_add (dirs, g_canonicalize_filename (*name, context->dir));
-}
-
-static gboolean
-is_executable_file (const char *path)
-{
-  return g_file_test (path, G_FILE_TEST_IS_REGULAR) && access (path, X_OK) == 0;
-}
-
-/* Returns: (transfer full) (nullable): the file that execvp() would run; links are not followed */
-char *
-inf_scan_context_find_command (const InfScanContext *context, const char *name)
-{
-  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
-
-  if (strchr (name, '/'))
-    g_ptr_array_add (dirs, g_strdup (context->dir));
-  else
-    inf_scan_context_list_dirs (context, "PATH", dirs);
-  for (guint i = 0; i < dirs->len; i++)
-    {
-      g_autofree char *path = g_canonicalize_filename (name, dirs->pdata[i]);
-
-      if (is_executable_file (path))
-        return g_steal_pointer (&path);
-    }
-  return NULL;
-}
-
 /* Job scripts often copy their programs to a scratch directory, and run them from there. */
 static char *
 find_job_command (const InfScan *scan, const InfScanContext *context, const char *name)
 {
   char *path = inf_scan_context_find_command (context, name);
-  InfScanContext start = { context->env, (char *)inf_job_spec_get_working_dir (scan->spec) };
+  InfScanContext start
+      = { .env = context->env, .dir = (char *)inf_job_spec_get_working_dir (scan->spec) };
 
   if (!path && scan->spec->is_script && strchr (name, '/'))
     path = inf_scan_context_find_command (&start, name);
@@ -410,25 +116,6 @@ find_language (const char *name)
     if (g_regex_match_simple (languages[i].pattern, name, G_REGEX_RAW, 0))
       return &languages[i];
   return NULL;
-}
-
-/* Scans the command made of @words, which is split like a shell would, followed by @args. */
-void
-inf_scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
-                        const char *script, const char *const *args)
-{
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_auto (GStrv) first = NULL;
-
-  if (!g_shell_parse_argv (words, NULL, &first, NULL))
-    return;
-  g_strv_builder_addv (builder, (const char **)first);
-  if (script)
-    g_strv_builder_add (builder, script);
-  g_strv_builder_addv (builder, (const char **)args);
-
-  g_auto (GStrv) argv = g_strv_builder_end (builder);
-  inf_scan_command (scan, context, (const char *const *)argv);
 }
 
 static gboolean
@@ -475,13 +162,14 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
           gboolean is_separate = !(*args)[2] && args[1];
           g_autofree char *words = g_strconcat ("env ", is_separate ? args[1] : *args + 2, NULL);
 
-          inf_scan_split_command (scan, &context, words, NULL, args + 1 + is_separate);
+          inf_scan_split_command (scan, &context, words, NULL, is_separate ? args + 2 : args + 1);
           return;
         }
       if (inf_environment_is_variable (*args))
         inf_scan_context_assign (&context, *args);
-      else if (**args != '-' && !is_value (name, first, args)
-               && (path = inf_scan_context_find_command (&context, *args)))
+      else if (**args != '-' && !is_value (name, first, args))
+        path = inf_scan_context_find_command (&context, *args);
+      if (path)
         {
           inf_scan_command (scan, &context, args);
           return;
@@ -521,9 +209,12 @@ scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
   inf_scan_context_copy (&context, outer);
   for (const char *const *arg = argv + 1; *arg && inf_scan_step (scan); arg++)
     {
-      const char *dir = g_str_has_prefix (*arg, "--chdir=")      ? strchr (*arg, '=') + 1
-                        : g_strv_contains (dir_options, arg[-1]) ? *arg
-                                                                 : NULL;
+      const char *dir = NULL;
+
+      if (g_str_has_prefix (*arg, "--chdir="))
+        dir = *arg + strlen ("--chdir=");
+      else if (g_strv_contains (dir_options, arg[-1]))
+        dir = *arg;
 
       if (g_str_equal (*arg, ":"))
         is_found = FALSE;
@@ -569,7 +260,7 @@ scan_system_calls (InfScan *scan, const InfScanContext *context, const char *con
           g_autofree char *command = g_match_info_fetch (match, 1);
 
           if (command && *command)
-            inf_scan_shell (scan, context, "/bin/sh", (const char *const[]){ "-c", command, NULL });
+            inf_scan_shell_command (scan, context, command);
         }
     }
 }
@@ -699,15 +390,22 @@ scan_conda_program (InfScan *scan, const InfScanContext *outer, const char *cons
   return is_handled;
 }
 
+/* Returns: (nullable): the value of --wrap, if @args starts with that option */
+static const char *
+get_wrapped_command (const char *const *args)
+{
+  if (g_str_has_prefix (args[0], "--wrap="))
+    return args[0] + strlen ("--wrap=");
+  return g_str_equal (args[0], "--wrap") ? args[1] : NULL;
+}
+
 /* Scans the command of --wrap, or the script, which needs "#!" but no execute permission. */
 static void
 scan_sbatch (InfScan *scan, const InfScanContext *context, const char *const *args)
 {
   for (gboolean is_found = FALSE; !is_found && *args && inf_scan_step (scan); args++)
     {
-      const char *wrapped = g_str_has_prefix (*args, "--wrap=") ? strchr (*args, '=') + 1
-                            : g_str_equal (*args, "--wrap")     ? args[1]
-                                                                : NULL;
+      const char *wrapped = get_wrapped_command (args);
       g_autofree char *path = g_canonicalize_filename (*args, context->dir);
       g_autofree char *head = inf_source_read (path, INF_SOURCE_MAX_SHEBANG_BYTES);
 
@@ -719,8 +417,9 @@ scan_sbatch (InfScan *scan, const InfScanContext *context, const char *const *ar
     }
 }
 
-void
-inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
+/* Finds the program that the command @argv runs, and passes it to the scanner for its kind. */
+static void
+dispatch_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
 {
   if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
     return;
@@ -757,11 +456,15 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   scan->depth--;
 }
 
+static const InfScanDispatcher dispatcher
+    = { .scan_command = dispatch_command, .scan_shell = inf_scan_shell };
+
 static void
 scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
            const InfPackageDb *package_db, InfScanNotes *notes, InfTrust *trust, InfCopy *copy)
 {
   *scan = (InfScan){
+    .dispatcher = &dispatcher,
     .spec = spec,
     .package_db = package_db,
     .copy = copy,
@@ -796,6 +499,7 @@ scan_finish (InfScan *scan, GError **error)
 {
   g_autoptr (GPtrArray) paths = scan->paths;
 
+  g_assert (scan->depth == 0);
   if (!scan->notes || !scan->notes->replay)
     inf_replay_free (scan->replay);
   if (scan->lists_unapproved)
@@ -990,13 +694,14 @@ inf_script_find (const InfJobSpec *spec, guint command)
       g_autofree char *path = inf_job_spec_find_local_path (spec, *arg);
 
       if (path && g_file_test (path, G_FILE_TEST_IS_REGULAR))
-        return g_strdup (
-            is_interpreter
-                    || (!is_in_project
-                        && g_regex_match_simple (INF_SCRIPT_NAME, path, G_REGEX_RAW, 0))
-                ? path
-                : program);
-      is_interpreter &= **arg == '-' && !g_str_has_prefix (*arg, "-m");
+        {
+          gboolean is_named_script = !is_in_project && inf_scan_matches (INF_SCRIPT_NAME, path);
+
+          return g_strdup (is_interpreter || is_named_script ? path : program);
+        }
+      /* After a word that is no option, or after -m, a file is only an argument. */
+      if (**arg != '-' || g_str_has_prefix (*arg, "-m"))
+        is_interpreter = FALSE;
     }
   return g_strdup (program);
 }
