@@ -174,8 +174,11 @@ add_software (InfScan *scan, const char *item, gboolean is_selected)
   const char *below_home
       = inf_scan_is_below (path, get_home (scan)) ? path + strlen (get_home (scan)) : "";
 
-  if (*item != '/' || inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
-      || inf_path_is_in_system (path) || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
+  if (*item != '/' || inf_path_is_in_system (path))
+    return;
+  /* Folders such as /opt, /usr/local/bin and ~/.local/bin have much more than this software. */
+  if (inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
+      || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
     return;
   if (is_selected)
     inf_trust_select (scan->trust, item);
@@ -232,7 +235,10 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
         gboolean is_from_tool = inf_scan_is_trusted (scan, name, *item);
 
         if (g_str_equal (name, "PATH"))
-          g_ptr_array_insert (scan->replay->command_dirs, n_added++, g_strdup (*item));
+          {
+            g_ptr_array_insert (scan->replay->command_dirs, n_added, g_strdup (*item));
+            n_added++;
+          }
         if (is_from_tool && **item == '/' && inf_scan_matches ("^(MODULEPATH|CONDA_PREFIX)$", name))
           inf_trust_select (scan->trust, *item);
         if (command->is_module && !inf_scan_matches (UNSENT_NAMES, name))

@@ -281,6 +281,8 @@ read_makefile (InfScan *scan, Makefile *makefile, const char *name, guint depth)
   if (!raw)
     return;
   g_autoptr (GRegex) reference = g_regex_new ("\\$\\((\\w+)\\)", G_REGEX_RAW, 0, NULL);
+  /* The groups are a recipe (1), an included file (2), an assignment with its name, operator and
+   * value (3 to 5), and a rule with its targets and prerequisites (6 and 7). */
   g_autoptr (GRegex) statement
       = g_regex_new ("^(?:\\t[\\h@+-]*(.+)|-?include\\h+(\\S+)"
                      "|(?:export\\h+)?(\\w+)\\h*([:?+]*)=\\h*([^#\"\\n]*)|([^#:\\n]+):(.*))",
@@ -387,9 +389,9 @@ add_mpi_library (InfScan *scan, const InfScanContext *context, const char *compi
   g_autofree char *library = find_file (dirs, is_mpich ? "libmpich.so.12" : "libmpi.so.40")
                                  ?: find_file (dirs, "libmpi.so.12");
   /* Open MPI's launcher is the default, and a job cannot have two. */
-  if (library
-      && (!scan->build->is_guessing
-          || (!scan->build->has_mpi && !g_str_has_suffix (library, "/libmpi.so.40"))))
+  gboolean is_first_other_mpi
+      = library && !scan->build->has_mpi && !g_str_has_suffix (library, "/libmpi.so.40");
+  if (library && (!scan->build->is_guessing || is_first_other_mpi))
     add_installed (scan, library, library);
   scan->build->has_mpi = TRUE;
   /* Debian's compilers don't depend on their headers. */

@@ -109,7 +109,9 @@ find_project (Call *call)
         table = "[tool.uv.workspace";
       else if (call->tool == &pixi && !has_own)
         table = "[tool.pixi";
-      if (text ? !strstr (text, table) : !g_file_test (path, G_FILE_TEST_EXISTS))
+      if (text && !strstr (text, table))
+        continue;
+      if (!text && !g_file_test (path, G_FILE_TEST_EXISTS))
         continue;
       inf_set_string (&call->root, g_strdup (dir));
       inf_set_string (&call->manifest, g_steal_pointer (&text));
@@ -202,6 +204,7 @@ static void
 scan_task (const Call *call)
 {
   g_autofree char *name = g_regex_escape_string (*call->command, -1);
+  /* This captures the command: `cmd` in [tasks.NAME], or the value of NAME in [tasks]. */
   g_autofree char *pattern = g_strdup_printf (
       "(?m)^\\[.*tasks(?:\\.%s\\](?:\\n(?!\\[).*)*?\\ncmd|\\](?:\\n(?!\\[).*)*?\\n\"?%s\"?)"
       " *= *(?:.*\\bcmd *= *)?(?|\"+([^\"]*)|'+([^']*)|()).*",

@@ -630,9 +630,10 @@ locate (Python *python, const char *const *names)
       gboolean is_new = i == 0 || !g_str_equal (found[i], found[i - 2]);
       gboolean is_module = g_regex_match_simple ("\\.(pyc?|so|zip|egg|whl)$", file, G_REGEX_RAW, 0)
                            && g_file_test (file, G_FILE_TEST_IS_REGULAR);
-      SearchDir *dir
-          = is_new && is_module && parent[1] ? add_dir (python, DIR_LINKED, parent) : NULL;
+      SearchDir *dir = NULL;
 
+      if (is_new && is_module && parent[1] != '\0')
+        dir = add_dir (python, DIR_LINKED, parent);
       if (dir)
         {
           g_autofree char *module = is_package ? g_path_get_dirname (file) : g_strdup (file);
@@ -664,10 +665,15 @@ import (Python *python, const Module *importer, const char *name)
   g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
   gsize level = strspn (name, ".");
 
-  if (level == 0 && inf_scan_visit (python->scan, python->scope, name)
-      && !import_absolute (python, name))
-    g_ptr_array_add (python->unresolved, g_strdup (name));
-  else if (level > 0 && importer && importer->dir)
+  if (level == 0)
+    {
+      if (!inf_scan_visit (python->scan, python->scope, name))
+        return;
+      gboolean is_found = import_absolute (python, name);
+      if (!is_found)
+        g_ptr_array_add (python->unresolved, g_strdup (name));
+    }
+  else if (importer && importer->dir)
     {
       g_autofree char *parent = g_strdup (importer->path);
 
@@ -938,10 +944,13 @@ add_whole_dir (Python *python, const SearchDir *dir)
   g_autofree char *landmark = g_build_filename (dir->path, "os.py", NULL);
 
   if (dir->kind == DIR_STANDARD && g_file_test (landmark, G_FILE_TEST_EXISTS))
-    inf_scan_add (scan, inf_scan_is_packaged (scan, dir->path)
-                                || has_entry (dir->path, "../../conda-meta")
-                            ? landmark
-                            : dir->path);
+    {
+      /* One file is enough to select a package or a conda environment. */
+      gboolean is_managed
+          = inf_scan_is_packaged (scan, dir->path) || has_entry (dir->path, "../../conda-meta");
+
+      inf_scan_add (scan, is_managed ? landmark : dir->path);
+    }
   scan->is_optional = TRUE;
   /* A retry must not add all of it to a job that is not known to use Python. */
   if (scan->notes && g_strcmp0 (dir->path, python->path.user_site) == 0)

@@ -196,7 +196,10 @@ expand (const Shell *shell, const InfShellWord *word)
         at = end;
       }
     else
-      g_string_append_c (result, *at++);
+      {
+        g_string_append_c (result, *at);
+        at++;
+      }
   if (!shell->scan->is_in_installed_script && strstr (result->str, "/bin")
       && inf_scan_matches ("^(\\w+=)?[$`]", word->text))
     assume_project_venv (shell, result);
@@ -336,9 +339,14 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
 {
   InfScan *scan = shell->scan;
 
-  if (scan->is_in_installed_script || scan->build || shell->has_unread_code
-      || (!shell->is_main && (!shell->path || scan->is_conditional))
-      || strpbrk (g_environ_getenv (context->env, "PATH") ?: "", "$`"))
+  gboolean is_expected_to_run = shell->is_main || (shell->path && !scan->is_conditional);
+  gboolean has_computed_path
+      = strpbrk (g_environ_getenv (context->env, "PATH") ?: "", "$`") != NULL;
+
+  if (scan->is_in_installed_script || !is_expected_to_run)
+    return;
+  /* In these cases, the job may have commands that the scan cannot see. */
+  if (scan->build || shell->has_unread_code || has_computed_path)
     return;
   for (char **word = argv; *word; word++)
     {
@@ -642,10 +650,10 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
                   || g_strv_contains ((const char *const *)scan->spec->args, *args);
   if (has_command && scan->spec->each_line && g_str_equal (*args, "{}"))
     {
-      g_autoptr (GPtrArray) lines = inf_scan_visit (scan, "each-line", "")
-                                        ? inf_array_list_values (scan->spec, NULL)
-                                        : NULL;
+      g_autoptr (GPtrArray) lines = NULL;
 
+      if (inf_scan_visit (scan, "each-line", ""))
+        lines = inf_array_list_values (scan->spec, NULL);
       /* Each line gets its own shell, so a `cd` doesn't affect the next one. */
       for (guint i = 0; lines && i < lines->len && inf_scan_step (scan); i++)
         inf_scan_shell (scan, context, interpreter,

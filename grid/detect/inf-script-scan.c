@@ -195,41 +195,52 @@ scan_launched (InfScan *scan, const InfScanContext *context, const char *const *
   return path != NULL;
 }
 
+/* Returns: (nullable): the working directory that a launcher's argument @arg sets */
+static const char *
+get_launch_dir (const char *previous, const char *arg)
+{
+  static const char *const options[] = { "-D", "--chdir", "-wd", "--wd", "-wdir", "--wdir", NULL };
+
+  if (g_str_has_prefix (arg, "--chdir="))
+    return arg + strlen ("--chdir=");
+  return g_strv_contains (options, previous) ? arg : NULL;
+}
+
 /* A word after an unknown option may be its value and still name an executable. The search
  * therefore continues after such a word, and after the ":" between two programs. */
 static void
 scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
                const char *const *argv)
 {
-  static const char *const dir_options[]
-      = { "-D", "--chdir", "-wd", "--wd", "-wdir", "--wdir", NULL };
   g_auto (InfScanContext) context = { 0 };
   gboolean is_found = FALSE;
 
   inf_scan_context_copy (&context, outer);
   for (const char *const *arg = argv + 1; *arg && inf_scan_step (scan); arg++)
     {
-      const char *dir = NULL;
-
-      if (g_str_has_prefix (*arg, "--chdir="))
-        dir = *arg + strlen ("--chdir=");
-      else if (g_strv_contains (dir_options, arg[-1]))
-        dir = *arg;
+      const char *previous = arg[-1];
+      const char *dir = get_launch_dir (previous, *arg);
 
       if (g_str_equal (*arg, ":"))
         is_found = FALSE;
-      else if (!is_found && (g_str_equal (arg[-1], "--path") || g_str_equal (arg[-1], "-path")))
+      else if (is_found)
+        continue;
+      else if (g_str_equal (previous, "--path") || g_str_equal (previous, "-path"))
         {
           g_autofree char *path
               = g_strjoin (":", *arg, g_environ_getenv (outer->env, "PATH"), NULL);
 
           context.env = g_environ_setenv (context.env, "PATH", path, TRUE);
         }
-      else if (!is_found && dir)
+      else if (dir)
         inf_set_string (&context.dir, g_canonicalize_filename (dir, outer->dir));
-      else if (!is_found && **arg != '-' && !is_value (name, argv, arg)
-               && scan_launched (scan, &context, arg))
-        is_found = arg[-1][0] != '-' || strpbrk (arg[-1], "=" G_CSET_DIGITS);
+      else if (**arg != '-' && !is_value (name, argv, arg))
+        {
+          gboolean may_be_value = previous[0] == '-' && !strpbrk (previous, "=" G_CSET_DIGITS);
+          gboolean is_program = scan_launched (scan, &context, arg);
+
+          is_found = is_program && !may_be_value;
+        }
     }
 }
 
@@ -238,6 +249,7 @@ scan_launcher (InfScan *scan, const InfScanContext *outer, const char *name,
 static void
 scan_system_calls (InfScan *scan, const InfScanContext *context, const char *const *args)
 {
+  /* This skips comments, and captures the string that such a call starts with. */
   g_autoptr (GRegex) call = g_regex_new (
       "#.*|(?<![\\w.])(?:os\\.system|os\\.popen|subprocess\\.\\w+|system2?)\\s*\\([\\s[(]*[fr]?"
       "(?|\"([^\"\\n]+)|'([^'\\n]+))",
@@ -330,13 +342,15 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
     inf_scan_add_own_file (scan, path);
   if (is_binary)
     note_library_path (scan, context, path);
-  if (inf_scan_build_command (scan, context, path, argv + 1) && is_binary)
+  gboolean is_build_tool = inf_scan_build_command (scan, context, path, argv + 1);
+  if (is_build_tool && is_binary)
     return;
 
   inf_scan_project_tool (scan, context, name, argv + 1);
   /* R itself is a shell script, whose commands are covered by R's package or prefix. */
   if (language && (is_binary || language->scan == inf_scan_r))
     {
+      /* This call only asks for the approval of the folders. */
       if (language->search_path)
         g_ptr_array_unref (list_admitted_dirs (scan, context, language->search_path));
       add_interpreter (scan, language, context, path);
@@ -442,8 +456,10 @@ dispatch_command (InfScan *scan, const InfScanContext *context, const char *cons
       scan->depth--;
       return;
     }
-  if ((scan->spec->is_script && g_strv_contains (script_commands, argv[0]))
-      || scan_conda_program (scan, context, argv))
+  if (scan->spec->is_script && g_strv_contains (script_commands, argv[0]))
+    return;
+  gboolean is_conda = scan_conda_program (scan, context, argv);
+  if (is_conda)
     return;
   /* A job script needs no execute permission. */
   gboolean is_job_script = scan->spec->is_script && g_str_equal (argv[0], scan->spec->program);
@@ -642,8 +658,12 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
   /* A compiled program can embed an interpreter, or start one. */
   g_autofree char *command = inf_scan_context_find_command (context, language->default_command);
   g_autofree char *system = g_build_filename ("/usr/bin", language->default_command, NULL);
-  char *path = command ? language->scan_module (scan, context, command, missing->name) : NULL;
-  return path ? path : language->scan_module (scan, context, system, missing->name);
+  char *path = NULL;
+  if (command)
+    path = language->scan_module (scan, context, command, missing->name);
+  if (!path)
+    path = language->scan_module (scan, context, system, missing->name);
+  return path;
 }
 
 /**
