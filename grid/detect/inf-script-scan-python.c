@@ -246,20 +246,28 @@ python_clear (Python *python)
   g_free (python->scope);
 }
 
+/* Returns: the start of the next line, or the end of the text */
+static const char *
+skip_line (const char *line)
+{
+  const char *end = line + strcspn (line, "\n");
+
+  return *end == '\n' ? end + 1 : end;
+}
+
 /* Lists the top-level files and directories in a distribution's RECORD. */
 static void
 parse_record (const char *text, GPtrArray *items)
 {
   g_autoptr (GHashTable) seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
-  for (const char *at = text; *at; at += *at != '\0')
+  for (const char *at = text; *at; at = skip_line (at))
     {
       g_autofree char *name = g_strndup (at, strcspn (at, "/,\n"));
 
       if (*name && *name != '.' && !g_str_equal (name, "__pycache__")
           && g_hash_table_add (seen, g_strdup (name)))
         g_ptr_array_add (items, g_steal_pointer (&name));
-      at += strcspn (at, "\n");
     }
 }
 
@@ -300,7 +308,7 @@ parse_requirements (const char *text, GPtrArray *items)
 {
   static const char field[] = "Requires-Dist: ";
 
-  for (const char *at = text; *at && *at != '\n'; at += *at != '\0')
+  for (const char *at = text; *at && *at != '\n'; at = skip_line (at))
     {
       g_autofree char *line = g_strndup (at, strcspn (at, "\n"));
       const char *extra = strstr (line, "extra ==");
@@ -308,7 +316,6 @@ parse_requirements (const char *text, GPtrArray *items)
       if (g_str_has_prefix (line, field))
         add_requirement_item (items, line + strlen (field),
                               extra ? extra + strlen ("extra ==") : NULL);
-      at += strlen (line);
     }
 }
 
@@ -346,7 +353,10 @@ add_owner (Python *python, const char *dir, const char *name, Module *distributi
   GPtrArray *owners = g_hash_table_lookup (python->owners, key);
 
   if (!owners)
-    g_hash_table_insert (python->owners, g_steal_pointer (&key), owners = g_ptr_array_new ());
+    {
+      owners = g_ptr_array_new ();
+      g_hash_table_insert (python->owners, g_steal_pointer (&key), owners);
+    }
   g_ptr_array_add (owners, distribution);
 }
 
@@ -623,9 +633,10 @@ locate (Python *python, const char *const *names)
       gboolean is_new = i == 0 || !g_str_equal (found[i], found[i - 2]);
       gboolean is_module = g_regex_match_simple ("\\.(pyc?|so|zip|egg|whl)$", file, G_REGEX_RAW, 0)
                            && g_file_test (file, G_FILE_TEST_IS_REGULAR);
-      SearchDir *dir
-          = is_new && is_module && parent[1] ? add_dir (python, DIR_LINKED, parent) : NULL;
+      SearchDir *dir = NULL;
 
+      if (is_new && is_module && parent[1] != '\0')
+        dir = add_dir (python, DIR_LINKED, parent);
       if (dir)
         {
           g_autofree char *module = is_package ? g_path_get_dirname (file) : g_strdup (file);
@@ -657,10 +668,15 @@ import (Python *python, const Module *importer, const char *name)
   g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
   gsize level = strspn (name, ".");
 
-  if (level == 0 && inf_scan_visit (python->scan, python->scope, name)
-      && !import_absolute (python, name))
-    g_ptr_array_add (python->unresolved, g_strdup (name));
-  else if (level > 0 && importer && importer->dir)
+  if (level == 0)
+    {
+      if (!inf_scan_visit (python->scan, python->scope, name))
+        return;
+      gboolean is_found = import_absolute (python, name);
+      if (!is_found)
+        g_ptr_array_add (python->unresolved, g_strdup (name));
+    }
+  else if (importer && importer->dir)
     {
       g_autofree char *parent = g_strdup (importer->path);
 
@@ -750,17 +766,21 @@ import_unresolved (Python *python)
 static void
 follow_queues (Python *python)
 {
-  for (Module *module;; g_free (module))
+  for (;;)
     {
       if (g_queue_is_empty (&python->modules) && python->unresolved->len > 0)
         import_unresolved (python);
-      if ((module = g_queue_pop_head (&python->modules)))
-        scan_module (python, module);
-      else if ((module = g_queue_pop_head (&python->distributions)))
-        scan_distribution (python, module);
-      else
+
+      gboolean is_module = !g_queue_is_empty (&python->modules);
+      g_autofree Module *next
+          = g_queue_pop_head (is_module ? &python->modules : &python->distributions);
+      if (!next)
         return;
-      g_free (module->path);
+      if (is_module)
+        scan_module (python, next);
+      else
+        scan_distribution (python, next);
+      module_clear (next);
     }
 }
 
@@ -927,10 +947,13 @@ add_whole_dir (Python *python, const SearchDir *dir)
   g_autofree char *landmark = g_build_filename (dir->path, "os.py", NULL);
 
   if (dir->kind == DIR_STANDARD && g_file_test (landmark, G_FILE_TEST_EXISTS))
-    inf_scan_add (scan, inf_scan_is_packaged (scan, dir->path)
-                                || has_entry (dir->path, "../../conda-meta")
-                            ? landmark
-                            : dir->path);
+    {
+      /* One file is enough to select a package or a conda environment. */
+      gboolean is_managed
+          = inf_scan_is_packaged (scan, dir->path) || has_entry (dir->path, "../../conda-meta");
+
+      inf_scan_add (scan, is_managed ? landmark : dir->path);
+    }
   scan->is_optional = TRUE;
   /* A retry must not add all of it to a job that is not known to use Python. */
   if (scan->notes && g_strcmp0 (dir->path, python->path.user_site) == 0)
@@ -955,7 +978,8 @@ read_options (const char *const **args, const char **ret_value)
       if (!option)
         continue;
       *ret_value = option[1] ? option + 1 : **args;
-      *args += !option[1] && **args;
+      if (!option[1] && **args)
+        (*args)++;
       if (*option == 'c' || *option == 'm')
         return *option;
     }
