@@ -254,12 +254,10 @@ inf_quantity_parse_duration (const char *text, guint64 *ret_seconds, GError **er
 gboolean
 inf_quantity_parse_slurm_time (const char *text, guint64 *ret_seconds, GError **error)
 {
-  if (inf_slurm_parse_time (text, ret_seconds)
-      || inf_quantity_parse_duration (text, ret_seconds, NULL))
+  if (inf_slurm_parse_time (text, ret_seconds))
     return TRUE;
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-               "invalid time '%s': write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m",
-               text);
+               "invalid time '%s': " INF_SLURM_TIME_ADVICE, text);
   return FALSE;
 }
 
@@ -272,11 +270,8 @@ inf_quantity_parse_slurm_time (const char *text, guint64 *ret_seconds, GError **
 gboolean
 inf_quantity_parse_slurm_memory (const char *text, guint64 *ret_size_bytes, GError **error)
 {
-  gboolean is_bare = *text && !text[strspn (text, G_CSET_DIGITS)];
-  g_autofree char *size = g_strconcat (text, is_bare ? "M" : "", NULL);
-
-  if (!inf_quantity_parse_size (size, ret_size_bytes, error))
-    return FALSE;
+  if (!inf_slurm_parse_memory (text, ret_size_bytes))
+    return refuse (text, "a valid size: " INF_SLURM_MEMORY_ADVICE, error);
   if (*ret_size_bytes == 0)
     g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
                          "--mem=0 (all of a host's memory) is not supported: give a size, or omit "

@@ -1,19 +1,28 @@
 #pragma once
 
+/* The values of Slurm's options. The static infinity-step uses this file too, so it must not use
+ * GLib. */
+
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The options of sbatch that have no meaning in a grid, by the kind of their value. */
-#define INF_SLURM_IGNORED_WITH_VALUE                                                               \
-  "partition account qos constraint clusters licenses distribution extra-node-info core-spec "     \
-  "mail-type mail-user comment reservation wckey priority prefer time-min tmp switches network "   \
-  "hint threads-per-core cores-per-socket sockets-per-node ntasks-per-core ntasks-per-socket "     \
-  "mincpus mem-bind cpu-freq profile acctg-freq kill-on-invalid-dep wait-all-nodes"
-#define INF_SLURM_IGNORED_WITH_OPTIONAL_VALUE "no-kill nice get-user-env propagate"
-#define INF_SLURM_IGNORED_FLAGS                                                                    \
-  "oversubscribe overcommit quiet verbose contiguous spread-job use-min-nodes parsable ignore-pbs"
+/* The value of --signal. */
+typedef struct
+{
+  int number;         /* 0 if no signal was requested */
+  unsigned lead_s;    /* how long before the time limit it is sent */
+  bool is_for_script; /* "B:" sends it to the script, instead of the ranks of its steps */
+} InfSlurmSignal;
 
-bool inf_slurm_read_word (const char **line, char *word);
+bool inf_slurm_read_number (const char **text, unsigned *ret_number);
 bool inf_slurm_parse_time (const char *text, uint64_t *ret_seconds);
+bool inf_slurm_parse_memory (const char *text, uint64_t *ret_size_bytes);
+bool inf_slurm_parse_signal (const char *text, InfSlurmSignal *ret_signal);
+bool inf_slurm_read_export_item (const char **list, char *item);
 unsigned inf_slurm_parse_range (const char *text, unsigned max_indices, uint32_t **ret_indices,
                                 unsigned *ret_max_running);
+
+/* These continue a sentence that starts with the invalid value. */
+#define INF_SLURM_TIME_ADVICE "write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m"
+#define INF_SLURM_MEMORY_ADVICE "write megabytes, or a size with the unit K, M, G or T"
+#define INF_SLURM_SIGNAL_ADVICE "write [B:]SIGNAL[@SECONDS], as in B:USR1@60"

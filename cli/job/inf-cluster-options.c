@@ -9,6 +9,7 @@ const InfForeignOption inf_cluster_options[] = {
   { "J job-name", .equivalent = "name" },
   { "a", .equivalent = "array" },
   { "d dependency", .equivalent = "after" },
+  { "gres gpus-per-node gpus-per-task", .equivalent = "gpus" },
   { "gmca", .equivalent = "mca" },
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice
@@ -30,10 +31,10 @@ const InfForeignOption inf_cluster_options[] = {
   { "timeout", .advice = "use --time-limit, such as --time-limit 1800s" },
   { "mem-per-cpu", .advice = "use --mem with the memory per host" },
   { "genv envlist", .advice = "use -x NAME or -x NAME=VALUE for each variable" },
-  { "wdir wd chdir D path preload-files preload-binary s bcast",
+  { "wdir wd path preload-files preload-binary s bcast",
     .advice = "the program starts in the current directory; change to it, and send its files with "
               "--input ." },
-  { "e error output-filename merge-stderr-to-stdout",
+  { "output-filename merge-stderr-to-stdout",
     .advice = "redirect the output of 'infinity run', or read it with 'infinity job log'" },
   { "l label tag-output timestamp-output",
     .advice = "output is not labeled; a rank can print $OMPI_COMM_WORLD_RANK" },
@@ -42,7 +43,6 @@ const InfForeignOption inf_cluster_options[] = {
   { "A account qos C constraint reservation",
     .advice = "there is one queue; choose hosts with --host, --exclude or --max-price" },
   { "exclusive", .advice = "use --slots all, or '#SBATCH --exclusive' in a job script" },
-  { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs cannot use GPUs" },
   { "multi-prog app", .advice = "write the programs as '-n 1 ./a : -n 7 ./b'" },
   { "wrap", .advice = "name the program after the options" },
   { "mail-type mail-user", .advice = "run 'infinity job wait JOB', then send the mail" },
@@ -56,10 +56,13 @@ const InfForeignOption inf_cluster_options[] = {
 static gboolean
 selects (const char *selection, const char *component)
 {
-  g_auto (GStrv) names = g_strsplit (selection + (*selection == '^'), ",", -1);
+  gboolean is_exclusion = *selection == '^';
+  g_auto (GStrv) names = g_strsplit (is_exclusion ? selection + 1 : selection, ",", -1);
+  gboolean is_listed = g_strv_contains ((const char *const *)names, component);
 
-  return !*selection
-         || g_strv_contains ((const char *const *)names, component) != (*selection == '^');
+  if (*selection == '\0')
+    return TRUE;
+  return is_exclusion ? !is_listed : is_listed;
 }
 
 /* Returns the reason why the parameter cannot be set, or NULL if it can. */
@@ -107,7 +110,10 @@ inf_cluster_parse_mca (const char *setting, GError **error)
   g_autofree char *name = g_strndup (setting, (gsize)(equals - setting));
   const char *reason = check_mca (name, equals + 1);
   if (reason)
-    g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                 "--mca %s %s is not supported: %s; remove the option", name, equals + 1, reason);
-  return reason ? NULL : g_strconcat ("OMPI_MCA_", setting, NULL);
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--mca %s %s is not supported: %s; remove the option", name, equals + 1, reason);
+      return NULL;
+    }
+  return g_strconcat ("OMPI_MCA_", setting, NULL);
 }

@@ -196,6 +196,7 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
       || !inf_job_inputs_add (spec, inf_record_options_get (&options->fields, "input"),
                               is_builtin ? NULL : working_dir, error)
       || (!is_builtin && !apply_script (spec, working_dir, error))
+      || !inf_job_options_check_script (options, spec, error)
       || !inf_software_request_complete (spec, is_builtin, error)
       || (spec->to && !inf_local_path_check_destination (spec->to, error)))
     return FALSE;

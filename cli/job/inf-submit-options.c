@@ -5,6 +5,7 @@
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
 #include "common/inf-quantity.h"
+#include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -30,6 +31,16 @@ const GOptionEntry inf_job_option_entries[] = {
     "Retry with all files that the stopped attempt left", NULL },
   { "no-requeue", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.never_requeues,
     "Don't retry after a host or network failure", NULL },
+  { "output", 'o', 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.output_files,
+    "Write a job script's output to FILE, as in Slurm (default: slurm-%j.out)", "FILE" },
+  { "error", 'e', 0, G_OPTION_ARG_STRING, &inf_job_options.error_file,
+    "Write a job script's standard error to FILE (default: its output file)", "FILE" },
+  { "chdir", 'D', 0, G_OPTION_ARG_STRING, &inf_job_options.script_dir,
+    "Start a job script in this folder of the project (default: the current one)", "DIR" },
+  { "signal", 0, 0, G_OPTION_ARG_STRING, &inf_job_options.signal,
+    "Signal a job script before its time limit, as in B:USR1@60 (default: none)", "SIGNAL" },
+  { "gpus", 'G', 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.gpus,
+    "With 0, run scripts that request GPUs on processors (default: refuse them)", "N" },
   { "partition", 'p', 0, G_OPTION_ARG_FILENAME, &inf_job_options.partition,
     "Accept Slurm's partition and ignore it (default: none)", "NAME" },
   { "mca", 0, 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.mca,
@@ -131,6 +142,103 @@ apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
     }
   return !options->slurm_memory
          || inf_quantity_parse_slurm_memory (options->slurm_memory, &spec->memory_bytes, error);
+}
+
+static gboolean
+refuse_as_filter (const char *reason, const char *pattern, GError **error)
+{
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+               "--output names the log of a job script, %s; to select the files that are copied "
+               "back, write --retrieve '%s'",
+               reason, pattern);
+  return FALSE;
+}
+
+/* Earlier versions used --output for what is now --retrieve. Such a command line must not turn one
+ * of the job's results into its log. */
+static gboolean
+apply_output (char **files, InfJobSpec *spec, GError **error)
+{
+  if (!files)
+    return TRUE;
+  if (strpbrk (files[0], "*?"))
+    return refuse_as_filter ("and takes no wildcards", files[0], error);
+  if (files[1])
+    return refuse_as_filter ("which has only one", files[0], error);
+  inf_set_string (&spec->output_file, g_strdup (files[0]));
+  return TRUE;
+}
+
+/* @values: (nullable): those of --gpus, and of the options that mean the same */
+static gboolean
+apply_gpus (char **values, InfJobSpec *spec, GError **error)
+{
+  for (guint i = 0; values && values[i]; i++)
+    {
+      InfSlurmReader reader = { .context = INF_SLURM_IN_JOB };
+      char *words[] = { (char *)"--gpus", values[i], NULL };
+
+      if (!inf_slurm_read_directive (&reader, words) || reader.options.gpu_option)
+        {
+          g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                               "jobs cannot use GPUs or other generic resources; to run on "
+                               "processors, write '--gpus 0'");
+          return FALSE;
+        }
+      spec->ignores_gpus = TRUE;
+    }
+  return TRUE;
+}
+
+/* The paths stay as they were written, until inf_job_script_apply() has read the script. */
+static gboolean
+apply_script_options (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  InfSlurmSignal signal;
+
+  if (options->signal && !inf_slurm_parse_signal (options->signal, &signal))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "invalid signal '%s': " INF_SLURM_SIGNAL_ADVICE, options->signal);
+      return FALSE;
+    }
+  if (options->signal)
+    inf_set_string (&spec->signal, g_strdup (options->signal));
+  if (options->error_file)
+    inf_set_string (&spec->error_file, g_strdup (options->error_file));
+  if (options->script_dir)
+    inf_set_string (&spec->script_dir, g_strdup (options->script_dir));
+  return apply_output (options->output_files, spec, error);
+}
+
+static gboolean
+refuse_without_script (const char *option, const char *advice, GError **error)
+{
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "%s needs a job script; %s", option,
+               advice);
+  return FALSE;
+}
+
+/* Refuses the options that need a job script, once it is known that @spec has none. */
+gboolean
+inf_job_options_check_script (const InfJobOptions *options, const InfJobSpec *spec, GError **error)
+{
+  if (spec->is_script)
+    return TRUE;
+  if (options->output_files)
+    return refuse_as_filter ("and this job has none", options->output_files[0], error);
+  if (options->error_file)
+    return refuse_without_script (
+        "--error", "redirect the output of 'infinity run', or read it with 'infinity job log'",
+        error);
+  if (options->script_dir)
+    return refuse_without_script (
+        "--chdir", "a program starts in the current directory, so change to the folder first",
+        error);
+  if (options->signal)
+    return refuse_without_script ("--signal",
+                                  "a program gets SIGTERM shortly before its time limit", error);
+  return TRUE;
 }
 
 /* Returns NAME=VALUE for an argument of --env. A name alone takes its value from this process. */
@@ -367,7 +475,8 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
   spec->wait_for_hosts |= options->is_waiting;
   if (options->partition)
     inf_terminal_message ("Ignored --partition, because the grid has one queue.");
-  return apply_limits (options, spec, error)
+  return apply_limits (options, spec, error) && apply_gpus (options->gpus, spec, error)
+         && apply_script_options (options, spec, error)
          && (!options->export_list || apply_export (options->export_list, spec, error))
          && set_variables (spec, inf_record_options_get (&options->fields, "env"),
                            complete_variable, error)

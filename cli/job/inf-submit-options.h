@@ -18,6 +18,13 @@ typedef struct
   gboolean requeues;
   gboolean never_requeues;
   gboolean is_waiting;
+  char **gpus;
+
+  /* The options of sbatch that only a job script can have. */
+  char **output_files;
+  char *error_file;
+  char *script_dir;
+  char *signal;
 
   gboolean is_dry_run;
   gboolean is_literal; /* "--" came before the program, so ":" is an argument like any other */
@@ -28,3 +35,5 @@ extern const GOptionEntry inf_job_option_entries[];
 
 gboolean inf_job_options_has (const char *word);
 gboolean inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **error);
+gboolean inf_job_options_check_script (const InfJobOptions *options, const InfJobSpec *spec,
+                                       GError **error);

@@ -778,7 +778,7 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
                                        : g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
                                                                 (GDestroyNotify)g_strfreev),
   };
-  context->dir = g_strdup (inf_job_spec_get_working_dir (spec));
+  context->dir = inf_job_spec_dup_script_dir (spec);
   context->env = g_environ_setenv (NULL, "PATH", DEFAULT_PATH, TRUE);
   if (spec->home_dir)
     context->env = g_environ_setenv (context->env, "HOME", spec->home_dir, TRUE);

@@ -111,7 +111,8 @@ typedef struct
  * InfLeaseStatus:
  * @progress: the program's progress from 0 to 1, or -1 if it reports none
  * @text: the program's progress message, or ""
- * @controls: (nullable): for the task runner of a batch; see inf-batch-protocol.h
+ * @controls: (nullable): for the task runner of a batch, or a script's timer; see
+ *   inf-batch-protocol.h and inf-script-timer.c
  *
  * The body of `job.status`, which the submitter sends to each host once a second while the program
  * runs. Only the submitter sees the output of all ranks.

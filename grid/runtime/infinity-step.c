@@ -29,6 +29,7 @@
 #include "grid/runtime/step/inf-step-processes.h"
 #include "grid/runtime/step/inf-step-ranks.h"
 #include "grid/runtime/step/inf-step-server.h"
+#include "grid/runtime/workflow/inf-workflow.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -217,6 +218,8 @@ main (int argc, char **argv)
     }
   if (argc == 1)
     return start_job ();
+  if (argc > 4 && strcmp (argv[1], "--script") == 0 && getenv (INF_STEP_WORKFLOW_VARIABLE))
+    return inf_script_runner_run_main (argv[2], argv[3], argv + 4, inf_workflow_run);
   if (argc > 4 && strcmp (argv[1], "--script") == 0)
     return inf_script_runner_run (argv[2], argv[3], argv + 4);
   if (argc > 2 && strcmp (argv[1], "--task") == 0)

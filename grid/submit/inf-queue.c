@@ -17,6 +17,7 @@
 #include "grid/submit/stage/inf-file-choice.h"
 #include "grid/submit/stage/inf-held-spec.h"
 #include "grid/submit/stage/inf-retry-inputs.h"
+#include "grid/submit/stage/inf-script-dir.h"
 #include "grid/submit/stage/inf-script-logs.h"
 #include "grid/submit/stage/inf-snapshot.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -501,6 +502,8 @@ read_project (Submission *submission, GError **error)
   g_autoptr (InfFileChoice) choice
       = inf_file_choice_make (spec, context, added, submission->copy, error);
   if (!choice || !inf_file_choice_commit (choice, spec, context, error))
+    return NULL;
+  if (!submission->is_check && !inf_script_dir_check (spec, choice->scan->files, error))
     return NULL;
   if (!submission->is_check)
     inf_script_logs_place (spec);

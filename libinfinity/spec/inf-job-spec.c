@@ -167,7 +167,7 @@ static const InfField fields[] = {
     .option = "no-project",
     .help = "Send only the inputs and the files that the command names, and ask nothing" },
   { "outputs", INF_STRV (InfJobSpec, outputs), .max = INF_JOB_SPEC_MAX_OUTPUTS, .key = "Outputs",
-    .option = "output", .short_option = 'o', .placeholder = "PATTERN",
+    .option = "retrieve", .placeholder = "PATTERN",
     .help = "Retrieve only matching output files, such as '*.txt'", .default_help = "all" },
   { "to", INF_STRING (InfJobSpec, to), .flags = UNSET | INF_FIELD_PATH, .key = "SaveTo",
     .option = "to", .placeholder = "DIR", .help = "Copy output files to DIR",
@@ -288,6 +288,12 @@ static const InfField fields[] = {
   { "project-dir", INF_STRING (InfJobSpec, project_dir), .flags = UNSET | INF_FIELD_PATH,
     .key = "ProjectDirectory",
     .help = "A parent of the working directory that outputs are relative to" },
+  { "script-dir", INF_STRING (InfJobSpec, script_dir), .flags = UNSET, .key = "ScriptDirectory",
+    .help = "Where a job script starts, relative to the working directory" },
+  { "signal", INF_STRING (InfJobSpec, signal), .flags = UNSET, .key = "Signal",
+    .help = "A job script's signal before its time limit, such as `B:USR1@60`" },
+  { "ignore-gpus", INF_BOOLEAN (InfJobSpec, ignores_gpus), .flags = INF_FIELD_OPTIONAL,
+    .key = "IgnoreGpus", .help = "Ignore the requests of scripts and steps for GPUs" },
 };
 
 /* infinityd sets these in a spec that it has received. */

@@ -118,6 +118,9 @@ typedef struct
   char *error_file;      /* likewise; NULL for the output file */
   gboolean is_exclusive; /* leases whole hosts; the counts above only place the script's tasks */
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
+  char *script_dir;      /* where it starts, relative to @working_dir; NULL for that directory */
+  char *signal;          /* as for sbatch --signal */
+  gboolean ignores_gpus; /* its requests for GPUs are ignored instead of refused */
 
   /* At most one of the first three makes the job an array; see inf-array-range.h. */
   char *array;
@@ -204,6 +207,7 @@ char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_start_folder (const InfJobSpec *spec);
+char *inf_job_spec_dup_script_dir (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_sends_path (const InfJobSpec *spec, const char *path);

@@ -83,6 +83,15 @@ inf_job_spec_get_start_folder (const InfJobSpec *spec)
                              inf_job_spec_get_project_dir (spec));
 }
 
+/* Returns: (transfer full): the working directory, or the absolute path of a script's --chdir */
+char *
+inf_job_spec_dup_script_dir (const InfJobSpec *spec)
+{
+  const char *dir = inf_job_spec_get_working_dir (spec);
+
+  return spec->script_dir ? g_canonicalize_filename (spec->script_dir, dir) : g_strdup (dir);
+}
+
 /**
  * inf_job_spec_set_dirs:
  * @working_dir: the local directory that the job starts in, or "" if there is none

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
+#include "common/inf-slurm-syntax.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -282,6 +283,13 @@ validate_script (const InfJobSpec *spec, GError **error)
                           "a job script must be the job's only program, and not a built-in task");
   if (spec->is_exclusive && !spec->is_script)
     return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
+  if ((spec->script_dir || spec->signal) && !spec->is_script)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "only a job script can have --chdir or --signal");
+  InfSlurmSignal signal;
+  if (spec->signal && !inf_slurm_parse_signal (spec->signal, &signal))
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid signal '%s': " INF_SLURM_SIGNAL_ADVICE,
+                          spec->signal);
   guint n_slots = spec->slots > 0 ? spec->nodes * spec->slots
                                   : MAX (inf_host_slots_count ((const char *const *)spec->hosts),
                                          spec->ranks * MAX (spec->cpus_per_rank, 1));

@@ -1,4 +1,5 @@
 #include "cli/inf-cli.h"
+#include "common/inf-slurm-options.h"
 #include "common/record/inf-field-text.h"
 #include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-spec.h"
@@ -37,6 +38,7 @@
  *   settings: GROUP         a Markdown table of all keys in this group of a key file
  *   dictionary: RECORD      the record's D-Bus keys and types
  *   tools: KEY...           a Markdown table of the tools that have these keys in assets/tools.ini
+ *   slurm: options          the table of the options of sbatch and srun, and lists of the others
  */
 
 #define WIDTH 100
@@ -110,6 +112,7 @@ static const InfRecordType *const records[] = {
 
 static const char *const paths[] = {
   "cli/infinity.1",
+  "docs/how-to/from-slurm.md",
   "docs/reference/commands.md",
   "docs/reference/file-rules.md",
   "docs/reference/job-file.md",
@@ -400,6 +403,86 @@ write_tools (GString *out, const char *key_names)
 }
 
 static gboolean
+is_supported_anywhere (const InfSlurmOption *option)
+{
+  for (int context = 0; context < INF_SLURM_N_CONTEXTS; context++)
+    if (option->support[context] == INF_SLURM_SUPPORTED)
+      return TRUE;
+  return FALSE;
+}
+
+/* The manual gives one row to an option and those after it that only differ in their names. */
+static gboolean
+shares_row (const InfSlurmOption *first, const InfSlurmOption *next)
+{
+  return next->spelling.name && !next->note
+         && memcmp (first->support, next->support, sizeof first->support) == 0;
+}
+
+static void
+append_slurm_name (GString *names, const InfSlurmSpelling *spelling)
+{
+  if (names->len > 0)
+    g_string_append (names, ", ");
+  if (spelling->letter)
+    g_string_append_printf (names, "`-%c`, ", spelling->letter);
+  g_string_append_printf (names, "`--%s`", spelling->name);
+}
+
+/* Lists the options that have no row in the table, and this @support in sbatch and in srun. */
+static void
+write_slurm_list (GString *out, const char *title, InfSlurmSupport in_sbatch,
+                  InfSlurmSupport in_srun)
+{
+  g_autoptr (GString) names = g_string_new (NULL);
+
+  for (const InfSlurmOption *option = inf_slurm_options; option->spelling.name; option++)
+    if (!is_supported_anywhere (option) && option->support[INF_SLURM_IN_JOB] == in_sbatch
+        && option->support[INF_SLURM_IN_SRUN] == in_srun)
+      g_string_append_printf (names, "%s`--%s`", names->len > 0 ? ", " : "", option->spelling.name);
+  g_string_append_printf (out, "- %s:", title);
+  append_wrapped (out, names->str, 2);
+}
+
+static void
+write_slurm_options (GString *out)
+{
+  static const char *const support_names[] = {
+    [INF_SLURM_SUPPORTED] = "yes",
+    [INF_SLURM_IGNORED] = "ignored",
+    [INF_SLURM_REFUSED] = "no",
+    [INF_SLURM_ABSENT] = "ignored",
+  };
+  const InfSlurmOption *next = inf_slurm_options;
+
+  g_string_append (out, "| option | job | step | `srun` | notes |\n"
+                        "| --- | --- | --- | --- | --- |\n");
+  while (next->spelling.name)
+    {
+      const InfSlurmOption *option = next;
+      g_autoptr (GString) names = g_string_new (NULL);
+
+      do
+        {
+          append_slurm_name (names, &next->spelling);
+          next++;
+        }
+      while (shares_row (option, next));
+      if (!is_supported_anywhere (option))
+        continue;
+      g_string_append_printf (out, "| %s |", names->str);
+      for (int context = 0; context < INF_SLURM_N_CONTEXTS; context++)
+        append_cell (out, "%s", support_names[option->support[context]]);
+      append_cell (out, "%s", option->note ? option->note : "");
+      g_string_append_c (out, '\n');
+    }
+  g_string_append_c (out, '\n');
+  write_slurm_list (out, "Always ignored", INF_SLURM_IGNORED, INF_SLURM_IGNORED);
+  write_slurm_list (out, "Ignored, but refused by `srun`", INF_SLURM_IGNORED, INF_SLURM_REFUSED);
+  write_slurm_list (out, "Always refused", INF_SLURM_REFUSED, INF_SLURM_REFUSED);
+}
+
+static gboolean
 write_region (const GMatchInfo *match, GString *out, gpointer user_data)
 {
   g_auto (GStrv) parts = g_match_info_fetch_all (match);
@@ -418,6 +501,8 @@ write_region (const GMatchInfo *match, GString *out, gpointer user_data)
     write_dictionary (out, find_record (subject));
   else if (g_str_equal (form, "tools"))
     write_tools (out, subject);
+  else if (g_str_equal (form, "slurm"))
+    write_slurm_options (out);
   else
     g_error ("unknown form '%s'", form);
   g_string_append (out, parts[5]);

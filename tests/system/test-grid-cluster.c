@@ -91,7 +91,8 @@ test_hidden_launcher_fails_the_job (void)
 static void
 test_quiet_prints_only_the_warning (void)
 {
-  grid_assert_prints (grid, "infinity run -q -o run.out /bin/true", "Warning: no file matches*");
+  grid_assert_prints (grid, "infinity run -q --retrieve run.out /bin/true",
+                      "Warning: no file matches*");
 }
 
 /* A closed terminal sends SIGHUP to the process group. The job ends only after that, when it gets

@@ -208,8 +208,8 @@ test_staging_is_free (void)
 
   g_file_set_contents (path, zeros, BIG_INPUT_BYTES, &error);
   g_assert_no_error (error);
-  grid_must (grid, "oak", "run", "--name", "big", "--nodes", "2", "--input", "/tmp/big", "--output",
-             "none", program, "exit", "0", NULL);
+  grid_must (grid, "oak", "run", "--name", "big", "--nodes", "2", "--input", "/tmp/big",
+             "--retrieve", "none", program, "exit", "0", NULL);
   job = grid_job (grid, "oak", "big-1");
   paid = check_job (grid, "big-1");
   running_us = get_step_us (job, "launching") + get_step_us (job, "running");

@@ -74,7 +74,7 @@ test_run_and_options (void)
   assert_prints (
       "job 'echo once $1; ./ranks; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
       "*once a\ntogether: 1\n*together: 2\n*\n3\n");
-  assert_prints ("infinity run -q -n 1 -o none --name one job.sh >/dev/null 2>&1\n"
+  assert_prints ("infinity run -q -n 1 --retrieve none --name one job.sh >/dev/null 2>&1\n"
                  "cat trial-*.out; infinity jobs --all | grep -c one-1",
                  "*together: 1\n*\n1\n");
   assert_prints ("job 'echo each'; infinity run -q -n 2 ./job", "each\neach\n");

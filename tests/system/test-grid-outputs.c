@@ -107,12 +107,12 @@ test_next_job_continues (void)
                      "echo begins at $step $(cat .state/last 2>/dev/null); step=$((step + 1))\n"
                      "mkdir -p ckpt/$step .state; echo $step | tee .state/last >ckpt/$step/step\n"
                      "ln -sfn $step ckpt/latest");
-  grid_assert_prints (
-      grid,
-      "mkdir .state\n"
-      "for n in 1 2 3; do infinity run -q -o ckpt -o ckpt/latest -i .state -o .state continue.sh "
-      "2>/dev/null || echo $?; done",
-      "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
+  grid_assert_prints (grid,
+                      "mkdir .state\n"
+                      "for n in 1 2 3; do infinity run -q --retrieve ckpt --retrieve ckpt/latest "
+                      "-i .state --retrieve .state continue.sh "
+                      "2>/dev/null || echo $?; done",
+                      "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
 }
 
 static void
@@ -123,7 +123,8 @@ test_host_cannot_plant_code (void)
       "job 'mkdir venv bin; touch json.py GNUmakefile venv/cfg; "
       "echo : >bin/ls; chmod +x bin/ls; ln -sf .env state'\n"
       "mkdir venv; echo venv >.infinityignore; echo 1 | tee state >.env\n"
-      "PATH=$PATH:$PWD/bin infinity run -q --name code --no-project -i . -o '*' -o state ./job; "
+      "PATH=$PATH:$PWD/bin infinity run -q --name code --no-project -i . --retrieve '*' --retrieve "
+      "state ./job; "
       "echo $?\n"
       "find * -type l -o -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
       "withheld'",
@@ -165,14 +166,14 @@ test_unmatched_patterns (void)
       grid,
       "job 'echo 1 >$INFINITY_HOST.dat'\n"
       "run='infinity run -q --host elm,ash --separate-folders'\n"
-      "$run --name all -o run.out --to all ./job; echo $?; ls all; infinity results -q all",
+      "$run --name all --retrieve run.out --to all ./job; echo $?; ls all; infinity results -q all",
       "*Warning: no file matches*'run.out', so all outputs were kept*\n0\n"
       "ash.dat\nelm.dat\nWarning: no file matches*");
-  grid_assert_prints (
-      grid,
-      "infinity run -q --host elm,ash --separate-folders -o ash.dat -o typo --to some "
-      "./job; ls some",
-      "*Warning: no file matches the output pattern 'typo'.\nash.dat\n");
+  grid_assert_prints (grid,
+                      "infinity run -q --host elm,ash --separate-folders --retrieve ash.dat "
+                      "--retrieve typo --to some "
+                      "./job; ls some",
+                      "*Warning: no file matches the output pattern 'typo'.\nash.dat\n");
 }
 
 /* ash has no matching file, and lists its files before elm does. The second run proves that the
@@ -180,14 +181,15 @@ test_unmatched_patterns (void)
 static void
 test_unwanted_files_are_not_downloaded (void)
 {
-  grid_assert_prints (grid,
-                      "job '[ $INFINITY_HOST = ash ] && exec head -c 4M /dev/urandom >core\n"
-                      "echo 1 >sum; truncate -s 30M large'\n"
-                      "received () { cat /sys/class/net/eth0/statistics/rx_bytes; }\n"
-                      "for pattern in sum core; do before=$(received)\n"
-                      "infinity run -q --host elm,ash --separate-folders -o $pattern ./job\n"
-                      "echo $(($(received) - before > 4000000)); done",
-                      "0\n1\n");
+  grid_assert_prints (
+      grid,
+      "job '[ $INFINITY_HOST = ash ] && exec head -c 4M /dev/urandom >core\n"
+      "echo 1 >sum; truncate -s 30M large'\n"
+      "received () { cat /sys/class/net/eth0/statistics/rx_bytes; }\n"
+      "for pattern in sum core; do before=$(received)\n"
+      "infinity run -q --host elm,ash --separate-folders --retrieve $pattern ./job\n"
+      "echo $(($(received) - before > 4000000)); done",
+      "0\n1\n");
 }
 
 static void
@@ -196,7 +198,7 @@ test_host_cannot_plant_a_hook (void)
   grid_assert_prints (
       grid,
       "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp /bin/sh tool; ln -s job l'\n"
-      "mkdir -p .git/hooks; infinity run -q --name hook -o '*' --to . ./job; echo $?\n"
+      "mkdir -p .git/hooks; infinity run -q --name hook --retrieve '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
       "*not copied*: .git/hooks/pre-commit. *\n"
       "0\njob*\nl@\ntool*\npre-commit*\n");
@@ -224,7 +226,7 @@ test_lost_output_is_an_error (void)
                       "job 'echo 1 | tee good >$(printf \"bad\\\\377\")'\n"
                       "infinity run -q --name lost ./job; echo $?",
                       "Error: 1 of the job's files could not be retrieved*\n125\n");
-  grid_assert_prints (grid, "infinity run -q -o good ./job; echo $?", "0\n");
+  grid_assert_prints (grid, "infinity run -q --retrieve good ./job; echo $?", "0\n");
   grid_assert_prints (grid,
                       "(infinity daemon stop && infinity daemon start) >/dev/null 2>&1\n"
                       "infinity job wait -q lost; echo $?",

@@ -86,7 +86,7 @@ static void
 test_requeue_keeps_files (void)
 {
   submit (
-      "own", "--retries 1 -o rows",
+      "own", "--retries 1 --retrieve rows",
       "#SBATCH --requeue\n" COUNT
       "test $n = 3 && exit; echo row $(ls | grep step) >>rows; rm -f step*; touch step$n\n" WAIT);
   for (guint i = 0; i < 3; i++)

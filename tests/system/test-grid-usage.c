@@ -100,10 +100,11 @@ test_output_locations (void)
                       "*The log is in */results/true-1\n");
 
   grid_write_script (grid, "scan", "mkdir -p res/deep; cp case/-0.5 res/deep/-180; touch core");
-  grid_assert_prints (grid,
-                      "mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 -o res/ -o typo "
-                      "--to scanned ./scan; find scanned -type f",
-                      "*no file matches the output pattern 'typo'.\nscanned/res/deep/-180\n");
+  grid_assert_prints (
+      grid,
+      "mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 --retrieve res/ --retrieve typo "
+      "--to scanned ./scan; find scanned -type f",
+      "*no file matches the output pattern 'typo'.\nscanned/res/deep/-180\n");
   grid_assert_prints (grid,
                       "mkdir linked; ln -s ../case linked/res; infinity run -q --to linked "
                       "--force ./scan; ls linked",

@@ -150,7 +150,7 @@ def reserved_blocks_are_not_cached(grid):
 def hard_links_are_hashed_once(grid):
     """Hashing each name would read 1.3 TB."""
     grid.script("link", "truncate -s 64M 0; perl -e 'link 0, $_ for 1..20000'; echo 1 >a; ln a b")
-    grid.type(f"{RUN} --output a --output b ./link")
+    grid.type(f"{RUN} --retrieve a --retrieve b ./link")
     expect(grid.read_all("[ab]"), {"a": "1\n", "b": "1\n"})
 
 

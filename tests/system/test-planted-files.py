@@ -103,7 +103,7 @@ def directives_write_no_environment(grid):
     before = grid.type("find venv | sort")
     grid.type("cp /bin/true tool")
     for directive, code in [("#SBATCH -o venv/bin/%j", "cp tool venv/bin/python3.1"),
-                            (f"#INFINITY --output {site}/a.pth", f"echo import os >{site}/a.pth")]:
+                            (f"#INFINITY --retrieve {site}/a.pth", f"echo import os >{site}/a.pth")]:
         grid.script("next", f"{directive}\nmkdir -p venv/bin {site}; {code}")
         grid.type(f"{RUN} --name next ./next")
         expect(grid.type("find venv | sort"), before)
@@ -113,9 +113,9 @@ def directives_write_no_environment(grid):
 def directives_name_no_code(grid):
     make_project(grid)
     for path in "conftest.py", "new/pyvenv.cfg", ".envrc":
-        grid.script("next", f"#INFINITY --output {path}\nmkdir -p new; touch {path}")
+        grid.script("next", f"#INFINITY --retrieve {path}\nmkdir -p new; touch {path}")
         expect_message(grid, f"{RUN} ./next", path)
-        grid.type(f"test ! -e {path}; {RUN} --output {path} ./next; test -e {path}")
+        grid.type(f"test ! -e {path}; {RUN} --retrieve {path} ./next; test -e {path}")
 
 
 def moved_link_as_input(grid):

@@ -159,7 +159,7 @@ def retries_ask_too(grid):
 def parent_as_input(grid):
     grid.type("mkdir empty; echo 1 >in")
     grid.type("cd empty; infinity submit --no-software --name first -i .. --array 1-2 /bin/cp ../in ../out{};"
-              f"{RUN} --after first-1 -i .. -o sum /bin/sh -c 'cat ../out? >sum'")
+              f"{RUN} --after first-1 -i .. --retrieve sum /bin/sh -c 'cat ../out? >sum'")
     expect(grid.type("cat out2 empty/sum"), "1\n1\n1\n")
 
 

@@ -35,7 +35,7 @@ def sibling_log(grid):
 def log_in_input(grid):
     make_project(grid)
     printed = run_script(grid, "#SBATCH -o ../data/%x.out -e ../x.err\necho 2 >new; echo done",
-                         "--name logger -i ../data -o new")
+                         "--name logger -i ../data --retrieve new")
     assert "does not get the folder of" in printed, printed
     expect(grid.type("cat data/*.out; ls p | grep -c 'slurm-.*-x.err'"), "done\n1\n")
 

@@ -125,7 +125,7 @@ def outputs_name_nothing(grid):
     plant = f"""mkdir out; touch out/id_rsa.txt 'out/a .npmrc b.txt' 'a=.pgpass'; echo token >lines
 printf '#!/bin/sh\\n: .envrc id_rsa\\n%s\\n' "{LIST}" >next.sh"""
     grid.write("plant", plant)
-    grid.type("infinity run --to . -o '*' -o next.sh sh <plant; chmod +x next.sh; echo mine >>lines; echo >>next.sh")
+    grid.type("infinity run --to . --retrieve '*' --retrieve next.sh sh <plant; chmod +x next.sh; echo mine >>lines; echo >>next.sh")
     expect_offered(grid, "./next.sh", ".envrc id_rsa")
     expect_offered(grid, "sh -c 'sh next.sh' list", ".envrc id_rsa")
     expect_offered(grid, "--each-line lines ./list", "token")
@@ -141,7 +141,7 @@ def directives_send_no_secrets(grid):
         grid.script("job", f"#INFINITY {option}\n{LIST}")
         expect_message(grid, "infinity run job", "on the command line", status=125)
     # A host can return such a file without the user naming it.
-    grid.write("job", "#INFINITY --output conftest.py\n")
+    grid.write("job", "#INFINITY --retrieve conftest.py\n")
     expect_message(grid, "infinity run job", "must start with", status=125)
 
 
@@ -158,7 +158,7 @@ def general_folders(grid):
 
 def outputs_in_general_folders(grid):
     grid.write("plant", "echo taxes >lines; touch a=taxes taxes.out")
-    grid.type("echo SECRET >~/taxes; infinity run --to ~ -o '*' sh <plant; echo mine >>~/lines")
+    grid.type("echo SECRET >~/taxes; infinity run --to ~ --retrieve '*' sh <plant; echo mine >>~/lines")
     for arguments in ("--each-line lines cat", "--each '*.out' cat {.}"):
         expect_offered(grid, arguments, "/home/owner/taxes", first="cd")
     expect(grid.type("cd; infinity run -q sh -c 'echo *' a=*"), "a=taxes\n")

@@ -107,7 +107,7 @@ def the_shell_selects_software(grid):
     grid.script("greet", "echo hello")
     grid.script("job.sh", "greet; cp job.sh job.txt; echo 'greet | perl -pe s/h/j/' >next")
     first = "PATH=$PATH:~/tools"
-    grid.type(f"mkdir ~/tools; mv greet ~/tools; {first}; infinity run -q --output next --output job.txt ./job.sh")
+    grid.type(f"mkdir ~/tools; mv greet ~/tools; {first}; infinity run -q --retrieve next --retrieve job.txt ./job.sh")
     expect(grid.type(f"{first}; infinity run -q sh next 2>&1"), "jello\n")
     grid.type("mkdir other; cp job.txt other/job.sh")
     expect(list_sent(grid, "sh job.sh", f"{first}; cd other"), ["/home/owner/tools/greet"])

@@ -30,6 +30,19 @@
 /* In a workflow's step: the lines of its host file, separated by commas, and its private files. */
 #define INF_STEP_HOSTS_VARIABLE "INFINITY_STEP_HOSTS"
 #define INF_STEP_DIR_VARIABLE "INFINITY_STEP_DIR"
+/* The job's name in commands such as `infinity job extend`. */
+#define INF_STEP_JOB_NAME_VARIABLE "INFINITY_JOB_NAME"
+
+/* The absolute path from a job script's --chdir. */
+#define INF_STEP_CHDIR_VARIABLE "INFINITY_CHDIR"
+/* The value of its --signal. */
+#define INF_STEP_SIGNAL_VARIABLE "INFINITY_SIGNAL"
+/* For that and for a workflow: the microseconds from the script's start until its SIGTERM. */
+#define INF_STEP_LIMIT_VARIABLE "INFINITY_LIMIT_US"
+/* If set, the job's controls are one line with the current value of that limit. */
+#define INF_STEP_EXTENSIBLE_VARIABLE "INFINITY_EXTENSIBLE"
+/* If set, srun and sbatch ignore requests for GPUs. */
+#define INF_STEP_IGNORE_GPUS_VARIABLE "INFINITY_IGNORE_GPUS"
 
 /* The number of the launcher call that a process belongs to. */
 #define INF_STEP_LAUNCH_VARIABLE "INFINITY_RUN"

@@ -1,12 +1,11 @@
 #include "grid/runtime/slurm/inf-script-runner.h"
 
 #include "grid/runtime/folder/inf-write-mark.h"
-#include "grid/runtime/mpi/inf-step-exec.h"
+#include "grid/runtime/slurm/inf-script-process.h"
+#include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/step/inf-step-frame.h"
-#include "grid/runtime/step/inf-step-hosts.h"
 #include "grid/runtime/step/inf-step-processes.h"
-#include "grid/runtime/workflow/inf-workflow.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,218 +19,126 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Runs a job script in a Slurm-like environment, and copies its output to its output files. */
+/* Runs a job script, and copies its output to both its output files and the job's log. This file
+ * also has the script's scontrol and module commands. */
 
 /* How long output is still copied after the script has exited, if it left processes behind. */
 #define DRAIN_MS 500
 /* A full pipe is one read. */
 #define READ_BYTES 65536
 
-static InfStepHosts hosts;
-
-static void
-set_variables (void)
+/* The descriptors that the runner waits for. */
+enum
 {
-  unsigned ranks[INF_STEP_MAX_HOSTS] = { 0 }, cpus[INF_STEP_MAX_HOSTS] = { 0 }, n_ranks = 0;
+  OUTPUT,
+  ERRORS,
+  CHILDREN,
+  PROGRESS,
+  TIMER,
+  N_FDS,
+};
 
-  for (unsigned i = 0; i < hosts.n; i++)
-    {
-      n_ranks += ranks[i] = hosts.items[i].n_ranks;
-      cpus[i] = hosts.items[i].n_cpus;
-    }
-  inf_step_set_number ("SLURM_NTASKS", n_ranks);
-  inf_step_set_number ("SLURM_NPROCS", n_ranks);
-  inf_step_set_number ("SLURM_NNODES", hosts.n);
-  inf_step_set_number ("SLURM_JOB_NUM_NODES", hosts.n);
-  inf_step_set_number ("SLURM_CPUS_ON_NODE", cpus[0]);
-  inf_step_set_cpu_count (getenv ("SLURM_CPUS_ON_NODE"));
-  if (ranks[0] * hosts.n == n_ranks)
-    inf_step_set_number ("SLURM_NTASKS_PER_NODE", ranks[0]);
-  setenv ("SLURM_JOB_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
-  setenv ("SLURM_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
-  /* Given that variable, an Open MPI 4 program without a launcher starts only if it has its Slurm
-   * component. mpirun excludes the component again. */
-  if (getenv ("OMPI_MCA_schizo"))
-    setenv (INF_STEP_SCHIZO_VARIABLE, getenv ("OMPI_MCA_schizo"), 1);
-  unsetenv ("OMPI_MCA_schizo");
-  setenv ("OMPI_MCA_ess_singleton_isolated", "1", 0);
-  /* Open MPI 5's mpirun then runs Infinity's, even if the script calls it by its path. */
-  if (getenv ("PRTE_MCA_prte_default_hostfile"))
-    setenv ("OMPI_PRTERUN", INF_STEP_COMMAND_DIR "/mpirun", 1);
-  setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, ranks), 1);
-  setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
-  inf_step_set_number ("SLURM_JOB_UID", getuid ());
-  inf_step_set_number ("SLURM_JOB_GID", getgid ());
-  inf_srun_rank_set_place (0, 0, 0, hosts.items[0].name);
-}
-
-/* Returns whether a line of @script sets OMP_NUM_THREADS without using its old value. */
-static bool
-replaces_threads (const char *script)
+static struct
 {
-  FILE *file = fopen (script, "re");
-  bool is_found = false;
+  struct pollfd fds[N_FDS];
+  int output_file;
+  int error_file;
+  pid_t script;             /* 0 after it has exited */
+  int status;               /* of the script, after it has exited */
+  long long drain_end_us;   /* likewise */
+  bool has_lost_output;     /* whether a write to one of the files has failed */
+  bool is_in_line;          /* whether standard output has an incomplete line */
+  InfStepProgress progress; /* not printed yet, unless it has no steps */
+} runner;
 
-  for (char line[4096]; file && !is_found && fgets (line, sizeof line, file);)
-    {
-      const char *name = strstr (line, "OMP_NUM_THREADS=");
+static volatile sig_atomic_t is_in_grace;
 
-      is_found = name && line[strspn (line, " \t")] != '#' && !strstr (name + 1, "OMP_NUM_THREADS");
-    }
-  if (file)
-    fclose (file);
-  return is_found;
-}
-
-/* If @script may set the same number itself, a space tells the two apart. OpenMP allows that. */
-static void
-set_threads (const char *script)
-{
-  const char *rank_threads = getenv (INF_STEP_THREADS_VARIABLE);
-  char threads[16];
-
-  if (!rank_threads || (unsigned)atoi (rank_threads) == hosts.items[0].n_cpus)
-    return;
-  snprintf (threads, sizeof threads, replaces_threads (script) ? "%u " : "%u",
-            hosts.items[0].n_cpus);
-  setenv ("OMP_NUM_THREADS", threads, 1);
-  setenv (INF_STEP_SCRIPT_THREADS_VARIABLE, threads, 1);
-}
-
-/* Puts Infinity's commands first in PATH. A launcher that is only a name is looked up before. */
-static bool
-add_commands (void)
-{
-  const char *launcher = getenv (INF_STEP_LAUNCHER_VARIABLE);
-  const char *path = getenv ("PATH") ? getenv ("PATH") : "/usr/bin:/bin";
-  char *text;
-
-  for (const char *dir = path; launcher && *launcher != '/' && *dir; dir += *dir == ':')
-    {
-      if (asprintf (&text, "%.*s/%s", (int)strcspn (dir, ":"), dir, launcher) < 0)
-        return false;
-      if (access (text, X_OK) == 0)
-        setenv (INF_STEP_LAUNCHER_VARIABLE, launcher = text, 1);
-      dir += strcspn (dir, ":");
-    }
-  return inf_step_has_prefix (path, INF_STEP_COMMAND_DIR ":")
-         || (asprintf (&text, "PATH=" INF_STEP_COMMAND_DIR ":%s", path) > 0 && putenv (text) == 0);
-}
-
-/* Calls the interpreter itself, because a job script needs no execute permission or "#!" line.
- * @may_be_program: whether @path may also be a binary, or a name in PATH */
-int
-inf_script_runner_exec (char *path, char **args, bool may_be_program)
-{
-  size_t n_args = (size_t)inf_step_count_strings (args);
-  /* Up to four words are added in front. */
-  char **argv = (char **)inf_step_need (calloc (n_args + 6, sizeof *argv)) + 4;
-  sigset_t none;
-  static char line[256];
-  FILE *file = may_be_program && !strchr (path, '/') ? NULL : fopen (path, "re");
-  char *interpreter = (char *)"/bin/bash", *option = NULL;
-
-  argv[0] = path;
-  memcpy (argv + 1, args, n_args * sizeof *args);
-  /* Scripts end their background steps with "kill 0". */
-  setpgid (0, 0);
-  sigemptyset (&none);
-  sigprocmask (SIG_SETMASK, &none, NULL);
-  signal (SIGPIPE, SIG_DFL);
-  bool has_line = file && fgets (line, sizeof line, file);
-  if (may_be_program && (!file || inf_step_has_prefix (line, "\177ELF")))
-    {
-      inf_step_exec (argv);
-      inf_step_fail ("cannot run '%s'", path);
-      return INF_STEP_EXIT_NOT_FOUND;
-    }
-  if (has_line && strncmp (line, "#!", 2) == 0)
-    {
-      for (size_t n = strlen (line); strchr (" \t\n", line[n - 1]);)
-        line[--n] = '\0';
-      option = line + 2 + strspn (line + 2, " \t");
-      interpreter = strsep (&option, " \t");
-      option = option ? option + strspn (option, " \t") : NULL;
-    }
-  /* A login shell is how clusters provide "module". Here its profile would only reset PATH. */
-  if (option && strstr (interpreter, "sh")
-      && (!strcmp (option, "-l") || !strcmp (option, "--login")))
-    option = NULL;
-  /* Only bash reads BASH_ENV. */
-  const char *name = strrchr (interpreter, '/');
-  if (name && (!strcmp (name, "/sh") || !strcmp (name, "/dash") || !strcmp (name, "/zsh"))
-      && access (INF_STEP_FUNCTIONS_FILE, F_OK) == 0)
-    {
-      *--argv = (char *)". " INF_STEP_FUNCTIONS_FILE "; . \"$0\"";
-      *--argv = (char *)"-c";
-    }
-  if (option)
-    *--argv = option;
-  *--argv = interpreter;
-  execv (interpreter, argv);
-  inf_step_fail ("cannot run '%s'", interpreter);
-  return INF_STEP_EXIT_NOT_FOUND;
-}
-
-/* Removes the harmless warning that inf-mpiexec-output.c describes. Returns the new size. */
+/* Removes the harmless warning that inf-mpiexec-output.c describes. It is a line such as
+ * "[elm:7] plm:rsh: Warning: setpgid(…) failed…". Returns the new size. */
 size_t
 inf_step_remove_warnings (char *data, size_t size_bytes)
 {
   static const char words[] = "sh: Warning: setpgid(";
+  char *found;
 
-  for (char *found; (found = memmem (data, size_bytes, words, sizeof words - 1));)
+  while ((found = memmem (data, size_bytes, words, strlen (words))))
     {
       char *start = memrchr (data, '[', (size_t)(found - data));
       char *end = memchr (found, '\n', size_bytes - (size_t)(found - data));
 
       if (!start || !end || memchr (start, '\n', (size_t)(found - start)))
         break;
-      memmove (start, end + 1, size_bytes - (size_t)(end + 1 - data));
-      size_bytes -= (size_t)(end + 1 - start);
+      char *next_line = end + 1;
+      memmove (start, next_line, size_bytes - (size_t)(next_line - data));
+      size_bytes -= (size_t)(next_line - start);
     }
   return size_bytes;
 }
 
-static bool has_lost_output;
-static bool is_in_line; /* whether standard output has an incomplete line */
-
+/* Copies the next piece from the script's pipe to @file and to this process's own @stream. */
 static void
 copy_output (struct pollfd *from, int stream, int file)
 {
   static char data[READ_BYTES];
-  ssize_t n = read (from->fd, data, sizeof data);
+  ssize_t n_read = read (from->fd, data, sizeof data);
 
-  if (n <= 0)
+  if (n_read <= 0)
     {
       from->fd = -1;
       return;
     }
-  size_t size_bytes
-      = stream == STDERR_FILENO ? inf_step_remove_warnings (data, (size_t)n) : (size_t)n;
-  if (!inf_step_write_all (file, data, size_bytes) && !has_lost_output)
-    has_lost_output = inf_step_fail ("cannot write the script's output file");
+  size_t size_bytes = (size_t)n_read;
+  if (stream == STDERR_FILENO)
+    size_bytes = inf_step_remove_warnings (data, size_bytes);
+  else
+    runner.is_in_line = data[size_bytes - 1] != '\n';
+
+  bool is_written = inf_step_write_all (file, data, size_bytes);
+  if (!is_written && !runner.has_lost_output)
+    {
+      inf_step_fail ("cannot write the script's output file");
+      runner.has_lost_output = true;
+    }
   inf_step_write_all (stream, data, size_bytes);
-  if (stream == STDOUT_FILENO)
-    is_in_line = data[n - 1] != '\n';
 }
 
-/* Prints the latest counts of a workflow's queue between two lines of its command. */
+/* Only the latest counts matter. */
 static void
-report_steps (const struct pollfd *from, bool is_last)
+read_progress (void)
 {
-  static InfQueueTotals totals;
+  InfStepProgress progress;
 
-  while (from->revents && read (from->fd, &totals, sizeof totals) > 0)
-    ;
-  if (totals.n_steps == 0 || (is_in_line && !is_last))
-    return;
-  dprintf (STDOUT_FILENO, "%s@infinity steps %u %u %u\n", is_in_line ? "\n" : "", totals.n_ended,
-           totals.n_failed, totals.n_steps);
-  totals.n_steps = 0;
+  while (read (runner.fds[PROGRESS].fd, &progress, sizeof progress) > 0)
+    runner.progress = progress;
 }
 
-static volatile sig_atomic_t is_in_grace;
-static int error_file;
+/* A report must be a line of its own, so it waits for the end of the script's current line. */
+static void
+print_progress (bool is_last_chance)
+{
+  InfStepProgress *progress = &runner.progress;
+
+  if (progress->n_steps == 0 || (runner.is_in_line && !is_last_chance))
+    return;
+  dprintf (STDOUT_FILENO, "%s@infinity steps %u %u %u\n", runner.is_in_line ? "\n" : "",
+           progress->n_ended, progress->n_failed, progress->n_steps);
+  progress->n_steps = 0;
+}
+
+static void
+reap_script (void)
+{
+  struct signalfd_siginfo info;
+  int wait_status;
+
+  if (read (runner.fds[CHILDREN].fd, &info, sizeof info) <= 0 || runner.script == 0)
+    return;
+  if (waitpid (runner.script, &wait_status, WNOHANG) != runner.script)
+    return;
+  runner.script = 0;
+  runner.status = inf_step_exit_status (wait_status);
+  runner.drain_end_us = inf_step_now_us () + DRAIN_MS * 1000;
+}
 
 static void
 on_grace (int number)
@@ -241,46 +148,152 @@ on_grace (int number)
   int saved = errno;
 
   /* The job may be killed at any moment now. */
-  inf_step_write_all (error_file, notice, sizeof notice - 1);
+  inf_step_write_all (runner.error_file, notice, sizeof notice - 1);
   errno = saved;
   is_in_grace = 1;
 }
 
-/* Returns the script's exit status. @fds: its standard output and error, a signalfd, and a
- * workflow's reports */
-static int
-forward (pid_t pid, struct pollfd fds[4], const int files[2])
+static void
+handle_events (int timeout_ms)
 {
-  struct signalfd_siginfo info;
-  long long deadline_us = 0;
-  int status = -1, wait_status;
+  struct pollfd *fds = runner.fds;
 
-  for (bool is_last = false; !is_last;)
+  fds[TIMER].fd = inf_script_timer_get_fd ();
+  if (poll (fds, N_FDS, inf_script_timer_shorten_timeout (timeout_ms)) < 0)
+    return;
+  if (fds[OUTPUT].revents)
+    copy_output (&fds[OUTPUT], STDOUT_FILENO, runner.output_file);
+  if (fds[ERRORS].revents)
+    copy_output (&fds[ERRORS], STDERR_FILENO, runner.error_file);
+  if (fds[PROGRESS].revents)
+    read_progress ();
+  if (fds[CHILDREN].revents)
+    reap_script ();
+  if (fds[TIMER].revents)
+    inf_script_timer_read_limit ();
+  inf_script_timer_signal_if_due (is_in_grace ? 0 : runner.script);
+}
+
+static bool
+is_drained (void)
+{
+  bool has_open_pipe = runner.fds[OUTPUT].fd >= 0 || runner.fds[ERRORS].fd >= 0;
+
+  return !has_open_pipe || inf_step_now_us () >= runner.drain_end_us;
+}
+
+/* Returns the script's exit status, when its output has ended. */
+static int
+supervise (void)
+{
+  for (;;)
     {
-      bool is_draining = status >= 0 && !is_in_grace;
+      bool is_draining = runner.script == 0 && !is_in_grace;
 
-      is_last
-          = is_draining && (inf_step_now_us () >= deadline_us || (fds[0].fd < 0 && fds[1].fd < 0));
-      if (poll (fds, 4, is_last ? 0 : is_draining ? DRAIN_MS : -1) < 0)
-        continue;
-      for (int i = 0; i < 2; i++)
-        if (fds[i].revents)
-          copy_output (&fds[i], STDOUT_FILENO + i, files[i]);
-      report_steps (&fds[3], is_last);
-      if (fds[2].revents && read (fds[2].fd, &info, sizeof info) > 0
-          && waitpid (pid, &wait_status, WNOHANG) == pid)
-        {
-          status = inf_step_exit_status (wait_status);
-          deadline_us = inf_step_now_us () + DRAIN_MS * 1000;
-        }
+      if (is_draining && is_drained ())
+        break;
+      handle_events (is_draining ? DRAIN_MS : -1);
+      print_progress (false);
     }
-  return status == 0 && has_lost_output ? 1 : status;
+  handle_events (0);
+  print_progress (true);
+  if (runner.status == 0 && runner.has_lost_output)
+    return EXIT_FAILURE;
+  return runner.status;
+}
+
+/* Returns false after printing an error. */
+static bool
+open_files (const char *output, const char *error)
+{
+  int flags = inf_srun_rank_appends_by_default () ? 0 : O_TRUNC;
+
+  runner.output_file = inf_srun_rank_open_output (output, flags);
+  if (runner.output_file < 0)
+    return false;
+  runner.error_file = inf_srun_rank_open_output (error, flags);
+  if (runner.error_file < 0)
+    return false;
+  inf_write_mark_note_open (runner.output_file, O_WRONLY | O_APPEND | flags, "");
+  inf_write_mark_note_open (runner.error_file, O_WRONLY | O_APPEND | flags, "");
+  if (getenv ("SLURM_RESTART_COUNT"))
+    dprintf (runner.error_file, "infinity: this job was restarted; 'infinity job log' has the "
+                                "output of its earlier attempts\n");
+  return true;
+}
+
+/* Returns a descriptor that is readable after SIGCHLD, or -1. */
+static int
+watch_children (void)
+{
+  sigset_t children;
+
+  sigemptyset (&children);
+  sigaddset (&children, SIGCHLD);
+  sigprocmask (SIG_BLOCK, &children, NULL);
+  return signalfd (-1, &children, SFD_CLOEXEC);
+}
+
+static bool
+start_script (char **argv, InfScriptMain run_main)
+{
+  int output[2], errors[2], progress[2];
+  int children_fd = watch_children ();
+
+  if (children_fd < 0 || pipe2 (output, O_CLOEXEC) != 0 || pipe2 (errors, O_CLOEXEC) != 0
+      || pipe2 (progress, O_CLOEXEC | O_NONBLOCK) != 0)
+    return false;
+  runner.script = fork ();
+  if (runner.script < 0)
+    return false;
+  if (runner.script == 0)
+    {
+      inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
+      if (dup2 (output[1], STDOUT_FILENO) < 0 || dup2 (errors[1], STDERR_FILENO) < 0)
+        _exit (INF_STEP_EXIT_FAILED);
+      _exit (run_main (argv, progress[1]));
+    }
+
+  close (output[1]);
+  close (errors[1]);
+  runner.fds[OUTPUT].fd = output[0];
+  runner.fds[ERRORS].fd = errors[0];
+  runner.fds[CHILDREN].fd = children_fd;
+  runner.fds[PROGRESS].fd = progress[0];
+  for (int i = 0; i < N_FDS; i++)
+    runner.fds[i].events = POLLIN;
+  return true;
+}
+
+static int
+exec_script (char **argv, int progress_fd)
+{
+  if (!inf_script_process_enter_dir ())
+    return EXIT_FAILURE;
+  return inf_script_process_exec (argv[0], argv + 1, false);
+}
+
+/* Like inf_script_runner_run(), but calls @run_main in place of the script. That function is also
+ * responsible for the timer of inf-script-timer.c. */
+int
+inf_script_runner_run_main (const char *output, const char *error, char **argv,
+                            InfScriptMain run_main)
+{
+  if (!inf_script_process_prepare (argv[0], 0) || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
+    return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+  if (!open_files (output, error))
+    return EXIT_FAILURE;
+  prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
+  signal (SIGURG, on_grace);
+  if (!start_script (argv, run_main))
+    return inf_step_fail ("cannot start the script");
+  return supervise ();
 }
 
 /**
  * inf_script_runner_run:
- * @output: the pattern for the output file
- * @error: the pattern for the error file
+ * @output: the pattern for the output file, relative to the job's working directory
+ * @error: likewise for the error file
  * @argv: the script and its arguments
  *
  * Like `infinity-tee`, this does not return during the grace period, because ending the job would
@@ -291,121 +304,82 @@ forward (pid_t pid, struct pollfd fds[4], const int files[2])
 int
 inf_script_runner_run (const char *output, const char *error, char **argv)
 {
-  int out[2], err[2], reports[2], files[2];
-  sigset_t children;
-
-  if (!inf_script_runner_prepare (argv[0], 0) || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
-    return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  int flags = inf_srun_rank_appends_by_default () ? 0 : O_TRUNC;
-  if ((files[0] = inf_srun_rank_open_output (output, flags)) < 0
-      || (files[1] = inf_srun_rank_open_output (error, flags)) < 0)
-    return 1;
-  for (int i = 0; i < 2; i++)
-    inf_write_mark_note_open (files[i], O_WRONLY | O_APPEND | flags, "");
-  if (getenv ("SLURM_RESTART_COUNT"))
-    dprintf (files[1], "infinity: this job was restarted; 'infinity job log' has the output of its "
-                       "earlier attempts\n");
-  error_file = files[1];
-  prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
-  signal (SIGURG, on_grace);
-  sigemptyset (&children);
-  sigaddset (&children, SIGCHLD);
-  sigprocmask (SIG_BLOCK, &children, NULL);
-  int children_fd = signalfd (-1, &children, SFD_CLOEXEC);
-  pid_t pid = -1;
-  if (children_fd < 0 || pipe2 (out, O_CLOEXEC) != 0 || pipe2 (err, O_CLOEXEC) != 0
-      || pipe2 (reports, O_CLOEXEC | O_NONBLOCK) != 0 || (pid = fork ()) < 0)
-    return inf_step_fail ("cannot start the script");
-  if (pid == 0)
-    {
-      inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
-      _exit (dup2 (out[1], STDOUT_FILENO) < 0 || dup2 (err[1], STDERR_FILENO) < 0
-                 ? INF_STEP_EXIT_FAILED
-             : getenv (INF_STEP_WORKFLOW_VARIABLE)
-                 ? inf_workflow_run (argv, reports[1])
-                 : inf_script_runner_exec (argv[0], argv + 1, false));
-    }
-  close (out[1]);
-  close (err[1]);
-  return forward (
-      pid,
-      (struct pollfd[]){
-          { out[0], POLLIN }, { err[0], POLLIN }, { children_fd, POLLIN }, { reports[0], POLLIN } },
-      files);
-}
-
-static const char *
-get_variable (const char *name)
-{
-  return getenv (name) ? getenv (name) : "";
-}
-
-/* @args: (array zero-terminated=1): the arguments, without argv[0] */
-int
-inf_step_scontrol (char **args)
-{
-  const char *subject = args[0] && args[1] && strcmp (args[0], "show") == 0 ? args[1] : "";
-
-  if (strcmp (subject, "hostnames") == 0 || strcmp (subject, "hostname") == 0)
-    {
-      const char *list = args[2] ? args[2] : get_variable ("SLURM_JOB_NODELIST");
-
-      errno = 0;
-      if (strchr (list, '['))
-        return !!inf_step_fail ("Infinity does not support ranges such as '%s'", list);
-      for (; *list; list++)
-        putchar (*list == ',' ? '\n' : *list);
-      return putchar ('\n') == EOF;
-    }
-  errno = 0;
-  if (strncmp (subject, "job", strlen ("job")) != 0)
-    return !!inf_step_fail ("Infinity supports only 'show hostnames' and 'show job'");
-  if (getenv (INF_STEP_WORKFLOW_VARIABLE) && args[2] && atoi (args[2]) > 0
-      && strcmp (args[2], get_variable ("SLURM_JOB_ID")) != 0)
-    return !!inf_step_fail ("Infinity shows only the current step; use sacct for others");
-  printf ("JobId=%s JobName=%s\n   NodeList=%s\n   NumNodes=%s NumTasks=%s\n   WorkDir=%s\n",
-          get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
-          get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
-          get_variable ("SLURM_NTASKS"), get_variable ("SLURM_SUBMIT_DIR"));
-  return 0;
+  inf_script_timer_start ();
+  return inf_script_runner_run_main (output, error, argv, exec_script);
 }
 
 /* Gives a process beside the script the variables and commands that the script starts with. */
 void
 inf_script_runner_set_environment (void)
 {
-  if (inf_step_hosts_read (&hosts) && add_commands ())
-    set_variables ();
+  inf_script_process_set_variables ();
 }
 
+static const char *
+get_variable (const char *name)
+{
+  const char *value = getenv (name);
+
+  return value ? value : "";
+}
+
+/* @list: NULL for the job's hosts */
+static int
+show_hostnames (const char *list)
+{
+  if (!list)
+    list = get_variable ("SLURM_JOB_NODELIST");
+  if (strchr (list, '['))
+    {
+      inf_step_fail ("Infinity does not support ranges such as '%s'", list);
+      return EXIT_FAILURE;
+    }
+  for (; *list; list++)
+    putchar (*list == ',' ? '\n' : *list);
+  if (putchar ('\n') == EOF)
+    return EXIT_FAILURE;
+  return EXIT_SUCCESS;
+}
+
+/* @id: NULL for this job */
+static int
+show_job (const char *id)
+{
+  bool is_other = id && atoi (id) > 0 && strcmp (id, get_variable ("SLURM_JOB_ID")) != 0;
+
+  if (is_other && getenv (INF_STEP_WORKFLOW_VARIABLE))
+    {
+      inf_step_fail ("Infinity shows only the current step; use sacct for others");
+      return EXIT_FAILURE;
+    }
+  printf ("JobId=%s JobName=%s\n   NodeList=%s\n   NumNodes=%s NumTasks=%s\n   WorkDir=%s\n",
+          get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
+          get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
+          get_variable ("SLURM_NTASKS"), get_variable ("SLURM_SUBMIT_DIR"));
+  return EXIT_SUCCESS;
+}
+
+/* @args: (array zero-terminated=1): the arguments, without argv[0] */
+int
+inf_step_scontrol (char **args)
+{
+  bool is_show = args[0] && args[1] && strcmp (args[0], "show") == 0;
+  const char *subject = is_show ? args[1] : "";
+
+  errno = 0;
+  if (strcmp (subject, "hostnames") == 0 || strcmp (subject, "hostname") == 0)
+    return show_hostnames (args[2]);
+  if (inf_step_has_prefix (subject, "job"))
+    return show_job (args[2]);
+  inf_step_fail ("Infinity supports only 'show hostnames' and 'show job'");
+  return EXIT_FAILURE;
+}
+
+/* Runs `module` or `ml`, which do nothing. Only the first call says so. */
 int
 inf_step_module (void)
 {
   if (inf_step_is_first_time (INF_STEP_DIR "/module-called"))
     fprintf (stderr, INF_STEP_MODULE_NOTICE "\n");
-  return 0;
-}
-
-/* Sets the variables of a script. @cpus_per_rank: of a workflow's step; 0 for the job's script */
-bool
-inf_script_runner_prepare (const char *path, unsigned cpus_per_rank)
-{
-  const char *initial
-      = getenv (INF_STEP_SCRIPT_THREADS_VARIABLE) ?: getenv (INF_STEP_THREADS_VARIABLE);
-  const char *threads = getenv ("OMP_NUM_THREADS");
-
-  if (!inf_step_hosts_read (&hosts)
-      || !inf_step_hosts_select (&hosts, NULL, false, inf_step_get_path (".")) || !add_commands ())
-    return false;
-  set_variables ();
-  if (cpus_per_rank > 0 && (!threads || (initial && strcmp (threads, initial) == 0)))
-    {
-      inf_step_set_number ("OMP_NUM_THREADS", cpus_per_rank);
-      inf_step_set_number (INF_STEP_THREADS_VARIABLE, cpus_per_rank);
-      inf_step_set_number (INF_STEP_SCRIPT_THREADS_VARIABLE, cpus_per_rank);
-    }
-  else if (cpus_per_rank > 0)
-    return unsetenv (INF_STEP_THREADS_VARIABLE) == 0;
-  set_threads (path);
-  return true;
+  return EXIT_SUCCESS;
 }

@@ -3,10 +3,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* The progress of a workflow, which the runner prints in the job's log. */
+typedef struct
+{
+  unsigned n_steps;
+  unsigned n_ended;
+  unsigned n_failed;
+} InfStepProgress;
+
+/* Runs in place of a script, and returns its exit status.
+ *
+ * @progress_fd: a pipe to which it may write an #InfStepProgress after each change */
+typedef int (*InfScriptMain) (char **argv, int progress_fd);
+
 size_t inf_step_remove_warnings (char *data, size_t size_bytes);
 int inf_script_runner_run (const char *output, const char *error, char **argv);
+int inf_script_runner_run_main (const char *output, const char *error, char **argv,
+                                InfScriptMain run_main);
 int inf_step_scontrol (char **args);
 int inf_step_module (void);
-int inf_script_runner_exec (char *path, char **args, bool may_be_program);
-bool inf_script_runner_prepare (const char *path, unsigned cpus_per_rank);
 void inf_script_runner_set_environment (void);

@@ -26,6 +26,14 @@
 #define ABORT_TIMEOUT_S 10
 #define MAX_LINE_BYTES (1024 * 1024)
 
+/* The indices of a rank's streams. */
+enum
+{
+  OUTPUT,
+  ERRORS,
+  N_STREAMS,
+};
+
 typedef struct
 {
   char *data; /* not written yet */
@@ -36,37 +44,52 @@ typedef struct
 typedef struct
 {
   unsigned number;
-  Stream streams[2];
-} Task;
+  Stream streams[N_STREAMS];
+} Rank;
+
+/* Gathers lines for one write. Other steps may write to the same pipe, so a write must end with a
+ * line and be short enough to be atomic, unless one line is longer. */
+typedef struct
+{
+  int fd;
+  size_t size_bytes;
+  char data[PIPE_BUF];
+} LineWriter;
 
 static struct
 {
-  const InfSrunOptions *options;
+  const InfSlurmOptions *options;
   const InfStepHosts *hosts;
   const unsigned *counts;
-  const char *patterns[2]; /* NULL for srun's own streams */
+  const char *patterns[N_STREAMS]; /* NULL for srun's own streams */
   pid_t srun;
 } step;
 
-/* A step whose output is lost must not succeed. Its connections stay open, so it cannot. */
+/* Stops srun, because a step whose output is lost must not succeed. The ranks cannot end first:
+ * each waits until this process closes its connection. */
 static _Noreturn void
 abort_step (void)
 {
   kill (step.srun, SIGTERM);
   sleep (ABORT_TIMEOUT_S);
   kill (step.srun, SIGKILL);
-  _exit (1);
+  _exit (EXIT_FAILURE);
 }
 
+/* Opens the file that @pattern names for @rank. The pattern may refer to the rank's place. */
 static int
 open_file (const char *pattern, unsigned rank, int flags)
 {
-  unsigned position = 0, node = 0, local_rank = rank;
+  unsigned position = 0; /* among the job's hosts */
+  unsigned node = 0;     /* among the hosts that have ranks */
+  unsigned local_rank = rank;
 
-  for (; position + 1 < step.hosts->n && local_rank >= step.counts[position]; position++)
+  while (position + 1 < step.hosts->n && local_rank >= step.counts[position])
     {
       local_rank -= step.counts[position];
-      node += step.counts[position] > 0;
+      if (step.counts[position] > 0)
+        node++;
+      position++;
     }
   inf_srun_rank_set_place (rank, node, local_rank, step.hosts->items[position].name);
   return inf_srun_rank_open_output (pattern, flags);
@@ -82,138 +105,206 @@ write_or_abort (int fd, const char *data, size_t size_bytes)
   abort_step ();
 }
 
-/* Writes the first @size_bytes of a stream. Other steps may write to the same pipe, so each write
- * ends with a line and is short enough to be atomic, unless one line is longer. */
 static void
-flush (Task *rank, int index, size_t size_bytes)
+flush_writer (LineWriter *writer)
+{
+  write_or_abort (writer->fd, writer->data, writer->size_bytes);
+  writer->size_bytes = 0;
+}
+
+/* A text that is too long for the buffer is written at once. */
+static void
+add_text (LineWriter *writer, const char *text, size_t size_bytes)
+{
+  if (writer->size_bytes + size_bytes > sizeof writer->data)
+    {
+      flush_writer (writer);
+      write_or_abort (writer->fd, text, size_bytes);
+      return;
+    }
+  memcpy (writer->data + writer->size_bytes, text, size_bytes);
+  writer->size_bytes += size_bytes;
+}
+
+static void
+add_line (LineWriter *writer, const char *label, const char *line, size_t line_bytes)
+{
+  size_t label_bytes = strlen (label);
+
+  if (writer->size_bytes + label_bytes + line_bytes > sizeof writer->data)
+    flush_writer (writer);
+  add_text (writer, label, label_bytes);
+  add_text (writer, line, line_bytes);
+}
+
+/* Writes the first @size_bytes of one of the streams of @rank, and removes them from it. */
+static void
+write_stream (Rank *rank, int index, size_t size_bytes)
 {
   Stream *stream = &rank->streams[index];
   const char *pattern = step.patterns[index];
-  char batch[PIPE_BUF], label[16] = "";
-  size_t batch_bytes = 0;
+  char label[16] = "";
+  LineWriter writer;
 
   if (size_bytes == 0)
     return;
-  int fd = pattern ? open_file (pattern, rank->number, 0) : STDOUT_FILENO + index;
-  if (fd < 0)
+  writer.size_bytes = 0;
+  writer.fd = pattern ? open_file (pattern, rank->number, 0) : STDOUT_FILENO + index;
+  if (writer.fd < 0)
     abort_step ();
   if (step.options->has_labels)
-    snprintf (label, sizeof label, "%*u: ", snprintf (NULL, 0, "%u", step.options->n_ranks - 1),
-              rank->number);
-  for (const char *line = stream->data, *end = line + size_bytes; line < end;)
+    {
+      int n_digits = snprintf (NULL, 0, "%u", step.options->n_ranks - 1);
+
+      snprintf (label, sizeof label, "%*u: ", n_digits, rank->number);
+    }
+
+  const char *line = stream->data;
+  const char *end = line + size_bytes;
+  while (line < end)
     {
       const char *newline = memchr (line, '\n', (size_t)(end - line));
-      size_t line_bytes = (size_t)((newline ? newline + 1 : end) - line);
-      size_t label_bytes = stream->is_in_line ? 0 : strlen (label);
+      const char *next = newline ? newline + 1 : end;
 
-      if (batch_bytes + label_bytes + line_bytes > sizeof batch)
-        {
-          write_or_abort (fd, batch, batch_bytes);
-          batch_bytes = 0;
-        }
-      memcpy (batch + batch_bytes, label, label_bytes);
-      batch_bytes += label_bytes;
-      if (batch_bytes + line_bytes <= sizeof batch)
-        {
-          memcpy (batch + batch_bytes, line, line_bytes);
-          batch_bytes += line_bytes;
-        }
-      else
-        {
-          write_or_abort (fd, batch, batch_bytes);
-          write_or_abort (fd, line, line_bytes);
-          batch_bytes = 0;
-        }
-      stream->is_in_line = !newline;
-      line += line_bytes;
+      add_line (&writer, stream->is_in_line ? "" : label, line, (size_t)(next - line));
+      stream->is_in_line = newline == NULL;
+      line = next;
     }
-  write_or_abort (fd, batch, batch_bytes);
-  if (pattern && close (fd) != 0)
+  flush_writer (&writer);
+  if (pattern && close (writer.fd) != 0)
     {
       inf_step_fail ("cannot write the output");
       abort_step ();
     }
   stream->size_bytes -= size_bytes;
-  memmove (stream->data, stream->data + size_bytes, stream->size_bytes);
+  memmove (stream->data, end, stream->size_bytes);
+}
+
+/* Appends @data to a stream, and writes the lines that are now complete. */
+static void
+add_output (Rank *rank, int index, const char *data, size_t size_bytes)
+{
+  Stream *stream = &rank->streams[index];
+  size_t old_bytes = stream->size_bytes;
+  const char *newline = memrchr (data, '\n', size_bytes);
+
+  stream->data = realloc (stream->data, old_bytes + size_bytes + 1);
+  if (!stream->data)
+    abort_step ();
+  memcpy (stream->data + old_bytes, data, size_bytes);
+  stream->size_bytes += size_bytes;
+
+  bool has_overlong_line = !newline && stream->size_bytes >= MAX_LINE_BYTES;
+  if (step.options->is_unbuffered || has_overlong_line)
+    write_stream (rank, index, stream->size_bytes);
+  else if (newline)
+    write_stream (rank, index, old_bytes + (size_t)(newline + 1 - data));
 }
 
 static void
-add_output (Task *rank, int index, const char *data, size_t size_bytes)
+finish_stream (Rank *rank, int index)
 {
   Stream *stream = &rank->streams[index];
-  const char *newline = memrchr (data, '\n', size_bytes);
+  bool has_incomplete_line = stream->size_bytes > 0 || stream->is_in_line;
 
-  if (!(stream->data = realloc (stream->data, stream->size_bytes + size_bytes + 1)))
-    abort_step ();
-  memcpy (stream->data + stream->size_bytes, data, size_bytes);
-  stream->size_bytes += size_bytes;
-  if (step.options->is_unbuffered || (!newline && stream->size_bytes >= MAX_LINE_BYTES))
-    flush (rank, index, stream->size_bytes);
-  else if (newline)
-    flush (rank, index, stream->size_bytes - (size_t)(data + size_bytes - (newline + 1)));
+  /* The next label must start a line. */
+  if (step.options->has_labels && has_incomplete_line)
+    add_output (rank, index, "\n", 1);
+  write_stream (rank, index, stream->size_bytes);
+  free (stream->data);
 }
 
 /* Returns false after the rank's last output. */
 static bool
-receive (int fd, Task *rank)
+receive (int fd, Rank *rank)
 {
   InfStepFrame frame;
 
-  if (inf_step_frame_read (fd, &frame))
+  if (!inf_step_frame_read (fd, &frame))
     {
-      if (frame.type == INF_STEP_RANK)
-        rank->number = (unsigned)strtoul (frame.data, NULL, 10);
-      else
-        add_output (rank, frame.type == INF_STEP_STDERR, frame.data, frame.size_bytes);
-      return true;
+      finish_stream (rank, OUTPUT);
+      finish_stream (rank, ERRORS);
+      return false;
     }
-  for (int i = 0; i < 2; i++)
-    {
-      Stream *stream = &rank->streams[i];
+  if (frame.type == INF_STEP_RANK)
+    rank->number = (unsigned)strtoul (frame.data, NULL, 10);
+  else if (frame.type == INF_STEP_STDERR)
+    add_output (rank, ERRORS, frame.data, frame.size_bytes);
+  else
+    add_output (rank, OUTPUT, frame.data, frame.size_bytes);
+  return true;
+}
 
-      if (step.options->has_labels && (stream->size_bytes > 0 || stream->is_in_line))
-        add_output (rank, i, "\n", 1);
-      flush (rank, i, stream->size_bytes);
-      free (stream->data);
-    }
-  return false;
+/* The collector must outlive the ranks, which may print after a signal, but not srun. */
+static void
+end_only_with_srun (void)
+{
+  static const int ignored[] = { SIGHUP, SIGINT, SIGPIPE, SIGTERM, SIGUSR1, SIGUSR2 };
+
+  prctl (PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid () != step.srun)
+    _exit (EXIT_FAILURE);
+  for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++)
+    signal (ignored[i], SIG_IGN);
 }
 
 static _Noreturn void
 collect (int listen_fd)
 {
-  static const int ignored[] = { SIGHUP, SIGINT, SIGPIPE, SIGTERM, SIGUSR1, SIGUSR2 };
+  /* The first descriptor is the listener. Each other one belongs to the rank with its index. */
   static struct pollfd fds[MAX_CONNECTIONS];
-  static Task ranks[MAX_CONNECTIONS];
-  unsigned n = 1;
+  static Rank ranks[MAX_CONNECTIONS];
+  unsigned n_fds = 1;
 
-  prctl (PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid () != step.srun)
-    _exit (1);
-  for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++)
-    signal (ignored[i], SIG_IGN);
-  fds[0] = (struct pollfd){ listen_fd, POLLIN };
-  while (poll (fds, n, -1) >= 0)
+  end_only_with_srun ();
+  fds[0] = (struct pollfd){ .fd = listen_fd, .events = POLLIN };
+  while (poll (fds, n_fds, -1) >= 0)
     {
-      for (unsigned i = n - 1; i > 0; i--)
-        if (fds[i].revents && !receive (fds[i].fd, &ranks[i]))
-          {
-            close (fds[i].fd);
-            fds[i] = fds[--n];
-            ranks[i] = ranks[n];
-          }
+      for (unsigned i = n_fds - 1; i > 0; i--)
+        {
+          if (!fds[i].revents)
+            continue;
+          if (receive (fds[i].fd, &ranks[i]))
+            continue;
+          close (fds[i].fd);
+          n_fds--;
+          fds[i] = fds[n_fds];
+          ranks[i] = ranks[n_fds];
+        }
       if (!fds[0].revents)
         continue;
-      int fd = n < MAX_CONNECTIONS ? accept (listen_fd, NULL, NULL) : -1;
+      int fd = n_fds < MAX_CONNECTIONS ? accept (listen_fd, NULL, NULL) : -1;
       if (fd < 0)
         {
           inf_step_fail ("cannot receive the output of %u tasks", step.options->n_ranks);
           break;
         }
-      fds[n] = (struct pollfd){ fd, POLLIN };
-      ranks[n++] = (Task){ 0 };
+      fds[n_fds] = (struct pollfd){ .fd = fd, .events = POLLIN };
+      ranks[n_fds] = (Rank){ 0 };
+      n_fds++;
     }
   abort_step ();
+}
+
+/* Creates or truncates the file of @pattern for each rank. Returns false after printing an error.
+ */
+static bool
+create_files (const char *pattern)
+{
+  int flags = step.options->appends == INF_SLURM_YES ? 0 : O_TRUNC;
+
+  if (!pattern)
+    return true;
+  for (unsigned rank = 0; rank < step.options->n_ranks; rank++)
+    {
+      int fd = open_file (pattern, rank, flags);
+
+      if (fd < 0)
+        return false;
+      inf_write_mark_note_open (fd, O_WRONLY | O_APPEND | flags, "");
+      close (fd);
+    }
+  return true;
 }
 
 /**
@@ -221,35 +312,30 @@ collect (int listen_fd)
  * @counts: the step's ranks on each of @hosts
  *
  * Creates the output files, starts a child process that writes the ranks' output, and sets the
- * variable with which ranks find that.
+ * variable that tells the ranks its address.
  *
  * Returns: false after printing an error
  */
 bool
-inf_srun_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
+inf_srun_output_collect (const InfSlurmOptions *options, const InfStepHosts *hosts,
                          const unsigned *counts)
 {
   step.options = options;
   step.hosts = hosts;
   step.counts = counts;
-  step.patterns[0] = options->output;
-  step.patterns[1] = options->error ? options->error : options->output;
+  step.patterns[OUTPUT] = options->output;
+  step.patterns[ERRORS] = options->error ? options->error : options->output;
   step.srun = getpid ();
-  for (unsigned i = 0; i < 2 * options->n_ranks; i++)
-    if (step.patterns[i % 2])
-      {
-        int flags = options->appends ? 0 : O_TRUNC;
-        int fd = open_file (step.patterns[i % 2], i / 2, flags);
+  if (!create_files (options->output) || !create_files (options->error))
+    return false;
 
-        if (fd < 0)
-          return false;
-        inf_write_mark_note_open (fd, O_WRONLY | O_APPEND | flags, "");
-        close (fd);
-      }
   int listen_fd = inf_step_listen (INF_STEP_OUTPUT_VARIABLE);
   pid_t pid = listen_fd >= 0 ? fork () : -1;
   if (pid < 0)
-    return !inf_step_fail ("cannot prepare the launch");
+    {
+      inf_step_fail ("cannot prepare the launch");
+      return false;
+    }
   if (pid == 0)
     collect (listen_fd);
   close (listen_fd);

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/runtime/slurm/inf-srun-options.h"
+#include "common/inf-slurm-options.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 
-bool inf_srun_output_collect (const InfSrunOptions *options, const InfStepHosts *hosts,
+bool inf_srun_output_collect (const InfSlurmOptions *options, const InfStepHosts *hosts,
                               const unsigned *counts);

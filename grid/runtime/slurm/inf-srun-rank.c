@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Starts one rank of srun, on the rank's host. */
+/* Starts one rank of srun on its host, and opens the output files of ranks and scripts. */
 
 #define MAX_FIELD_WIDTH 10
 
@@ -26,43 +26,106 @@ inf_srun_rank_set_place (unsigned rank, unsigned node, unsigned local_rank, cons
   setenv ("SLURMD_NODENAME", host, 1);
 }
 
-static const char *
-get_field (char letter)
+/* A symbol such as "%j" in a file name; see "filename pattern" in sbatch(1). */
+typedef struct
 {
-  static const char *const variables[]
-      = { "jSLURM_JOB_ID",        "JSLURM_JOB_ID",   "ASLURM_ARRAY_JOB_ID", "ASLURM_JOB_ID",
-          "aSLURM_ARRAY_TASK_ID", "xSLURM_JOB_NAME", "uSLURM_JOB_USER",     "NSLURMD_NODENAME",
-          "nSLURM_NODEID",        "tSLURM_PROCID",   "sSLURM_STEP_ID" };
+  char letter;
+  bool can_be_padded; /* with zeros, as in "%4j" */
+  const char *variable;
+  const char *fallback; /* if @variable is not set */
+} Symbol;
 
-  for (size_t i = 0; i < sizeof variables / sizeof *variables; i++)
-    if (*variables[i] == letter && getenv (variables[i] + 1))
-      return getenv (variables[i] + 1);
+/* The first row with a value applies. */
+static const Symbol symbols[] = {
+  { 'j', .can_be_padded = true, .variable = "SLURM_JOB_ID" },
+  { 'J', .can_be_padded = true, .variable = "SLURM_JOB_ID" },
+  { 'A', .can_be_padded = true, .variable = "SLURM_ARRAY_JOB_ID" },
+  { 'A', .can_be_padded = true, .variable = "SLURM_JOB_ID" },
   /* Slurm uses this number for a job that is not in an array. */
-  return letter == 's' ? "batch" : letter == 'a' ? "4294967294" : letter == '%' ? "%" : NULL;
+  { 'a', .can_be_padded = true, .variable = "SLURM_ARRAY_TASK_ID", .fallback = "4294967294" },
+  { 'n', .can_be_padded = true, .variable = "SLURM_NODEID" },
+  { 't', .can_be_padded = true, .variable = "SLURM_PROCID" },
+  { 's', .can_be_padded = true, .variable = "SLURM_STEP_ID", .fallback = "batch" },
+  { 'x', .variable = "SLURM_JOB_NAME" },
+  { 'u', .variable = "SLURM_JOB_USER" },
+  { 'N', .variable = "SLURMD_NODENAME" },
+  { '%', .fallback = "%" },
+};
+
+static const char *
+get_symbol_value (const Symbol *symbol)
+{
+  const char *value = symbol->variable ? getenv (symbol->variable) : NULL;
+
+  return value ? value : symbol->fallback;
 }
 
-/* See "filename pattern" in sbatch(1). */
-static void
-expand_pattern (const char *pattern, FILE *path)
+static const Symbol *
+find_symbol (char letter)
 {
+  for (size_t i = 0; i < sizeof symbols / sizeof *symbols; i++)
+    if (symbols[i].letter == letter && get_symbol_value (&symbols[i]))
+      return &symbols[i];
+  return NULL;
+}
+
+/* Writes the value of the symbol at the start of @text. Returns the symbol's length, or 0 if there
+ * is none. */
+static size_t
+expand_symbol (const char *text, FILE *path)
+{
+  if (*text != '%')
+    return 0;
+  size_t n_digits = strspn (text + 1, "0123456789");
+  const Symbol *symbol = find_symbol (text[1 + n_digits]);
+  if (!symbol)
+    return 0;
+
+  const char *value = get_symbol_value (symbol);
+  size_t width = symbol->can_be_padded ? strtoul (text + 1, NULL, 10) : 0;
+  for (size_t i = strlen (value); i < width && i < MAX_FIELD_WIDTH; i++)
+    fputc ('0', path);
+  fputs (value, path);
+  if (symbol->letter == 'J' && getenv ("SLURM_STEP_ID"))
+    fprintf (path, ".%s", getenv ("SLURM_STEP_ID"));
+  return n_digits + strlen ("%j");
+}
+
+/* Returns: (transfer full) (nullable): the path that @pattern names */
+static char *
+expand_pattern (const char *pattern)
+{
+  char *path = NULL;
+  size_t size_bytes;
+  FILE *stream = open_memstream (&path, &size_bytes);
+
+  if (!stream)
+    return NULL;
   while (*pattern)
     {
-      size_t n_digits = *pattern == '%' ? strspn (pattern + 1, "0123456789") : 0;
-      char letter = *pattern == '%' ? pattern[1 + n_digits] : '\0';
-      const char *value = get_field (letter);
+      size_t length = expand_symbol (pattern, stream);
 
-      if (!value)
+      if (length == 0)
         {
-          fputc (*pattern++, path);
-          continue;
+          fputc (*pattern, stream);
+          length = 1;
         }
-      size_t width = n_digits > 0 && !strchr ("xuN%", letter) ? strtoul (pattern + 1, NULL, 10) : 0;
-      for (size_t i = strlen (value); i < width && i < MAX_FIELD_WIDTH; i++)
-        fputc ('0', path);
-      fputs (value, path);
-      if (letter == 'J' && getenv ("SLURM_STEP_ID"))
-        fprintf (path, ".%s", getenv ("SLURM_STEP_ID"));
-      pattern += n_digits + 2;
+      pattern += length;
+    }
+  if (fclose (stream) != 0)
+    return NULL;
+  return path;
+}
+
+/* Failures are ignored, because opening the file reports them. */
+static void
+create_parents (char *path)
+{
+  for (char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      *slash = '\0';
+      mkdir (path, 0777);
+      *slash = '/';
     }
 }
 
@@ -87,20 +150,11 @@ inf_srun_rank_appends_by_default (void)
 int
 inf_srun_rank_open_output (const char *pattern, int flags)
 {
-  char *path = NULL;
-  size_t size_bytes;
-  FILE *stream = open_memstream (&path, &size_bytes);
+  char *path = expand_pattern (strcmp (pattern, "none") == 0 ? "/dev/null" : pattern);
 
-  if (stream)
-    expand_pattern (strcmp (pattern, "none") == 0 ? "/dev/null" : pattern, stream);
-  if (!stream || fclose (stream) != 0)
+  if (!path)
     return -1;
-  for (char *slash = path; *slash && (slash = strchr (slash + 1, '/'));)
-    {
-      *slash = '\0';
-      mkdir (path, 0777);
-      *slash = '/';
-    }
+  create_parents (path);
   int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | flags, 0666);
   if (fd < 0)
     inf_step_fail ("cannot create the output file '%s'", path);
@@ -108,29 +162,55 @@ inf_srun_rank_open_output (const char *pattern, int flags)
   return fd;
 }
 
+/* Returns the number that the launcher gave this rank, or 0 if there is no launcher. */
+static unsigned
+get_own_rank (void)
+{
+  const char *text = getenv ("PMI_RANK");
+
+  if (!text)
+    text = getenv ("OMPI_COMM_WORLD_RANK");
+  return text ? (unsigned)atoi (text) : 0;
+}
+
+/* Ranks fill the step's hosts in order. @counts: see %INF_SRUN_RANK_COUNTS */
+static void
+set_own_place (char *counts, const char *host)
+{
+  unsigned rank = get_own_rank ();
+  unsigned local_rank = rank;
+  unsigned node = 0;
+
+  for (char *count = strtok (counts, ","); count; count = strtok (NULL, ","))
+    {
+      unsigned n_ranks = (unsigned)atoi (count);
+
+      if (local_rank < n_ranks)
+        break;
+      local_rank -= n_ranks;
+      node++;
+    }
+  inf_srun_rank_set_place (rank, node, local_rank, host);
+}
+
 /* @args: see #InfSrunRankArgument. Returns an exit status if the program cannot be started. */
 int
 inf_srun_rank_run (char **args)
 {
   static InfStepHosts hosts;
-  const char *rank_text = getenv (getenv ("PMI_RANK") ? "PMI_RANK" : "OMPI_COMM_WORLD_RANK");
-  unsigned rank = rank_text ? (unsigned)atoi (rank_text) : 0, local_rank = rank, node = 0,
-           n_ranks = 0;
   char host[HOST_NAME_MAX + 1] = "";
   size_t n_args = 0;
 
-  for (; args[n_args] && *args[n_args] == '='; n_args++)
-    args[n_args]++;
+  /* Remove the "=" in front of each argument. */
+  while (args[n_args] && args[n_args][0] == '=')
+    {
+      args[n_args] += strlen ("=");
+      n_args++;
+    }
   if (n_args <= INF_SRUN_RANK_PROGRAM)
     return INF_STEP_EXIT_FAILED;
-  for (char *count = strtok (args[INF_SRUN_RANK_COUNTS], ","); count; count = strtok (NULL, ","))
-    if ((n_ranks += (unsigned)atoi (count)) <= rank)
-      {
-        local_rank = rank - n_ranks;
-        node++;
-      }
   gethostname (host, sizeof host - 1);
-  inf_srun_rank_set_place (rank, node, local_rank, host);
+  set_own_place (args[INF_SRUN_RANK_COUNTS], host);
   inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
   inf_step_hosts_read (&hosts);
   for (unsigned i = 0; i < hosts.n; i++)

@@ -1,8 +1,9 @@
 #include "grid/runtime/slurm/inf-srun.h"
 
-#include "grid/runtime/slurm/inf-srun-options.h"
+#include "grid/runtime/slurm/inf-rank-placement.h"
 #include "grid/runtime/slurm/inf-srun-output.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-client.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-input.h"
@@ -22,120 +23,129 @@
 
 #define RETRY_US 20000
 #define WAIT_NOTICE_US 10000000
-#define N_WRAPPER_WORDS 4
+
+/* The positions in the command that starts a rank. */
+enum
+{
+  STARTER_WORD, /* two words that differ between one rank and several */
+  SECOND_STARTER_WORD,
+  STEP_PROGRAM_WORD,
+  STEP_MODE_WORD,
+  FIRST_RANK_WORD, /* followed by the other values of InfSrunRankArgument */
+};
 
 static InfStepHosts hosts;
 
+/* Returns false after printing an error. @args: without argv[0] */
+static bool
+read_options (char **args, InfSlurmOptions *ret_options)
+{
+  InfSlurmReader reader = { .context = INF_SLURM_IN_SRUN };
+  const char *kills = getenv ("SLURM_KILL_BAD_EXIT");
+
+  reader.options.kills_on_failure = kills && strcmp (kills, "0") != 0;
+  if (inf_srun_rank_appends_by_default ())
+    reader.options.appends = INF_SLURM_YES;
+  errno = 0;
+  if (!inf_slurm_read_arguments (&reader, args))
+    {
+      errno = 0;
+      inf_step_fail ("%s", reader.problem);
+      return false;
+    }
+  if (!reader.options.command[0])
+    {
+      inf_step_fail ("no program was given");
+      return false;
+    }
+  *ret_options = reader.options;
+  return inf_step_request_check_gpus (ret_options);
+}
+
+/* Returns the value of @variable if it is a positive number, and otherwise @fallback. */
 static unsigned
 get_number (const char *variable, unsigned fallback)
 {
   const char *text = getenv (variable);
+  int number = text ? atoi (text) : 0;
 
-  return text && atoi (text) > 0 ? (unsigned)atoi (text) : fallback;
+  return number > 0 ? (unsigned)number : fallback;
 }
 
-static bool
-is_allowed (const InfSrunOptions *options, const InfStepHost *host)
-{
-  return (!options->node_list
-          || inf_step_is_listed (options->node_list, host->name, strlen (host->name)))
-         && !inf_step_is_listed (options->excluded, host->name, strlen (host->name));
-}
-
+/* By default, srun uses all the hosts that its options allow, with the ranks that the job has
+ * there. */
 static void
-apply_defaults (InfSrunOptions *options)
+apply_defaults (InfSlurmOptions *options)
 {
-  unsigned n_nodes = 0, n_ranks = 0;
+  unsigned n_nodes = 0;
+  unsigned n_ranks = 0;
 
   if (options->cpus_per_rank == 0)
     options->cpus_per_rank
         = get_number ("SRUN_CPUS_PER_TASK", get_number ("SLURM_CPUS_PER_TASK", 1));
-  if (options->node_list && options->min_nodes == 0)
-    for (const char *item = options->node_list; item; item = strchr (item + 1, ','))
-      options->max_nodes = ++options->min_nodes;
-  for (unsigned i = 0; i < hosts.n && (options->max_nodes == 0 || n_nodes < options->max_nodes);
-       i++)
-    if (is_allowed (options, &hosts.items[i]))
-      {
-        n_nodes++;
-        n_ranks += options->ranks_per_node ? options->ranks_per_node : hosts.items[i].n_ranks;
-      }
+  if (options->min_nodes == 0)
+    {
+      options->min_nodes = inf_step_count_items (options->node_list);
+      options->max_nodes = options->min_nodes;
+    }
+  for (unsigned i = 0; i < hosts.n; i++)
+    {
+      if (options->max_nodes > 0 && n_nodes == options->max_nodes)
+        break;
+      if (!inf_rank_placement_allows (options, &hosts.items[i]))
+        continue;
+      n_nodes++;
+      n_ranks += options->ranks_per_node > 0 ? options->ranks_per_node : hosts.items[i].n_ranks;
+    }
+
+  bool uses_whole_job = options->ranks_per_node == 0 && n_nodes == hosts.n;
   if (options->n_ranks == 0)
-    options->n_ranks = options->ranks_per_node || n_nodes < hosts.n
-                           ? n_ranks
-                           : get_number ("SLURM_NTASKS", n_ranks);
-  options->max_nodes = MIN (options->max_nodes ? options->max_nodes : n_nodes, options->n_ranks);
+    options->n_ranks = uses_whole_job ? get_number ("SLURM_NTASKS", n_ranks) : n_ranks;
+  if (options->max_nodes == 0)
+    options->max_nodes = n_nodes;
+  options->max_nodes = MIN (options->max_nodes, options->n_ranks);
   options->min_nodes = MIN (options->min_nodes, options->n_ranks);
 }
 
-/* Spreads the ranks evenly over the hosts with the most free slots. Returns whether they fit.
- *
- * @n_free: the free slots of each host; NULL if all are */
 static bool
-place_ranks (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
+place_on_free_slots (const InfSlurmOptions *options, int slots_fd, unsigned *counts)
 {
-  unsigned room[INF_STEP_MAX_HOSTS] = { 0 }, n_nodes = 0, n_left = options->n_ranks;
-
-  for (unsigned i = 0; i < hosts.n; i++)
-    {
-      unsigned n_cpus = n_free ? n_free[i] : hosts.items[i].n_cpus;
-
-      counts[i] = 0;
-      if (is_allowed (options, &hosts.items[i]))
-        room[i] = MIN (options->overcommits && !n_free ? n_left : n_cpus / options->cpus_per_rank,
-                       options->ranks_per_node ? options->ranks_per_node : n_left + n_cpus);
-    }
-  for (; n_nodes < options->max_nodes; n_nodes++, n_left--)
-    {
-      unsigned best = hosts.n;
-
-      for (unsigned i = 0; i < hosts.n; i++)
-        if (counts[i] == 0 && room[i] > (best < hosts.n ? room[best] : 0))
-          best = i;
-      if (best == hosts.n)
-        break;
-      counts[best] = 1;
-    }
-  for (unsigned before = 0; n_left > 0 && n_left != before;)
-    {
-      before = n_left;
-      for (unsigned i = 0; n_left > 0 && i < hosts.n; i++)
-        if (counts[i] > 0 && counts[i] < room[i])
-          counts[i]++, n_left--;
-    }
-  return n_left == 0 && n_nodes > 0 && n_nodes >= options->min_nodes;
-}
-
-static const unsigned *
-count_free (int slots_fd)
-{
-  static unsigned n_free[INF_STEP_MAX_HOSTS];
+  unsigned n_free[INF_STEP_MAX_HOSTS];
 
   for (unsigned i = 0; i < hosts.n; i++)
     n_free[i] = inf_step_slots_count_free (slots_fd, i, hosts.items[i].n_cpus);
-  return n_free;
+  return inf_rank_placement_spread (&hosts, options, n_free, counts);
 }
 
+/* Waits until the ranks fit, and keeps their slots until this process exits. Returns false after
+ * printing an error. */
 static bool
-reserve_slots (const InfSrunOptions *options, unsigned *counts)
+reserve_slots (const InfSlurmOptions *options, unsigned *counts)
 {
   errno = 0;
-  if (!place_ranks (options, NULL, counts))
-    return !inf_step_fail (
-        "cannot place %u tasks of %u CPUs as requested; the job has %s CPUs on %s",
-        options->n_ranks, options->cpus_per_rank, getenv ("SLURM_JOB_CPUS_PER_NODE"),
-        getenv ("SLURM_JOB_NODELIST"));
+  if (!inf_rank_placement_spread (&hosts, options, NULL, counts))
+    {
+      inf_step_fail ("cannot place %u tasks of %u CPUs as requested; the job has %s CPUs on %s",
+                     options->n_ranks, options->cpus_per_rank, getenv ("SLURM_JOB_CPUS_PER_NODE"),
+                     getenv ("SLURM_JOB_NODELIST"));
+      return false;
+    }
   if (options->overlaps || options->overcommits)
     return true;
+
   int fd = inf_step_slots_open (INF_STEP_SLOTS_SRUN);
   if (fd < 0)
-    return !inf_step_fail ("cannot reserve slots");
-  for (unsigned long waited_us = 0; !place_ranks (options, count_free (fd), counts);
-       waited_us += RETRY_US)
+    {
+      inf_step_fail ("cannot reserve slots");
+      return false;
+    }
+  unsigned long waited_us = 0;
+  while (!place_on_free_slots (options, fd, counts))
     {
       if (waited_us == WAIT_NOTICE_US && inf_step_is_first_time (INF_STEP_DIR "/waited"))
         fprintf (stderr, "srun: waiting for slots that other steps use; --overlap shares them\n");
       usleep (RETRY_US);
+      waited_us += RETRY_US;
     }
   for (unsigned i = 0; i < hosts.n; i++)
     inf_step_slots_take (fd, i, counts[i] * options->cpus_per_rank);
@@ -144,12 +154,13 @@ reserve_slots (const InfSrunOptions *options, unsigned *counts)
 }
 
 static void
-set_variables (const InfSrunOptions *options, const InfStepLaunch *launch, const unsigned *counts)
+set_variables (const InfSlurmOptions *options, const InfStepLaunch *launch, const unsigned *counts)
 {
   unsigned n_nodes = 0;
 
   for (unsigned i = 0; i < hosts.n; i++)
-    n_nodes += counts[i] > 0;
+    if (counts[i] > 0)
+      n_nodes++;
   inf_step_set_number ("SLURM_STEP_ID", launch->step_id);
   inf_step_set_number ("SLURM_STEPID", launch->step_id);
   inf_step_set_number ("SLURM_NTASKS", options->n_ranks);
@@ -165,33 +176,35 @@ set_variables (const InfSrunOptions *options, const InfStepLaunch *launch, const
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);
 }
 
+/* Returns @word with a "=" in front, so that mpiexec never takes it for an option or a ":". */
 static char *
 hide_word (const char *word)
 {
   char *hidden;
 
-  if (asprintf (&hidden, "=%s", word ? word : "") < 0)
+  if (asprintf (&hidden, "=%s", word) < 0)
     exit (inf_step_fail ("cannot build the command"));
   return hidden;
 }
 
-/* Returns the rank's command, after N_WRAPPER_WORDS elements for the caller to fill in. */
+/* Returns the command that starts a rank. The caller fills in the two starter words. */
 static char **
-build_command (const InfSrunOptions *options, const char *dir, const unsigned *counts)
+build_command (const InfSlurmOptions *options, const char *dir, const unsigned *counts)
 {
-  char list[INF_STEP_MAX_HOSTS * 12] = "";
-  size_t n_words = (size_t)inf_step_count_strings (options->command);
-  char **words = inf_step_need (
-      calloc (N_WRAPPER_WORDS + INF_SRUN_RANK_PROGRAM + n_words + 1, sizeof *words));
+  char count_list[INF_STEP_MAX_HOSTS * sizeof "4294967295,"] = "";
+  size_t n_program_words = (size_t)inf_step_count_strings (options->command);
+  size_t n_words = FIRST_RANK_WORD + INF_SRUN_RANK_PROGRAM + n_program_words;
+  char **words = inf_step_need (calloc (n_words + 1, sizeof *words));
+  char **args = words + FIRST_RANK_WORD;
+
   for (unsigned i = 0; i < hosts.n; i++)
     if (counts[i] > 0)
-      sprintf (list + strlen (list), "%u,", counts[i]);
-  char **args = words + N_WRAPPER_WORDS;
-  args[-2] = (char *)INF_STEP_PATH;
-  args[-1] = (char *)"--task";
+      sprintf (count_list + strlen (count_list), "%u,", counts[i]);
+  words[STEP_PROGRAM_WORD] = (char *)INF_STEP_PATH;
+  words[STEP_MODE_WORD] = (char *)"--task";
   args[INF_SRUN_RANK_DIR] = hide_word (dir);
-  args[INF_SRUN_RANK_COUNTS] = hide_word (list);
-  for (size_t i = 0; i < n_words; i++)
+  args[INF_SRUN_RANK_COUNTS] = hide_word (count_list);
+  for (size_t i = 0; i < n_program_words; i++)
     args[INF_SRUN_RANK_PROGRAM + i] = hide_word (options->command[i]);
   return words;
 }
@@ -200,51 +213,60 @@ build_command (const InfSrunOptions *options, const char *dir, const unsigned *c
 static int
 run_one_rank (char **words, const unsigned *counts)
 {
-  unsigned position = 0;
+  const InfStepHost *host = &hosts.items[inf_rank_placement_find_first_host (&hosts, counts)];
 
-  while (counts[position] == 0)
-    position++;
-  words[0] = (char *)INF_TEE_PATH;
-  words[1] = (char *)"--alone";
+  words[STARTER_WORD] = (char *)INF_TEE_PATH;
+  words[SECOND_STARTER_WORD] = (char *)"--alone";
   /* Open MPI 4 would start a daemon for an MPI program that has no launcher. */
   setenv ("OMPI_MCA_ess_singleton_isolated", "1", 1);
-  /* With this variable, version 4 insists on Slurm's process manager. SLURM_JOB_NODELIST remains.
-   */
+  /* If Open MPI 4 finds SLURM_NODELIST, it insists on Slurm's process manager. Programs can still
+   * read SLURM_JOB_NODELIST. */
   if (getenv (INF_STEP_SCHIZO_VARIABLE))
     unsetenv ("SLURM_NODELIST");
-  int status = inf_step_client_run (hosts.items[position].address, words, true);
-  /* A lost host is no failure of the rank. This waits for it until the job is stopped. */
+
+  int status = inf_step_client_run (host->address, words, true);
+  /* If the host was lost, the script must not see a failed rank. This query blocks until the host
+   * is back or the job is stopped. */
   if (status == INF_STEP_EXIT_FAILED)
-    inf_step_ranks_read (0, INF_STEP_RANKS_COUNT, &(InfStepRanks){ 0 });
+    {
+      InfStepRanks unused = { 0 };
+
+      inf_step_ranks_read (0, INF_STEP_RANKS_COUNT, &unused);
+    }
   return status;
 }
 
 static int
-run_ranks (const InfSrunOptions *options, const InfStepLaunch *launch, char **words,
+run_ranks (const InfSlurmOptions *options, const InfStepLaunch *launch, char **words,
            const unsigned *counts)
 {
   const char *launcher = getenv (INF_STEP_LAUNCHER_VARIABLE);
+  bool is_input_for_first_rank = options->input && strcmp (options->input, "0") == 0;
   char n_ranks[16];
 
   errno = 0;
   if (!launcher)
     return inf_step_fail ("several tasks need MPI; install openmpi-bin on the submitting node");
   if (!inf_step_hosts_select (&hosts, counts, false, launch->dir)
-      || !inf_step_input_serve (!options->input || strcmp (options->input, "0") != 0))
+      || !inf_step_input_serve (!is_input_for_first_rank))
     return inf_step_fail ("cannot prepare the launch");
-  snprintf (n_ranks, sizeof n_ranks, "%u", options->n_ranks);
   if (!options->kills_on_failure)
     setenv (INF_STEP_INDEPENDENT_VARIABLE, "1", 1);
-  words[0] = (char *)"-n";
-  words[1] = n_ranks;
+  snprintf (n_ranks, sizeof n_ranks, "%u", options->n_ranks);
+  words[STARTER_WORD] = (char *)"-n";
+  words[SECOND_STARTER_WORD] = n_ranks;
   return inf_step_mpirun_launch (launch, launcher, words);
 }
 
+/* @name: the value of --input. "all" and "0" only say which ranks get srun's own input */
 static bool
 open_input (const char *name)
 {
-  return !name || strcmp (name, "all") == 0 || strcmp (name, "0") == 0
-         || freopen (strcmp (name, "none") == 0 ? "/dev/null" : name, "r", stdin);
+  if (!name || strcmp (name, "all") == 0 || strcmp (name, "0") == 0)
+    return true;
+  if (strcmp (name, "none") == 0)
+    name = "/dev/null";
+  return freopen (name, "r", stdin) != NULL;
 }
 
 /* Returns the ranks' highest exit status, without those of ranks that the launcher has stopped. */
@@ -252,11 +274,11 @@ int
 inf_srun_main (int argc, char **argv)
 {
   unsigned counts[INF_STEP_MAX_HOSTS] = { 0 };
-  InfSrunOptions options;
+  InfSlurmOptions options;
   InfStepLaunch launch;
 
-  if (!inf_srun_options_parse (&options, argc, argv))
-    return 1;
+  if (!read_options (argv + 1, &options))
+    return EXIT_FAILURE;
   if (!inf_step_hosts_read (&hosts) || !inf_step_launch_begin (&launch))
     return inf_step_fail ("cannot prepare the launch");
   if (!open_input (options.input))
@@ -264,85 +286,21 @@ inf_srun_main (int argc, char **argv)
   if (options.dir && chdir (options.dir) != 0)
     return inf_step_fail ("cannot change to '%s'", options.dir);
   char *dir = get_current_dir_name ();
-  if (!dir || setenv ("PWD", dir, 1) != 0)
+  if (!dir)
     return inf_step_fail ("cannot find the current directory");
+  setenv ("PWD", dir, 1);
+
   apply_defaults (&options);
   if (!reserve_slots (&options, counts))
-    return 1;
+    return EXIT_FAILURE;
   if (options.exported)
     inf_step_apply_export (options.exported);
   set_variables (&options, &launch, counts);
   if (!inf_srun_output_collect (&options, &hosts, counts))
-    return 1;
+    return EXIT_FAILURE;
+
   char **words = build_command (&options, dir, counts);
-  return options.n_ranks == 1 ? run_one_rank (words, counts)
-                              : run_ranks (&options, &launch, words, counts);
-}
-
-/* Slurm's variables stay, and so do those that the launcher and the job's software need. */
-bool
-inf_step_is_always_exported (const char *entry)
-{
-  static const char *const prefixes[]
-      = { "SLURM", "INFINITY_", "OMPI_", "PMIX_", "PRTE_", "HWLOC_",           "HYDRA_",
-          "UCX_",  "FI_",       "PATH=", "HOME=", "PWD=",  "LD_LIBRARY_PATH=", "TMPDIR=" };
-
-  for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-    if (strncmp (entry, prefixes[i], strlen (prefixes[i])) == 0)
-      return true;
-  return false;
-}
-
-void
-inf_step_apply_export (char *list)
-{
-  if (!inf_step_is_listed (list, "ALL", 3) && !inf_step_is_listed (list, "all", 3))
-    {
-      char **kept = environ;
-
-      for (char **entry = environ; *entry; entry++)
-        if (inf_step_is_always_exported (*entry)
-            || inf_step_is_listed (list, *entry, strcspn (*entry, "=")))
-          *kept++ = *entry;
-      *kept = NULL;
-    }
-  for (char *item = strtok (list, ","); item; item = strtok (NULL, ","))
-    if (strchr (item, '='))
-      putenv (item);
-}
-
-/* Places the ranks of sbatch on as few hosts as possible. Otherwise like place_ranks(). */
-bool
-inf_srun_place_script (const InfSrunOptions *options, const unsigned *n_free, unsigned *counts)
-{
-  unsigned n_usable[INF_STEP_MAX_HOSTS];
-  InfSrunOptions narrow = *options;
-
-  if (hosts.n == 0)
-    inf_step_hosts_read (&hosts);
-  for (unsigned i = 0; i < hosts.n; i++)
-    {
-      const InfStepHost *host = &hosts.items[i];
-      unsigned n_fitting = options->memory_mib && host->memory_mib
-                               ? host->memory_mib / options->memory_mib
-                               : host->n_cpus;
-
-      n_usable[i] = n_free ? n_free[i] : host->n_cpus;
-      if (n_fitting == 0 || (options->is_exclusive && n_usable[i] < host->n_cpus))
-        n_usable[i] = 0;
-      if (options->is_memory_per_cpu)
-        n_usable[i] = MIN (n_usable[i], n_fitting);
-    }
-  for (narrow.max_nodes = options->min_nodes; narrow.max_nodes <= MIN (options->max_nodes, hosts.n);
-       narrow.max_nodes++)
-    if (place_ranks (&narrow, n_usable, counts))
-      return true;
-  return false;
-}
-
-/* Returns the slots that a step of sbatch takes for @n_ranks on @host. */
-unsigned
-inf_srun_count_cpus (const InfSrunOptions *options, const InfStepHost *host, unsigned n_ranks)
-{
-  return options->is_exclusive && n_ranks > 0 ? host->n_cpus : n_ranks * options->cpus_per_rank;
+  if (options.n_ranks == 1)
+    return run_one_rank (words, counts);
+  return run_ranks (&options, &launch, words, counts);
 }

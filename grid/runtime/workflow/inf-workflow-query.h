@@ -2,5 +2,8 @@
 
 #include "grid/runtime/workflow/inf-workflow-queue.h"
 
-const char *inf_workflow_query_format (const InfQueuedStep *step, char letter);
-bool inf_workflow_query_run (const InfStepFrame *frame, FILE *out);
+/* Carries out scancel for a step, which may have ended. */
+typedef void (*InfStepCancelFunc) (InfQueuedStep *step);
+
+const char *inf_workflow_query_format_id (const InfQueuedStep *step);
+bool inf_workflow_query_run (const InfStepFrame *frame, InfStepCancelFunc cancel, FILE *out);

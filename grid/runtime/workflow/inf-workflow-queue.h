@@ -1,10 +1,11 @@
 #pragma once
 
-#include "grid/runtime/slurm/inf-srun-options.h"
+#include "common/inf-slurm-options.h"
 #include "grid/runtime/step/inf-step-frame.h"
 
 #include <time.h>
 
+/* The values are saved. See inf-workflow-queue.c for the transitions. */
 typedef enum
 {
   INF_QUEUED_PENDING,
@@ -24,34 +25,48 @@ enum
   INF_SUBMISSION_N_PARTS,
 };
 
-/* One call of sbatch. Its steps have consecutive ids. */
+/* One call of sbatch. It has one step, or one for each index of its array. */
 typedef struct
 {
   const InfStepFrame *parts[INF_SUBMISSION_N_PARTS];
-  InfSrunOptions options;
-  unsigned id, n_steps, n_running, n_ended;
+  InfSlurmOptions options;
+  unsigned id; /* of its first step; the others follow without gaps */
+  unsigned n_steps;
+  unsigned n_running;
+  unsigned n_ended;
   int highest_status;
   int wait_fd; /* the connection of sbatch --wait, or -1 */
 } InfSubmission;
 
 typedef struct
 {
-  unsigned id, index;
+  unsigned id;
+  unsigned index; /* in its array, or 0 */
   InfQueuedState state;
   int status;
-  bool is_cancelled;  /* by scancel */
+  bool is_cancelled;  /* by scancel; it may still be running */
   bool is_unattended; /* it had not ended when the command did, so its failure is the job's */
-  time_t start_unix, end_unix;
+  time_t start_unix;  /* 0 until it starts */
+  time_t end_unix;    /* 0 until it ends */
   /* The fields above are saved. */
   InfSubmission *submission;
-  const char *nodes;
+  const char *nodes; /* the names of its hosts, if it has started in this attempt */
 } InfQueuedStep;
 
 typedef struct
 {
-  unsigned first_id, n_steps, n_ended, n_failed;
+  unsigned first_id;
+  unsigned n_steps;
+  unsigned n_ended;
+  unsigned n_failed;
   int status; /* of the first unattended step that failed */
 } InfQueueTotals;
+
+/* Makes @step running and returns true, or returns false if it lacks slots. */
+typedef bool (*InfQueueStartFunc) (InfQueuedStep *step);
+
+bool inf_queued_step_has_ended (const InfQueuedStep *step);
+bool inf_queued_state_is_failure (InfQueuedState state);
 
 bool inf_workflow_queue_open (unsigned first_id);
 const InfQueueTotals *inf_workflow_queue_get_totals (void);
@@ -59,8 +74,10 @@ const InfStepFrame *inf_workflow_queue_intern (const char *data, size_t size_byt
 InfSubmission *inf_workflow_queue_add (const InfStepFrame *const *parts, FILE *errors);
 InfQueuedStep *inf_workflow_queue_get (unsigned id);
 unsigned inf_workflow_queue_find (const char *text, unsigned *ret_id);
-void inf_workflow_queue_offer (bool (*start) (InfQueuedStep *step));
-void inf_workflow_queue_set_state (InfQueuedStep *step, InfQueuedState state);
+void inf_workflow_queue_offer (InfQueueStartFunc start);
+void inf_workflow_queue_mark_running (InfQueuedStep *step);
+void inf_workflow_queue_mark_ended (InfQueuedStep *step, InfQueuedState state);
+void inf_workflow_queue_mark_cancelled (InfQueuedStep *step);
 void inf_workflow_queue_count_broken_chains (void);
 void inf_workflow_queue_save (void);
 void inf_workflow_queue_close (void);

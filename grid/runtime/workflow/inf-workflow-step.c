@@ -1,16 +1,18 @@
 #include "grid/runtime/workflow/inf-workflow-step.h"
 
-#include "grid/runtime/slurm/inf-script-runner.h"
+#include "grid/runtime/slurm/inf-rank-placement.h"
+#include "grid/runtime/slurm/inf-script-process.h"
+#include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
-#include "grid/runtime/slurm/inf-srun.h"
-#include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-processes.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
-#include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -19,18 +21,28 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Runs one step of a workflow as a job script, in a process of the step server on its first host.
- */
+/* Runs one step of a workflow as a job script. The step server on the step's first host has forked
+ * this process for it, so the state below is that of one step. */
 
 #define KILL_DELAY_US 10000000
 #define MAX_LAST_LINES 40
-#define NEVER LLONG_MAX
+
+/* When the supervisor must act next. Each is INF_SCRIPT_NEVER if it does not apply. */
+typedef struct
+{
+  long long signal_us; /* of --signal */
+  long long limit_us;
+  long long kill_us; /* once the step has got SIGTERM */
+} Deadlines;
 
 static InfStepHosts hosts;
-static InfSrunOptions options;
+static InfSlurmOptions options;
 static InfStepResult result;
-static char dir[64], script_path[80];
-static pid_t script;
+static char private_dir[64];
+static char script_path[80];
+static int output_file = -1;
+static int error_file = -1;
+static pid_t script; /* 0 unless it is running */
 
 static char **
 receive_strings (int fd)
@@ -42,6 +54,7 @@ receive_strings (int fd)
   return inf_step_frame_split (&frame);
 }
 
+/* An entry without "=" unsets its variable. This host keeps its own name. */
 static void
 put_variables (char **entries)
 {
@@ -50,172 +63,339 @@ put_variables (char **entries)
       putenv (*entries);
 }
 
+/* Makes the step's srun and mpirun see only the step's own slots. */
 static void
-set_variables (const InfStepStart *start, const char *submit_dir)
+set_host_variables (const InfStepStart *start)
 {
   char list[INF_STEP_MAX_HOSTS * 64] = "";
 
   for (unsigned i = 0; i < hosts.n; i++)
-    if (start->ranks[i] > 0)
-      sprintf (list + strlen (list), "%s slots=%u # cpus=%u,", hosts.items[i].address,
-               start->ranks[i], inf_srun_count_cpus (&options, &hosts.items[i], start->ranks[i]));
-  inf_step_unset_variables (
-      "SLURM_ARRAY_ SLURM_STEP SLURM_MEM_PER_ SLURM_CPUS_PER_TASK= SLURM_NTASKS_PER_NODE= "
-      "SLURM_OPEN_MODE= INFINITY_STDIN " INF_STEP_ALL_SLOTS_VARIABLE);
+    {
+      const InfStepHost *host = &hosts.items[i];
+      unsigned n_ranks = start->ranks[i];
+
+      if (n_ranks > 0)
+        sprintf (list + strlen (list), "%s slots=%u # cpus=%u,", host->address, n_ranks,
+                 inf_rank_placement_count_slots (&options, host, n_ranks));
+    }
   setenv (INF_STEP_HOSTS_VARIABLE, list, 1);
-  setenv (INF_STEP_DIR_VARIABLE, dir, 1);
-  setenv ("SLURM_SUBMIT_DIR", submit_dir, 1);
-  setenv ("SLURM_JOB_NAME", options.name, 1);
-  inf_step_set_number ("SLURM_JOB_ID", start->id);
-  inf_step_set_number ("SLURM_JOBID", start->id);
-  inf_step_set_number ("SLURM_CPUS_PER_TASK", options.cpus_per_rank);
-  if (options.memory_mib > 0)
-    inf_step_set_number (options.is_memory_per_cpu ? "SLURM_MEM_PER_CPU" : "SLURM_MEM_PER_NODE",
-                         options.memory_mib);
-  if (options.appends)
-    setenv ("SLURM_OPEN_MODE", "a", 1);
-  if (!options.array)
-    return;
+  setenv (INF_STEP_DIR_VARIABLE, private_dir, 1);
+}
+
+static void
+set_array_variables (const InfStepStart *start)
+{
   inf_step_set_number ("SLURM_ARRAY_JOB_ID", start->array_id);
   inf_step_set_number ("SLURM_ARRAY_TASK_ID", start->index);
   inf_step_set_number ("SLURM_ARRAY_TASK_COUNT", start->n_indices);
   inf_step_set_number ("SLURM_ARRAY_TASK_MIN", start->first_index);
   inf_step_set_number ("SLURM_ARRAY_TASK_MAX", start->last_index);
-  inf_step_set_number ("SLURM_ARRAY_TASK_STEP", start->second_index - start->first_index ?: 1);
+  inf_step_set_number ("SLURM_ARRAY_TASK_STEP", MAX (start->second_index - start->first_index, 1));
 }
 
-/* Receives the step, and opens its standard streams. Returns false after printing an error. */
-static bool
-prepare (int fd, const InfStepStart *start, int files[2])
-{
-  InfStepFrame text;
-
-  put_variables (receive_strings (fd));
-  char **words = receive_strings (fd);
-  put_variables (receive_strings (fd));
-  snprintf (dir, sizeof dir, INF_STEP_DIR "/step-%u", start->id);
-  snprintf (script_path, sizeof script_path, "%s/script", dir);
-  unsetenv (INF_STEP_HOSTS_VARIABLE);
-  if (!inf_step_frame_read (fd, &text) || !inf_sbatch_options_parse (&options, words)
-      || !inf_step_hosts_read (&hosts))
-    return false;
-  set_variables (start, words[0]);
-  if (mkdir (dir, 0700) != 0 || !inf_step_write_file (script_path, text.data, 0700)
-      || !inf_script_runner_prepare (script_path, options.cpus_per_rank))
-    return !inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  /* The directory of sbatch may exist only on its own host. */
-  if ((!(options.dir && *options.dir == '/') && chdir (words[0]) != 0)
-      || (options.dir && chdir (options.dir) != 0))
-    return !inf_step_fail ("cannot change to '%s'", options.dir ?: words[0]);
-  setenv ("PWD", get_current_dir_name () ?: ".", 1);
-  if (options.input && !freopen (options.input, "r", stdin))
-    return !inf_step_fail ("cannot read '%s'", options.input);
-  const char *output = options.output ?: options.array ? "slurm-%A_%a.out" : "slurm-%j.out";
-  int flags = options.appends ? 0 : O_TRUNC;
-  return (files[0] = inf_srun_rank_open_output (output, flags)) >= 0
-         && (files[1] = options.error ? inf_srun_rank_open_output (options.error, flags) : files[0])
-                >= 0;
-}
-
-/* The ranks of srun and mpirun are below the step servers, and not below this process. */
 static void
-signal_ranks (int number)
+set_variables (const InfStepStart *start, const char *submit_dir)
 {
-  char command[64];
+  unsigned memory_mib = inf_step_request_get_memory_mib (&options);
 
-  snprintf (command, sizeof command, INF_STEP_PATH " --signal %d", number);
-  inf_step_hosts_read (&hosts);
-  for (unsigned i = 0; i < hosts.n; i++)
-    if (fork () == 0)
-      _exit (!freopen ("/dev/null", "r", stdin)
-             || inf_step_client_run (hosts.items[i].address, (char *[]){ command, NULL }, false));
+  /* These describe the job or the step that has called sbatch. */
+  inf_step_unset_variables (
+      "SLURM_ARRAY_ SLURM_STEP SLURM_MEM_PER_ SLURM_CPUS_PER_TASK= SLURM_NTASKS_PER_NODE= "
+      "SLURM_OPEN_MODE= INFINITY_STDIN " INF_STEP_ALL_SLOTS_VARIABLE);
+  set_host_variables (start);
+  setenv ("SLURM_SUBMIT_DIR", submit_dir, 1);
+  setenv ("SLURM_JOB_NAME", options.name, 1);
+  inf_step_set_number ("SLURM_JOB_ID", start->id);
+  inf_step_set_number ("SLURM_JOBID", start->id);
+  inf_step_set_number ("SLURM_CPUS_PER_TASK", options.cpus_per_rank);
+  if (memory_mib > 0)
+    inf_step_set_number (options.is_memory_per_cpu ? "SLURM_MEM_PER_CPU" : "SLURM_MEM_PER_NODE",
+                         memory_mib);
+  if (options.appends == INF_SLURM_YES)
+    setenv ("SLURM_OPEN_MODE", "a", 1);
+  if (options.array)
+    set_array_variables (start);
 }
 
-/* Adds the next piece of error output to the result, and drops the oldest. */
+/* Returns false after printing an error, like the next three functions. */
 static bool
-read_errors (int fd)
+change_dir (const char *dir)
 {
-  char data[sizeof result.last_lines / 2], *text = result.last_lines;
-  ssize_t n = read (fd, data, sizeof data);
+  if (chdir (dir) == 0)
+    return true;
+  inf_step_fail ("cannot change to '%s'", dir);
+  return false;
+}
 
-  if (n <= 0)
+static bool
+enter_working_dir (const char *submit_dir)
+{
+  /* The directory of sbatch may exist only on its own host, so it is entered only if needed. */
+  bool is_absolute = options.dir && *options.dir == '/';
+
+  if (!is_absolute && !change_dir (submit_dir))
     return false;
-  size_t length = strlen (text), kept = MIN (length, sizeof result.last_lines - 1 - (size_t)n);
-  memmove (text, text + length - kept, kept);
-  *(char *)mempcpy (text + kept, data, (size_t)n) = '\0';
+  if (options.dir && !change_dir (options.dir))
+    return false;
+  char *dir = get_current_dir_name ();
+  setenv ("PWD", dir ? dir : ".", 1);
   return true;
 }
 
-/* Returns when the script has exited. After SIGTERM, its other processes get time to exit too. */
-static void
-supervise (int fd, int signals_fd, int errors_fd)
+static bool
+open_streams (void)
 {
-  long long now_us = inf_step_now_us (), limit_us = (long long)options.limit_s * 1000000;
-  long long end_us = limit_us > 0 ? now_us + limit_us : NEVER, warn_us = NEVER, kill_us = NEVER;
+  const char *default_output = options.array ? "slurm-%A_%a.out" : "slurm-%j.out";
+  int flags = options.appends == INF_SLURM_YES ? 0 : O_TRUNC;
 
-  if (limit_us > 0 && options.signal > 0)
-    warn_us = end_us
-              - (options.signal_lead_s < options.limit_s ? options.signal_lead_s * 1000000LL
-                                                         : limit_us / 2);
-  for (pid_t child = 0; now_us < kill_us && (script > 0 || (kill_us != NEVER && child == 0));)
+  if (options.input && !freopen (options.input, "r", stdin))
     {
-      struct pollfd fds[] = { { fd, POLLIN }, { signals_fd, POLLIN }, { errors_fd, POLLIN } };
-      long long next_us = kill_us != NEVER ? kill_us : MIN (warn_us, end_us);
-      InfStepFrame frame;
-      int status;
+      inf_step_fail ("cannot read '%s'", options.input);
+      return false;
+    }
+  output_file = inf_srun_rank_open_output (options.output ? options.output : default_output, flags);
+  if (output_file < 0)
+    return false;
+  error_file = options.error ? inf_srun_rank_open_output (options.error, flags) : output_file;
+  return error_file >= 0;
+}
 
-      poll (fds, 3, (int)MIN ((next_us - now_us) / 1000 + 1, INT_MAX));
+/* Receives the rest of the step from @fd, and sets up everything that its script inherits. */
+static bool
+prepare (int fd, const InfStepStart *start)
+{
+  char **job_variables = receive_strings (fd);
+  char **words = receive_strings (fd);
+  char **step_variables = receive_strings (fd);
+  const char *submit_dir = words[0];
+  InfSlurmReader reader;
+  InfStepFrame text;
+
+  put_variables (job_variables);
+  put_variables (step_variables);
+  snprintf (private_dir, sizeof private_dir, INF_STEP_DIR "/step-%u", start->id);
+  snprintf (script_path, sizeof script_path, "%s/script", private_dir);
+  if (!submit_dir || !inf_step_frame_read (fd, &text))
+    return false;
+  if (!inf_step_request_read_sbatch (&reader, words + 1))
+    {
+      errno = 0;
+      inf_step_fail ("%s", reader.problem);
+      return false;
+    }
+  options = reader.options;
+
+  /* The step's ranks are given for all of the job's hosts. */
+  unsetenv (INF_STEP_HOSTS_VARIABLE);
+  if (!inf_step_hosts_read (&hosts))
+    return false;
+  set_variables (start, submit_dir);
+  if (mkdir (private_dir, 0700) != 0 || !inf_step_write_file (script_path, text.data, 0700)
+      || !inf_script_process_prepare (script_path, options.cpus_per_rank))
+    {
+      inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+      return false;
+    }
+  return enter_working_dir (submit_dir) && open_streams ();
+}
+
+static void
+start_script (int error_fd)
+{
+  pid_t pid = fork ();
+
+  if (pid < 0)
+    {
+      inf_step_fail ("cannot start the script");
+      return;
+    }
+  if (pid == 0)
+    {
+      /* The command starts with the script's name, unless sbatch read it from its input. */
+      char **args = options.command[0] ? options.command + 1 : options.command;
+
+      dup2 (output_file, STDOUT_FILENO);
+      dup2 (error_fd, STDERR_FILENO);
+      inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
+      _exit (inf_script_process_exec (script_path, args, false));
+    }
+  script = pid;
+  /* This remains if the script has to be killed. */
+  result.status = 128 + SIGKILL;
+}
+
+/* Adds the next piece of error output to the result, and drops the oldest. Returns false if @fd has
+ * nothing more. */
+static bool
+read_errors (int fd)
+{
+  char data[sizeof result.last_lines / 2];
+  char *text = result.last_lines;
+  ssize_t n_read = read (fd, data, sizeof data);
+
+  if (n_read <= 0)
+    return false;
+  size_t old_bytes = strlen (text);
+  size_t new_bytes = (size_t)n_read;
+  size_t kept_bytes = MIN (old_bytes, sizeof result.last_lines - 1 - new_bytes);
+  memmove (text, text + old_bytes - kept_bytes, kept_bytes);
+  memcpy (text + kept_bytes, data, new_bytes);
+  text[kept_bytes + new_bytes] = '\0';
+  return true;
+}
+
+static void
+read_all_errors (int fd)
+{
+  while (read_errors (fd))
+    continue;
+}
+
+/* The job is being stopped, and the step will run again in the next attempt. It reports nothing,
+ * and must not write its results twice, so only a step that may be saving its state runs on. */
+static _Noreturn void
+wait_out_grace_period (void)
+{
+  if (!inf_step_may_be_saving ())
+    inf_step_kill_descendants ();
+  for (;;)
+    if (wait (NULL) < 0)
+      pause ();
+}
+
+/* Returns whether any child is still running. Does not return once the job is being stopped. */
+static bool
+reap_children (int signals_fd)
+{
+  bool is_in_grace = inf_step_read_signals (signals_fd);
+  int wait_status;
+  pid_t child;
+
+  while ((child = waitpid (-1, &wait_status, WNOHANG)) > 0)
+    {
+      if (child != script)
+        continue;
+      result.status = (unsigned char)inf_step_exit_status (wait_status);
+      script = 0;
+      /* If the host's SIGTERM has ended the script, its earlier SIGURG has arrived by now. */
+      if (inf_step_read_signals (signals_fd))
+        is_in_grace = true;
+    }
+  if (is_in_grace)
+    wait_out_grace_period ();
+  return child == 0;
+}
+
+static Deadlines
+make_deadlines (long long start_us)
+{
+  Deadlines deadlines = {
+    .signal_us = INF_SCRIPT_NEVER,
+    .limit_us = INF_SCRIPT_NEVER,
+    .kill_us = INF_SCRIPT_NEVER,
+  };
+  long long limit_us = (long long)options.limit_s * 1000000;
+
+  if (limit_us == 0)
+    return deadlines;
+  deadlines.limit_us = start_us + limit_us;
+  if (options.signal.number != 0)
+    deadlines.signal_us = start_us + inf_script_signal_get_delay_us (&options.signal, limit_us);
+  return deadlines;
+}
+
+static int
+get_timeout_ms (const Deadlines *deadlines, long long now_us)
+{
+  long long next_us = deadlines->kill_us;
+
+  if (next_us == INF_SCRIPT_NEVER)
+    next_us = MIN (deadlines->signal_us, deadlines->limit_us);
+  return (int)MIN ((next_us - now_us) / 1000 + 1, INT_MAX);
+}
+
+static void
+terminate (void)
+{
+  kill (script, SIGTERM);
+  inf_step_signal_programs (SIGTERM, getpid (), script);
+  inf_script_signal_ranks (SIGTERM);
+}
+
+/* Returns when the script has exited, or the queue is gone. After SIGTERM, the script's other
+ * processes get time to exit too. */
+static void
+supervise (int queue_fd, int signals_fd, int errors_fd)
+{
+  long long now_us = inf_step_now_us ();
+  Deadlines deadlines = make_deadlines (now_us);
+
+  while (now_us < deadlines.kill_us)
+    {
+      struct pollfd fds[] = {
+        { .fd = queue_fd, .events = POLLIN },
+        { .fd = signals_fd, .events = POLLIN },
+        { .fd = errors_fd, .events = POLLIN },
+      };
+      bool is_terminating = deadlines.kill_us != INF_SCRIPT_NEVER;
+      InfStepFrame frame;
+
+      poll (fds, sizeof fds / sizeof *fds, get_timeout_ms (&deadlines, now_us));
       now_us = inf_step_now_us ();
       read_errors (errors_fd);
-      bool is_in_grace = inf_step_read_signals (signals_fd);
-      while ((child = waitpid (-1, &status, WNOHANG)) > 0)
-        if (child == script)
-          {
-            result.status = (unsigned char)inf_step_exit_status (status);
-            script = 0;
-            is_in_grace |= inf_step_read_signals (signals_fd);
-          }
-      /* The job is being stopped, and the step will run again. It must not write its results twice.
-       */
-      if (is_in_grace && !inf_step_may_be_saving ())
-        inf_step_kill_descendants ();
-      while (is_in_grace)
-        if (wait (NULL) < 0)
-          pause ();
-      if (fds[0].revents && !inf_step_frame_read (fd, &frame))
+      bool has_children = reap_children (signals_fd);
+      /* The only frame that the queue sends now is INF_STEP_CANCEL. */
+      bool is_cancelled = fds[0].revents != 0;
+      if (is_cancelled && !inf_step_frame_read (queue_fd, &frame))
         return;
-      if (script > 0 && now_us >= warn_us)
+      if (script == 0 && is_terminating && has_children)
+        continue;
+      if (script == 0)
+        return;
+
+      if (now_us >= deadlines.signal_us)
         {
-          if (options.signals_script)
-            kill (script, options.signal);
-          else
-            signal_ranks (options.signal);
-          warn_us = NEVER;
+          deadlines.signal_us = INF_SCRIPT_NEVER;
+          inf_script_signal_send (&options.signal, script);
         }
-      if (script > 0 && kill_us == NEVER && (now_us >= end_us || fds[0].revents))
+      bool has_timed_out = now_us >= deadlines.limit_us;
+      if (!is_terminating && (has_timed_out || is_cancelled))
         {
-          result.has_timed_out = now_us >= end_us;
-          kill_us = now_us + KILL_DELAY_US;
-          kill (script, SIGTERM);
-          inf_step_signal_programs (SIGTERM, getpid (), script);
-          signal_ranks (SIGTERM);
+          result.has_timed_out = has_timed_out;
+          deadlines.kill_us = now_us + KILL_DELAY_US;
+          terminate ();
         }
     }
 }
 
+/* Adds the end of the error file to the result. The step has only a descriptor for writing. */
 static void
-collect_last_lines (int pipe_fd, int file)
+read_error_file (void)
 {
-  char path[32], *start;
+  char path[32];
 
-  snprintf (path, sizeof path, "/proc/self/fd/%d", file);
+  snprintf (path, sizeof path, "/proc/self/fd/%d", error_file);
   int fd = open (path, O_RDONLY);
+  if (fd < 0)
+    return;
   lseek (fd, -(off_t)sizeof result.last_lines, SEEK_END);
-  while (read_errors (fd) || read_errors (pipe_fd))
-    ;
-  start = strchr (result.last_lines, '\0');
-  for (int n = 0; start > result.last_lines && (n += start[-1] == '\n') <= MAX_LAST_LINES;)
-    start--;
+  read_all_errors (fd);
+  close (fd);
+}
+
+static void
+keep_last_lines (void)
+{
+  char *start = result.last_lines + strlen (result.last_lines);
+  unsigned n_newlines = 0;
+
+  for (; start > result.last_lines; start--)
+    {
+      if (start[-1] == '\n')
+        n_newlines++;
+      if (n_newlines > MAX_LAST_LINES)
+        break;
+    }
   memmove (result.last_lines, start, strlen (start) + 1);
 }
 
@@ -225,47 +405,62 @@ remove_file (const char *path, const struct stat *info, int type, struct FTW *pl
   return remove (path);
 }
 
+static void
+send_result (int fd)
+{
+  size_t size_bytes = offsetof (InfStepResult, last_lines) + strlen (result.last_lines);
+  InfStepFrame unread;
+
+  inf_step_frame_write (fd, INF_STEP_EXIT, &result, size_bytes);
+  /* Closing with an unread frame would reset the connection and could discard the result. */
+  shutdown (fd, SHUT_WR);
+  while (inf_step_frame_read (fd, &unread))
+    continue;
+}
+
+static bool
+is_regular_file (int fd)
+{
+  struct stat info;
+
+  return fstat (fd, &info) == 0 && S_ISREG (info.st_mode);
+}
+
 /* @frame: the %INF_STEP_START that the queue has sent on @fd. Returns after sending the result. */
 int
 inf_workflow_step_serve (int fd, const InfStepFrame *frame)
 {
-  int errors[2], files[2] = { -1, -1 }, signals_fd = inf_step_watch_signals ();
-  struct stat info;
+  int signals_fd = inf_step_watch_signals ();
+  int errors[2]; /* a pipe for the messages that the result must have */
   InfStepStart start;
 
   memcpy (&start, frame->data, sizeof start);
   if (signals_fd < 0 || pipe2 (errors, O_CLOEXEC) != 0 || dup2 (errors[1], STDERR_FILENO) < 0)
     return inf_step_fail ("cannot start a step");
   fcntl (errors[0], F_SETFL, O_NONBLOCK);
-  bool is_ready = prepare (fd, &start, files);
-  /* Errors that would go to /dev/null stay in the pipe, for the job's log. */
-  bool has_file = is_ready && fstat (files[1], &info) == 0 && S_ISREG (info.st_mode);
+  bool is_ready = prepare (fd, &start);
+  /* This ends the step server's timeout for receiving a request. */
   alarm (0);
-  if (is_ready && (script = fork ()) < 0)
-    inf_step_fail ("cannot start the script");
-  if (is_ready && script == 0)
-    {
-      dup2 (files[0], STDOUT_FILENO);
-      dup2 (has_file ? files[1] : errors[1], STDERR_FILENO);
-      inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
-      _exit (inf_script_runner_exec (script_path, options.command + (*options.command != NULL),
-                                     false));
-    }
-  result.status = script > 0 ? 128 + SIGKILL : 1;
-  supervise (fd, signals_fd, errors[0]);
+
+  /* Errors that would go to /dev/null go to the pipe instead, for the job's log. */
+  bool has_error_file = is_ready && is_regular_file (error_file);
+  int error_fd = has_error_file ? error_file : errors[1];
+  result.status = EXIT_FAILURE;
+  if (is_ready)
+    start_script (error_fd);
+  if (script > 0)
+    supervise (fd, signals_fd, errors[0]);
   inf_step_kill_descendants ();
+
   /* A full pipe would block the next message. */
-  while (read_errors (errors[0]))
-    ;
+  read_all_errors (errors[0]);
   if (result.has_timed_out)
-    dprintf (has_file ? files[1] : errors[1], "infinity: this step reached its time limit\n");
-  collect_last_lines (errors[0], has_file ? files[1] : -1);
-  nftw (dir, remove_file, 1, FTW_DEPTH | FTW_PHYS);
-  inf_step_frame_write (fd, INF_STEP_EXIT, &result,
-                        (size_t)(strchr (result.last_lines, '\0') - (char *)&result));
-  /* Closing with an unread frame would reset the connection and could discard the result. */
-  shutdown (fd, SHUT_WR);
-  while (inf_step_frame_read (fd, &(InfStepFrame){ 0 }))
-    ;
-  return 0;
+    dprintf (error_fd, "infinity: this step reached its time limit\n");
+  if (has_error_file)
+    read_error_file ();
+  read_all_errors (errors[0]);
+  keep_last_lines ();
+  nftw (private_dir, remove_file, 1, FTW_DEPTH | FTW_PHYS);
+  send_result (fd);
+  return EXIT_SUCCESS;
 }

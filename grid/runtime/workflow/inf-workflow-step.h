@@ -6,16 +6,25 @@
 /* The data of %INF_STEP_START. The job's variables and the submission's frames follow it. */
 typedef struct
 {
-  unsigned id, index;
-  unsigned array_id, n_indices, first_index, second_index, last_index;
-  unsigned ranks[INF_STEP_MAX_HOSTS];
+  unsigned id;
+  unsigned index;
+
+  /* These describe the whole submission, if it is an array. */
+  unsigned array_id;
+  unsigned n_indices;
+  unsigned first_index;
+  unsigned second_index; /* the first again, if there is only one */
+  unsigned last_index;
+
+  unsigned ranks[INF_STEP_MAX_HOSTS]; /* on each of the job's hosts */
 } InfStepStart;
 
 /* The data of a queued step's %INF_STEP_EXIT, which ends after the text. */
 typedef struct
 {
-  unsigned char status, has_timed_out;
-  char last_lines[8192];
+  unsigned char status;
+  unsigned char has_timed_out;
+  char last_lines[8192]; /* of its error output */
 } InfStepResult;
 
 int inf_workflow_step_serve (int fd, const InfStepFrame *frame);

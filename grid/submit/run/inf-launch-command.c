@@ -11,6 +11,7 @@
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-tools.h"
 
+#include <string.h>
 #include <unistd.h>
 
 /* Turns a job's description into the command and the environment that its hosts run. */
@@ -45,7 +46,7 @@ has_uncounted_tasks (const InfJobSpec *spec)
   return spec->is_exclusive && spec->all_slots;
 }
 
-/* Adds the variables of Slurm that do not depend on the hosts; see inf-script-runner.c. */
+/* Adds the variables of Slurm that do not depend on the hosts; see inf-script-process.c. */
 static char **
 add_slurm_env (char **env, InfRun *run)
 {
@@ -75,12 +76,55 @@ add_slurm_env (char **env, InfRun *run)
   return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
 }
 
-/* Tools name files after the ids of their steps, so those differ between jobs and attempts. They
- * are above the ids of jobs, and well below 2^31. */
+/* Returns how long after its start a script or an array's task gets SIGTERM. */
+static gint64
+get_script_limit_us (const InfRun *run)
+{
+  gint64 limit_us = inf_run_is_batch (run) ? (gint64)run->batch.task_limit_us : run->limit_us;
+
+  return limit_us - inf_job_grace_us (limit_us);
+}
+
+/* Returns whether the job's script or workflow needs to know its time limit. */
+static gboolean
+has_script_timer (const InfJobSpec *spec)
+{
+  return spec->signal || spec->is_workflow;
+}
+
+/* Adds the options of a job script that take effect on its first host. */
+static char **
+add_script_options (char **env, const InfRun *run)
+{
+  const InfJobSpec *spec = run->job->spec;
+  g_autofree char *dir = inf_job_spec_dup_script_dir (spec);
+
+  if (spec->script_dir)
+    env = g_environ_setenv (env, INF_STEP_CHDIR_VARIABLE, dir, TRUE);
+  if (spec->signal)
+    env = g_environ_setenv (env, INF_STEP_SIGNAL_VARIABLE, spec->signal, TRUE);
+  if (spec->ignores_gpus)
+    env = g_environ_setenv (env, INF_STEP_IGNORE_GPUS_VARIABLE, "1", TRUE);
+  if (!has_script_timer (spec))
+    return env;
+  env = set_number (env, INF_STEP_LIMIT_VARIABLE, (guint64)get_script_limit_us (run));
+  env = g_environ_setenv (env, INF_STEP_JOB_NAME_VARIABLE, run->job->name, TRUE);
+  /* An array cannot be extended, and its controls are for the task runner. */
+  if (inf_run_is_batch (run))
+    return g_environ_unsetenv (env, INF_STEP_EXTENSIBLE_VARIABLE);
+  return g_environ_setenv (env, INF_STEP_EXTENSIBLE_VARIABLE, "1", TRUE);
+}
+
+/* Tools name files after the ids of their steps, so those differ between jobs and attempts. Like
+ * the ids of jobs, they have eight digits and stay below Slurm's limit of 2^26. */
 static guint64
 choose_first_step_id (const InfRun *run)
 {
-  return 100000000 + (g_str_hash (run->id_text) * 1009ull + run->attempt * 1000000ull) % 1900000000;
+  const guint64 min_id = 10000000;
+  const guint64 max_steps = 1000000;
+  const guint64 n_choices = (1 << 26) - max_steps - min_id;
+
+  return min_id + (g_str_hash (run->id_text) * 1009ull + run->attempt * max_steps) % n_choices;
 }
 
 /* Adds the variables that all tasks of an array share; see inf-task-runner.c. */
@@ -164,7 +208,10 @@ make_rank_env (InfRun *run, gboolean has_stdin)
       && !g_environ_getenv (spec->software_env, "OMP_STACKSIZE"))
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
   if (spec->is_script)
-    env = add_slurm_env (env, run);
+    {
+      env = add_slurm_env (env, run);
+      env = add_script_options (env, run);
+    }
   if (spec->is_workflow)
     env = add_workflow_env (env);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
@@ -202,13 +249,18 @@ open_setups (const InfLaunch *launch, GError **error)
   return g_steal_pointer (&fds);
 }
 
-/* Returns: (transfer full) (nullable): the controls for the task runner, if @run has one */
+/* Returns: (transfer full) (nullable): the controls for the task runner or the script's timer, if
+ *   @run has one of them */
 GBytes *
 inf_job_command_encode_controls (const InfRun *run)
 {
-  return inf_run_is_batch (run) ? inf_launch_encode_controls (
-             run->batch.n_allowed, run->batch.ends_slice, run->batch.skipped)
-                                : NULL;
+  if (inf_run_is_batch (run))
+    return inf_launch_encode_controls (run->batch.n_allowed, run->batch.ends_slice,
+                                       run->batch.skipped);
+  if (!has_script_timer (run->job->spec))
+    return NULL;
+  char *line = g_strdup_printf ("%" G_GINT64_FORMAT "\n", get_script_limit_us (run));
+  return g_bytes_new_take (line, strlen (line));
 }
 
 /**

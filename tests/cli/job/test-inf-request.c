@@ -118,7 +118,7 @@ static void
 test_passes_options (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *options = g_strdup_printf (
-      "--nodes 4 --slots 2 --retries 0 -i %s -o '*.txt' --to /tmp/a/../out --name sum "
+      "--nodes 4 --slots 2 --retries 0 -i %s --retrieve '*.txt' --to /tmp/a/../out --name sum "
       "--time-limit 1h --memory 1K --max-price 0.5 --wait",
       fixture->numbers);
   g_autoptr (GVariant) spec = build (options, NULL, fixture->program, "--input", "x", "-n", NULL);

@@ -114,6 +114,12 @@ test_syntax (void)
       "*hosts: <[elm, ash]>, exclude: <[yew]>*retries: <0>*env: <[A=b]>*}" },
     { "#SBATCH --export=A=\\'b,c\\'", "", "*export: <[NONE]>*env: <[A=b,c]>*" },
     { "#SBATCH --export=all,A", "", "*export: <[ALL, A]>*" },
+    { "#SBATCH -e err\n#SBATCH -D ./a%b/ --signal B:USR1@9", "",
+      "*output-file: <a%%b/slurm-%j.out>, error-file: <a%%b/err>, script-dir: <a%b>, "
+      "signal: <B:USR1@9>}" },
+    { "#SBATCH -D a -o b", "'output-file': <'../c'>", "*output-file: <c>, script-dir: <a>}" },
+    { "#SBATCH --gres=gpu:a100:0 --gpus-per-node=0", "", "*batch: <true>}" },
+    { "#SBATCH --gres=gpu:10", "'ignore-gpus': <true>", "*}Ignored in job.sh: --gres." },
     { "#SBATCH -o /scratch/%x-%j.out -e ../.profile", "",
       "*output-file: </scratch/%x-%j.out>, error-file: </*/.profile>}" },
   };
@@ -127,6 +133,7 @@ test_units_and_counts (void)
   static const char *const cases[][3] = {
     { "#SBATCH -t 5 --mem 2000", "", "*limit-us: <300000000>, memory-bytes: <2097152000>*" },
     { "#SBATCH -t 5:30 --mem=2gb", "", "*limit-us: <330000000>, memory-bytes: <2147483648>*" },
+    { "#SBATCH -t 1h30s --mem=1.5G", "", "*limit-us: <3630000000>, memory-bytes: <1610612736>*" },
     { "#SBATCH -t 1:00:01", "", "*limit-us: <3601000000>*" },
     { "#SBATCH -t 1-2", "", "*limit-us: <93600000000>*" },
     { "#SBATCH -t 1-0:1", "", "*limit-us: <86460000000>*" },
@@ -216,7 +223,11 @@ test_refusals (void)
     { "#SBATCH -n 1\r", "", "job.sh:2: *Windows line endings*" },
     { "#SBATCH -o /", "", "job.sh:2: --output: *" },
     { "#SBATCH --export=A=1,2", "", "job.sh:2: --export: *not '2'" },
-    { "#SBATCH -D /scratch", "", "job.sh:2: --chdir: *" },
+    { "#SBATCH -D /scratch", "", "job.sh: --chdir: the job does not get *" },
+    { "#SBATCH -D ..", "", "job.sh: --chdir: the job does not get *" },
+    { "#SBATCH --signal=B:FROB", "", "job.sh:2: --signal: *" },
+    { "#SBATCH --gres=tmp:1G", "'ignore-gpus': <true>", "job.sh:2: --gres: *generic resources" },
+    { "#INFINITY -o '*.txt'", "", "job.sh:2: *--retrieve*" },
     { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
     { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
     { "#INFINITY --retries 9999", "", "job.sh:2: --retries *" },

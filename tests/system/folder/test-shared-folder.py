@@ -117,7 +117,7 @@ def try_cases(trial, *ranks):
     (trial.folder / "inputs").mkdir()
     for name in "written", "unread", "renamed", "removed", "replaced":
         (trial.folder / "inputs" / name).write_text(name)
-    printed = trial.run(3, "--output", "inputs/*", trial.program(HERE / "cases.py"), *ranks)
+    printed = trial.run(3, "--retrieve", "inputs/*", trial.program(HERE / "cases.py"), *ranks)
     assert re.findall(r"passed (\w+)", printed) == [case.__name__ for case in cases.CASES], printed
     assert (trial.folder / "inputs/written").read_text() == "WRITTEN"
 
@@ -233,7 +233,7 @@ def readers_keep_up_with_a_writer(trial):
 
 @test
 def hostile_client(trial):
-    assert trial.run(2, "--no-project", "--output", "0", trial.program(HERE / "intruder.py")).count("confined") == 2
+    assert trial.run(2, "--no-project", "--retrieve", "0", trial.program(HERE / "intruder.py")).count("confined") == 2
 
 
 @test

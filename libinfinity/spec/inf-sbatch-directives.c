@@ -1,0 +1,362 @@
+#include "libinfinity/spec/inf-sbatch-directives.h"
+
+#include "common/inf-error.h"
+#include "common/inf-slurm-options.h"
+#include "libinfinity/spec/inf-array-range.h"
+#include "libinfinity/spec/inf-dependency.h"
+#include "libinfinity/spec/inf-environment.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-name.h"
+
+#include <string.h>
+
+/* Turns the options of an #SBATCH line into fields of a job spec. common/inf-slurm-options.c reads
+ * them; this file adds only what is specific to a job, such as its limits. */
+
+#define MAX_IGNORED 32
+
+/* Adds @what to the notice about ignored directives. */
+void
+inf_script_request_ignore (InfScriptRequest *request, const char *what)
+{
+  if (request->ignored->len == MAX_IGNORED)
+    return;
+  if (!g_ptr_array_find_with_equal_func (request->ignored, what, g_str_equal, NULL))
+    g_ptr_array_add (request->ignored, g_strdup (what));
+}
+
+static void
+ignore_option (InfScriptRequest *request, const char *name)
+{
+  g_autofree char *option = g_strconcat ("--", name, NULL);
+
+  inf_script_request_ignore (request, option);
+}
+
+/* Stores @count, unless it is 0 because @option was not given. */
+static gboolean
+apply_count (const char *option, guint count, guint max, guint *field, GError **error)
+{
+  if (count > max)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s: '%u' is not a whole number from 1 to %u",
+                          option, count, max);
+  if (count > 0)
+    *field = count;
+  return TRUE;
+}
+
+static gboolean
+apply_counts (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  InfJobSpec *wanted = request->wanted;
+
+  if (options->min_nodes > 0)
+    {
+      wanted->has_nodes = TRUE;
+      request->max_nodes = options->max_nodes;
+    }
+  if (options->is_exclusive != INF_SLURM_UNSET)
+    request->is_exclusive = options->is_exclusive == INF_SLURM_YES;
+  return apply_count ("--nodes", options->min_nodes, INF_JOB_SPEC_MAX_NODES, &wanted->nodes, error)
+         && apply_count ("--ntasks", options->n_ranks, INF_JOB_SPEC_MAX_RANKS, &wanted->ranks,
+                         error)
+         && apply_count ("--ntasks-per-node", options->ranks_per_node, INF_JOB_SPEC_MAX_SLOTS,
+                         &request->ranks_per_node, error)
+         && apply_count ("--cpus-per-task", options->cpus_per_rank, INF_JOB_SPEC_MAX_SLOTS,
+                         &wanted->cpus_per_rank, error);
+}
+
+static gboolean
+apply_time_limit (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  if (!options->has_time_limit || request->given->has_time_limit)
+    return TRUE;
+  g_autoptr (GVariant) limit_us = inf_job_spec_new_time_limit (options->limit_s, error);
+  if (!limit_us)
+    {
+      g_prefix_error (error, "--time: ");
+      return FALSE;
+    }
+  request->wanted->time_limit_us = g_variant_get_uint64 (limit_us);
+  return TRUE;
+}
+
+static gboolean
+apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  if (!options->gpu_option)
+    return TRUE;
+  if (!request->given->ignores_gpus)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "--%s is not supported: jobs cannot use GPUs; to run the script on "
+                          "processors, give '--gpus 0' on the command line",
+                          options->gpu_option);
+  ignore_option (request, options->gpu_option);
+  return TRUE;
+}
+
+/* The name becomes that of a folder. */
+static gboolean
+apply_name (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  if (!options->name || request->given->name)
+    return TRUE;
+  if (!inf_job_name_is_safe (options->name))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "--job-name: a name cannot contain '/', or start with '.' or '-'");
+  inf_set_string (&request->wanted->name, g_strdup (options->name));
+  return TRUE;
+}
+
+/* Returns: (transfer full) (nullable): @path relative to the working directory, if it is inside */
+static char *
+find_inside (const InfJobSpec *spec, const char *path)
+{
+  g_autofree char *absolute = g_canonicalize_filename (path, inf_job_spec_get_working_dir (spec));
+  InfJobSpec without_project = *spec;
+
+  without_project.project_dir = NULL;
+  g_autofree char *job_path = inf_job_spec_to_job_path (&without_project, absolute);
+  return inf_job_path_is_outside (job_path) ? NULL : g_steal_pointer (&job_path);
+}
+
+/* @pattern: (nullable): the value of @option, which must not obviously be a directory */
+static gboolean
+check_log (const InfJobSpec *spec, const char *option, const char *pattern, GError **error)
+{
+  if (!pattern)
+    return TRUE;
+  g_autofree char *inside = find_inside (spec, pattern);
+  g_autofree char *name = g_path_get_basename (pattern);
+  gboolean is_working_dir = g_strcmp0 (inside, ".") == 0;
+  gboolean is_parent = !inside && strspn (name, "./") == strlen (name);
+  if (is_working_dir || is_parent)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s: '%s' is a directory; name a file", option,
+                          pattern);
+  return TRUE;
+}
+
+static void
+set_if_given (char **field, const char *value)
+{
+  if (value)
+    inf_set_string (field, g_strdup (value));
+}
+
+/* The paths stay as they were written until inf_sbatch_directives_place_paths(). */
+static gboolean
+apply_paths (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  if (!check_log (request->given, "--output", options->output, error)
+      || !check_log (request->given, "--error", options->error, error))
+    return FALSE;
+  set_if_given (&request->wanted->output_file, options->output);
+  set_if_given (&request->wanted->error_file, options->error);
+  set_if_given (&request->wanted->script_dir, options->dir);
+  return TRUE;
+}
+
+/* As in Slurm, the user's --export replaces the script's. The client checks the names against the
+ * user's environment, in inf_activation_pass_variables(). */
+static gboolean
+apply_export (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  InfJobSpec *wanted = request->wanted;
+  g_auto (GStrv) assignments = NULL;
+
+  if (!options->exported || request->given->exported[0])
+    return TRUE;
+  char **names = inf_environment_parse_export (options->exported, &assignments, error);
+  if (!names)
+    {
+      g_prefix_error (error, "--export: ");
+      return FALSE;
+    }
+  inf_set_strv (&wanted->exported, names);
+  for (char **entry = assignments; *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      wanted->env = g_environ_setenv (wanted->env, pair[0], pair[1], TRUE);
+    }
+  return TRUE;
+}
+
+static gboolean
+apply_dependency (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  if (!options->dependency)
+    return TRUE;
+  char **after = inf_dependency_parse (options->dependency, error);
+  if (!after)
+    {
+      g_prefix_error (error, "--dependency: ");
+      return FALSE;
+    }
+  inf_set_strv (&request->wanted->after, after);
+  return TRUE;
+}
+
+/* Scripts often have a placeholder here, and get their range on the command line. */
+static gboolean
+apply_array (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+{
+  g_auto (InfArrayRange) range = { 0 };
+
+  if (!options->array || request->given->array)
+    return TRUE;
+  if (!inf_array_range_parse_or_all (&range, options->array, 1, error))
+    {
+      g_prefix_error (error, "--array: ");
+      return FALSE;
+    }
+  inf_set_string (&request->wanted->array, g_strdup (options->array));
+  return TRUE;
+}
+
+static void
+apply_requeue (InfJobSpec *wanted, InfSlurmChoice requeues)
+{
+  if (requeues == INF_SLURM_UNSET)
+    return;
+  wanted->has_retries = TRUE;
+  wanted->requeue = requeues == INF_SLURM_YES;
+  if (!wanted->requeue)
+    wanted->retries = 0;
+  else if (wanted->retries == 0) /* This keeps the number from an "#INFINITY --retries" line. */
+    wanted->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
+}
+
+/* Applies the options that need no further check. */
+static void
+apply_others (InfJobSpec *wanted, const InfSlurmOptions *options)
+{
+  if (options->has_memory)
+    {
+      wanted->memory_bytes = options->is_memory_per_cpu ? 0 : options->memory_bytes;
+      wanted->memory_per_slot_bytes = options->is_memory_per_cpu ? options->memory_bytes : 0;
+    }
+  if (options->node_list)
+    inf_set_strv (&wanted->hosts, g_strsplit (options->node_list, ",", -1));
+  if (options->excluded)
+    inf_set_strv (&wanted->excluded, g_strsplit (options->excluded, ",", -1));
+  /* As in Slurm, the variable applies to the script and to srun. */
+  if (options->appends != INF_SLURM_UNSET)
+    wanted->env = g_environ_setenv (wanted->env, "SLURM_OPEN_MODE",
+                                    options->appends == INF_SLURM_YES ? "a" : "t", TRUE);
+  set_if_given (&wanted->signal, options->signal_text);
+  apply_requeue (wanted, options->requeues);
+}
+
+/* Adds the @words of one #SBATCH line to @request. They override the earlier lines. */
+gboolean
+inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **error)
+{
+  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB };
+  const InfSlurmOptions *options = &reader.options;
+
+  if (!inf_slurm_read_directive (&reader, words))
+    {
+      g_autofree char *problem = g_utf8_make_valid (reader.problem, -1);
+
+      return inf_error_set (error, INF_ERROR_INVALID, "%s", problem);
+    }
+  for (guint i = 0; i < reader.n_ignored; i++)
+    ignore_option (request, reader.ignored[i]);
+  apply_others (request->wanted, options);
+  return apply_counts (request, options, error) && apply_time_limit (request, options, error)
+         && apply_gpus (request, options, error) && apply_name (request, options, error)
+         && apply_paths (request, options, error) && apply_export (request, options, error)
+         && apply_dependency (request, options, error) && apply_array (request, options, error);
+}
+
+static gboolean
+is_in_input (const InfJobSpec *spec, const char *path)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+      const char *name = input->name ? input->name : INF_JOB_INPUT_TOP;
+      g_autofree char *top = g_canonicalize_filename (name, inf_job_spec_get_working_dir (spec));
+
+      if (inf_path_is_within (path, top))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Makes the folder of --chdir relative to the working directory. This refuses only what is outside
+ * all inputs; infinityd knows which folders are skipped, and checks that in inf-script-dir.c. */
+static gboolean
+place_script_dir (InfJobSpec *spec, GError **error)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+
+  if (!spec->script_dir)
+    return TRUE;
+  /* The round trip removes the links through which the user's shell reaches the project. */
+  g_autofree char *written = inf_job_spec_dup_script_dir (spec);
+  g_autofree char *job_path = inf_job_spec_to_job_path (spec, written);
+  g_autofree char *place = inf_job_path_to_absolute (inf_job_spec_get_project_dir (spec), job_path);
+  g_autofree char *dir = g_canonicalize_filename (place, "/");
+  if (!inf_path_is_within (dir, working_dir) && !is_in_input (spec, dir))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "--chdir: the job does not get the folder '%s'; name a folder of the "
+                          "project, or send it with --input",
+                          spec->script_dir);
+
+  g_autofree char *start = g_build_filename (working_dir, "script", NULL);
+  if (g_str_equal (dir, working_dir))
+    inf_set_string (&spec->script_dir, NULL);
+  else
+    inf_set_string (&spec->script_dir, inf_path_make_relative (start, dir));
+  return TRUE;
+}
+
+/* Returns: (transfer full): @pattern, which starts in the script's folder if it is relative */
+static char *
+prepend_script_dir (const InfJobSpec *spec, const char *pattern)
+{
+  if (!spec->script_dir || g_path_is_absolute (pattern))
+    return g_strdup (pattern);
+  g_autoptr (GString) dir = g_string_new (spec->script_dir);
+  g_string_replace (dir, "%", "%%", 0);
+  return g_build_filename (dir->str, pattern, NULL);
+}
+
+/* A log outside the working directory gets its absolute path; see inf_script_logs_place(). */
+static gboolean
+place_log (const InfJobSpec *spec, const char *option, char **pattern, GError **error)
+{
+  if (!*pattern)
+    return TRUE;
+  g_autofree char *path = prepend_script_dir (spec, *pattern);
+  if (!check_log (spec, option, path, error))
+    return FALSE;
+  char *placed = find_inside (spec, path);
+  if (!placed)
+    placed = g_canonicalize_filename (path, inf_job_spec_get_working_dir (spec));
+  inf_set_string (pattern, placed);
+  return TRUE;
+}
+
+/**
+ * inf_sbatch_directives_place_paths:
+ * @spec: has its project, and the values of --chdir, --output and --error as they were written
+ * @error: %INF_ERROR_INVALID
+ *
+ * Makes those three paths relative to the working directory. As in Slurm, relative logs start in
+ * the folder of --chdir.
+ */
+gboolean
+inf_sbatch_directives_place_paths (InfJobSpec *spec, GError **error)
+{
+  if (!place_script_dir (spec, error))
+    return FALSE;
+  /* The default log moves too. A workflow has none. */
+  if (spec->script_dir && !spec->output_file && !spec->is_workflow)
+    spec->output_file
+        = g_strdup (inf_job_spec_is_array (spec) ? "slurm-%A_%a.out" : "slurm-%j.out");
+  return place_log (spec, "--output", &spec->output_file, error)
+         && place_log (spec, "--error", &spec->error_file, error);
+}

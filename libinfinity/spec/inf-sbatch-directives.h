@@ -1,0 +1,20 @@
+#pragma once
+
+#include "libinfinity/spec/inf-job-spec.h"
+
+/* What the directives of a job script request, as far as they have been read. */
+typedef struct
+{
+  const InfJobSpec *given; /* the user's own choices, which override the script's */
+  InfJobSpec *wanted;      /* the script's */
+  GPtrArray *ignored;      /* descriptions of the directives without an effect */
+
+  /* These become slots only when the user's own counts are known. */
+  guint ranks_per_node;
+  guint max_nodes;
+  gboolean is_exclusive;
+} InfScriptRequest;
+
+void inf_script_request_ignore (InfScriptRequest *request, const char *what);
+gboolean inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **error);
+gboolean inf_sbatch_directives_place_paths (InfJobSpec *spec, GError **error);
