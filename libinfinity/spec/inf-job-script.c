@@ -17,13 +17,32 @@
 
 #define MAX_SCRIPTS 32
 
-/* Patterns for the options of srun and mpirun. */
+/* An option or variable that lets ranks share slots. */
 #define OVERSUBSCRIBES "(?i)(?<!no)oversubscribe|overcommit"
-#define NAMES_SLOTS "^--?(H|hosts?|hostfile|machinefile|use-hwthread-cpus)(=|$)"
+#define SRUN_OVERSUBSCRIBES "^-[Os]$"
+/* An option that tells mpirun its slots, so that those of the job don't count. */
+#define MPIRUN_NAMES_SLOTS "^--?(H|hosts?|hostfile|machinefile|use-hwthread-cpus)(=|$)"
+/* The options of srun and mpirun whose values, in the next words, could be taken for the program.
+ */
 #define HAS_TWO_VALUES "^--?([go]?mca|pmixmca|prtemca|g?env)$"
 #define HAS_VALUE                                                                                  \
   HAS_TWO_VALUES "|^-[ADJNceimopwx]$|^--?(bind-to|map-by|rank-by|wdir|chdir|cpu.bind|"             \
                  "cpus-per-task|distribution|error|export|hint|job-name|mem|mpi|nodes|output)$"
+#define OPTION_OR_NUMBER "^(-|[0-9]+$)"
+/* The names of the options for the numbers of ranks and CPUs. */
+#define SRUN_RANKS "-n|--ntasks"
+#define MPIRUN_RANKS "--?(n|np|c)"
+#define SRUN_CPUS "-c|--cpus-per-task"
+
+#define ASSIGNMENT "^\\w+="
+/* Gives srun another default for --cpus-per-task than the job's. */
+#define CPUS_ASSIGNMENT "^(SRUN|SLURM)_CPUS_PER_TASK=(?!\\$\\{?SLURM_CPUS_PER_TASK)"
+/* A word that means the same to a shell without quotes. */
+#define PLAIN_WORD "\\A[-\\w./=:,+^@%]+\\z"
+/* The variables for which the job or its shell has its own value, and invalid names. */
+#define OWN_VARIABLE                                                                               \
+  "^(HOME|HOSTNAME|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|OMP_NUM_THREADS|\\w+_CPU_COUNT|"    \
+  "\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W"
 
 static const char *const launchers[] = { "mpirun", "mpiexec", "srun", NULL };
 /* These work in no job. */
@@ -45,16 +64,17 @@ typedef struct
 
 typedef struct
 {
-  const GPtrArray *inputs; /* the job's InfJobInput */
-  const char *working_dir;
-  const char *local_dir;
-  const char *file; /* script being scanned; NULL for the command line */
-  guint depth;      /* 1 in the first script */
-  guint n_scripts;
+  const GPtrArray *inputs;     /* the job's InfJobInput */
+  const char *working_dir;     /* where the names of inputs start */
+  const char *script_dir;      /* nullable; where the names in scripts start, if that differs */
+  const char *local_dir;       /* nullable; see inf_job_script_check_job() */
+  const char *file;            /* script being scanned; NULL for the command line */
+  guint depth;                 /* 1 in the first script */
+  guint n_scripts;             /* that were scanned; the limit also ends recursion */
   GStrvBuilder *shell_scripts; /* nullable; receives the names of the files that shells read */
 
-  Use directive; /* only in the first script, as in Slurm */
-  Use foreign_directive;
+  Use directive;         /* only in the first script, as in Slurm */
+  Use foreign_directive; /* of PBS or LSF */
   Use launcher;
   Use foreign_launcher;
   Use sbatch;
@@ -87,38 +107,9 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Scan, scan_clear)
 static const char *
 get_base_name (const char *path)
 {
-  return strrchr (path, '/') ? strrchr (path, '/') + 1 : path;
-}
+  const char *slash = strrchr (path, '/');
 
-static void
-note (const Scan *scan, Use *use, const char *name, gsize length)
-{
-  if (!use->name)
-    *use
-        = (Use){ g_strndup (name, length), scan->file ? g_utf8_make_valid (scan->file, -1) : NULL };
-}
-
-static void
-scan_comment (const char *line, gpointer user_data)
-{
-  Scan *scan = user_data;
-
-  if (scan->depth != 1
-      || !g_regex_match_simple ("^#(SBATCH|INFINITY|PBS|BSUB)[ \\t]+-", line, G_REGEX_RAW, 0))
-    return;
-  note (scan, line[1] == 'S' || line[1] == 'I' ? &scan->directive : &scan->foreign_directive, line,
-        strcspn (line, " \t"));
-}
-
-static gboolean
-is_launcher (const char *path, const char *const *names)
-{
-  /* Also accept suffixed names such as "mpirun.openmpi". */
-  g_auto (GStrv) parts = g_strsplit (get_base_name (path), ".", 2);
-
-  return parts[0] && g_strv_contains (names, parts[0])
-         && (!parts[1]
-             || g_strv_contains ((const char *[]){ "openmpi", "mpich", "hydra", NULL }, parts[1]));
+  return slash ? slash + 1 : path;
 }
 
 static gboolean
@@ -127,15 +118,66 @@ matches (const char *pattern, const char *word)
   return g_regex_match_simple (pattern, word, G_REGEX_RAW, 0);
 }
 
+/* Records the first @length bytes of @name in @use, unless that has an earlier one. */
+static void
+note_use (const Scan *scan, Use *use, const char *name, gsize length)
+{
+  if (use->name)
+    return;
+  use->name = g_strndup (name, length);
+  if (scan->file)
+    use->file = g_utf8_make_valid (scan->file, -1);
+}
+
+static void
+scan_comment (const char *line, gpointer user_data)
+{
+  Scan *scan = user_data;
+  gsize marker_length = strcspn (line, " \t");
+
+  if (scan->depth != 1 || !matches ("^#(SBATCH|INFINITY|PBS|BSUB)[ \\t]+-", line))
+    return;
+  if (g_str_has_prefix (line, "#SBATCH") || g_str_has_prefix (line, "#INFINITY"))
+    note_use (scan, &scan->directive, line, marker_length);
+  else
+    note_use (scan, &scan->foreign_directive, line, marker_length);
+}
+
+/* Returns whether @path has one of the @names, with or without a suffix as in "mpirun.openmpi". */
+static gboolean
+is_launcher (const char *path, const char *const *names)
+{
+  static const char *const suffixes[] = { "openmpi", "mpich", "hydra", NULL };
+  g_auto (GStrv) parts = g_strsplit (get_base_name (path), ".", 2);
+
+  if (!parts[0] || !g_strv_contains (names, parts[0]))
+    return FALSE;
+  return !parts[1] || g_strv_contains (suffixes, parts[1]);
+}
+
 /* Returns the number that follows an option whose name matches @names, or 0 if @words does not
  * start with both. */
 static guint64
 read_number (const char *names, const InfShellWord *words, guint n_words)
 {
+  const char *second_word = n_words > 1 ? words[1].text : NULL;
   g_autofree char *pattern = g_strdup_printf ("^(%s)[= ]?[0-9]{1,9}( |$)", names);
-  g_autofree char *text = g_strjoin (" ", words[0].text, n_words > 1 ? words[1].text : NULL, NULL);
+  g_autofree char *text = g_strjoin (" ", words[0].text, second_word, NULL);
 
-  return matches (pattern, text) ? g_ascii_strtoull (strpbrk (text, G_CSET_DIGITS), NULL, 10) : 0;
+  if (!matches (pattern, text))
+    return 0;
+  return g_ascii_strtoull (strpbrk (text, G_CSET_DIGITS), NULL, 10);
+}
+
+/* Returns whether the word at @index of a launcher call is an option or the value of one. */
+static gboolean
+continues_options (const InfShellWord *words, guint index)
+{
+  if (matches (OPTION_OR_NUMBER, words[index].text))
+    return TRUE;
+  if (matches (HAS_VALUE, words[index - 1].text))
+    return TRUE;
+  return index > 1 && matches (HAS_TWO_VALUES, words[index - 2].text);
 }
 
 /* Returns the slots that a launcher call needs at least, going by its literal numbers. Any word
@@ -143,28 +185,46 @@ read_number (const char *names, const InfShellWord *words, guint n_words)
 static guint64
 count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
 {
-  gboolean is_srun = g_str_equal (get_base_name (words[0].text), "srun"), is_option = TRUE;
-  guint64 n_ranks = 0, n_cpus = scan->cpus_per_rank;
+  gboolean is_srun = g_str_equal (get_base_name (words[0].text), "srun");
+  const char *lifts_limit = is_srun ? SRUN_OVERSUBSCRIBES : MPIRUN_NAMES_SLOTS;
+  const char *rank_options = is_srun ? SRUN_RANKS : MPIRUN_RANKS;
+  gboolean is_in_options = TRUE;
+  guint64 n_ranks = 0;
+  guint64 n_cpus = scan->cpus_per_rank;
 
   for (guint i = 1; i < n_words; i++)
     {
       const char *word = words[i].text;
 
-      if (matches (OVERSUBSCRIBES, word) || matches (is_srun ? "^-[Os]$" : NAMES_SLOTS, word))
+      if (matches (OVERSUBSCRIBES, word) || matches (lifts_limit, word))
         return 0;
-      is_option = g_str_equal (word, ":")
-                  || (is_option
-                      && (matches ("^(-|[0-9]+$)", word) || matches (HAS_VALUE, words[i - 1].text)
-                          || (i > 1 && matches (HAS_TWO_VALUES, words[i - 2].text))));
-      if (is_option)
-        n_ranks += read_number (is_srun ? "-n|--ntasks" : "--?(n|np|c)", words + i, n_words - i);
-      if (is_srun && matches ("^(-c|--cpus-per-task)", word))
-        n_cpus
-            = is_option ? MAX (read_number ("-c|--cpus-per-task", words + i, n_words - i), 1) : 1;
+      /* A ":" starts the options of another program. */
+      if (g_str_equal (word, ":"))
+        is_in_options = TRUE;
+      else if (is_in_options)
+        is_in_options = continues_options (words, i);
+      if (is_in_options)
+        n_ranks += read_number (rank_options, words + i, n_words - i);
+
+      /* Even after the options, a -c may be srun's. One CPU is the safe guess then. */
+      if (!is_srun || !matches ("^(" SRUN_CPUS ")", word))
+        continue;
+      guint64 n_given = is_in_options ? read_number (SRUN_CPUS, words + i, n_words - i) : 0;
+      n_cpus = MAX (n_given, 1);
     }
   return MIN (n_ranks, INF_JOB_SPEC_MAX_RANKS) * n_cpus;
 }
 
+static gboolean
+names_own_script (const InfShellWord *words, guint n_words)
+{
+  for (guint i = 1; i < n_words; i++)
+    if (g_str_equal (words[i].text, "$0") || g_str_equal (words[i].text, "${0}"))
+      return TRUE;
+  return FALSE;
+}
+
+/* Records a call of a launcher or of sbatch in @use. */
 static void
 scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
 {
@@ -174,20 +234,43 @@ scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
   if (n_words > 1 && g_strv_contains (queries, words[1].text))
     return;
   /* A script that relaunches itself with "mpirun $0" skips the call when it runs as a rank. */
-  for (guint i = 1; i < n_words && use == &scan->launcher; i++)
-    if (g_str_equal (words[i].text, "$0") || g_str_equal (words[i].text, "${0}"))
-      return;
-  note (scan, use, name, strlen (name));
+  if (use == &scan->launcher && names_own_script (words, n_words))
+    return;
+  note_use (scan, use, name, strlen (name));
   guint64 n_slots = count_step_slots (scan, words, n_words);
   scan->step_slots = MAX (scan->step_slots, n_slots);
+}
+
+/* Counts one more script. Returns FALSE if there are too many. */
+static gboolean
+begin_script (Scan *scan)
+{
+  scan->n_scripts++;
+  return scan->n_scripts <= MAX_SCRIPTS;
+}
+
+/* In another language than the shell's, only the comments before the first statement count. */
+static void
+scan_leading_comments (Scan *scan, const char *text)
+{
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+
+  for (guint i = 0; lines[i]; i++)
+    {
+      if (lines[i][0] != '#' && lines[i][0] != '\0')
+        return;
+      scan_comment (lines[i], scan);
+    }
 }
 
 static void
 scan_file (Scan *scan, const char *path)
 {
-  g_autofree char *text = scan->n_scripts++ < MAX_SCRIPTS ? inf_script_text_read (path) : NULL;
-  const char *outer = scan->file;
+  const char *outer_file = scan->file;
 
+  if (!begin_script (scan))
+    return;
+  g_autofree char *text = inf_script_text_read (path);
   if (!text)
     return;
   scan->file = get_base_name (path);
@@ -195,46 +278,49 @@ scan_file (Scan *scan, const char *path)
   if (inf_script_text_is_shell (text))
     inf_shell_lex (text, &scan_funcs, scan);
   else
-    {
-      /* In a script that is not a shell script, scan only the comments before the first
-       * statement. */
-      g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
-      for (char **line = lines; *line && (**line == '#' || !**line); line++)
-        scan_comment (*line, scan);
-    }
+    scan_leading_comments (scan, text);
   scan->depth--;
-  scan->file = outer;
+  scan->file = outer_file;
 }
 
-/* @name: the path of a script, as the job would see it
- *
- * Finds the local file for @name among the job's inputs, and scans it. */
+/* Returns: (transfer full) (nullable): the existing local file that the job calls @name. A later
+ *   input hides an earlier one */
+static char *
+find_in_inputs (const Scan *scan, const char *name)
+{
+  const char *start_dir = scan->script_dir ? scan->script_dir : scan->working_dir;
+  g_autofree char *in_job = g_canonicalize_filename (name, start_dir);
+
+  for (guint i = scan->inputs->len; i > 0; i--)
+    {
+      const InfJobInput *input = scan->inputs->pdata[i - 1];
+      const char *input_name = input->name ? input->name : INF_JOB_INPUT_TOP;
+      g_autofree char *place = g_canonicalize_filename (input_name, scan->working_dir);
+
+      if (!g_str_has_prefix (in_job, place))
+        continue;
+      const char *rest = in_job + strlen (place);
+      if (*rest != '/' && *rest != '\0')
+        continue;
+      g_autofree char *path = g_strconcat (input->path, rest, NULL);
+      if (g_file_test (path, G_FILE_TEST_EXISTS))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
+/* Scans the script that the job calls @name, if it can be found. */
 static void
 scan_input (Scan *scan, const char *name)
 {
-  g_autofree char *in_job = g_canonicalize_filename (name, scan->working_dir);
+  g_autofree char *path = find_in_inputs (scan, name);
+  gboolean is_on_command_line = scan->file == NULL;
 
-  for (guint i = scan->inputs->len; i-- > 0;)
-    {
-      const InfJobInput *input = scan->inputs->pdata[i];
-      g_autofree char *place = g_canonicalize_filename (input->name ?: ".", scan->working_dir);
-
-      if (!g_str_has_prefix (in_job, place) || !strchr ("/", in_job[strlen (place)]))
-        continue;
-      g_autofree char *path = g_strconcat (input->path, in_job + strlen (place), NULL);
-      if (g_file_test (path, G_FILE_TEST_EXISTS))
-        {
-          scan_file (scan, path);
-          return;
-        }
-    }
-  if (scan->local_dir && !scan->file)
-    {
-      g_autofree char *path = g_path_is_absolute (name)
-                                  ? g_strdup (name)
-                                  : g_build_filename (scan->local_dir, name, NULL);
-      scan_file (scan, path);
-    }
+  if (!path && scan->local_dir && is_on_command_line)
+    path = g_path_is_absolute (name) ? g_strdup (name)
+                                     : g_build_filename (scan->local_dir, name, NULL);
+  if (path)
+    scan_file (scan, path);
 }
 
 /* @words: the arguments of a shell, or of "source" */
@@ -245,19 +331,37 @@ scan_shell (Scan *scan, const InfShellWord *words, guint n_words)
   guint i = 0;
 
   for (; i < n_words && words[i].text[0] == '-'; i++)
-    if (words[i].text[1] != '-')
-      {
-        is_inline |= strchr (words[i].text, 'c') != NULL;
-        i += g_str_has_suffix (words[i].text, "o");
-      }
-  if (i < n_words && !is_inline)
     {
-      if (scan->shell_scripts && g_utf8_validate (words[i].text, -1, NULL))
-        g_strv_builder_add (scan->shell_scripts, get_base_name (words[i].text));
-      scan_input (scan, words[i].text);
+      const char *letters = words[i].text + 1;
+
+      if (*letters == '-')
+        continue;
+      if (strchr (letters, 'c'))
+        is_inline = TRUE;
+      /* Skip the value in "-o pipefail". */
+      if (g_str_has_suffix (letters, "o"))
+        i++;
     }
-  else if (i < n_words && scan->n_scripts++ < MAX_SCRIPTS)
-    inf_shell_lex (words[i].text, &scan_funcs, scan);
+  if (i >= n_words)
+    return;
+
+  const char *script = words[i].text;
+  if (is_inline)
+    {
+      if (begin_script (scan))
+        inf_shell_lex (script, &scan_funcs, scan);
+      return;
+    }
+  if (scan->shell_scripts && g_utf8_validate (script, -1, NULL))
+    g_strv_builder_add (scan->shell_scripts, get_base_name (script));
+  scan_input (scan, script);
+}
+
+static gboolean
+is_assignment (const char *word)
+{
+  /* The first test only saves time. */
+  return strchr (word, '=') && matches (ASSIGNMENT, word);
 }
 
 /* Returns: the index of the command name, after any reserved words, assignments, and wrappers
@@ -265,22 +369,25 @@ scan_shell (Scan *scan, const InfShellWord *words, guint n_words)
 static guint
 find_name (const InfShellWord *words, guint n_words)
 {
-  guint i = 0;
+  for (guint i = 0; i < n_words; i++)
+    {
+      const char *word = words[i].text;
+      gboolean is_wrapper_argument = i > 0 && (*word == '-' || g_ascii_isdigit (*word));
+      gboolean is_prefix = g_strv_contains (prefixes, get_base_name (word));
 
-  while (i < n_words
-         && (g_strv_contains (prefixes, get_base_name (words[i].text))
-             || g_regex_match_simple (i > 0 ? "^(\\w+=|[-\\d])" : "^\\w+=", words[i].text,
-                                      G_REGEX_RAW, 0)))
-    i++;
-  return i;
+      if (!is_prefix && !is_wrapper_argument && !is_assignment (word))
+        return i;
+    }
+  return n_words;
 }
 
 /* @entry: NAME=VALUE */
 static void
 scan_variable (Scan *scan, const char *entry)
 {
-  scan->oversubscribes |= matches (OVERSUBSCRIBES, entry);
-  if (matches ("^(SRUN|SLURM)_CPUS_PER_TASK=(?!\\$\\{?SLURM_CPUS_PER_TASK)", entry))
+  if (matches (OVERSUBSCRIBES, entry))
+    scan->oversubscribes = TRUE;
+  if (matches (CPUS_ASSIGNMENT, entry))
     scan->cpus_per_rank = 1;
 }
 
@@ -288,41 +395,59 @@ static void
 scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
 {
   Scan *scan = user_data;
-  guint i = find_name (words, n_words);
+  guint name_index = find_name (words, n_words);
 
-  for (guint k = 0; k < n_words; k++)
-    if (strchr (words[k].text, '=') && matches ("^\\w+=", words[k].text))
-      scan_variable (scan, words[k].text);
-  if (i == n_words)
+  for (guint i = 0; i < n_words; i++)
+    if (is_assignment (words[i].text))
+      scan_variable (scan, words[i].text);
+  if (name_index == n_words)
     return;
-  if (is_launcher (words[i].text, launchers))
-    scan_launch (scan, &scan->launcher, words + i, n_words - i);
-  else if (g_str_equal (get_base_name (words[i].text), "sbatch"))
-    scan_launch (scan, &scan->sbatch, words + i, n_words - i);
-  else if (is_launcher (words[i].text, foreign_launchers))
-    scan_launch (scan, &scan->foreign_launcher, words + i, n_words - i);
-  else if (g_strv_contains (shells, get_base_name (words[i].text)))
-    scan_shell (scan, words + i + 1, n_words - i - 1);
-  else if (strchr (words[i].text, '/') && !g_path_is_absolute (words[i].text))
-    scan_input (scan, words[i].text);
+
+  const InfShellWord *command = words + name_index;
+  guint n_command_words = n_words - name_index;
+  const char *name = command->text;
+  if (is_launcher (name, launchers))
+    scan_launch (scan, &scan->launcher, command, n_command_words);
+  else if (g_str_equal (get_base_name (name), "sbatch"))
+    scan_launch (scan, &scan->sbatch, command, n_command_words);
+  else if (is_launcher (name, foreign_launchers))
+    scan_launch (scan, &scan->foreign_launcher, command, n_command_words);
+  else if (g_strv_contains (shells, get_base_name (name)))
+    scan_shell (scan, command + 1, n_command_words - 1);
+  else if (strchr (name, '/') && !g_path_is_absolute (name))
+    scan_input (scan, name);
 }
 
+/* Scans a program's command as if it were a line of a script, and then the program itself. */
 static void
 scan_program (Scan *scan, const char *program, char **args)
 {
-  g_autoptr (GString) line = g_string_new (NULL);
   g_autofree char *name = g_shell_quote (get_base_name (program));
+  g_autoptr (GString) line = g_string_new (name);
 
-  g_string_append (line, name);
   for (; *args; args++)
     {
-      gboolean is_plain = g_regex_match_simple ("\\A[-\\w./=:,+^@%]+\\z", *args, G_REGEX_RAW, 0);
-      g_autofree char *word = is_plain ? g_strdup (*args) : g_shell_quote (*args);
+      g_autofree char *word
+          = matches (PLAIN_WORD, *args) ? g_strdup (*args) : g_shell_quote (*args);
+
       g_string_append_printf (line, " %s", word);
     }
   inf_shell_lex (line->str, &scan_funcs, scan);
   if (g_path_is_absolute (program))
     scan_file (scan, program);
+}
+
+static void
+scan_job (Scan *scan, const InfJobSpec *spec)
+{
+  g_autofree char *script_dir = inf_job_spec_dup_script_dir (spec);
+
+  scan->inputs = spec->inputs;
+  scan->working_dir = inf_job_spec_get_working_dir (spec);
+  scan->script_dir = script_dir;
+  for (guint i = 0; i <= spec->commands->len; i++)
+    scan_program (scan, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
+  scan->script_dir = NULL;
 }
 
 /**
@@ -339,24 +464,29 @@ inf_job_script_recognize (const char *path)
   g_autofree char *dir = g_path_get_dirname (path);
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_auto (Scan) scan = { .inputs = inputs, .working_dir = dir };
-  InfJobInput top = { dir, dir };
+  InfJobInput top = { .name = dir, .path = dir };
 
   g_ptr_array_add (inputs, &top);
   scan_file (&scan, path);
   return scan.directive.name || scan.launcher.name;
 }
 
+/* Returns the slots that the largest launcher call of the script needs, or 0 if that is unknown. */
 static guint
 find_step_slots (const InfJobSpec *spec, const char *path)
 {
+  g_autofree char *script_dir = inf_job_spec_dup_script_dir (spec);
   g_auto (Scan) scan = { .inputs = spec->inputs,
                          .working_dir = inf_job_spec_get_working_dir (spec),
+                         .script_dir = script_dir,
                          .cpus_per_rank = MAX (spec->cpus_per_rank, 1) };
 
   for (char **entry = spec->env; *entry; entry++)
     scan_variable (&scan, *entry);
   scan_file (&scan, path);
-  return scan.oversubscribes ? 0 : (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
+  if (scan.oversubscribes)
+    return 0;
+  return (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
 }
 
 /**
@@ -373,7 +503,8 @@ find_step_slots (const InfJobSpec *spec, const char *path)
 gboolean
 inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GError **error)
 {
-  g_autofree char *text = inf_script_text_read (path), *name = g_filename_display_basename (path);
+  g_autofree char *text = inf_script_text_read (path);
+  g_autofree char *name = g_filename_display_basename (path);
   g_autofree char *notice = NULL;
   gboolean has_inputs = spec->inputs->len > 0;
 
@@ -398,6 +529,34 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
   return TRUE;
 }
 
+static gboolean
+gets_variable (const InfJobSpec *spec, const char *name)
+{
+  return matches (OWN_VARIABLE, name) || g_environ_getenv (spec->env, name)
+         || g_environ_getenv (spec->software_env, name) || g_environ_getenv (spec->tool_env, name);
+}
+
+/* Returns whether @pattern occurs in a line of @text, before any comment. */
+static gboolean
+has_code (const char *text, const char *pattern)
+{
+  g_autofree char *outside_comment = g_strconcat ("^[^#\\n]*", pattern, NULL);
+
+  return g_regex_match_simple (outside_comment, text, G_REGEX_RAW | G_REGEX_MULTILINE, 0);
+}
+
+/* Returns whether the script @text expands the variable @name, and gives it no value itself. */
+static gboolean
+needs_variable (const char *text, const char *name)
+{
+  g_autofree char *expansion = g_strdup_printf ("\\$\\{?%s\\b", name);
+  /* An assignment such as "N=${N:-1}" does not count, because it uses the user's value. */
+  g_autofree char *assignment
+      = g_strdup_printf ("\\b(%s=(?!\\S*%s)|for %s in)", name, expansion, name);
+
+  return has_code (text, expansion) && !has_code (text, assignment);
+}
+
 /**
  * inf_job_script_list_unsent_variables:
  * @spec: a job whose program is a job script
@@ -410,9 +569,6 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
 char **
 inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env)
 {
-  /* The job or its shell has its own values for these. */
-  static const char own[] = "^(HOME|HOSTNAME|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
-                            "OMP_NUM_THREADS|\\w+_CPU_COUNT|\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W";
   g_autofree char *text = inf_script_text_read (spec->program);
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
 
@@ -420,16 +576,9 @@ inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env)
     {
       g_autofree char *name = g_strndup (*env, strcspn (*env, "="));
 
-      if (!*name || !strstr (text, name) || g_regex_match_simple (own, name, G_REGEX_RAW, 0)
-          || g_environ_getenv (spec->env, name) || g_environ_getenv (spec->software_env, name)
-          || g_environ_getenv (spec->tool_env, name))
+      if (!*name || !strstr (text, name) || gets_variable (spec, name))
         continue;
-      g_autofree char *use = g_strdup_printf ("^[^#\\n]*\\$\\{?%s\\b", name);
-      /* "N=${N:-1}" is not an assignment that hides the user's value. */
-      g_autofree char *assignment
-          = g_strdup_printf ("^[^#\\n]*\\b(%s=(?!\\S*\\$\\{?%s\\b)|for %s in)", name, name, name);
-      if (g_regex_match_simple (use, text, G_REGEX_RAW | G_REGEX_MULTILINE, 0)
-          && !g_regex_match_simple (assignment, text, G_REGEX_RAW | G_REGEX_MULTILINE, 0))
+      if (needs_variable (text, name))
         g_strv_builder_add (unsent, name);
     }
   return g_strv_builder_end (unsent);
@@ -441,12 +590,9 @@ char **
 inf_job_script_list_shell_scripts (const InfJobSpec *spec)
 {
   g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
-  g_auto (Scan) scan = { .working_dir = inf_job_spec_get_working_dir (spec),
-                         .inputs = spec->inputs,
-                         .shell_scripts = names };
+  g_auto (Scan) scan = { .shell_scripts = names };
 
-  for (guint i = 0; i <= spec->commands->len; i++)
-    scan_program (&scan, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
+  scan_job (&scan, spec);
   return g_strv_builder_end (names);
 }
 
@@ -464,12 +610,9 @@ inf_job_script_list_shell_scripts (const InfJobSpec *spec)
 gboolean
 inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error)
 {
-  g_auto (Scan) scan = { .local_dir = local_dir,
-                         .working_dir = inf_job_spec_get_working_dir (spec),
-                         .inputs = spec->inputs };
+  g_auto (Scan) scan = { .local_dir = local_dir };
 
-  for (guint i = 0; i <= spec->commands->len; i++)
-    scan_program (&scan, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
+  scan_job (&scan, spec);
   if (scan.sbatch.name && !spec->is_workflow)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "'%s' calls sbatch, which works only in a workflow; add --workflow, or "
