@@ -57,6 +57,7 @@ fuzz_targets = {
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,
   'shell-script': spec_dep,
+  'slurm-options': common_dep,
   'software-manifest': grid_detect_dep,
   'task-form': grid_job_dep,
   'tcp-syn': grid_sandbox_dep,
