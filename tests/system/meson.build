@@ -291,6 +291,8 @@ test('grid-input-cost', find_program('test-input-cost.py'), args: meson.project_
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-workflow-steps', find_program('test-workflow-steps.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-cpu-use', find_program('test-cpu-use.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long', 'fuse'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-terminal', find_program('test-terminal.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-array-faults', find_program('test-array-faults.py'), args: meson.project_build_root(),

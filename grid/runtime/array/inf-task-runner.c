@@ -527,7 +527,13 @@ inf_task_runner_run (char **words, pid_t server)
   prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
   pid_t runner = fork ();
   if (runner > 0)
-    return waitpid (runner, &wait_status, 0) == runner ? inf_step_exit_status (wait_status) : 1;
+    {
+      if (waitpid (runner, &wait_status, 0) != runner)
+        return 1;
+      if (server > 0)
+        inf_step_collect_cpu_time ();
+      return inf_step_exit_status (wait_status);
+    }
   if (runner < 0 || (batch.signals_fd = signalfd (-1, &all, SFD_NONBLOCK)) < 0)
     return inf_step_fail ("cannot start the task runner");
   prctl (PR_SET_CHILD_SUBREAPER, 1);

@@ -30,6 +30,7 @@
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-processes.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -790,7 +791,12 @@ main (int argc, char **argv)
   if (strcmp (argv[1], "--select") == 0)
     return run_selected (argv + 2);
   if (argc > 2 && strcmp (argv[1], "--script") == 0)
-    return run_alone (argv + 2);
+    {
+      int status = run_alone (argv + 2);
+
+      inf_step_collect_cpu_time ();
+      return status;
+    }
   inf_step_intercept_launchers (marker_path);
   restore_rank_threads ();
   if (!open_output ())

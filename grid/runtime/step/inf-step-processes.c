@@ -112,6 +112,16 @@ inf_step_kill_descendants (void)
     wait (NULL);
 }
 
+/* Kills and reaps all descendants, which adds their CPU time to that of this process. A job's first
+ * process calls this before it exits. The kernel would then kill them too, but discard their time,
+ * and the step server has the time of all the steps that it has run. */
+void
+inf_step_collect_cpu_time (void)
+{
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
+  inf_step_kill_descendants ();
+}
+
 /* @needs_wrapper: whether a wrapper must be above @process, with no launcher in between */
 static bool
 is_below (Process process, pid_t root, bool needs_wrapper)

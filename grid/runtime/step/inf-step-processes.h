@@ -11,6 +11,7 @@ bool inf_step_proc_has (pid_t pid, const char *name, char separator, const char 
 pid_t inf_step_get_parent (pid_t pid);
 bool inf_step_kill_children (pid_t parent, pid_t spared);
 void inf_step_kill_descendants (void);
+void inf_step_collect_cpu_time (void);
 bool inf_step_may_be_saving (void);
 void inf_step_terminate_descendants (pid_t root);
 bool inf_step_is_terminating (void);

@@ -238,6 +238,17 @@ serve_connection (int fd, bool is_for_submitter)
   return 0;
 }
 
+/* Ignoring SIGCHLD would remove the children too, but the kernel would discard their CPU time. */
+static void
+on_child_exited (int number)
+{
+  int saved_errno = errno;
+
+  while (waitpid (-1, NULL, WNOHANG) > 0)
+    ;
+  errno = saved_errno;
+}
+
 /**
  * inf_step_server_run:
  *
@@ -255,7 +266,7 @@ inf_step_server_run (unsigned short port)
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
   /* After an array rank, inf-task-agent.c kills the children of this process. */
   prctl (PR_SET_CHILD_SUBREAPER, 1);
-  signal (SIGCHLD, SIG_IGN);
+  signal (SIGCHLD, on_child_exited);
   signal (SIGPIPE, SIG_IGN);
   for (;;)
     {
@@ -264,6 +275,7 @@ inf_step_server_run (unsigned short port)
       if (fd >= 0 && fork () == 0)
         {
           close (listen_fd);
+          signal (SIGCHLD, SIG_DFL);
           _exit (serve_connection (fd, port == INF_STEP_ACCESS_PORT));
         }
       close (fd);
