@@ -24,11 +24,15 @@
 #include "grid/runtime/slurm/inf-srun.h"
 #include "grid/runtime/step/inf-step-access.h"
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-mpirun.h"
 #include "grid/runtime/step/inf-step-processes.h"
 #include "grid/runtime/step/inf-step-ranks.h"
 #include "grid/runtime/step/inf-step-server.h"
+#include "grid/runtime/step/inf-step-text.h"
+#include "grid/runtime/workflow/inf-workflow-step.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -38,21 +42,57 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The same names as the launchers in libinfinity/spec/inf-job-script.c, which needs GLib.
- * A workflow's tasks may call sbatch, so it comes first. */
+#define DEFAULT_PATH "/usr/bin:/bin"
+#define WRAPPER_DIR INF_STEP_DIR "/wrappers"
+
+/* A rank may not call these, nor sbatch unless it belongs to a workflow. These are the launchers of
+ * libinfinity/spec/inf-job-script.c, which needs GLib. */
 static const char *const launchers[]
-    = { "sbatch", "mpirun", "mpiexec", "srun", "salloc", "ibrun", "aprun", NULL };
-/* Only a workflow has scancel, so it comes first. */
+    = { "mpirun", "mpiexec", "srun", "salloc", "ibrun", "aprun", NULL };
+/* This program acts as these commands for a job script. A workflow also has scancel. */
 static const char *const commands[]
-    = { "scancel",         "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec",
-        "mpiexec.openmpi", "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",
-        "salloc",          "scontrol",      "sacct",          "sstat",        "seff",
-        "squeue",          "sinfo",         "module",         "ml",           NULL };
+    = { "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec", "mpiexec.openmpi",
+        "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",  "salloc",
+        "scontrol",      "sacct",          "sstat",        "seff",    "squeue",
+        "sinfo",         "module",         "ml",           NULL };
+
+/* These scripts call the shell functions that replace conda and similar tools. */
+#define LOAD_FUNCTIONS ". " INF_STEP_FUNCTIONS_FILE "\n"
+#define PROGRAM_HEADER "#!/bin/sh\n" LOAD_FUNCTIONS "_infinity_is_program=1\n"
+#define CONDA_SCRIPT PROGRAM_HEADER "_infinity_conda \"$@\"\n"
+#define ACTIVATE_SCRIPT LOAD_FUNCTIONS "_infinity_conda activate \"$@\"\n"
+#define DEACTIVATE_SCRIPT LOAD_FUNCTIONS "_infinity_conda deactivate\n"
+/* Calls the function that has the script's name. Its directory is first removed from PATH, so that
+ * the function finds the real program. */
+#define WRAPPER_SCRIPT                                                                             \
+  PROGRAM_HEADER "PATH=${PATH%%" WRAPPER_DIR ":*}${PATH#*" WRAPPER_DIR ":}\n"                      \
+                 "\"${0##*/}\" \"$@\"\n"
+
+/* The contents of %INF_STEP_SETUP. */
+typedef struct
+{
+  const char *host_file;
+  const char *working_dir;
+  char **words; /* a batch, if any, and the job's command; NULL on all hosts but the first */
+} Setup;
 
 static bool
 make_dir (const char *path)
 {
-  return mkdir (path, 0700) == 0 || errno == EEXIST;
+  if (mkdir (path, 0700) != 0 && errno != EEXIST)
+    return false;
+  return true;
+}
+
+static bool
+create_link (const char *dir, const char *name, const char *target)
+{
+  char path[128];
+
+  snprintf (path, sizeof path, "%s/%s", dir, name);
+  if (symlink (target, path) != 0 && errno != EEXIST)
+    return false;
+  return true;
 }
 
 static bool
@@ -60,126 +100,214 @@ create_links (const char *dir, const char *const *names, const char *target)
 {
   if (!make_dir (dir))
     return false;
-  for (; *names; names++)
-    {
-      char path[128];
-
-      snprintf (path, sizeof path, "%s/%s", dir, *names);
-      if (symlink (target, path) != 0 && errno != EEXIST)
-        return false;
-    }
+  for (const char *const *name = names; *name; name++)
+    if (!create_link (dir, *name, target))
+      return false;
   return true;
 }
 
-#define LOAD ". " INF_STEP_FUNCTIONS_FILE "\n"
-#define WRAPPER_DIR INF_STEP_DIR "/wrappers"
+static const char *
+get_search_path (void)
+{
+  return getenv ("PATH") ?: DEFAULT_PATH;
+}
+
+/* Sets PATH to the directories of @first, followed by those of @second. */
+static bool
+set_search_path (const char *first, const char *second)
+{
+  char *entry;
+
+  if (asprintf (&entry, "PATH=%s:%s", first, second) < 0)
+    return false;
+  return putenv (entry) == 0;
+}
 
 /* Lets other shells than bash use the function that wraps the program @name, if there is one. */
 static bool
 create_wrapper (const char *functions, const char *name)
 {
-  static const char script[] = "#!/bin/sh\n" LOAD "_infinity_is_program=1\n"
-                               "PATH=${PATH%%" WRAPPER_DIR ":*}${PATH#*" WRAPPER_DIR ":}\n"
-                               "\"${0##*/}\" \"$@\"\n";
-  char definition[32], file[128], *path;
+  char definition[32];
+  char path[128];
 
   snprintf (definition, sizeof definition, "\n%s () {", name);
-  snprintf (file, sizeof file, WRAPPER_DIR "/%s", name);
-  return !strstr (functions, definition)
-         || (make_dir (WRAPPER_DIR) && inf_step_write_file (file, script, 0700)
-             && asprintf (&path, "PATH=" WRAPPER_DIR ":%s", getenv ("PATH") ?: "/usr/bin:/bin") > 0
-             && putenv (path) == 0);
+  if (!strstr (functions, definition))
+    return true;
+  snprintf (path, sizeof path, WRAPPER_DIR "/%s", name);
+  if (!make_dir (WRAPPER_DIR) || !inf_step_write_file (path, WRAPPER_SCRIPT, 0700))
+    return false;
+  return set_search_path (WRAPPER_DIR, get_search_path ());
+}
+
+static bool
+create_conda_scripts (void)
+{
+  static const char *const aliases[] = { "mamba", "micromamba", NULL };
+
+  if (!create_links (INF_STEP_ACTIVATION_DIR, aliases, "conda"))
+    return false;
+  if (!inf_step_write_file (INF_STEP_ACTIVATION_DIR "/conda", CONDA_SCRIPT, 0700))
+    return false;
+  if (!inf_step_write_file (INF_STEP_ACTIVATION_DIR "/activate", ACTIVATE_SCRIPT, 0600))
+    return false;
+  return inf_step_write_file (INF_STEP_ACTIVATION_DIR "/deactivate", DEACTIVATE_SCRIPT, 0600);
 }
 
 /* Gives every bash the functions that replace conda and the module system. */
 static bool
 create_functions (void)
 {
-  static const char *const programs[] = { "mamba", "micromamba", NULL };
   const char *functions = getenv (INF_STEP_FUNCTIONS_VARIABLE);
-  char *path;
 
-  return !functions
-         || (create_links (INF_STEP_ACTIVATION_DIR, programs, "conda")
-             && inf_step_write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600)
-             && inf_step_write_file (
-                 INF_STEP_ACTIVATION_DIR "/conda",
-                 "#!/bin/sh\n" LOAD "_infinity_is_program=1\n_infinity_conda \"$@\"\n", 0700)
-             && inf_step_write_file (INF_STEP_ACTIVATION_DIR "/activate",
-                                     LOAD "_infinity_conda activate \"$@\"\n", 0600)
-             && inf_step_write_file (INF_STEP_ACTIVATION_DIR "/deactivate",
-                                     LOAD "_infinity_conda deactivate\n", 0600)
-             && create_wrapper (functions, "uv") && create_wrapper (functions, "pixi")
-             && unsetenv (INF_STEP_FUNCTIONS_VARIABLE) == 0
-             && setenv ("BASH_ENV", INF_STEP_FUNCTIONS_FILE, 1) == 0
-             && asprintf (&path, "PATH=%s:" INF_STEP_ACTIVATION_DIR,
-                          getenv ("PATH") ? getenv ("PATH") : "/usr/bin:/bin")
-                    > 0
-             && putenv (path) == 0);
+  if (!functions)
+    return true;
+  if (!create_conda_scripts () || !inf_step_write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600))
+    return false;
+  if (!create_wrapper (functions, "uv") || !create_wrapper (functions, "pixi"))
+    return false;
+  unsetenv (INF_STEP_FUNCTIONS_VARIABLE);
+  if (setenv ("BASH_ENV", INF_STEP_FUNCTIONS_FILE, 1) != 0)
+    return false;
+  return set_search_path (get_search_path (), INF_STEP_ACTIVATION_DIR);
+}
+
+static bool
+is_in_workflow (void)
+{
+  return getenv (INF_STEP_WORKFLOW_VARIABLE) != NULL;
+}
+
+/* Creates the stubs that ranks find in PATH, and the commands that a job script finds there. */
+static bool
+create_commands (void)
+{
+  if (!create_links (INF_STEP_STUB_DIR, launchers, INF_TEE_PATH))
+    return false;
+  if (!create_links (INF_STEP_COMMAND_DIR, commands, INF_STEP_PATH))
+    return false;
+  if (is_in_workflow ())
+    return create_link (INF_STEP_COMMAND_DIR, "scancel", INF_STEP_PATH);
+  return create_link (INF_STEP_STUB_DIR, "sbatch", INF_TEE_PATH);
 }
 
 static bool
 create_files (const char *host_file)
 {
-  bool is_workflow = getenv (INF_STEP_WORKFLOW_VARIABLE) != NULL;
-
-  if (!make_dir (INF_STEP_DIR) || !make_dir (INF_STEP_SESSION_DIR)
-      || !create_links (INF_STEP_STUB_DIR, launchers + is_workflow, INF_TEE_PATH)
-      || !create_links (INF_STEP_COMMAND_DIR, commands + !is_workflow, INF_STEP_PATH)
-      || (!inf_step_is_first_time (INF_STEP_RANKS_FILE) && errno != EEXIST))
+  if (!make_dir (INF_STEP_DIR) || !make_dir (INF_STEP_SESSION_DIR) || !create_commands ())
     return false;
-  return inf_step_write_file (INF_STEP_HOST_FILE, host_file, 0600) && create_functions ();
+  if (!inf_step_is_first_time (INF_STEP_RANKS_FILE) && errno != EEXIST)
+    return false;
+  if (!inf_step_write_file (INF_STEP_HOST_FILE, host_file, 0600))
+    return false;
+  return create_functions ();
+}
+
+/* Reads the setup from standard input, and sets its variables. */
+static bool
+read_setup (Setup *setup)
+{
+  InfStepFrame frame;
+
+  if (!inf_step_frame_read (STDIN_FILENO, &frame) || frame.type != INF_STEP_SETUP)
+    return false;
+
+  char **strings = inf_step_frame_split (&frame);
+  if (!strings[0] || !strings[1])
+    return false;
+  *setup = (Setup){ .host_file = strings[0], .working_dir = strings[1] };
+
+  /* An empty string ends the variables. */
+  char **entry = strings + 2;
+  for (; *entry && **entry != '\0'; entry++)
+    putenv (*entry);
+  if (entry[0] && entry[1])
+    setup->words = entry + 1;
+  return true;
+}
+
+/* Starts the first host's step server in the background. Returns its process id, or -1. */
+static pid_t
+start_server (bool is_for_script)
+{
+  pid_t pid = fork ();
+
+  if (pid != 0)
+    return pid;
+  /* Only the script may fetch the job's input, and not the ranks that it starts. */
+  if (is_for_script)
+    unsetenv ("INFINITY_STDIN");
+  _exit (inf_step_server_run (INF_STEP_PORT, inf_workflow_step_serve));
+}
+
+/* Runs the job's command, which is a path and its argv: that of mpiexec or of infinity-tee. */
+static int
+run_first_host (const Setup *setup)
+{
+  char **command = inf_task_runner_find_command (setup->words);
+  bool is_batch = command != setup->words;
+  pid_t server = 0;
+
+  if (inf_step_count_strings (command) < 3)
+    return inf_step_fail ("did not receive the job's command");
+
+  const char *path = command[0];
+  char **argv = command + 1;
+  bool is_script = strcmp (argv[1], "--script") == 0;
+  if (is_script || strstr (setup->host_file, INF_STEP_FIRST_HOST_ALIAS))
+    server = start_server (is_script);
+  if (is_batch)
+    return inf_task_runner_run (setup->words, server);
+
+  inf_step_access_start (command, is_script ? inf_script_runner_set_environment : NULL,
+                         inf_workflow_step_serve);
+  if (strcmp (path, INF_TEE_PATH) != 0)
+    return inf_step_mpirun_job (path, argv + 1);
+  execvp (path, argv);
+  inf_step_fail ("cannot run '%s'", path);
+  return INF_STEP_EXIT_NOT_FOUND;
 }
 
 static int
 start_job (void)
 {
-  InfStepFrame frame;
-  char **strings = inf_step_frame_read (STDIN_FILENO, &frame) && frame.type == INF_STEP_SETUP
-                       ? inf_step_frame_split (&frame)
-                       : NULL;
+  Setup setup;
+  bool has_setup = read_setup (&setup);
 
   errno = 0;
-  if (!strings || !strings[0] || !strings[1])
+  if (!has_setup)
     return inf_step_fail ("did not receive the job's command");
-  const char *host_file = strings[0], *working_dir = strings[1];
-  for (strings += 2; *strings && **strings; strings++)
-    putenv (*strings);
   inf_task_runner_map_state (STDIN_FILENO);
-  if (!freopen ("/dev/null", "r", stdin) || !create_files (host_file))
+  if (!freopen ("/dev/null", "r", stdin) || !create_files (setup.host_file))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
-  if (chdir (working_dir) != 0 || setenv ("PWD", working_dir, 1) != 0)
-    return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
-  if (!strings[0] || !strings[1])
-    return inf_step_server_run (INF_STEP_PORT);
-  char **command = inf_task_runner_find_command (++strings);
-  if (!command[0] || !command[1] || !command[2])
-    return inf_step_fail ("did not receive the job's command");
-  bool is_script = strcmp (command[2], "--script") == 0;
-  pid_t server = 0;
-  if ((is_script || strstr (host_file, INF_STEP_FIRST_HOST_ALIAS)) && (server = fork ()) == 0)
-    {
-      /* Only the script may fetch the job's input, and not the tasks that it starts. */
-      if (is_script)
-        unsetenv ("INFINITY_STDIN");
-      _exit (inf_step_server_run (INF_STEP_PORT));
-    }
-  if (command != strings)
-    return inf_task_runner_run (strings, server);
-  inf_step_access_start (command, is_script);
-  if (strcmp (command[0], INF_TEE_PATH) != 0)
-    return inf_step_mpirun_job (command[0], command + 2);
-  execvp (command[0], command + 1);
-  inf_step_fail ("cannot run '%s'", command[0]);
-  return INF_STEP_EXIT_NOT_FOUND;
+  if (chdir (setup.working_dir) != 0 || setenv ("PWD", setup.working_dir, 1) != 0)
+    return inf_step_fail ("cannot change to the working directory '%s'", setup.working_dir);
+
+  if (setup.words)
+    return run_first_host (&setup);
+  return inf_step_server_run (INF_STEP_PORT, inf_workflow_step_serve);
 }
 
+/* Runs one of the Slurm commands that a workflow's queue serves. */
+static int
+run_queue_command (const char *name, int argc, char **argv)
+{
+  if (argc == 2 && inf_step_is_listed ("-V,--version", argv[1], strlen (argv[1])))
+    {
+      puts ("slurm 24.05.0");
+      return EXIT_SUCCESS;
+    }
+  if (strcmp (name, "sbatch") == 0)
+    return inf_sbatch_main (argv);
+  return inf_step_call_queue (argv);
+}
+
+/* Acts as the command @name of a job script. */
 static int
 run_command (const char *name, int argc, char **argv)
 {
   /* Open MPI 5's mpirun would call this program again, as "prterun". */
   unsetenv ("OMPI_PRTERUN");
-  if (strncmp (name, "mpi", strlen ("mpi")) == 0 || strcmp (name, "prterun") == 0)
+  if (inf_step_has_prefix (name, "mpi") || strcmp (name, "prterun") == 0)
     return inf_step_mpirun (argv + 1);
   if (strcmp (name, "srun") == 0)
     return inf_srun_main (argc, argv);
@@ -188,13 +316,9 @@ run_command (const char *name, int argc, char **argv)
   if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
     return inf_step_module ();
   errno = 0;
-  if (getenv (INF_STEP_WORKFLOW_VARIABLE)
+  if (is_in_workflow ()
       && inf_step_is_listed ("sbatch,squeue,sacct,sinfo,scancel", name, strlen (name)))
-    {
-      if (argc == 2 && inf_step_is_listed ("-V,--version", argv[1], strlen (argv[1])))
-        return puts ("slurm 24.05.0") == EOF;
-      return strcmp (name, "sbatch") == 0 ? inf_sbatch_main (argv) : inf_step_call_queue (argv);
-    }
+    return run_queue_command (name, argc, argv);
   if (strcmp (name, "sbatch") == 0)
     return inf_step_fail ("a job cannot submit other jobs; submit it with --workflow to run them "
                           "as its steps, or chain jobs with --after");
@@ -208,7 +332,9 @@ run_command (const char *name, int argc, char **argv)
 int
 main (int argc, char **argv)
 {
-  if (argc > 0 && !strstr (program_invocation_short_name, "step"))
+  bool is_called_by_link = argc > 0 && !strstr (program_invocation_short_name, "step");
+
+  if (is_called_by_link)
     {
       int status = run_command (program_invocation_short_name, argc, argv);
 

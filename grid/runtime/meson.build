@@ -4,7 +4,18 @@ subdir('sandbox')
 subdir('mpi')
 subdir('net')
 
-step_sources = files(
+# The parts of step/ that infinity-tee uses too.
+step_base_sources = files(
+  'step/inf-step-env.c',
+  'step/inf-step-error.c',
+  'step/inf-step-file.c',
+  'step/inf-step-frame.c',
+  'step/inf-step-hosts.c',
+  'step/inf-step-processes.c',
+  'step/inf-step-socket.c',
+  'step/inf-step-text.c')
+
+step_sources = step_base_sources + files(
   '../../common/inf-slurm-syntax.c',
   'array/inf-placeholders.c',
   'array/inf-task-agent.c',
@@ -19,12 +30,10 @@ step_sources = files(
   'slurm/inf-srun.c',
   'step/inf-step-access.c',
   'step/inf-step-client.c',
-  'step/inf-step-frame.c',
-  'step/inf-step-hosts.c',
+  'step/inf-step-clock.c',
   'step/inf-step-input.c',
   'step/inf-step-launcher.c',
   'step/inf-step-mpirun.c',
-  'step/inf-step-processes.c',
   'step/inf-step-ranks.c',
   'step/inf-step-server.c',
   'step/inf-step-shell.c',

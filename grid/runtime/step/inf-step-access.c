@@ -1,11 +1,5 @@
 #include "grid/runtime/step/inf-step-access.h"
 
-#include "grid/runtime/slurm/inf-script-runner.h"
-#include "grid/runtime/step/inf-step-frame.h"
-#include "grid/runtime/step/inf-step-server.h"
-
-#include <arpa/inet.h>
-#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,23 +7,37 @@
 
 /* The first host's step server for the submitter's `job exec` and `job forward`. */
 
-/* Open MPI gets the ranks' variables as arguments: "-np N -x NAME=VALUE …". */
+/* Open MPI gets the ranks' variables as arguments: "-np N -x NAME=VALUE -x NAME=VALUE …". */
 static void
-set_rank_variables (char **words)
+set_rank_variables (char **command)
 {
-  while (*words && strcmp (*words, "-np") != 0)
-    words++;
-  for (; words[0] && words[1] && words[2] && words[3] && strcmp (words[2], "-x") == 0; words += 2)
-    putenv (words[3]);
+  char **word = command;
+
+  while (*word && strcmp (*word, "-np") != 0)
+    word++;
+  if (!word[0] || !word[1])
+    return;
+  for (word += 2; word[0] && word[1] && strcmp (word[0], "-x") == 0; word += 2)
+    putenv (word[1]);
 }
 
-/* Starts the server in the background. It ends with the sandbox, when the job's @command does. */
+/**
+ * inf_step_access_start:
+ * @command: the job's command, whose variables the submitter's commands get too
+ * @set_script_environment: (nullable): sets those variables, if @command is a job script
+ *
+ * Starts the server in the background. It ends with the sandbox, when @command does.
+ */
 void
-inf_step_access_start (char **command, bool is_script)
+inf_step_access_start (char **command, void (*set_script_environment) (void),
+                       InfStepStartFunc serve_step)
 {
-  if (fork () != 0)
+  pid_t pid = fork ();
+
+  if (pid != 0)
     return;
-  /* The job's streams belong to its command. */
+
+  /* The job's streams belong to its command. Standard input is /dev/null by now. */
   unsetenv ("INFINITY_STDIN");
   unsetenv (INF_STEP_COLUMNS_VARIABLE);
   dup2 (STDIN_FILENO, STDOUT_FILENO);
@@ -37,37 +45,10 @@ inf_step_access_start (char **command, bool is_script)
   /* A node that was started in the background passes these on as ignored. */
   signal (SIGINT, SIG_DFL);
   signal (SIGQUIT, SIG_DFL);
-  if (is_script)
-    inf_script_runner_set_environment ();
+
+  if (set_script_environment)
+    set_script_environment ();
   else if (strcmp (command[0], INF_TEE_PATH) != 0)
     set_rank_variables (command);
-  _exit (inf_step_server_run (INF_STEP_ACCESS_PORT));
-}
-
-static int
-connect_to (const struct sockaddr *address, socklen_t length)
-{
-  int fd = socket (address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-  if (connect (fd, address, length) != 0)
-    {
-      close (fd);
-      return -1;
-    }
-  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
-  return fd;
-}
-
-/* Returns a connection to @port on any of this host's addresses, or -1. */
-int
-inf_step_access_connect (unsigned port)
-{
-  struct sockaddr_in ipv4 = { AF_INET, htons (port), { htonl (INADDR_LOOPBACK) } };
-  struct sockaddr_in6 ipv6 = { AF_INET6, htons (port), .sin6_addr = IN6ADDR_LOOPBACK_INIT };
-  int fd = connect_to ((struct sockaddr *)&ipv4, sizeof ipv4);
-
-  if (fd < 0)
-    fd = connect_to ((struct sockaddr *)&ipv6, sizeof ipv6);
-  inet_pton (AF_INET, INF_STEP_FIRST_HOST_ADDRESS, &ipv4.sin_addr);
-  return fd >= 0 ? fd : connect_to ((struct sockaddr *)&ipv4, sizeof ipv4);
+  _exit (inf_step_server_run (INF_STEP_ACCESS_PORT, serve_step));
 }

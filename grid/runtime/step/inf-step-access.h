@@ -1,6 +1,6 @@
 #pragma once
 
-#include <stdbool.h>
+#include "grid/runtime/step/inf-step-server.h"
 
-void inf_step_access_start (char **command, bool is_script);
-int inf_step_access_connect (unsigned port);
+void inf_step_access_start (char **command, void (*set_script_environment) (void),
+                            InfStepStartFunc serve_step);

@@ -1,6 +1,6 @@
 #include "grid/runtime/step/inf-step-hosts.h"
 
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,44 +9,66 @@
 /* The job's hosts, and the lists of them that launchers and scripts read. Arrays of counts have one
  * element per host; a host whose count is 0 is left out. */
 
-/* The C library's resolver does not work in a static program. */
+/* Looks up the hosts' names in /etc/hosts, because the C library's resolver does not work in a
+ * static program. */
 static void
 read_names (InfStepHosts *hosts)
 {
   FILE *file = fopen ("/etc/hosts", "re");
-  char line[256], address[16], name[65];
+  char line[256];
 
-  while (file && fgets (line, sizeof line, file))
-    if (sscanf (line, "%15s %64s", address, name) == 2)
+  if (!file)
+    return;
+  while (fgets (line, sizeof line, file))
+    {
+      InfStepHost entry;
+
+      if (sscanf (line, "%15s %64s", entry.address, entry.name) != 2)
+        continue;
       for (unsigned i = 0; i < hosts->n; i++)
-        if (strcmp (hosts->items[i].address, address) == 0)
-          strcpy (hosts->items[i].name, name);
-  if (file)
-    fclose (file);
+        if (strcmp (hosts->items[i].address, entry.address) == 0)
+          strcpy (hosts->items[i].name, entry.name);
+    }
+  fclose (file);
+}
+
+/* Parses "ADDRESS slots=N # cpus=N mem=N", in which the comment is optional. */
+static bool
+parse_host (const char *line, InfStepHost *host)
+{
+  /* If the first host has an alias, its own line is commented out for mpiexec. */
+  if (*line == '#')
+    line++;
+  host->n_cpus = 0;
+  host->memory_mib = 0;
+  int n_fields = sscanf (line, "%15[0-9.] slots=%u # cpus=%u mem=%u", host->address, &host->n_ranks,
+                         &host->n_cpus, &host->memory_mib);
+  if (n_fields < 2)
+    return false;
+  strcpy (host->name, host->address);
+  return true;
 }
 
 /* Reads the hosts of the job, or of the workflow's step. Returns false if there are none. */
 bool
 inf_step_hosts_read (InfStepHosts *hosts)
 {
-  char *list = getenv (INF_STEP_HOSTS_VARIABLE), line[256];
-  FILE *file = list ? fmemopen (list, strlen (list), "r") : fopen (INF_STEP_HOST_FILE, "re");
+  char *step_hosts = getenv (INF_STEP_HOSTS_VARIABLE);
+  char line[256];
+  FILE *file;
 
   hosts->n = 0;
+  if (step_hosts)
+    file = fmemopen (step_hosts, strlen (step_hosts), "r");
+  else
+    file = fopen (INF_STEP_HOST_FILE, "re");
   if (!file)
     return false;
-  while (hosts->n < INF_STEP_MAX_HOSTS && fscanf (file, " %255[^,\n],", line) == 1)
-    {
-      InfStepHost *host = &hosts->items[hosts->n];
 
-      host->n_cpus = host->memory_mib = 0;
-      if (sscanf (line + (*line == '#'), "%15[0-9.] slots=%u # cpus=%u mem=%u", host->address,
-                  &host->n_ranks, &host->n_cpus, &host->memory_mib)
-          < 2)
-        continue;
-      memcpy (host->name, host->address, sizeof host->address);
+  /* The file separates its lines with newlines, and the variable with commas. */
+  while (hosts->n < INF_STEP_MAX_HOSTS && fscanf (file, " %255[^,\n],", line) == 1)
+    if (parse_host (line, &hosts->items[hosts->n]))
       hosts->n++;
-    }
   fclose (file);
   read_names (hosts);
   return hosts->n > 0;
@@ -70,17 +92,28 @@ inf_step_uses_hydra (void)
   return getenv ("HYDRA_LAUNCHER_EXEC") != NULL;
 }
 
-/* Returns how many ranks mpirun may start on @host. @is_beyond_ranks: whether it was asked for more
- * ranks than the job has ranks */
+static unsigned
+get_cpus_per_rank (void)
+{
+  const char *text = getenv ("SLURM_CPUS_PER_TASK");
+  int n_cpus = text ? atoi (text) : 0;
+
+  return n_cpus > 0 ? (unsigned)n_cpus : 1;
+}
+
+/* Returns how many ranks mpirun may start on @host.
+ *
+ * @is_beyond_ranks: whether mpirun was asked for more ranks than the job has requested. It may then
+ *   start as many as the host's CPUs allow */
 unsigned
 inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_ranks)
 {
-  const char *text = getenv ("SLURM_CPUS_PER_TASK");
-  unsigned n_fitting = host->n_cpus / (text && atoi (text) > 0 ? (unsigned)atoi (text) : 1);
+  unsigned n_fitting = host->n_cpus / get_cpus_per_rank ();
+  bool may_use_all_cpus = is_beyond_ranks || getenv (INF_STEP_ALL_SLOTS_VARIABLE);
 
-  return (is_beyond_ranks || getenv (INF_STEP_ALL_SLOTS_VARIABLE)) && n_fitting > host->n_ranks
-             ? n_fitting
-             : host->n_ranks;
+  if (may_use_all_cpus && n_fitting > host->n_ranks)
+    return n_fitting;
+  return host->n_ranks;
 }
 
 /**
@@ -105,11 +138,16 @@ inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_ranks, bool 
   for (unsigned i = 0; i < hosts->n; i++)
     {
       unsigned count = n_ranks ? n_ranks[i] : inf_step_hosts_count_slots (&hosts->items[i], false);
-      bool needs_alias = i == 0 && may_spawn && hosts->n > 1 && !is_hydra;
+      bool needs_alias = i == 0 && may_spawn && hosts->n > 1;
 
-      if (count > 0)
-        fprintf (file, "%s%s%u\n", needs_alias ? INF_STEP_FIRST_HOST_ALIAS : hosts->items[i].name,
-                 is_hydra ? ":" : " slots=", count);
+      if (count == 0)
+        continue;
+      if (is_hydra)
+        fprintf (file, "%s:%u\n", hosts->items[i].name, count);
+      else if (needs_alias)
+        fprintf (file, INF_STEP_FIRST_HOST_ALIAS " slots=%u\n", count);
+      else
+        fprintf (file, "%s slots=%u\n", hosts->items[i].name, count);
     }
   if (is_hydra)
     setenv ("HYDRA_HOST_FILE", path, 1);
@@ -129,8 +167,13 @@ inf_step_hosts_format_names (const InfStepHosts *hosts, const unsigned *counts)
 
   *end = '\0';
   for (unsigned i = 0; i < hosts->n; i++)
-    if (counts[i] > 0)
-      end = stpcpy (stpcpy (end, end == text ? "" : ","), hosts->items[i].name);
+    {
+      if (counts[i] == 0)
+        continue;
+      if (end > text)
+        end = stpcpy (end, ",");
+      end = stpcpy (end, hosts->items[i].name);
+    }
   return text;
 }
 
@@ -140,15 +183,22 @@ inf_step_hosts_format_counts (const InfStepHosts *hosts, const unsigned *counts)
 {
   static char text[INF_STEP_MAX_HOSTS * 32];
   char *end = text;
+  unsigned next = 0;
 
   *end = '\0';
-  for (unsigned i = 0, n_equal; i < hosts->n; i += n_equal)
+  while (next < hosts->n)
     {
-      for (n_equal = 1; i + n_equal < hosts->n && counts[i + n_equal] == counts[i];)
+      unsigned count = counts[next];
+      unsigned n_equal = 0;
+
+      for (; next < hosts->n && counts[next] == count; next++)
         n_equal++;
-      if (counts[i] > 0)
-        end += sprintf (end, "%s%u", end == text ? "" : ",", counts[i]);
-      if (counts[i] > 0 && n_equal > 1)
+      if (count == 0)
+        continue;
+      if (end > text)
+        end = stpcpy (end, ",");
+      end += sprintf (end, "%u", count);
+      if (n_equal > 1)
         end += sprintf (end, "(x%u)", n_equal);
     }
   return text;
@@ -159,7 +209,9 @@ const char *
 inf_step_hosts_get_first_address (void)
 {
   static char address[16] = INF_STEP_FIRST_HOST_ADDRESS;
+  const char *step_hosts = getenv (INF_STEP_HOSTS_VARIABLE);
 
-  sscanf (getenv (INF_STEP_HOSTS_VARIABLE) ?: "", "%15s", address);
+  if (step_hosts)
+    sscanf (step_hosts, "%15s", address);
   return address;
 }

@@ -1,6 +1,8 @@
 #include "grid/runtime/step/inf-step-input.h"
 
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-socket.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,71 +18,158 @@
 /* Sends a launcher's standard input to its ranks, whose infinity-tee fetches it. Open MPI reads
  * ahead without limit, and Hydra fails if a rank reads slowly. */
 
+#define SPOOL_RETRY_US 10000
+
+/* Where each rank's copy of the input comes from. */
+typedef struct
+{
+  off_t file_offset; /* where the input starts if it is a regular file, otherwise -1 */
+  int spool_fd;      /* a file that saves a pipe's data if several ranks need it, otherwise -1 */
+} Source;
+
+/* Blocks even if standard input is non-blocking. */
 static ssize_t
 read_input (char *data, size_t size_bytes)
 {
-  poll (&(struct pollfd){ .fd = STDIN_FILENO, .events = POLLIN }, 1, -1);
+  inf_step_wait_for (STDIN_FILENO, POLLIN, -1);
   return read (STDIN_FILENO, data, size_bytes);
+}
+
+/* @type: F_WRLCK or F_UNLCK. Returns false if another process has the lock. */
+static bool
+set_lock (int fd, short type)
+{
+  struct flock lock = { .l_type = type };
+
+  return fcntl (fd, F_SETLK, &lock) == 0;
+}
+
+/* Reads new input, and appends it to the spool. The caller has the lock. */
+static ssize_t
+extend_spool (int spool_fd, char *data, size_t size_bytes, off_t offset)
+{
+  /* Another process may have extended it before this one got the lock. */
+  ssize_t n = pread (spool_fd, data, size_bytes, offset);
+
+  if (n != 0)
+    return n;
+  n = read_input (data, size_bytes);
+  if (n <= 0)
+    return n;
+  if (pwrite (spool_fd, data, (size_t)n, offset) != n)
+    return -1;
+  return n;
 }
 
 /* A pipe can be read only once, so the rank that is furthest ahead saves it for the others. */
 static ssize_t
-read_through_spool (int spool, char *data, size_t size_bytes, off_t offset)
+read_through_spool (int spool_fd, char *data, size_t size_bytes, off_t offset)
 {
-  ssize_t n = pread (spool, data, size_bytes, offset);
-
-  while (n == 0 && fcntl (spool, F_SETLK, &(struct flock){ .l_type = F_WRLCK }) != 0)
+  for (;;)
     {
-      usleep (10000);
-      n = pread (spool, data, size_bytes, offset);
+      ssize_t n = pread (spool_fd, data, size_bytes, offset);
+
+      if (n != 0)
+        return n;
+      if (set_lock (spool_fd, F_WRLCK))
+        {
+          n = extend_spool (spool_fd, data, size_bytes, offset);
+          set_lock (spool_fd, F_UNLCK);
+          return n;
+        }
+      usleep (SPOOL_RETRY_US);
     }
-  if (n == 0 && (n = pread (spool, data, size_bytes, offset)) == 0
-      && (n = read_input (data, size_bytes)) > 0 && pwrite (spool, data, (size_t)n, offset) != n)
-    n = -1;
-  fcntl (spool, F_SETLK, &(struct flock){ .l_type = F_UNLCK });
-  return n;
 }
 
-/* @offset: where the input starts if it is a regular file, otherwise -1 */
+/* @done_bytes: how much of the input this process has read */
+static ssize_t
+read_source (const Source *source, char *data, size_t size_bytes, off_t done_bytes)
+{
+  if (source->file_offset >= 0)
+    return pread (STDIN_FILENO, data, size_bytes, source->file_offset + done_bytes);
+  if (source->spool_fd >= 0)
+    return read_through_spool (source->spool_fd, data, size_bytes, done_bytes);
+  return read_input (data, size_bytes);
+}
+
+/* A reset makes the rank fail, so that it cannot mistake partial input for all of it. */
 static void
-send_input (int fd, off_t offset, int spool)
+set_reset_on_close (int fd, bool resets)
+{
+  struct linger linger = { .l_onoff = resets, .l_linger = 0 };
+
+  setsockopt (fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
+}
+
+/* Sends all of the input to one rank. */
+static void
+send_input (int fd, const Source *source)
 {
   char data[INF_STEP_CHUNK_BYTES];
-  ssize_t n;
+  off_t done_bytes = 0;
 
-  /* Unless the input is complete, reset the connection, which makes the rank fail. */
-  setsockopt (fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 }, sizeof (struct linger));
-  for (off_t done = 0;; done += n)
+  set_reset_on_close (fd, true);
+  for (;;)
     {
-      n = offset >= 0  ? pread (STDIN_FILENO, data, sizeof data, offset + done)
-          : spool >= 0 ? read_through_spool (spool, data, sizeof data, done)
-                       : read_input (data, sizeof data);
-      if (n <= 0 || !inf_step_write_all (fd, data, (size_t)n))
+      ssize_t n = read_source (source, data, sizeof data, done_bytes);
+
+      if (n == 0)
         break;
+      if (n < 0 || !inf_step_write_all (fd, data, (size_t)n))
+        return;
+      done_bytes += n;
     }
-  if (n == 0)
-    setsockopt (fd, SOL_SOCKET, SO_LINGER, &(struct linger){ 0 }, sizeof (struct linger));
+  set_reset_on_close (fd, false);
 }
 
+/* Starts a process for each rank that connects. */
 static _Noreturn void
-serve (int listen_fd, off_t offset, int spool)
+serve (int listen_fd, const Source *source)
 {
   prctl (PR_SET_PDEATHSIG, SIGKILL);
   signal (SIGCHLD, SIG_IGN);
-  for (int fd; (fd = accept (listen_fd, NULL, NULL)) >= 0 || errno == ECONNABORTED; close (fd))
+  for (;;)
     {
-      pid_t pid = fd >= 0 ? fork () : 1;
+      int fd = accept (listen_fd, NULL, NULL);
 
+      if (fd < 0 && errno == ECONNABORTED)
+        continue;
+      if (fd < 0)
+        _exit (EXIT_FAILURE);
+
+      pid_t pid = fork ();
       if (pid == 0)
         {
           prctl (PR_SET_PDEATHSIG, SIGKILL);
-          send_input (fd, offset, spool);
-          _exit (0);
+          send_input (fd, source);
+          _exit (EXIT_SUCCESS);
         }
       if (pid < 0)
-        setsockopt (fd, SOL_SOCKET, SO_LINGER, &(struct linger){ 1, 0 }, sizeof (struct linger));
+        set_reset_on_close (fd, true);
+      close (fd);
     }
-  _exit (1);
+}
+
+static bool
+is_null_device (const struct stat *info)
+{
+  struct stat null;
+
+  if (!S_ISCHR (info->st_mode) || stat ("/dev/null", &null) != 0)
+    return false;
+  return info->st_rdev == null.st_rdev;
+}
+
+/* Returns an empty file without a name, or -1. */
+static int
+create_spool (void)
+{
+  char path[] = INF_STEP_DIR "/input-XXXXXX";
+  int fd = mkostemp (path, O_CLOEXEC);
+
+  if (fd < 0 || unlink (path) != 0)
+    return -1;
+  return fd;
 }
 
 /**
@@ -92,24 +181,28 @@ serve (int listen_fd, off_t offset, int spool)
 bool
 inf_step_input_serve (bool is_for_all)
 {
-  char spool_path[] = INF_STEP_DIR "/input-XXXXXX";
-  struct stat input, null;
-  int spool = -1;
+  Source source = { .file_offset = -1, .spool_fd = -1 };
+  struct stat input;
 
-  if (fstat (STDIN_FILENO, &input) != 0
-      || (S_ISCHR (input.st_mode) && stat ("/dev/null", &null) == 0
-          && input.st_rdev == null.st_rdev))
+  if (fstat (STDIN_FILENO, &input) != 0 || is_null_device (&input))
     return true;
-  off_t offset = S_ISREG (input.st_mode) ? lseek (STDIN_FILENO, 0, SEEK_CUR) : -1;
-  if (is_for_all && offset < 0
-      && ((spool = mkostemp (spool_path, O_CLOEXEC)) < 0 || unlink (spool_path) != 0))
-    return false;
-  int fd = inf_step_listen (is_for_all ? "INFINITY_STDIN_ALL" : "INFINITY_STDIN");
-  if (fd < 0)
+  if (S_ISREG (input.st_mode))
+    source.file_offset = lseek (STDIN_FILENO, 0, SEEK_CUR);
+  if (is_for_all && source.file_offset < 0)
+    {
+      source.spool_fd = create_spool ();
+      if (source.spool_fd < 0)
+        return false;
+    }
+
+  int listen_fd = inf_step_listen (is_for_all ? "INFINITY_STDIN_ALL" : "INFINITY_STDIN");
+  if (listen_fd < 0)
     return false;
   pid_t pid = fork ();
   if (pid == 0)
-    serve (fd, offset, spool);
-  close (fd);
-  return pid > 0 && freopen ("/dev/null", "r", stdin);
+    serve (listen_fd, &source);
+  close (listen_fd);
+  if (pid < 0)
+    return false;
+  return freopen ("/dev/null", "r", stdin) != NULL;
 }

@@ -1,12 +1,17 @@
 #include "grid/runtime/step/inf-step-launcher.h"
 
 #include "common/inf-interrupt.h"
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 #include "grid/runtime/step/inf-step-processes.h"
 #include "grid/runtime/step/inf-step-ranks.h"
+#include "grid/runtime/step/inf-step-socket.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -23,18 +28,30 @@
 /* Supervises an MPI launcher, which may hang after its ranks have exited, or exit with status 0
  * before they have. The ranks' own records in INF_STEP_RANKS_FILE decide. */
 
-#define RUN_COUNTER_FILE INF_STEP_DIR "/runs"
+/* Has one byte for each launch that this host has begun. */
+#define LAUNCH_COUNTER_FILE INF_STEP_DIR "/runs"
 /* Launchers that share a session directory race to create and remove it. Reusing directories after
- * this many runs bounds their memory. */
+ * this many launches bounds their memory. */
 #define N_LAUNCH_DIRS 4096
-#define RUNS_PER_HOST (1 << 22)
-/* Shorter runs are not watched, so they cause no traffic. */
+#define LAUNCHES_PER_HOST (1 << 22)
+/* Shorter launches are not watched, so they cause no traffic. */
 #define WATCH_DELAY_S 2
 /* How long a launcher may be idle after its last rank. It takes 2 s to end a failed launch. */
 #define HANG_TIMEOUT_MS 5000
 #define SAMPLE_MS 100
 /* A launcher that writes less than this during the timeout is not forwarding output. */
 #define IDLE_BYTES 256
+
+typedef struct
+{
+  unsigned launch; /* its number */
+  pid_t launcher;
+  int failures_fd; /* the socket to which failed ranks connect, or -1 */
+  /* These children exit if the launcher hangs. They are not positive until they have started. */
+  pid_t end_watcher;     /* waits for the end of all ranks */
+  pid_t failure_watcher; /* waits for the first failed rank */
+  bool is_interrupted;   /* by Ctrl+C */
+} Supervisor;
 
 static unsigned long long
 count_written_bytes (pid_t pid)
@@ -44,10 +61,11 @@ count_written_bytes (pid_t pid)
 
   snprintf (path, sizeof path, "/proc/%d/io", pid);
   FILE *file = fopen (path, "re");
-  if (file && fscanf (file, "rchar: %*u wchar: %llu", &n_bytes) != 1)
+  if (!file)
+    return 0;
+  if (fscanf (file, "rchar: %*u wchar: %llu", &n_bytes) != 1)
     n_bytes = 0;
-  if (file)
-    fclose (file);
+  fclose (file);
   return n_bytes;
 }
 
@@ -60,14 +78,25 @@ stays_idle (pid_t launcher)
 
   for (int i = 0; i < HANG_TIMEOUT_MS / SAMPLE_MS; i++)
     {
-      struct pollfd outputs[] = { { STDOUT_FILENO, POLLOUT }, { STDERR_FILENO, POLLOUT } };
+      struct pollfd outputs[] = { { .fd = STDOUT_FILENO, .events = POLLOUT },
+                                  { .fd = STDERR_FILENO, .events = POLLOUT } };
+      int n_writable = poll (outputs, 2, 0);
 
-      is_blocked |= poll (outputs, 2, 0) != 2;
+      if (n_writable != 2)
+        is_blocked = true;
       usleep (SAMPLE_MS * 1000);
     }
   return !is_blocked && count_written_bytes (launcher) - before_bytes < IDLE_BYTES;
 }
 
+/* Returns the exit status of the rank that has failed worst, or 0. */
+static int
+get_highest_status (const InfStepRanks *ranks)
+{
+  return (int)(ranks->highest_status % INF_STEP_SIGNALED);
+}
+
+/* Returns whether the other ranks continue after one has failed, as under srun without -K. */
 static bool
 are_independent (void)
 {
@@ -81,27 +110,65 @@ have_all_exited (const InfStepRanks *ranks)
          && ranks->n_started >= ranks->n_expected;
 }
 
-/* Returns the ranks' exit status once @launcher hangs. Unless it @waits for all ranks, one failed
- * rank counts as the end of all. */
+/* Returns the exit status with which the launcher should have exited by now, or -1 if its ranks
+ * still have work. Unless it @waits_for_all, one failed rank counts as the end of all. */
 static int
-await_hang (unsigned number, pid_t launcher, bool waits)
+get_due_status (const InfStepRanks *ranks, bool waits_for_all)
 {
-  InfStepRanksQuery query = waits ? INF_STEP_RANKS_AWAIT : INF_STEP_RANKS_COUNT;
+  if (ranks->lowest_status > 0)
+    return (int)ranks->lowest_status;
+  if (!waits_for_all)
+    return -1;
+  /* No rank is running, so one that left no exit status was killed together with its wrapper. */
+  if (ranks->n_exited < ranks->n_started)
+    return INF_STEP_EXIT_SIGNAL_BASE + SIGKILL;
+  return have_all_exited (ranks) ? 0 : -1;
+}
 
-  for (InfStepRanks before, after;;)
+/* Returns the ranks' exit status once the launcher hangs: it should have exited, but it stays idle
+ * and the ranks' records don't change. */
+static int
+await_hang (const Supervisor *self, bool waits_for_all)
+{
+  InfStepRanksQuery query = waits_for_all ? INF_STEP_RANKS_AWAIT : INF_STEP_RANKS_COUNT;
+
+  for (;;)
     {
-      bool is_known = inf_step_ranks_read (number, query, &before);
-      /* An ended rank that left no exit status was killed together with its wrapper. */
-      int status = before.lowest_status > 0                      ? (int)before.lowest_status
-                   : waits && before.n_exited < before.n_started ? 128 + SIGKILL
-                                                                 : 0;
+      InfStepRanks before;
+      InfStepRanks after;
+      int status = -1;
 
-      if (!is_known || (status == 0 && !(waits && have_all_exited (&before))))
-        sleep (WATCH_DELAY_S);
-      else if (stays_idle (launcher) && inf_step_ranks_read (number, query, &after)
-               && memcmp (&before, &after, sizeof after) == 0)
-        return are_independent () && after.highest_status > 0 ? (int)(after.highest_status & 0xff)
-                                                              : status;
+      if (inf_step_ranks_read (self->launch, query, &before))
+        status = get_due_status (&before, waits_for_all);
+      if (status < 0)
+        {
+          sleep (WATCH_DELAY_S);
+          continue;
+        }
+      if (!stays_idle (self->launcher) || !inf_step_ranks_read (self->launch, query, &after))
+        continue;
+      if (memcmp (&before, &after, sizeof after) != 0)
+        continue;
+      if (are_independent () && after.highest_status > 0)
+        return get_highest_status (&after);
+      return status;
+    }
+}
+
+/* Sends each waiting rank the byte that tells it to hide its failure from the launcher. */
+static void
+release_failed_ranks (int failures_fd)
+{
+  for (;;)
+    {
+      int fd = accept (failures_fd, NULL, NULL);
+
+      if (fd < 0 && errno == ECONNABORTED)
+        continue;
+      if (fd < 0)
+        return;
+      send (fd, "", 1, MSG_NOSIGNAL);
+      close (fd);
     }
 }
 
@@ -118,7 +185,9 @@ hold_failures (unsigned number, int failures_fd)
       bool is_known = inf_step_ranks_read (number, INF_STEP_RANKS_INSPECT, &ranks);
 
       /* After an ordinary exit, the other ranks may be about to leave MPI_Finalize(). */
-      if (ranks.uses_mpi && (!is_first || ranks.highest_status > INF_STEP_SIGNALED))
+      bool may_be_finalizing = is_first && ranks.highest_status <= INF_STEP_SIGNALED;
+
+      if (ranks.uses_mpi && !may_be_finalizing)
         return;
       if (is_known && have_all_exited (&ranks))
         break;
@@ -126,75 +195,108 @@ hold_failures (unsigned number, int failures_fd)
       if (delay_us < WATCH_DELAY_S * 1000000)
         delay_us += delay_us / 4;
     }
-  for (int fd; (fd = accept (failures_fd, NULL, NULL)) >= 0 || errno == ECONNABORTED; close (fd))
-    send (fd, "", 1, MSG_NOSIGNAL);
+  release_failed_ranks (failures_fd);
 }
 
-/* Starts a process that exits with the ranks' status once @launcher hangs.
- *
- * @failures_fd: a socket on which to wait for the report of a failed rank; -1 to wait for all */
+/* Starts a process that exits with the ranks' status once the launcher hangs after all of them. */
 static pid_t
-start_watcher (unsigned number, pid_t launcher, int failures_fd)
+start_end_watcher (const Supervisor *self)
 {
   pid_t pid = fork ();
 
   if (pid != 0)
     return pid;
   prctl (PR_SET_PDEATHSIG, SIGKILL);
-  if (failures_fd >= 0)
-    poll (&(struct pollfd){ .fd = failures_fd, .events = POLLIN }, 1, -1);
-  if (failures_fd >= 0 && are_independent ())
-    hold_failures (number, failures_fd);
-  /* This resets the connections of the ranks that are waiting. */
-  shutdown (failures_fd, SHUT_RDWR);
-  _exit (await_hang (number, launcher, failures_fd < 0));
+  _exit (await_hang (self, true));
 }
 
-/* @status: the launcher's, which is not 0
- * @failures_fd: the socket for reports of failed ranks, or -1 */
+/* Starts a process that exits with a failed rank's status once the launcher hangs after that. */
+static pid_t
+start_failure_watcher (const Supervisor *self)
+{
+  assert (self->failures_fd >= 0);
+  pid_t pid = fork ();
+  if (pid != 0)
+    return pid;
+
+  prctl (PR_SET_PDEATHSIG, SIGKILL);
+  inf_step_wait_for (self->failures_fd, POLLIN, -1);
+  if (are_independent ())
+    hold_failures (self->launch, self->failures_fd);
+  /* This resets the connections of the ranks that are waiting. */
+  shutdown (self->failures_fd, SHUT_RDWR);
+  _exit (await_hang (self, false));
+}
+
+static bool
+is_in_script (void)
+{
+  return access (INF_STEP_SCRIPT_FILE, F_OK) == 0 || getenv (INF_STEP_WORKFLOW_VARIABLE);
+}
+
+/* Returns the exit status of a launch whose launcher has failed with @status. */
 static int
-check_failure (unsigned number, int status, int failures_fd)
+check_failure (const Supervisor *self, int status)
 {
   /* Some of Open MPI's own error codes look like signals, such as 134 for a missing program. */
-  bool is_like_signal = status > 128 && status <= 128 + SIGSYS;
-  bool has_failed_rank
-      = are_independent () && poll (&(struct pollfd){ failures_fd, POLLIN }, 1, 0) == 1;
+  bool is_like_signal
+      = status > INF_STEP_EXIT_SIGNAL_BASE && status <= INF_STEP_EXIT_SIGNAL_BASE + SIGSYS;
+  bool has_failed_rank = false;
   InfStepRanks ranks;
 
-  /* Reading waits for a lost host until the job is stopped. A script needs that, because it would
-   * take the loss for a failure of its program. */
-  if (!(is_like_signal || has_failed_rank || inf_step_uses_hydra ()
-        || access (INF_STEP_SCRIPT_FILE, F_OK) == 0 || getenv (INF_STEP_WORKFLOW_VARIABLE))
-      || !inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
+  if (are_independent ())
+    has_failed_rank = inf_step_wait_for (self->failures_fd, POLLIN, 0) == 1;
+
+  /* Reading the records waits for a lost host until the job is stopped. A script always needs that,
+   * because it would take the loss for a failure of its program. */
+  bool may_be_wrong = is_like_signal || has_failed_rank || inf_step_uses_hydra ();
+  if (!may_be_wrong && !is_in_script ())
     return status;
+  if (!inf_step_ranks_read (self->launch, INF_STEP_RANKS_COUNT, &ranks))
+    return status;
+
   if (has_failed_rank && ranks.highest_status > 0)
-    return (int)(ranks.highest_status & 0xff);
+    return get_highest_status (&ranks);
   /* Hydra combines the statuses of all ranks, including those that it killed. */
   if (inf_step_uses_hydra () && ranks.lowest_status > 0)
     return (int)ranks.lowest_status;
-  if (!is_like_signal || (ranks.n_started > 0 && ranks.n_started >= ranks.n_expected)
-      || ranks.lowest_status == (unsigned)status)
-    return status;
-  fprintf (stderr, "mpiexec could not start the program\n");
-  return 1;
+
+  bool have_all_started = ranks.n_started > 0 && ranks.n_started >= ranks.n_expected;
+  bool is_from_rank = ranks.lowest_status == (unsigned)status;
+  if (is_like_signal && !have_all_started && !is_from_rank)
+    {
+      fprintf (stderr, "mpiexec could not start the program\n");
+      return EXIT_FAILURE;
+    }
+  return status;
 }
 
+/* Returns the exit status of a launch whose launcher has reported success. */
 static int
-check_success (unsigned number)
+check_success (const Supervisor *self)
 {
   InfStepRanks ranks;
 
-  if (!inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
-    fprintf (stderr, "mpiexec exited, but a host did not confirm that its ranks had finished\n");
-  else if (ranks.n_started == 0)
-    fprintf (stderr, "mpiexec exited without starting the program\n");
-  else if (!have_all_exited (&ranks))
-    fprintf (stderr, "mpiexec exited before all ranks had finished\n");
-  else
-    return are_independent () ? (int)(ranks.highest_status & 0xff) : 0;
-  return 1;
+  if (!inf_step_ranks_read (self->launch, INF_STEP_RANKS_COUNT, &ranks))
+    {
+      fprintf (stderr, "mpiexec exited, but a host did not confirm that its ranks had finished\n");
+      return EXIT_FAILURE;
+    }
+  if (ranks.n_started == 0)
+    {
+      fprintf (stderr, "mpiexec exited without starting the program\n");
+      return EXIT_FAILURE;
+    }
+  if (!have_all_exited (&ranks))
+    {
+      fprintf (stderr, "mpiexec exited before all ranks had finished\n");
+      return EXIT_FAILURE;
+    }
+  /* Independent ranks hide their failures from the launcher. */
+  return are_independent () ? get_highest_status (&ranks) : EXIT_SUCCESS;
 }
 
+/* Appends a byte to the file. That is atomic, so its position is unique without a lock. */
 static bool
 count_launch (const char *path, unsigned *ret_n_earlier)
 {
@@ -210,26 +312,82 @@ count_launch (const char *path, unsigned *ret_n_earlier)
 bool
 inf_step_launch_begin (InfStepLaunch *launch)
 {
-  /* In a workflow, any host can start runs, so each has its own range of numbers. */
-  unsigned first = (ntohl (inet_addr (inf_step_hosts_get_first_address ()))
-                    - ntohl (inet_addr (INF_STEP_FIRST_HOST_ADDRESS)))
-                   * RUNS_PER_HOST;
-  unsigned count;
+  /* In a workflow, any host can begin launches, so each has its own range of numbers. */
+  unsigned own_address = ntohl (inet_addr (inf_step_hosts_get_first_address ()));
+  unsigned host_index = own_address - ntohl (inet_addr (INF_STEP_FIRST_HOST_ADDRESS));
+  unsigned first_number = host_index * LAUNCHES_PER_HOST;
+  unsigned n_earlier;
 
-  if (!count_launch (RUN_COUNTER_FILE, &count))
+  if (!count_launch (LAUNCH_COUNTER_FILE, &n_earlier))
     return false;
-  launch->number = first + count;
-  launch->step_id = count;
-  if (getenv (INF_STEP_DIR_VARIABLE)
-      && !count_launch (inf_step_get_path ("runs"), &launch->step_id))
+  launch->number = first_number + n_earlier;
+
+  /* Each step of a workflow counts its own launches. */
+  if (!getenv (INF_STEP_DIR_VARIABLE))
+    launch->step_id = n_earlier;
+  else if (!count_launch (inf_step_get_path ("runs"), &launch->step_id))
     return false;
+
   snprintf (launch->dir, sizeof launch->dir, INF_STEP_SESSION_DIR "/%u",
-            first + count % N_LAUNCH_DIRS);
+            first_number + n_earlier % N_LAUNCH_DIRS);
   inf_step_set_number (INF_STEP_LAUNCH_VARIABLE, launch->number);
   if (getenv ("OMPI_MCA_orte_tmpdir_base"))
     setenv ("OMPI_MCA_orte_tmpdir_base", launch->dir, 1);
   prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
-  return mkdir (launch->dir, 0700) == 0 || errno == EEXIST;
+  if (mkdir (launch->dir, 0700) != 0 && errno != EEXIST)
+    return false;
+  return true;
+}
+
+/* Returns the exit status of the launch if a child's exit has decided it, otherwise -1. */
+static int
+reap_children (const Supervisor *self)
+{
+  int wait_status;
+  pid_t child;
+
+  while ((child = waitpid (-1, &wait_status, WNOHANG)) > 0)
+    {
+      bool is_watcher = child == self->end_watcher || child == self->failure_watcher;
+      int status = inf_step_exit_status (wait_status);
+
+      if (child == self->launcher && status == 0)
+        return check_success (self);
+      if (child == self->launcher)
+        return check_failure (self, status);
+      if (is_watcher && WIFEXITED (wait_status))
+        {
+          fprintf (stderr, "mpiexec did not exit after its ranks had %s, so Infinity ended it\n",
+                   status != 0 ? "failed" : "finished");
+          return status;
+        }
+    }
+  return -1;
+}
+
+/* Passes the blocked @signals on to the launcher. Returns the exit status of the launch. */
+static int
+supervise (Supervisor *self, const sigset_t *signals)
+{
+  const struct timespec watch_delay = { .tv_sec = WATCH_DELAY_S };
+  int status = -1;
+
+  assert (self->launcher > 0);
+  while (status < 0)
+    {
+      if (self->failure_watcher <= 0 && self->failures_fd >= 0)
+        self->failure_watcher = start_failure_watcher (self);
+
+      int number = sigtimedwait (signals, NULL, &watch_delay);
+      if (number < 0 && self->end_watcher <= 0)
+        self->end_watcher = start_end_watcher (self);
+      if (number > 0 && number != SIGCHLD)
+        kill (self->launcher, number);
+      if (number == SIGINT)
+        self->is_interrupted = true;
+      status = reap_children (self);
+    }
+  return status;
 }
 
 /**
@@ -244,62 +402,42 @@ int
 inf_step_launcher_run (const InfStepLaunch *launch, const char *launcher, char **argv)
 {
   static const int handled[] = { SIGCHLD, SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2 };
-  sigset_t signals, original;
-  pid_t watcher = 0, failure_watcher = 0;
-  int status = -1, failures_fd = -1;
-  bool is_interrupted = false;
+  Supervisor self = { .launch = launch->number, .failures_fd = -1 };
+  sigset_t signals;
+  sigset_t original_mask;
 
   /* Hydra can leave ranks waiting forever for one that has failed. */
-  if ((inf_step_uses_hydra () || are_independent ())
-      && (failures_fd = inf_step_listen (INF_STEP_SUPERVISOR_VARIABLE)) < 0)
-    return inf_step_fail ("cannot prepare the launch");
+  if (inf_step_uses_hydra () || are_independent ())
+    {
+      self.failures_fd = inf_step_listen (INF_STEP_SUPERVISOR_VARIABLE);
+      if (self.failures_fd < 0)
+        return inf_step_fail ("cannot prepare the launch");
+    }
+
   sigemptyset (&signals);
   for (size_t i = 0; i < sizeof handled / sizeof *handled; i++)
     sigaddset (&signals, handled[i]);
   signal (SIGCHLD, SIG_DFL);
-  sigprocmask (SIG_BLOCK, &signals, &original);
+  sigprocmask (SIG_BLOCK, &signals, &original_mask);
   prctl (PR_SET_CHILD_SUBREAPER, 1);
-  pid_t pid = fork ();
-  if (pid < 0)
+
+  self.launcher = fork ();
+  if (self.launcher < 0)
     return inf_step_fail ("cannot run '%s'", launcher);
-  if (pid == 0)
+  if (self.launcher == 0)
     {
       prctl (PR_SET_PDEATHSIG, SIGTERM);
-      sigprocmask (SIG_SETMASK, &original, NULL);
+      sigprocmask (SIG_SETMASK, &original_mask, NULL);
       execvp (launcher, argv);
       inf_step_fail ("cannot run '%s'", launcher);
       _exit (INF_STEP_EXIT_NOT_FOUND);
     }
-  while (status < 0)
-    {
-      if (failure_watcher <= 0 && failures_fd >= 0)
-        failure_watcher = start_watcher (launch->number, pid, failures_fd);
-      int number = sigtimedwait (&signals, NULL, &(struct timespec){ .tv_sec = WATCH_DELAY_S });
-      int wait_status;
 
-      if (number < 0 && watcher <= 0)
-        watcher = start_watcher (launch->number, pid, -1);
-      if (number > 0 && number != SIGCHLD)
-        kill (pid, number);
-      if (number == SIGINT)
-        is_interrupted = true;
-      for (pid_t child; status < 0 && (child = waitpid (-1, &wait_status, WNOHANG)) > 0;)
-        if (child == pid)
-          status = wait_status == 0
-                       ? check_success (launch->number)
-                       : check_failure (launch->number, inf_step_exit_status (wait_status),
-                                        failures_fd);
-        else if ((child == watcher || child == failure_watcher) && WIFEXITED (wait_status))
-          {
-            fprintf (stderr, "mpiexec did not exit after its ranks had %s, so Infinity ended it\n",
-                     WEXITSTATUS (wait_status) ? "failed" : "finished");
-            status = WEXITSTATUS (wait_status);
-          }
-    }
+  int status = supervise (&self, &signals);
   inf_step_kill_descendants ();
   /* Open MPI exits with an ordinary failure after Ctrl+C. Other signals may be a stop notice, after
    * which a script needs the program's own status. */
-  if (is_interrupted && status != 0)
+  if (self.is_interrupted && status != 0)
     inf_interrupt_note (SIGINT);
   return status;
 }

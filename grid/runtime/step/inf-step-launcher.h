@@ -5,7 +5,8 @@
 /* One call of an MPI launcher. @dir holds its host file and Open MPI's session files. */
 typedef struct
 {
-  unsigned number, step_id;
+  unsigned number;  /* unique within the job */
+  unsigned step_id; /* SLURM_STEP_ID, which counts within the job script or the workflow's step */
   char dir[64];
 } InfStepLaunch;
 

@@ -1,8 +1,11 @@
 #include "grid/runtime/step/inf-step-mpirun.h"
 
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-input.h"
 #include "grid/runtime/step/inf-step-slots.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -31,39 +34,69 @@
   "membind topolib demux iface localhost nameserver usize prepend-pattern outfile-pattern "        \
   "errfile-pattern outfile errfile order-nodes gpus-per-proc g "
 
+/* Returns whether @word is -NAME, --NAME or --NAME=VALUE for one of @names. */
 static bool
 is_option (const char *word, const char *names)
 {
-  char name[32];
+  const char *name = word + strspn (word, "-");
+  int name_length = (int)strcspn (name, "=");
+  char padded[32];
 
-  return *word == '-'
-         && snprintf (name, sizeof name, " %.*s ", (int)strcspn (word + strspn (word, "-"), "="),
-                      word + strspn (word, "-"))
-                < (int)sizeof name
-         && strstr (names, name);
+  if (*word != '-')
+    return false;
+  int length = snprintf (padded, sizeof padded, " %.*s ", name_length, name);
+  if (length >= (int)sizeof padded)
+    return false;
+  return strstr (names, padded) != NULL;
 }
 
-/* Returns whether @word follows an option, or the name of a parameter, and is no program here. */
 static bool
-may_be_value (char **args, char **word)
+has_equals_sign (const char *word)
 {
-  bool follows_option = (word - args > 0 && *word[-1] == '-' && !strchr (word[-1], '=')
-                         && !is_option (word[-1], WITHOUT_VALUE))
-                        || (word - args > 1 && is_option (word[-2], WITH_TWO_VALUES));
+  return strchr (word, '=') != NULL;
+}
+
+static bool
+is_path_of_program (const char *word)
+{
   struct stat info;
 
-  return follows_option
-         && !(strchr (*word, '/') && stat (*word, &info) == 0 && S_ISREG (info.st_mode)
-              && (info.st_mode & S_IXUSR) && !is_option (word[-1], PLACEMENTS));
+  if (!strchr (word, '/') || stat (word, &info) != 0)
+    return false;
+  return S_ISREG (info.st_mode) && (info.st_mode & S_IXUSR) != 0;
+}
+
+/* Guesses whether args[@i] is the value of an option, rather than the program. The options differ
+ * between launchers, so an unknown one is assumed to have a value. */
+static bool
+may_be_value (char **args, size_t i)
+{
+  if (i == 0)
+    return false;
+
+  const char *previous = args[i - 1];
+  bool is_first_value
+      = *previous == '-' && !has_equals_sign (previous) && !is_option (previous, WITHOUT_VALUE);
+  bool is_second_value = i >= 2 && is_option (args[i - 2], WITH_TWO_VALUES);
+  if (!is_first_value && !is_second_value)
+    return false;
+  /* A host file is a value even if it is executable. */
+  return is_option (previous, PLACEMENTS) || !is_path_of_program (args[i]);
 }
 
 /* Returns the first of @names among the options before the program, or NULL. */
 static char **
 find_option (char **args, const char *names)
 {
-  for (char **word = args; *word && (**word == '-' || may_be_value (args, word)); word++)
-    if (is_option (*word, names))
-      return word;
+  for (size_t i = 0; args[i]; i++)
+    {
+      bool is_program = *args[i] != '-' && !may_be_value (args, i);
+
+      if (is_program)
+        break;
+      if (is_option (args[i], names))
+        return &args[i];
+    }
   return NULL;
 }
 
@@ -71,45 +104,74 @@ find_option (char **args, const char *names)
 static void
 remove_bindings (char **args)
 {
-  for (char **word; (word = find_option (args, BINDINGS));)
-    {
-      int n_words = is_option (*word, " bind-to ") && !strchr (*word, '=') && word[1] ? 2 : 1;
+  char **option;
 
-      while ((*word = word[n_words]))
-        word++;
+  while ((option = find_option (args, BINDINGS)))
+    {
+      bool takes_next_word = is_option (*option, " bind-to ") && !has_equals_sign (*option);
+      char **rest = takes_next_word && option[1] ? option + 2 : option + 1;
+      size_t n_rest = (size_t)inf_step_count_strings (rest);
+
+      memmove (option, rest, (n_rest + 1) * sizeof *rest);
     }
 }
 
-/* Hydra has no setting for a wrapper, so this inserts infinity-tee before each program. */
+/* Returns how many of the words after Hydra's @option are its values. */
+static int
+count_hydra_values (char **option)
+{
+  int n_values = 0;
+
+  if (is_option (*option, HYDRA_WITH_TWO_VALUES))
+    {
+      /* A variable is either "NAME VALUE" or "NAME=VALUE". */
+      bool is_one_word = option[1] && has_equals_sign (option[1]);
+
+      n_values = is_one_word ? 1 : 2;
+    }
+  else if (is_option (*option, HYDRA_WITH_ONE_VALUE))
+    n_values = 1;
+  if (n_values > 0 && has_equals_sign (*option))
+    n_values--;
+  return n_values;
+}
+
+/* Copies @args to @argv. Hydra has no setting for a wrapper, so this inserts infinity-tee before
+ * each program. */
 static void
 add_hydra_args (char **argv, char **args)
 {
   bool is_in_program = false;
+  int n_values_left = 0;
+  size_t n = 0;
 
-  for (int n_values = 0; *args; *argv++ = *args++)
-    if (n_values > 0)
-      n_values--;
-    else if (strcmp (*args, ":") == 0)
-      is_in_program = false;
-    else if (is_in_program)
-      continue;
-    else if (is_option (*args, HYDRA_WITH_TWO_VALUES))
-      n_values = (args[1] && strchr (args[1], '=') ? 1 : 2) - (strchr (*args, '=') != NULL);
-    else if (**args == '-')
-      n_values = is_option (*args, HYDRA_WITH_ONE_VALUE) && !strchr (*args, '=');
-    else
-      {
-        *argv++ = (char *)INF_TEE_PATH;
-        is_in_program = true;
-      }
+  for (char **word = args; *word; word++)
+    {
+      if (n_values_left > 0)
+        n_values_left--;
+      else if (strcmp (*word, ":") == 0)
+        is_in_program = false;
+      else if (!is_in_program && **word == '-')
+        n_values_left = count_hydra_values (word);
+      else if (!is_in_program)
+        {
+          argv[n++] = (char *)INF_TEE_PATH;
+          is_in_program = true;
+        }
+      argv[n++] = *word;
+    }
 }
 
 /* Runs @launcher with @args and what it needs in a job. Returns the exit status. */
 int
 inf_step_mpirun_launch (const InfStepLaunch *launch, const char *launcher, char **args)
 {
-  size_t n_args = (size_t)inf_step_count_strings (args), n = 0;
-  char **argv = inf_step_need (calloc (2 * n_args + 4, sizeof *argv));
+  size_t n_args = (size_t)inf_step_count_strings (args);
+  /* Hydra needs the most: three more words, a wrapper for each argument at worst, and NULL. */
+  char **argv = inf_step_need (calloc (3 + 2 * n_args + 1, sizeof *argv));
+  const char *schizo = getenv (INF_STEP_SCHIZO_VARIABLE);
+  size_t n = 0;
+
   if (inf_step_uses_hydra ())
     {
       /* Hydra finds its proxy through argv[0]. */
@@ -121,8 +183,8 @@ inf_step_mpirun_launch (const InfStepLaunch *launch, const char *launcher, char 
     }
   if (getenv ("PRTE_MCA_prte_default_hostfile"))
     inf_step_preload_mpi_fixes ();
-  if (getenv (INF_STEP_SCHIZO_VARIABLE))
-    setenv ("OMPI_MCA_schizo", getenv (INF_STEP_SCHIZO_VARIABLE), 0);
+  if (schizo)
+    setenv ("OMPI_MCA_schizo", schizo, 0);
   /* With a path in argv[0], Open MPI 4 would put its own directory first in each rank's PATH, ahead
    * of the user's environment. */
   argv[n++] = (char *)"mpiexec";
@@ -137,11 +199,14 @@ inf_step_mpirun_job (const char *launcher, char **args)
   static InfStepHosts hosts;
   InfStepLaunch launch;
 
-  if (!inf_step_launch_begin (&launch)
-      || (inf_step_uses_hydra ()
-          && !(inf_step_hosts_read (&hosts)
-               && inf_step_hosts_select (&hosts, NULL, false, launch.dir))))
+  if (!inf_step_launch_begin (&launch))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+  /* The job's host file has Open MPI's format. */
+  if (inf_step_uses_hydra ())
+    {
+      if (!inf_step_hosts_read (&hosts) || !inf_step_hosts_select (&hosts, NULL, false, launch.dir))
+        return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+    }
   return inf_step_mpirun_launch (&launch, launcher, args);
 }
 
@@ -154,9 +219,9 @@ find_rank_count (char **args)
   for (char **word = args; *word; word++)
     if (strcmp (*word, ":") == 0)
       return 0;
-  return count && count[1] && !find_option (args, PLACEMENTS)
-             ? (unsigned)strtoul (count[1], NULL, 10)
-             : 0;
+  if (!count || !count[1] || find_option (args, PLACEMENTS))
+    return 0;
+  return (unsigned)strtoul (count[1], NULL, 10);
 }
 
 /* Every launcher starts at the first host. Offering each only the free slots spreads the calls that
@@ -165,7 +230,9 @@ static bool
 select_free_slots (const InfStepLaunch *launch, unsigned n_ranks)
 {
   static InfStepHosts hosts;
-  unsigned n_free[INF_STEP_MAX_HOSTS], n_all_free = 0, n_left = n_ranks, n_job_ranks = 0;
+  unsigned n_free[INF_STEP_MAX_HOSTS];
+  unsigned n_all_free = 0;
+  unsigned n_job_ranks = 0;
   int fd = inf_step_slots_open (INF_STEP_SLOTS_MPIRUN);
 
   if (fd < 0 || !inf_step_hosts_read (&hosts))
@@ -173,9 +240,22 @@ select_free_slots (const InfStepLaunch *launch, unsigned n_ranks)
   for (unsigned i = 0; i < hosts.n; i++)
     n_job_ranks += hosts.items[i].n_ranks;
   for (unsigned i = 0; i < hosts.n; i++)
-    n_all_free += n_free[i] = inf_step_slots_count_free (
-        fd, i, inf_step_hosts_count_slots (&hosts.items[i], n_ranks > n_job_ranks));
-  for (unsigned i = 0; n_ranks <= n_all_free && i < hosts.n; i++)
+    {
+      unsigned n_slots = inf_step_hosts_count_slots (&hosts.items[i], n_ranks > n_job_ranks);
+
+      n_free[i] = inf_step_slots_count_free (fd, i, n_slots);
+      n_all_free += n_free[i];
+    }
+
+  /* If the ranks don't fit, the launcher keeps the whole host file and decides what happens. */
+  if (n_ranks > n_all_free)
+    {
+      inf_step_slots_commit (fd);
+      return true;
+    }
+
+  unsigned n_left = n_ranks;
+  for (unsigned i = 0; i < hosts.n; i++)
     {
       unsigned n_taken = n_left < n_free[i] ? n_left : n_free[i];
 
@@ -183,11 +263,26 @@ select_free_slots (const InfStepLaunch *launch, unsigned n_ranks)
       n_left -= n_taken;
     }
   inf_step_slots_commit (fd);
-  return n_ranks > n_all_free
-         || inf_step_hosts_select (&hosts, n_free, n_ranks < n_all_free, launch->dir);
+
+  bool may_spawn = n_ranks < n_all_free;
+  return inf_step_hosts_select (&hosts, n_free, may_spawn, launch->dir);
 }
 
-/* @args: (array zero-terminated=1): the arguments, without argv[0] */
+/* @n_ranks: from find_rank_count() */
+static bool
+prepare_launch (InfStepLaunch *launch, char **args, unsigned n_ranks)
+{
+  if (!inf_step_launch_begin (launch))
+    return false;
+  if (n_ranks > 0 && !select_free_slots (launch, n_ranks))
+    return false;
+  /* With --stdin, the user wants the launcher to forward the input. */
+  if (find_option (args, " stdin "))
+    return true;
+  return inf_step_input_serve (false);
+}
+
+/* Runs a job script's mpirun. @args: (array zero-terminated=1): the words that follow argv[0] */
 int
 inf_step_mpirun (char **args)
 {
@@ -204,12 +299,13 @@ inf_step_mpirun (char **args)
   remove_bindings (args);
   if (!args[0] || is_option (args[0], QUERIES))
     {
-      args[-1] = (char *)"mpiexec";
-      execv (launcher, args - 1);
+      char **argv = args - 1;
+
+      argv[0] = (char *)"mpiexec";
+      execv (launcher, argv);
       return inf_step_fail ("cannot run '%s'", launcher);
     }
-  if (!inf_step_launch_begin (&launch) || (n_ranks > 0 && !select_free_slots (&launch, n_ranks))
-      || (!find_option (args, " stdin ") && !inf_step_input_serve (false)))
+  if (!prepare_launch (&launch, args, n_ranks))
     return inf_step_fail ("cannot prepare the launch");
   return inf_step_mpirun_launch (&launch, launcher, args);
 }

@@ -19,65 +19,101 @@
 
 typedef struct
 {
-  pid_t pid, parent;
+  pid_t pid;
+  pid_t parent; /* 0 if the process has exited, or is the first in the sandbox */
   char name[16];
-  unsigned long long blocked, caught; /* signal masks */
+  unsigned long long blocked; /* a mask with bit N - 1 for signal N */
+  unsigned long long caught;  /* likewise */
 } Process;
 
+/* The processes that got SIGTERM from inf_step_terminate_descendants(), and may still exist. */
 static pid_t terminated[MAX_PROCESSES];
 static unsigned n_terminated;
 
-/* Searches a file of a process for the first @size_bytes of @text, which span no @separator. */
+/* Returns whether the file /proc/@pid/@name contains the first @size_bytes of @text. The file is
+ * read in pieces that end with @separator, so that can only be the last byte of @text. */
 bool
 inf_step_proc_has (pid_t pid, const char *name, char separator, const char *text, size_t size_bytes)
 {
-  char path[300], *item = NULL;
+  char path[300];
+  char *piece = NULL;
   size_t allocated_bytes = 0;
   bool is_found = false;
 
   snprintf (path, sizeof path, "/proc/%d/%s", pid, name);
   FILE *file = fopen (path, "re");
-  for (ssize_t n;
-       file && !is_found && (n = getdelim (&item, &allocated_bytes, separator, file)) > 0;)
-    is_found = memmem (item, (size_t)n, text, size_bytes) != NULL;
-  if (file)
-    fclose (file);
-  free (item);
+  if (!file)
+    return false;
+  while (!is_found)
+    {
+      ssize_t n = getdelim (&piece, &allocated_bytes, separator, file);
+
+      if (n <= 0)
+        break;
+      is_found = memmem (piece, (size_t)n, text, size_bytes) != NULL;
+    }
+  fclose (file);
+  free (piece);
   return is_found;
 }
 
 static Process
 read_process (pid_t pid)
 {
-  Process process = { pid };
-  char path[32], line[256];
+  Process process = { .pid = pid };
+  char path[32];
+  char line[256];
 
   snprintf (path, sizeof path, "/proc/%d/status", pid);
   FILE *status = fopen (path, "re");
-  while (status && fgets (line, sizeof line, status)
-         && sscanf (line, "SigCgt: %llx", &process.caught) != 1)
+  if (!status)
+    return process;
+  while (fgets (line, sizeof line, status))
     {
       sscanf (line, "Name: %15s", process.name);
       sscanf (line, "PPid: %d", &process.parent);
       sscanf (line, "SigBlk: %llx", &process.blocked);
+      /* The later lines are of no interest. */
+      if (sscanf (line, "SigCgt: %llx", &process.caught) == 1)
+        break;
     }
-  if (status)
-    fclose (status);
+  fclose (status);
   return process;
 }
 
-/* Skips this process, and closes @proc at its end. */
+/* Returns whether @process runs a program for the job, as infinity-tee does. */
+static bool
+is_wrapper (const Process *process)
+{
+  return strcmp (process->name, INF_STEP_WRAPPER_NAME) == 0;
+}
+
+/* Returns whether @process is a step server, or the supervisor of mpiexec. */
+static bool
+is_launcher (const Process *process)
+{
+  return strcmp (process->name, INF_STEP_LAUNCHER_NAME) == 0;
+}
+
+/* Reads the next process other than this one. Closes @proc at its end. @proc may be NULL. */
 static bool
 read_next (DIR *proc, Process *process)
 {
-  for (struct dirent *entry; proc && (entry = readdir (proc));)
-    if (atoi (entry->d_name) > 0 && atoi (entry->d_name) != getpid ())
-      {
-        *process = read_process (atoi (entry->d_name));
-        return true;
-      }
-  if (proc)
-    closedir (proc);
+  struct dirent *entry;
+
+  if (!proc)
+    return false;
+  while ((entry = readdir (proc)))
+    {
+      pid_t pid = atoi (entry->d_name);
+
+      if (pid > 0 && pid != getpid ())
+        {
+          *process = read_process (pid);
+          return true;
+        }
+    }
+  closedir (proc);
   return false;
 }
 
@@ -91,10 +127,11 @@ inf_step_get_parent (pid_t pid)
 bool
 inf_step_kill_children (pid_t parent, pid_t spared)
 {
+  DIR *proc = opendir ("/proc");
   bool is_found = false;
   Process process;
 
-  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
+  while (read_next (proc, &process))
     if (process.parent == parent && process.pid != spared)
       {
         kill (process.pid, SIGKILL);
@@ -103,13 +140,20 @@ inf_step_kill_children (pid_t parent, pid_t spared)
   return is_found;
 }
 
-/* Ranks have their own process groups. This process must be their subreaper, so each round finds
- * the orphans of the previous one. */
+/* Kills and reaps one generation after another, because ranks have their own process groups. This
+ * process must be a subreaper, so that the orphans of one generation become its children. */
 void
 inf_step_kill_descendants (void)
 {
-  while (waitpid (-1, NULL, WNOHANG) >= 0 && inf_step_kill_children (getpid (), 0))
-    wait (NULL);
+  for (;;)
+    {
+      /* This is much faster than reading /proc, and usually there are none. */
+      bool has_children = waitpid (-1, NULL, WNOHANG) >= 0;
+
+      if (!has_children || !inf_step_kill_children (getpid (), 0))
+        return;
+      wait (NULL);
+    }
 }
 
 /* Kills and reaps all descendants, which adds their CPU time to that of this process. A job's first
@@ -122,58 +166,75 @@ inf_step_collect_cpu_time (void)
   inf_step_kill_descendants ();
 }
 
-/* @needs_wrapper: whether a wrapper must be above @process, with no launcher in between */
+/* Returns whether @process is a descendant of @root.
+ *
+ * @needs_wrapper: whether a wrapper must also be above @process, with no launcher in between */
 static bool
 is_below (Process process, pid_t root, bool needs_wrapper)
 {
+  /* The limit ends a loop that reused process ids might form. */
   for (int i = 0; i < MAX_PROCESSES && process.parent > 0; i++)
     {
-      if (needs_wrapper && strcmp (process.name, INF_STEP_LAUNCHER_NAME) == 0)
+      if (needs_wrapper && is_launcher (&process))
         return false;
       process = read_process (process.parent);
-      needs_wrapper &= strcmp (process.name, INF_STEP_WRAPPER_NAME) != 0;
+      if (is_wrapper (&process))
+        needs_wrapper = false;
       if (process.pid == root)
         return !needs_wrapper;
     }
   return false;
 }
 
-/* The masks don't show the signals for which a process is waiting in sigwait(). */
 static bool
 handles_sigterm (const Process *process)
 {
-  return inf_step_proc_has (process->pid, "wchan", '\n', "sigtimedwait", strlen ("sigtimedwait"))
-         || ((process->blocked | process->caught) >> (SIGTERM - 1) & 1);
+  const unsigned long long sigterm_bit = 1ULL << (SIGTERM - 1);
+
+  /* The masks don't show the signals for which a process is waiting in sigwait(). */
+  if (inf_step_proc_has (process->pid, "wchan", '\n', "sigtimedwait", strlen ("sigtimedwait")))
+    return true;
+  return ((process->blocked | process->caught) & sigterm_bit) != 0;
 }
 
 /* Returns whether a descendant handles SIGTERM, or has started ranks that may. */
 bool
 inf_step_may_be_saving (void)
 {
+  DIR *proc = opendir ("/proc");
   bool is_found = false;
   Process process;
 
-  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
-    is_found |= (handles_sigterm (&process) || strcmp (process.name, "srun") == 0
-                 || strcmp (process.name, INF_STEP_LAUNCHER_NAME) == 0)
-                && is_below (process, getpid (), false);
+  while (read_next (proc, &process))
+    {
+      bool has_ranks = is_launcher (&process) || strcmp (process.name, "srun") == 0;
+      bool may_save = has_ranks || handles_sigterm (&process);
+
+      if (may_save && is_below (process, getpid (), false))
+        is_found = true;
+    }
   return is_found;
 }
 
-/* Starts the grace period of one array rank, as the sandbox does for a whole job: only the programs
- * that handle SIGTERM get it. */
+/* Starts the grace period of one array task, as the sandbox does for a whole job: the wrappers get
+ * SIGURG, and then only the programs that handle SIGTERM get that. */
 void
 inf_step_terminate_descendants (pid_t root)
 {
+  DIR *proc = opendir ("/proc");
   Process process;
 
   n_terminated = 0;
-  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
-    if (strcmp (process.name, INF_STEP_WRAPPER_NAME) == 0 && is_below (process, root, false))
-      kill (process.pid, SIGURG);
-    else if (n_terminated < MAX_PROCESSES && handles_sigterm (&process)
-             && is_below (process, root, true))
-      terminated[n_terminated++] = process.pid;
+  while (read_next (proc, &process))
+    {
+      if (is_wrapper (&process) && is_below (process, root, false))
+        kill (process.pid, SIGURG);
+      else if (handles_sigterm (&process) && is_below (process, root, true))
+        {
+          if (n_terminated < MAX_PROCESSES)
+            terminated[n_terminated++] = process.pid;
+        }
+    }
   for (unsigned i = 0; i < n_terminated; i++)
     kill (terminated[i], SIGTERM);
 }
@@ -182,18 +243,40 @@ inf_step_terminate_descendants (pid_t root)
 bool
 inf_step_is_terminating (void)
 {
-  while (n_terminated > 0 && kill (terminated[n_terminated - 1], 0) != 0)
-    n_terminated--;
-  return n_terminated > 0;
+  while (n_terminated > 0)
+    {
+      bool exists = kill (terminated[n_terminated - 1], 0) == 0;
+
+      if (exists)
+        return true;
+      n_terminated--;
+    }
+  return false;
 }
 
+/* The processes of a workflow's step have its directory in their environment. */
 static bool
 is_in_this_step (pid_t pid)
 {
-  char own[128];
+  const char *dir = getenv (INF_STEP_DIR_VARIABLE) ?: "";
+  char entry[128];
 
-  snprintf (own, sizeof own, INF_STEP_DIR_VARIABLE "=%s", getenv (INF_STEP_DIR_VARIABLE) ?: "");
-  return inf_step_proc_has (pid, "environ", '\0', own, strlen (own) + 1);
+  snprintf (entry, sizeof entry, INF_STEP_DIR_VARIABLE "=%s", dir);
+  return inf_step_proc_has (pid, "environ", '\0', entry, strlen (entry) + 1);
+}
+
+/* Returns the nearest wrapper above @process. Returns 0 if there is none, if a launcher is nearer,
+ * or if @process itself is one of these. */
+static pid_t
+find_wrapper (const Process *process)
+{
+  Process above = *process;
+
+  while (above.parent > 0 && !is_wrapper (&above) && !is_launcher (&above))
+    above = read_process (above.parent);
+  if (above.pid == process->pid || !is_wrapper (&above))
+    return 0;
+  return above.pid;
 }
 
 /* Signals the programs whose nearest wrapper is @wrapper, but no launchers. With 0, these are the
@@ -201,23 +284,23 @@ is_in_this_step (pid_t pid)
 void
 inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
 {
+  DIR *proc = opendir ("/proc");
   pid_t found[MAX_PROCESSES];
-  unsigned n = 0;
+  unsigned n_found = 0;
   Process process;
 
-  for (DIR *proc = opendir ("/proc"); read_next (proc, &process);)
+  /* All are found first, because the signal could break the chain of their parents. */
+  while (read_next (proc, &process))
     {
-      Process above = process;
+      pid_t nearest = find_wrapper (&process);
 
-      while (above.parent > 0 && strcmp (above.name, INF_STEP_WRAPPER_NAME) != 0
-             && strcmp (above.name, INF_STEP_LAUNCHER_NAME) != 0)
-        above = read_process (above.parent);
-      if (n < MAX_PROCESSES && process.pid != spared && process.pid != above.pid
-          && strcmp (above.name, INF_STEP_WRAPPER_NAME) == 0
-          && (wrapper ? above.pid == wrapper : is_in_this_step (above.pid)))
-        found[n++] = process.pid;
+      if (nearest == 0 || process.pid == spared || n_found == MAX_PROCESSES)
+        continue;
+      bool is_wanted = wrapper > 0 ? nearest == wrapper : is_in_this_step (nearest);
+      if (is_wanted)
+        found[n_found++] = process.pid;
     }
-  for (unsigned i = 0; i < n; i++)
+  for (unsigned i = 0; i < n_found; i++)
     kill (found[i], number);
 }
 
@@ -240,9 +323,11 @@ inf_step_watch_signals (void)
 bool
 inf_step_read_signals (int fd)
 {
+  struct signalfd_siginfo info;
   bool has_begun = false;
 
-  for (struct signalfd_siginfo info; read (fd, &info, sizeof info) > 0;)
-    has_begun |= info.ssi_signo == SIGURG;
+  while (read (fd, &info, sizeof info) > 0)
+    if (info.ssi_signo == SIGURG)
+      has_begun = true;
   return has_begun;
 }

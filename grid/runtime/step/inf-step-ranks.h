@@ -4,8 +4,10 @@
 
 /**
  * InfStepRanks:
- * @lowest_status: of the failed ranks. Those that a launcher has killed have high ones
- * @highest_status: likewise, but any signal counts as higher; see %INF_STEP_SIGNALED
+ * @n_expected: the size of the launch, as the ranks were told
+ * @lowest_status: the lowest exit status of a failed rank, or 0. It is usually the first failure,
+ *   because the ranks that the launcher then kills have high ones
+ * @highest_status: the highest one, plus %INF_STEP_SIGNALED if a signal has killed that rank
  * @uses_mpi: only for %INF_STEP_RANKS_INSPECT
  *
  * What the ranks of one launch have recorded on all hosts.

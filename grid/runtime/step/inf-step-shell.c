@@ -1,6 +1,7 @@
 #include "grid/runtime/step/inf-step-shell.h"
 
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -18,7 +19,12 @@
 
 #define MAX_WORDS 4096
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+#define BLANKS " \t"
+/* Only a real shell can interpret these characters. */
+#define SPECIAL_IN_DOUBLE_QUOTES "\\`"
+#define SPECIAL_WITHOUT_QUOTES "\\`$|&<>(){}*?[~#!\n"
 
+/* Returns the length of the variable name that @text starts with, or 0. */
 static size_t
 measure_name (const char *text)
 {
@@ -38,52 +44,86 @@ static const char *
 expand_variable (const char *text, FILE *word)
 {
   bool has_braces = *text == '{';
-  size_t length = measure_name (text + has_braces);
-  char *name = strndup (text + has_braces, length);
-  const char *value = name ? getenv (name) : NULL;
-  const char *rest = text + has_braces + length;
+  const char *start = has_braces ? text + 1 : text;
+  size_t length = measure_name (start);
+  const char *rest = start + length;
 
-  free (name);
-  fputs (value ? value : "", word);
-  if (has_braces && strncmp (rest, ":-", 2) == 0)
-    rest += 2;
-  if (length == 0 || (has_braces && *rest++ != '}'))
+  if (length == 0)
     return NULL;
-  return rest;
+
+  char *name = inf_step_need (strndup (start, length));
+  fputs (getenv (name) ?: "", word);
+  free (name);
+
+  if (!has_braces)
+    return rest;
+  if (inf_step_has_prefix (rest, ":-"))
+    rest += strlen (":-");
+  return *rest == '}' ? rest + 1 : NULL;
+}
+
+/* @quote: the character that has opened the current quotes, or NUL */
+static bool
+needs_shell (char c, char quote)
+{
+  if (quote == '\'')
+    return false;
+  if (quote == '"')
+    return strchr (SPECIAL_IN_DOUBLE_QUOTES, c) != NULL;
+  return strchr (SPECIAL_WITHOUT_QUOTES, c) != NULL;
+}
+
+/* Writes the first word of @text to @word, without its quotes and with its variables expanded.
+ * Returns the rest of the line, or NULL if the word needs a real shell. */
+static const char *
+expand_word (const char *text, FILE *word)
+{
+  bool is_value = is_assignment (text);
+  char quote = '\0';
+
+  while (*text != '\0')
+    {
+      char c = *text;
+      bool is_quoted = quote != '\0';
+      /* A shell would split an unquoted variable into words, except in an assignment. */
+      bool may_expand = quote == '"' || (!is_quoted && is_value);
+
+      if (!is_quoted && strchr (BLANKS ";", c))
+        break;
+      text++;
+      if (c == quote)
+        quote = '\0';
+      else if (!is_quoted && (c == '"' || c == '\''))
+        quote = c;
+      else if (c == '$' && may_expand)
+        {
+          text = expand_variable (text, word);
+          if (!text)
+            return NULL;
+        }
+      else if (needs_shell (c, quote))
+        return NULL;
+      else
+        fputc (c, word);
+    }
+  return quote == '\0' ? text : NULL;
 }
 
 /* Reads one word and advances @line. Returns NULL if the word needs a real shell. */
 static char *
 read_word (const char **line)
 {
-  const char *next = *line;
-  bool is_value = is_assignment (next);
-  char *word = NULL, quote = 0;
+  char *word = NULL;
   size_t size_bytes;
   FILE *stream = inf_step_need (open_memstream (&word, &size_bytes));
+  const char *rest = expand_word (*line, stream);
 
-  while (next && *next && (quote || !strchr (" \t;", *next)))
-    {
-      char c = *next++;
-
-      if (c == quote)
-        quote = 0;
-      else if (!quote && (c == '"' || c == '\''))
-        quote = c;
-      /* A shell would split an unquoted variable into words, except in an assignment. */
-      else if (c == '$' && (quote == '"' || (!quote && is_value)))
-        next = expand_variable (next, stream);
-      else if (quote != '\'' && strchr (quote ? "\\`" : "\\`$|&<>(){}*?[~#!\n", c))
-        next = NULL;
-      else
-        fputc (c, stream);
-    }
-  if (fclose (stream) != 0 || !next || quote)
+  if (fclose (stream) != 0 || !rest)
     {
       free (word);
       return NULL;
     }
-  *line = next;
+  *line = rest;
   return word;
 }
 
@@ -92,28 +132,37 @@ read_word (const char **line)
 static bool
 parse_line (const char *line, char *argv[MAX_WORDS])
 {
-  bool is_export = false;
+  bool is_in_export = false;
   size_t n_words = 0;
 
-  while (*(line += strspn (line, " \t")))
+  for (;;)
     {
-      if (*line == ';' && n_words > 0)
-        return false;
+      bool is_in_command = n_words > 0;
+
+      line += strspn (line, BLANKS);
+      if (*line == '\0')
+        break;
       if (*line == ';')
         {
-          is_export = false;
+          if (is_in_command)
+            return false;
+          is_in_export = false;
           line++;
           continue;
         }
-      bool sets_variable = n_words == 0 && is_assignment (line);
-      char *word = n_words + 1 < MAX_WORDS ? read_word (&line) : NULL;
+      if (n_words + 1 >= MAX_WORDS)
+        return false;
+
+      bool sets_variable = !is_in_command && is_assignment (line);
+      char *word = read_word (&line);
       if (!word)
         return false;
+      /* Every assignment is exported, so the names after "export" are skipped. */
       if (sets_variable)
         putenv (word);
-      else if (is_export || (n_words == 0 && strcmp (word, "export") == 0))
-        is_export = true;
-      else
+      else if (!is_in_command && strcmp (word, "export") == 0)
+        is_in_export = true;
+      else if (!is_in_export)
         argv[n_words++] = word;
     }
   argv[n_words] = NULL;
@@ -124,8 +173,10 @@ static char **
 copy_environment (void)
 {
   size_t size_bytes = ((size_t)inf_step_count_strings (environ) + 1) * sizeof *environ;
+  char **copy = inf_step_need (malloc (size_bytes));
 
-  return memcpy (inf_step_need (malloc (size_bytes)), environ, size_bytes);
+  memcpy (copy, environ, size_bytes);
+  return copy;
 }
 
 /* Replaces this process with the shell command @line. Returns an exit status if that fails. */
@@ -138,11 +189,11 @@ inf_step_shell_exec (const char *line)
 
   if (is_simple)
     execvp (argv[0], argv);
-  int saved = errno;
+  int command_errno = errno;
   /* A command that was not found may be built into the shell. */
   execle ("/bin/sh", "sh", "-c", line, (char *)NULL, original_env);
   if (is_simple)
-    errno = saved;
+    errno = command_errno;
   inf_step_fail ("cannot run '%s'", is_simple ? argv[0] : "/bin/sh");
   return INF_STEP_EXIT_NOT_FOUND;
 }

@@ -1,6 +1,6 @@
 #include "grid/runtime/step/inf-step-slots.h"
 
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -10,6 +10,8 @@
 
 #define MAX_SLOTS_PER_HOST 1024
 
+/* Whether this process last opened %INF_STEP_SLOTS_QUEUE. The queue takes the slots of many steps,
+ * so its locks belong to a descriptor instead of the process. */
 static bool is_queue;
 
 static struct flock
@@ -25,23 +27,28 @@ is_free (int fd, unsigned position, unsigned slot)
 {
   struct flock lock = describe_slot (position, slot);
 
-  return fcntl (fd, F_GETLK, &lock) == 0 && lock.l_type == F_UNLCK;
+  if (fcntl (fd, F_GETLK, &lock) != 0)
+    return false;
+  return lock.l_type == F_UNLCK;
 }
 
 /* Waits until no other step is choosing slots. Returns a descriptor to keep open, or -1. */
 int
 inf_step_slots_open (InfStepSlotPool pool)
 {
-  int fd = open (inf_step_get_path (pool == INF_STEP_SLOTS_MPIRUN ? "mpirun-slots" : "srun-slots"),
-                 O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  const char *name = pool == INF_STEP_SLOTS_MPIRUN ? "mpirun-slots" : "srun-slots";
+  struct flock choosing = { .l_type = F_WRLCK, .l_start = 0, .l_len = 1 };
+  int fd = open (inf_step_get_path (name), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
   is_queue = pool == INF_STEP_SLOTS_QUEUE;
-  if (fd < 0
-      || fcntl (fd, is_queue ? F_SETLK : F_SETLKW, &(struct flock){ .l_type = F_WRLCK, .l_len = 1 })
-             == 0)
-    return fd;
-  close (fd);
-  return -1;
+  if (fd < 0)
+    return -1;
+  if (fcntl (fd, is_queue ? F_SETLK : F_SETLKW, &choosing) != 0)
+    {
+      close (fd);
+      return -1;
+    }
+  return fd;
 }
 
 /* Returns how many of the first @n_slots of the host at @position are free. */
@@ -51,7 +58,8 @@ inf_step_slots_count_free (int fd, unsigned position, unsigned n_slots)
   unsigned n_free = 0;
 
   for (unsigned slot = 0; slot < n_slots && slot < MAX_SLOTS_PER_HOST; slot++)
-    n_free += is_free (fd, position, slot);
+    if (is_free (fd, position, slot))
+      n_free++;
   return n_free;
 }
 
@@ -63,7 +71,8 @@ inf_step_slots_take (int fd, unsigned position, unsigned n_slots)
     {
       struct flock lock = describe_slot (position, slot);
 
-      n_slots -= fcntl (fd, is_queue ? F_OFD_SETLK : F_SETLK, &lock) == 0;
+      if (fcntl (fd, is_queue ? F_OFD_SETLK : F_SETLK, &lock) == 0)
+        n_slots--;
     }
 }
 
@@ -71,5 +80,7 @@ inf_step_slots_take (int fd, unsigned position, unsigned n_slots)
 void
 inf_step_slots_commit (int fd)
 {
-  fcntl (fd, F_SETLK, &(struct flock){ .l_type = F_UNLCK, .l_len = 1 });
+  struct flock choosing = { .l_type = F_UNLCK, .l_start = 0, .l_len = 1 };
+
+  fcntl (fd, F_SETLK, &choosing);
 }

@@ -1,0 +1,3 @@
+#pragma once
+
+long long inf_step_now_us (void);
