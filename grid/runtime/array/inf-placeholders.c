@@ -1,7 +1,10 @@
 #include "grid/runtime/array/inf-placeholders.h"
 
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-text.h"
 
+#include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,24 +13,62 @@
 #define N_FORMS 5
 #define MAX_DEPTH 64
 #define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./+-"
+/* The shell variable that holds the value of a form, by its index. */
 #define VARIABLE "INFINITY_VALUE_%d"
 
 static const char *const forms[N_FORMS] = { "{}", "{.}", "{/}", "{/.}", "{#}" };
 
-/* Returns the index of the placeholder that @text starts with, or -1. ${#} is the shell's. */
+/* A position in shell code, and the constructs that are open there. */
+typedef struct
+{
+  const char *code;
+  const char *at;
+  /* The characters that end the open quotes, brackets and comments. The first is always NUL. */
+  char closers[MAX_DEPTH];
+  size_t depth;
+  /* The text of the last here-document that was opened. */
+  const char *document_start;
+  const char *document_end;
+  bool is_document_quoted;
+} Scanner;
+
+/* Returns the character before @at, or a space at the @start of the text. */
+static char
+get_previous (const char *start, const char *at)
+{
+  return at > start ? at[-1] : ' ';
+}
+
+/* Returns the index of the placeholder that @text starts with, or -1. */
 static int
 find_form (const char *text, char previous)
 {
-  for (int i = 0; *text == '{' && i < N_FORMS; i++)
-    if (strncmp (text, forms[i], strlen (forms[i])) == 0)
-      return previous == '$' && text[1] == '#' ? -1 : i;
+  if (*text != '{')
+    return -1;
+  /* ${#} is the shell's number of arguments. */
+  if (previous == '$' && text[1] == '#')
+    return -1;
+  for (int i = 0; i < N_FORMS; i++)
+    if (inf_step_has_prefix (text, forms[i]))
+      return i;
   return -1;
 }
 
 static bool
 is_shell (const char *word)
 {
-  return inf_step_is_listed ("sh,bash,dash,ash,ksh,zsh", basename (word), strlen (basename (word)));
+  const char *name = basename (word);
+
+  return inf_step_is_listed ("sh,bash,dash,ash,ksh,zsh", name, strlen (name));
+}
+
+/* Returns whether the word after a shell's @option is its value, as in "-eo pipefail". */
+static bool
+takes_value (const char *option)
+{
+  if (option[1] == '-')
+    return strcmp (option, "--rcfile") == 0 || strcmp (option, "--init-file") == 0;
+  return strpbrk (option, "oO") != NULL;
 }
 
 /* Returns the index of the command string of `sh -c`, or 0. The shell may follow a wrapper such as
@@ -35,59 +76,173 @@ is_shell (const char *word)
 static size_t
 find_shell_code (char *const *words, size_t n_words, size_t prefix_bytes)
 {
-  bool follows_shell = false, has_code = false;
+  bool follows_shell = false;
+  bool has_c_option = false;
 
   for (size_t i = 0; i < n_words; i++)
     {
       const char *word = words[i] + prefix_bytes;
       bool is_option = follows_shell && (*word == '-' || *word == '+');
 
-      if (!is_option && has_code)
-        return i;
       if (!is_option)
-        follows_shell = is_shell (word);
-      else if (word[1] == '-')
-        i += strcmp (word, "--rcfile") == 0 || strcmp (word, "--init-file") == 0;
-      else
         {
-          has_code |= strchr (word, 'c') != NULL;
-          i += strpbrk (word, "oO") != NULL;
+          if (has_c_option)
+            return i;
+          follows_shell = is_shell (word);
+          continue;
         }
+      if (word[1] != '-' && strchr (word, 'c'))
+        has_c_option = true;
+      if (takes_value (word))
+        i++;
     }
   return 0;
 }
 
+/* Returns whether @value means the same to a shell with and without quotes. */
 static bool
 is_plain (const char *value)
 {
-  return *value && !value[strspn (value, PLAIN_CHARACTERS)];
+  size_t length = strlen (value);
+
+  return length > 0 && strspn (value, PLAIN_CHARACTERS) == length;
 }
 
-typedef struct
+/* Returns the later line that has only the first @length bytes of @delimiter, or NULL. */
+static const char *
+find_delimiter_line (const char *delimiter, size_t length, bool skips_tabs)
 {
-  const char *start, *end;
-  bool is_quoted;
-} HereDocument;
+  const char *line = delimiter;
 
-/* If @at opens a here-document, writes that without quotes, which would disable variables. Returns
- * the length of what it has replaced. */
-static size_t
-open_here_document (const char *at, HereDocument *document, FILE *stream)
-{
-  size_t n_before = 2 + strspn (at + 2, "- "), n_quotes = strspn (at + n_before, "'\"\\");
-  const char *name = at + n_before + n_quotes;
-  size_t length = strspn (name, PLAIN_CHARACTERS);
-
-  for (const char *line = name; length > 0 && (line = strchr (line, '\n'));)
+  while ((line = strchr (line, '\n')))
     {
-      line += 1 + (at[2] == '-' ? strspn (line + 1, "\t") : 0);
-      if (strcspn (line, "\n") != length || strncmp (line, name, length) != 0)
-        continue;
-      *document = (HereDocument){ strchr (name, '\n') + 1, line, n_quotes > 0 };
-      fprintf (stream, "%.*s%.*s", (int)n_before, at, (int)length, name);
-      return n_before + n_quotes + length + (n_quotes > 0 && name[length] == name[-1]);
+      line++;
+      if (skips_tabs)
+        line += strspn (line, "\t");
+      if (strcspn (line, "\n") == length && strncmp (line, delimiter, length) == 0)
+        return line;
     }
-  return 0;
+  return NULL;
+}
+
+/* If the scanner is at an operator such as <<'END', writes that without its quotes, which would
+ * disable variables, and moves past it. Returns whether it has. */
+static bool
+open_here_document (Scanner *self, FILE *stream)
+{
+  const char *at = self->at;
+  char closer = self->closers[self->depth];
+  bool is_in_command = (closer == '\0' || closer == ')') && at >= self->document_end;
+
+  /* Bash's <<< is another operator. */
+  if (!is_in_command || !inf_step_has_prefix (at, "<<") || get_previous (self->code, at) == '<')
+    return false;
+
+  size_t operator_length = strlen ("<<") + strspn (at + strlen ("<<"), "- ");
+  size_t n_quotes = strspn (at + operator_length, "'\"\\");
+  const char *delimiter = at + operator_length + n_quotes;
+  size_t length = strspn (delimiter, PLAIN_CHARACTERS);
+  if (length == 0)
+    return false;
+  const char *end = find_delimiter_line (delimiter, length, inf_step_has_prefix (at, "<<-"));
+  if (!end)
+    return false;
+
+  fprintf (stream, "%.*s%.*s", (int)operator_length, at, (int)length, delimiter);
+  self->document_start = strchr (delimiter, '\n') + 1;
+  self->document_end = end;
+  self->is_document_quoted = n_quotes > 0;
+  self->at = delimiter + length;
+  bool is_at_closing_quote = n_quotes > 0 && *self->at == delimiter[-1];
+  if (is_at_closing_quote)
+    self->at++;
+  return true;
+}
+
+static bool
+is_in_document (const Scanner *self)
+{
+  return self->at >= self->document_start && self->at < self->document_end;
+}
+
+/* Writes the value of a placeholder, so that it is one word whatever quotes are open. */
+static void
+put_value (const Scanner *self, int form, const char *value, FILE *stream)
+{
+  char closer = self->closers[self->depth];
+
+  if (is_plain (value))
+    fputs (value, stream);
+  else if (is_in_document (self) || closer == '"')
+    fprintf (stream, "${" VARIABLE "}", form);
+  else if (closer == '\'')
+    fprintf (stream, "'\"${" VARIABLE "}\"'", form);
+  else
+    fprintf (stream, "\"${" VARIABLE "}\"", form);
+}
+
+/* Returns the character that ends the construct which @c opens, or NUL if it opens none. */
+static char
+find_closer (char c, char previous, bool is_in_double_quotes)
+{
+  if (c == '"' || c == '`')
+    return c;
+  if (c == '(' && previous == '$')
+    return ')';
+  if (is_in_double_quotes)
+    return '\0';
+  if (c == '(')
+    return ')';
+  if (c == '\'')
+    return c;
+  if (c == '#' && strchr (" \t\n;", previous))
+    return '\n';
+  return '\0';
+}
+
+/* Copies one character of a here-document. One that was quoted has lost its quotes, so its special
+ * characters need a backslash. */
+static void
+copy_from_document (Scanner *self, FILE *stream)
+{
+  if (self->is_document_quoted && strchr ("$`\\", *self->at))
+    fputc ('\\', stream);
+  fputc (*self->at, stream);
+  self->at++;
+}
+
+/* Copies one character or escape sequence, and notes what it opens or closes. */
+static void
+copy_from_code (Scanner *self, FILE *stream)
+{
+  char c = *self->at;
+  char previous = get_previous (self->code, self->at);
+  char closer = self->closers[self->depth];
+  bool is_literal = closer == '\'' || closer == '\n';
+
+  fputc (c, stream);
+  self->at++;
+  if (c == closer)
+    {
+      assert (self->depth > 0);
+      self->depth--;
+      return;
+    }
+  if (is_literal || self->depth + 1 == MAX_DEPTH)
+    return;
+  if (c == '\\' && *self->at != '\0')
+    {
+      fputc (*self->at, stream);
+      self->at++;
+      return;
+    }
+
+  char new_closer = find_closer (c, previous, closer == '"');
+  if (new_closer != '\0')
+    {
+      self->depth++;
+      self->closers[self->depth] = new_closer;
+    }
 }
 
 /* Values with special characters are inserted as variables, so this shell does not parse them.
@@ -95,9 +250,7 @@ open_here_document (const char *at, HereDocument *document, FILE *stream)
 static void
 put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
 {
-  char closers[MAX_DEPTH] = ""; /* the characters that end the open quotes, brackets and comments */
-  size_t depth = 0, length;
-  HereDocument document = { code, code };
+  Scanner scanner = { .code = code, .at = code, .document_start = code, .document_end = code };
 
   for (int i = 0; i < N_FORMS; i++)
     if (!is_plain (values[i]) && strstr (code, forms[i]))
@@ -106,61 +259,43 @@ put_shell_code (const char *code, char *const values[N_FORMS], FILE *stream)
         inf_step_put_quoted (values[i], stream);
         fputs ("; ", stream);
       }
-  for (const char *at = code; *at; at++)
+
+  while (*scanner.at != '\0')
     {
-      bool is_in_document = at >= document.start && at < document.end;
-      char closer = is_in_document ? '"' : closers[depth], previous = at > code ? at[-1] : ' ';
-      int form = find_form (at, previous);
+      int form = find_form (scanner.at, get_previous (code, scanner.at));
 
       if (form >= 0)
         {
-          if (is_plain (values[form]))
-            fputs (values[form], stream);
-          else
-            fprintf (stream,
-                     closer == '"'    ? "${" VARIABLE "}"
-                     : closer == '\'' ? "'\"${" VARIABLE "}\"'"
-                                      : "\"${" VARIABLE "}\"",
-                     form);
-          at += strlen (forms[form]) - 1;
-          continue;
+          put_value (&scanner, form, values[form], stream);
+          scanner.at += strlen (forms[form]);
         }
-      if ((!closer || closer == ')') && previous != '<' && strncmp (at, "<<", 2) == 0
-          && at >= document.end && (length = open_here_document (at, &document, stream)) > 0)
-        {
-          at += length - 1;
-          continue;
-        }
-      if (is_in_document && document.is_quoted && strchr ("$`\\", *at))
-        fputc ('\\', stream);
-      fputc (*at, stream);
-      if (is_in_document)
-        continue;
-      if (*at == closer)
-        depth--;
-      else if (closer == '\'' || closer == '\n' || depth + 1 == MAX_DEPTH)
-        continue;
-      else if (*at == '\\' && at[1])
-        fputc (*++at, stream);
-      else if (*at == '(' && (closer != '"' || previous == '$'))
-        closers[++depth] = ')';
-      else if (*at == '"' || *at == '`' || (*at == '\'' && closer != '"'))
-        closers[++depth] = *at;
-      else if (*at == '#' && closer != '"' && strchr (" \t\n;", previous))
-        closers[++depth] = '\n';
+      else if (is_in_document (&scanner))
+        copy_from_document (&scanner, stream);
+      else if (!open_here_document (&scanner, stream))
+        copy_from_code (&scanner, stream);
     }
 }
 
 static void
 put_word (const char *word, char *const values[N_FORMS], FILE *stream)
 {
-  const char *start = word;
+  const char *at = word;
 
-  for (int form; *word; word += form < 0 ? 1 : strlen (forms[form]))
-    if ((form = find_form (word, word > start ? word[-1] : ' ')) < 0)
-      fputc (*word, stream);
-    else
-      fputs (values[form], stream);
+  while (*at != '\0')
+    {
+      int form = find_form (at, get_previous (word, at));
+
+      if (form >= 0)
+        {
+          fputs (values[form], stream);
+          at += strlen (forms[form]);
+        }
+      else
+        {
+          fputc (*at, stream);
+          at++;
+        }
+    }
 }
 
 /**
@@ -174,10 +309,13 @@ inf_placeholders_expand (char *const *command, const char *prefix, const char *n
                          const char *value, bool is_line, char **expanded)
 {
   const char *dot = strrchr (basename (value), '.');
-  char *stem = inf_step_need (strndup (value, dot ? (size_t)(dot - value) : strlen (value)));
+  size_t stem_length = dot ? (size_t)(dot - value) : strlen (value);
+  char *stem = inf_step_need (strndup (value, stem_length));
+  /* These are in the order of forms[]. */
   char *const values[N_FORMS]
       = { (char *)value, stem, basename (value), basename (stem), (char *)number };
-  size_t n_words = 0, prefix_bytes = strlen (prefix), size_bytes;
+  size_t prefix_bytes = strlen (prefix);
+  size_t n_words = 0;
 
   while (command[n_words] && strncmp (command[n_words], prefix, prefix_bytes) == 0)
     n_words++;
@@ -185,16 +323,20 @@ inf_placeholders_expand (char *const *command, const char *prefix, const char *n
   for (size_t i = 1; i < n_words; i++)
     {
       const char *word = command[i] + prefix_bytes;
+      bool is_command_line = is_line && strcmp (word, "{}") == 0;
+      size_t size_bytes;
 
       if (!strchr (word, '{'))
         continue;
       FILE *stream = inf_step_need (open_memstream (&expanded[i], &size_bytes));
       fputs (prefix, stream);
-      if (i == code && !(is_line && strcmp (word, "{}") == 0))
+      if (i == code && !is_command_line)
         put_shell_code (word, values, stream);
       else
         put_word (word, values, stream);
-      inf_step_need (fclose (stream) == 0 ? expanded[i] : NULL);
+      if (fclose (stream) != 0)
+        expanded[i] = NULL;
+      inf_step_need (expanded[i]);
     }
   free (stem);
 }

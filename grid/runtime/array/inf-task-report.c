@@ -1,10 +1,13 @@
 #include "grid/runtime/array/inf-task-report.h"
 
 #include "grid/runtime/slurm/inf-script-runner.h"
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 
+#include <assert.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -28,24 +31,42 @@ static struct
 {
   InfBatchState *state;
   bool is_from_launcher;
-  bool is_cut;
-  int log_fd;
-  size_t task_start_bytes;
-  Buffer records, log;
-  Buffer lines[2]; /* the incomplete last lines of the task's output and error */
+  bool is_cut;             /* whether the current task has reached MAX_TASK_BYTES */
+  int log_fd;              /* the owner's log, or -1 */
+  size_t task_start_bytes; /* the size of the report when the current task began */
+  Buffer records;          /* not yet written to standard output */
+  Buffer log;              /* not yet written to @log_fd */
+  Buffer output_line;      /* the incomplete last line of the task's output */
+  Buffer error_line;       /* likewise for its standard error */
 } report;
+
+static Buffer *
+get_lines (bool is_error)
+{
+  return is_error ? &report.error_line : &report.output_line;
+}
 
 void
 inf_task_report_flush (void)
 {
   /* A full log drops output, because it must not stall the tasks. */
   if (report.log.size_bytes > 0)
-    (void)!write (report.log_fd, report.log.data, report.log.size_bytes);
+    {
+      __attribute__ ((unused)) ssize_t n
+          = write (report.log_fd, report.log.data, report.log.size_bytes);
+
+      report.log.size_bytes = 0;
+    }
+
+  /* If this process is killed meanwhile, the flag tells the next one to complete the record. */
   report.state->is_reporting = true;
   if (!inf_step_write_all (STDOUT_FILENO, report.records.data, report.records.size_bytes))
-    _exit (inf_step_fail ("cannot report on the tasks"));
+    {
+      inf_step_fail ("cannot report on the tasks");
+      _exit (INF_STEP_EXIT_FAILED);
+    }
   report.state->is_reporting = false;
-  report.log.size_bytes = report.records.size_bytes = 0;
+  report.records.size_bytes = 0;
 }
 
 static void
@@ -53,6 +74,7 @@ append (Buffer *buffer, const char *data, size_t size_bytes)
 {
   if (buffer->size_bytes + size_bytes > sizeof buffer->data)
     inf_task_report_flush ();
+  assert (buffer->size_bytes + size_bytes <= sizeof buffer->data);
   memcpy (buffer->data + buffer->size_bytes, data, size_bytes);
   buffer->size_bytes += size_bytes;
   if (buffer == &report.records)
@@ -63,6 +85,7 @@ append (Buffer *buffer, const char *data, size_t size_bytes)
 void
 inf_task_report_open (InfBatchState *state, bool is_from_launcher)
 {
+  /* This much padding completes any record that the last runner has left unfinished. */
   size_t padding_bytes = state->is_reporting ? sizeof report.records.data : 0;
 
   report.state = state;
@@ -83,13 +106,15 @@ inf_task_report_add (const char *format, ...)
   va_start (args, format);
   vsnprintf (line + strlen (line), sizeof line - sizeof INF_BATCH_PREFIX, format, args);
   va_end (args);
-  append (&report.records, line, strlen (strcat (line, "\n")));
+  strcat (line, "\n");
+  append (&report.records, line, strlen (line));
 }
 
 /* Adds a record that is followed by @data. No flush separates the two. */
 void
 inf_task_report_add_data (const char *kind, const char *data, size_t size_bytes)
 {
+  assert (size_bytes <= INF_BATCH_MAX_OUTPUT_BYTES);
   if (report.records.size_bytes + size_bytes > INF_BATCH_MAX_OUTPUT_BYTES)
     inf_task_report_flush ();
   inf_task_report_add ("%s %zu", kind, size_bytes);
@@ -112,14 +137,16 @@ inf_task_report_add_message (const char *text)
   add_output (true, text, strlen (text));
 }
 
+/* Reports the first @size_bytes that are buffered for one of the task's streams. */
 static void
 add_lines (bool is_error, size_t size_bytes)
 {
-  Buffer *lines = &report.lines[is_error];
-  size_t kept_bytes = is_error && report.is_from_launcher
-                          ? inf_step_remove_warnings (lines->data, size_bytes)
-                          : size_bytes;
+  Buffer *lines = get_lines (is_error);
+  size_t kept_bytes = size_bytes;
 
+  assert (size_bytes <= lines->size_bytes);
+  if (is_error && report.is_from_launcher)
+    kept_bytes = inf_step_remove_warnings (lines->data, size_bytes);
   if (kept_bytes > 0 && !report.is_cut)
     {
       report.is_cut = report.state->report_bytes - report.task_start_bytes >= MAX_TASK_BYTES;
@@ -136,16 +163,20 @@ add_lines (bool is_error, size_t size_bytes)
 bool
 inf_task_report_read_output (int fd, bool is_error)
 {
-  Buffer *lines = &report.lines[is_error];
-  ssize_t n
-      = read (fd, lines->data + lines->size_bytes, INF_BATCH_MAX_OUTPUT_BYTES - lines->size_bytes);
+  Buffer *lines = get_lines (is_error);
+  char *new_data = lines->data + lines->size_bytes;
 
+  assert (lines->size_bytes < INF_BATCH_MAX_OUTPUT_BYTES);
+  ssize_t n = read (fd, new_data, INF_BATCH_MAX_OUTPUT_BYTES - lines->size_bytes);
   if (n <= 0)
     return false;
-  const char *newline = memrchr (lines->data + lines->size_bytes, '\n', (size_t)n);
   lines->size_bytes += (size_t)n;
-  if (newline || lines->size_bytes == INF_BATCH_MAX_OUTPUT_BYTES)
-    add_lines (is_error, newline ? (size_t)(newline + 1 - lines->data) : lines->size_bytes);
+
+  const char *newline = memrchr (new_data, '\n', (size_t)n);
+  if (newline)
+    add_lines (is_error, (size_t)(newline + 1 - lines->data));
+  else if (lines->size_bytes == INF_BATCH_MAX_OUTPUT_BYTES)
+    add_lines (is_error, lines->size_bytes);
   return true;
 }
 
@@ -153,8 +184,8 @@ inf_task_report_read_output (int fd, bool is_error)
 bool
 inf_task_report_end_output (void)
 {
-  add_lines (false, report.lines[0].size_bytes);
-  add_lines (true, report.lines[1].size_bytes);
+  add_lines (false, report.output_line.size_bytes);
+  add_lines (true, report.error_line.size_bytes);
   bool is_whole = !report.is_cut;
   report.is_cut = false;
   report.task_start_bytes = report.state->report_bytes;

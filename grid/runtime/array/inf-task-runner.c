@@ -7,14 +7,18 @@
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/slurm/inf-script-runner.h"
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-clock.h"
+#include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-mpirun.h"
 #include "grid/runtime/step/inf-step-processes.h"
+#include "grid/runtime/step/inf-step-text.h"
 
+#include <assert.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
@@ -46,6 +50,8 @@
 #define SAVE_POLL_US 2000
 /* Temporary files count toward the memory limit, which is about the size of their file systems. */
 #define MAX_SCRATCH_PART 8
+/* Slurm's job ids stay below this. */
+#define N_JOB_IDS (1 << 26)
 
 /* The positions in the commands of add_lone_process() and add_script() in inf-launch.c. */
 enum
@@ -67,8 +73,8 @@ enum
 static struct
 {
   InfBatchState *state;
-  char **words;
-  char **command;
+  char **words;   /* indexed by #InfBatchWord */
+  char **command; /* a path and its argv, with placeholders */
   size_t command_length;
   enum
   {
@@ -76,26 +82,47 @@ static struct
     KIND_SCRIPT,
     KIND_LAUNCHER,
   } kind;
-  int signals_fd, controls_fd;
+  int signals_fd;
+  int controls_fd;
   size_t n_tasks;
   uint32_t n_ended;
-  long long next_save_us;
-  long long n_oom_kills;
-  long long slice_over_until_us;
-  long long flush_us;
-  InfTaskAgentState hosts; /* whether any host is stopping or lost */
+  long long next_save_us;        /* the earliest time for the next checkpoint */
+  long long n_oom_kills;         /* the kernel's count when it was last read */
+  long long slice_over_until_us; /* until then, the submitter's end of the slice is valid */
+  long long flush_us;            /* when the report is next written */
+  InfTaskAgentState hosts;       /* whether any host is stopping or lost */
 } batch;
+
+enum
+{
+  OUTPUT,
+  ERRORS,
+  N_STREAMS
+};
 
 typedef struct
 {
   size_t place;
   pid_t pid;
-  int fds[2]; /* its output and error; -1 after their end */
-  int status; /* -1 until it has exited */
-  long long start_us, exit_us;
-  bool is_timed_out;
-  bool may_lack_memory;
+  int fds[N_STREAMS]; /* -1 after their end */
+  int status;         /* -1 until it has exited */
+  long long start_us;
+  long long exit_us;
+  bool is_timed_out;    /* whether its grace period has begun */
+  bool may_lack_memory; /* whether the OOM killer may have hit one of its processes */
 } Task;
+
+static bool
+has_exited (const Task *task)
+{
+  return task->status >= 0;
+}
+
+static bool
+must_stop (void)
+{
+  return batch.hosts != 0;
+}
 
 static long long
 get_setting (InfBatchWord index)
@@ -109,14 +136,15 @@ is_skipped (size_t place)
   return batch.state->fates[place] == FATE_SKIPPED;
 }
 
+/* @line: see %INF_BATCH_CONTROLS_PATH */
 static void
 apply_controls (char *line)
 {
   size_t n_allowed = strtoul (line, &line, 10);
+  bool is_slice_over = strtoul (line, &line, 10) != 0;
 
   batch.state->n_allowed = MIN (n_allowed, batch.n_tasks);
-  batch.slice_over_until_us
-      = strtoul (line, &line, 10) ? inf_step_now_us () + SLICE_END_VALID_US : 0;
+  batch.slice_over_until_us = is_slice_over ? inf_step_now_us () + SLICE_END_VALID_US : 0;
   while (*line == ' ')
     {
       size_t place = strtoul (line + 1, &line, 10);
@@ -144,9 +172,15 @@ read_controls (void)
 static void
 read_signals (void)
 {
-  for (struct signalfd_siginfo info; read (batch.signals_fd, &info, sizeof info) > 0;)
-    if (info.ssi_pid == 0 && (info.ssi_signo == SIGURG || info.ssi_signo == SIGTERM))
-      batch.hosts |= INF_TASK_AGENT_STOPPING;
+  struct signalfd_siginfo info;
+
+  while (read (batch.signals_fd, &info, sizeof info) > 0)
+    {
+      bool is_from_host = info.ssi_pid == 0;
+
+      if (is_from_host && (info.ssi_signo == SIGURG || info.ssi_signo == SIGTERM))
+        batch.hosts |= INF_TASK_AGENT_STOPPING;
+    }
 }
 
 /* Returns whether a process is still handling the SIGTERM of its time limit. */
@@ -156,7 +190,7 @@ call_hosts (InfTaskAgentRequest request)
   InfTaskAgentState state = inf_task_agents_call (request);
 
   batch.hosts |= state & ~INF_TASK_AGENT_SAVING;
-  return state & INF_TASK_AGENT_SAVING;
+  return (state & INF_TASK_AGENT_SAVING) != 0;
 }
 
 static _Noreturn void
@@ -175,7 +209,7 @@ exec_task (char **argv, int out_fd, int error_fd)
   if (batch.kind == KIND_LAUNCHER)
     _exit (inf_step_mpirun_job (argv[0], argv + 2));
   inf_step_exec (argv + LONE_PROGRAM);
-  /* infinity-tee fails likewise, and explains why. */
+  /* The program cannot run. infinity-tee tries it again, and prints the reason. */
   execv (argv[0], argv + 1);
   _exit (INF_STEP_EXIT_FAILED);
 }
@@ -191,106 +225,196 @@ spawn (char **argv, int out_fd, int error_fd)
   return pid;
 }
 
-/* Unlike setenv(), this leaks nothing. */
+/* Reuses its buffers for each task, because setenv() would leak the old values. */
 static void
 set_variables (long long index)
 {
-  static char entries[3][64];
-  long long job_id = (get_setting (INF_BATCH_WORD_ARRAY_ID) + index) % (1 << 26); /* as in Slurm */
+  static char task_id_entry[64];
+  static char job_id_entry[64];
+  static char old_job_id_entry[64];
 
-  sprintf (entries[0], "SLURM_ARRAY_TASK_ID=%lld", index);
-  sprintf (entries[1], "SLURM_JOB_ID=%lld", job_id);
-  sprintf (entries[2], "SLURM_JOBID=%lld", job_id);
-  for (int i = 0; i < (batch.kind == KIND_SCRIPT ? 3 : 1); i++)
-    putenv (entries[i]);
+  sprintf (task_id_entry, "SLURM_ARRAY_TASK_ID=%lld", index);
+  putenv (task_id_entry);
+  if (batch.kind != KIND_SCRIPT)
+    return;
+
+  long long job_id = (get_setting (INF_BATCH_WORD_ARRAY_ID) + index) % N_JOB_IDS;
+  sprintf (job_id_entry, "SLURM_JOB_ID=%lld", job_id);
+  putenv (job_id_entry);
+  sprintf (old_job_id_entry, "SLURM_JOBID=%lld", job_id);
+  putenv (old_job_id_entry);
 }
 
+/* Returns whether the word at @index of the command names one of the user's programs. */
 static bool
 is_program (size_t index)
 {
-  if (batch.kind == KIND_LAUNCHER)
-    return *batch.command[index] == '=' && *batch.command[index - 1] != '=';
-  return index == (batch.kind == KIND_LONE ? LONE_PROGRAM : SCRIPT_PROGRAM);
+  assert (index > 0);
+  if (batch.kind == KIND_LONE)
+    return index == LONE_PROGRAM;
+  if (batch.kind == KIND_SCRIPT)
+    return index == SCRIPT_PROGRAM;
+  /* For `infinity-tee --select`, each program and its arguments start with "=". */
+  return *batch.command[index] == '=' && *batch.command[index - 1] != '=';
+}
+
+/* Returns the command for one task. The words without placeholders are not copied. */
+static char **
+expand_command (const char *index, const char *value)
+{
+  char **argv = inf_step_need (calloc (batch.command_length + 1, sizeof *argv));
+  const char *prefix = batch.kind == KIND_LAUNCHER ? "=" : "";
+  bool is_line = get_setting (INF_BATCH_WORD_HAS_LINES) != 0;
+
+  memcpy (argv, batch.command, batch.command_length * sizeof *argv);
+  for (size_t i = 1; i < batch.command_length; i++)
+    if (is_program (i))
+      inf_placeholders_expand (batch.command + i, prefix, index, value, is_line, argv + i);
+  return argv;
+}
+
+static void
+free_command (char **argv)
+{
+  for (size_t i = 0; i < batch.command_length; i++)
+    if (argv[i] != batch.command[i])
+      free (argv[i]);
+  free (argv);
 }
 
 static bool
 start_task (Task *task)
 {
+  /* The list has two words for each task. */
   char **item = batch.words + INF_BATCH_WORD_LIST + 2 * task->place;
-  int out[2], err[2];
+  const char *index = item[0];
+  const char *value = item[1];
+  int output[2];
+  int errors[2];
 
-  if (pipe (out) != 0 || pipe (err) != 0)
+  assert (task->pid == 0);
+  if (pipe (output) != 0 || pipe (errors) != 0)
     return false;
-  char **argv = inf_step_need (calloc (batch.command_length + 1, sizeof *argv));
-  memcpy (argv, batch.command, batch.command_length * sizeof *argv);
-  for (size_t i = 1; argv[i]; i++)
-    if (is_program (i))
-      inf_placeholders_expand (batch.command + i, batch.kind == KIND_LAUNCHER ? "=" : "", item[0],
-                               item[1], get_setting (INF_BATCH_WORD_HAS_LINES), argv + i);
-  set_variables (atoll (item[0]));
+
+  char **argv = expand_command (index, value);
+  set_variables (atoll (index));
   task->start_us = inf_step_now_us ();
-  task->pid = spawn (argv, out[1], err[1]);
-  task->fds[0] = out[0];
-  task->fds[1] = err[0];
-  close (out[1]);
-  close (err[1]);
-  for (size_t i = 0; argv[i]; i++)
-    if (argv[i] != batch.command[i])
-      free (argv[i]);
-  free (argv);
+  task->pid = spawn (argv, output[1], errors[1]);
+  task->fds[OUTPUT] = output[0];
+  task->fds[ERRORS] = errors[0];
+  close (output[1]);
+  close (errors[1]);
+  free_command (argv);
   return task->pid > 0;
 }
 
 static void
 read_output (Task *task, int stream)
 {
-  if (inf_task_report_read_output (task->fds[stream], stream))
+  assert (task->fds[stream] >= 0);
+  if (inf_task_report_read_output (task->fds[stream], stream == ERRORS))
     return;
   close (task->fds[stream]);
   task->fds[stream] = -1;
 }
 
-/* Returns whether the OOM killer has acted anywhere on this machine since the last call. A script
- * may succeed although one of its commands was killed. */
-static bool
-has_new_oom_kill (void)
+/* Returns how often the OOM killer has acted anywhere on this machine, or 0 if that is unknown. */
+static long long
+count_oom_kills (void)
 {
+  static const char label[] = "\noom_kill ";
   char text[16384] = "";
   int fd = open ("/proc/vmstat", O_RDONLY);
-  const char *line = read (fd, text, sizeof text - 1) > 0 ? strstr (text, "\noom_kill ") : NULL;
-  long long n_before = batch.n_oom_kills;
+  ssize_t n = read (fd, text, sizeof text - 1);
 
   close (fd);
-  batch.n_oom_kills = line ? atoll (strchr (line, ' ')) : 0;
-  return batch.n_oom_kills != n_before;
+  if (n <= 0)
+    return 0;
+  const char *line = strstr (text, label);
+  return line ? atoll (line + strlen (label)) : 0;
+}
+
+static void
+note_exit (Task *task, int wait_status)
+{
+  assert (!has_exited (task));
+  task->status = inf_step_exit_status (wait_status);
+  task->exit_us = inf_step_now_us ();
+  task->may_lack_memory = task->status == INF_STEP_EXIT_SIGNAL_BASE + SIGKILL;
+
+  /* A script may succeed although one of its commands was killed. */
+  if (task->exit_us - task->start_us > MIN_OOM_US)
+    {
+      long long n_oom_kills = count_oom_kills ();
+
+      if (n_oom_kills != batch.n_oom_kills)
+        task->may_lack_memory = true;
+      batch.n_oom_kills = n_oom_kills;
+    }
+}
+
+static void
+reap_children (Task *task)
+{
+  int wait_status;
+  pid_t pid;
+
+  while ((pid = waitpid (-1, &wait_status, WNOHANG)) > 0)
+    if (pid == task->pid && !has_exited (task))
+      note_exit (task, wait_status);
 }
 
 static void
 handle_events (Task *task, long long timeout_us)
 {
-  struct pollfd fds[] = { { task->fds[0], POLLIN },
-                          { task->fds[1], POLLIN },
-                          { batch.controls_fd, POLLIN },
-                          { batch.signals_fd, POLLIN } };
-  int wait_status;
+  enum
+  {
+    CONTROLS = N_STREAMS,
+    SIGNALS,
+    N_FDS
+  };
+  struct pollfd fds[N_FDS] = {
+    [OUTPUT] = { .fd = task->fds[OUTPUT], .events = POLLIN },
+    [ERRORS] = { .fd = task->fds[ERRORS], .events = POLLIN },
+    [CONTROLS] = { .fd = batch.controls_fd, .events = POLLIN },
+    [SIGNALS] = { .fd = batch.signals_fd, .events = POLLIN },
+  };
 
-  poll (fds, 4, (int)(timeout_us / 1000) + 1);
-  for (int i = 0; i < 2; i++)
-    if (fds[i].revents)
-      read_output (task, i);
-  if (fds[2].revents)
+  assert (timeout_us > 0);
+  poll (fds, N_FDS, (int)(timeout_us / 1000) + 1);
+  for (int stream = 0; stream < N_STREAMS; stream++)
+    if (fds[stream].revents)
+      read_output (task, stream);
+  if (fds[CONTROLS].revents)
     read_controls ();
-  if (!fds[3].revents)
-    return;
-  read_signals ();
-  for (pid_t pid; (pid = waitpid (-1, &wait_status, WNOHANG)) > 0;)
-    if (pid == task->pid && task->status < 0)
-      {
-        task->status = inf_step_exit_status (wait_status);
-        task->exit_us = inf_step_now_us ();
-        task->may_lack_memory = (task->exit_us - task->start_us > MIN_OOM_US && has_new_oom_kill ())
-                                || task->status == 128 + SIGKILL;
-      }
+  if (fds[SIGNALS].revents)
+    {
+      read_signals ();
+      reap_children (task);
+    }
+}
+
+/* Returns whether the task has exited within its time limit, and nothing remains to wait for. */
+static bool
+is_finished (const Task *task, long long now_us)
+{
+  bool has_open_stream = task->fds[OUTPUT] >= 0 || task->fds[ERRORS] >= 0;
+
+  if (!has_exited (task) || task->is_timed_out)
+    return false;
+  if (task->may_lack_memory && now_us < task->exit_us + OOM_NOTICE_US)
+    return false;
+  return !has_open_stream || now_us >= task->exit_us + DRAIN_US;
+}
+
+/* Returns whether the grace period of a task that has timed out is over. */
+static bool
+is_grace_over (long long now_us, long long kill_us)
+{
+  if (now_us >= kill_us)
+    return true;
+  bool is_saving = call_hosts (INF_TASK_AGENT_POLL);
+  return !is_saving;
 }
 
 /* Returns when the task's remaining processes are to be killed. */
@@ -300,23 +424,23 @@ supervise (Task *task)
   long long kill_us = task->start_us + get_setting (INF_BATCH_WORD_TASK_LIMIT_US);
   long long terminate_us = kill_us - get_setting (INF_BATCH_WORD_GRACE_US);
 
-  while (!batch.hosts && !(is_skipped (task->place) && task->status < 0))
+  assert (task->pid > 0);
+  while (!must_stop ())
     {
       long long now_us = inf_step_now_us ();
+      bool is_unwanted = is_skipped (task->place) && !has_exited (task);
 
-      if (task->status >= 0 && !task->is_timed_out
-          && (!task->may_lack_memory || now_us >= task->exit_us + OOM_NOTICE_US)
-          && ((task->fds[0] < 0 && task->fds[1] < 0) || now_us >= task->exit_us + DRAIN_US))
+      if (is_unwanted || is_finished (task, now_us))
         return;
       if (now_us >= batch.flush_us)
         {
           inf_task_report_flush ();
           batch.flush_us = now_us + FLUSH_US;
-          if (task->is_timed_out && (now_us >= kill_us || !call_hosts (INF_TASK_AGENT_POLL)))
+          if (task->is_timed_out && is_grace_over (now_us, kill_us))
             return;
         }
       handle_events (task, batch.flush_us - now_us);
-      if (task->status < 0 && !task->is_timed_out && inf_step_now_us () >= terminate_us)
+      if (!has_exited (task) && !task->is_timed_out && inf_step_now_us () >= terminate_us)
         {
           task->is_timed_out = true;
           call_hosts (INF_TASK_AGENT_TERMINATE);
@@ -324,47 +448,69 @@ supervise (Task *task)
     }
 }
 
+/* Reports the rest of the task's output. Returns the exit status to report, which is a failure if
+ * output was lost, or if the task has called a launcher. */
+static int
+finish_output (Task *task)
+{
+  int status = has_exited (task) ? task->status : INF_STEP_EXIT_SIGNAL_BASE + SIGKILL;
+
+  for (int stream = 0; stream < N_STREAMS; stream++)
+    while (task->fds[stream] >= 0)
+      read_output (task, stream);
+
+  bool is_output_whole = inf_task_report_end_output ();
+  bool has_called_launcher = unlink (INF_STEP_MARKER_FILE) == 0;
+  if (status != 0)
+    return status;
+  if (!is_output_whole)
+    return EXIT_FAILURE;
+  if (has_called_launcher)
+    {
+      inf_task_report_add_message (INF_STEP_LAUNCHER_CALLED_TEXT);
+      return INF_STEP_EXIT_LAUNCHER_CALLED;
+    }
+  return EXIT_SUCCESS;
+}
+
 /* Kills what is left of the task, and reports its end. Returns false if it was interrupted. */
 static bool
 end_task (Task *task)
 {
-  long long run_us = (task->status < 0 ? inf_step_now_us () : task->exit_us) - task->start_us;
-  int status = task->status < 0 ? 128 + SIGKILL : task->status;
+  long long end_us = has_exited (task) ? task->exit_us : inf_step_now_us ();
+  long long run_us = end_us - task->start_us;
 
+  assert (run_us >= 0);
   inf_step_kill_descendants ();
   if (batch.kind != KIND_LONE)
     call_hosts (INF_TASK_AGENT_RESET);
-  for (int i = 0; i < 2; i++)
-    while (task->fds[i] >= 0)
-      read_output (task, i);
-  if (!inf_task_report_end_output () && status == 0)
-    status = 1;
-  if (unlink (INF_STEP_MARKER_FILE) == 0 && status == 0)
-    {
-      inf_task_report_add_message (INF_STEP_LAUNCHER_CALLED_TEXT);
-      status = INF_STEP_EXIT_LAUNCHER_CALLED;
-    }
+  int status = finish_output (task);
+
   /* A host's SIGURG precedes its SIGTERM, so it is pending by now if the task got the latter. */
   read_signals ();
-  bool has_ended
-      = !batch.hosts && !is_skipped (task->place) && (task->status >= 0 || task->is_timed_out);
-  if (has_ended)
-    inf_task_writes_report (task->is_timed_out || status != 0);
-  if (has_ended)
-    inf_task_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
-  else
-    inf_task_report_add ("undone %lld", run_us);
-  batch.state->phase = has_ended || batch.hosts ? INF_BATCH_PHASE_IDLE : INF_BATCH_PHASE_SKIPPED;
-  return has_ended;
+  bool has_result = has_exited (task) || task->is_timed_out;
+  if (must_stop () || is_skipped (task->place) || !has_result)
+    {
+      inf_task_report_add ("undone %lld", run_us);
+      batch.state->phase = must_stop () ? INF_BATCH_PHASE_IDLE : INF_BATCH_PHASE_SKIPPED;
+      return false;
+    }
+
+  inf_task_writes_report (task->is_timed_out || status != 0);
+  inf_task_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
+  batch.state->phase = INF_BATCH_PHASE_IDLE;
+  return true;
 }
 
+/* Returns whether tasks have left many files in @dir (nullable), and these take memory. */
 static bool
 is_filling_up (const char *dir)
 {
   struct statfs info;
 
-  return dir && statfs (dir, &info) == 0 && info.f_type == TMPFS_MAGIC
-         && info.f_blocks - info.f_bfree > info.f_blocks / MAX_SCRATCH_PART;
+  if (!dir || statfs (dir, &info) != 0 || info.f_type != TMPFS_MAGIC)
+    return false;
+  return info.f_blocks - info.f_bfree > info.f_blocks / MAX_SCRATCH_PART;
 }
 
 static bool
@@ -375,9 +521,12 @@ may_start_another (void)
   long long max_age_us
       = MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
 
-  return now_us >= batch.slice_over_until_us && now_us - batch.state->start_us <= max_age_us
-         && !inf_task_report_is_full () && !is_filling_up (getenv ("TMPDIR"))
-         && !is_filling_up (INF_STEP_DIR);
+  bool is_slice_over = now_us < batch.slice_over_until_us;
+  bool is_lease_ending = now_us - batch.state->start_us > max_age_us;
+
+  if (is_slice_over || is_lease_ending || inf_task_report_is_full ())
+    return false;
+  return !is_filling_up (getenv ("TMPDIR")) && !is_filling_up (INF_STEP_DIR);
 }
 
 /* Has the host take a checkpoint, if one is due. Returns whether the batch may continue. */
@@ -397,14 +546,17 @@ save_if_due (void)
   state->phase = INF_BATCH_PHASE_SAVING;
   inf_task_report_add ("~"); /* padding, which wakes the host */
   inf_task_report_flush ();
-  for (; state->phase == INF_BATCH_PHASE_SAVING && !batch.hosts; read_signals ())
-    usleep (SAVE_POLL_US);
+  while (state->phase == INF_BATCH_PHASE_SAVING && !must_stop ())
+    {
+      usleep (SAVE_POLL_US);
+      read_signals ();
+    }
 
   long long now_us = inf_step_now_us ();
-  batch.next_save_us = now_us
-                       + MAX (SAVE_INTERVAL_PER_COST * (now_us - began_us),
-                              MIN (now_us - state->start_us, SAVE_INTERVAL_US));
-  return state->phase == INF_BATCH_PHASE_IDLE && !batch.hosts;
+  long long cost_us = now_us - began_us;
+  long long min_interval_us = MIN (now_us - state->start_us, SAVE_INTERVAL_US);
+  batch.next_save_us = now_us + MAX (SAVE_INTERVAL_PER_COST * cost_us, min_interval_us);
+  return state->phase == INF_BATCH_PHASE_IDLE && !must_stop ();
 }
 
 /* Continues at the last checkpoint, to which the host has returned the folder. */
@@ -421,6 +573,20 @@ resume (void)
   inf_task_report_add ("reset");
 }
 
+/* Reports the task that the host killed, together with the previous runner. */
+static void
+report_killed (size_t place)
+{
+  const char *reason = batch.state->reason;
+
+  inf_task_report_add ("start %zu", place);
+  inf_task_report_add_data ("killed", reason, strnlen (reason, INF_BATCH_MAX_REASON_BYTES));
+  batch.n_ended++;
+  /* Saving at once keeps the next limit from undoing this result. */
+  batch.next_save_us = 0;
+}
+
+/* Returns the runner's exit status. */
 static int
 run_tasks (void)
 {
@@ -428,10 +594,10 @@ run_tasks (void)
 
   /* An agent notices that its host is stopping only once it runs. */
   call_hosts (INF_TASK_AGENT_POLL);
-  has_new_oom_kill ();
-  for (; !batch.hosts; state->place++)
+  batch.n_oom_kills = count_oom_kills ();
+  for (; !must_stop (); state->place++)
     {
-      Task task = { state->place, .status = -1 };
+      Task task = { .place = state->place, .status = -1 };
 
       read_controls ();
       if (task.place >= state->n_allowed)
@@ -440,20 +606,22 @@ run_tasks (void)
         continue;
       if (state->fates[task.place] == FATE_KILLED)
         {
-          inf_task_report_add ("start %zu", task.place);
-          inf_task_report_add_data ("killed", state->reason, strlen (state->reason));
-          batch.n_ended++;
-          batch.next_save_us = 0;
+          report_killed (task.place);
           continue;
         }
-      if (batch.n_ended > 0 && !(may_start_another () && save_if_due ()))
-        break;
+      /* The first task always starts, so that each batch makes progress. */
+      if (batch.n_ended > 0)
+        {
+          if (!may_start_another () || !save_if_due ())
+            break;
+        }
+
       state->phase = INF_BATCH_PHASE_IN_TASK;
       if (!start_task (&task))
         {
           inf_step_fail ("cannot start a task");
           if (batch.n_ended == 0)
-            return 1;
+            return EXIT_FAILURE;
           break;
         }
       inf_task_report_add ("start %zu", task.place);
@@ -461,14 +629,14 @@ run_tasks (void)
       if (!end_task (&task))
         {
           inf_task_report_flush ();
-          return !!(batch.hosts & INF_TASK_AGENT_LOST);
+          return (batch.hosts & INF_TASK_AGENT_LOST) ? EXIT_FAILURE : EXIT_SUCCESS;
         }
       batch.n_ended++;
     }
   inf_task_report_add ("done");
   inf_task_report_flush ();
   state->phase = INF_BATCH_PHASE_DONE;
-  return 0;
+  return EXIT_SUCCESS;
 }
 
 /* Maps @fd if it is an #InfBatchState. Without one, a batch has no checkpoints. */
@@ -481,7 +649,10 @@ inf_task_runner_map_state (int fd)
   if (lseek (fd, 0, SEEK_END) == sizeof unshared)
     batch.state = mmap (NULL, sizeof unshared, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (batch.state == MAP_FAILED)
-    _exit (inf_step_fail ("cannot start the task runner"));
+    {
+      inf_step_fail ("cannot start the task runner");
+      _exit (INF_STEP_EXIT_FAILED);
+    }
 }
 
 /* @words: (array zero-terminated=1): the strings after the environment in the setup
@@ -493,9 +664,46 @@ inf_task_runner_find_command (char **words)
 
   if (n_words < INF_BATCH_WORD_LIST || strcmp (words[INF_BATCH_WORD_MARK], INF_BATCH_MARK) != 0)
     return words;
-  return words
-         + MIN (INF_BATCH_WORD_LIST + 2 * strtoul (words[INF_BATCH_WORD_N_TASKS], NULL, 10),
-                n_words);
+  size_t n_tasks = strtoul (words[INF_BATCH_WORD_N_TASKS], NULL, 10);
+  size_t n_batch_words = INF_BATCH_WORD_LIST + 2 * n_tasks;
+  return words + MIN (n_batch_words, n_words);
+}
+
+/* Runs in the wrapper above the runner, and returns the runner's exit status. */
+static int
+await_runner (pid_t runner, pid_t server)
+{
+  int wait_status;
+
+  if (waitpid (runner, &wait_status, 0) != runner)
+    return EXIT_FAILURE;
+  if (server > 0)
+    inf_step_collect_cpu_time ();
+  return inf_step_exit_status (wait_status);
+}
+
+/* Runs in the runner's own process, which has @blocked all signals. */
+static int
+run_batch (const sigset_t *blocked)
+{
+  batch.signals_fd = signalfd (-1, blocked, SFD_NONBLOCK);
+  if (batch.signals_fd < 0)
+    return inf_step_fail ("cannot start the task runner");
+  prctl (PR_SET_CHILD_SUBREAPER, 1);
+  batch.controls_fd = open (INF_BATCH_CONTROLS_PATH, O_RDONLY | O_NONBLOCK);
+  if (batch.kind == KIND_LONE)
+    inf_step_intercept_launchers (INF_STEP_MARKER_FILE);
+  inf_task_report_open (batch.state, batch.kind == KIND_LAUNCHER);
+
+  if (batch.state->start_us > 0)
+    resume ();
+  else
+    {
+      batch.state->start_us = inf_step_now_us ();
+      apply_controls (batch.words[INF_BATCH_WORD_CONTROLS]);
+    }
+  inf_task_writes_watch (batch.n_ended > 0);
+  return run_tasks ();
 }
 
 /**
@@ -509,45 +717,30 @@ int
 inf_task_runner_run (char **words, pid_t server)
 {
   sigset_t all;
-  int wait_status;
 
+  assert (batch.state != NULL);
   batch.words = words;
   batch.command = inf_task_runner_find_command (words);
   batch.command_length = (size_t)inf_step_count_strings (batch.command);
-  batch.kind = strcmp (batch.command[0], INF_TEE_PATH) != 0 ? KIND_LAUNCHER
-               : strcmp (batch.command[2], "--script") == 0 ? KIND_SCRIPT
-                                                            : KIND_LONE;
   batch.n_tasks = (size_t)get_setting (INF_BATCH_WORD_N_TASKS);
+  if (strcmp (batch.command[0], INF_TEE_PATH) != 0)
+    batch.kind = KIND_LAUNCHER;
+  else if (strcmp (batch.command[2], "--script") == 0)
+    batch.kind = KIND_SCRIPT;
+  else
+    batch.kind = KIND_LONE;
   if (!inf_task_agents_start (server))
     return inf_step_fail ("cannot reach the other hosts");
 
-  /* During its grace period, the sandbox waits only for processes below a wrapper. */
+  /* During its grace period, the sandbox waits only for processes below a wrapper. So this process
+   * becomes one, and its child is the runner. */
   sigfillset (&all);
   sigprocmask (SIG_BLOCK, &all, NULL);
   prctl (PR_SET_NAME, INF_STEP_WRAPPER_NAME);
   pid_t runner = fork ();
-  if (runner > 0)
-    {
-      if (waitpid (runner, &wait_status, 0) != runner)
-        return 1;
-      if (server > 0)
-        inf_step_collect_cpu_time ();
-      return inf_step_exit_status (wait_status);
-    }
-  if (runner < 0 || (batch.signals_fd = signalfd (-1, &all, SFD_NONBLOCK)) < 0)
+  if (runner < 0)
     return inf_step_fail ("cannot start the task runner");
-  prctl (PR_SET_CHILD_SUBREAPER, 1);
-  batch.controls_fd = open (INF_BATCH_CONTROLS_PATH, O_RDONLY | O_NONBLOCK);
-  if (batch.kind == KIND_LONE)
-    inf_step_intercept_launchers (INF_STEP_MARKER_FILE);
-  inf_task_report_open (batch.state, batch.kind == KIND_LAUNCHER);
-  if (batch.state->start_us > 0)
-    resume ();
-  else
-    {
-      batch.state->start_us = inf_step_now_us ();
-      apply_controls (words[INF_BATCH_WORD_CONTROLS]);
-    }
-  inf_task_writes_watch (batch.n_ended > 0);
-  return run_tasks ();
+  if (runner > 0)
+    return await_runner (runner, server);
+  return run_batch (&all);
 }

@@ -1,12 +1,14 @@
 #include "grid/runtime/array/inf-task-writes.h"
 
 #include "grid/runtime/array/inf-task-report.h"
-#include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-error.h"
 
+#include <assert.h>
 #include <ftw.h>
 #include <limits.h>
 #include <mntent.h>
 #include <search.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -22,17 +24,21 @@
 typedef struct
 {
   const char *path;
-  long long size_bytes, mtime_ns;
-  bool may_be_reported_partial, has_finished_writer;
+  long long size_bytes;
+  long long mtime_ns;           /* only for detecting changes; -1 for a new file */
+  bool may_be_reported_partial; /* the submitter may believe that only failed tasks wrote it */
+  bool has_finished_writer;     /* a successful task has written it */
 } File;
 
 static struct
 {
   void *files; /* a tsearch() tree */
   int inotify_fd;
-  const char *watched[MAX_WATCHES];
-  bool lacks_watch;
-  bool is_resumed, is_after_task, has_failed;
+  const char *watched[MAX_WATCHES]; /* the path of each watch descriptor */
+  bool lacks_watch;                 /* if so, only a scan finds all changes */
+  bool is_resumed;
+  bool is_after_task; /* false during the first scan */
+  bool has_failed;    /* whether the task that has just ended has failed */
 } folder;
 
 static int
@@ -41,67 +47,154 @@ compare_paths (const void *a, const void *b)
   return strcmp (((const File *)a)->path, ((const File *)b)->path);
 }
 
+/* Adds a `wrote` record if the submitter needs one for the task's change of @file. */
 static void
 note_write (File *file, long long size_bytes)
 {
   char text[2 * PATH_MAX];
 
   if (folder.has_failed)
-    snprintf (text, sizeof text, "%d %lld %lld %s", !file->has_finished_writer, file->size_bytes,
-              size_bytes, file->path);
-  else
-    snprintf (text, sizeof text, "0 0 0 %s", file->path);
-  if (folder.has_failed || file->may_be_reported_partial)
-    inf_task_report_add_data ("wrote", text, strlen (text));
-  file->may_be_reported_partial = folder.has_failed && !file->has_finished_writer;
-  file->has_finished_writer |= !folder.has_failed;
+    {
+      bool is_partial = !file->has_finished_writer;
+
+      snprintf (text, sizeof text, "%d %lld %lld %s", is_partial, file->size_bytes, size_bytes,
+                file->path);
+      inf_task_report_add_data ("wrote", text, strlen (text));
+      file->may_be_reported_partial = is_partial;
+      return;
+    }
+
+  if (file->may_be_reported_partial)
+    {
+      snprintf (text, sizeof text, "0 0 0 %s", file->path);
+      inf_task_report_add_data ("wrote", text, strlen (text));
+    }
+  file->may_be_reported_partial = false;
+  file->has_finished_writer = true;
 }
 
-static int
-visit (const char *path, const struct stat *info, int type, struct FTW *walk)
+static bool
+is_read_only (const char *dir)
 {
   struct statvfs system;
 
-  /* Software is mounted inside the folder. */
-  if (type == FTW_NS
-      || (type == FTW_D && statvfs (path, &system) == 0 && (system.f_flag & ST_RDONLY)))
-    return FTW_SKIP_SUBTREE;
-  File key = { path }, **node = inf_step_need (tsearch (&key, &folder.files, compare_paths));
-  long long mtime_ns = (info->st_mtime % INT_MAX) * 1000000000LL + info->st_mtim.tv_nsec;
+  if (statvfs (dir, &system) != 0)
+    return false;
+  return (system.f_flag & ST_RDONLY) != 0;
+}
+
+static File *
+find_or_add_file (const char *path)
+{
+  File key = { .path = path };
+  File **node = inf_step_need (tsearch (&key, &folder.files, compare_paths));
+
+  /* tsearch() has inserted the key itself if the path is new. */
   if (*node == &key)
     {
-      *node = inf_step_need (malloc (sizeof key));
-      **node = (File){ inf_step_need (strdup (path)), .mtime_ns = -1 };
+      File *file = inf_step_need (calloc (1, sizeof *file));
+
+      file->path = inf_step_need (strdup (path));
+      file->mtime_ns = -1;
+      *node = file;
     }
-  File *file = *node;
-  if (folder.is_resumed && !folder.is_after_task)
-    file->may_be_reported_partial = file->has_finished_writer = true;
-  if (folder.is_after_task && (file->mtime_ns != mtime_ns || file->size_bytes != info->st_size))
-    note_write (file, info->st_size);
-  file->mtime_ns = mtime_ns;
-  file->size_bytes = info->st_size;
-  if (type != FTW_D && (walk->level > 0 || folder.is_after_task))
-    return FTW_CONTINUE;
-  int number = inotify_add_watch (folder.inotify_fd, path, IN_CREATE | IN_MOVED_TO | IN_MODIFY);
+  return *node;
+}
+
+static void
+watch (const File *file)
+{
+  int number
+      = inotify_add_watch (folder.inotify_fd, file->path, IN_CREATE | IN_MOVED_TO | IN_MODIFY);
+
   if (number < 0 || number >= MAX_WATCHES)
     folder.lacks_watch = true;
   else
     folder.watched[number] = file->path;
+}
+
+/* The callback of nftw(), which compares a file with its last known state. */
+static int
+visit (const char *path, const struct stat *info, int type, struct FTW *walk)
+{
+  if (type == FTW_NS)
+    return FTW_SKIP_SUBTREE;
+  /* Software is mounted inside the folder. */
+  if (type == FTW_D && is_read_only (path))
+    return FTW_SKIP_SUBTREE;
+
+  File *file = find_or_add_file (path);
+  /* The remainder keeps any date from overflowing. */
+  long long mtime_ns = (info->st_mtime % INT_MAX) * 1000000000LL + info->st_mtim.tv_nsec;
+  bool has_changed = file->mtime_ns != mtime_ns || file->size_bytes != info->st_size;
+
+  if (folder.is_after_task && has_changed)
+    note_write (file, info->st_size);
+  if (!folder.is_after_task && folder.is_resumed)
+    {
+      file->may_be_reported_partial = true;
+      file->has_finished_writer = true;
+    }
+  file->mtime_ns = mtime_ns;
+  file->size_bytes = info->st_size;
+
+  /* A file that is mounted by itself has no watched directory above it. */
+  bool is_mount_point = !folder.is_after_task && walk->level == 0;
+  if (type == FTW_D || is_mount_point)
+    watch (file);
   return FTW_CONTINUE;
+}
+
+static bool
+is_writable_mount_of (const struct mntent *mount, dev_t device)
+{
+  struct stat info;
+
+  if (!hasmntopt (mount, MNTOPT_RW) || strcmp (mount->mnt_dir, "/") == 0)
+    return false;
+  if (stat (mount->mnt_dir, &info) != 0)
+    return false;
+  return info.st_dev == device;
 }
 
 /* The folder is mounted wherever the file system of the working directory is writable. */
 static void
 scan (void)
 {
-  FILE *mounts = inf_step_need (setmntent ("/proc/self/mounts", "re"));
-  struct stat own, info;
+  struct mntent *mount;
+  struct stat own;
 
-  for (struct mntent *mount; stat (".", &own) == 0 && (mount = getmntent (mounts));)
-    if (hasmntopt (mount, MNTOPT_RW) && stat (mount->mnt_dir, &info) == 0
-        && info.st_dev == own.st_dev && mount->mnt_dir[1])
+  if (stat (".", &own) != 0)
+    return;
+  FILE *mounts = inf_step_need (setmntent ("/proc/self/mounts", "re"));
+  while ((mount = getmntent (mounts)))
+    if (is_writable_mount_of (mount, own.st_dev))
       nftw (mount->mnt_dir, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
   endmntent (mounts);
+}
+
+/* Visits the files that the inotify @events name. Returns false if some changes are unknown. */
+static bool
+visit_events (const char *events, size_t size_bytes)
+{
+  size_t offset = 0;
+
+  while (offset < size_bytes)
+    {
+      const struct inotify_event *event = (const void *)(events + offset);
+      char path[2 * PATH_MAX];
+
+      /* The descriptor is -1 if the kernel's queue has overflowed. */
+      if (event->wd < 0 || event->wd >= MAX_WATCHES)
+        return false;
+      if (event->len > 0)
+        snprintf (path, sizeof path, "%s/%s", folder.watched[event->wd], event->name);
+      else
+        snprintf (path, sizeof path, "%s", folder.watched[event->wd]);
+      nftw (path, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
+      offset += sizeof *event + event->len;
+    }
+  return true;
 }
 
 /* Call this before the first task. If @is_resumed, any file may have the work of ended tasks. */
@@ -119,22 +212,15 @@ void
 inf_task_writes_report (bool has_failed)
 {
   _Alignas(struct inotify_event) char events[16384];
-  const struct inotify_event *event;
   bool needs_scan = folder.lacks_watch;
-  char path[2 * PATH_MAX];
+  ssize_t n;
 
+  assert (folder.is_after_task);
   folder.has_failed = has_failed;
-  for (ssize_t n; (n = read (folder.inotify_fd, events, sizeof events)) > 0;)
-    for (char *at = events; at < events + n; at += sizeof *event + event->len)
-      {
-        event = (const void *)at;
-        needs_scan |= event->wd < 0 || event->wd >= MAX_WATCHES;
-        if (needs_scan)
-          break;
-        snprintf (path, sizeof path, "%s%s%.*s", folder.watched[event->wd], event->len ? "/" : "",
-                  (int)event->len, event->name);
-        nftw (path, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
-      }
+  /* The events are read even if a scan follows, so that the next task does not get them. */
+  while ((n = read (folder.inotify_fd, events, sizeof events)) > 0)
+    if (!needs_scan)
+      needs_scan = !visit_events (events, (size_t)n);
   if (needs_scan)
     scan ();
 }
