@@ -54,8 +54,7 @@ infinity_step = executable('infinity-step', step_sources, write_mark_source, '..
   c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 
-infinity_tee = executable('infinity-tee', 'runtime/mpi/infinity-tee.c',
-  step_base_sources, include_directories: root_inc,
+infinity_tee = executable('infinity-tee', tee_sources, include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_mpi],
   install: true, install_dir: libexec_dir)
 

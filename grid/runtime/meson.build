@@ -15,6 +15,12 @@ step_base_sources = files(
   'step/inf-step-socket.c',
   'step/inf-step-text.c')
 
+tee_sources = step_base_sources + files(
+  'tee/inf-tee-input.c',
+  'tee/inf-tee-output.c',
+  'tee/inf-tee-rank.c',
+  'tee/infinity-tee.c')
+
 step_sources = step_base_sources + files(
   '../../common/inf-slurm-syntax.c',
   'array/inf-placeholders.c',

@@ -13,7 +13,7 @@
 /* Recognizes job scripts: files with #SBATCH or #INFINITY lines, and shell scripts that call an MPI
  * launcher. Such a script runs once. Any other program runs as the ranks, where a call to mpirun
  * would fail. Calls that are not detected here fail the job at run time
- * (grid/runtime/mpi/infinity-tee.c). */
+ * (grid/runtime/tee/infinity-tee.c). */
 
 #define MAX_SCRIPTS 32
 

@@ -28,6 +28,15 @@ for path in sources:
         if not own or not other or own != other and not (other.row > own.row and other.columns & own.columns):
             problems.append(f"{name} may not include {header}")
 
+# A folder of grid/runtime may include those that its README lists above it.
+RUNTIME = ROOT / "grid/runtime"
+order = re.findall(r"^\| `(\w+)/`", (RUNTIME / "README.md").read_text(encoding="utf-8"), re.MULTILINE)
+for path in RUNTIME.glob("*/**/*.[ch]"):
+    own = path.relative_to(RUNTIME).parts[0]
+    for other in re.findall(r'^#include "grid/runtime/(\w+)/', path.read_text(encoding="utf-8"), re.MULTILINE):
+        if order.index(other) > order.index(own) and (own, other) != ("slurm", "workflow"):
+            problems.append(f"{path.relative_to(ROOT)} may not include files of grid/runtime/{other}")
+
 names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
 problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]
 

@@ -304,6 +304,15 @@ inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
     kill (found[i], number);
 }
 
+/* Makes a wrapper survive the signals to its process group, which are meant for its program. */
+void
+inf_step_ignore_signals (void)
+{
+  for (int number = 1; number < NSIG; number++)
+    if (number != SIGURG && number != SIGCHLD)
+      signal (number, SIG_IGN);
+}
+
 /* Makes this process a wrapper. Returns a descriptor for SIGCHLD and SIGURG, or -1. */
 int
 inf_step_watch_signals (void)
