@@ -24,14 +24,32 @@ static guint
 find_owner (GHashTable *owners, const char *path)
 {
   g_autofree char *prefix = g_strdup (path);
-  gpointer owner;
-  char *slash;
 
-  while (!(owner = g_hash_table_lookup (owners, prefix)) && (slash = strrchr (prefix, '/')))
-    *slash = '\0';
-  return GPOINTER_TO_UINT (owner);
+  for (;;)
+    {
+      guint owner = GPOINTER_TO_UINT (g_hash_table_lookup (owners, prefix));
+      char *slash = strrchr (prefix, '/');
+
+      if (owner > 0 || !slash)
+        return owner;
+      *slash = '\0';
+    }
 }
 
+static void
+add_task_file (InfArrayInputs *self, guint index, gpointer entry)
+{
+  GPtrArray *list = g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (index));
+
+  if (!list)
+    {
+      list = g_ptr_array_new ();
+      g_hash_table_insert (self->by_task, GUINT_TO_POINTER (index), list);
+    }
+  g_ptr_array_add (list, entry);
+}
+
+/* Sorts the snapshot's files into the shared ones and those of each task. */
 static void
 divide (InfArrayInputs *self)
 {
@@ -42,18 +60,21 @@ divide (InfArrayInputs *self)
   g_ptr_array_set_size (self->shared, 0);
   g_hash_table_remove_all (self->by_task);
   for (guint i = 0; paths[i]; i++)
-    if (*paths[i])
-      g_hash_table_insert (owners, paths[i],
-                           GUINT_TO_POINTER (g_hash_table_contains (owners, paths[i]) ? 0 : i + 1));
+    {
+      /* A path that several tasks have belongs to none of them. */
+      guint owner = g_hash_table_contains (owners, paths[i]) ? 0 : i + 1;
+
+      if (*paths[i] != '\0')
+        g_hash_table_insert (owners, paths[i], GUINT_TO_POINTER (owner));
+    }
   for (guint i = 0; i < files->len; i++)
     {
       guint owner = find_owner (owners, inf_tree_get (files, i)->path);
-      GPtrArray *list
-          = owner ? g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (owner)) : self->shared;
 
-      if (!list)
-        g_hash_table_insert (self->by_task, GUINT_TO_POINTER (owner), list = g_ptr_array_new ());
-      g_ptr_array_add (list, files->pdata[i]);
+      if (owner > 0)
+        add_task_file (self, owner, files->pdata[i]);
+      else
+        g_ptr_array_add (self->shared, files->pdata[i]);
     }
 }
 
@@ -75,10 +96,12 @@ inf_array_inputs_load (InfJobDriver *driver, GError **error)
 
   if (!snapshot)
     return NULL;
-  InfArrayInputs *self = g_new (InfArrayInputs, 1);
-  *self = (InfArrayInputs){ driver, array, snapshot, g_ptr_array_new (),
-                            g_hash_table_new_full (NULL, NULL, NULL,
-                                                   (GDestroyNotify)g_ptr_array_unref) };
+  InfArrayInputs *self = g_new0 (InfArrayInputs, 1);
+  self->driver = driver;
+  self->array = array;
+  self->snapshot = snapshot;
+  self->shared = g_ptr_array_new ();
+  self->by_task = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)g_ptr_array_unref);
   divide (self);
   if (inf_array_range_parse_or_all (&self->range, array->spec->array, array->spec->n_tasks, error))
     return self;
@@ -99,8 +122,9 @@ inf_array_inputs_free (InfArrayInputs *self)
 static const InfTree *
 get_task_files (const InfArrayInputs *self, guint position)
 {
-  return g_hash_table_lookup (
-      self->by_task, GUINT_TO_POINTER (g_array_index (self->range.indices, guint32, position)));
+  guint index = g_array_index (self->range.indices, guint32, position);
+
+  return g_hash_table_lookup (self->by_task, GUINT_TO_POINTER (index));
 }
 
 static guint64
@@ -133,8 +157,11 @@ static void
 add_files (InfArrayInputs *self, InfFileList *list, const InfTree *files)
 {
   for (guint i = 0; files && i < files->len; i++)
-    inf_file_list_copy_parent_times (list, self->snapshot->files,
-                                     inf_tree_add (list->files, files->pdata[i])->path);
+    {
+      const InfTreeEntry *added = inf_tree_add (list->files, files->pdata[i]);
+
+      inf_file_list_copy_parent_times (list, self->snapshot->files, added->path);
+    }
 }
 
 /* The links must fail inf_output_rule_is_submitted(), because a host may have chosen their paths.
@@ -146,9 +173,15 @@ add_unsent_links (InfArrayInputs *self, InfTree *files)
   InfTree *links = inf_tree_new ();
 
   for (guint i = 0; files->len < all->len && i < all->len; i++)
-    if (!inf_tree_lookup (files, inf_tree_get (all, i)->path))
-      inf_tree_add (links, &(InfTreeEntry){ inf_tree_get (all, i)->path, UNSENT_TARGET,
-                                            INF_ENTRY_LINK, .write_mode = INF_WRITE_UPDATED });
+    {
+      const InfTreeEntry entry = { .path = inf_tree_get (all, i)->path,
+                                   .target = UNSENT_TARGET,
+                                   .kind = INF_ENTRY_LINK,
+                                   .write_mode = INF_WRITE_UPDATED };
+
+      if (!inf_tree_lookup (files, entry.path))
+        inf_tree_add (links, &entry);
+    }
   g_ptr_array_extend_and_steal (files, links);
 }
 

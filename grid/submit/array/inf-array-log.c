@@ -9,7 +9,8 @@
 
 /* The logs of the accepted batches are kept in a folder beside the array's log. */
 
-#define SLICE_US (20 * G_TIME_SPAN_MILLISECOND)
+/* How long one call may keep the main loop busy. */
+#define MAX_COPY_US (20 * G_TIME_SPAN_MILLISECOND)
 #define MAX_READ_BYTES (1024 * 1024)
 
 static char *
@@ -31,9 +32,10 @@ inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTas
 {
   gboolean is_resumed = FALSE;
 
-  *self = (InfArrayLog){ job, log, table };
+  *self = (InfArrayLog){ .job = job, .log = log, .table = table };
   for (guint i = 0; i < table->n_tasks; i++)
-    is_resumed |= has_ended_in_attempt (self, i) && table->rows[i].batch > 0;
+    if (has_ended_in_attempt (self, i) && table->rows[i].batch > 0)
+      is_resumed = TRUE;
   if (!is_resumed)
     job->run.log.start_bytes = inf_job_log_get_size_bytes (log);
   inf_job_log_replay_from (log, job->run.log.start_bytes);
@@ -59,7 +61,7 @@ copy_output (GBytes *data, gboolean is_error, gpointer user_data)
 gboolean
 inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
 {
-  self->deadline_us = g_get_monotonic_time () + SLICE_US;
+  self->deadline_us = g_get_monotonic_time () + MAX_COPY_US;
   for (; self->position < self->table->n_tasks; self->position++, self->offset = 0)
     {
       const InfTaskRow *row = &self->table->rows[self->position];
@@ -69,9 +71,11 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
       if (row->log_end_bytes == 0 || !has_ended_in_attempt (self, self->position))
         continue;
       g_autofree char *path = dup_kept_path (self->job, row->batch);
-      self->offset = self->offset ?: row->log_start_bytes;
-      if (!inf_batch_report_read_output (path, &self->offset, row->log_end_bytes, copy_output, self)
-          || inf_job_log_is_truncated (self->log))
+      if (self->offset == 0)
+        self->offset = row->log_start_bytes;
+      gboolean is_intact = inf_batch_report_read_output (path, &self->offset, row->log_end_bytes,
+                                                         copy_output, self);
+      if (!is_intact || inf_job_log_is_truncated (self->log))
         inf_run_mark_log_truncated (&self->job->run);
       else if (g_get_monotonic_time () >= self->deadline_us)
         return TRUE;
@@ -79,14 +83,30 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
   return FALSE;
 }
 
+/* Sets errno on failure. */
+static gboolean
+link_durably (const char *from, const char *to)
+{
+  g_autofree char *dir = g_path_get_dirname (to);
+  g_autofree char *parent = g_path_get_dirname (dir);
+
+  if (g_mkdir_with_parents (dir, 0700) != 0)
+    return FALSE;
+  /* An earlier checkpoint of the batch may have made the link. */
+  if (link (from, to) != 0 && errno != EEXIST)
+    return FALSE;
+  if (!inf_fd_sync_path (to) || !inf_fd_sync_path (dir))
+    return FALSE;
+  return inf_fd_sync_path (parent);
+}
+
+/* @data: the paths of the batch's log and of its kept copy */
 static void
 keep_in_thread (gpointer data, GError **error)
 {
-  const char *from = ((char **)data)[0], *to = ((char **)data)[1];
-  g_autofree char *dir = g_path_get_dirname (to), *parent = g_path_get_dirname (dir);
+  char **paths = data;
 
-  if (g_mkdir_with_parents (dir, 0700) != 0 || (link (from, to) != 0 && errno != EEXIST)
-      || !inf_fd_sync_path (to) || !inf_fd_sync_path (dir) || !inf_fd_sync_path (parent))
+  if (!link_durably (paths[0], paths[1]))
     inf_error_set_errno (error, INF_ERROR_FAILED, "cannot save the tasks' output");
 }
 
@@ -136,9 +156,10 @@ inf_array_log_read_task (const InfJob *array, const InfTaskRow *row, const char 
   g_autoptr (GByteArray) output = g_byte_array_new ();
   g_autofree char *kept = row->batch > 0 ? dup_kept_path (array, row->batch) : NULL;
   guint32 start = row->log_start_bytes;
+  Reading reading = { .skip_bytes = offset, .output = output };
 
   if (inf_batch_report_read_output (batch_log ?: kept, &start, row->log_end_bytes, collect_output,
-                                    &(Reading){ offset, output }))
+                                    &reading))
     return g_byte_array_free_to_bytes (g_steal_pointer (&output));
   inf_error_set (error, INF_ERROR_CORRUPT, "the task's output is damaged or was deleted");
   return NULL;
@@ -150,8 +171,10 @@ inf_array_log_read_whole (const char *path, guint64 offset, GError **error)
 {
   g_autofree char *data = g_malloc (MAX_READ_BYTES);
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
-  gssize size_bytes = fd < 0 ? -1 : pread (fd, data, MAX_READ_BYTES, (off_t)offset);
+  gssize size_bytes = -1;
 
+  if (fd >= 0)
+    size_bytes = pread (fd, data, MAX_READ_BYTES, (off_t)offset);
   if (size_bytes >= 0)
     return g_bytes_new (data, size_bytes);
   inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read the task's output");

@@ -15,8 +15,9 @@
 #define UNKNOWN_DISK_MIB 4096
 
 static const InfBackoff busy_backoff
-    = { 250 * G_TIME_SPAN_MILLISECOND, 2, 15 * G_TIME_SPAN_SECOND };
-static const InfBackoff failure_backoff = { 2 * G_TIME_SPAN_SECOND, 2, 10 * G_TIME_SPAN_MINUTE };
+    = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = 15 * G_TIME_SPAN_SECOND };
+static const InfBackoff failure_backoff
+    = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 10 * G_TIME_SPAN_MINUTE };
 
 /* A host that is avoided for now. */
 typedef struct
@@ -47,20 +48,31 @@ inf_array_placer_clear (InfArrayPlacer *self)
 static gboolean
 avoid (InfArrayPlacer *self, const InfPeerId *host, InfError code)
 {
+  const InfBackoff *backoff = code == INF_ERROR_BUSY ? &busy_backoff : &failure_backoff;
   Refusal *refusal = g_hash_table_lookup (self->refusals, host);
   gint64 now_us = g_get_monotonic_time ();
 
+  /* The first failure of a host that was only busy starts the count again. */
   if (!refusal || (refusal->code == INF_ERROR_BUSY && code != INF_ERROR_BUSY))
-    g_hash_table_insert (self->refusals, inf_peer_id_copy (host), refusal = g_new0 (Refusal, 1));
+    {
+      refusal = g_new0 (Refusal, 1);
+      g_hash_table_insert (self->refusals, inf_peer_id_copy (host), refusal);
+    }
   /* All batches on a host tend to fail together. */
   if (now_us < refusal->until_us)
     return FALSE;
   refusal->code = code;
-  refusal->until_us
-      = now_us
-        + inf_backoff_get_delay_us (code == INF_ERROR_BUSY ? &busy_backoff : &failure_backoff,
-                                    refusal->n_retries++);
+  refusal->until_us = now_us + inf_backoff_get_delay_us (backoff, refusal->n_retries);
+  refusal->n_retries++;
   return TRUE;
+}
+
+static gboolean
+is_failed_transfer_or_check (const InfCause *cause)
+{
+  return inf_cause_is (cause, INF_CAUSE_STAGING_FAILED)
+         || inf_cause_is (cause, INF_CAUSE_CHECKING_FAILED)
+         || inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED);
 }
 
 /* Avoids the hosts that made @batch end without a result, for longer each time. */
@@ -69,8 +81,9 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
 {
   const GPtrArray *hosts = batch->run->hosts;
   const InfCause *cause = inf_retry_policy_get_problem (batch->run);
+  gboolean has_delivered = batch->n_committed > 0 && !batch->report.is_invalid;
 
-  if (batch->n_committed > 0 && !batch->report.is_invalid)
+  if (has_delivered)
     self->n_failures = 0;
   if (inf_cause_is (cause, INF_CAUSE_OUT_OF_CREDITS))
     self->unfunded_us = MAX (self->unfunded_us, batch->report.undone_us);
@@ -79,16 +92,16 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
       const InfJobHost *host = hosts->pdata[i];
       InfJobFault fault = inf_retry_policy_judge_host (batch->run, host);
 
-      if (batch->n_committed > 0 && !batch->report.is_invalid)
+      if (has_delivered)
         g_hash_table_remove (self->refusals, &host->peer_id);
       else if (batch->report.is_invalid)
         avoid (self, &host->peer_id, INF_ERROR_REFUSED);
       else if (fault == INF_JOB_FAULT_FAILED)
         {
-          self->n_failures += avoid (self, &host->peer_id, INF_ERROR_REFUSED)
-                              && (inf_cause_is (cause, INF_CAUSE_STAGING_FAILED)
-                                  || inf_cause_is (cause, INF_CAUSE_CHECKING_FAILED)
-                                  || inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED));
+          gboolean is_new_failure = avoid (self, &host->peer_id, INF_ERROR_REFUSED);
+
+          if (is_new_failure && is_failed_transfer_or_check (cause))
+            self->n_failures++;
           inf_record_unref (self->problem);
           self->problem = inf_cause_copy (cause);
         }
@@ -112,8 +125,10 @@ inf_array_get_task_lease_us (const InfJobSpec *spec)
 static gint64
 get_min_funded_us (const InfArrayPlacer *self)
 {
-  return MIN (MAX (INF_PLAN_MIN_FUNDED_US, 2 * MAX (self->mean_us, self->unfunded_us)),
-              inf_array_get_task_lease_us (self->array->spec));
+  gint64 task_us = MAX (self->mean_us, self->unfunded_us);
+  gint64 wanted_us = MAX (INF_PLAN_MIN_FUNDED_US, 2 * task_us);
+
+  return MIN (wanted_us, inf_array_get_task_lease_us (self->array->spec));
 }
 
 static guint64
@@ -122,13 +137,17 @@ get_cost_ucredits (const InfPlan *plan, gint64 time_us)
   guint64 sum = 0;
 
   for (guint i = 0; i < plan->hosts->len; i++)
-    sum = inf_ucredits_add (sum,
-                            inf_price_cost (((InfPlanHost *)plan->hosts->pdata[i])->price_ucredits,
-                                            inf_price_served_ms (time_us)));
+    {
+      const InfPlanHost *host = plan->hosts->pdata[i];
+      guint64 cost = inf_price_cost (host->price_ucredits, inf_price_served_ms (time_us));
+
+      sum = inf_ucredits_add (sum, cost);
+    }
   return sum;
 }
 
-/* Returns the credits of the batches whose leases are, or are not yet, in the ledger. */
+/* Returns the unspent credits of the batches' leases that are in the state @lease. Adds the prices
+ * of those that are working to @rate_ucredits (nullable). */
 static guint64
 sum_funded_ucredits (const InfArrayPlacer *self, InfJobLease lease, guint64 *rate_ucredits)
 {
@@ -160,6 +179,30 @@ add_refuser (InfScheduleJob *job, const InfPeerId *host, InfError code)
   g_hash_table_insert (job->refusers, inf_peer_id_copy (host), GINT_TO_POINTER (code));
 }
 
+/* Replaces the refusers of @job with the hosts that are avoided or suspect. */
+static void
+set_refusers (InfArrayPlacer *self, InfScheduleJob *job)
+{
+  const GPtrArray *hosts = self->array->run.hosts;
+  GHashTableIter iter;
+  gpointer peer_id;
+  Refusal *refusal;
+
+  g_clear_pointer (&job->refusers, g_hash_table_unref);
+  job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  g_hash_table_iter_init (&iter, self->refusals);
+  while (g_hash_table_iter_next (&iter, &peer_id, (gpointer *)&refusal))
+    if (g_get_monotonic_time () < refusal->until_us)
+      add_refuser (job, peer_id, refusal->code);
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+
+      if (inf_bad_hosts_is_suspect (self->bad_hosts, i + 1))
+        add_refuser (job, &host->peer_id, INF_ERROR_REFUSED);
+    }
+}
+
 /**
  * inf_array_placer_place:
  * @job: has the request for one task; the rest is filled in
@@ -175,30 +218,21 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
   guint64 budget_ucredits = inf_job_get_budget_ucredits (self->array);
   guint64 requested_ucredits = MIN (job->request.balance_ucredits,
                                     sum_funded_ucredits (self, INF_JOB_LEASE_REQUESTED, NULL));
-  GHashTableIter iter;
-  gpointer host;
-  Refusal *refusal;
 
   job->is_array = TRUE;
   job->expected_us = G_TIME_SPAN_MINUTE + (self->longest_us ?: job->request.time_limit_us);
-  job->request.time_limit_us = job->request.min_run_us = get_min_funded_us (self);
+  job->request.min_run_us = get_min_funded_us (self);
+  job->request.time_limit_us = job->request.min_run_us;
   job->request.balance_ucredits -= requested_ucredits;
   job->request.reserved_ucredits += requested_ucredits;
-  g_clear_pointer (&job->refusers, g_hash_table_unref);
-  job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-  for (g_hash_table_iter_init (&iter, self->refusals);
-       g_hash_table_iter_next (&iter, &host, (gpointer *)&refusal);)
-    if (g_get_monotonic_time () < refusal->until_us)
-      add_refuser (job, host, refusal->code);
-  for (guint i = 0; i < self->array->run.hosts->len; i++)
-    if (inf_bad_hosts_is_suspect (self->bad_hosts, i + 1))
-      add_refuser (job, &((InfJobHost *)self->array->run.hosts->pdata[i])->peer_id,
-                   INF_ERROR_REFUSED);
+  set_refusers (self, job);
 
   while (plans->len < pool->n_wanted + pool->n_repeats)
     {
-      for (guint i = 0; plans->len == pool->n_wanted && i < pool->slow_hosts->len; i++)
-        add_refuser (job, pool->slow_hosts->pdata[i], INF_ERROR_REFUSED);
+      /* The remaining plans repeat overdue tasks, which is no use on the slow hosts themselves. */
+      if (plans->len == pool->n_wanted)
+        for (guint i = 0; i < pool->slow_hosts->len; i++)
+          add_refuser (job, pool->slow_hosts->pdata[i], INF_ERROR_REFUSED);
       g_autoptr (InfPlan) plan = inf_schedule_place (schedule, job);
       /* A new array waits for the hosts' offers, so that its first shares are even. */
       if (!plan)
@@ -212,9 +246,10 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
           = get_cost_ucredits (plan, inf_array_get_task_lease_us (self->array->spec));
       if (cost_ucredits > budget_ucredits)
         {
-          *ret_refusal = inf_plan_new_busy (
-              &(InfCause){ INF_CAUSE_ABOVE_MAX_COST, .other = self->array->name,
-                           .free_ucredits = budget_ucredits, .needed_ucredits = cost_ucredits });
+          *ret_refusal = inf_plan_new_busy (&(InfCause){ .code = INF_CAUSE_ABOVE_MAX_COST,
+                                                         .other = self->array->name,
+                                                         .free_ucredits = budget_ucredits,
+                                                         .needed_ucredits = cost_ucredits });
           break;
         }
       budget_ucredits -= cost_ucredits;
@@ -223,14 +258,30 @@ inf_array_placer_place (InfArrayPlacer *self, InfSchedule *schedule, InfSchedule
   return plans;
 }
 
-/* Whole seconds avoid the rounding of each host's cost. */
+/* Returns for how long @ucredits pay @rate_ucredits per second. The result is in whole seconds,
+ * which avoids the rounding of each host's cost. */
 static gint64
 get_affordable_us (guint64 ucredits, guint64 rate_ucredits)
 {
   const guint64 max_s = INF_JOB_SPEC_MAX_TIME_US / G_USEC_PER_SEC;
+  guint64 time_s = max_s;
 
-  return (gint64)(rate_ucredits > 0 ? MIN (ucredits / rate_ucredits, max_s) : max_s)
-         * G_USEC_PER_SEC;
+  if (rate_ucredits > 0)
+    time_s = MIN (ucredits / rate_ucredits, max_s);
+  return (gint64)time_s * G_USEC_PER_SEC;
+}
+
+/* Returns how long a batch of @n_tasks may take, if the first of them needs @first_us. */
+static gint64
+get_batch_limit_us (const InfArrayPlacer *self, guint n_tasks, gint64 first_us)
+{
+  gint64 next_us = first_us;
+
+  g_assert (n_tasks > 0);
+  if (self->longest_us > 0)
+    next_us = MIN (LEASE_PER_LONGEST * self->longest_us + G_TIME_SPAN_SECOND, first_us);
+  gint64 others_us = MIN ((n_tasks - 1) * next_us, MAX_UNATTENDED_US);
+  return MIN (first_us + others_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
 }
 
 /**
@@ -249,24 +300,25 @@ inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guin
 {
   InfPlan *plan = plans->pdata[index];
   gint64 first_us = inf_array_get_task_lease_us (self->array->spec);
-  gint64 next_us = self->longest_us > 0
-                       ? MIN (LEASE_PER_LONGEST * self->longest_us + G_TIME_SPAN_SECOND, first_us)
-                       : first_us;
-  gint64 limit_us = MIN (first_us + MIN ((n_tasks - 1) * next_us, MAX_UNATTENDED_US),
-                         (gint64)INF_JOB_SPEC_MAX_TIME_US);
+  gint64 limit_us = get_batch_limit_us (self, n_tasks, first_us);
   guint64 new_rate = 0;
 
   plan->funded_us = limit_us;
   if (plan->price_per_second_ucredits == 0)
     return limit_us;
   for (guint i = index; i < plans->len; i++)
-    new_rate = inf_ucredits_add (new_rate, ((InfPlan *)plans->pdata[i])->price_per_second_ucredits);
+    {
+      const InfPlan *unfunded = plans->pdata[i];
+
+      new_rate = inf_ucredits_add (new_rate, unfunded->price_per_second_ucredits);
+    }
   guint64 total_rate = new_rate;
   guint64 held = sum_funded_ucredits (self, INF_JOB_LEASE_HELD, &total_rate);
   guint64 requested = sum_funded_ucredits (self, INF_JOB_LEASE_REQUESTED, &total_rate);
-  gint64 share_us
-      = MIN (get_affordable_us (inf_ucredits_add (balance_ucredits, held) / 2, total_rate),
-             get_affordable_us (balance_ucredits - MIN (requested, balance_ucredits), new_rate));
+  guint64 half_ucredits = inf_ucredits_add (balance_ucredits, held) / 2;
+  guint64 free_ucredits = balance_ucredits - MIN (requested, balance_ucredits);
+  gint64 share_us = MIN (get_affordable_us (half_ucredits, total_rate),
+                         get_affordable_us (free_ucredits, new_rate));
   /* Half of the budget is left for hosts that join, or that replace lost ones. */
   gint64 budget_us = get_affordable_us (inf_job_get_budget_ucredits (self->array) / 2, new_rate);
 
@@ -287,9 +339,11 @@ inf_array_placer_fund (InfArrayPlacer *self, GPtrArray *plans, guint index, guin
 static guint64
 get_space_bytes (const InfPeerInfo *host, guint slots)
 {
-  return host ? ((guint64)(host->disk_mib ?: UNKNOWN_DISK_MIB) << 20) / DISK_PER_INPUT
-                    / MAX (host->slots_total, slots) * slots
-              : 0;
+  if (!host)
+    return 0;
+  guint64 disk_mib = host->disk_mib ?: UNKNOWN_DISK_MIB;
+  guint64 usable_bytes = (disk_mib << 20) / DISK_PER_INPUT;
+  return usable_bytes / MAX (host->slots_total, slots) * slots;
 }
 
 /* Likewise for the hosts of @plan. A host's disk may be fuller than its limit suggests, so it gets
@@ -300,9 +354,12 @@ inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip, const
   const InfPlanHost *first = plan->hosts->pdata[0];
   const Refusal *refusal = g_hash_table_lookup (self->refusals, &first->id);
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, &first->id);
+  guint64 space_bytes = get_space_bytes (info, first->slots);
 
-  return get_space_bytes (info, first->slots)
-         >> (refusal && refusal->code != INF_ERROR_BUSY ? MIN (2 * refusal->n_retries, 63) : 0);
+  if (!refusal || refusal->code == INF_ERROR_BUSY)
+    return space_bytes;
+  /* Each failure divides it by 4. A shift by 64 bits would be undefined. */
+  return space_bytes >> MIN (2 * refusal->n_retries, 63);
 }
 
 /* Estimates in @plan, which is for one task, how much of the array runs while this node is off. */
@@ -311,7 +368,8 @@ inf_array_estimate_absence (const InfJobContext *context, const InfJobSpec *spec
 {
   g_auto (InfJobPlanner) planner = { 0 };
   g_auto (InfArrayRange) range = { 0 };
-  guint64 n_slots = 0, rate_ucredits = 0;
+  guint64 n_slots = 0;
+  guint64 rate_ucredits = 0;
 
   if (!inf_array_range_parse_or_all (&range, spec->array, spec->n_tasks, NULL))
     return;

@@ -38,11 +38,11 @@ struct _InfArray
   GPtrArray *batches; /* of InfBatch, oldest first */
   guint timer;
   gboolean lacks_slots;
-  guint64 carried_bytes;
+  guint64 carried_bytes; /* of the outputs that have become inputs of later batches */
 
-  InfBatch *delivering; /* or NULL */
-  guint n_delivering;   /* its ended tasks whose records the kept log has */
-  GError *delivery_error;
+  InfBatch *delivering;   /* or NULL */
+  guint n_delivering;     /* its ended tasks whose records the kept log has */
+  GError *delivery_error; /* why the last delivery has failed, or NULL */
   gint64 delivery_retry_us;
 };
 
@@ -93,14 +93,16 @@ update_soon (InfArray *self)
 static void
 report (InfArray *self, InfJobEventType type, InfError code, const InfCause *cause)
 {
-  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = type, .no_hosts = { code, cause } });
+  InfJobEvent event = { .type = type, .no_hosts = { .code = code, .cause = cause } };
+
+  inf_job_driver_handle (self->driver, &event);
 }
 
 static void
 fail (InfArray *self, const char *message)
 {
   report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_FAILED,
-          &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = message });
+          &(InfCause){ .code = INF_CAUSE_NODE_FAILED, .detail = message });
 }
 
 /* Returns: whether @job is an array whose files or lines will be listed when it is released */
@@ -120,7 +122,8 @@ inf_array_get_table (InfArray *self)
 
   if (self->table || inf_array_awaits_tasks (self->job))
     return self->table;
-  self->table = log ? inf_task_table_load (self->driver->job_store, self->job, &error) : NULL;
+  if (log)
+    self->table = inf_task_table_load (self->driver->job_store, self->job, &error);
   if (self->table)
     inf_array_log_init (&self->log, self->job, log, self->table);
   else if (self->job->outcome == INF_JOB_OUTCOME_NONE)
@@ -137,7 +140,8 @@ load_inputs (InfArray *self, GError **error)
   return self->inputs != NULL;
 }
 
-/* @added: (nullable): a batch that is not in the list yet */
+/* Sums up the batches' hosts and funding in the array's own run.
+ * @added: (nullable): a batch that is not in the list yet */
 static void
 count_batches (InfArray *self, InfRun *added)
 {
@@ -158,6 +162,16 @@ count_batches (InfArray *self, InfRun *added)
   inf_run_sum_batches (&self->job->run, runs, funded_us);
 }
 
+/* A result replaces a queued or running task, and a running task replaces a queued one. */
+static void
+show_report (const InfTaskRow **rows, const InfTaskRow *reported)
+{
+  InfArrayTaskState shown = rows[reported->position]->state;
+
+  if (shown < INF_ARRAY_TASK_DONE && shown < reported->state)
+    rows[reported->position] = reported;
+}
+
 /* Replaces pending tasks in @rows, from inf_task_table_list_rows(), with what hosts have reported.
  */
 void
@@ -166,16 +180,14 @@ inf_array_show_reports (InfArray *self, const InfTaskRow **rows)
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
-      const GArray *ended = batch->report.ended;
+      const InfTaskRow *running = inf_batch_get_running (batch);
 
-      for (guint k = 0; batch->verdict == INF_BATCH_OPEN && k <= ended->len; k++)
-        {
-          const InfTaskRow *row = k < ended->len ? &g_array_index (ended, InfTaskRow, k)
-                                                 : inf_batch_get_running (batch);
-
-          if (row && rows[row->position]->state < MIN (row->state, INF_ARRAY_TASK_DONE))
-            rows[row->position] = row;
-        }
+      if (batch->verdict != INF_BATCH_OPEN)
+        continue;
+      for (guint k = 0; k < batch->report.ended->len; k++)
+        show_report (rows, inf_batch_get_ended (batch, k));
+      if (running)
+        show_report (rows, running);
     }
 }
 
@@ -193,39 +205,65 @@ inf_array_find_log (InfArray *self, const InfTaskRow *row)
   return NULL;
 }
 
+/* Counts the batches that are working on hosts that reply. */
+static guint
+count_working (InfArray *self)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (inf_batch_is_working (batch) && !inf_batch_is_silent (batch))
+        n++;
+    }
+  return n;
+}
+
+/* Updates the tasks' mean and longest running time, and the time that the array has left. */
+static void
+estimate_times (InfArray *self, const InfTaskRow **rows)
+{
+  InfArrayView *view = &self->job->tasks.counts;
+  guint n_working = count_working (self);
+  gint64 done_us = 0;
+  gint64 running_us = 0;
+
+  /* Failed tasks are left out. They often fail at once, which says nothing about the others. */
+  for (guint i = 0; i < self->table->n_tasks; i++)
+    {
+      if (rows[i]->state == INF_ARRAY_TASK_DONE)
+        {
+          done_us += MAX (rows[i]->run_us, 1);
+          self->placer.longest_us = MAX (self->placer.longest_us, rows[i]->run_us);
+        }
+      else if (rows[i]->state == INF_ARRAY_TASK_RUNNING)
+        running_us += MIN (rows[i]->run_us, self->placer.mean_us);
+    }
+  self->placer.mean_us = done_us / MAX (view->n_done, 1);
+
+  guint n_ended = view->n_done + view->n_failed + view->n_cancelled;
+  g_assert (n_ended <= view->n_tasks);
+  gint64 work_us = (view->n_tasks - n_ended) * self->placer.mean_us - running_us;
+  if (n_working > 0 && view->n_done > 0)
+    view->left_us = MAX (work_us, 0) / n_working;
+  else
+    view->left_us = -1;
+}
+
 /* Brings the batches, the job's counts and the running times up to date. */
 static void
 refresh (InfArray *self)
 {
+  g_assert (self->table != NULL);
   g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
-  InfArrayView *view = &self->job->tasks.counts;
-  gint64 ended_us = 0, running_us = 0;
-  guint n_working = 0;
 
   for (guint i = 0; i < self->batches->len; i++)
-    {
-      InfBatch *batch = self->batches->pdata[i];
-
-      inf_batch_update (batch, self->table);
-      n_working += inf_batch_is_working (batch) && batch->silent_us == 0;
-    }
+    inf_batch_update (self->batches->pdata[i], self->table);
   inf_array_show_reports (self, rows);
-  inf_task_table_summarize (self->table, rows, view);
-  /* Tasks often fail at once, which says nothing about the others. */
-  for (guint i = 0; i < self->table->n_tasks; i++)
-    if (rows[i]->state == INF_ARRAY_TASK_DONE)
-      {
-        ended_us += MAX (rows[i]->run_us, 1);
-        self->placer.longest_us = MAX (self->placer.longest_us, rows[i]->run_us);
-      }
-    else if (rows[i]->state == INF_ARRAY_TASK_RUNNING)
-      running_us += MIN (rows[i]->run_us, self->placer.mean_us);
-  self->placer.mean_us = ended_us / MAX (view->n_done, 1);
-
-  guint n_left = view->n_tasks - view->n_done - view->n_failed - view->n_cancelled;
-  view->left_us = n_working > 0 && view->n_done > 0
-                      ? MAX (n_left * self->placer.mean_us - running_us, 0) / n_working
-                      : -1;
+  inf_task_table_summarize (self->table, rows, &self->job->tasks.counts);
+  estimate_times (self, rows);
   count_batches (self, NULL);
   if (self->delivery_error)
     inf_run_set_blocked (&self->job->run, self->delivery_error->message);
@@ -246,32 +284,52 @@ on_removal_saved (gboolean is_saved, gpointer user_data)
     inf_job_log_remove (run->log.path);
 }
 
-/* Fails the task that has killed @batch, or makes it run alone next time. */
-static void
-blame_last_task (InfArray *self, const InfBatch *batch)
+/* Returns the task that @batch was running when it ended, or was about to start. */
+static InfTaskRow *
+find_last_task (InfArray *self, const InfBatch *batch, gboolean had_whole_run)
 {
-  const InfBatchReport *report = &batch->report;
-  guint place = report->next_place - (report->running.state == INF_ARRAY_TASK_RUNNING);
-  gboolean had_whole_run = report->undone_us > 0 && report->next_place == 1, fails;
-  gboolean is_too_long = had_whole_run && inf_cause_is (batch->run->cause, INF_CAUSE_TIME_LIMIT);
-  InfTaskRow *row
-      = &self->table->rows[is_too_long ? report->running.position
-                                       : g_array_index (batch->positions, guint32,
-                                                        MIN (place, batch->positions->len - 1))];
-  InfTaskStop stop = inf_retry_policy_judge_task (batch->run, had_whole_run, row->stop, &fails);
+  const InfBatchReport *reported = &batch->report;
+  guint place = reported->next_place;
 
-  if (stop == INF_TASK_STOP_NONE || report->is_done || row->state != INF_ARRAY_TASK_QUEUED)
-    return;
+  /* The runner has reported the task as interrupted, so it no longer counts as running. */
+  if (had_whole_run && inf_cause_is (batch->run->cause, INF_CAUSE_TIME_LIMIT))
+    return &self->table->rows[reported->running.position];
+  if (reported->running.state == INF_ARRAY_TASK_RUNNING)
+    place--;
+  place = MIN (place, batch->positions->len - 1);
+  return &self->table->rows[inf_batch_get_position (batch, place)];
+}
+
+static void
+fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTaskStop stop)
+{
   g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
   const InfTaskRow failed = { .position = row->position,
                               .host = batch->host,
                               .exit_status = -1,
                               .state = INF_ARRAY_TASK_FAILED,
                               .stop = stop };
-  if (fails && stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
+
+  if (stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
     inf_task_table_set_reason (self->table, row, batch->run->cause->detail);
+  g_array_append_val (rows, failed);
+  inf_task_table_commit (self->table, rows, NULL);
+}
+
+/* Fails the task that has killed @batch, or makes it run alone next time. */
+static void
+blame_last_task (InfArray *self, const InfBatch *batch)
+{
+  /* The first task was interrupted, so no other has used up the lease. */
+  gboolean had_whole_run = batch->report.undone_us > 0 && batch->report.next_place == 1;
+  InfTaskRow *row = find_last_task (self, batch, had_whole_run);
+  gboolean fails;
+  InfTaskStop stop = inf_retry_policy_judge_task (batch->run, had_whole_run, row->stop, &fails);
+
+  if (stop == INF_TASK_STOP_NONE || batch->report.is_done || row->state != INF_ARRAY_TASK_QUEUED)
+    return;
   if (fails)
-    inf_task_table_commit (self->table, g_array_append_val (rows, failed), NULL);
+    fail_task (self, batch, row, stop);
   row->stop = stop;
 }
 
@@ -305,6 +363,7 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
 static void
 end_delivery (InfArray *self, GError *error)
 {
+  g_assert (self->delivering != NULL);
   if (error && self->job->outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
     inf_batch_give_up (self->delivering, self->table);
   g_clear_error (&self->delivery_error);
@@ -319,17 +378,34 @@ end_delivery (InfArray *self, GError *error)
 static gboolean
 carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
 {
-  self->job->tasks.is_parallel
-      |= self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES;
-  if (self->job->tasks.is_parallel
-      || (load_inputs (self, error)
-          && inf_array_inputs_add_outputs (self->inputs, parts, &self->carried_bytes, error)))
+  g_autoptr (GError) local_error = NULL;
+
+  if (self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES)
+    self->job->tasks.is_parallel = TRUE;
+  if (self->job->tasks.is_parallel)
     return TRUE;
+  if (load_inputs (self, &local_error)
+      && inf_array_inputs_add_outputs (self->inputs, parts, &self->carried_bytes, &local_error))
+    return TRUE;
+
+  /* A full disk makes the delivery wait. Any other error fails the array, but not the delivery. */
   if (inf_db_is_disk_full ())
-    return FALSE;
-  fail (self, (*error)->message);
-  g_clear_error (error);
+    {
+      g_propagate_error (error, g_steal_pointer (&local_error));
+      return FALSE;
+    }
+  fail (self, local_error->message);
   return TRUE;
+}
+
+static gboolean
+finish_merge (InfArray *self, const GPtrArray *parts, GError **error)
+{
+  if (!carry_outputs (self, parts, error))
+    return FALSE;
+  if (self->delivering->verdict == INF_BATCH_ACCEPTED)
+    return remove_batch (self, self->delivering, error);
+  return inf_batch_note_merged (self->delivering, error);
 }
 
 static void
@@ -338,14 +414,10 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
   InfArray *self = user_data;
   GError *error = NULL;
 
-  if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended
-      && carry_outputs (self, g_task_get_task_data (G_TASK (result)), &error))
-    {
-      if (self->delivering->verdict == INF_BATCH_ACCEPTED)
-        remove_batch (self, self->delivering, &error);
-      else
-        inf_batch_note_merged (self->delivering, &error);
-    }
+  g_assert (self->delivering != NULL);
+  gboolean is_merged = g_task_propagate_boolean (G_TASK (result), &error);
+  if (is_merged && !self->driver->is_suspended)
+    finish_merge (self, g_task_get_task_data (G_TASK (result)), &error);
   end_delivery (self, error);
 }
 
@@ -355,12 +427,18 @@ on_committed (gboolean is_saved, gpointer user_data)
   InfArray *self = user_data;
   InfBatch *batch = self->delivering;
 
-  if (is_saved && !self->driver->is_suspended)
-    inf_result_writer_merge (self->runner->driver->result_writer, self->job, batch->run,
-                             batch->verdict == INF_BATCH_ACCEPTED ? 0 : batch->n_committed,
-                             batch->report.parts, g_task_new (NULL, NULL, on_merged, self));
-  else
-    end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
+  g_assert (inf_batch_must_merge (batch));
+  if (!is_saved || self->driver->is_suspended)
+    {
+      end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
+      return;
+    }
+
+  /* 0 selects the final outputs instead of a checkpoint. */
+  guint n_tasks = batch->verdict == INF_BATCH_ACCEPTED ? 0 : batch->n_committed;
+  GTask *task = g_task_new (NULL, NULL, on_merged, self);
+  inf_result_writer_merge (self->driver->result_writer, self->job, batch->run, n_tasks,
+                           batch->report.parts, task);
 }
 
 /* Stops the array, and discards @batch, if its new outputs would not fit into the result. */
@@ -383,11 +461,14 @@ on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
   InfBatch *batch = self->delivering;
   GError *error = NULL;
 
-  if (g_task_propagate_boolean (G_TASK (result), &error) && !self->driver->is_suspended)
+  g_assert (self->n_delivering > 0);
+  gboolean is_kept = g_task_propagate_boolean (G_TASK (result), &error);
+  if (is_kept && !self->driver->is_suspended)
     {
       inf_batch_update (batch, self->table);
-      if (inf_batch_count_acceptable (batch) == self->n_delivering
-          && check_output_limit (self, batch))
+      /* The kept log may lack the records of tasks that have become acceptable since. */
+      gboolean is_unchanged = inf_batch_count_acceptable (batch) == self->n_delivering;
+      if (is_unchanged && check_output_limit (self, batch))
         inf_batch_accept (batch, self->table, self->n_delivering, &error);
       /* After a restart, the stored counts are shown until the node has connected. */
       inf_job_driver_save (self->driver, NULL);
@@ -398,24 +479,44 @@ on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
     end_delivery (self, error);
 }
 
+/* Returns: (nullable): the last batch whose committed tasks are not merged yet */
+static InfBatch *
+find_unmerged (InfArray *self)
+{
+  for (guint i = self->batches->len; i > 0; i--)
+    if (inf_batch_must_merge (self->batches->pdata[i - 1]))
+      return self->batches->pdata[i - 1];
+  return NULL;
+}
+
+/* Completes an interrupted delivery, or else starts one for the oldest batch that has results. */
 static void
 deliver_next (InfArray *self)
 {
   if (self->delivering || g_get_monotonic_time () < self->delivery_retry_us)
     return;
+
+  self->delivering = find_unmerged (self);
+  if (self->delivering)
+    {
+      inf_db_when_saved (on_committed, g_object_ref (self));
+      return;
+    }
+
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];
 
-      if (inf_batch_must_merge (batch)
-          || (!self->delivering && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch)
-              && (self->n_delivering = inf_batch_count_acceptable (batch)) > 0))
-        self->delivering = batch;
+      if (inf_bad_hosts_holds_back (self->placer.bad_hosts, batch))
+        continue;
+      self->n_delivering = inf_batch_count_acceptable (batch);
+      if (self->n_delivering > 0)
+        {
+          self->delivering = batch;
+          inf_array_log_keep_async (self->job, batch->run, on_log_kept, g_object_ref (self));
+          return;
+        }
     }
-  if (self->delivering && inf_batch_must_merge (self->delivering))
-    inf_db_when_saved (on_committed, g_object_ref (self));
-  else if (self->delivering)
-    inf_array_log_keep_async (self->job, self->delivering->run, on_log_kept, g_object_ref (self));
 }
 
 static guint
@@ -424,7 +525,8 @@ count_committed (const InfTaskTable *table, InfArrayTaskState state)
   guint n = 0;
 
   for (guint i = 0; i < table->n_tasks; i++)
-    n += table->rows[i].state == state;
+    if (table->rows[i].state == state)
+      n++;
   return n;
 }
 
@@ -439,7 +541,7 @@ has_too_many_fails (InfArray *self)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      if (batch->verdict == INF_BATCH_OPEN && batch->silent_us == 0)
+      if (batch->verdict == INF_BATCH_OPEN && !inf_batch_is_silent (batch))
         n_failed += inf_batch_count_failed (batch, batch->n_committed, batch->report.ended->len);
     }
   return n_failed >= self->job->spec->max_fails;
@@ -451,59 +553,120 @@ is_stopping (const InfJob *job)
   return job->outcome != INF_JOB_OUTCOME_NONE;
 }
 
+/* Returns whether the ended tasks of @batch can be expected to be delivered soon. */
+static gboolean
+is_due (InfArray *self, const InfBatch *batch)
+{
+  if (batch->verdict == INF_BATCH_DISCARDED || inf_batch_is_silent (batch))
+    return FALSE;
+  return !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch);
+}
+
 /* Returns whether the tasks that await delivery may fill the result, judging by the earlier ones.
  */
 static gboolean
 is_near_output_limit (InfArray *self)
 {
-  guint64 n_merged = self->table->n_tasks - count_committed (self->table, INF_ARRAY_TASK_QUEUED),
-          n_due = 0;
+  guint64 n_merged = self->table->n_tasks - count_committed (self->table, INF_ARRAY_TASK_QUEUED);
+  guint64 n_due = 0;
 
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
       n_merged -= batch->n_committed - batch->n_merged;
-      if (batch->verdict != INF_BATCH_DISCARDED && batch->silent_us == 0
-          && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch))
+      if (is_due (self, batch))
         n_due += batch->report.ended->len - batch->n_merged;
     }
-  return n_due > 0
-         && self->job->n_merged_outputs * (n_merged + n_due)
-                > INF_FILE_LIST_MAX_FILES * MAX (n_merged, 1);
+  if (n_due == 0)
+    return FALSE;
+  /* This compares the outputs per merged task, times all tasks, with the limit, without dividing.
+   */
+  return self->job->n_merged_outputs * (n_merged + n_due)
+         > INF_FILE_LIST_MAX_FILES * MAX (n_merged, 1);
 }
 
+static gboolean
+is_removable (InfArray *self, const InfBatch *batch)
+{
+  if (batch->verdict != INF_BATCH_DISCARDED || !inf_batch_is_over (batch))
+    return FALSE;
+  return batch != self->delivering && !inf_batch_must_merge (batch);
+}
+
+static gboolean
+may_continue (InfArray *self, const InfBatch *batch)
+{
+  if (!inf_batch_is_working (batch))
+    return FALSE;
+  return !is_stopping (self->job) || inf_batch_may_finish (batch);
+}
+
+/* @n_allowed: as for inf_batch_control() */
+static void
+continue_batch (InfArray *self, InfBatch *batch, guint n_allowed)
+{
+  gboolean had_ended_slice = batch->run->batch.ends_slice;
+
+  inf_batch_control (batch, self->table, n_allowed);
+  if (batch->run->batch.ends_slice && !had_ended_slice)
+    g_signal_emit_by_name (self, "slice-ended");
+  inf_batch_download (batch);
+}
+
+/* Removes, stops or continues each batch. */
 static void
 control_batches (InfArray *self)
 {
   /* The array fails only once the failures are delivered, because added software may cure them. */
-  guint n_allowed = has_too_many_fails (self) || is_stopping (self->job) ? 0 : G_MAXUINT;
-  gboolean pauses = n_allowed > 0 && is_near_output_limit (self);
+  gboolean halts = has_too_many_fails (self) || is_stopping (self->job);
+  gboolean pauses = !halts && is_near_output_limit (self);
 
-  for (guint i = self->batches->len; i-- > 0;)
+  for (guint i = self->batches->len; i > 0; i--)
     {
-      InfBatch *batch = self->batches->pdata[i];
+      InfBatch *batch = self->batches->pdata[i - 1];
 
-      if (batch->verdict == INF_BATCH_DISCARDED && inf_batch_is_over (batch)
-          && batch != self->delivering && !inf_batch_must_merge (batch))
+      if (is_removable (self, batch))
         {
           if (remove_batch (self, batch, NULL))
             update_soon (self);
         }
-      else if (!inf_batch_is_working (batch)
-               || (is_stopping (self->job) && !inf_batch_may_finish (batch)))
+      else if (!may_continue (self, batch))
         inf_batch_stop (batch, is_stopping (self->job));
+      else if (halts)
+        continue_batch (self, batch, 0);
+      else if (pauses)
+        continue_batch (self, batch, MAX (batch->report.next_place, 1));
       else
-        {
-          gboolean had_ended = batch->run->batch.ends_slice;
-
-          inf_batch_control (batch, self->table,
-                             pauses ? MAX (batch->report.next_place, 1) : n_allowed);
-          if (batch->run->batch.ends_slice && !had_ended)
-            g_signal_emit_by_name (self, "slice-ended");
-          inf_batch_download (batch);
-        }
+        continue_batch (self, batch, G_MAXUINT);
     }
+}
+
+/* Fails the array if its committed failures have reached the user's limit. */
+static void
+check_max_fails (InfArray *self)
+{
+  guint max_fails = self->job->spec->max_fails;
+
+  if (max_fails == 0 || count_committed (self->table, INF_ARRAY_TASK_FAILED) < max_fails)
+    return;
+  report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
+          &(InfCause){ .code = INF_CAUSE_TOO_MANY_FAILS, .found = max_fails });
+}
+
+/* Copies the output of committed tasks to the array's log. Returns whether more is waiting. */
+static gboolean
+advance_log (InfArray *self, gboolean is_over)
+{
+  /* During a delivery, the table may have rows that a power failure would undo. */
+  if (self->delivering)
+    return FALSE;
+
+  guint64 log_bytes = inf_job_program_get_log_size_bytes (self->runner->program);
+  gboolean has_more = inf_array_log_advance (&self->log, is_over);
+  if (inf_job_program_get_log_size_bytes (self->runner->program) > log_bytes)
+    inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
+  return has_more;
 }
 
 static void
@@ -522,10 +685,8 @@ update (gpointer array)
     }
   self->timer = g_timeout_add_once (UPDATE_INTERVAL_MS, update, self);
   gboolean has_pending = count_committed (self->table, INF_ARRAY_TASK_QUEUED) > 0;
-  if (has_pending && !is_stopping (job) && job->spec->max_fails > 0
-      && count_committed (self->table, INF_ARRAY_TASK_FAILED) >= job->spec->max_fails)
-    report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
-            &(InfCause){ INF_CAUSE_TOO_MANY_FAILS, .found = job->spec->max_fails });
+  if (has_pending && !is_stopping (job))
+    check_max_fails (self);
   refresh (self);
   g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
   inf_array_show_reports (self, rows);
@@ -533,11 +694,7 @@ update (gpointer array)
   gboolean is_over = self->batches->len == 0 && (is_stopping (job) || !has_pending);
   control_batches (self);
 
-  guint64 log_bytes = inf_job_program_get_log_size_bytes (self->runner->program);
-  /* During a delivery, the table may have rows that a power failure would undo. */
-  gboolean has_more_output = !self->delivering && inf_array_log_advance (&self->log, is_over);
-  if (inf_job_program_get_log_size_bytes (self->runner->program) > log_bytes)
-    inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
+  gboolean has_more_output = advance_log (self, is_over);
   deliver_next (self);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
   if (has_more_output)
@@ -553,16 +710,19 @@ adopt_software (InfArray *self, const InfRun *batch, const InfJobEvent *event)
   g_autofree char *message
       = g_strconcat ("retrying tasks with the missing ", event->added.description, NULL);
 
-  /* Several batches usually find the same software. */
-  if (batch->n_software_retries < self->job->n_software_retries + (event->added.items ? 1 : 0))
+  /* Several batches usually find the same software. Only one that is not behind the array counts,
+   * and an addition must be ahead of it. */
+  if (batch->n_software_retries < self->job->n_software_retries)
+    return;
+  if (event->added.items && batch->n_software_retries == self->job->n_software_retries)
     return;
   if (!load_inputs (self, &error) || !inf_array_inputs_adopt_software (self->inputs, batch, &error))
     fail (self, error->message);
+  else if (event->added.items)
+    inf_job_program_announce (self->runner->program, message);
   else
-    inf_job_program_announce (
-        self->runner->program,
-        event->added.items ? message
-                           : "system packages have changed; later tasks use the new versions");
+    inf_job_program_announce (self->runner->program,
+                              "system packages have changed; later tasks use the new versions");
 }
 
 static void
@@ -580,11 +740,11 @@ on_batch_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self
 static InfBatch *
 add_batch (InfArray *self, InfRun *run, InfPlan *plan)
 {
-  InfJobRunner *runner
-      = inf_job_runner_new (inf_job_driver_new (self->driver->context, self->driver->job_store,
-                                                self->driver->result_writer, self->job, run),
-                            NULL);
+  InfJobDriver *driver = inf_job_driver_new (self->driver->context, self->driver->job_store,
+                                             self->driver->result_writer, self->job, run);
+  InfJobRunner *runner = inf_job_runner_new (driver, NULL);
 
+  g_assert (self->table != NULL);
   g_signal_emit_by_name (self, "batch-added", runner);
   if (plan)
     inf_job_leaser_follow_plan (runner->leaser, plan);
@@ -607,8 +767,13 @@ inf_array_resume (InfArray *self)
   g_autoptr (GPtrArray) runs = inf_job_store_list_runs (self->driver->job_store, self->job, &error);
 
   if (!runs)
-    fail (self, error->message);
-  for (guint i = 0; runs && i < runs->len && inf_array_get_table (self); i++)
+    {
+      fail (self, error->message);
+      return;
+    }
+  if (runs->len == 0 || !inf_array_get_table (self))
+    return;
+  for (guint i = 0; i < runs->len; i++)
     {
       InfRun *run = runs->pdata[i];
 
@@ -617,6 +782,7 @@ inf_array_resume (InfArray *self)
     }
 }
 
+/* Returns: (transfer full): the list of #InfLaunchBatch */
 static GBytes *
 encode_list (const InfTaskTable *table, const GArray *positions)
 {
@@ -626,10 +792,12 @@ encode_list (const InfTaskTable *table, const GArray *positions)
     {
       guint position = g_array_index (positions, guint32, i);
       g_autofree char *index = g_strdup_printf ("%u", inf_task_table_get_index (table, position));
+      const char *value = table->values ? table->values[position] : index;
 
-      g_string_append_c (g_string_append (list, index), '\0');
-      g_string_append_c (g_string_append (list, table->values ? table->values[position] : index),
-                         '\0');
+      g_string_append (list, index);
+      g_string_append_c (list, '\0');
+      g_string_append (list, value);
+      g_string_append_c (list, '\0');
     }
   return g_string_free_to_bytes (list);
 }
@@ -641,17 +809,22 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   InfJobContext *context = self->driver->context;
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 
-  /* With a limit of one, any other batch is on a silent host. */
+  g_assert (positions->len > 0);
   for (guint i = 0; i < self->batches->len; i++)
-    if (self->table->range.max_running == 1)
-      inf_batch_discard (self->batches->pdata[i]);
-    else
-      self->job->tasks.is_parallel
-          |= ((InfBatch *)self->batches->pdata[i])->verdict != INF_BATCH_DISCARDED;
+    {
+      InfBatch *other = self->batches->pdata[i];
+
+      /* With a limit of one, any other batch is on a silent host. */
+      if (self->table->range.max_running == 1)
+        inf_batch_discard (other);
+      else if (other->verdict != INF_BATCH_DISCARDED)
+        self->job->tasks.is_parallel = TRUE;
+    }
   inf_owned_id_generate (inf_keypair_get_peer_id (context->keypair), id);
 
+  self->job->tasks.n_batches++;
   g_autoptr (InfRun) run
-      = inf_run_new_batch (id, self->job, ++self->job->tasks.n_batches, positions, limit_us);
+      = inf_run_new_batch (id, self->job, self->job->tasks.n_batches, positions, limit_us);
   run->batch.list = encode_list (self->table, positions);
   run->batch.slice_us
       = MAX (self->placer.longest_us ?: (gint64)run->batch.task_limit_us, G_TIME_SPAN_MINUTE);
@@ -668,14 +841,7 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
 gboolean
 inf_array_is_working (InfArray *self)
 {
-  for (guint i = 0; i < self->batches->len; i++)
-    {
-      const InfBatch *batch = self->batches->pdata[i];
-
-      if (inf_batch_is_working (batch) && batch->silent_us == 0)
-        return TRUE;
-    }
-  return FALSE;
+  return count_working (self) > 0;
 }
 
 /* Returns whether a slot is between two batches, and would be idle if this node stopped now. */
@@ -688,7 +854,8 @@ inf_array_is_starting (InfArray *self)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      is_ready &= batch->run->state == INF_JOB_RUNNING || inf_run_is_blocked (batch->run);
+      if (batch->run->state != INF_JOB_RUNNING && !inf_run_is_blocked (batch->run))
+        is_ready = FALSE;
     }
   return !is_ready && inf_job_is_prepaid (self->job);
 }
@@ -712,28 +879,34 @@ inf_array_set_contended (InfArray *self, gboolean is_contended)
 gboolean
 inf_array_wants_hosts (InfArray *self)
 {
-  return inf_job_driver_wants_hosts (self->driver)
-         || (self->job->state == INF_JOB_RUNNING && !is_stopping (self->job)
-             && !self->driver->is_suspended && !inf_job_driver_is_waiting (self->driver));
+  if (inf_job_driver_wants_hosts (self->driver))
+    return TRUE;
+  if (self->job->state != INF_JOB_RUNNING || is_stopping (self->job))
+    return FALSE;
+  return !self->driver->is_suspended && !inf_job_driver_is_waiting (self->driver);
 }
 
+/* Returns whether no batch may start until more results are delivered. */
 static gboolean
 must_await_delivery (InfArray *self)
 {
-  guint n_finished = 0;
+  /* Tasks that run one after another need the outputs of all earlier ones. */
+  guint max_undelivered = self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0;
+  guint n_undelivered = 0;
 
+  if (self->delivery_error || inf_db_is_disk_full ())
+    return TRUE;
+  if (is_near_output_limit (self) || has_too_many_fails (self))
+    return TRUE;
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
+      gboolean has_finished = !inf_batch_is_working (batch) && is_due (self, batch);
 
-      n_finished += inf_batch_must_merge (batch)
-                    || (batch->verdict != INF_BATCH_DISCARDED && !inf_batch_is_working (batch)
-                        && batch->silent_us == 0
-                        && !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch));
+      if (has_finished || inf_batch_must_merge (batch))
+        n_undelivered++;
     }
-  return self->delivery_error || is_near_output_limit (self) || has_too_many_fails (self)
-         || inf_db_is_disk_full ()
-         || n_finished > (self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0);
+  return n_undelivered > max_undelivered;
 }
 
 /* Counts the batches that have returned tasks, but not yet their slots. Their share is kept. */
@@ -745,32 +918,79 @@ count_returning (InfArray *self)
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
+      gboolean has_ended_early
+          = batch->report.is_done && batch->report.next_place < batch->run->batch.n_allowed;
 
-      n += batch->report.is_done && batch->report.next_place < batch->run->batch.n_allowed
-           && batch->is_current && !inf_batch_is_over (batch)
-           && inf_job_hosts_holds_slots (batch->runner->hosts, batch->run->hosts->pdata[0]);
+      if (!has_ended_early || !batch->is_current || inf_batch_is_over (batch))
+        continue;
+      if (inf_job_hosts_holds_slots (batch->runner->hosts, batch->run->hosts->pdata[0]))
+        n++;
     }
   return n;
 }
 
-/* An array that has results waits for hosts, like a job that is being retried. */
+/* Reports why no batch can start, which makes the array wait or fail. */
 static void
 explain_wait (InfArray *self, InfPlan *refusal)
 {
   const InfJob *job = self->job;
   const InfCause both
-      = { INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
+      = { .code = INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
   gboolean is_busy = refusal->code == INF_ERROR_BUSY;
-  gboolean waits_for_hosts = inf_job_waits_for_hosts (job) || self->placer.longest_us > 0
-                             || job->tasks.counts.n_failed > 0;
-  gboolean can_wait = is_busy || self->batches->len > 0
-                      || (waits_for_hosts && self->placer.n_failures < MAX_FAILURES);
 
   if (job->state != INF_JOB_RUNNING)
-    inf_job_leaser_follow_plan (self->runner->leaser, refusal);
+    {
+      inf_job_leaser_follow_plan (self->runner->leaser, refusal);
+      return;
+    }
+
+  /* An array that has results waits for hosts, like a job that is being retried. */
+  gboolean has_results = self->placer.longest_us > 0 || job->tasks.counts.n_failed > 0;
+  gboolean waits_for_hosts = inf_job_waits_for_hosts (job) || has_results;
+  gboolean may_retry = waits_for_hosts && self->placer.n_failures < MAX_FAILURES;
+  const InfCause *cause = self->placer.problem && !is_busy ? &both : refusal->cause;
+  if (is_busy || self->batches->len > 0 || may_retry)
+    report (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
   else
-    report (self, can_wait ? INF_JOB_EVENT_NO_HOSTS : INF_JOB_EVENT_ARRAY_FAILED, refusal->code,
-            self->placer.problem && !is_busy ? &both : refusal->cause);
+    report (self, INF_JOB_EVENT_ARRAY_FAILED, refusal->code, cause);
+}
+
+static gboolean
+are_all_silent (InfArray *self)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    if (!inf_batch_is_silent (self->batches->pdata[i]))
+      return FALSE;
+  return TRUE;
+}
+
+/* Starts a batch for each of the @plans for which @pool has tasks. */
+static gboolean
+start_batches (InfArray *self, InfTaskPool *pool, GPtrArray *plans, guint64 balance_ucredits,
+               GError **error)
+{
+  if (plans->len == 0)
+    return TRUE;
+  if (!load_inputs (self, error))
+    return FALSE;
+  for (guint i = 0; i < plans->len; i++)
+    {
+      InfPlan *plan = plans->pdata[i];
+      const InfPlanHost *first = plan->hosts->pdata[0];
+      guint64 space_bytes
+          = inf_array_placer_get_space_bytes (&self->placer, self->driver->context->gossip, plan);
+      guint n_shares = plans->len - i + count_returning (self);
+      g_autoptr (GArray) positions
+          = inf_task_pool_take (pool, self->inputs, &first->id, space_bytes, n_shares);
+
+      if (positions->len == 0)
+        continue;
+      gint64 limit_us
+          = inf_array_placer_fund (&self->placer, plans, i, positions->len, balance_ucredits);
+      if (!start_batch (self, plan, positions, limit_us, error))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 /**
@@ -802,28 +1022,13 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   self->lacks_slots = refusal && refusal->code == INF_ERROR_BUSY;
   if (plans->len == 0 && refusal && !self->lacks_slots && !inf_array_is_working (self))
     inf_bad_hosts_abandon_trials (self->placer.bad_hosts);
-  gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0;
-  for (guint i = 0; i < n_before; i++)
-    is_waiting &= ((InfBatch *)self->batches->pdata[i])->silent_us > 0;
+  gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0 && are_all_silent (self);
   if (!is_waiting && (self->job->state != INF_JOB_RUNNING || self->job->cause))
     report (self, INF_JOB_EVENT_ARRAY_STARTED, INF_ERROR_FAILED, NULL);
   else if (is_waiting && refusal)
     explain_wait (self, refusal);
 
-  for (guint i = 0; i < plans->len && !error && load_inputs (self, &error); i++)
-    {
-      InfPlan *plan = plans->pdata[i];
-      g_autoptr (GArray) positions = inf_task_pool_take (
-          &pool, self->inputs, &((InfPlanHost *)plan->hosts->pdata[0])->id,
-          inf_array_placer_get_space_bytes (&self->placer, self->driver->context->gossip, plan),
-          plans->len - i + count_returning (self));
-
-      if (positions->len > 0)
-        start_batch (
-            self, plan, positions,
-            inf_array_placer_fund (&self->placer, plans, i, positions->len, balance_ucredits),
-            &error);
-    }
+  start_batches (self, &pool, plans, balance_ucredits, &error);
   if (error && !inf_db_is_disk_full ())
     fail (self, error->message);
   if (self->batches->len == n_before)
@@ -853,10 +1058,14 @@ inf_array_cancel_tasks (InfArray *self, const char *indices, GError **error)
   refresh (self);
   inf_array_show_reports (self, rows);
   for (guint i = 0; i < range.indices->len; i++)
-    if (inf_task_table_find (self->table, g_array_index (range.indices, guint32, i), &row.position,
-                             NULL)
-        && rows[row.position]->state < INF_ARRAY_TASK_DONE)
-      g_array_append_val (cancelled, row);
+    {
+      guint index = g_array_index (range.indices, guint32, i);
+
+      if (!inf_task_table_find (self->table, index, &row.position, NULL))
+        continue;
+      if (rows[row.position]->state < INF_ARRAY_TASK_DONE)
+        g_array_append_val (cancelled, row);
+    }
   if (cancelled->len == 0)
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no queued or running task %s",
                           self->job->name, indices);
@@ -870,8 +1079,10 @@ inf_array_cancel_tasks (InfArray *self, const char *indices, GError **error)
 static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
 {
-  if (event->type == INF_JOB_EVENT_BLOCKED || event->type == INF_JOB_EVENT_REPORTED
-      || (event->type == INF_JOB_EVENT_NO_HOSTS && !is_stopping (self->job)))
+  /* These events change nothing for the batches. */
+  if (event->type == INF_JOB_EVENT_BLOCKED || event->type == INF_JOB_EVENT_REPORTED)
+    return;
+  if (event->type == INF_JOB_EVENT_NO_HOSTS && !is_stopping (self->job))
     return;
   /* The counts of an array that is not running are shown too. */
   if (self->job->state != INF_JOB_RUNNING && inf_array_get_table (self))

@@ -45,9 +45,11 @@ struct _InfBadHosts
 InfBadHosts *
 inf_bad_hosts_new (InfJob *array, GPtrArray *batches)
 {
-  InfBadHosts *self = g_new (InfBadHosts, 1);
+  InfBadHosts *self = g_new0 (InfBadHosts, 1);
 
-  *self = (InfBadHosts){ array, batches, g_array_new (FALSE, TRUE, sizeof (Host)) };
+  self->array = array;
+  self->batches = batches;
+  self->hosts = g_array_new (FALSE, TRUE, sizeof (Host));
   return self;
 }
 
@@ -58,6 +60,7 @@ inf_bad_hosts_free (InfBadHosts *self)
   g_free (self);
 }
 
+/* The result is valid until a call with a number that is new. */
 static Host *
 get_host (const InfBadHosts *self, guint number)
 {
@@ -66,34 +69,43 @@ get_host (const InfBadHosts *self, guint number)
   return &g_array_index (self->hosts, Host, number);
 }
 
-/* A task's files cannot be separated from its batch, so the smallest batch runs again. */
+static gboolean
+is_open_on_host (const InfBatch *batch, guint number)
+{
+  return batch->host == number && batch->verdict == INF_BATCH_OPEN;
+}
+
+/* Makes a failed task of the host run elsewhere. A task's files cannot be separated from its batch,
+ * so the host's smallest batch runs again. */
 static void
 start_trial (InfBadHosts *self, const InfTaskTable *table, guint number)
 {
-  InfBatch *chosen = NULL, *other = NULL;
+  InfBatch *smallest = NULL;
+  InfBatch *trusted = NULL;
 
+  g_assert (get_host (self, number)->standing == UNPROVEN);
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];
+      guint n_ended = batch->report.ended->len;
+      gboolean is_candidate = is_open_on_host (batch, number) && n_ended > batch->n_committed;
 
-      if (batch->host == number && batch->verdict == INF_BATCH_OPEN
-          && batch->report.ended->len > batch->n_committed
-          && (!chosen || batch->report.ended->len < chosen->report.ended->len))
-        chosen = batch;
+      if (is_candidate && (!smallest || n_ended < smallest->report.ended->len))
+        smallest = batch;
       else if (get_host (self, batch->host)->standing == TRUSTED && inf_batch_get_running (batch))
-        other = batch;
+        trusted = batch;
     }
-  if (!chosen)
+  if (!smallest)
     return;
-  *get_host (self, number)
-      = (Host){ ON_TRIAL,
-                .position
-                = g_array_index (chosen->report.ended, InfTaskRow, chosen->n_committed).position,
-                .n_software_retries = self->array->n_software_retries };
-  inf_batch_discard (chosen);
+
+  const InfTaskRow *task = inf_batch_get_ended (smallest, smallest->n_committed);
+  *get_host (self, number) = (Host){ .standing = ON_TRIAL,
+                                     .position = task->position,
+                                     .n_software_retries = self->array->n_software_retries };
+  inf_batch_discard (smallest);
   /* The task would otherwise wait for the end of another slot's list. */
-  if (other && other->is_current)
-    inf_batch_control (other, table, other->report.next_place + 1);
+  if (trusted && trusted->is_current)
+    inf_batch_control (trusted, table, trusted->report.next_place + 1);
 }
 
 static void
@@ -101,6 +113,7 @@ drop (InfBadHosts *self, guint number)
 {
   const InfJobHost *host = self->array->run.hosts->pdata[number - 1];
 
+  g_assert (get_host (self, number)->standing == ON_TRIAL);
   get_host (self, number)->standing = DROPPED;
   inf_retry_policy_drop_host (self->array, host->name);
   inf_run_add_dropped_host (&self->array->run, host);
@@ -108,42 +121,74 @@ drop (InfBadHosts *self, guint number)
     {
       InfBatch *batch = self->batches->pdata[i];
 
-      if (batch->host == number && batch->verdict == INF_BATCH_OPEN)
+      if (is_open_on_host (batch, number))
         inf_batch_discard (batch);
     }
 }
 
-/* Returns whether any task has succeeded in this attempt. */
+/* Updates the hosts from their tasks and batches. Returns whether any task has succeeded in this
+ * attempt. */
 static gboolean
 count_results (InfBadHosts *self, const InfTaskTable *table, const InfTaskRow **rows)
 {
   gboolean has_success = FALSE;
 
   for (guint i = 0; i < self->hosts->len; i++)
-    get_host (self, i)->n_failed = get_host (self, i)->is_working = 0;
+    {
+      get_host (self, i)->n_failed = 0;
+      get_host (self, i)->is_working = FALSE;
+    }
   for (guint i = 0; i < table->n_tasks; i++)
     {
-      Host *host = get_host (self, rows[i]->host);
-      gboolean is_earlier = rows[i] == &table->rows[i] && rows[i]->attempt != self->array->attempt;
+      const InfTaskRow *row = rows[i];
+      Host *host = get_host (self, row->host);
+      gboolean is_only_reported = row != &table->rows[i];
 
-      host->n_failed
-          += rows[i]->state == INF_ARRAY_TASK_FAILED && inf_task_table_is_pending (table, i);
-      host->has_failed |= rows[i]->state == INF_ARRAY_TASK_FAILED;
-      has_success |= rows[i]->state == INF_ARRAY_TASK_DONE && !is_earlier;
-      if (rows[i]->state == INF_ARRAY_TASK_DONE)
-        host->standing = TRUSTED;
+      if (row->state == INF_ARRAY_TASK_FAILED)
+        {
+          host->has_failed = TRUE;
+          if (inf_task_table_is_pending (table, i))
+            host->n_failed++;
+        }
+      else if (row->state == INF_ARRAY_TASK_DONE)
+        {
+          host->standing = TRUSTED;
+          if (is_only_reported || row->attempt == self->array->attempt)
+            has_success = TRUE;
+        }
     }
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
+      Host *host = get_host (self, batch->host);
 
-      get_host (self, batch->host)->is_working
-          |= inf_batch_is_working (batch) && batch->silent_us < MAX_SILENCE_US;
+      if (inf_batch_is_working (batch) && batch->silent_us < MAX_SILENCE_US)
+        host->is_working = TRUE;
       /* Any of a task's hosts may have made it fail. */
       if (batch->run->hosts->len > 1)
-        get_host (self, batch->host)->standing = TRUSTED;
+        host->standing = TRUSTED;
     }
   return has_success;
+}
+
+static gboolean
+is_due_for_trial (const Host *host)
+{
+  return host->standing == UNPROVEN && host->n_failed >= MIN_FAILURES;
+}
+
+/* Ends the host's trial if its task has a result from elsewhere. */
+static void
+check_trial (InfBadHosts *self, const InfTaskTable *table, guint number)
+{
+  Host *host = get_host (self, number);
+  /* Software that was added meanwhile may be the reason for a success. */
+  gboolean has_same_software = host->n_software_retries == self->array->n_software_retries;
+
+  if (has_same_software && table->rows[host->position].state == INF_ARRAY_TASK_DONE)
+    drop (self, number);
+  else if (!inf_task_table_is_pending (table, host->position))
+    host->standing = TRUSTED;
 }
 
 /* Starts and ends trials, which discards batches. @rows include the tasks that are only reported.
@@ -152,25 +197,27 @@ void
 inf_bad_hosts_update (InfBadHosts *self, const InfTaskTable *table, const InfTaskRow **rows)
 {
   const InfJob *job = self->array;
-  gboolean is_active
-      = job->tasks.is_parallel && job->outcome == INF_JOB_OUTCOME_NONE
-        && (job->spec->max_fails == 0 || job->tasks.counts.n_failed < job->spec->max_fails);
-  gboolean has_success = is_active && count_results (self, table, rows);
+  guint max_fails = job->spec->max_fails;
+  gboolean has_too_many_fails = max_fails > 0 && job->tasks.counts.n_failed >= max_fails;
 
-  self->can_compare = has_success;
-  for (guint number = 1; is_active && number <= job->run.hosts->len; number++)
+  if (!job->tasks.is_parallel || job->outcome != INF_JOB_OUTCOME_NONE || has_too_many_fails)
     {
-      Host *host = get_host (self, number);
-      gboolean has_same_software = host->n_software_retries == job->n_software_retries;
+      self->can_compare = FALSE;
+      return;
+    }
 
-      self->can_compare |= host->is_working && !host->has_failed;
-      if (host->standing == UNPROVEN && host->n_failed >= MIN_FAILURES && has_success)
+  gboolean has_success = count_results (self, table, rows);
+  self->can_compare = has_success;
+  for (guint number = 1; number <= job->run.hosts->len; number++)
+    {
+      const Host *host = get_host (self, number);
+
+      if (host->is_working && !host->has_failed)
+        self->can_compare = TRUE;
+      if (is_due_for_trial (host) && has_success)
         start_trial (self, table, number);
-      else if (host->standing == ON_TRIAL && has_same_software
-               && table->rows[host->position].state == INF_ARRAY_TASK_DONE)
-        drop (self, number);
-      else if (host->standing == ON_TRIAL && !inf_task_table_is_pending (table, host->position))
-        host->standing = TRUSTED;
+      else if (host->standing == ON_TRIAL)
+        check_trial (self, table, number);
     }
 }
 
@@ -189,9 +236,9 @@ inf_bad_hosts_is_suspect (const InfBadHosts *self, guint number)
 {
   const Host *host = get_host (self, number);
 
-  return self->can_compare
-         && (host->standing == ON_TRIAL
-             || (host->standing == UNPROVEN && host->n_failed >= MIN_FAILURES));
+  if (!self->can_compare)
+    return FALSE;
+  return host->standing == ON_TRIAL || is_due_for_trial (host);
 }
 
 /* Returns whether the tasks of @batch must not be committed yet. */
@@ -199,14 +246,15 @@ gboolean
 inf_bad_hosts_holds_back (const InfBadHosts *self, const InfBatch *batch)
 {
   const InfArrayView *counts = &self->array->tasks.counts;
-  const Host host = *get_host (self, batch->host);
-  /* More failures may follow, because a free slot soon gets the tasks of others. */
-  gboolean gets_more
-      = host.is_working
-        || (counts->n_done + counts->n_failed + counts->n_cancelled + counts->n_running
-                < counts->n_tasks
-            && batch->stalled_us < NEXT_BATCH_TIMEOUT_US);
+  const Host *host = get_host (self, batch->host);
 
-  return inf_bad_hosts_is_suspect (self, batch->host)
-         || (self->can_compare && host.standing == UNPROVEN && host.n_failed > 0 && gets_more);
+  if (inf_bad_hosts_is_suspect (self, batch->host))
+    return TRUE;
+  if (!self->can_compare || host->standing != UNPROVEN || host->n_failed == 0)
+    return FALSE;
+
+  /* More failures may follow, because a free slot soon gets the tasks of others. */
+  guint n_begun = counts->n_done + counts->n_failed + counts->n_cancelled + counts->n_running;
+  gboolean may_get_batch = n_begun < counts->n_tasks && batch->stalled_us < NEXT_BATCH_TIMEOUT_US;
+  return host->is_working || may_get_batch;
 }

@@ -16,16 +16,26 @@ typedef struct
   char kind[8]; /* empty if the record is malformed */
   guint64 numbers[2];
   gboolean is_padding;
-  gboolean is_output;
-  char output[INF_BATCH_MAX_OUTPUT_BYTES + 1];
+  gboolean has_data;
+  char data[INF_BATCH_MAX_OUTPUT_BYTES + 1]; /* numbers[0] bytes, and their newline */
 } Record;
 
+static gboolean
+is_kind (const Record *record, const char *kind)
+{
+  return g_str_equal (record->kind, kind);
+}
+
+/* Returns: (nullable): the log at @path (nullable), ready to read from @offset */
 static FILE *
 open_at (const char *path, guint32 offset)
 {
-  g_autoptr (FILE) file = path ? fopen (path, "re") : NULL;
-
-  return file && fseek (file, offset, SEEK_SET) == 0 ? g_steal_pointer (&file) : NULL;
+  if (!path)
+    return NULL;
+  g_autoptr (FILE) file = fopen (path, "re");
+  if (!file || fseek (file, offset, SEEK_SET) != 0)
+    return NULL;
+  return g_steal_pointer (&file);
 }
 
 /* Returns whether a whole record has arrived, and then moves @offset past it. */
@@ -38,18 +48,25 @@ read_record (FILE *file, guint32 *offset, Record *record)
     return FALSE;
   gsize size_bytes = strlen (line);
   *record->kind = '\0';
-  record->numbers[0] = record->numbers[1] = G_MAXUINT64;
+  record->numbers[0] = G_MAXUINT64;
+  record->numbers[1] = G_MAXUINT64;
   record->is_padding = g_str_equal (line, "\n") || g_str_has_suffix (line, INF_BATCH_PADDING);
   if (g_str_has_suffix (line, "\n") && !record->is_padding)
     sscanf (line, INF_BATCH_PREFIX "%7s %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, record->kind,
             &record->numbers[0], &record->numbers[1]);
-  record->is_output
-      = (g_str_equal (record->kind, "out") || g_str_equal (record->kind, "err")
-         || g_str_equal (record->kind, "killed") || g_str_equal (record->kind, "wrote"))
-        && record->numbers[0] <= INF_BATCH_MAX_OUTPUT_BYTES;
-  if (record->is_output && fread (record->output, record->numbers[0] + 1, 1, file) != 1)
-    return FALSE;
-  *offset += size_bytes + (record->is_output ? record->numbers[0] + 1 : 0);
+
+  gboolean needs_data = is_kind (record, "out") || is_kind (record, "err")
+                        || is_kind (record, "killed") || is_kind (record, "wrote");
+  record->has_data = needs_data && record->numbers[0] <= INF_BATCH_MAX_OUTPUT_BYTES;
+  if (record->has_data)
+    {
+      gsize data_bytes = record->numbers[0] + strlen ("\n");
+
+      if (fread (record->data, data_bytes, 1, file) != 1)
+        return FALSE;
+      size_bytes += data_bytes;
+    }
+  *offset += size_bytes;
   return TRUE;
 }
 
@@ -64,16 +81,26 @@ inf_batch_report_discard (InfBatchReport *self, guint n_kept)
     {
       const InfTaskRow *row = &g_array_index (self->ended, InfTaskRow, i);
 
-      self->n_failed -= row->state == INF_ARRAY_TASK_FAILED;
+      if (row->state == INF_ARRAY_TASK_FAILED)
+        {
+          g_assert (self->n_failed > 0);
+          self->n_failed--;
+        }
       self->n_discarded++;
       self->discarded_us = MIN (self->discarded_us + row->run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
     }
   g_array_set_size (self->ended, MIN (n_kept, self->ended->len));
-  while (self->parts->len > 0
-         && ((InfOutputPart *)self->parts->pdata[self->parts->len - 1])->index >= self->ended->len)
-    g_ptr_array_remove_index (self->parts, self->parts->len - 1);
+  while (self->parts->len > 0)
+    {
+      const InfOutputPart *last = self->parts->pdata[self->parts->len - 1];
+
+      if (last->index < self->ended->len)
+        break;
+      g_ptr_array_remove_index (self->parts, self->parts->len - 1);
+    }
 }
 
+/* Applies a record while no task is running. Returns whether it is valid there. */
 static gboolean
 take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record *record)
 {
@@ -81,16 +108,21 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   const char *positions = g_bytes_get_data (batch->positions, &size_bytes);
   guint64 place = record->numbers[0];
 
-  if (g_str_equal (record->kind, "save"))
+  if (is_kind (record, "save"))
     {
       self->n_saved = self->ended->len;
       self->saved_place = self->next_place;
       return TRUE;
     }
-  self->is_done = g_str_equal (record->kind, "done");
-  if (!g_str_equal (record->kind, "start") || place < self->next_place
-      || place >= size_bytes / sizeof (guint32))
-    return self->is_done;
+  if (is_kind (record, "done"))
+    {
+      self->is_done = TRUE;
+      return TRUE;
+    }
+  if (!is_kind (record, "start"))
+    return FALSE;
+  if (place < self->next_place || place >= size_bytes / sizeof (guint32))
+    return FALSE;
   self->next_place = (guint)place + 1;
   self->running = (InfTaskRow){ .log_start_bytes = self->offset,
                                 .exit_status = -1,
@@ -103,55 +135,97 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
 static void
 add_part (InfBatchReport *self, const Record *record)
 {
-  g_autofree char *text = g_strndup (record->output, record->numbers[0]);
-  InfOutputPart part = { strchr (text, '/'), self->ended->len, .is_partial = *text == '1' };
+  g_autofree char *text = g_strndup (record->data, record->numbers[0]);
+  InfOutputPart part
+      = { .path = strchr (text, '/'), .index = self->ended->len, .is_partial = *text == '1' };
 
-  if (part.path && strlen (text) < PATH_MAX && g_utf8_validate (text, -1, NULL)
-      && self->parts->len < MAX_PARTS
-      && sscanf (text, "%*c %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, &part.start, &part.end)
-             == 2)
+  if (!part.path || strlen (text) >= PATH_MAX || !g_utf8_validate (text, -1, NULL))
+    return;
+  int n_numbers
+      = sscanf (text, "%*c %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, &part.start, &part.end);
+  if (n_numbers == 2 && self->parts->len < MAX_PARTS)
     inf_record_list_add (self->parts, &inf_output_part_type, &part);
 }
 
+/* Moves the running task to the ended ones. It has failed if it was stopped. */
+static void
+end_task (InfBatchReport *self, InfTaskStop stop)
+{
+  InfTaskRow *row = &self->running;
+
+  g_assert (row->state == INF_ARRAY_TASK_RUNNING);
+  row->stop = stop;
+  if (stop == INF_TASK_STOP_NONE && row->exit_status == 0)
+    row->state = INF_ARRAY_TASK_DONE;
+  else
+    {
+      row->state = INF_ARRAY_TASK_FAILED;
+      self->n_failed++;
+    }
+  g_array_append_val (self->ended, *row);
+}
+
+static void
+take_data (InfBatchReport *self, const Record *record)
+{
+  if (is_kind (record, "killed"))
+    {
+      char *reason = inf_sanitize_line (record->data, (gssize)record->numbers[0],
+                                        INF_BATCH_MAX_REASON_BYTES);
+
+      g_hash_table_insert (self->reasons, GUINT_TO_POINTER (self->running.position), reason);
+      end_task (self, INF_TASK_STOP_RESOURCE_LIMIT);
+    }
+  else if (is_kind (record, "wrote"))
+    add_part (self, record);
+  else
+    self->running.log_end_bytes = self->offset;
+}
+
+/* Applies a record while a task is running. Returns whether it is valid there. */
 static gboolean
 take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *record)
 {
   InfTaskRow *row = &self->running;
-  gboolean is_timeout = g_str_equal (record->kind, "timeout");
+  gboolean is_timeout = is_kind (record, "timeout");
 
-  if (record->is_output && g_str_equal (record->kind, "killed"))
+  if (record->has_data)
     {
-      g_hash_table_insert (self->reasons, GUINT_TO_POINTER (row->position),
-                           inf_sanitize_line (record->output, (gssize)record->numbers[0],
-                                              INF_BATCH_MAX_REASON_BYTES));
-      row->stop = INF_TASK_STOP_RESOURCE_LIMIT;
-      row->state = INF_ARRAY_TASK_FAILED;
-      self->n_failed++;
-      g_array_append_val (self->ended, *row);
+      take_data (self, record);
+      return TRUE;
     }
-  else if (record->is_output && g_str_equal (record->kind, "wrote"))
-    add_part (self, record);
-  else if (record->is_output)
-    row->log_end_bytes = self->offset;
-  else if (g_str_equal (record->kind, "undone"))
+  if (is_kind (record, "undone"))
     {
       row->run_us = (gint64)MIN (record->numbers[0], batch->task_limit_us);
       self->undone_us = MAX (self->undone_us, row->run_us);
       inf_batch_report_discard (self, self->ended->len);
+      return TRUE;
     }
-  else if ((is_timeout || g_str_equal (record->kind, "end")) && record->numbers[0] <= G_MAXUINT8)
-    {
-      row->exit_status = (gint16)record->numbers[0];
-      row->run_us = (gint64)MIN (record->numbers[1], batch->task_limit_us);
-      row->stop = is_timeout ? INF_TASK_STOP_TIME_LIMIT : INF_TASK_STOP_NONE;
-      row->state
-          = is_timeout || row->exit_status != 0 ? INF_ARRAY_TASK_FAILED : INF_ARRAY_TASK_DONE;
-      self->n_failed += row->state == INF_ARRAY_TASK_FAILED;
-      g_array_append_val (self->ended, *row);
-    }
-  else
+  if (!is_timeout && !is_kind (record, "end"))
     return FALSE;
+  if (record->numbers[0] > G_MAXUINT8)
+    return FALSE;
+  row->exit_status = (gint16)record->numbers[0];
+  row->run_us = (gint64)MIN (record->numbers[1], batch->task_limit_us);
+  end_task (self, is_timeout ? INF_TASK_STOP_TIME_LIMIT : INF_TASK_STOP_NONE);
   return TRUE;
+}
+
+/* Returns whether the record is valid. */
+static gboolean
+take_record (InfBatchReport *self, const InfJobBatch *batch, const Record *record)
+{
+  if (record->is_padding)
+    return TRUE;
+  if (is_kind (record, "reset"))
+    {
+      inf_batch_report_discard (self, self->n_saved);
+      self->next_place = self->saved_place;
+      return TRUE;
+    }
+  if (self->running.state == INF_ARRAY_TASK_RUNNING)
+    return take_in_task (self, batch, record);
+  return take_between_tasks (self, batch, record);
 }
 
 /**
@@ -173,17 +247,14 @@ inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch, const
       report->parts = inf_record_list_new ();
       report->reasons = g_hash_table_new_full (NULL, NULL, NULL, g_free);
     }
-  while (file && !report->is_done && !report->is_invalid
-         && read_record (file, &report->offset, &record))
-    if (g_str_equal (record.kind, "reset"))
-      {
-        inf_batch_report_discard (report, report->n_saved);
-        report->next_place = report->saved_place;
-      }
-    else if (!record.is_padding)
-      report->is_invalid = report->running.state == INF_ARRAY_TASK_RUNNING
-                               ? !take_in_task (report, batch, &record)
-                               : !take_between_tasks (report, batch, &record);
+  while (file && !report->is_done && !report->is_invalid)
+    {
+      if (!read_record (file, &report->offset, &record))
+        break;
+      if (!take_record (report, batch, &record))
+        report->is_invalid = TRUE;
+    }
+  g_assert (report->n_failed <= report->ended->len);
 }
 
 void
@@ -212,10 +283,10 @@ inf_batch_report_read_output (const char *log_path, guint32 *offset, guint32 end
 
   while (*offset < end)
     {
-      if (!file || !read_record (file, offset, &record) || !record.is_output)
+      if (!file || !read_record (file, offset, &record) || !record.has_data)
         return FALSE;
-      g_autoptr (GBytes) data = g_bytes_new (record.output, record.numbers[0]);
-      if (!func (data, g_str_equal (record.kind, "err"), user_data))
+      g_autoptr (GBytes) data = g_bytes_new (record.data, record.numbers[0]);
+      if (!func (data, is_kind (&record, "err"), user_data))
         break;
     }
   return TRUE;

@@ -25,18 +25,31 @@ count_stated (const InfBatch *self, GBytes *statement, gboolean is_final)
   g_autoptr (InfLeaseOutputs) outputs
       = inf_signed_decode (&inf_lease_outputs_type, statement, NULL);
 
-  if (outputs && outputs->is_checkpoint)
+  if (!outputs)
+    return 0;
+  if (outputs->is_checkpoint)
     return outputs->n_tasks <= self->report.n_saved ? outputs->n_tasks : 0;
-  return outputs && is_final && self->report.is_done ? self->report.ended->len : 0;
+  return is_final && self->report.is_done ? self->report.ended->len : 0;
 }
 
+/* Likewise for the downloaded checkpoint, which must exist. */
+static guint
+count_downloaded (const InfBatch *self)
+{
+  g_assert (self->downloaded != NULL);
+  return count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
+}
+
+/* Likewise for the outputs that the job store has under @run_number. */
 static guint
 count_recorded (const InfBatch *self, guint run_number)
 {
   g_autoptr (InfJobPart) part
       = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, run_number);
 
-  return part ? count_stated (self, part->statement, run_number < INF_RUN_NUMBER_MERGED) : 0;
+  gboolean is_final = run_number < INF_RUN_NUMBER_MERGED;
+
+  return part ? count_stated (self, part->statement, is_final) : 0;
 }
 
 /* Finds out how far the delivery had come before a restart. */
@@ -44,9 +57,12 @@ static void
 recover (InfBatch *self, const InfTaskTable *table)
 {
   for (guint i = 0; i < self->report.ended->len; i++)
-    if (table->rows[g_array_index (self->report.ended, InfTaskRow, i).position].batch
-        == self->run->batch.number)
-      self->n_committed = i + 1;
+    {
+      guint position = inf_batch_get_ended (self, i)->position;
+
+      if (table->rows[position].batch == self->run->batch.number)
+        self->n_committed = i + 1;
+    }
   if (self->n_committed == 0)
     return;
   self->n_merged = count_recorded (self, INF_RUN_NUMBER_MERGED);
@@ -54,6 +70,24 @@ recover (InfBatch *self, const InfTaskTable *table)
   if (inf_batch_must_merge (self)
       && count_recorded (self, INF_RUN_NUMBER_ACCEPTED) != self->n_committed)
     self->verdict = INF_BATCH_ACCEPTED;
+}
+
+/* Returns the number that #InfTaskRow uses for the first host of @run, or 0. */
+static guint16
+find_host_number (const InfRun *run, const InfJob *array)
+{
+  guint16 number = 0;
+
+  if (run->hosts->len == 0)
+    return 0;
+  for (guint i = 0; i < array->run.hosts->len; i++)
+    {
+      const InfJobHost *host = array->run.hosts->pdata[i];
+
+      if (inf_run_get_host (run, &host->peer_id) == run->hosts->pdata[0])
+        number = i + 1;
+    }
+  return number;
 }
 
 /**
@@ -65,20 +99,18 @@ InfBatch *
 inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *table)
 {
   InfBatch *self = g_new0 (InfBatch, 1);
-  InfRun *run = self->run = runner->driver->run;
+  InfRun *run = runner->driver->run;
   gsize size_bytes;
   gconstpointer positions = g_bytes_get_data (run->batch.positions, &size_bytes);
 
   self->runner = runner;
+  self->run = run;
   self->positions = g_array_new (FALSE, FALSE, sizeof (guint32));
   g_array_append_vals (self->positions, positions, size_bytes / sizeof (guint32));
   self->updated_us = g_get_monotonic_time ();
   if (run->state >= INF_JOB_RUNNING)
     self->current_from_us = self->updated_us + MAX_REPORT_AGE_US;
-  for (guint i = 0; run->hosts->len > 0 && i < array->run.hosts->len; i++)
-    if (inf_run_get_host (run, &((InfJobHost *)array->run.hosts->pdata[i])->peer_id)
-        == run->hosts->pdata[0])
-      self->host = i + 1;
+  self->host = find_host_number (run, array);
   self->next_download_us = self->updated_us + DOWNLOAD_PAUSE_US;
   inf_batch_report_update (&self->report, &run->batch, run->log.path);
   recover (self, table);
@@ -109,18 +141,40 @@ inf_batch_is_over (const InfBatch *self)
 gboolean
 inf_batch_is_working (const InfBatch *self)
 {
-  return self->verdict == INF_BATCH_OPEN && !self->report.is_done
-         && (self->run->state <= INF_JOB_RUNNING
-             || self->run->in_state.phase == INF_JOB_PHASE_STOPPING);
+  if (self->verdict != INF_BATCH_OPEN || self->report.is_done)
+    return FALSE;
+  return self->run->state <= INF_JOB_RUNNING || self->run->in_state.phase == INF_JOB_PHASE_STOPPING;
+}
+
+/* Returns whether one of its hosts has stopped replying. */
+gboolean
+inf_batch_is_silent (const InfBatch *self)
+{
+  return self->silent_us > 0;
+}
+
+/* Returns the position in the array of the task at @place in its list. */
+guint
+inf_batch_get_position (const InfBatch *self, guint place)
+{
+  return g_array_index (self->positions, guint32, place);
+}
+
+/* Returns one of the tasks that it has reported as ended, in their order. */
+const InfTaskRow *
+inf_batch_get_ended (const InfBatch *self, guint index)
+{
+  g_assert (index < self->report.ended->len);
+  return &g_array_index (self->report.ended, InfTaskRow, index);
 }
 
 /* Returns: (nullable): the task that it is running */
 const InfTaskRow *
 inf_batch_get_running (const InfBatch *self)
 {
-  return inf_batch_is_working (self) && self->report.running.state == INF_ARRAY_TASK_RUNNING
-             ? &self->report.running
-             : NULL;
+  if (!inf_batch_is_working (self) || self->report.running.state != INF_ARRAY_TASK_RUNNING)
+    return NULL;
+  return &self->report.running;
 }
 
 /* Returns how many tasks it may still start, from the report's next place on. */
@@ -129,67 +183,97 @@ inf_batch_count_unstarted (const InfBatch *self)
 {
   guint n_allowed = self->run->batch.n_allowed;
 
-  return inf_batch_is_working (self) ? n_allowed - MIN (self->report.next_place, n_allowed) : 0;
+  if (!inf_batch_is_working (self) || self->report.next_place >= n_allowed)
+    return 0;
+  return n_allowed - self->report.next_place;
 }
 
-/* With a shared folder, the first host has all outputs. */
+/* Returns whether the final outputs have been downloaded. */
 static gboolean
 has_outputs (const InfBatch *self)
 {
+  InfResultWriter *writer = self->runner->driver->result_writer;
   const GPtrArray *hosts = self->run->hosts;
+  /* With a shared folder, the first host has all outputs. */
+  guint n_sources = self->run->job->spec->separate_folders ? hosts->len : 1;
 
-  for (guint i = 0; i < hosts->len && (i == 0 || self->run->job->spec->separate_folders); i++)
-    if (!inf_result_writer_has_outputs (self->runner->driver->result_writer, self->run,
-                                        hosts->pdata[i]))
+  if (hosts->len == 0 || self->run->outcome >= INF_JOB_OUTCOME_RETRY)
+    return FALSE;
+  for (guint i = 0; i < n_sources; i++)
+    if (!inf_result_writer_has_outputs (writer, self->run, hosts->pdata[i]))
       return FALSE;
-  return self->run->outcome < INF_JOB_OUTCOME_RETRY && hosts->len > 0;
+  return TRUE;
 }
 
 /* Returns how many ended tasks the final outputs of a batch that is over cover. */
 static guint
 count_final (const InfBatch *self)
 {
-  return has_outputs (self) && !inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE)
-             ? count_recorded (self, self->run->number)
-             : 0;
+  if (!has_outputs (self) || inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE))
+    return 0;
+  return count_recorded (self, self->run->number);
 }
 
-/* Files cannot be divided among the uncommitted tasks, so none of those may have a result yet. */
+/* Returns whether another batch has delivered one of its uncommitted tasks. */
+static gboolean
+has_duplicate (const InfBatch *self, const InfTaskTable *table)
+{
+  for (guint i = self->n_committed; i < self->report.ended->len; i++)
+    {
+      InfArrayTaskState state = table->rows[inf_batch_get_ended (self, i)->position].state;
+
+      if (state == INF_ARRAY_TASK_DONE || state == INF_ARRAY_TASK_FAILED)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Returns whether it has uncommitted results, or is yet to finish a task that needs one. */
+static gboolean
+is_useful (const InfBatch *self, const InfTaskTable *table)
+{
+  const InfTaskRow *running = inf_batch_get_running (self);
+  guint n_unstarted = inf_batch_count_unstarted (self);
+
+  if (self->report.ended->len > self->n_committed)
+    return TRUE;
+  if (running && inf_task_table_is_pending (table, running->position))
+    return TRUE;
+  for (guint i = 0; i < n_unstarted; i++)
+    if (inf_task_table_is_pending (table,
+                                   inf_batch_get_position (self, self->report.next_place + i)))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns whether more of its tasks may ever be committed. */
 static gboolean
 can_count (const InfBatch *self, const InfTaskTable *table)
 {
   const InfBatchReport *report = &self->report;
-  const InfTaskRow *running = inf_batch_get_running (self);
-  gboolean is_useful = report->ended->len > self->n_committed
-                       || (running && inf_task_table_is_pending (table, running->position));
 
-  for (guint i = self->n_committed; i < report->ended->len; i++)
-    {
-      InfArrayTaskState state
-          = table->rows[g_array_index (report->ended, InfTaskRow, i).position].state;
-
-      if (state == INF_ARRAY_TASK_DONE || state == INF_ARRAY_TASK_FAILED)
-        return FALSE;
-    }
-  for (guint i = 0; !is_useful && i < inf_batch_count_unstarted (self); i++)
-    is_useful = inf_task_table_is_pending (
-        table, g_array_index (self->positions, guint32, report->next_place + i));
-  return is_useful && !report->is_invalid
-         && (inf_batch_is_over (self) ? self->n_final > self->n_committed
-                                      : inf_batch_is_working (self) || report->is_done
-                                            || report->n_saved > self->n_committed);
+  /* Files cannot be divided among the uncommitted tasks, so one duplicate spoils them all. */
+  if (report->is_invalid || has_duplicate (self, table) || !is_useful (self, table))
+    return FALSE;
+  if (inf_batch_is_over (self))
+    return self->n_final > self->n_committed;
+  return inf_batch_is_working (self) || report->is_done || report->n_saved > self->n_committed;
 }
 
+/* Returns: (nullable): a host that does not reply. The first one has less time, because it reports
+ */
 static const InfJobHost *
 find_silent_host (const InfRun *run)
 {
-  const InfJobHost *first = run->state == INF_JOB_RUNNING ? run->hosts->pdata[0] : NULL;
+  if (run->state == INF_JOB_RUNNING)
+    {
+      const InfJobHost *first = run->hosts->pdata[0];
+      gint64 seen_unix_us
+          = MAX (first->seen_unix_us, run->state_times[INF_JOB_RUNNING].began_unix_us);
 
-  if (first
-      && g_get_real_time ()
-                 - MAX (first->seen_unix_us, run->state_times[INF_JOB_RUNNING].began_unix_us)
-             > MAX_REPORT_AGE_US)
-    return first;
+      if (g_get_real_time () - seen_unix_us > MAX_REPORT_AGE_US)
+        return first;
+    }
   return inf_run_get_silent_host (run);
 }
 
@@ -197,9 +281,53 @@ find_silent_host (const InfRun *run)
 static InfLeaseClient *
 get_client (const InfBatch *self)
 {
-  return self->run->state == INF_JOB_RUNNING
-             ? inf_job_hosts_get_client (self->runner->hosts, self->run->hosts->pdata[0])
-             : NULL;
+  if (self->run->state != INF_JOB_RUNNING)
+    return NULL;
+  return inf_job_hosts_get_client (self->runner->hosts, self->run->hosts->pdata[0]);
+}
+
+/* Returns a number that changes when a task starts or ends, and when the runner is done. */
+static guint
+measure_progress (const InfBatchReport *report)
+{
+  guint n_events = report->next_place + report->ended->len;
+
+  return report->is_done ? n_events + 1 : n_events;
+}
+
+/* After an outage, the records take a while to arrive. */
+static gboolean
+is_catching_up (const InfBatch *self, gint64 now_us)
+{
+  if (now_us >= self->current_from_us)
+    return FALSE;
+  InfLeaseClient *client = get_client (self);
+  return client && !inf_lease_client_has_caught_up (client);
+}
+
+static void
+update_times (InfBatch *self, gboolean has_advanced)
+{
+  const InfJobHost *silent = find_silent_host (self->run);
+  gint64 leased_unix_us = self->run->state_times[INF_JOB_LEASING].began_unix_us;
+  gint64 now_us = g_get_monotonic_time ();
+  gint64 elapsed_us = now_us - self->updated_us;
+
+  if (has_advanced)
+    self->stalled_us = 0;
+  else
+    self->stalled_us += elapsed_us;
+
+  if (silent && inf_job_planner_is_online (self->runner->driver->context, &silent->peer_id))
+    self->silent_us += elapsed_us;
+  else
+    self->silent_us = 0;
+
+  if (silent || is_catching_up (self, now_us))
+    self->current_from_us = now_us + MAX_REPORT_AGE_US;
+  self->is_current = now_us >= self->current_from_us;
+  self->age_us = MIN (g_get_real_time () - leased_unix_us, self->run->funded_us);
+  self->updated_us = now_us;
 }
 
 /* Reads the new records, advances the durations, and discards the batch if it cannot count. */
@@ -207,28 +335,12 @@ void
 inf_batch_update (InfBatch *self, const InfTaskTable *table)
 {
   InfBatchReport *report = &self->report;
-  const InfJobHost *silent = find_silent_host (self->run);
-  guint progress = report->next_place + report->ended->len + report->is_done;
-  gint64 now_us = g_get_monotonic_time (), elapsed_us = now_us - self->updated_us;
+  guint progress = measure_progress (report);
 
   inf_batch_report_update (report, &self->run->batch, self->run->log.path);
-  gboolean has_advanced = report->next_place + report->ended->len + report->is_done != progress
-                          || self->run->state != self->state;
-  self->stalled_us = has_advanced ? 0 : self->stalled_us + elapsed_us;
-  self->silent_us
-      = silent && inf_job_planner_is_online (self->runner->driver->context, &silent->peer_id)
-            ? self->silent_us + elapsed_us
-            : 0;
-  /* After an outage, the records take a while to arrive. */
-  if (silent
-      || (now_us < self->current_from_us && get_client (self)
-          && !inf_lease_client_has_caught_up (get_client (self))))
-    self->current_from_us = now_us + MAX_REPORT_AGE_US;
-  self->is_current = now_us >= self->current_from_us;
-  self->age_us = MIN (g_get_real_time () - self->run->state_times[INF_JOB_LEASING].began_unix_us,
-                      self->run->funded_us);
+  gboolean has_advanced = measure_progress (report) != progress || self->run->state != self->state;
+  update_times (self, has_advanced);
   self->state = self->run->state;
-  self->updated_us = now_us;
 
   report->running.run_us = self->stalled_us;
   report->running.host = self->host;
@@ -256,7 +368,8 @@ inf_batch_count_failed (const InfBatch *self, guint start, guint end)
   guint n = 0;
 
   for (guint i = start; i < end; i++)
-    n += g_array_index (self->report.ended, InfTaskRow, i).state == INF_ARRAY_TASK_FAILED;
+    if (inf_batch_get_ended (self, i)->state == INF_ARRAY_TASK_FAILED)
+      n++;
   return n;
 }
 
@@ -265,10 +378,11 @@ static gboolean
 may_lack_software (const InfBatch *self)
 {
   InfJobLog *log = inf_job_program_get_log (self->runner->program);
-  g_auto (GStrv) missing
-      = log ? inf_missing_reports_list (inf_job_log_get_missing (log), self->report.n_failed == 0)
-            : NULL;
+  gboolean has_succeeded = self->report.n_failed == 0;
 
+  if (!log)
+    return FALSE;
+  g_auto (GStrv) missing = inf_missing_reports_list (inf_job_log_get_missing (log), has_succeeded);
   return missing && missing[0] && inf_job_spec_can_add_software (self->run->job->spec);
 }
 
@@ -282,6 +396,7 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   /* The batch has been freed. */
   if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
     return;
+  g_assert (self->download != NULL);
   g_clear_object (&self->download);
   self->downloaded_us = g_get_monotonic_time ();
   self->next_download_us = self->downloaded_us + DOWNLOAD_PAUSE_US;
@@ -297,17 +412,20 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_batch_download (InfBatch *self)
 {
-  guint n_present
-      = self->downloaded
-            ? count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE)
-            : self->n_committed;
+  InfLeaseClient *client = get_client (self);
 
-  if (!get_client (self) || !self->is_current || self->download || self->report.n_saved <= n_present
-      || g_get_monotonic_time () < self->next_download_us || inf_batch_must_merge (self)
-      || inf_batch_count_acceptable (self) > 0)
+  if (!client || !self->is_current || self->download)
     return;
-  inf_lease_client_collect_async (get_client (self), self->run->job->spec, NULL,
-                                  self->download = g_cancellable_new (), on_downloaded, self);
+  guint n_present = self->downloaded ? count_downloaded (self) : self->n_committed;
+  if (self->report.n_saved <= n_present || g_get_monotonic_time () < self->next_download_us)
+    return;
+  /* The last checkpoint must be delivered first. */
+  if (inf_batch_must_merge (self) || inf_batch_count_acceptable (self) > 0)
+    return;
+
+  self->download = g_cancellable_new ();
+  inf_lease_client_collect_async (client, self->run->job->spec, NULL, self->download, on_downloaded,
+                                  self);
 }
 
 /**
@@ -328,30 +446,36 @@ inf_batch_count_acceptable (const InfBatch *self)
   if (inf_batch_is_over (self))
     n_tasks = self->n_final;
   else if (self->downloaded && self->run->state == INF_JOB_RUNNING && !may_lack_software (self))
-    n_tasks = count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
+    n_tasks = count_downloaded (self);
   return n_tasks > self->n_committed ? n_tasks : 0;
 }
 
-/* @outputs: (nullable): replaces the list that is recorded for @run_number */
 static gint64
-count_outputs (const InfBatch *self, guint run_number, GBytes *outputs)
+count_files (GBytes *outputs)
 {
-  g_autoptr (InfJobPart) part
-      = outputs ? NULL
-                : inf_result_writer_find_part (self->runner->driver->result_writer, self->run,
-                                               run_number);
-  g_autoptr (InfFileList) list
-      = outputs || part ? inf_file_list_decode (outputs ?: part->outputs, NULL) : NULL;
+  g_autoptr (InfFileList) list = inf_file_list_decode (outputs, NULL);
 
   return list ? list->files->len : 0;
+}
+
+static gint64
+count_recorded_files (const InfBatch *self, guint run_number)
+{
+  g_autoptr (InfJobPart) part
+      = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, run_number);
+
+  return part ? count_files (part->outputs) : 0;
 }
 
 /* Returns by how many files the acceptable outputs exceed those that are merged. */
 gint64
 inf_batch_count_new_outputs (const InfBatch *self)
 {
-  return count_outputs (self, self->run->number, inf_batch_is_over (self) ? NULL : self->outputs)
-         - count_outputs (self, INF_RUN_NUMBER_MERGED, NULL);
+  gint64 n_merged = count_recorded_files (self, INF_RUN_NUMBER_MERGED);
+
+  if (!inf_batch_is_over (self) && self->outputs)
+    return count_files (self->outputs) - n_merged;
+  return count_recorded_files (self, self->run->number) - n_merged;
 }
 
 static GArray *
@@ -359,37 +483,49 @@ copy_ended (const InfBatch *self, guint start, guint end)
 {
   GArray *rows = g_array_copy (self->report.ended);
 
-  return g_array_remove_range (g_array_set_size (rows, end), 0, start);
+  g_array_set_size (rows, end);
+  g_array_remove_range (rows, 0, start);
+  return rows;
+}
+
+/* Records the downloaded checkpoint, so that its merge can be repeated after a restart. */
+static gboolean
+record_checkpoint (InfBatch *self, GError **error)
+{
+  const InfJobHost *first = self->run->hosts->pdata[0];
+
+  g_assert (self->downloaded != NULL);
+  const InfJobPart part = { .job_id = self->run->id_text,
+                            .host = first->peer_id,
+                            .run_number = INF_RUN_NUMBER_ACCEPTED,
+                            .outputs = self->outputs,
+                            .statement = inf_lease_client_get_checkpoint (self->downloaded),
+                            .kind = INF_JOB_PART_COPY };
+  return inf_result_writer_keep_tasks (self->runner->driver->result_writer, &part, error);
 }
 
 /* Commits the @n_tasks of inf_batch_count_acceptable(). The error is the job store's. */
 gboolean
 inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error)
 {
+  g_assert (self->verdict == INF_BATCH_OPEN);
+  g_assert (n_tasks > self->n_committed);
+  g_assert (n_tasks <= self->report.ended->len);
+
   g_autoptr (GArray) rows = copy_ended (self, self->n_committed, n_tasks);
-
-  if (!inf_batch_is_over (self))
-    {
-      const InfJobPart part = { self->run->id_text,
-                                ((InfJobHost *)self->run->hosts->pdata[0])->peer_id,
-                                INF_RUN_NUMBER_ACCEPTED,
-                                self->outputs,
-                                inf_lease_client_get_checkpoint (self->downloaded),
-                                INF_JOB_PART_COPY };
-
-      if (!inf_result_writer_keep_tasks (self->runner->driver->result_writer, &part, error))
-        return FALSE;
-    }
+  if (!inf_batch_is_over (self) && !record_checkpoint (self, error))
+    return FALSE;
   if (!inf_task_table_commit (table, rows, error))
     return FALSE;
   for (guint i = 0; i < rows->len; i++)
     {
       const InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
 
-      if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
-        inf_task_table_set_reason (
-            table, row,
-            g_hash_table_lookup (self->report.reasons, GUINT_TO_POINTER (row->position)));
+      if (row->stop != INF_TASK_STOP_RESOURCE_LIMIT)
+        continue;
+      const char *reason
+          = g_hash_table_lookup (self->report.reasons, GUINT_TO_POINTER (row->position));
+      inf_task_table_set_reason (table, row, reason);
     }
   self->n_committed = n_tasks;
   if (inf_batch_is_over (self))
@@ -419,8 +555,11 @@ inf_batch_note_merged (InfBatch *self, GError **error)
     return FALSE;
   self->n_merged = self->n_committed;
   if (self->downloaded_us > 0)
-    self->next_download_us += MIN (
-        PAUSE_PER_MERGE_TIME * (g_get_monotonic_time () - self->downloaded_us), MAX_PAUSE_US);
+    {
+      gint64 merge_us = g_get_monotonic_time () - self->downloaded_us;
+
+      self->next_download_us += MIN (PAUSE_PER_MERGE_TIME * merge_us, MAX_PAUSE_US);
+    }
   return TRUE;
 }
 
@@ -452,6 +591,8 @@ inf_batch_set_contended (InfBatch *self, gboolean is_contended)
   self->is_contended = is_contended;
 }
 
+/* Returns whether it should end after its running task. A slice ends if others wait for its slots,
+ * or if only its end can deliver results or find missing software. */
 static gboolean
 is_slice_over (const InfBatch *self)
 {
@@ -466,7 +607,8 @@ is_slice_over (const InfBatch *self)
     {
       InfLeaseClient *client = inf_job_hosts_get_client (self->runner->hosts, run->hosts->pdata[i]);
 
-      is_contended |= client && inf_lease_client_is_contended (client);
+      if (client && inf_lease_client_is_contended (client))
+        is_contended = TRUE;
     }
   if (may_lack_software (self))
     slice_us = MIN_SLICE_US / 2;
@@ -485,6 +627,37 @@ inf_batch_may_finish (const InfBatch *self)
   return self->run->batch.n_allowed > 0 && self->updated_us < self->halted_us + MAX_FINISH_US;
 }
 
+/* Returns the place of the running task, or else of the next one. */
+static guint
+get_current_place (const InfBatch *self)
+{
+  if (!inf_batch_get_running (self))
+    return self->report.next_place;
+  g_assert (self->report.next_place > 0);
+  return self->report.next_place - 1;
+}
+
+/* Lists the places that the runner must skip or interrupt. Returns the length of the list that it
+ * may use, which is less than @n_allowed if there are too many to skip. */
+static guint
+list_skipped (const InfBatch *self, const InfTaskTable *table, guint n_allowed, GArray *skipped)
+{
+  gboolean is_halt_overdue = self->halted_us > 0 && self->stalled_us > G_TIME_SPAN_SECOND;
+  gboolean interrupts = n_allowed == 0 || is_halt_overdue;
+  guint end = MAX (n_allowed, self->report.next_place);
+  guint32 place = get_current_place (self);
+
+  for (; place < end && skipped->len < INF_JOB_BATCH_MAX_SKIPPED; place++)
+    {
+      gboolean is_interrupted = interrupts && place >= n_allowed;
+
+      if (is_interrupted
+          || !inf_task_table_is_pending (table, inf_batch_get_position (self, place)))
+        g_array_append_val (skipped, place);
+    }
+  return MIN (n_allowed, place);
+}
+
 /**
  * inf_batch_control:
  * @n_allowed: shortens the list to this length; 0 also interrupts the running task, soon
@@ -496,36 +669,35 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
 {
   InfJobBatch *controls = &self->run->batch;
   g_autoptr (GArray) skipped = g_array_new (FALSE, FALSE, sizeof (guint32));
-  guint32 place = self->report.next_place - (inf_batch_get_running (self) ? 1 : 0);
 
   if (!inf_batch_is_working (self))
     return;
   /* Interrupting a task makes the host repeat the unsaved ones before it, so those stay listed. */
   if (n_allowed == 0 && inf_batch_may_finish (self))
     {
-      n_allowed = self->halted_us == 0 ? place : controls->n_allowed;
-      self->halted_us = self->halted_us ?: self->updated_us;
+      if (self->halted_us == 0)
+        {
+          self->halted_us = self->updated_us;
+          n_allowed = get_current_place (self);
+        }
+      else
+        n_allowed = controls->n_allowed;
     }
-  n_allowed = MIN (n_allowed, controls->n_allowed);
-  gboolean interrupts
-      = n_allowed == 0 || (self->halted_us > 0 && self->stalled_us > G_TIME_SPAN_SECOND);
-  for (;
-       place < MAX (n_allowed, self->report.next_place) && skipped->len < INF_JOB_BATCH_MAX_SKIPPED;
-       place++)
-    if ((interrupts && place >= n_allowed)
-        || !inf_task_table_is_pending (table, g_array_index (self->positions, guint32, place)))
-      g_array_append_val (skipped, place);
-  n_allowed = MIN (n_allowed, place);
+  n_allowed = list_skipped (self, table, MIN (n_allowed, controls->n_allowed), skipped);
+  /* The tasks beyond the limit may already be in another batch. */
+  g_assert (n_allowed <= controls->n_allowed);
 
-  g_autoptr (GBytes) old = controls->skipped;
+  g_autoptr (GBytes) old_skipped = controls->skipped;
   gboolean is_shorter = n_allowed < controls->n_allowed;
-  controls->skipped = g_bytes_new (skipped->data, skipped->len * sizeof place);
+  controls->skipped = g_bytes_new (skipped->data, skipped->len * sizeof (guint32));
   controls->n_allowed = n_allowed;
   controls->ends_slice = is_slice_over (self);
   if (is_shorter)
     inf_job_driver_save (self->runner->driver, NULL);
-  if (self->run->state == INF_JOB_RUNNING
-      && (is_shorter || (skipped->len > 0 && !(old && g_bytes_equal (old, controls->skipped)))))
+
+  gboolean skips_same = old_skipped && g_bytes_equal (old_skipped, controls->skipped);
+  gboolean has_changed = is_shorter || (skipped->len > 0 && !skips_same);
+  if (has_changed && self->run->state == INF_JOB_RUNNING)
     inf_job_hosts_send_status (self->runner->hosts);
 }
 
@@ -540,13 +712,21 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   if (inf_batch_is_over (self) || run->state == INF_JOB_SETTLING
       || run->in_state.phase == INF_JOB_PHASE_STOPPING)
     return;
-  if (inf_run_get_silent_host (run) && (self->verdict == INF_BATCH_DISCARDED || is_final))
-    inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
+
+  gboolean has_silent_host = inf_run_get_silent_host (run) != NULL;
+  gboolean is_discarded = self->verdict == INF_BATCH_DISCARDED;
+  if (has_silent_host && (is_discarded || is_final))
+    {
+      inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
+      return;
+    }
+
   /* The end of a runner that has finished is about to arrive, with the reason. */
-  else if (run->state == INF_JOB_RUNNING && self->report.is_done
-           && (self->stalled_us < MAX_REPORT_AGE_US || inf_run_get_silent_host (run)))
+  gboolean has_finished = run->state == INF_JOB_RUNNING && self->report.is_done;
+  if (has_finished && (self->stalled_us < MAX_REPORT_AGE_US || has_silent_host))
     return;
-  else if (self->verdict == INF_BATCH_DISCARDED
-           || (run->state <= INF_JOB_RUNNING && run->outcome == INF_JOB_OUTCOME_NONE))
+
+  gboolean is_ending = run->state > INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE;
+  if (is_discarded || !is_ending)
     inf_job_driver_cancel (driver, NULL);
 }

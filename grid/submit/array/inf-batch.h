@@ -5,9 +5,9 @@
 
 typedef enum
 {
-  INF_BATCH_OPEN,
-  INF_BATCH_ACCEPTED, /* its last tasks are committed, and its final outputs must be merged */
-  INF_BATCH_DISCARDED,
+  INF_BATCH_OPEN,      /* more of its tasks may be committed */
+  INF_BATCH_ACCEPTED,  /* its last tasks are committed, and its final outputs must be merged */
+  INF_BATCH_DISCARDED, /* its uncommitted tasks may run elsewhere */
 } InfBatchVerdict;
 
 /**
@@ -40,7 +40,7 @@ typedef struct
   guint n_final; /* the ended tasks that the final outputs cover; 0 until it is over */
 
   /*< private >*/
-  InfJobState state;
+  InfJobState state; /* of the run, at the last update */
   gboolean is_contended;
   GCancellable *download;   /* NULL unless a checkpoint is being downloaded */
   GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */
@@ -48,8 +48,8 @@ typedef struct
   gint64 downloaded_us;
   gint64 next_download_us;
   gint64 updated_us;
-  gint64 halted_us; /* when its list was shortened to nothing, or 0 */
-  gint64 current_from_us;
+  gint64 halted_us;       /* when its list was shortened to nothing, or 0 */
+  gint64 current_from_us; /* when the report will have caught up after an outage */
 } InfBatch;
 
 InfBatch *inf_batch_new (InfJobRunner *runner, const InfJob *array, const InfTaskTable *table);
@@ -58,6 +58,9 @@ void inf_batch_free (InfBatch *self);
 void inf_batch_update (InfBatch *self, const InfTaskTable *table);
 gboolean inf_batch_is_over (const InfBatch *self);
 gboolean inf_batch_is_working (const InfBatch *self);
+gboolean inf_batch_is_silent (const InfBatch *self);
+guint inf_batch_get_position (const InfBatch *self, guint place);
+const InfTaskRow *inf_batch_get_ended (const InfBatch *self, guint index);
 const InfTaskRow *inf_batch_get_running (const InfBatch *self);
 guint inf_batch_count_unstarted (const InfBatch *self);
 

@@ -34,25 +34,36 @@ typedef enum
 static void
 add_claim (guint8 *claims, guint position, Claim claim)
 {
-  claims[position] = claims[position] == CLAIM_SLOW && claim == CLAIM_SLOW
-                         ? CLAIM_FIRM
-                         : MAX (claims[position], claim);
+  g_assert (claim != CLAIM_NONE);
+  if (claims[position] == CLAIM_SLOW && claim == CLAIM_SLOW)
+    claims[position] = CLAIM_FIRM;
+  else
+    claims[position] = MAX (claims[position], claim);
+}
+
+/* Returns for how long @batch may stall before its tasks are repeated. */
+static gint64
+get_due_us (const InfTaskPool *self, const InfBatch *batch)
+{
+  gint64 due_us = MAX (OVERDUE_PER_MEAN * self->mean_us, MIN_OVERDUE_US);
+  gboolean has_mean = self->mean_us != 0;
+
+  if (!has_mean && inf_batch_get_running (batch))
+    return due_us + (gint64)batch->run->batch.task_limit_us;
+  /* It is transferring files, and the tasks' mean does not say how long that takes. */
+  if (!has_mean || batch->report.is_done)
+    return due_us + G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
+  return due_us;
 }
 
 static Claim
 judge (const InfTaskPool *self, const InfBatch *batch)
 {
-  gint64 due_us = MAX (OVERDUE_PER_MEAN * self->mean_us, MIN_OVERDUE_US);
-
-  if (self->mean_us == 0 && inf_batch_get_running (batch))
-    due_us += (gint64)batch->run->batch.task_limit_us;
-  else if (self->mean_us == 0 || batch->report.is_done)
-    due_us += G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
   if (batch->silent_us >= MAX_SILENCE_US + batch->age_us / AGE_PER_DELAY)
     return CLAIM_SILENT;
-  return batch->is_current && batch->stalled_us >= due_us && batch->run->state < INF_JOB_SETTLING
-             ? CLAIM_SLOW
-             : CLAIM_FIRM;
+  if (!batch->is_current || batch->run->state >= INF_JOB_SETTLING)
+    return CLAIM_FIRM;
+  return batch->stalled_us >= get_due_us (self, batch) ? CLAIM_SLOW : CLAIM_FIRM;
 }
 
 static void
@@ -62,29 +73,56 @@ add_claims (InfTaskPool *self, const InfBatch *batch, guint8 *claims)
   Claim claim = judge (self, batch);
 
   if (claim == CLAIM_SLOW)
-    g_ptr_array_add (self->slow_hosts, &((InfJobHost *)batch->run->hosts->pdata[0])->peer_id);
+    {
+      InfJobHost *first = batch->run->hosts->pdata[0];
+
+      g_ptr_array_add (self->slow_hosts, &first->peer_id);
+    }
   if (running)
     add_claim (claims, running->position, claim);
   /* Once the slow task is done elsewhere, an honest host skips it and delivers the others. */
   if (claim == CLAIM_SLOW && running && inf_task_table_is_pending (self->table, running->position))
     claim = CLAIM_FIRM;
   for (guint i = 0; i < batch->report.ended->len; i++)
-    add_claim (claims, g_array_index (batch->report.ended, InfTaskRow, i).position, claim);
+    add_claim (claims, inf_batch_get_ended (batch, i)->position, claim);
   for (guint i = 0; i < inf_batch_count_unstarted (batch); i++)
-    add_claim (claims, g_array_index (batch->positions, guint32, batch->report.next_place + i),
-               claim);
+    add_claim (claims, inf_batch_get_position (batch, batch->report.next_place + i), claim);
 }
 
+/* Returns how many tasks another batch may take from the end of the list of @batch. */
 static guint
 count_stealable (const InfTaskPool *self, const InfBatch *batch)
 {
-  guint n_tasks = (inf_batch_count_unstarted (batch) + (inf_batch_get_running (batch) ? 1 : 0)) / 2;
-  gint64 work_us = self->mean_us > 0 ? MAX (n_tasks * self->mean_us, batch->stalled_us / 2)
-                                     : n_tasks * batch->stalled_us;
+  guint n_left = inf_batch_count_unstarted (batch);
+  gint64 work_us;
 
-  return batch->is_current && work_us >= MIN_STOLEN_US ? n_tasks : 0;
+  if (!batch->is_current)
+    return 0;
+  if (inf_batch_get_running (batch))
+    n_left++;
+
+  /* Without a mean, each task is expected to take as long as the running one has so far. */
+  guint n_tasks = n_left / 2;
+  if (self->mean_us > 0)
+    work_us = MAX (n_tasks * self->mean_us, batch->stalled_us / 2);
+  else
+    work_us = n_tasks * batch->stalled_us;
+  return work_us >= MIN_STOLEN_US ? n_tasks : 0;
 }
 
+/* Returns whether @batch counts toward the array's limit of running tasks. */
+static gboolean
+counts_as_running (const InfTaskPool *self, const InfBatch *batch)
+{
+  if (judge (self, batch) == CLAIM_SILENT)
+    return FALSE;
+  /* With a limit of one, the next batch needs the outputs of this one. */
+  if (self->table->range.max_running == 1)
+    return TRUE;
+  return batch->run->state <= INF_JOB_RUNNING && !batch->report.is_done;
+}
+
+/* Adds the pending tasks whose claim is from @least to @most to @list. */
 static void
 list_claimed (const InfTaskPool *self, const guint8 *claims, Claim least, Claim most, GArray *list)
 {
@@ -102,14 +140,15 @@ void
 inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches, gint64 mean_us)
 {
   g_autofree guint8 *claims = g_malloc0 (table->n_tasks);
-  guint max_running = table->range.max_running, n_running = 0;
+  guint max_running = table->range.max_running;
+  guint n_running = 0;
 
   *self = (InfTaskPool){ .slow_hosts = g_ptr_array_new (),
-                         table,
-                         batches,
-                         mean_us,
-                         g_array_new (FALSE, FALSE, sizeof (guint32)),
-                         g_array_new (FALSE, FALSE, sizeof (guint32)) };
+                         .table = table,
+                         .batches = batches,
+                         .mean_us = mean_us,
+                         .unassigned = g_array_new (FALSE, FALSE, sizeof (guint32)),
+                         .overdue = g_array_new (FALSE, FALSE, sizeof (guint32)) };
   for (guint i = 0; i < batches->len; i++)
     {
       const InfBatch *batch = batches->pdata[i];
@@ -117,9 +156,8 @@ inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches, 
       if (batch->verdict == INF_BATCH_OPEN)
         add_claims (self, batch, claims);
       self->n_wanted += count_stealable (self, batch);
-      if (judge (self, batch) != CLAIM_SILENT)
-        n_running
-            += max_running == 1 || (batch->run->state <= INF_JOB_RUNNING && !batch->report.is_done);
+      if (counts_as_running (self, batch))
+        n_running++;
     }
   /* Tasks that run one at a time may depend on their order. */
   list_claimed (self, claims, CLAIM_NONE, max_running == 1 ? CLAIM_SILENT : CLAIM_NONE,
@@ -141,22 +179,38 @@ inf_task_pool_clear (InfTaskPool *self)
   g_clear_pointer (&self->overdue, g_array_unref);
 }
 
-/* Returns whether any tasks have become unassigned. */
+/* Shortens the list of the batch with the most to steal. Returns whether any tasks have become
+ * unassigned. */
 static gboolean
 steal (InfTaskPool *self)
 {
   InfBatch *victim = NULL;
+  guint n_stolen = 0;
 
+  g_assert (self->unassigned->len == 0);
   for (guint i = 0; i < self->batches->len; i++)
-    if (count_stealable (self, self->batches->pdata[i])
-        > (victim ? count_stealable (self, victim) : 0))
-      victim = self->batches->pdata[i];
+    {
+      guint n_stealable = count_stealable (self, self->batches->pdata[i]);
+
+      if (n_stealable > n_stolen)
+        {
+          victim = self->batches->pdata[i];
+          n_stolen = n_stealable;
+        }
+    }
   if (!victim)
     return FALSE;
-  guint end = victim->run->batch.n_allowed, start = end - count_stealable (self, victim);
-  for (guint i = start; i < end; i++)
-    if (inf_task_table_is_pending (self->table, g_array_index (victim->positions, guint32, i)))
-      g_array_append_val (self->unassigned, g_array_index (victim->positions, guint32, i));
+
+  guint end = victim->run->batch.n_allowed;
+  guint start = end - n_stolen;
+  g_assert (start >= victim->report.next_place);
+  for (guint place = start; place < end; place++)
+    {
+      guint32 position = inf_batch_get_position (victim, place);
+
+      if (inf_task_table_is_pending (self->table, position))
+        g_array_append_val (self->unassigned, position);
+    }
   inf_batch_control (victim, self->table, start);
   return self->unassigned->len > 0;
 }
@@ -166,10 +220,48 @@ static gboolean
 is_cached (const InfTaskPool *self, guint position, const InfPeerId *host)
 {
   const InfJob *array = self->table->job;
-  guint index = self->table->rows[position].host - 1u;
+  guint number = self->table->rows[position].host;
 
-  return array->spec->each && index < array->run.hosts->len
-         && inf_peer_id_equal (&((InfJobHost *)array->run.hosts->pdata[index])->peer_id, host);
+  if (!array->spec->each || number == 0 || number > array->run.hosts->len)
+    return FALSE;
+  const InfJobHost *last = array->run.hosts->pdata[number - 1];
+  return inf_peer_id_equal (&last->peer_id, host);
+}
+
+/* Chooses @n_wanted of @n_tasks at even intervals, starting with the first. */
+typedef struct
+{
+  guint n_tasks;
+  guint n_wanted;
+  guint64 n_seen;
+} Sampler;
+
+/* Returns whether the next task is chosen. */
+static gboolean
+sample_next (Sampler *sampler)
+{
+  g_assert (sampler->n_seen < sampler->n_tasks);
+  guint64 remainder = sampler->n_seen * sampler->n_wanted % sampler->n_tasks;
+  sampler->n_seen++;
+  return remainder < sampler->n_wanted;
+}
+
+/* Returns the most bytes that a task adds to a batch's encoded list. */
+static gsize
+count_list_bytes (const InfTaskPool *self, guint position)
+{
+  gsize numbers_bytes = 2 * sizeof "2147483647";
+
+  if (!self->table->values)
+    return numbers_bytes;
+  return numbers_bytes + strlen (self->table->values[position]);
+}
+
+/* A task that may have killed its batch must run alone. */
+static gboolean
+must_run_alone (const InfTaskPool *self, guint position)
+{
+  return self->table->rows[position].stop != INF_TASK_STOP_NONE;
 }
 
 /* Moves every nth task from @source to @list, so that all slots work on the lowest indices first.
@@ -179,38 +271,48 @@ deal (InfTaskPool *self, GArray *source, const InfArrayInputs *inputs, const Inf
       guint64 space_bytes, guint n_batches, GArray *list)
 {
   guint32 *positions = (guint32 *)source->data;
-  guint share = (source->len + n_batches - 1) / n_batches, n_cached = 0, n_left = 0;
-  guint64 input_bytes = 0, list_bytes = 0, n_seen[2] = { 0 };
+  Sampler cached = { 0 };
+  Sampler others = { 0 };
+  guint64 input_bytes = 0;
+  guint64 list_bytes = 0;
   gboolean is_full = FALSE;
+  guint n_left = 0;
 
+  g_assert (n_batches > 0);
+  guint share = (source->len + n_batches - 1) / n_batches;
   for (guint i = 0; i < source->len; i++)
-    n_cached += is_cached (self, positions[i], host);
-  const guint sizes[] = { source->len - n_cached, n_cached };
-  const guint quotas[] = { share - MIN (share, n_cached), MIN (share, n_cached) };
+    if (is_cached (self, positions[i], host))
+      cached.n_tasks++;
+  cached.n_wanted = MIN (share, cached.n_tasks);
+  others.n_tasks = source->len - cached.n_tasks;
+  others.n_wanted = share - cached.n_wanted;
+
   for (guint i = 0; i < source->len; i++)
     {
       guint32 position = positions[i];
-      guint group = is_cached (self, position, host);
-      gboolean is_chosen
-          = !is_full && n_seen[group]++ * quotas[group] % sizes[group] < quotas[group];
+      gboolean is_chosen = sample_next (is_cached (self, position, host) ? &cached : &others);
 
-      if (is_chosen)
+      if (is_chosen && !is_full)
         {
           input_bytes += inf_array_inputs_count_bytes (inputs, position);
-          list_bytes += 2 * sizeof "2147483647"
-                        + (self->table->values ? strlen (self->table->values[position]) : 0);
-          /* A task that may have killed its batch must run alone. */
-          is_full = list->len > 0
-                    && (input_bytes > space_bytes || list_bytes > INF_BATCH_MAX_LIST_BYTES
-                        || self->table->rows[position].stop != INF_TASK_STOP_NONE
-                        || self->table->rows[g_array_index (list, guint32, 0)].stop
-                               != INF_TASK_STOP_NONE);
+          list_bytes += count_list_bytes (self, position);
+          /* The first task always fits. */
+          if (list->len > 0)
+            {
+              guint first = g_array_index (list, guint32, 0);
+              gboolean is_too_large
+                  = input_bytes > space_bytes || list_bytes > INF_BATCH_MAX_LIST_BYTES;
+
+              is_full
+                  = is_too_large || must_run_alone (self, position) || must_run_alone (self, first);
+            }
         }
       if (is_chosen && !is_full)
         g_array_append_val (list, position);
       else
         positions[n_left++] = position;
     }
+  g_assert (list->len > 0 || source->len == 0);
   g_array_set_size (source, n_left);
 }
 

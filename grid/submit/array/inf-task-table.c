@@ -21,25 +21,42 @@ inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values, GE
   return inf_job_store_append_tasks (store, job, values ?: none, error);
 }
 
+/* @record has a NUL-terminated value for each index from 1. Returns whether it is valid. */
 static gboolean
 read_values (InfTaskTable *self, GBytes *record)
 {
   gsize size_bytes;
-  const char *next = g_bytes_get_data (record, &size_bytes), *end = next + size_bytes;
+  const char *next = g_bytes_get_data (record, &size_bytes);
+  const char *end = next + size_bytes;
+  guint position = 0;
 
   self->value_bytes = g_bytes_ref (record);
   self->values = g_new (const char *, self->n_tasks);
-  for (guint i = 0, index = 1; i < self->n_tasks; index++, next++)
+  for (guint index = 1; position < self->n_tasks; index++)
     {
-      if (index == inf_task_table_get_index (self, i))
-        self->values[i++] = next;
-      if (next == end || !(next = memchr (next, '\0', (gsize)(end - next))))
+      if (next == end)
         return FALSE;
+      const char *nul = memchr (next, '\0', (gsize)(end - next));
+      if (!nul)
+        return FALSE;
+      if (index == inf_task_table_get_index (self, position))
+        {
+          self->values[position] = next;
+          position++;
+        }
+      next = nul + 1;
     }
+  /* Values are left over only if --array has selected some of them. */
   return next == end || self->job->spec->array;
 }
 
-/* A retry of the array needs no record: it queues what did not succeed in earlier attempts. */
+static InfTaskRow
+make_queued_row (guint position)
+{
+  return (InfTaskRow){ .position = position, .exit_status = -1, .state = INF_ARRAY_TASK_QUEUED };
+}
+
+/* Replaces rows with those in a @record of the journal. Returns whether it is valid. */
 static gboolean
 apply (InfTaskTable *self, GBytes *record)
 {
@@ -48,16 +65,34 @@ apply (InfTaskTable *self, GBytes *record)
 
   for (gsize i = 0; i < size_bytes / sizeof *rows; i++)
     {
-      if (rows[i].position >= self->n_tasks || rows[i].state > INF_ARRAY_TASK_CANCELLED
-          || rows[i].stop >= INF_N_TASK_STOPS)
+      const InfTaskRow *row = &rows[i];
+
+      if (row->position >= self->n_tasks || row->state > INF_ARRAY_TASK_CANCELLED
+          || row->stop >= INF_N_TASK_STOPS)
         return FALSE;
-      if (rows[i].state == INF_ARRAY_TASK_DONE || rows[i].attempt == (guint16)self->job->attempt)
-        self->rows[rows[i].position] = rows[i];
+      /* A retry of the array needs no record: it queues what did not succeed in earlier attempts.
+       */
+      if (row->state == INF_ARRAY_TASK_DONE || row->attempt == (guint16)self->job->attempt)
+        self->rows[row->position] = *row;
       else
-        self->rows[rows[i].position]
-            = (InfTaskRow){ .position = rows[i].position, .exit_status = -1 };
+        self->rows[row->position] = make_queued_row (row->position);
     }
   return size_bytes % sizeof *rows == 0;
+}
+
+static gboolean
+read_journal (InfTaskTable *self, const GPtrArray *journal)
+{
+  gboolean has_values = self->job->spec->each || self->job->spec->each_line;
+
+  if (journal->len == 0)
+    return FALSE;
+  if (has_values && !read_values (self, journal->pdata[0]))
+    return FALSE;
+  for (guint i = 1; i < journal->len; i++)
+    if (!apply (self, journal->pdata[i]))
+      return FALSE;
+  return TRUE;
 }
 
 /**
@@ -81,14 +116,9 @@ inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
   self->n_tasks = self->range.indices->len;
   self->rows = g_new (InfTaskRow, self->n_tasks);
   for (guint i = 0; i < self->n_tasks; i++)
-    self->rows[i] = (InfTaskRow){ .position = i, .exit_status = -1 };
+    self->rows[i] = make_queued_row (i);
 
-  gboolean is_valid
-      = journal->len > 0
-        && ((!job->spec->each && !job->spec->each_line) || read_values (self, journal->pdata[0]));
-  for (guint i = 1; is_valid && i < journal->len; i++)
-    is_valid = apply (self, journal->pdata[i]);
-  if (is_valid)
+  if (read_journal (self, journal))
     return g_steal_pointer (&self);
   inf_error_set (error, INF_ERROR_CORRUPT, "the task list of job %s is damaged", job->name);
   return NULL;
@@ -116,16 +146,22 @@ inf_task_table_get_index (const InfTaskTable *table, guint position)
 static int
 compare_indices (gconstpointer a, gconstpointer b)
 {
-  return (*(const guint32 *)a > *(const guint32 *)b) - (*(const guint32 *)a < *(const guint32 *)b);
+  guint32 first = *(const guint32 *)a;
+  guint32 second = *(const guint32 *)b;
+
+  if (first == second)
+    return 0;
+  return first < second ? -1 : 1;
 }
 
 /* @error: #INF_ERROR_NOT_FOUND */
 gboolean
 inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position, GError **error)
 {
-  return g_array_binary_search (table->range.indices, &index, compare_indices, ret_position)
-         || inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no task %u", table->job->name,
-                           index);
+  if (!g_array_binary_search (table->range.indices, &index, compare_indices, ret_position))
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no task %u", table->job->name,
+                          index);
+  return TRUE;
 }
 
 /* Returns whether the task still needs a result. */
@@ -145,13 +181,20 @@ inf_task_table_is_pending (const InfTaskTable *table, guint position)
 gboolean
 inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error)
 {
+  if (rows->len == 0)
+    return TRUE;
   for (guint i = 0; i < rows->len; i++)
-    g_array_index (rows, InfTaskRow, i).attempt = (guint16)table->job->attempt;
+    {
+      InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
+
+      g_assert (row->state >= INF_ARRAY_TASK_DONE);
+      row->attempt = (guint16)table->job->attempt;
+    }
 
   g_autoptr (GBytes) record = g_bytes_new (rows->data, rows->len * sizeof (InfTaskRow));
-  return rows->len == 0
-         || (inf_job_store_append_tasks (table->store, table->job, record, error)
-             && apply (table, record));
+  if (!inf_job_store_append_tasks (table->store, table->job, record, error))
+    return FALSE;
+  return apply (table, record);
 }
 
 /* Returns: (transfer container): a pointer to each row. The caller may replace some with reports
@@ -166,19 +209,33 @@ inf_task_table_list_rows (const InfTaskTable *table)
   return rows;
 }
 
+/* The queued tasks of an array that has stopped will never run. */
 static InfArrayTaskState
 get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
 {
-  return row->state == INF_ARRAY_TASK_QUEUED && self->job->outcome != INF_JOB_OUTCOME_NONE
-             ? INF_ARRAY_TASK_CANCELLED
-             : row->state;
+  if (row->state == INF_ARRAY_TASK_QUEUED && self->job->outcome != INF_JOB_OUTCOME_NONE)
+    return INF_ARRAY_TASK_CANCELLED;
+  return row->state;
+}
+
+/* @filter: the name of a state, or "" for all */
+static gboolean
+matches_filter (InfArrayTaskState state, const char *filter)
+{
+  return *filter == '\0' || g_str_equal (filter, inf_array_task_state_names[state]);
 }
 
 /* Sets all fields of @view except the time left. */
 void
 inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, InfArrayView *view)
 {
-  static const char precedence[] = "frqcd";
+  /* Each square of the map shows the initial of the most important state in its group of tasks. */
+  static const guint importance[] = { [INF_ARRAY_TASK_DONE] = 1,
+                                      [INF_ARRAY_TASK_CANCELLED] = 2,
+                                      [INF_ARRAY_TASK_QUEUED] = 3,
+                                      [INF_ARRAY_TASK_RUNNING] = 4,
+                                      [INF_ARRAY_TASK_FAILED] = 5 };
+  guint8 shown_importance[INF_ARRAY_MAX_MAP_LENGTH] = { 0 };
   guint counts[INF_ARRAY_TASK_CANCELLED + 1] = { 0 };
   char *map = g_malloc0 (INF_ARRAY_MAX_MAP_LENGTH + 1);
 
@@ -187,11 +244,15 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
   for (guint i = 0; i < table->n_tasks; i++)
     {
       InfArrayTaskState state = get_shown_state (table, rows[i]);
-      char letter = *inf_array_task_state_names[state], *square = &map[i / view->group_size];
+      guint square = i / view->group_size;
 
+      g_assert (square < INF_ARRAY_MAX_MAP_LENGTH);
       counts[state]++;
-      if (letter != *square && strchr (precedence, letter) < strchr (precedence, *square))
-        *square = letter;
+      if (importance[state] > shown_importance[square])
+        {
+          shown_importance[square] = importance[state];
+          map[square] = inf_array_task_state_names[state][0];
+        }
     }
   inf_set_string (&view->map, map);
   view->n_running = counts[INF_ARRAY_TASK_RUNNING];
@@ -224,7 +285,21 @@ describe_stop (const InfJob *job, const InfTaskRow *row)
   if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
     return g_strdup (g_environ_getenv (job->tasks.reasons, key)
                          ?: "too much memory, disk space or processes; try a larger --memory");
-  return g_strdup (row->stop == INF_TASK_STOP_CRASH ? "killed the task runner" : NULL);
+  if (row->stop == INF_TASK_STOP_CRASH)
+    return g_strdup ("killed the task runner");
+  return NULL;
+}
+
+/* Returns: (nullable): the name of the host that runs the task, or has run it */
+static char *
+get_host_name (const InfTaskTable *table, const InfTaskRow *row)
+{
+  const GPtrArray *hosts = table->job->run.hosts;
+
+  if (row->state == INF_ARRAY_TASK_QUEUED || row->host == 0 || row->host > hosts->len)
+    return NULL;
+  const InfJobHost *host = hosts->pdata[row->host - 1];
+  return host->name;
 }
 
 /**
@@ -238,35 +313,49 @@ GPtrArray *
 inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, const char *state,
                          guint offset, guint limit, guint *ret_total)
 {
-  const GPtrArray *hosts = table->job->run.hosts;
   GPtrArray *list = inf_record_list_new ();
+  guint n_matching = 0;
 
-  *ret_total = 0;
   for (guint i = 0; i < table->n_tasks; i++)
     {
       const InfTaskRow *row = rows[i];
       InfArrayTaskState shown = get_shown_state (table, row);
 
-      if ((*state && !g_str_equal (state, inf_array_task_state_names[shown]))
-          || (*ret_total)++ < offset || list->len == limit)
+      if (!matches_filter (shown, state))
+        continue;
+      n_matching++;
+      if (n_matching <= offset || list->len == limit)
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
       g_autofree char *reason
           = shown == INF_ARRAY_TASK_FAILED ? describe_stop (table->job, row) : NULL;
-      gboolean has_host = row->state != INF_ARRAY_TASK_QUEUED && row->host - 1u < hosts->len;
-      inf_record_list_add (
-          list, &inf_array_task_view_type,
-          &(InfArrayTaskView){
-              .index = inf_task_table_get_index (table, i),
-              .value = value,
-              .state = shown,
-              .host = has_host ? ((InfJobHost *)hosts->pdata[row->host - 1])->name : NULL,
-              .run_us = row->run_us,
-              .exit_status = row->exit_status,
-              .reason = reason,
-          });
+      inf_record_list_add (list, &inf_array_task_view_type,
+                           &(InfArrayTaskView){
+                               .index = inf_task_table_get_index (table, i),
+                               .value = value,
+                               .state = shown,
+                               .host = get_host_name (table, row),
+                               .run_us = row->run_us,
+                               .exit_status = row->exit_status,
+                               .reason = reason,
+                           });
     }
+  *ret_total = n_matching;
   return list;
+}
+
+static InfArrayTaskState
+get_only_task_state (const InfJob *job)
+{
+  if (job->state < INF_JOB_RUNNING)
+    return INF_ARRAY_TASK_QUEUED;
+  if (job->state < INF_JOB_DONE)
+    return INF_ARRAY_TASK_RUNNING;
+  if (job->state == INF_JOB_DONE)
+    return INF_ARRAY_TASK_DONE;
+  if (job->state == INF_JOB_FAILED)
+    return INF_ARRAY_TASK_FAILED;
+  return INF_ARRAY_TASK_CANCELLED;
 }
 
 /* Like inf_task_table_describe() for a plain job, whose only task has the job's state. */
@@ -274,22 +363,22 @@ GPtrArray *
 inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
                         guint *ret_total)
 {
-  const InfJobHost *host = job->run.hosts->len > 0 ? job->run.hosts->pdata[0] : NULL;
-  const InfArrayTaskView view = {
-    .index = INF_TASK_ONLY_INDEX,
-    .state = job->state < INF_JOB_RUNNING   ? INF_ARRAY_TASK_QUEUED
-             : job->state < INF_JOB_DONE    ? INF_ARRAY_TASK_RUNNING
-             : job->state == INF_JOB_DONE   ? INF_ARRAY_TASK_DONE
-             : job->state == INF_JOB_FAILED ? INF_ARRAY_TASK_FAILED
-                                            : INF_ARRAY_TASK_CANCELLED,
-    .host = host ? host->name : NULL,
-    .run_us = host ? host->run_us ?: host->served_us : 0,
-    .exit_status = inf_run_get_exit_code (&job->run),
-    .reason = job->state == INF_JOB_FAILED && !job->run.has_failed_exit ? job->reason : NULL,
-  };
+  InfArrayTaskView view = { .index = INF_TASK_ONLY_INDEX,
+                            .state = get_only_task_state (job),
+                            .exit_status = inf_run_get_exit_code (&job->run) };
   GPtrArray *list = inf_record_list_new ();
 
-  *ret_total = !*state || g_str_equal (state, inf_array_task_state_names[view.state]);
+  if (job->run.hosts->len > 0)
+    {
+      const InfJobHost *host = job->run.hosts->pdata[0];
+
+      view.host = host->name;
+      view.run_us = host->run_us ?: host->served_us;
+    }
+  if (job->state == INF_JOB_FAILED && !job->run.has_failed_exit)
+    view.reason = job->reason;
+
+  *ret_total = matches_filter (view.state, state) ? 1 : 0;
   if (offset < *ret_total && limit > 0)
     inf_record_list_add (list, &inf_array_task_view_type, &view);
   return list;
