@@ -53,7 +53,8 @@ read_mpiexec (InfEpilogue *self, const char *line)
 
   if (node && !self->has_rank && !self->node)
     self->node = g_strndup (node, strcspn (node, " "));
-  self->is_aborted = self->is_aborted || aborter;
+  if (aborter)
+    self->is_aborted = TRUE;
   if (strstr (line, LOST_DAEMON_TEXT))
     self->has_lost_daemon = TRUE;
   /* Ranks are numbered differently in other communicators. */
@@ -75,14 +76,24 @@ is_trailer (const char *line)
   return g_regex_match (regex, line, 0, NULL);
 }
 
+/* Returns whether @line starts with "[host:pid]". */
+static gboolean
+has_open_mpi_prefix (const char *line)
+{
+  const char *colon = line + strcspn (line, " :");
+
+  if (*line != '[' || *colon != ':')
+    return FALSE;
+  const char *pid = colon + 1;
+  return pid[strspn (pid, G_CSET_DIGITS)] == ']';
+}
+
 /* Returns FALSE for a row of punctuation, a backtrace, and Open MPI's own "[host:pid] …" lines
  * unless they name the error of an MPI call. */
 gboolean
 inf_epilogue_is_informative (const char *line)
 {
-  const char *colon = line + strcspn (line, " :");
-
-  if (*line == '[' && *colon == ':' && colon[1 + strspn (colon + 1, G_CSET_DIGITS)] == ']')
+  if (has_open_mpi_prefix (line))
     return strstr (line, MPI_ERROR_TEXT) != NULL;
   if (g_str_equal (line, INF_STEP_MODULE_NOTICE) || g_str_has_prefix (line, INF_STEP_RANK_NOTICE))
     return FALSE;
@@ -100,14 +111,18 @@ read_program (InfEpilogue *self, const char *line, gboolean is_error)
   if (!inf_epilogue_is_informative (line))
     return;
   g_free (*last_output);
-  *last_output = g_strdup (strstr (line, MPI_ERROR_TEXT) ? find_after (line, "*** ") : line);
+  if (strstr (line, MPI_ERROR_TEXT))
+    *last_output = g_strdup (find_after (line, "*** "));
+  else
+    *last_output = g_strdup (line);
 }
 
 /* Returns: (nullable): where mpiexec's dashes begin. They may follow a rank's partial line. */
 static const char *
 find_frame (const char *line)
 {
-  const char *end = line + strlen (line), *dashes = end;
+  const char *end = line + strlen (line);
+  const char *dashes = end;
 
   while (dashes > line && dashes[-1] == '-')
     dashes--;
@@ -178,8 +193,9 @@ inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status)
 {
   if (self->has_lost_daemon && !self->has_rank)
     return NULL;
-  return has_crashed (self, exit_status) ? g_strsignal ((int)exit_status - SIGNAL_BASE)
-                                         : self->last_output[1];
+  if (has_crashed (self, exit_status))
+    return g_strsignal ((int)exit_status - SIGNAL_BASE);
+  return self->last_output[1];
 }
 
 /**
@@ -224,18 +240,17 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
 gssize
 inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes)
 {
-  const char *start = size_bytes > 0
-                          ? memmem (text, size_bytes, LOST_DAEMON_TEXT, strlen (LOST_DAEMON_TEXT))
-                          : NULL;
+  if (size_bytes == 0)
+    return -1;
 
+  const char *start = memmem (text, size_bytes, LOST_DAEMON_TEXT, strlen (LOST_DAEMON_TEXT));
   if (!start)
     return -1;
   while (start > text && start[-1] != '\n')
     start--;
   /* Without the dashes, the program itself printed these words. */
   gssize offset = start - text - 1 - INF_MPIEXEC_N_DASHES;
-  for (int i = 0; offset >= 0 && i < INF_MPIEXEC_N_DASHES; i++)
-    if (text[offset + i] != '-')
-      return -1;
-  return MAX (offset, -1);
+  if (offset < 0 || memcmp (text + offset, INF_MPIEXEC_FRAME, INF_MPIEXEC_N_DASHES) != 0)
+    return -1;
+  return offset;
 }

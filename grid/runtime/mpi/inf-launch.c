@@ -55,6 +55,15 @@ count_capacity (const InfLaunchHost *hosts, guint n_hosts)
   return n_ranks;
 }
 
+/* Accepts an absolute path, or a name that mpiexec would not take for an option. */
+static gboolean
+is_valid_program (const char *program)
+{
+  if (*program == '/')
+    return TRUE;
+  return *program != '\0' && *program != '-' && !strchr (program, '/');
+}
+
 static gboolean
 check_launch (const InfLaunch *launch, GError **error)
 {
@@ -70,7 +79,7 @@ check_launch (const InfLaunch *launch, GError **error)
     {
       const char *program = launch->commands[i].program;
 
-      if (*program && *program != '-' && (*program == '/' || !strchr (program, '/')))
+      if (is_valid_program (program))
         continue;
       return inf_error_set (error, INF_ERROR_INVALID,
                             "invalid program '%s': expected an absolute path or a program name",
@@ -83,6 +92,13 @@ static void
 add_word (GString *setup, const char *word)
 {
   g_string_append_len (setup, word, (gssize)strlen (word) + 1);
+}
+
+static void
+add_prefixed_word (GString *setup, const char *prefix, const char *word)
+{
+  g_string_append (setup, prefix);
+  add_word (setup, word);
 }
 
 static void
@@ -102,7 +118,8 @@ add_number (GString *setup, gint64 number)
 static void
 end_environment (GString *setup, const InfLaunchBatch *batch)
 {
-  gsize list_bytes, controls_bytes;
+  gsize list_bytes;
+  gsize controls_bytes;
   guint n_strings = 0;
 
   add_word (setup, "");
@@ -111,14 +128,18 @@ end_environment (GString *setup, const InfLaunchBatch *batch)
   const char *list = g_bytes_get_data (batch->list, &list_bytes);
   const char *controls = g_bytes_get_data (batch->controls, &controls_bytes);
   for (gsize i = 0; i < list_bytes; i++)
-    n_strings += list[i] == '\0';
+    if (list[i] == '\0')
+      n_strings++;
+
+  /* These are in the order of #InfBatchWord. */
   add_word (setup, INF_BATCH_MARK);
   add_word (setup, batch->array_id);
   add_number (setup, batch->limit_us);
   add_number (setup, batch->task_limit_us);
   add_number (setup, batch->grace_us);
   add_number (setup, batch->has_lines);
-  add_word (g_string_append_len (setup, controls, (gssize)controls_bytes), "");
+  g_string_append_len (setup, controls, (gssize)controls_bytes);
+  g_string_append_c (setup, '\0');
   add_number (setup, n_strings / 2);
   g_string_append_len (setup, list, (gssize)list_bytes);
 }
@@ -128,11 +149,16 @@ static void
 add_exact_host_file (GString *setup, const InfLaunch *launch)
 {
   g_autofree guint *counts = g_new0 (guint, launch->n_hosts);
+  guint n_left = count_ranks (launch->commands, launch->n_commands);
 
-  for (guint n = count_ranks (launch->commands, launch->n_commands), i = 0; n > 0;
-       i = (i + 1) % launch->n_hosts)
+  /* check_launch() has made sure that this loop ends. */
+  g_assert (n_left <= count_capacity (launch->hosts, launch->n_hosts));
+  for (guint i = 0; n_left > 0; i = (i + 1) % launch->n_hosts)
     if (counts[i] < launch->hosts[i].n_ranks)
-      counts[i]++, n--;
+      {
+        counts[i]++;
+        n_left--;
+      }
   for (guint i = 0; i < launch->n_hosts; i++)
     {
       g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
@@ -145,16 +171,18 @@ add_exact_host_file (GString *setup, const InfLaunch *launch)
 static void
 add_host_file (GString *setup, const InfLaunch *launch)
 {
-  if (launch->output_file || (launch->launcher && !launch->mpi))
+  gboolean uses_hydra = launch->launcher && !launch->mpi;
+  gboolean has_free_slots = count_ranks (launch->commands, launch->n_commands)
+                            < count_capacity (launch->hosts, launch->n_hosts);
+
+  if (launch->output_file || uses_hydra)
     {
       add_exact_host_file (setup, launch);
       return;
     }
   /* MPI_Comm_spawn() across hosts fails in Open MPI 4.1.4 and 5.0.7 if mpiexec has ranks of its
    * own. A job with free slots may spawn, so its first host gets a separate daemon. */
-  if (launch->launcher && launch->n_hosts > 1
-      && count_ranks (launch->commands, launch->n_commands)
-             < count_capacity (launch->hosts, launch->n_hosts))
+  if (launch->launcher && launch->n_hosts > 1 && has_free_slots)
     g_string_append_printf (setup, INF_STEP_FIRST_HOST_ALIAS " slots=%u\n#",
                             launch->hosts[0].n_ranks);
   for (guint i = 0; i < launch->n_hosts; i++)
@@ -210,9 +238,9 @@ add_selector (GString *setup, const InfLaunchCommand *commands, guint n_commands
   for (guint i = 0; i < n_commands; i++)
     {
       add_number (setup, commands[i].n_ranks);
-      add_word (g_string_append_c (setup, '='), commands[i].program);
+      add_prefixed_word (setup, "=", commands[i].program);
       for (const char *const *word = commands[i].args; word && *word; word++)
-        add_word (g_string_append_c (setup, '='), *word);
+        add_prefixed_word (setup, "=", *word);
     }
 }
 
@@ -226,7 +254,7 @@ add_library_path (GString *setup, const InfLaunch *launch)
   if (launch->mpi->major == 4 || g_environ_getenv ((char **)launch->rank_env, "LD_LIBRARY_PATH"))
     return;
   add_word (setup, "-x");
-  add_word (g_string_append (setup, "LD_LIBRARY_PATH="), path ? path : "");
+  add_prefixed_word (setup, "LD_LIBRARY_PATH=", path ? path : "");
 }
 
 /* Adds @commands as a single application context of mpiexec. */
@@ -237,12 +265,16 @@ add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *co
   add_words (setup, (const char *[]){ launch->mpi ? "--wdir" : "-wdir", launch->working_dir, "-np",
                                       NULL });
   add_number (setup, count_ranks (commands, n_commands));
-  for (const char *const *entry = launch->rank_env; launch->mpi && entry && *entry; entry++)
-    add_words (setup, (const char *[]){ "-x", *entry, NULL });
   if (launch->mpi)
-    add_library_path (setup, launch);
+    {
+      for (const char *const *entry = launch->rank_env; entry && *entry; entry++)
+        add_words (setup, (const char *[]){ "-x", *entry, NULL });
+      add_library_path (setup, launch);
+    }
+
   /* mpiexec has no way to quote a ":", which may also be the value of a placeholder. */
-  if (launch->batch || n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
+  gboolean has_colon = commands->args && g_strv_contains (commands->args, ":");
+  if (has_colon || launch->batch || n_commands > 1)
     add_selector (setup, commands, n_commands);
   else
     {
@@ -256,9 +288,9 @@ add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *co
 static gboolean
 supports_several_contexts (const InfLaunch *launch)
 {
-  return !launch->mpi || launch->mpi->major == 4
-         || (g_path_is_absolute (launch->launcher)
-             && !g_str_has_prefix (launch->launcher, "/usr/bin/"));
+  if (!launch->mpi || launch->mpi->major == 4)
+    return TRUE;
+  return g_path_is_absolute (launch->launcher) && !g_str_has_prefix (launch->launcher, "/usr/bin/");
 }
 
 static void
@@ -271,9 +303,8 @@ add_mpiexec (GString *setup, const InfLaunch *launch)
   end_environment (setup, launch->batch);
   add_words (setup, (const char *[]){ launch->launcher, "mpiexec", NULL });
   /* Ranks fill one host after another, unless that would leave the last host idle. */
-  if (launch->mpi
-      && count_ranks (launch->commands, launch->n_commands)
-             <= count_capacity (launch->hosts, launch->n_hosts - 1))
+  guint n_ranks = count_ranks (launch->commands, launch->n_commands);
+  if (launch->mpi && n_ranks <= count_capacity (launch->hosts, launch->n_hosts - 1))
     add_words (setup, (const char *[]){ "--map-by", "node", NULL });
   for (guint i = 0; i < launch->n_commands; i += n_together)
     {
@@ -326,7 +357,7 @@ static void
 add_script (GString *setup, const InfLaunch *launch)
 {
   if (launch->launcher)
-    add_word (g_string_append (setup, INF_STEP_LAUNCHER_VARIABLE "="), launch->launcher);
+    add_prefixed_word (setup, INF_STEP_LAUNCHER_VARIABLE "=", launch->launcher);
   add_words (setup, launch->rank_env);
   end_environment (setup, launch->batch);
   add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--script", INF_STEP_PATH,
@@ -336,11 +367,21 @@ add_script (GString *setup, const InfLaunch *launch)
   add_words (setup, launch->commands->args);
 }
 
+/* Leaves the file's offset at 0, where infinity-step starts to read. */
+static gboolean
+write_frame (int fd, const GString *setup)
+{
+  const InfStepFrameHeader header
+      = { .type = g_htonl (INF_STEP_SETUP), .size_bytes = g_htonl ((guint32)setup->len) };
+
+  if (pwrite (fd, &header, sizeof header, 0) != sizeof header)
+    return FALSE;
+  return pwrite (fd, setup->str, setup->len, sizeof header) == (gssize)setup->len;
+}
+
 static int
 open_frame (const GString *setup, GError **error)
 {
-  const InfStepFrameHeader header = { g_htonl (INF_STEP_SETUP), g_htonl ((guint32)setup->len) };
-
   if (setup->len > INF_STEP_MAX_FRAME_BYTES)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
@@ -348,11 +389,12 @@ open_frame (const GString *setup, GError **error)
       return -1;
     }
   inf_autofd int fd = memfd_create ("infinity-setup", MFD_CLOEXEC);
-  if (fd >= 0 && pwrite (fd, &header, sizeof header, 0) == sizeof header
-      && pwrite (fd, setup->str, setup->len, sizeof header) == (gssize)setup->len)
-    return g_steal_fd (&fd);
-  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare the job's command");
-  return -1;
+  if (fd < 0 || !write_frame (fd, setup))
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare the job's command");
+      return -1;
+    }
+  return g_steal_fd (&fd);
 }
 
 /**
@@ -376,7 +418,7 @@ inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
   add_word (setup, launch->working_dir);
   add_words (setup, launch->software_env);
   if (launch->functions)
-    add_word (g_string_append (setup, INF_STEP_FUNCTIONS_VARIABLE "="), launch->functions);
+    add_prefixed_word (setup, INF_STEP_FUNCTIONS_VARIABLE "=", launch->functions);
   if (launch->launcher && launch->mpi)
     add_mpi_env (setup, launch);
   else if (launch->launcher)
@@ -405,8 +447,9 @@ inf_launch_encode_controls (guint n_allowed, gboolean ends_slice, GBytes *skippe
   gsize size_bytes = 0;
   const guint32 *places = skipped ? g_bytes_get_data (skipped, &size_bytes) : NULL;
 
-  g_string_printf (line, "%u %d", n_allowed, !!ends_slice);
+  g_string_printf (line, "%u %d", n_allowed, ends_slice ? 1 : 0);
   for (gsize i = 0; i < size_bytes / sizeof *places; i++)
     g_string_append_printf (line, " %u", places[i]);
-  return g_string_free_to_bytes (g_string_append_c (line, '\n'));
+  g_string_append_c (line, '\n');
+  return g_string_free_to_bytes (line);
 }

@@ -14,13 +14,14 @@
   "\\[[^]\\s]+:\\d+\\] plm:[rs]sh: Warning: setpgid\\((\\d+),\\1\\) failed in parent with "        \
   "errno=Permission denied\\(13\\)\\n$"
 #define MAX_LINE_BYTES 256
+#define FRAME_LINE_BYTES (INF_MPIEXEC_N_DASHES + 1)
 
 struct _InfMpiexecOutput
 {
   GRegex *warning;
-  GByteArray *line; /* held back while it may be the start of a warning */
-  gboolean has_begun;
-  gsize n_frame; /* trailing dashes so far, up to a whole frame; one more after their newline */
+  GByteArray *line;   /* held back while it may be the start of a warning */
+  gboolean has_begun; /* whether a line other than the warning has arrived */
+  gsize n_frame;      /* how much of a frame line, with its newline, the output so far ends with */
 };
 
 InfMpiexecOutput *
@@ -55,21 +56,22 @@ is_warning (InfMpiexecOutput *output)
 static gboolean
 is_decided (const GByteArray *line)
 {
-  return line->len > 0
-         && (line->data[0] != '[' || line->data[line->len - 1] == '\n'
-             || line->len >= MAX_LINE_BYTES);
+  g_assert (line->len > 0);
+  return line->data[0] != '[' || line->data[line->len - 1] == '\n' || line->len >= MAX_LINE_BYTES;
 }
 
 static void
 follow_frame (InfMpiexecOutput *output, char c)
 {
-  gboolean has_ended = output->n_frame > INF_MPIEXEC_N_DASHES;
+  if (output->n_frame == FRAME_LINE_BYTES)
+    output->n_frame = 0;
 
   if (c == '-')
-    output->n_frame = has_ended ? 1 : MIN (output->n_frame + 1, INF_MPIEXEC_N_DASHES);
+    output->n_frame = MIN (output->n_frame + 1, INF_MPIEXEC_N_DASHES);
+  else if (c == '\n' && output->n_frame == INF_MPIEXEC_N_DASHES)
+    output->n_frame = FRAME_LINE_BYTES;
   else
-    output->n_frame
-        = c == '\n' && output->n_frame == INF_MPIEXEC_N_DASHES ? INF_MPIEXEC_N_DASHES + 1 : 0;
+    output->n_frame = 0;
 }
 
 /* Removes the NULs that follow a frame line. */
@@ -83,14 +85,15 @@ pass_on (InfMpiexecOutput *output, GBytes *data)
 
   if (!has_nul)
     {
-      for (gsize i = size_bytes - MIN (size_bytes, INF_MPIEXEC_N_DASHES + 1); i < size_bytes; i++)
+      /* Only the end matters for the next piece. */
+      for (gsize i = size_bytes - MIN (size_bytes, FRAME_LINE_BYTES); i < size_bytes; i++)
         follow_frame (output, bytes[i]);
       return g_bytes_ref (data);
     }
   passed = g_byte_array_sized_new ((guint)size_bytes);
   for (gsize i = 0; i < size_bytes; i++)
     {
-      if (bytes[i] != '\0' || output->n_frame <= INF_MPIEXEC_N_DASHES)
+      if (bytes[i] != '\0' || output->n_frame != FRAME_LINE_BYTES)
         g_byte_array_append (passed, (const guint8 *)bytes + i, 1);
       follow_frame (output, bytes[i]);
     }
@@ -114,7 +117,8 @@ inf_mpiexec_output_feed (InfMpiexecOutput *output, GBytes *data)
     return pass_on (output, data);
   while (used < size_bytes && !output->has_begun)
     {
-      g_byte_array_append (output->line, bytes + used++, 1);
+      g_byte_array_append (output->line, bytes + used, 1);
+      used++;
       if (!is_decided (output->line))
         continue;
       if (is_warning (output))

@@ -120,9 +120,13 @@ const InfOpenMpi inf_open_mpi_5 = {
 const InfOpenMpi *
 inf_open_mpi_find (const char *version)
 {
-  if (version && g_str_has_prefix (version, "4."))
+  if (!version)
+    return NULL;
+  if (g_str_has_prefix (version, "4."))
     return &inf_open_mpi_4;
-  return version && g_str_has_prefix (version, "5.") ? &inf_open_mpi_5 : NULL;
+  if (g_str_has_prefix (version, "5."))
+    return &inf_open_mpi_5;
+  return NULL;
 }
 
 /**
@@ -149,11 +153,14 @@ parse_version (const char *output)
 
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
-      const char *start = strstr (output, names[i]);
-      gsize length = start ? strspn (start + strlen (names[i]), "0123456789.") : 0;
+      const char *name = strstr (output, names[i]);
 
+      if (!name)
+        continue;
+      const char *version = name + strlen (names[i]);
+      gsize length = strspn (version, "0123456789.");
       if (length > 0)
-        return g_strndup (start + strlen (names[i]), length);
+        return g_strndup (version, length);
     }
   return NULL;
 }

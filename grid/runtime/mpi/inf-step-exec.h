@@ -22,7 +22,9 @@ inf_step_exec (char **argv)
 
   execvp (argv[0], argv);
   int saved = errno;
-  if (!strchr (argv[0], '/') && snprintf (path, sizeof path, "./%s", argv[0]) < (int)sizeof path)
+  int length = snprintf (path, sizeof path, "./%s", argv[0]);
+  errno = saved;
+  if (!strchr (argv[0], '/') && length < (int)sizeof path)
     execvp (path, argv);
   if (errno == ENOENT)
     errno = saved;
@@ -52,6 +54,13 @@ inf_step_set_cpu_count (const char *count)
       = { "LOKY_MAX_CPU_COUNT", "PYTHON_CPU_COUNT", "INFINITY_CPU_COUNT" };
   const char *inherited = getenv ("INFINITY_CPU_COUNT");
 
-  for (size_t i = 0; inherited && i < sizeof names / sizeof *names; i++)
-    setenv (names[i], count, strcmp (getenv (names[i]) ?: "", inherited) == 0);
+  if (!inherited)
+    return;
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    {
+      const char *value = getenv (names[i]);
+
+      if (!value || strcmp (value, inherited) == 0)
+        setenv (names[i], count, 1);
+    }
 }

@@ -4,9 +4,11 @@
 
 /* A word that means "number of threads", followed by the number: "-ntomp 2", "--num-threads=2",
  * "-pk omp 2", "nthreads=2". Options such as "--threads-per-block" do not match. */
-#define PATTERN                                                                                    \
-  "(?:^|\\s)-{0,2}(?:(?:(?:n|num|max|omp|openmp|cpu)[-_]?)*threads?|(?:nt?)?omp|openmp)"           \
-  "(?:=|\\s+)([1-9][0-9]{0,2})(?:\\s|$)"
+#define WORD_START "(?:^|\\s)-{0,2}"
+#define THREADS_NAME "(?:(?:n|num|max|omp|openmp|cpu)[-_]?)*threads?"
+#define OPENMP_NAME "(?:nt?)?omp|openmp"
+#define COUNT "(?:=|\\s+)([1-9][0-9]{0,2})(?:\\s|$)"
+#define PATTERN WORD_START "(?:" THREADS_NAME "|" OPENMP_NAME ")" COUNT
 
 /**
  * inf_thread_count_find:

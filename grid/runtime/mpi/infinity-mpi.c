@@ -89,9 +89,13 @@ read (int fd, void *data, size_t size_bytes)
   if (fd >= 0 && fd == hydra_fd)
     {
       unsigned (*progress) (void *) = find_symbol (UCX, "ucp_worker_progress");
+      struct pollfd hydra = { .fd = fd, .events = POLLIN };
 
-      while (poll (&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, POLL_MS) == 0)
+      while (poll (&hydra, 1, POLL_MS) == 0)
         progress (first_worker);
     }
-  return readv (fd, &(struct iovec){ data, size_bytes }, 1);
+
+  /* This function hides the C library's read(). */
+  struct iovec buffer = { .iov_base = data, .iov_len = size_bytes };
+  return readv (fd, &buffer, 1);
 }
