@@ -3,10 +3,15 @@
 #include "common/inf-slurm-syntax.h"
 #include "grid/runtime/slurm/inf-srun.h"
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-hosts.h"
+#include "grid/runtime/step/inf-step-socket.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

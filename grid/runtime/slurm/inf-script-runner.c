@@ -3,9 +3,14 @@
 #include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/step/inf-step-clock.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 #include "grid/runtime/step/inf-step-processes.h"
+#include "grid/runtime/step/inf-step-text.h"
 #include "grid/runtime/workflow/inf-workflow.h"
 
 #include <errno.h>

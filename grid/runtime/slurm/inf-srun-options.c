@@ -2,7 +2,9 @@
 
 #include "common/inf-slurm-syntax.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <ctype.h>
 #include <errno.h>

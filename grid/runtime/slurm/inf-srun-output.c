@@ -2,7 +2,10 @@
 
 #include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-socket.h"
 
 #include <errno.h>
 #include <fcntl.h>

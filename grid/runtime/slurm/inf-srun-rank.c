@@ -1,6 +1,8 @@
 #include "grid/runtime/slurm/inf-srun-rank.h"
 
 #include "grid/runtime/mpi/inf-step-exec.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 

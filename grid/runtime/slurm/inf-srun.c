@@ -4,11 +4,15 @@
 #include "grid/runtime/slurm/inf-srun-output.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-input.h"
 #include "grid/runtime/step/inf-step-mpirun.h"
 #include "grid/runtime/step/inf-step-ranks.h"
 #include "grid/runtime/step/inf-step-slots.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,12 +1,6 @@
 #pragma once
 
 #include "grid/runtime/mpi/inf-step-protocol.h"
-#include "grid/runtime/step/inf-step-clock.h"
-#include "grid/runtime/step/inf-step-env.h"
-#include "grid/runtime/step/inf-step-error.h"
-#include "grid/runtime/step/inf-step-file.h"
-#include "grid/runtime/step/inf-step-socket.h"
-#include "grid/runtime/step/inf-step-text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,12 @@
 #include "grid/runtime/workflow/inf-workflow-query.h"
 
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-text.h"
 #include "grid/runtime/workflow/inf-workflow.h"
 
 #include <ctype.h>
 #include <getopt.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,11 +1,14 @@
 #include "grid/runtime/workflow/inf-workflow-queue.h"
 
 #include "common/inf-slurm-syntax.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-socket.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <search.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>

@@ -3,6 +3,7 @@
 #include "grid/runtime/slurm/inf-srun-options.h"
 #include "grid/runtime/step/inf-step-frame.h"
 
+#include <stdio.h>
 #include <time.h>
 
 typedef enum

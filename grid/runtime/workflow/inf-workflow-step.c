@@ -4,13 +4,19 @@
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/slurm/inf-srun.h"
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-clock.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-processes.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

@@ -3,13 +3,19 @@
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-srun.h"
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-clock.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-processes.h"
 #include "grid/runtime/step/inf-step-server.h"
 #include "grid/runtime/step/inf-step-slots.h"
+#include "grid/runtime/step/inf-step-socket.h"
 #include "grid/runtime/workflow/inf-workflow-query.h"
 
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
