@@ -321,8 +321,7 @@ inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer 
 {
   g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
 
-  inf_copy_tracker_stop_async (node->storage->copies, on_copies_stopped,
-                               g_steal_pointer (&task));
+  inf_copy_tracker_stop_async (node->storage->copies, on_copies_stopped, g_steal_pointer (&task));
 }
 
 const InfSettings *

@@ -2,6 +2,7 @@
 
 #include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <assert.h>
 #include <string.h>

@@ -2,8 +2,12 @@
 
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-hosts.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -4,8 +4,13 @@
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/step/inf-step-clock.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-processes.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,11 +2,13 @@
 
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>

@@ -1,6 +1,8 @@
 #include "grid/runtime/slurm/inf-step-request.h"
 
+#include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-frame.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,12 +1,15 @@
 #include "grid/runtime/workflow/inf-workflow-queue.h"
 
 #include "grid/runtime/slurm/inf-step-request.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-socket.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <search.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>

@@ -3,6 +3,7 @@
 #include "common/inf-slurm-options.h"
 #include "grid/runtime/step/inf-step-frame.h"
 
+#include <stdio.h>
 #include <time.h>
 
 /* The values are saved. See inf-workflow-queue.c for the transitions. */

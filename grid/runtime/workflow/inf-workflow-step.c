@@ -5,7 +5,12 @@
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/slurm/inf-step-request.h"
+#include "grid/runtime/step/inf-step-clock.h"
+#include "grid/runtime/step/inf-step-env.h"
+#include "grid/runtime/step/inf-step-error.h"
+#include "grid/runtime/step/inf-step-file.h"
 #include "grid/runtime/step/inf-step-processes.h"
+#include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +18,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
