@@ -215,7 +215,8 @@ start_lookup (Account *account)
     return;
   g_autoptr (GPtrArray) members = inf_membership_list (membership);
   account->started_us = inf_clock_get_boottime_us ();
-  account->n_reads = account->n_failed = 0;
+  account->n_reads = 0;
+  account->n_failed = 0;
   account->misses_income = FALSE;
   for (guint i = 0; i < members->len; i++)
     {

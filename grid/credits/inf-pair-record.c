@@ -186,9 +186,10 @@ inf_pair_record_verify (const InfPairRecord *record, const InfGridId *grid, cons
                        || inf_signed_is_from (&total_type, record->signed_total, &pair->payer);
   for (guint i = 0; is_signed && i < record->leases->len; i++)
     is_signed = is_backed (pair, record->leases->pdata[i]);
-  return is_signed
-         || inf_error_set (error, INF_ERROR_CORRUPT,
-                           "the payment record has an amount that the payer did not sign");
+  if (!is_signed)
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "the payment record has an amount that the payer did not sign");
+  return TRUE;
 }
 
 /**

@@ -34,7 +34,7 @@ order = re.findall(r"^\| `(\w+)/`", (RUNTIME / "README.md").read_text(encoding="
 for path in RUNTIME.glob("*/**/*.[ch]"):
     own = path.relative_to(RUNTIME).parts[0]
     for other in re.findall(r'^#include "grid/runtime/(\w+)/', path.read_text(encoding="utf-8"), re.MULTILINE):
-        if order.index(other) > order.index(own) and (own, other) != ("slurm", "workflow"):
+        if order.index(other) > order.index(own):
             problems.append(f"{path.relative_to(ROOT)} may not include files of grid/runtime/{other}")
 
 names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
