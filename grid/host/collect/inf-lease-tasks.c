@@ -207,13 +207,13 @@ inf_lease_tasks_new (InfJobContext *context, InfLeaseFiles *files, InfLeaseCheck
                      InfLeaseSpool *spool, GError **error)
 {
   inf_autofd int fd = memfd_create ("tasks", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-  InfBatchState *state;
+  InfBatchState *state = MAP_FAILED;
 
   /* Without the seals, a job could crash this node by truncating the file. */
-  if (ftruncate (fd, sizeof *state) != 0
-      || fcntl (fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) != 0
-      || (state = mmap (NULL, sizeof *state, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0))
-             == MAP_FAILED)
+  if (ftruncate (fd, sizeof *state) == 0
+      && fcntl (fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) == 0)
+    state = mmap (NULL, sizeof *state, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  if (state == MAP_FAILED)
     {
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot start the task runner");
       return NULL;
