@@ -882,11 +882,14 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
 {
   g_autofree char *builtin_image
       = spec->kind == INF_PROGRAM_BUILTIN ? inf_portable_find ("runtime/tasks.tar") : NULL;
-  InfSoftware *software
-      = builtin_image ? inf_image_read (builtin_image, self->images, progress, error)
-        : spec->image ? inf_image_find_for_job (spec, programs, self->images, progress, error)
-                      : find_installed (self, spec, findings, programs, extra, progress, error);
+  InfSoftware *software;
 
+  if (builtin_image)
+    software = inf_image_read (builtin_image, self->images, progress, error);
+  else if (spec->image)
+    software = inf_image_find_for_job (spec, programs, self->images, progress, error);
+  else
+    software = find_installed (self, spec, findings, programs, extra, progress, error);
   /* A search allocates many small blocks, which glibc would keep. */
   if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)
     malloc_trim (0);

@@ -500,7 +500,9 @@ are_hosts_known (InfJobDriver *self)
 
   if (hosts->len == 0 && !self->job->is_held && !inf_job_waits_for_hosts (self->job))
     {
-      g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, spec, self->job->findings);
+      g_autoptr (InfPlan) plan
+          = inf_job_planner_plan (self->context, spec, self->job->findings,
+                                  (const char *const *)self->job->retries.dropped);
       return inf_plan_is_possible (plan);
     }
   for (guint i = 0; i < hosts->len; i++)

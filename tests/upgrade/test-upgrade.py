@@ -38,11 +38,21 @@ def select_stable(messages):
     return {name: fields for name, fields in messages.items() if not UNSTABLE.fullmatch(name) and name not in REMOVED}
 
 
+def split_findings(recorded):
+    """Does what the migration of jobs.db does: a job's findings start as a copy of its spec."""
+    spec = recorded["stored job spec"]
+    body = base64.b64decode(spec["bytes"]).removeprefix(b"stored job spec")
+    findings = {key: spec.pop(key) for key in (".sha256", ".size-bytes", ".tasks")}
+    recorded["job findings"] = {"bytes": base64.b64encode(b"job findings" + body), "status": "ok", **findings}
+
+
 def recorded_messages():
     known, current = set(), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
         recorded["remote reply"].update(NEW_DEFAULTS)
+        if "job findings" not in recorded:
+            split_findings(recorded)
         for frame in REMOVED_FRAMES:
             recorded["frames"].pop(frame, None)
         found = describe_messages({name: base64.b64decode(fields.pop("bytes"))

@@ -792,9 +792,12 @@ complete_array (Writing *writing, GError **error)
   gboolean ok = inf_array_result_open (writing->array, writing->manifest, writing->spec, error);
 
   if (ok)
-    list_linked_inputs (writing);
-  ok = ok && inf_array_result_complete (writing->array, &writing->report, writing->removed, error)
-       && finish_result (writing, error);
+    {
+      list_linked_inputs (writing);
+      ok = inf_array_result_complete (writing->array, &writing->report, writing->removed, error);
+    }
+  if (ok)
+    ok = finish_result (writing, error);
   inf_array_result_close (writing->array);
   return ok;
 }

@@ -43,8 +43,11 @@ inf_job_transition_in_array (InfJobTransition *transition, const InfJobEvent *ev
   InfJob *job = transition->job;
 
   if (job->state <= INF_JOB_PLANNING && event->type == INF_JOB_EVENT_ARRAY_FAILED)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->no_hosts.code,
-                            event->no_hosts.cause);
+    {
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->no_hosts.code,
+                              event->no_hosts.cause);
+      return TRUE;
+    }
   if (job->state <= INF_JOB_PLANNING && event->type == INF_JOB_EVENT_ARRAY_STARTED)
     inf_job_transition_enter (transition, INF_JOB_RUNNING, 0);
   if (job->state != INF_JOB_RUNNING)

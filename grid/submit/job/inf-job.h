@@ -33,7 +33,7 @@ typedef struct
   guint refusals;
   guint n_failures; /* the retries used since the last newer checkpoint */
   char **dropped;   /* the names of the hosts that cannot run the program */
-  guint unused;     /* a field of 0.10.0 */
+  guint unused;     /* keeps the place of a count that 0.10.0 saved */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;

@@ -458,7 +458,8 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
       if (inf_array_place (entry->array, schedule, &entry->scheduled))
         {
           entry->ticket = 0;
-          g_ptr_array_add (self->entries, g_ptr_array_steal_index (self->entries, i--));
+          g_ptr_array_add (self->entries, g_ptr_array_steal_index (self->entries, i));
+          i--; /* the next entry has moved to this index */
         }
       schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
@@ -472,11 +473,17 @@ report_contention (InfDispatcher *self, guint n_waiting)
   Entry **entries = (Entry **)self->entries->pdata;
 
   for (guint i = 0; i < self->entries->len; i++)
-    n_waiting += entries[i]->array && inf_array_lacks_slots (entries[i]->array);
+    if (entries[i]->array && inf_array_lacks_slots (entries[i]->array))
+      n_waiting++;
   for (guint i = 0; i < self->entries->len; i++)
-    if (entries[i]->array)
-      inf_array_set_contended (entries[i]->array,
-                               n_waiting > (guint)inf_array_lacks_slots (entries[i]->array));
+    {
+      InfArray *array = entries[i]->array;
+
+      if (!array)
+        continue;
+      guint n_others = inf_array_lacks_slots (array) ? n_waiting - 1 : n_waiting;
+      inf_array_set_contended (array, n_others > 0);
+    }
 }
 
 static void
@@ -651,7 +658,7 @@ inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec,
   if (strict->code != INF_ERROR_BUSY)
     return g_steal_pointer (&strict);
 
-  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec, findings);
+  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec, findings, NULL);
   if (inf_plan_is_possible (plan))
     plan->cause = inf_record_ref (strict->cause);
   return plan;

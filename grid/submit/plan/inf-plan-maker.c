@@ -220,18 +220,20 @@ inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanReque
 
 /**
  * inf_job_planner_plan:
+ * @dropped: (nullable): the names of the hosts that could not run the job's program
  *
  * Returns: (transfer full): the hosts that @spec would get among the currently known nodes,
  *   if they were idle
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
-                      const InfJobFindings *findings)
+                      const InfJobFindings *findings, const char *const *dropped)
 {
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
+  request.dropped = dropped;
   for (guint i = 0; i < planner.n_candidates; i++)
     planner.candidates[i].slots_free = planner.candidates[i].slots_total;
   return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);

@@ -35,7 +35,7 @@ gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
                                          const InfPlanRequest *request);
 
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
-                               const InfJobFindings *findings);
+                               const InfJobFindings *findings, const char *const *dropped);
 gboolean inf_job_planner_should_avoid_submitter (const InfJobContext *context,
                                                  const InfJobSpec *spec,
                                                  const InfJobFindings *findings);

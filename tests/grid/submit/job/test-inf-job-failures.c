@@ -29,6 +29,23 @@ test_fails_without_hosts (void)
 }
 
 static void
+test_array_fails_before_it_starts (void)
+{
+  g_auto (JobFixture) f;
+  const InfCause cause = { INF_CAUSE_NODE_FAILED, .detail = "cannot open the job's log" };
+
+  job_fixture_init (&f, 1, 0, FALSE);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (f.job->spec);
+  spec->array = g_strdup ("1-2");
+  inf_job_set_spec (f.job, spec);
+  job_fixture_advance (&f, INF_JOB_PLANNING);
+  const InfJobEvent failure
+      = { INF_JOB_EVENT_ARRAY_FAILED, .no_hosts = { INF_ERROR_FAILED, &cause } };
+  assert_actions (job_fixture_send (&f, failure), "finished");
+  assert_state (&f, "failed");
+}
+
+static void
 test_waits_for_hosts_when_asked_to (void)
 {
   g_auto (JobFixture) f;
@@ -723,6 +740,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/job/shutdown-grace-period", test_shutdown_has_a_short_grace_period);
   g_test_add_func ("/job/no-hosts", test_fails_without_hosts);
+  g_test_add_func ("/job/array-fails-before-start", test_array_fails_before_it_starts);
   g_test_add_func ("/job/host-stops-after-exit", test_host_stops_the_job_after_the_program_exited);
   g_test_add_func ("/job/waits-for-hosts", test_waits_for_hosts_when_asked_to);
   g_test_add_func ("/job/gives-up-waiting", test_gives_up_waiting_after_a_week);
