@@ -287,7 +287,7 @@ const InfRecordType inf_job_spec_type
 
 /* This type only describes and reads JSON. Allocate a spec with one of the others. */
 const InfRecordType inf_job_spec_request_type
-    = { "job request", sizeof (InfJobSpec), fields + N_INTERNAL, G_N_ELEMENTS (fields) - N_INTERNAL,
+    = { "job spec", sizeof (InfJobSpec), fields + N_INTERNAL, G_N_ELEMENTS (fields) - N_INTERNAL,
         INF_RECORD_STRICT_DICTIONARY };
 
 static const InfField limit_fields[] = {

@@ -10,9 +10,9 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# Finds '{ "name", INF_FIELDS (Struct', also with a macro of another name or without fields.
-DECLARATION = re.compile(r'''\{\s*"([^"]+)",\s*\w+_FIELDS\ \((\w+)
-                           | InfRecordType\ \w+\s*=\s*\{\s*"([^"]+)"(?!,\s*\w+_FIELDS)''', re.VERBOSE)
+# Finds '{ "name", INF_FIELDS (Struct', also with sizeof, another macro or no fields.
+DECLARATION = re.compile(r'''\{\s*"([^"]+)",\s*(?:\w+_FIELDS|sizeof)\ \((\w+)
+                           | InfRecordType\ \w+\s*=\s*\{\s*"([^"]+)"(?!,\s*(?:\w+_FIELDS|sizeof))''', re.VERBOSE)
 
 structs = collections.defaultdict(set)
 for folder in ROOT.iterdir():
