@@ -8,7 +8,7 @@
  * infinity-step --script OUTPUT ERROR SCRIPT ARGUMENT…
  *   Runs a job script. OUTPUT and ERROR are the patterns for its output files.
  *
- * infinity-step --task|--ranks|--agent|--signal …
+ * infinity-step --task|--ranks|--agent|--signal|--signal-launch …
  *   What srun, a launcher's supervisor and the task runner of a batch run on the other hosts.
  *
  * Called as mpirun, srun and so on, it is that command of a job script.
@@ -37,6 +37,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -355,6 +356,11 @@ main (int argc, char **argv)
   if (argc == 3 && strcmp (argv[1], "--signal") == 0)
     {
       inf_step_signal_programs (atoi (argv[2]), 0, 0);
+      return 0;
+    }
+  if (argc == 3 && strcmp (argv[1], "--signal-launch") == 0)
+    {
+      inf_step_signal_launch (strcmp (argv[2], "USR1") == 0 ? SIGUSR1 : SIGUSR2);
       return 0;
     }
   if (argc == 4 && strcmp (argv[1], "--ranks") == 0)

@@ -16,6 +16,8 @@
 #include "grid/runtime/step/inf-step-text.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +41,44 @@ enum
 };
 
 static InfStepHosts hosts;
+/* The host of a single rank while that runs, and otherwise NULL. */
+static const InfStepHost *volatile single_rank_host;
+
+/* Has the host of a single rank pass the signal on. Several ranks get it from their launcher. */
+static void
+on_user_signal (int number)
+{
+  const InfStepHost *host = single_rank_host;
+  int saved_errno = errno;
+
+  if (!host)
+    return;
+  pid_t pid = fork ();
+  if (pid == 0)
+    {
+      /* The remote shell must not take the rank's input. */
+      close (STDIN_FILENO);
+      open ("/dev/null", O_RDONLY);
+      execl (INF_STEP_PATH, INF_STEP_PATH, host->address, INF_STEP_PATH, "--signal-launch",
+             number == SIGUSR1 ? "USR1" : "USR2", (char *)NULL);
+      _exit (EXIT_FAILURE);
+    }
+  errno = saved_errno;
+}
+
+/* As in Slurm, SIGUSR1 and SIGUSR2 are meant for the ranks. They must end neither srun nor its
+ * helper processes, which get them too from "kill -USR1 0". */
+static void
+forward_user_signals (void)
+{
+  struct sigaction action = { .sa_handler = on_user_signal, .sa_flags = SA_RESTART };
+
+  sigemptyset (&action.sa_mask);
+  sigaddset (&action.sa_mask, SIGUSR1);
+  sigaddset (&action.sa_mask, SIGUSR2);
+  sigaction (SIGUSR1, &action, NULL);
+  sigaction (SIGUSR2, &action, NULL);
+}
 
 /* Returns false after printing an error. @args: without argv[0] */
 static bool
@@ -228,7 +268,9 @@ run_one_rank (char **words, const unsigned *counts)
   if (getenv (INF_STEP_SCHIZO_VARIABLE))
     unsetenv ("SLURM_NODELIST");
 
+  single_rank_host = host;
   int status = inf_step_client_run (host->address, words, true);
+  single_rank_host = NULL;
   /* If the host was lost, the script must not see a failed rank. This query blocks until the host
    * is back or the job is stopped. */
   if (status == INF_STEP_EXIT_FAILED)
@@ -281,6 +323,7 @@ inf_srun_main (int argc, char **argv)
   InfSlurmOptions options;
   InfStepLaunch launch;
 
+  forward_user_signals ();
   if (!read_options (argv + 1, &options))
     return EXIT_FAILURE;
   if (!inf_step_hosts_read (&hosts) || !inf_step_launch_begin (&launch))

@@ -254,14 +254,14 @@ inf_step_is_terminating (void)
   return false;
 }
 
-/* The processes of a workflow's step have its directory in their environment. */
+/* Returns whether the variable @name has the same value in @pid as in this process. */
 static bool
-is_in_this_step (pid_t pid)
+shares_variable (pid_t pid, const char *name)
 {
-  const char *dir = getenv (INF_STEP_DIR_VARIABLE) ?: "";
+  const char *value = getenv (name) ?: "";
   char entry[128];
 
-  snprintf (entry, sizeof entry, INF_STEP_DIR_VARIABLE "=%s", dir);
+  snprintf (entry, sizeof entry, "%s=%s", name, value);
   return inf_step_proc_has (pid, "environ", '\0', entry, strlen (entry) + 1);
 }
 
@@ -279,10 +279,9 @@ find_wrapper (const Process *process)
   return above.pid;
 }
 
-/* Signals the programs whose nearest wrapper is @wrapper, but no launchers. With 0, these are the
- * ranks that the current step of a workflow has on this host. */
-void
-inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
+/* If @wrapper is 0, this selects all wrappers that share @variable with this process. */
+static void
+signal_programs (int number, pid_t wrapper, const char *variable, pid_t spared)
 {
   DIR *proc = opendir ("/proc");
   pid_t found[MAX_PROCESSES];
@@ -296,12 +295,27 @@ inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
 
       if (nearest == 0 || process.pid == spared || n_found == MAX_PROCESSES)
         continue;
-      bool is_wanted = wrapper > 0 ? nearest == wrapper : is_in_this_step (nearest);
+      bool is_wanted = wrapper > 0 ? nearest == wrapper : shares_variable (nearest, variable);
       if (is_wanted)
         found[n_found++] = process.pid;
     }
   for (unsigned i = 0; i < n_found; i++)
     kill (found[i], number);
+}
+
+/* Signals the programs whose nearest wrapper is @wrapper, but no launchers. With 0, these are the
+ * ranks that the current step of a workflow has on this host. */
+void
+inf_step_signal_programs (int number, pid_t wrapper, pid_t spared)
+{
+  signal_programs (number, wrapper, INF_STEP_DIR_VARIABLE, spared);
+}
+
+/* Signals the ranks that the current launch has on this host. */
+void
+inf_step_signal_launch (int number)
+{
+  signal_programs (number, 0, INF_STEP_LAUNCH_VARIABLE, 0);
 }
 
 /* Makes a wrapper survive the signals to its process group, which are meant for its program. */

@@ -16,6 +16,7 @@ bool inf_step_may_be_saving (void);
 void inf_step_terminate_descendants (pid_t root);
 bool inf_step_is_terminating (void);
 void inf_step_signal_programs (int number, pid_t wrapper, pid_t spared);
+void inf_step_signal_launch (int number);
 void inf_step_ignore_signals (void);
 int inf_step_watch_signals (void);
 bool inf_step_read_signals (int fd);
