@@ -26,6 +26,7 @@
  * @INF_STEP_WAIT: to the queue: the id of a submission, whose end the reply waits for
  * @INF_STEP_START: from the queue to a step server; see inf-workflow-step.h
  * @INF_STEP_CANCEL: likewise, without data
+ * @INF_STEP_TIME_LEFT: from the queue to a step, after an extension; as in #InfStepStart
  */
 typedef enum
 {
@@ -43,6 +44,7 @@ typedef enum
   INF_STEP_WAIT,
   INF_STEP_START,
   INF_STEP_CANCEL,
+  INF_STEP_TIME_LEFT,
 } InfStepFrameType;
 
 /* Precedes each frame's data. Both fields are in network byte order. */

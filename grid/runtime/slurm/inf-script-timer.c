@@ -120,8 +120,9 @@ inf_script_timer_get_fd (void)
   return timer.controls_fd;
 }
 
-/* The submitter repeats the current limit every second while it is online. */
-void
+/* The submitter repeats the current limit every second while it is online. Returns whether
+ * the limit has moved. */
+bool
 inf_script_timer_read_limit (void)
 {
   char line[32] = "";
@@ -133,8 +134,10 @@ inf_script_timer_read_limit (void)
       timer.controls_fd = -1;
     }
   long long limit_us = atoll (line);
-  if (limit_us > timer.limit_us)
-    set_limit (limit_us);
+  if (limit_us <= timer.limit_us)
+    return false;
+  set_limit (limit_us);
+  return true;
 }
 
 /* Returns the time until SIGTERM, or INF_SCRIPT_NEVER if the timer is off. */

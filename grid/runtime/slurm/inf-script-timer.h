@@ -14,7 +14,7 @@ void inf_script_signal_ranks (int number);
 
 void inf_script_timer_start (void);
 int inf_script_timer_get_fd (void);
-void inf_script_timer_read_limit (void);
+bool inf_script_timer_read_limit (void);
 long long inf_script_timer_get_left_us (void);
 int inf_script_timer_shorten_timeout (int timeout_ms);
 void inf_script_timer_signal_if_due (pid_t script);

@@ -36,9 +36,11 @@
 /* When the supervisor must act next. Each is INF_SCRIPT_NEVER if it does not apply. */
 typedef struct
 {
+  long long start_us;  /* when the step began; always set */
   long long signal_us; /* of --signal */
   long long limit_us;
   long long kill_us; /* once the step has got SIGTERM */
+  bool has_signaled;
 } Deadlines;
 
 static InfStepHosts hosts;
@@ -292,22 +294,59 @@ reap_children (int signals_fd)
   return child == 0;
 }
 
+/* The signal comes before the step's limit or the workflow's, whichever is earlier.
+ *
+ * @left_us: the time that the workflow has from @now_us on, or INF_SCRIPT_NEVER */
+static void
+schedule_signal (Deadlines *deadlines, long long now_us, long long left_us)
+{
+  long long end_us = deadlines->limit_us;
+
+  if (left_us < end_us - now_us && left_us != INF_SCRIPT_NEVER)
+    end_us = now_us + left_us;
+  if (options.signal.number == 0 || end_us == INF_SCRIPT_NEVER)
+    return;
+  long long delay_us
+      = inf_script_signal_get_delay_us (&options.signal, end_us - deadlines->start_us);
+  long long signal_us = deadlines->start_us + delay_us;
+  /* If the workflow is extended after the signal, another one comes before the new limit. */
+  if (!deadlines->has_signaled || signal_us > now_us)
+    deadlines->signal_us = signal_us;
+}
+
 static Deadlines
-make_deadlines (long long start_us)
+make_deadlines (long long start_us, long long left_us)
 {
   Deadlines deadlines = {
+    .start_us = start_us,
     .signal_us = INF_SCRIPT_NEVER,
     .limit_us = INF_SCRIPT_NEVER,
     .kill_us = INF_SCRIPT_NEVER,
   };
   long long limit_us = (long long)options.limit_s * 1000000;
 
-  if (limit_us == 0)
-    return deadlines;
-  deadlines.limit_us = start_us + limit_us;
-  if (options.signal.number != 0)
-    deadlines.signal_us = start_us + inf_script_signal_get_delay_us (&options.signal, limit_us);
+  if (limit_us > 0)
+    deadlines.limit_us = start_us + limit_us;
+  schedule_signal (&deadlines, start_us, left_us);
   return deadlines;
+}
+
+/* Reads the queue's next frame. Returns false if the queue is gone. */
+static bool
+read_order (int queue_fd, Deadlines *deadlines, bool *ret_is_cancelled)
+{
+  InfStepFrame frame;
+  long long left_us;
+
+  if (!inf_step_frame_read (queue_fd, &frame))
+    return false;
+  *ret_is_cancelled = frame.type == INF_STEP_CANCEL;
+  if (frame.type == INF_STEP_TIME_LEFT && frame.size_bytes == sizeof left_us)
+    {
+      memcpy (&left_us, frame.data, sizeof left_us);
+      schedule_signal (deadlines, inf_step_now_us (), left_us);
+    }
+  return true;
 }
 
 static int
@@ -331,10 +370,10 @@ terminate (void)
 /* Returns when the script has exited, or the queue is gone. After SIGTERM, the script's other
  * processes get time to exit too. */
 static void
-supervise (int queue_fd, int signals_fd, int errors_fd)
+supervise (int queue_fd, int signals_fd, int errors_fd, long long left_us)
 {
   long long now_us = inf_step_now_us ();
-  Deadlines deadlines = make_deadlines (now_us);
+  Deadlines deadlines = make_deadlines (now_us, left_us);
 
   while (now_us < deadlines.kill_us)
     {
@@ -344,15 +383,13 @@ supervise (int queue_fd, int signals_fd, int errors_fd)
         { .fd = errors_fd, .events = POLLIN },
       };
       bool is_terminating = deadlines.kill_us != INF_SCRIPT_NEVER;
-      InfStepFrame frame;
+      bool is_cancelled = false;
 
       poll (fds, sizeof fds / sizeof *fds, get_timeout_ms (&deadlines, now_us));
       now_us = inf_step_now_us ();
       read_errors (errors_fd);
       bool has_children = reap_children (signals_fd);
-      /* The only frame that the queue sends now is INF_STEP_CANCEL. */
-      bool is_cancelled = fds[0].revents != 0;
-      if (is_cancelled && !inf_step_frame_read (queue_fd, &frame))
+      if (fds[0].revents && !read_order (queue_fd, &deadlines, &is_cancelled))
         return;
       if (script == 0 && is_terminating && has_children)
         continue;
@@ -362,6 +399,7 @@ supervise (int queue_fd, int signals_fd, int errors_fd)
       if (now_us >= deadlines.signal_us)
         {
           deadlines.signal_us = INF_SCRIPT_NEVER;
+          deadlines.has_signaled = true;
           inf_script_signal_send (&options.signal, script);
         }
       bool has_timed_out = now_us >= deadlines.limit_us;
@@ -455,7 +493,7 @@ inf_workflow_step_serve (int fd, const InfStepFrame *frame)
   if (is_ready)
     start_script (error_fd);
   if (script > 0)
-    supervise (fd, signals_fd, errors[0]);
+    supervise (fd, signals_fd, errors[0], start.left_us);
   inf_step_kill_descendants ();
 
   /* A full pipe would block the next message. */

@@ -16,6 +16,7 @@ typedef struct
   unsigned second_index; /* the first again, if there is only one */
   unsigned last_index;
 
+  long long left_us;                  /* until the workflow's time limit, or INF_SCRIPT_NEVER */
   unsigned ranks[INF_STEP_MAX_HOSTS]; /* on each of the job's hosts */
 } InfStepStart;
 

@@ -204,6 +204,7 @@ describe_start (const InfQueuedStep *step)
     .first_index = inf_workflow_queue_get (first_id)->index,
     .second_index = inf_workflow_queue_get (second_id)->index,
     .last_index = inf_workflow_queue_get (last_id)->index,
+    .left_us = inf_script_timer_get_left_us (),
   };
 }
 
@@ -604,6 +605,22 @@ start_workflow (char **argv)
   return true;
 }
 
+/* After `infinity job extend`, the steps that have a --signal move it. */
+static void
+read_limit (void)
+{
+  if (!inf_script_timer_read_limit ())
+    return;
+  long long left_us = inf_script_timer_get_left_us ();
+  for (unsigned i = FIRST_CONNECTION; i < n_fds; i++)
+    {
+      const InfQueuedStep *step = connections[i].step;
+
+      if (step && step->submission->options.signal.number != 0)
+        inf_step_frame_write (fds[i].fd, INF_STEP_TIME_LEFT, &left_us, sizeof left_us);
+    }
+}
+
 static void
 handle_events (int timeout_ms)
 {
@@ -619,7 +636,7 @@ handle_events (int timeout_ms)
       reap_command ();
     }
   if (fds[TIMER].revents)
-    inf_script_timer_read_limit ();
+    read_limit ();
   inf_script_timer_signal_if_due (is_in_grace ? 0 : command);
   /* Going backwards, a removal moves only a connection that was already served. */
   for (unsigned i = n_fds - 1; i >= FIRST_CONNECTION; i--)
