@@ -1,7 +1,9 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "grid/submit/stage/inf-file-choice.h"
+#include "grid/submit/stage/inf-held-spec.h"
 #include "grid/submit/stage/inf-needs.h"
+#include "grid/submit/stage/inf-script-dir.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-unsent-arguments.h"
 
@@ -172,10 +174,26 @@ list_unsent (const InfJobSpec *spec, const InfJobFindings *findings, const InfFi
   return g_strv_builder_end (unsent);
 }
 
+/* The folder of --chdir may still come with an approval, or from an earlier job. */
+static gboolean
+check_script_dir (const InfJobSpec *spec, const InfFileChoice *choice, GError **error)
+{
+  if (inf_held_spec_reads_later (spec))
+    return TRUE;
+  for (guint i = 0; i < choice->offers->len; i++)
+    {
+      const InfOfferView *offer = choice->offers->pdata[i];
+
+      if (!offer->is_approved)
+        return TRUE;
+    }
+  return inf_script_dir_check (spec, choice->scan->files, error);
+}
+
 /**
  * inf_view_describe_preview:
  * @copy: reports the progress of hashing, and can cancel it
- * @error: from inf_file_choice_make() or inf_job_needs_check()
+ * @error: from inf_file_choice_make(), inf_script_dir_check() or inf_job_needs_check()
  *
  * Blocks, and may be called from any thread.
  *
@@ -188,7 +206,8 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
   g_autoptr (InfFileChoice) choice
       = inf_file_choice_make (spec, findings, NULL, context, NULL, copy, error);
 
-  if (!choice || !inf_job_needs_check (spec, choice->software, error))
+  if (!choice || !inf_job_needs_check (spec, choice->software, error)
+      || !check_script_dir (spec, choice, error))
     return NULL;
   inf_file_choice_measure_offers (choice, spec, findings);
 
