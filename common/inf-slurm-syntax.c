@@ -223,16 +223,18 @@ read_signal (const char **text, int *ret_number)
   return false;
 }
 
-/* @text: [B:]SIGNAL[@SECONDS] */
+/* @text: [FLAGS:]SIGNAL[@SECONDS]. The flag B selects the script. R concerns Slurm's reservations,
+ * and is ignored. */
 bool
 inf_slurm_parse_signal (const char *text, InfSlurmSignal *ret_signal)
 {
   InfSlurmSignal parsed = { .lead_s = DEFAULT_SIGNAL_LEAD_S };
+  size_t n_flags = strspn (text, "BRbr");
 
-  if (strncasecmp (text, "B:", strlen ("B:")) == 0)
+  if (n_flags > 0 && text[n_flags] == ':')
     {
-      parsed.is_for_script = true;
-      text += strlen ("B:");
+      parsed.is_for_script = strcspn (text, "Bb") < n_flags;
+      text += n_flags + strlen (":");
     }
   if (!read_signal (&text, &parsed.number))
     return false;

@@ -350,12 +350,8 @@ inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manife
   append_names (notice, unmatched);
   if (unmatched->len > MAX_LISTED)
     g_string_append (notice, " and more");
-  if (unmatched->len == g_strv_length (manifest->output_patterns))
-    {
-      if (has_outputs)
-        g_string_append (notice, ", so all outputs were kept");
-      g_string_append (notice, ". An output pattern selects files; it does not name a log file");
-    }
+  if (unmatched->len == g_strv_length (manifest->output_patterns) && has_outputs)
+    g_string_append (notice, ", so all outputs were kept");
   g_string_append_c (notice, '.');
 }
 

@@ -220,7 +220,7 @@ static const InfColumn detail_columns[] = {
 };
 
 static const InfColumn state_columns[] = {
-  { "step", "STEP", INF_CELL_TEXT },
+  { "step", "STATE", INF_CELL_TEXT },
   { "begin-unix", "STARTED", INF_CELL_TIME },
   { "took", "DURATION", INF_CELL_RTT, .format_record = format_state_duration },
   { .row_type = &inf_state_times_view_type },

@@ -11,6 +11,7 @@
 #include "libinfinity/spec/inf-host-slots.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 /* Applies the options of `run` and `submit` to a job spec. Most of them come from the spec's table,
  * and need no code here. */
@@ -173,6 +174,12 @@ apply_output (char **files, InfJobSpec *spec, GError **error)
 static gboolean
 apply_gpus (char **values, InfJobSpec *spec, GError **error)
 {
+  /* "--gpus 0" overrides the other requests on the command line, as it does those of a script. */
+  if (values && g_strv_contains ((const char *const *)values, "0"))
+    {
+      spec->ignores_gpus = TRUE;
+      return TRUE;
+    }
   for (guint i = 0; values && values[i]; i++)
     {
       InfSlurmReader reader = { .context = INF_SLURM_IN_JOB };
@@ -219,14 +226,48 @@ refuse_without_script (const char *option, const char *advice, GError **error)
   return FALSE;
 }
 
-/* Refuses the options that need a job script, once it is known that @spec has none. */
+/* Returns whether the log of @spec, which the user wrote as @written, would replace a file that is
+ * probably not an earlier log. */
+static gboolean
+overwrites_data (const InfJobSpec *spec, const char *written)
+{
+  static const char *const log_suffixes[] = { ".out", ".log", ".err", ".txt", NULL };
+  const char *suffix = strrchr (written, '.');
+  struct stat info;
+
+  if (strchr (written, '%') || (suffix && g_strv_contains (log_suffixes, suffix)))
+    return FALSE;
+  /* Only the folder of --chdir can have brought these into the pattern. */
+  g_autoptr (GString) name = g_string_new (spec->output_file);
+  g_string_replace (name, "%%", "%", 0);
+  g_autofree char *path = g_canonicalize_filename (name->str, inf_job_spec_get_working_dir (spec));
+  return stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size > 0;
+}
+
+static gboolean
+check_output (const InfJobSpec *spec, const char *written, GError **error)
+{
+  if (spec->is_script && !overwrites_data (spec, written))
+    return TRUE;
+  if (spec->is_script)
+    return refuse_as_filter ("and would overwrite an existing file", written, error);
+  if (strchr (written, '%'))
+    return refuse_without_script (
+        "--output", "to make a script one, add a line such as '#SBATCH --ntasks=1'", error);
+  /* If the shell has expanded a pattern, its second match is in the program's place. */
+  g_autofree char *program = g_filename_display_basename (spec->program);
+  g_autofree char *reason = g_strdup_printf ("but the program '%s' is not one", program);
+  return refuse_as_filter (reason, written, error);
+}
+
+/* Checks the options for job scripts, once it is known whether @spec has one. */
 gboolean
 inf_job_options_check_script (const InfJobOptions *options, const InfJobSpec *spec, GError **error)
 {
+  if (options->output_files && !check_output (spec, options->output_files[0], error))
+    return FALSE;
   if (spec->is_script)
     return TRUE;
-  if (options->output_files)
-    return refuse_as_filter ("and this job has none", options->output_files[0], error);
   if (options->error_file)
     return refuse_without_script (
         "--error", "redirect the output of 'infinity run', or read it with 'infinity job log'",

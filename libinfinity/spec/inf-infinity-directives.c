@@ -368,7 +368,9 @@ parse_words (InfRecordOptions *options, char **words, GError **error)
   g_autoptr (GOptionContext) context = g_option_context_new (NULL);
   g_auto (GStrv) argv = make_argv (words);
   g_autofree char *output = NULL;
+  g_autofree char *gpus = NULL;
   const GOptionEntry misplaced[] = {
+    { "gpus", 'G', 0, G_OPTION_ARG_FILENAME, &gpus },
     { "output", 'o', 0, G_OPTION_ARG_FILENAME, &output },
     G_OPTION_ENTRY_NULL,
   };
@@ -382,6 +384,9 @@ parse_words (InfRecordOptions *options, char **words, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "to select the files that are copied back, write --retrieve; to name the "
                           "script's log, write '#SBATCH --output'");
+  if (gpus)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "--gpus works only on the command line, before the script's name");
   if (argv[1])
     return inf_error_set (error, INF_ERROR_INVALID, "expected an option, not '%s'", argv[1]);
   return TRUE;

@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-job-script.h"
 
 #include "common/inf-error.h"
+#include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-directives.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
@@ -78,6 +79,7 @@ typedef struct
   Use launcher;
   Use foreign_launcher;
   Use sbatch;
+  Use gpu_option; /* of an srun that requests GPUs */
 
   guint cpus_per_rank;     /* of a launcher call that names none */
   guint64 step_slots;      /* that the largest call needs */
@@ -92,8 +94,9 @@ static const InfShellFuncs scan_funcs = { scan_command, scan_comment };
 static void
 scan_clear (Scan *scan)
 {
-  Use *uses[] = { &scan->directive, &scan->foreign_directive, &scan->launcher,
-                  &scan->foreign_launcher, &scan->sbatch };
+  Use *uses[]
+      = { &scan->directive, &scan->foreign_directive, &scan->launcher, &scan->foreign_launcher,
+          &scan->sbatch,    &scan->gpu_option };
 
   for (guint i = 0; i < G_N_ELEMENTS (uses); i++)
     {
@@ -224,6 +227,25 @@ names_own_script (const InfShellWord *words, guint n_words)
   return FALSE;
 }
 
+/* Records whether a call of srun requests GPUs, going by its words up to the first expansion. A
+ * conditional call does not count, because the script may test for GPUs first. */
+static void
+scan_gpu_request (Scan *scan, const InfShellWord *words, guint n_words)
+{
+  g_autofree char **args = g_new0 (char *, n_words);
+  InfSlurmReader reader = { .context = INF_SLURM_IN_SRUN };
+
+  if (words[0].is_conditional)
+    return;
+  for (guint i = 1; i < n_words && !strpbrk (words[i].text, "$`"); i++)
+    args[i - 1] = words[i].text;
+  /* srun reports other problems itself. */
+  inf_slurm_read_arguments (&reader, args);
+  const char *option = reader.options.gpu_option;
+  if (option)
+    note_use (scan, &scan->gpu_option, option, strlen (option));
+}
+
 /* Records a call of a launcher or of sbatch in @use. */
 static void
 scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
@@ -237,6 +259,8 @@ scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
   if (use == &scan->launcher && names_own_script (words, n_words))
     return;
   note_use (scan, use, name, strlen (name));
+  if (g_str_equal (name, "srun"))
+    scan_gpu_request (scan, words, n_words);
   guint64 n_slots = count_step_slots (scan, words, n_words);
   scan->step_slots = MAX (scan->step_slots, n_slots);
 }
@@ -471,9 +495,10 @@ inf_job_script_recognize (const char *path)
   return scan.directive.name || scan.launcher.name;
 }
 
-/* Returns the slots that the largest launcher call of the script needs, or 0 if that is unknown. */
-static guint
-find_step_slots (const InfJobSpec *spec, const char *path)
+/* Refuses launcher calls that request GPUs, and sets the slots that the largest call needs, or 0 if
+ * that is unknown. */
+static gboolean
+apply_launches (InfJobSpec *spec, const char *path, GError **error)
 {
   g_autofree char *script_dir = inf_job_spec_dup_script_dir (spec);
   g_auto (Scan) scan = { .inputs = spec->inputs,
@@ -484,9 +509,14 @@ find_step_slots (const InfJobSpec *spec, const char *path)
   for (char **entry = spec->env; *entry; entry++)
     scan_variable (&scan, *entry);
   scan_file (&scan, path);
-  if (scan.oversubscribes)
-    return 0;
-  return (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
+  if (scan.gpu_option.name && !spec->ignores_gpus)
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "'%s' calls srun with --%s, but jobs cannot use GPUs; to run it on "
+        "processors, give '--gpus 0' on the command line, before the script's name",
+        scan.gpu_option.file, scan.gpu_option.name);
+  spec->step_slots = scan.oversubscribes ? 0 : (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
+  return TRUE;
 }
 
 /**
@@ -524,7 +554,8 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
                           "directory or holds keys; submit it from a directory of its own, or name "
                           "its files with --input",
                           spec->working_dir);
-  spec->step_slots = find_step_slots (spec, path);
+  if (!apply_launches (spec, path, error))
+    return FALSE;
   *ret_notice = g_steal_pointer (&notice);
   return TRUE;
 }

@@ -87,10 +87,11 @@ apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options, GError **
   if (!options->gpu_option)
     return TRUE;
   if (!request->given->ignores_gpus)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "--%s is not supported: jobs cannot use GPUs; to run the script on "
-                          "processors, give '--gpus 0' on the command line",
-                          options->gpu_option);
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "--%s is not supported: jobs cannot use GPUs; to run the script on "
+        "processors, give '--gpus 0' on the command line, before the script's name",
+        options->gpu_option);
   ignore_option (request, options->gpu_option);
   return TRUE;
 }
@@ -120,6 +121,13 @@ find_inside (const InfJobSpec *spec, const char *path)
   return inf_job_path_is_outside (job_path) ? NULL : g_steal_pointer (&job_path);
 }
 
+static gboolean
+refuse_directory (const char *option, const char *path, GError **error)
+{
+  return inf_error_set (error, INF_ERROR_INVALID, "%s: '%s' is a directory; name a file", option,
+                        path);
+}
+
 /* @pattern: (nullable): the value of @option, which must not obviously be a directory */
 static gboolean
 check_log (const InfJobSpec *spec, const char *option, const char *pattern, GError **error)
@@ -130,9 +138,8 @@ check_log (const InfJobSpec *spec, const char *option, const char *pattern, GErr
   g_autofree char *name = g_path_get_basename (pattern);
   gboolean is_working_dir = g_strcmp0 (inside, ".") == 0;
   gboolean is_parent = !inside && strspn (name, "./") == strlen (name);
-  if (is_working_dir || is_parent)
-    return inf_error_set (error, INF_ERROR_INVALID, "%s: '%s' is a directory; name a file", option,
-                          pattern);
+  if (is_working_dir || is_parent || g_str_has_suffix (pattern, "/"))
+    return refuse_directory (option, pattern, error);
   return TRUE;
 }
 
@@ -324,6 +331,15 @@ prepend_script_dir (const InfJobSpec *spec, const char *pattern)
   return g_build_filename (dir->str, pattern, NULL);
 }
 
+static gboolean
+is_project_folder (const InfJobSpec *spec, const char *path)
+{
+  g_autofree char *absolute = g_canonicalize_filename (path, inf_job_spec_get_working_dir (spec));
+
+  return inf_path_is_within (absolute, inf_job_spec_get_project_dir (spec))
+         && g_file_test (absolute, G_FILE_TEST_IS_DIR);
+}
+
 /* A log outside the working directory gets its absolute path; see inf_script_logs_place(). */
 static gboolean
 place_log (const InfJobSpec *spec, const char *option, char **pattern, GError **error)
@@ -333,6 +349,8 @@ place_log (const InfJobSpec *spec, const char *option, char **pattern, GError **
   g_autofree char *path = prepend_script_dir (spec, *pattern);
   if (!check_log (spec, option, path, error))
     return FALSE;
+  if (is_project_folder (spec, path))
+    return refuse_directory (option, path, error);
   char *placed = find_inside (spec, path);
   if (!placed)
     placed = g_canonicalize_filename (path, inf_job_spec_get_working_dir (spec));

@@ -167,7 +167,7 @@ test_unmatched_patterns (void)
       "job 'echo 1 >$INFINITY_HOST.dat'\n"
       "run='infinity run -q --host elm,ash --separate-folders'\n"
       "$run --name all --retrieve run.out --to all ./job; echo $?; ls all; infinity results -q all",
-      "*Warning: no file matches*'run.out', so all outputs were kept*\n0\n"
+      "*Warning: no file matches*'run.out', so all outputs were kept.\n0\n"
       "ash.dat\nelm.dat\nWarning: no file matches*");
   grid_assert_prints (grid,
                       "infinity run -q --host elm,ash --separate-folders --retrieve ash.dat "

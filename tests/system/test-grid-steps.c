@@ -55,7 +55,7 @@ test_srun (void)
       "A=a B=b srun -w ash -n1 --export=A,C=c sh -c \"echo \\$A\\$B\\$C 'x  y'; cat\" <<<in\n"
       "srun -n1 sh -c 'exit 3'; echo $?\n"
       "srun -n1 sh -c 'mpirun true; true'; echo $?\n"
-      "srun --gres=gpu:1 true 2>&1; srun -n$((2 + 3)) true 2>&1; srun -n1 true",
+      "srun --gres=gpu:$((1)) true 2>&1; srun -n$((2 + 3)) true 2>&1; srun -n1 true",
       "ls slurm-[0-9]*.out | wc -l",
       "steps 4 2(x2) elm ash\n"
       "0: 0 0 0 elm 50000\n1: 1 0 1 elm 50000\n2: 2 1 0 ash 50000\n3: 3 1 1 ash 50000\n"

@@ -35,8 +35,15 @@ def logs(grid):
     job = grid.type(f"{SUBMIT} -o logs/%j.out -e ./err --retrieve '*.txt' job.sh").strip()
     grid.type(f"infinity job wait {job}; test -e a.txt; test ! -e b.dat; test ! -e unused")
     expect((grid.read(f"logs/{job}.out"), grid.read("err")), ("out\n", "err\n"))
+    assert re.search(r"^STATE +STARTED", grid.type(f"infinity job show {job}"), re.M)
     for arguments in "-o '*.txt' job.sh", "-o a.txt -o b.dat job.sh", "--output a.txt /bin/true":
         expect_refusal(grid, f"{RUN} {arguments}", "write --retrieve '")
+    grid.type("echo 1 >a.csv; echo 1 >logs/c.csv")
+    for arguments in "-o *.csv job.sh", "-D logs -o c.csv job.sh":
+        expect_refusal(grid, f"{RUN} {arguments}", "would overwrite an existing file")
+    expect_refusal(grid, f"echo 2 >b.csv; {SUBMIT} -o *.csv job.sh", "the program 'b.csv' is not one", status=2)
+    for folder in "logs", "new/":
+        expect_refusal(grid, f"{RUN} -o {folder} job.sh", "is a directory")
 
 
 def chdir(grid):
@@ -61,6 +68,7 @@ def chdir_sends_nothing(grid):
     for folder in "missing", "ignored", ".hidden", "/home/owner/outside", "..":
         grid.script("job.sh", f"#SBATCH -D {folder}\nls")
         expect_refusal(grid, f"{RUN} job.sh", "does not get the folder")
+        expect_refusal(grid, f"{RUN} --dry-run job.sh", "does not get the folder")
     grid.script("job.sh", "#SBATCH -D ignored -o /dev/null\nls")
     expect(grid.type(f"{RUN} --input ignored job.sh"), "a\n")
     expect_refusal(grid, f"{RUN} {SBATCH} -D missing --wrap true", "no folder 'missing'", status=1)
@@ -78,6 +86,28 @@ def signals(grid):
     expect(list(grid.read_all("task?").values()), ["rank\nafter\n"] * 2)
     grid.type(f"{RUN} {SBATCH} --signal USR1@57 -o step ranks.sh")
     expect(grid.read("step").split(), ["rank", "after"])
+
+
+def srun_forwards_signals(grid):
+    grid.script("catch", 'exec 2>/dev/null; trap "echo $1; exit 0" $1; touch ready.$SLURM_PROCID; while :; do sleep .1; done')
+    grid.script("job.sh", """#SBATCH -n 2 -t 1
+trap : USR1
+try() {
+  srun -n $1 ./catch $2 <job.sh & p=$!
+  until [ $(ls | grep -c ready) = $1 ]; do sleep .1; done
+  kill -$2 ${3:-$p}; wait $p; echo $?; rm ready.*
+}
+try 1 USR1; try 1 USR2; try 1 USR1 0; try 2 USR2; try 2 USR1 0""")
+    expect(grid.type(f"{RUN} -N 2 job.sh").split(), "USR1 0 USR2 0 USR1 0 USR2 USR2 0 USR1 USR1 0".split())
+
+
+def signal_before_workflow_limit(grid):
+    """The first signal comes after 2 s, and the second 8 s later."""
+    grid.script("job.sh", "#SBATCH -t 2:00:00 --signal=B:USR1@568 -o log\n"
+                          "n=0; trap 'n=$((n + 1)); echo signal $n' USR1\nwhile [ $n != 2 ]; do sleep .1; done")
+    grid.type(f"{SUBMIT} --name short -t 10 {SBATCH} job.sh")
+    await_value(lambda: "signal 1" in grid.type("infinity job get short-1 log 2>&1 || true"), True)
+    grid.type("infinity job extend short-1 8s; infinity job wait short-1")
 
 
 def signal_after_extension(grid):
@@ -110,5 +140,5 @@ def long_steps(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [same_directives, logs, chdir, chdir_sends_nothing, signals, signal_after_extension, gpus,
-                       long_steps]}, n_hosts=3)
+    run_cases({"all": [same_directives, logs, chdir, chdir_sends_nothing, signals, srun_forwards_signals,
+                       signal_before_workflow_limit, signal_after_extension, gpus, long_steps]}, n_hosts=3)
