@@ -30,8 +30,6 @@
 #define GROWTH_DIVISOR 16
 #define MAX_GROWING_FILES 1000
 
-/* The number of merged tasks of a batch whose final outputs are merged. */
-#define ALL_TASKS G_MAXUINT
 /* The batch number of a record that no merge has caused. */
 #define NO_BATCH 0
 /* In a record's removals, this starts a path in the result, as opposed to a job path. */
@@ -45,9 +43,9 @@ struct _InfArrayResult
   const InfJobSpec *spec;
   InfResultManifest *manifest; /* its inputs are only those at the paths of outputs */
   int dir_fd;                  /* -1 while the result is closed */
-  int journal_fd;              /* likewise; holds the lock */
+  int journal_fd;              /* -1 while the result is closed; holds the lock */
   guint64 journal_bytes;       /* how much of the journal has been applied to @manifest */
-  GHashTable *batches;         /* number → how many of its tasks are merged, or ALL_TASKS */
+  GHashTable *batches;         /* number → how far it is merged; see get_progress() */
   GHashTable *removed;         /* the set of inputs that batches have removed */
   GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
   GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
@@ -96,7 +94,7 @@ inf_array_result_free (InfArrayResult *self)
   G_STMT_START                                                                                     \
   {                                                                                                \
     (to)->n_missing = (from)->n_missing;                                                           \
-    (to)->n_scratch = (from)->n_scratch;                                                           \
+    (to)->n_temporary = (from)->n_temporary;                                                       \
     (to)->n_harmless = (from)->n_harmless;                                                         \
     (to)->has_match = (from)->has_match;                                                           \
     (to)->creating_attempt = (from)->creating_attempt;                                             \
@@ -109,11 +107,12 @@ is_open (InfArrayResult *self)
   return self->dir_fd >= 0 && self->journal_fd >= 0;
 }
 
-/* Sets the untrusted @parts (nullable) that the next batch to be merged has reported. */
+/* Sets what the tasks of the next batch to be merged wrote, according to its untrusted report.
+ * @written_ranges: (nullable) (element-type InfOutputPart): byte ranges of its files */
 void
-inf_array_result_set_parts (InfArrayResult *self, const GPtrArray *parts)
+inf_array_result_set_written_ranges (InfArrayResult *self, const GPtrArray *written_ranges)
 {
-  inf_failed_parts_set_report (self->failed_parts, parts);
+  inf_failed_parts_set_report (self->failed_parts, written_ranges);
 }
 
 /* Returns: (transfer none): a record's @removal without its RESULT_PATH_MARK, if it has one */
@@ -125,15 +124,22 @@ skip_mark (const char *removal)
   return removal;
 }
 
+/* Returns a number that orders the merges of one batch: each checkpoint has more tasks than the one
+ * before, and the final outputs come last.
+ * @n_tasks: as in #InfMergeRecord */
+static guint
+get_progress (guint n_tasks)
+{
+  return n_tasks == INF_MERGE_FINAL_OUTPUTS ? G_MAXUINT : n_tasks;
+}
+
 /* Updates the bookkeeping for a @record that is in the journal, and whose files the manifest has.
  */
 static void
 note_record (InfArrayResult *self, const InfMergeRecord *record)
 {
-  guint n_merged_tasks = record->n_tasks > 0 ? record->n_tasks : ALL_TASKS;
-
   g_hash_table_insert (self->batches, GUINT_TO_POINTER (record->batch),
-                       GUINT_TO_POINTER (n_merged_tasks));
+                       GUINT_TO_POINTER (get_progress (record->n_tasks)));
   for (char **removal = record->removed; *removal; removal++)
     g_hash_table_add (self->removed, g_strdup (skip_mark (*removal)));
   for (guint i = 0; i < record->outputs->len; i++)
@@ -197,7 +203,7 @@ apply_record (InfArrayResult *self, const InfMergeRecord *record)
       Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
 
       added->merge = output->merge;
-      added->is_spare = output->is_spare;
+      added->stays_in_result = output->stays_in_result;
     }
   for (guint i = 0; i < record->inputs->len; i++)
     inf_result_manifest_add_input (manifest, record->inputs->pdata[i]);
@@ -232,9 +238,14 @@ replay (InfArrayResult *self, GError **error)
       apply_record (self, record);
     }
   manifest->n_missing += n_damaged;
-  /* Without a journal, any outputs that were merged before are lost. */
+  /* The journal is empty if the result is new, or if the user has deleted it. All outputs that the
+   * job has counted as merged are lost then. The harmless files are always part of n_missing. */
   if (self->journal_bytes == 0)
-    manifest->n_missing = manifest->n_harmless + manifest->n_merged_outputs;
+    {
+      guint n_lost = manifest->n_merged_outputs;
+
+      manifest->n_missing = manifest->n_harmless + n_lost;
+    }
   return TRUE;
 }
 
@@ -281,7 +292,46 @@ inf_array_result_copy_finished (InfArrayResult *self, const InfResultManifestOut
   return TRUE;
 }
 
-static gboolean remove_failed_rows (InfArrayResult *self, GError **error);
+static gboolean remove_failed_lines (InfArrayResult *self, GError **error);
+
+/* Opens and locks the result's folder, which is created if necessary. Removing manifest.json marks
+ * the result as unfinished. */
+static gboolean
+open_unfinished (InfArrayResult *self, GError **error)
+{
+  const char *name = self->manifest->job_name;
+  g_autofree char *folder = inf_results_get_path (self->results, name);
+
+  if (g_mkdir_with_parents (folder, 0700) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
+  if (!open_files (self, name, error))
+    return FALSE;
+  unlinkat (self->dir_fd, INF_RESULTS_MANIFEST, 0);
+  return TRUE;
+}
+
+/* Gives the new manifest the totals and files of @before, which was used for the previous merge.
+ * Only the newer records of the journal then have to be replayed. */
+static void
+take_over_manifest (InfArrayResult *self, const InfResultManifest *before)
+{
+  InfResultManifest *manifest = self->manifest;
+  gboolean has_journal_shrunk
+      = (guint64)lseek (self->journal_fd, 0, SEEK_END) < self->journal_bytes;
+
+  COPY_TOTALS (manifest, before);
+  if (has_journal_shrunk)
+    {
+      /* The user has deleted the folder, so the earlier files are gone. */
+      self->journal_bytes = 0;
+      self->n_recorded_missing = 0;
+      g_hash_table_remove_all (self->changed);
+      return;
+    }
+  share_list (&manifest->outputs, before->outputs);
+  share_list (&manifest->inputs, before->inputs);
+  share_list (&manifest->missing, before->missing);
+}
 
 /**
  * inf_array_result_open:
@@ -294,38 +344,21 @@ gboolean
 inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, const InfJobSpec *spec,
                        GError **error)
 {
-  g_autofree char *folder = inf_results_get_path (self->results, manifest->job_name);
   g_autoptr (InfResultManifest) before = self->manifest;
   gboolean is_first_use = self->journal_bytes == 0;
 
   g_assert (self->dir_fd < 0 && self->journal_fd < 0);
   self->manifest = inf_record_ref (manifest);
   self->spec = spec;
-  if (g_mkdir_with_parents (folder, 0700) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
-  if (!open_files (self, manifest->job_name, error))
+  if (!open_unfinished (self, error))
     return FALSE;
-  unlinkat (self->dir_fd, INF_RESULTS_MANIFEST, 0);
-
-  COPY_TOTALS (manifest, before);
-  if ((guint64)lseek (self->journal_fd, 0, SEEK_END) < self->journal_bytes)
-    {
-      /* The user has deleted the folder. */
-      self->journal_bytes = 0;
-      self->n_recorded_missing = 0;
-      g_hash_table_remove_all (self->changed);
-    }
-  else
-    {
-      share_list (&manifest->outputs, before->outputs);
-      share_list (&manifest->inputs, before->inputs);
-      share_list (&manifest->missing, before->missing);
-    }
+  take_over_manifest (self, before);
   if (!replay (self, error))
     return FALSE;
-  /* Each attempt starts with a new object. */
+  /* Each attempt starts with a new object, so this is where a retry cleans up after the last
+   * one. */
   if (is_first_use)
-    return remove_failed_rows (self, error);
+    return remove_failed_lines (self, error);
   return TRUE;
 }
 
@@ -342,12 +375,11 @@ inf_array_result_close (InfArrayResult *self)
 gboolean
 inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks)
 {
-  gpointer merged = g_hash_table_lookup (self->batches, GUINT_TO_POINTER (number));
-  guint n_wanted_tasks = n_tasks > 0 ? n_tasks : ALL_TASKS;
+  gpointer progress = g_hash_table_lookup (self->batches, GUINT_TO_POINTER (number));
 
   g_assert (is_open (self));
   self->n_tasks = n_tasks;
-  return GPOINTER_TO_UINT (merged) < n_wanted_tasks;
+  return GPOINTER_TO_UINT (progress) < get_progress (n_tasks);
 }
 
 static gboolean
@@ -367,11 +399,11 @@ may_export_early (InfArrayResult *self, const Output *output)
 }
 
 /* Schedules @output for the next commit.
- * @can_wait: whether exporting it before the array ends would cost too much */
+ * @must_defer: whether exporting it before the array ends would cost too much */
 static void
-mark_changed (InfArrayResult *self, Output *output, gboolean can_wait)
+mark_changed (InfArrayResult *self, Output *output, gboolean must_defer)
 {
-  gboolean is_due = !can_wait && may_export_early (self, output);
+  gboolean is_due = !must_defer && may_export_early (self, output);
 
   output->merge.attempt = self->manifest->attempt;
   output->merge.state = is_due ? INF_OUTPUT_DUE : INF_OUTPUT_DEFERRED;
@@ -429,16 +461,16 @@ is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
 
 /* Returns whether tasks can replace @job_path without losing data that they may have read first. */
 static gboolean
-is_scratch (InfArrayResult *self, const char *job_path)
+is_safe_to_overwrite (InfArrayResult *self, const char *job_path)
 {
   const InfTreeEntry *submitted = inf_tree_lookup (self->manifest->inputs, job_path);
-  g_autofree char *place = locate (self, job_path);
+  g_autofree char *local_path = locate (self, job_path);
 
   if (inf_job_patterns_match (self->manifest->log_patterns, job_path))
     return TRUE;
   if (!submitted)
     return !is_in_new_numbered_folder (self, job_path);
-  return inf_provenance_is_scratch (inf_results_get_provenance (self->results), place,
+  return inf_provenance_is_scratch (inf_results_get_provenance (self->results), local_path,
                                     &submitted->object);
 }
 
@@ -551,7 +583,7 @@ typedef struct
   Output *old;            /* the output that is there, or NULL; invalid once the file replaces it */
   const Output *own_copy; /* the conflicting version from the batch's last checkpoint, or NULL */
   InfOutputVersion version;
-  gboolean has_rows;     /* the file only adds rows to what get_base() returns */
+  gboolean has_lines;    /* the file only adds lines to what get_base() returns */
   gboolean follows_own;  /* @old is from the batch's last checkpoint */
   gboolean follows_edit; /* @input is the user's edit of @old */
 } Addition;
@@ -593,7 +625,7 @@ is_redundant (InfArrayResult *self, const Addition *addition)
 }
 
 static gboolean
-only_adds_rows (const Addition *addition)
+only_adds_lines (const Addition *addition)
 {
   const InfTreeEntry *previous = addition->previous;
 
@@ -601,7 +633,7 @@ only_adds_rows (const Addition *addition)
     return FALSE;
   if (!previous)
     return TRUE;
-  /* After a checkpoint, only rows that continue the merged ones can be added. */
+  /* After a checkpoint, only lines that continue the merged ones can be added. */
   if (addition->own_copy || previous->kind != INF_ENTRY_FILE)
     return FALSE;
   return inf_result_file_starts_with (addition->fd, &previous->object);
@@ -615,7 +647,8 @@ follows_own_checkpoint (const Addition *addition)
   if (!has_counterpart (addition) || addition->own_copy)
     return FALSE;
   /* If another batch wrote the same content, the output is no longer only this batch's. */
-  return inf_result_file_equal (&old->entry, addition->previous) && !old->merge.is_repeated;
+  return inf_result_file_equal (&old->entry, addition->previous)
+         && !old->merge.may_have_lost_update;
 }
 
 /* Returns whether an earlier attempt has delivered @output to the destination. */
@@ -660,10 +693,10 @@ follows_users_edit (InfArrayResult *self, const Addition *addition)
   return is_in_destination (self, input);
 }
 
-/* Compares the file with its counterpart.
- * @table_fd: the counterpart's file, or -1 if nothing can be appended to it */
+/* Returns what inf_output_rule_decide() makes of the file and its counterpart.
+ * @old_fd: the counterpart's file. It is -1 unless the batch has lines to append */
 static InfMeetingOutcome
-meet (InfArrayResult *self, const Addition *addition, int table_fd)
+compare_with_existing (InfArrayResult *self, const Addition *addition, int old_fd)
 {
   const Output *old = addition->old;
   const InfTreeEntry *input = addition->input;
@@ -673,42 +706,54 @@ meet (InfArrayResult *self, const Addition *addition, int table_fd)
     .other.mode = old->entry.write_mode,
     .is_equal = inf_result_file_equal (&old->entry, addition->file),
     .saw_other = inf_result_file_equal (&old->entry, input),
-    .is_retry = old->merge.is_replaceable && old->merge.attempt < self->manifest->attempt,
+    .is_retry
+    = old->merge.is_only_from_failed_tasks && old->merge.attempt < self->manifest->attempt,
     .is_one_array = TRUE,
-    .is_scratch = is_scratch (self, addition->file->path),
+    .is_safe_to_overwrite = is_safe_to_overwrite (self, addition->file->path),
   };
 
-  /* A table loses its hash when rows are appended, so one without a hash was examined then. */
-  if (table_fd < 0 || inf_object_is_known (&old->entry.object))
-    meeting.other = examine (table_fd, &old->entry, input);
-  else if (!input || inf_result_file_starts_with (table_fd, &input->object))
+  /* Appending lines clears an output's hash. Such a file was examined at that time, so only its
+   * start has to be compared with the input. */
+  gboolean is_old_open = old_fd >= 0;
+  gboolean was_appended_to = is_old_open && !inf_object_is_known (&old->entry.object);
+  if (!was_appended_to)
+    meeting.other = examine (old_fd, &old->entry, input);
+  else if (!input || inf_result_file_starts_with (old_fd, &input->object))
     meeting.other.growth = INF_GROWTH_LINES;
   return inf_output_rule_decide (&meeting);
 }
 
-/* @table_fd: as for meet() */
+/* Decides what happens to a file whose path in the result is taken.
+ * @old_fd: as for compare_with_existing() */
 static InfMeetingOutcome
-choose_outcome (InfArrayResult *self, const Addition *addition, int table_fd)
+choose_outcome (InfArrayResult *self, const Addition *addition, int old_fd)
 {
   if (!has_counterpart (addition))
     return INF_MEETING_CONFLICT;
   if (addition->follows_own || addition->follows_edit)
     return INF_MEETING_REPLACE;
 
-  InfMeetingOutcome outcome = meet (self, addition, table_fd);
+  InfMeetingOutcome outcome = compare_with_existing (self, addition, old_fd);
   if (!addition->own_copy)
     return outcome;
   /* A file that was set aside at an earlier checkpoint stays there. */
-  if (outcome == INF_MEETING_SPARE || outcome == INF_MEETING_SAME)
-    return INF_MEETING_SPARE;
+  if (outcome == INF_MEETING_KEEP_IN_RESULT || outcome == INF_MEETING_SAME)
+    return INF_MEETING_KEEP_IN_RESULT;
   return INF_MEETING_CONFLICT;
 }
 
-/* Records in @merge what failed tasks have done to the file. The other arguments are as in
- * #InfMergedFile. */
+/* Where the lines that a batch has added to a file are. The members are as in #InfMergedFile. */
+typedef struct
+{
+  guint64 lines_start;
+  guint64 result_start;
+  int updated_fd;
+} NewLines;
+
+/* Records in @merge what failed tasks have done to the file. */
 static void
 mark_failures (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge,
-               guint64 rows_start, guint64 result_start, int updated_fd)
+               const NewLines *lines)
 {
   g_autofree char *sandbox_path = locate (self, addition->file->path);
   const InfMergedFile file = {
@@ -716,15 +761,16 @@ mark_failures (InfArrayResult *self, const Addition *addition, InfResultMergeSta
     .sandbox_path = sandbox_path,
     .result_path = addition->path,
     .n_tasks = self->n_tasks,
-    .rows_start = rows_start,
-    .result_start = result_start,
-    .updated_fd = updated_fd,
+    .lines_start = lines->lines_start,
+    .result_start = lines->result_start,
+    .updated_fd = lines->updated_fd,
   };
 
   inf_failed_parts_add_reported (self->failed_parts, &file, merge);
 }
 
-/* Returns whether a table of @size_bytes has grown too little to be worth another export. */
+/* Returns whether an appended file of @size_bytes has grown too little to be worth another
+ * export. */
 static gboolean
 has_grown_little (guint64 size_bytes, guint64 exported_bytes)
 {
@@ -732,50 +778,53 @@ has_grown_little (guint64 size_bytes, guint64 exported_bytes)
          && size_bytes - exported_bytes < exported_bytes / GROWTH_DIVISOR;
 }
 
-/* Appends the file's new rows to its counterpart, which is open as @table_fd. */
+/* Appends the file's new lines to its counterpart, which is open as @old_fd. */
 static gboolean
-append_rows (InfArrayResult *self, const Addition *addition, int table_fd, GError **error)
+append_lines (InfArrayResult *self, const Addition *addition, int old_fd, GError **error)
 {
   const InfTreeEntry *file = addition->file;
-  Output *table = addition->old;
-  InfResultMergeState *merge = &table->merge;
+  Output *output = addition->old;
+  InfResultMergeState *merge = &output->merge;
   guint64 offset = get_base_bytes (addition);
-  guint64 old_bytes = table->entry.object.size_bytes;
+  guint64 old_bytes = output->entry.object.size_bytes;
   guint64 new_bytes = old_bytes + file->object.size_bytes - offset;
-  gboolean both_have_rows = old_bytes > offset && file->object.size_bytes > offset;
+  gboolean both_have_lines = old_bytes > offset && file->object.size_bytes > offset;
 
-  g_assert (table_fd >= 0 && addition->has_rows);
+  g_assert (old_fd >= 0 && addition->has_lines);
   /* The warning about a header applies only if every part so far has had it. */
-  if (both_have_rows && offset == 0 && (!merge->is_combined || merge->repeats_header))
-    merge->repeats_header = inf_result_file_repeats_header (addition->fd, table_fd);
-  if (both_have_rows)
+  if (both_have_lines && offset == 0 && (!merge->is_combined || merge->repeats_header))
+    merge->repeats_header = inf_result_file_repeats_header (addition->fd, old_fd);
+  if (both_have_lines)
     merge->is_combined = TRUE;
-  if (!inf_result_file_append (table_fd, addition->fd, offset, table->entry.path, error))
+  if (!inf_result_file_append (old_fd, addition->fd, offset, output->entry.path, error))
     return FALSE;
-  mark_failures (self, addition, merge, offset, old_bytes, -1);
+  const NewLines lines = { .lines_start = offset, .result_start = old_bytes, .updated_fd = -1 };
+  mark_failures (self, addition, merge, &lines);
 
-  /* Hashing the table after each batch would take quadratic time, so that waits for the export. */
-  table->entry.object = (InfObject){ .size_bytes = new_bytes };
-  table->entry.mtime_unix_ns = MAX (table->entry.mtime_unix_ns, file->mtime_unix_ns);
-  table->verified_ctime_ns = 0;
-  mark_changed (self, table, has_grown_little (new_bytes, merge->exported.size_bytes));
+  /* Hashing the file after each batch would take quadratic time, so that waits for the export. */
+  output->entry.object = (InfObject){ .size_bytes = new_bytes };
+  output->entry.mtime_unix_ns = MAX (output->entry.mtime_unix_ns, file->mtime_unix_ns);
+  output->verified_ctime_ns = 0;
+  mark_changed (self, output, has_grown_little (new_bytes, merge->exported.size_bytes));
   return TRUE;
 }
 
 /* Keeps the counterpart, which has the same content as the file. */
 static void
-keep_identical (InfArrayResult *self, const Addition *addition, gboolean is_repeated)
+keep_identical (InfArrayResult *self, const Addition *addition, gboolean may_have_lost_update)
 {
   InfResultMergeState *merge = &addition->old->merge;
+  const NewLines no_lines = { .lines_start = INF_NO_LINES, .updated_fd = -1 };
 
-  if (is_repeated)
-    merge->is_repeated = TRUE;
-  mark_failures (self, addition, merge, INF_NO_ROWS, 0, -1);
+  if (may_have_lost_update)
+    merge->may_have_lost_update = TRUE;
+  mark_failures (self, addition, merge, &no_lines);
   g_hash_table_add (self->changed, g_strdup (addition->path));
 }
 
-/* Prepares for the file to replace its counterpart, which is backed up if its content would be
- * lost. Sets @ret_merge to the state of the new output. */
+/* Prepares for the file to replace its counterpart. If the file continues the counterpart, this
+ * combines the write modes of both in @addition. Otherwise it backs up the counterpart, whose
+ * content would be lost. Sets @ret_merge to the state of the new output. */
 static gboolean
 prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeState *ret_merge,
                      GError **error)
@@ -796,7 +845,7 @@ prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeSta
     addition->version.mode = inf_output_rule_chain (old->entry.write_mode, addition->version.mode);
 
   /* A task may have read the earlier attempt's file, and then the result has no copy of it. */
-  if (old_is_input && !addition->has_rows && old->merge.attempt < self->manifest->attempt)
+  if (old_is_input && !addition->has_lines && old->merge.attempt < self->manifest->attempt)
     merge.needs_backup = TRUE;
   *ret_merge = merge;
   return TRUE;
@@ -809,7 +858,7 @@ get_initial_state (InfArrayResult *self, const char *path)
   /* The destination may still have a version that a batch has removed from the result. */
   const InfObject *exported = g_hash_table_lookup (self->dropped, path);
   /* mark_failures() clears this unless only failed tasks wrote the file. */
-  InfResultMergeState merge = { .is_replaceable = TRUE };
+  InfResultMergeState merge = { .is_only_from_failed_tasks = TRUE };
 
   if (exported)
     merge.exported = *exported;
@@ -818,7 +867,7 @@ get_initial_state (InfArrayResult *self, const char *path)
 
 /* Returns whether the file has only gained whole lines, although tasks opened it for updating. */
 static gboolean
-is_updated_table (const Addition *addition)
+has_only_gained_lines (const Addition *addition)
 {
   if (addition->file->write_mode != INF_WRITE_UPDATED)
     return FALSE;
@@ -832,18 +881,21 @@ is_updated_table (const Addition *addition)
 static void
 mark_failures_in_copy (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge)
 {
-  int updated_fd = addition->has_rows ? -1 : addition->fd;
-  guint64 start = INF_NO_ROWS;
+  int updated_fd = addition->has_lines ? -1 : addition->fd;
+  guint64 start = INF_NO_LINES;
 
-  if (addition->has_rows || is_updated_table (addition))
+  if (addition->has_lines || has_only_gained_lines (addition))
     start = get_base_bytes (addition);
   else if (merge->n_failed_parts > 0)
     {
-      /* The file was rewritten, so the earlier rows of failed tasks can no longer be found. */
+      /* The file was rewritten, so the earlier lines of failed tasks can no longer be found. */
       merge->n_failed_parts = 0;
       inf_failed_parts_add_permanent (self->failed_parts, addition->path, merge);
     }
-  mark_failures (self, addition, merge, start, start, updated_fd);
+
+  /* In a copy, the lines have the same offset as in the batch's file. */
+  const NewLines lines = { .lines_start = start, .result_start = start, .updated_fd = updated_fd };
+  mark_failures (self, addition, merge, &lines);
 }
 
 static Output *
@@ -860,7 +912,7 @@ write_in_place (InfArrayResult *self, const Addition *addition, InfResultMergeSt
 {
   const InfTreeEntry *input = addition->input;
   gboolean is_new = addition->old == NULL;
-  gboolean can_wait = FALSE;
+  gboolean must_defer = FALSE;
   Output *added = write_output (self, addition, addition->path, error);
 
   if (!added)
@@ -876,18 +928,19 @@ write_in_place (InfArrayResult *self, const Addition *addition, InfResultMergeSt
   if (has_users_input && input->kind != INF_ENTRY_DIRECTORY)
     inf_result_manifest_add_input (self->manifest, input);
 
-  if (is_new && addition->has_rows)
+  if (is_new && addition->has_lines)
     {
-      can_wait = self->n_growing >= MAX_GROWING_FILES;
+      must_defer = self->n_growing >= MAX_GROWING_FILES;
       self->n_growing++;
     }
-  mark_changed (self, added, can_wait);
+  mark_changed (self, added, must_defer);
   return TRUE;
 }
 
 /* Writes the file into the folder of its host, because its own path is taken. */
 static gboolean
-write_aside (InfArrayResult *self, const Addition *addition, gboolean is_spare, GError **error)
+write_aside (InfArrayResult *self, const Addition *addition, gboolean stays_in_result,
+             GError **error)
 {
   const InfTreeEntry *file = addition->file;
   const Output *own_copy = addition->own_copy;
@@ -912,8 +965,8 @@ write_aside (InfArrayResult *self, const Addition *addition, gboolean is_spare, 
   if (!added)
     return FALSE;
   added->merge = merge;
-  added->is_spare = is_spare;
-  mark_changed (self, added, is_spare);
+  added->stays_in_result = stays_in_result;
+  mark_changed (self, added, stays_in_result);
   return TRUE;
 }
 
@@ -935,7 +988,7 @@ static gboolean
 merge_file (InfArrayResult *self, Addition *addition, GError **error)
 {
   g_autoptr (GError) local = NULL;
-  inf_autofd int table_fd = -1;
+  inf_autofd int old_fd = -1;
   InfResultMergeState merge;
 
   if (inf_result_path_is_free (self->manifest, addition->path))
@@ -945,28 +998,28 @@ merge_file (InfArrayResult *self, Addition *addition, GError **error)
       return write_in_place_or_aside (self, addition, merge, error);
     }
 
-  /* Truncating the table drops the rows of an interrupted merge. */
-  if (has_counterpart (addition) && addition->has_rows)
-    table_fd = inf_result_file_truncate (self->dir_fd, &addition->old->entry, &local);
+  /* Truncating the counterpart drops the lines of an interrupted merge. */
+  if (has_counterpart (addition) && addition->has_lines)
+    old_fd = inf_result_file_truncate (self->dir_fd, &addition->old->entry, &local);
   if (local)
     return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
 
-  InfMeetingOutcome outcome = choose_outcome (self, addition, table_fd);
+  InfMeetingOutcome outcome = choose_outcome (self, addition, old_fd);
   switch (outcome)
     {
     case INF_MEETING_APPEND:
-      return append_rows (self, addition, table_fd, error);
+      return append_lines (self, addition, old_fd, error);
     case INF_MEETING_SAME:
-    case INF_MEETING_REPEATED:
-      keep_identical (self, addition, outcome == INF_MEETING_REPEATED);
+    case INF_MEETING_MAY_HAVE_LOST_UPDATE:
+      keep_identical (self, addition, outcome == INF_MEETING_MAY_HAVE_LOST_UPDATE);
       return TRUE;
     case INF_MEETING_REPLACE:
       if (!prepare_replacement (self, addition, &merge, error))
         return FALSE;
       return write_in_place_or_aside (self, addition, merge, error);
-    case INF_MEETING_SPARE:
+    case INF_MEETING_KEEP_IN_RESULT:
     case INF_MEETING_CONFLICT:
-      return write_aside (self, addition, outcome == INF_MEETING_SPARE, error);
+      return write_aside (self, addition, outcome == INF_MEETING_KEEP_IN_RESULT, error);
     }
   g_assert_not_reached ();
 }
@@ -1006,7 +1059,7 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
     return TRUE;
 
   addition.version = examine (fd, file, input);
-  addition.has_rows = only_adds_rows (&addition);
+  addition.has_lines = only_adds_lines (&addition);
   addition.follows_own = follows_own_checkpoint (&addition);
   addition.follows_edit = follows_users_edit (self, &addition);
   return merge_file (self, &addition, error);
@@ -1105,48 +1158,49 @@ will_be_rewritten (InfArrayResult *self, const Output *output)
 
   if (is_serial || output->entry.write_mode != INF_WRITE_REPLACED)
     return FALSE;
-  return is_scratch (self, inf_result_path_get_job_path (output->entry.path));
+  return is_safe_to_overwrite (self, inf_result_path_get_job_path (output->entry.path));
 }
 
 /* Returns how many changes of failed tasks @output will still have after the retry. */
 static guint
 count_lasting_failures (InfArrayResult *self, const Output *output)
 {
-  if (output->merge.is_replaceable || will_be_rewritten (self, output))
+  if (output->merge.is_only_from_failed_tasks || will_be_rewritten (self, output))
     return 0;
   return inf_failed_parts_count_permanent (self->failed_parts, output->entry.path);
 }
 
-/* Rebuilds @table without the rows of failed tasks. The source is its backup, so this can be
+/* Rebuilds @output without the lines of failed tasks. The source is its backup, so this can be
  * repeated after a crash.
- * @rebuilt: receives @table, unless its file is gone */
+ * @rebuilt: receives @output, unless its file is gone */
 static gboolean
-rebuild_table (InfArrayResult *self, Output *table, InfTree *rebuilt, GError **error)
+rebuild_appended_file (InfArrayResult *self, Output *output, InfTree *rebuilt, GError **error)
 {
-  gboolean stays_partial = count_lasting_failures (self, table) > 0;
-  g_autofree char *backup = get_backup_path (table);
+  gboolean stays_partial = count_lasting_failures (self, output) > 0;
+  g_autofree char *backup = get_backup_path (output);
 
-  if (!back_up (self, table, error))
+  if (!back_up (self, output, error))
     return FALSE;
   /* A file that the user has deleted from the result is left to fail verification. */
   if (faccessat (self->dir_fd, backup, F_OK, 0) != 0)
     return TRUE;
-  inf_autofd int fd = inf_result_file_open_empty (self->dir_fd, table->entry.path, error);
-  if (fd < 0 || !inf_array_result_copy_finished (self, table, backup, fd, error))
+  inf_autofd int fd = inf_result_file_open_empty (self->dir_fd, output->entry.path, error);
+  if (fd < 0 || !inf_array_result_copy_finished (self, output, backup, fd, error))
     return FALSE;
 
-  table->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
-  table->merge.n_failed_parts = 0;
+  output->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
+  output->merge.n_failed_parts = 0;
   if (stays_partial)
-    inf_failed_parts_add_permanent (self->failed_parts, table->entry.path, &table->merge);
-  table->merge.state = INF_OUTPUT_DEFERRED;
-  g_ptr_array_add (rebuilt, table);
+    inf_failed_parts_add_permanent (self->failed_parts, output->entry.path, &output->merge);
+  output->merge.state = INF_OUTPUT_DEFERRED;
+  g_ptr_array_add (rebuilt, output);
   return TRUE;
 }
 
-/* A retry runs the failed tasks again, so the rows that they appended must go. */
+/* Removes the lines that the failed tasks of earlier attempts have appended, because a retry runs
+ * those tasks again. */
 static gboolean
-remove_failed_rows (InfArrayResult *self, GError **error)
+remove_failed_lines (InfArrayResult *self, GError **error)
 {
   g_autoptr (InfTree) rebuilt = g_ptr_array_new ();
 
@@ -1156,9 +1210,9 @@ remove_failed_rows (InfArrayResult *self, GError **error)
 
       if (!has_earlier_failures (self, output))
         continue;
-      if (!inf_failed_parts_has_rows (self->failed_parts, output->entry.path))
+      if (!inf_failed_parts_has_lines (self->failed_parts, output->entry.path))
         output->merge.n_failed_parts = count_lasting_failures (self, output);
-      else if (!rebuild_table (self, output, rebuilt, error))
+      else if (!rebuild_appended_file (self, output, rebuilt, error))
         return FALSE;
     }
   if (!inf_result_file_sync (self->dir_fd, rebuilt, error))
@@ -1196,7 +1250,8 @@ inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed
   return write_record (self, number, outputs, paths, error);
 }
 
-/* Hashes the tables among @outputs, copies all to any destination, and commits their new state. */
+/* Hashes the appended files among @outputs, copies all to any destination, and commits their new
+ * state. */
 static gboolean
 export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report, GError **error)
 {
@@ -1265,15 +1320,15 @@ record_scratch (InfArrayResult *self, GError **error)
     {
       const Output *output = self->manifest->outputs->pdata[i];
 
-      if (!output->is_spare)
+      if (!output->stays_in_result)
         continue;
       const char *job_path = inf_result_path_get_job_path (output->entry.path);
       g_autofree char *path = inf_result_path_for_array (job_path);
       const Output *picked = find (self, path);
       if (!picked)
         continue;
-      g_autofree char *place = locate (self, job_path);
-      if (!inf_provenance_add_scratch (provenance, place, &picked->entry.object, error))
+      g_autofree char *local_path = locate (self, job_path);
+      if (!inf_provenance_add_scratch (provenance, local_path, &picked->entry.object, error))
         return FALSE;
     }
   return TRUE;
@@ -1281,7 +1336,7 @@ record_scratch (InfArrayResult *self, GError **error)
 
 /* Adds the notes of the outputs that earlier batches have @exported to @report. */
 static void
-report_earlier_exports (InfExportReport *report, const InfTree *exported)
+add_earlier_notes (InfExportReport *report, const InfTree *exported)
 {
   for (guint i = 0; i < exported->len; i++)
     {
@@ -1293,8 +1348,8 @@ report_earlier_exports (InfExportReport *report, const InfTree *exported)
     }
 }
 
-/* If one batch's output at @path was delivered before another batch removed it, this adds the
- * delivered version to the inputs. The deletion can then be repeated in the destination. */
+/* Adds the delivered version of @path to the inputs, if one batch's output was delivered before
+ * another batch removed it. The deletion can then be repeated in the destination. */
 static void
 add_removed_output_as_input (InfArrayResult *self, const char *path)
 {
@@ -1353,7 +1408,7 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
         return FALSE;
     }
   if (*report)
-    report_earlier_exports (*report, exported);
+    add_earlier_notes (*report, exported);
 
   g_hash_table_iter_init (&iter, self->removed);
   while (g_hash_table_iter_next (&iter, &path, NULL))
@@ -1364,7 +1419,8 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
   return record_scratch (self, error);
 }
 
-/* Adds a file of the array's snapshot to the manifest, unless a batch has put it there. */
+/* Adds a file of the array's snapshot to the manifest's inputs, unless the result has an output at
+ * its path, or the inputs have no room for it. */
 void
 inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input)
 {

@@ -26,7 +26,7 @@ gboolean inf_array_result_complete (InfArrayResult *self, InfExportReport **repo
                                     GHashTable *removed, GError **error);
 void inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input);
 
-void inf_array_result_set_parts (InfArrayResult *self, const GPtrArray *parts);
+void inf_array_result_set_written_ranges (InfArrayResult *self, const GPtrArray *written_ranges);
 InfTree *inf_array_result_read (InfArrayResult *self, const char *name, GError **error);
 gboolean inf_array_result_copy_finished (InfArrayResult *self,
                                          const InfResultManifestOutput *output, const char *path,

@@ -137,7 +137,7 @@ will_be_repository (const InfDestination *self, const char *path, int folder_len
 /* Returns whether Git would take a parent of @path for a repository, once all outputs are written.
  * A repository needs no special name, and its configuration can run commands. */
 gboolean
-inf_destination_is_in_repository (const InfDestination *self, const char *path)
+inf_destination_will_be_in_repository (const InfDestination *self, const char *path)
 {
   for (int i = 0; path[i]; i++)
     {

@@ -40,4 +40,4 @@ char *inf_destination_locate (const InfDestination *self, const char *path);
 char *inf_destination_to_job_path (const InfDestination *self, const char *path);
 gboolean inf_destination_has_entry (const InfDestination *self, const InfTreeEntry *entry,
                                     const char *path, InfCopy *copy);
-gboolean inf_destination_is_in_repository (const InfDestination *self, const char *path);
+gboolean inf_destination_will_be_in_repository (const InfDestination *self, const char *path);

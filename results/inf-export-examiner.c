@@ -89,8 +89,8 @@ protect_installation (InfExportExaminer *self, const char *program)
   g_hash_table_foreach_remove (self->session->writable, is_within, job_path);
 }
 
-/* Both arguments must outlive the result. If @destination is not open, only
- * inf_export_examiner_read_output() may be called. */
+/* Creates the examiner for one directory. Both arguments must outlive the result. If @destination
+ * is not open, only inf_export_examiner_read_output() may be called. */
 InfExportExaminer *
 inf_export_examiner_new (InfExportSession *session, const InfDestination *destination)
 {
@@ -235,7 +235,7 @@ is_new_directory (InfExportExaminer *self)
 
   if (self->destination->is_new)
     return TRUE;
-  if (!session->request.merged || session->report->is_project)
+  if (!session->request.array_outputs || session->report->is_project)
     return FALSE;
   return session->manifest.creating_attempt == session->manifest.attempt;
 }
@@ -270,7 +270,7 @@ inf_export_examiner_read_output (InfExportExaminer *self, InfExportItem *item)
   facts->kind = output->kind;
   facts->size_bytes = output->object.size_bytes;
   facts->is_executable = inf_tree_entry_is_executable (output);
-  facts->is_spare = item->output.is_spare;
+  facts->stays_in_result = item->output.stays_in_result;
   facts->version = inf_result_file_examine (fd, output->write_mode, item->input);
   read_magic (fd, facts->magic);
 
@@ -517,7 +517,7 @@ inf_export_examiner_decide (InfExportExaminer *self, InfExportItem *item, InfCop
     fd = inf_result_file_open (destination->fd, path, NULL);
 
   facts->local = classify_local_file (self, item, is_reachable, copy);
-  facts->is_in_repository = inf_destination_is_in_repository (destination, path);
+  facts->will_be_in_repository = inf_destination_will_be_in_repository (destination, path);
   facts->local_is_superseded = local_is_superseded (self, item, copy);
   facts->local_is_interim = facts->local_is_superseded && !item->merge->needs_backup
                             && inf_object_is_known (&item->merge->exported);

@@ -14,7 +14,7 @@
  * @input: (nullable): the job's input with the same path
  * @input_bytes: the size of @input, or 0
  * @existing: the file at the destination when @decision was made; `st_mode` is 0 if there was none
- * @merged: the local file with the job's lines appended, once that is staged
+ * @merged_content: the local file with the job's lines appended, once that is staged
  *
  * One output on its way to a destination. The paths, except @linked_path, belong to the manifest.
  */
@@ -29,7 +29,7 @@ typedef struct
   struct stat existing;
   InfExportFacts facts;
   InfExportDecision decision;
-  InfObject merged;
+  InfObject merged_content;
 } InfExportItem;
 
 GPtrArray *inf_export_items_new (const InfResultManifest *manifest);

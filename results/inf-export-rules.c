@@ -216,8 +216,8 @@ is_in_unsent_folder (const InfExportFacts *facts)
   return TRUE;
 }
 
-/* These names turn their folder into a venv, a conda environment, a node's state directory or a
- * project. That changes what later jobs send. */
+/* Returns whether @path has a name that turns its folder into a venv, a conda environment, a node's
+ * state directory or a project. That changes what later jobs send. */
 static gboolean
 changes_folder_kind (const char *path)
 {
@@ -253,7 +253,7 @@ classify (const InfExportFacts *facts, gboolean is_record)
 static gboolean
 is_byproduct (const InfExportFacts *facts)
 {
-  return facts->is_spare || g_str_equal (facts->path, ".git/index");
+  return facts->stays_in_result || g_str_equal (facts->path, ".git/index");
 }
 
 static gboolean
@@ -266,7 +266,7 @@ is_outside_jobs_folders (const InfExportFacts *facts)
 static gboolean
 is_refused (const InfExportFacts *facts)
 {
-  return facts->is_in_repository || has_refused_name (facts->path);
+  return facts->will_be_in_repository || has_refused_name (facts->path);
 }
 
 /* Returns whether the output could do harm among the user's existing files. */
@@ -357,7 +357,7 @@ may_merge (const Output *output)
 
   if (output->is_program || facts->is_executable)
     return FALSE;
-  /* With --force, a table that the job created replaces that of an earlier job. */
+  /* With --force, an appended file that the job created replaces that of an earlier job. */
   if (facts->force && !output->input && !has_delivered_part)
     return FALSE;
   if (facts->local_has_stale_part && !facts->was_appended)
@@ -448,7 +448,7 @@ update_identical_file (const Output *output, InfMeetingOutcome outcome)
     return write_output (output);
   if (!output->is_program)
     decision.action = INF_EXPORT_ACTION_SET_TIME;
-  decision.is_repeated = outcome == INF_MEETING_REPEATED;
+  decision.may_have_lost_update = outcome == INF_MEETING_MAY_HAVE_LOST_UPDATE;
   return decision;
 }
 
@@ -484,7 +484,8 @@ replace_local_file (const Output *output)
   return decision;
 }
 
-/* The first rule that matches applies. @is_record: see %INF_WORKFLOW_FILE_RECORD */
+/* Decides about an output by the first rule that matches.
+ * @is_record: see %INF_WORKFLOW_FILE_RECORD */
 static InfExportDecision
 apply_rules (const InfExportFacts *facts, gboolean is_record)
 {
@@ -528,7 +529,8 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   return make_decision (INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT);
 }
 
-/* A workflow tool writes many files for its own use. This drops the messages about those. */
+/* Drops the messages about a file that a workflow tool wrote for its own use, because there are
+ * many. */
 static InfExportDecision
 silence_workflow_file (const InfExportFacts *facts, InfWorkflowFile kind,
                        InfExportDecision decision)

@@ -45,15 +45,15 @@ typedef struct
   guint64 size_bytes;
   char magic[INF_EXPORT_MAGIC_BYTES];
   gboolean is_executable;
-  gboolean is_selected;       /* @names has the output or a parent */
-  gboolean is_requested;      /* @names has the output itself */
-  gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
-  gboolean is_in_repository;  /* with the outputs, Git would take a parent for a repository */
-  gboolean is_in_environment; /* in the software of a venv or conda environment */
-  gboolean lacks_cache_stamp; /* see inf_cache_stamps_has_mismatch() */
-  gboolean has_known_target;  /* a link to a file or folder that the job got or wrote */
+  gboolean is_selected;           /* @names has the output or a parent */
+  gboolean is_requested;          /* @names has the output itself */
+  gboolean is_in_search_path;     /* its parent is in PATH, or it is or contains a folder in PATH */
+  gboolean will_be_in_repository; /* with the outputs, Git would take a parent for a repository */
+  gboolean is_in_environment;     /* in the software of a venv or conda environment */
+  gboolean lacks_cache_stamp;     /* see inf_cache_stamps_has_mismatch() */
+  gboolean has_known_target;      /* a link to a file or folder that the job got or wrote */
   InfOutputVersion version;
-  gboolean is_spare;
+  gboolean stays_in_result;
   gboolean was_appended; /* an earlier export put the job's part into the local file */
 
   InfLocalState local;
@@ -81,9 +81,9 @@ typedef struct
 {
   InfExportAction action;
   InfExportNote note;
-  gboolean is_executable;  /* whether the written file gets execute permission */
-  gboolean is_repeated;    /* see %INF_MEETING_REPEATED */
-  gboolean withholds_data; /* see #InfExportReport */
+  gboolean is_executable;        /* whether the written file gets execute permission */
+  gboolean may_have_lost_update; /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
+  gboolean withholds_data;       /* see #InfExportReport */
 } InfExportDecision;
 
 InfExportDecision inf_export_decide (const InfExportFacts *facts);

@@ -54,7 +54,7 @@ list_requested_paths (const char *const *names)
   return g_strv_builder_end (paths);
 }
 
-/* The caller must have locked the result @name. */
+/* Loads the append journal of the result @name, which the caller must have locked. */
 static InfAppendJournal *
 open_journal (InfExportSession *self, InfResults *results, const char *name, GError **error)
 {
@@ -101,8 +101,8 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   g_autoptr (InfExportSession) self = g_new0 (InfExportSession, 1);
   self->request = *request;
   self->manifest = *manifest;
-  if (request->merged)
-    self->manifest.outputs = request->merged;
+  if (request->array_outputs)
+    self->manifest.outputs = request->array_outputs;
   self->all_outputs = manifest->outputs;
   self->names = list_requested_paths (request->names);
   self->result_fd = result_fd;

@@ -10,7 +10,7 @@ typedef struct
   gboolean force;
   gboolean is_automatic;    /* @to_dir was chosen at submission, rather than now */
   const char *const *names; /* the outputs that the user named, or NULL */
-  InfTree *merged;          /* the outputs that are due in an unfinished array, or NULL */
+  InfTree *array_outputs;   /* the outputs that are due in an unfinished array, or NULL */
   InfCopy *copy;            /* receives the progress; may be NULL */
 } InfExportRequest;
 

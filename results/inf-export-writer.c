@@ -195,20 +195,22 @@ decide_finally (InfExportWriter *self, InfExportItem *item)
     fail (self, item, error);
 }
 
-/* Decides about the staged @item again, if the destination has changed since the first time. */
+/* Decides about the staged @item again if the first decision may be out of date: its local file has
+ * changed, or one of its parents would now be a Git repository, which another export can cause. */
 static void
 update_decision (InfExportWriter *self, InfExportItem *item)
 {
   gboolean is_staged_executable = item->decision.is_executable;
 
   if (has_changed (self, item)
-      || inf_destination_is_in_repository (self->destination, item->output.entry.path))
+      || inf_destination_will_be_in_repository (self->destination, item->output.entry.path))
     decide_finally (self, item);
 
   if (!inf_export_item_is_to_be_written (item)
       || item->decision.action == INF_EXPORT_ACTION_WRITE_BESIDE)
     return;
-  /* The staged file has the mode of the first decision. With a wrong one, it replaces nothing. */
+  /* The file was staged with the execute permission of the first decision. If the new decision
+   * differs in that, the file must not take the local one's path, so it is written beside it. */
   if (item->decision.is_executable != is_staged_executable)
     item->decision = (InfExportDecision){ .action = INF_EXPORT_ACTION_WRITE_BESIDE,
                                           .note = INF_EXPORT_CONFLICT };
@@ -265,16 +267,16 @@ prepare_appended (InfExportWriter *self, InfExportItem *item, GError **error)
   if (fd < 0)
     return FALSE;
   if (!extends_local_file)
-    item->merged = output->object;
-  else if (!inf_result_file_hash (fd, &item->merged, error))
+    item->merged_content = output->object;
+  else if (!inf_result_file_hash (fd, &item->merged_content, error))
     return FALSE;
 
   inf_append_journal_add (session->journal, self->destination->real_directory, output->path,
-                          &output->object, &item->merged);
+                          &output->object, &item->merged_content);
   if (!is_all_appended (item))
     return TRUE;
   g_autofree char *path = locate (self, item);
-  return inf_provenance_add_appended (session->provenance, path, &item->merged, error);
+  return inf_provenance_add_appended (session->provenance, path, &item->merged_content, error);
 }
 
 /* Returns whether the local file of @item is missing, or only jobs have written it. */
@@ -294,11 +296,11 @@ has_no_users_content (InfExportWriter *self, const InfExportItem *item)
 static void
 list_created (InfExportWriter *self, const InfExportItem *item, InfTree *created)
 {
-  gboolean is_merged = item->decision.action == INF_EXPORT_ACTION_APPEND;
+  gboolean is_appended = item->decision.action == INF_EXPORT_ACTION_APPEND;
   InfTreeEntry file = { .path = item->output.entry.path };
 
   if (has_no_users_content (self, item))
-    file.object = is_merged ? item->merged : item->output.entry.object;
+    file.object = is_appended ? item->merged_content : item->output.entry.object;
   inf_tree_add (created, &file);
 }
 
@@ -487,9 +489,10 @@ commit (InfExportWriter *self, GPtrArray *items, GError **error)
   for (guint i = 0; i < items->len; i++)
     deliver (self, items->pdata[i]);
 
-  /* The renames must reach the disk before a journal confirms them. That of an array's merges
-   * confirms all outputs. */
-  GPtrArray *confirmed = session->request.merged ? items : journaled;
+  /* A rename must reach the disk before a journal records it as done. The append journal records
+   * only the files with appended lines, but an array's merge journal records every output. */
+  gboolean is_array_merge = session->request.array_outputs != NULL;
+  GPtrArray *confirmed = is_array_merge ? items : journaled;
   inf_result_file_sync (self->destination->fd, confirmed, NULL);
   return TRUE;
 }
@@ -564,7 +567,9 @@ inf_export_writer_write_files (InfExportWriter *self, GPtrArray *items, GError *
                                 self->destination->real_directory);
 
   gboolean ok = stage_and_commit (self, items, error);
-  /* Until the journal is settled, only the staging folder shows which files were renamed. */
+  /* The append journal's new entries are pending. Settling confirms those whose files have left the
+   * staging folder, and drops the others. If that cannot be saved, the folder must stay, so that
+   * the next export can tell them apart. */
   gboolean is_settled = inf_append_journal_settle (self->session->journal, NULL);
   if (is_settled || !ok)
     remove_staging (self);

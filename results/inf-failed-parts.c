@@ -1,12 +1,13 @@
 #include "results/inf-failed-parts.h"
 
+#include "results/inf-merge-journal.h"
 #include "results/inf-result-file.h"
 
 #include <errno.h>
 #include <sys/sendfile.h>
 
-/* A part is first reported by a batch, with its place in the batch's file. The merge translates
- * that to the result's file. The part is uncommitted until the merge journal has it. */
+/* A part is first reported by a batch, with its offsets in the batch's file. The merge translates
+ * them to the result's file. The part is uncommitted until the merge journal has it. */
 
 struct _InfFailedParts
 {
@@ -37,14 +38,14 @@ inf_failed_parts_free (InfFailedParts *self)
 }
 
 static void
-add_to_table (GHashTable *table, InfOutputPart *part)
+add_by_path (GHashTable *by_path, InfOutputPart *part)
 {
-  GPtrArray *parts = g_hash_table_lookup (table, part->path);
+  GPtrArray *parts = g_hash_table_lookup (by_path, part->path);
 
   if (!parts)
     {
       parts = inf_record_list_new ();
-      g_hash_table_insert (table, g_strdup (part->path), parts);
+      g_hash_table_insert (by_path, g_strdup (part->path), parts);
     }
   g_ptr_array_add (parts, inf_record_ref (part));
 }
@@ -57,7 +58,7 @@ inf_failed_parts_set_report (InfFailedParts *self, const GPtrArray *parts)
   if (!parts)
     return;
   for (guint i = 0; i < parts->len; i++)
-    add_to_table (self->reported, parts->pdata[i]);
+    add_by_path (self->reported, parts->pdata[i]);
 }
 
 static void
@@ -78,24 +79,24 @@ inf_failed_parts_add_permanent (InfFailedParts *self, const char *path, InfResul
   add_uncommitted (self, path, merge, 0, 0);
 }
 
-/* Returns whether the reported @part can be cut out of @file without damaging the other rows. */
+/* Returns whether the reported @part can be cut out of @file without damaging the other lines. */
 static gboolean
-is_whole_rows (const InfMergedFile *file, const InfOutputPart *part)
+is_whole_lines (const InfMergedFile *file, const InfOutputPart *part)
 {
   if (file->updated_fd < 0)
     return TRUE;
-  /* The task that created an updated table has also written its header. */
+  /* The task that created a file that others update has also written its header. */
   if (part->start == 0 || part->start >= part->end)
     return FALSE;
   return inf_result_file_is_line_start (file->updated_fd, part->start)
          && inf_result_file_is_line_start (file->updated_fd, part->end);
 }
 
-/* Returns whether the reported @part is a range within the rows that are being merged. */
+/* Returns whether the reported @part is a range within the lines that are being merged. */
 static gboolean
-is_in_new_rows (const InfMergedFile *file, const InfOutputPart *part)
+is_in_new_lines (const InfMergedFile *file, const InfOutputPart *part)
 {
-  return file->rows_start <= part->start && part->start < part->end
+  return file->lines_start <= part->start && part->start < part->end
          && part->end <= file->entry->object.size_bytes;
 }
 
@@ -103,25 +104,25 @@ static void
 add_reported_part (InfFailedParts *self, const InfMergedFile *file, const InfOutputPart *part,
                    InfResultMergeState *merge)
 {
-  gboolean is_rows = is_whole_rows (file, part);
+  gboolean is_lines = is_whole_lines (file, part);
   /* The range from 0 to 0 only says that a task that succeeded has written the file too. */
   gboolean is_failure = part->start + part->end > 0;
   gboolean is_permanent;
 
-  if (is_rows && is_in_new_rows (file, part))
+  if (is_lines && is_in_new_lines (file, part))
     {
-      guint64 start = file->result_start + (part->start - file->rows_start);
+      guint64 start = file->result_start + (part->start - file->lines_start);
 
       add_uncommitted (self, file->result_path, merge, start, start + (part->end - part->start));
       return;
     }
   if (!is_failure || file->entry->kind != INF_ENTRY_FILE)
     return;
-  /* For a file without rows, one part says it all. */
-  if (file->rows_start == INF_NO_ROWS)
+  /* If the batch added no lines, the failure cannot be cut out. One permanent part records that. */
+  if (file->lines_start == INF_NO_LINES)
     is_permanent = merge->n_failed_parts == 0;
   else
-    is_permanent = !is_rows && file->rows_start <= part->start;
+    is_permanent = !is_lines && file->lines_start <= part->start;
   if (is_permanent)
     inf_failed_parts_add_permanent (self, file->result_path, merge);
 }
@@ -139,13 +140,13 @@ inf_failed_parts_add_reported (InfFailedParts *self, const InfMergedFile *file,
       const InfOutputPart *part = parts->pdata[i];
 
       /* The report may include tasks that ended after the checkpoint. */
-      if (file->n_tasks > 0 && part->index >= file->n_tasks)
+      if (file->n_tasks != INF_MERGE_FINAL_OUTPUTS && part->index >= file->n_tasks)
         break;
       is_partial = part->is_partial;
       add_reported_part (self, file, part, merge);
     }
   if (!is_partial)
-    merge->is_replaceable = FALSE;
+    merge->is_only_from_failed_tasks = FALSE;
 }
 
 /* Returns: (transfer none) (element-type InfOutputPart): the parts for the journal's next record */
@@ -166,7 +167,7 @@ inf_failed_parts_commit (InfFailedParts *self, const GPtrArray *parts)
       /* The count starts again when a file is rewritten, and its earlier parts are then void. */
       if (part->index == 0)
         g_hash_table_remove (self->committed, part->path);
-      add_to_table (self->committed, part);
+      add_by_path (self->committed, part);
     }
   g_ptr_array_set_size (self->uncommitted, 0);
 }
@@ -188,9 +189,9 @@ inf_failed_parts_count_permanent (InfFailedParts *self, const char *path)
   return n_permanent;
 }
 
-/* Returns: whether the output @path has rows that a retry can remove */
+/* Returns: whether the output @path has lines that a retry can remove */
 gboolean
-inf_failed_parts_has_rows (InfFailedParts *self, const char *path)
+inf_failed_parts_has_lines (InfFailedParts *self, const char *path)
 {
   const GPtrArray *parts = g_hash_table_lookup (self->committed, path);
 
@@ -213,7 +214,7 @@ copy_up_to (int from_fd, int to_fd, off_t *offset, guint64 end)
   return TRUE;
 }
 
-/* Copies @from_fd, which has the content of @output, to @to_fd without the rows of failed tasks.
+/* Copies @from_fd, which has the content of @output, to @to_fd without the lines of failed tasks.
  * Sets errno on failure. */
 gboolean
 inf_failed_parts_copy_rest (InfFailedParts *self, const InfTreeEntry *output, int from_fd,

@@ -2,6 +2,9 @@
 
 #include "results/inf-result-manifest.h"
 
+/* In place of a checkpoint's number of tasks, this stands for the final outputs of a batch. */
+#define INF_MERGE_FINAL_OUTPUTS 0
+
 /**
  * InfMergeRecord:
  * @batch: the number of the batch that was merged, or 0 after an export
@@ -10,7 +13,7 @@
  * @missing: (element-type InfResultManifestMissing): the new entries
  * @removed: the inputs that the batch removed. Earlier outputs at these paths are gone. An entry
  *   that starts with "/" is a path in the result, and not a job path
- * @n_tasks: the number of tasks in the merged checkpoint, or 0 after the end of the batch
+ * @n_tasks: the number of tasks in the merged checkpoint, or %INF_MERGE_FINAL_OUTPUTS
  *
  * An atomic change to the unfinished result of an array. The other fields are the manifest's.
  */
@@ -22,7 +25,7 @@ typedef struct
   GPtrArray *missing;
   char **removed;
   guint64 n_missing;
-  guint64 n_scratch;
+  guint64 n_temporary;
   guint64 n_harmless;
   guint creating_attempt;
   gboolean has_match;

@@ -39,7 +39,7 @@ inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later)
 static gboolean
 are_both_overwritten (const InfMeeting *meeting)
 {
-  if (!meeting->is_one_array || !meeting->is_scratch)
+  if (!meeting->is_one_array || !meeting->is_safe_to_overwrite)
     return FALSE;
   return meeting->output.mode == INF_WRITE_REPLACED && meeting->other.mode == INF_WRITE_REPLACED;
 }
@@ -73,8 +73,8 @@ inf_output_rule_decide (const InfMeeting *meeting)
   if (meeting->is_retry)
     return INF_MEETING_REPLACE;
   if (are_both_overwritten (meeting))
-    return meeting->is_equal ? INF_MEETING_SAME : INF_MEETING_SPARE;
+    return meeting->is_equal ? INF_MEETING_SAME : INF_MEETING_KEEP_IN_RESULT;
   if (!meeting->is_equal)
     return INF_MEETING_CONFLICT;
-  return may_hide_update (meeting) ? INF_MEETING_REPEATED : INF_MEETING_SAME;
+  return may_hide_update (meeting) ? INF_MEETING_MAY_HAVE_LOST_UPDATE : INF_MEETING_SAME;
 }

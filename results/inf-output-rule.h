@@ -26,8 +26,8 @@ typedef struct
   gboolean saw_other;    /* @other is the input, or an earlier state of the job's own file */
   gboolean is_retry;     /* @other is from a failed attempt */
   gboolean is_one_array; /* tasks of one array wrote both */
-  gboolean is_scratch;   /* the file is new, a task's log, or one of an earlier array's versions */
-  gboolean is_protected; /* it must not be merged, like a script or a checkpoint file */
+  gboolean is_safe_to_overwrite; /* it is new, a task's log, or a scratch file */
+  gboolean is_protected;         /* it must not be merged, like a script or a checkpoint file */
 } InfMeeting;
 
 typedef enum
@@ -35,8 +35,8 @@ typedef enum
   INF_MEETING_REPLACE,
   INF_MEETING_APPEND, /* the part after the input */
   INF_MEETING_SAME,
-  INF_MEETING_REPEATED, /* the same, but an update may be lost, so the user is warned */
-  INF_MEETING_SPARE,    /* the output only stays in the result */
+  INF_MEETING_MAY_HAVE_LOST_UPDATE, /* equal versions, but the user is warned */
+  INF_MEETING_KEEP_IN_RESULT,       /* it is exported only on request */
   INF_MEETING_CONFLICT,
 } InfMeetingOutcome;
 

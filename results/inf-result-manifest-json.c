@@ -139,7 +139,8 @@ read_list (const InfField *field, GPtrArray *list, JsonNode *node, GError **erro
   return TRUE;
 }
 
-/* The file may be damaged or come from another user, so only optional fields have defaults. */
+/* Sets @field of @record from @node (nullable). The file may be damaged or come from another user,
+ * so only optional fields have defaults. */
 static gboolean
 read_field (const InfField *field, gpointer record, JsonNode *node, GError **error)
 {

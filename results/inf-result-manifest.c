@@ -145,7 +145,7 @@ static const InfField file_fields[] = {
   { "host", PEER (Output, host) },
   { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
     .flags = INF_FIELD_OPTIONAL },
-  { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
+  { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
 };
 
 static const InfField directory_fields[] = {
@@ -160,10 +160,11 @@ static const InfField link_fields[] = {
   { "link", INF_STRING (Output, entry.target) },
   { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
-  { "spare", INF_BOOLEAN (Output, is_spare), .flags = INF_FIELD_OPTIONAL },
+  { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
 };
 
-/* An output that is created as a file can get a link's target later, which must then be freed. */
+/* Frees the link target of an output. Even one that was created as a file can get a target
+ * later. */
 static void
 clear_target (gpointer record)
 {
@@ -202,7 +203,7 @@ check_manifest (gpointer record, GError **error)
   Manifest *manifest = record;
 
   manifest->n_missing = MAX (manifest->n_missing, manifest->missing->len);
-  manifest->n_scratch = MIN (manifest->n_scratch, manifest->n_missing);
+  manifest->n_temporary = MIN (manifest->n_temporary, manifest->n_missing);
   inf_tree_sort (manifest->inputs);
   inf_tree_sort (manifest->outputs);
   if (!inf_tree_validate (manifest->inputs, &rules, error))
@@ -248,7 +249,7 @@ static const InfField manifest_fields[] = {
   { "outputs", INF_LIST (Manifest, outputs, inf_result_output_types[0]),
     .max = INF_RESULT_MANIFEST_MAX_OUTPUTS },
   { "missing-count", INF_UINT64 (Manifest, n_missing), .flags = INF_FIELD_OPTIONAL },
-  { "scratch-count", INF_UINT64 (Manifest, n_scratch), .flags = INF_FIELD_OPTIONAL },
+  { "scratch-count", INF_UINT64 (Manifest, n_temporary), .flags = INF_FIELD_OPTIONAL },
   { "harmless-count", INF_UINT64 (Manifest, n_harmless), .flags = INF_FIELD_OPTIONAL },
   { "missing", INF_LIST (Manifest, missing, inf_result_missing_type),
     .max = INF_RESULT_MANIFEST_MAX_MISSING, .flags = INF_FIELD_OPTIONAL },

@@ -46,12 +46,12 @@ typedef struct
 /* How an output met other versions. Only an array saves this; see inf-array-result.c. */
 typedef struct
 {
-  guint attempt;             /* the last one that wrote it */
-  gboolean replaces_attempt; /* an earlier one had written a different file */
-  gboolean is_replaceable;   /* only failed tasks wrote it */
-  gboolean is_combined;      /* batches that ran side by side appended to it */
-  gboolean is_repeated;      /* see %INF_MEETING_REPEATED */
-  gboolean repeats_header;   /* all its parts begin with the same line */
+  guint attempt;                      /* the last one that wrote it */
+  gboolean replaces_attempt;          /* an earlier one had written a different file */
+  gboolean is_only_from_failed_tasks; /* only failed tasks wrote it */
+  gboolean is_combined;               /* batches that ran side by side appended to it */
+  gboolean may_have_lost_update;      /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
+  gboolean repeats_header;            /* all its parts begin with the same line */
   InfOutputState state;
   guint note;            /* an #InfExportNote */
   InfObject exported;    /* the version in the destination; for a link, the hash of its target */
@@ -72,7 +72,7 @@ typedef struct
   InfPeerId host;
   gint64 verified_ctime_ns;
   InfResultMergeState merge;
-  gboolean is_spare; /* see %INF_MEETING_SPARE */
+  gboolean stays_in_result; /* see %INF_MEETING_KEEP_IN_RESULT */
 } InfResultManifestOutput;
 
 /**
@@ -129,7 +129,7 @@ typedef struct
  * @missing: (element-type InfResultManifestMissing): files that could not be retrieved, up to
  *   %INF_RESULT_MANIFEST_MAX_MISSING
  * @n_missing: the total number of such files
- * @n_scratch: how many of those a job script left in temporary directories. They are not outputs
+ * @n_temporary: how many of those a job script left in temporary directories. They are not outputs
  * @n_harmless: how many of @n_missing are temporary or have no content to copy
  *
  * Describes a finished job, its output files and the hosts that produced them.
@@ -173,7 +173,7 @@ typedef struct
   InfTree *outputs;
   GPtrArray *missing;
   guint64 n_missing;
-  guint64 n_scratch;
+  guint64 n_temporary;
   guint64 n_harmless;
   gboolean is_array;
   gboolean is_workflow;

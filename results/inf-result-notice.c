@@ -67,7 +67,7 @@ append_fetch_command (GString *text, const char *name)
 static void
 add_discarded (GString *notice, const InfResultManifest *manifest, const GPtrArray *paths)
 {
-  if (manifest->n_scratch > 0)
+  if (manifest->n_temporary > 0)
     inf_result_notice_add (notice, "Scratch files were discarded: ");
   else
     inf_result_notice_add (notice, "Warning: files left in temporary directories were discarded: ");
@@ -169,9 +169,10 @@ is_other_version (const InfResultManifestOutput *output)
 }
 
 /* Returns: (transfer container): the job paths that have other versions, once each
- * @is_spare: whether to list those with spare versions, or those with conflicting ones */
+ * @stays_in_result: whether to list those whose other versions are harmless, or those with
+ *   conflicts */
 static GPtrArray *
-list_other_versions (const InfResultManifest *manifest, gboolean is_spare)
+list_other_versions (const InfResultManifest *manifest, gboolean stays_in_result)
 {
   g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
   GPtrArray *paths = g_ptr_array_new ();
@@ -183,7 +184,7 @@ list_other_versions (const InfResultManifest *manifest, gboolean is_spare)
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       char *job_path = (char *)inf_result_path_get_job_path (output->entry.path);
 
-      if (output->is_spare != is_spare || !is_other_version (output))
+      if (output->stays_in_result != stays_in_result || !is_other_version (output))
         continue;
       if (!inf_result_folders_contain (manifest->folders, job_path))
         continue;
@@ -217,7 +218,7 @@ may_have_lost_update (const InfResultManifestOutput *output)
 {
   const char *job_path = inf_result_path_get_job_path (output->entry.path);
 
-  if (!output->merge.is_repeated || output->entry.object.size_bytes == 0)
+  if (!output->merge.may_have_lost_update || output->entry.object.size_bytes == 0)
     return FALSE;
 
   gboolean is_hidden = job_path[0] == '.' || strstr (job_path, "/.");
@@ -228,7 +229,8 @@ static gboolean
 may_be_partial (const InfResultManifestOutput *output)
 {
   const char *path = output->entry.path;
-  gboolean has_failed_writer = output->merge.is_replaceable || output->merge.n_failed_parts > 0;
+  gboolean has_failed_writer
+      = output->merge.is_only_from_failed_tasks || output->merge.n_failed_parts > 0;
 
   if (!has_failed_writer || output->entry.kind != INF_ENTRY_FILE)
     return FALSE;

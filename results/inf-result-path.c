@@ -262,7 +262,8 @@ get_host_index (const InfResultManifest *manifest, const InfPeerId *peer_id)
   return manifest->hosts->len;
 }
 
-/* Shorter paths come first, so that no output takes the path at which another one must stay. */
+/* Orders outputs by their reserved paths, and then by host. Shorter paths come first, so that no
+ * output takes the path at which another one must stay. */
 static int
 compare_reserved (gconstpointer a, gconstpointer b, gpointer manifest)
 {

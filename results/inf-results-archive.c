@@ -46,8 +46,8 @@ typedef struct
   int write_errno;     /* errno of the failed write, or 0 */
 } Archiving;
 
-/* libarchive frees all its resources only if the archive is closed successfully. Write errors
- * are therefore hidden from it, and later data is discarded. */
+/* Writes a block of the archive, and always reports success, because libarchive frees all its
+ * resources only if the archive is closed successfully. After an error, later data is discarded. */
 static la_ssize_t
 on_write (struct archive *archive, void *user_data, const void *data, size_t size_bytes)
 {
@@ -198,7 +198,7 @@ add_manifest (Archiving *archiving, GError **error)
   return add_text (archiving, INF_RESULTS_MANIFEST_HASH, line, strlen (line), error);
 }
 
-/* The log is optional: the user may have removed it. */
+/* Adds the job's log to the archive, unless the user has removed it. */
 static gboolean
 add_log (Archiving *archiving, GError **error)
 {

@@ -131,7 +131,8 @@ static gboolean
 has_known_target (Export *export, const InfExportItem *link)
 {
   InfExportSession *session = export->session;
-  g_autofree char *place = inf_destination_locate (export->destination, link->output.entry.path);
+  g_autofree char *local_path
+      = inf_destination_locate (export->destination, link->output.entry.path);
   g_autofree char *target = inf_export_plan_locate (export->plan, link->linked_path);
 
   if (!target)
@@ -139,10 +140,10 @@ has_known_target (Export *export, const InfExportItem *link)
   g_autofree char *real = realpath (target, NULL);
   if (!real)
     return FALSE;
-  /* Older links may lead through a folder that a job has created at the link's place, and deleted
+  /* Older links may lead through a folder that a job has created at the link's path, and deleted
    * since. They would now lead to any file in the target. */
   if (g_file_test (real, G_FILE_TEST_IS_DIR)
-      && inf_provenance_has_path (session->provenance, place))
+      && inf_provenance_has_path (session->provenance, local_path))
     return FALSE;
   if (g_hash_table_contains (session->link_targets, real))
     return TRUE;
@@ -190,7 +191,8 @@ allow_links_to_inputs (InfExportSession *session, InfExportPlan *plan)
     }
 }
 
-/* A link may lead through another one, so each pass can make more targets known. */
+/* Exports the links of all directories, in several passes. A link may lead through another one, so
+ * each pass can make more targets known. */
 static void
 export_all_links (GPtrArray *exports)
 {
@@ -263,9 +265,9 @@ report_item (Export *export, const InfExportItem *item)
   g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->facts.path));
   if (item->decision.withholds_data)
     report->withholds_data = TRUE;
-  if (item->decision.is_repeated && !equals_input)
-    item->merge->is_repeated = TRUE;
-  if (export->session->request.merged)
+  if (item->decision.may_have_lost_update && !equals_input)
+    item->merge->may_have_lost_update = TRUE;
+  if (export->session->request.array_outputs)
     update_merge_state (export, item);
 }
 
@@ -402,7 +404,7 @@ inf_results_export_merged (InfResults *results, const InfResultManifest *manifes
                            const char *to_dir, gboolean force)
 {
   const InfExportRequest request
-      = { .to_dir = to_dir, .force = force, .is_automatic = TRUE, .merged = outputs };
+      = { .to_dir = to_dir, .force = force, .is_automatic = TRUE, .array_outputs = outputs };
   GError *error = NULL;
   InfExportReport *report = export_result (results, manifest, &request, &error);
 

@@ -7,7 +7,7 @@ static const InfTreeEntry empty = { "table" }, header = { "table", .object.size_
 #define BOTH(how, what) OUTPUT (how, what), OTHER (how, what)
 #define EQUAL .is_equal = TRUE
 #define TASKS .is_one_array = TRUE
-#define SCRATCH TASKS, .is_scratch = TRUE
+#define SCRATCH TASKS, .is_safe_to_overwrite = TRUE
 
 static const struct
 {
@@ -26,13 +26,13 @@ static const struct
   { INF_MEETING_REPLACE, { &header, BOTH (UPDATED, NONE), .saw_other = TRUE } },
   { INF_MEETING_REPLACE, { BOTH (REPLACED, NONE), SCRATCH, .is_retry = TRUE } },
 
-  { INF_MEETING_SPARE, { BOTH (REPLACED, NONE), SCRATCH } },
-  { INF_MEETING_SPARE, { &header, BOTH (REPLACED, LINES), SCRATCH } },
+  { INF_MEETING_KEEP_IN_RESULT, { BOTH (REPLACED, NONE), SCRATCH } },
+  { INF_MEETING_KEEP_IN_RESULT, { &header, BOTH (REPLACED, LINES), SCRATCH } },
   { INF_MEETING_SAME, { BOTH (REPLACED, NONE), SCRATCH, EQUAL } },
   { INF_MEETING_SAME, { BOTH (REPLACED, NONE), EQUAL } },
-  { INF_MEETING_REPEATED, { &header, BOTH (REPLACED, NONE), EQUAL } },
-  { INF_MEETING_REPEATED, { BOTH (UNKNOWN, LINES), SCRATCH, EQUAL } },
-  { INF_MEETING_REPEATED, { BOTH (APPENDED, NONE), EQUAL } },
+  { INF_MEETING_MAY_HAVE_LOST_UPDATE, { &header, BOTH (REPLACED, NONE), EQUAL } },
+  { INF_MEETING_MAY_HAVE_LOST_UPDATE, { BOTH (UNKNOWN, LINES), SCRATCH, EQUAL } },
+  { INF_MEETING_MAY_HAVE_LOST_UPDATE, { BOTH (APPENDED, NONE), EQUAL } },
 
   { INF_MEETING_CONFLICT, { BOTH (REPLACED, NONE) } },
   { INF_MEETING_CONFLICT, { &header, BOTH (REPLACED, NONE), TASKS } },

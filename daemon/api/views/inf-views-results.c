@@ -60,7 +60,7 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest)
   g_autofree char *path
       = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
   g_autoptr (GString) notice = g_string_new (NULL);
-  guint64 n_missing = manifest->n_missing - manifest->n_scratch;
+  guint64 n_missing = manifest->n_missing - manifest->n_temporary;
 
   inf_result_notice_add_patterns (notice, manifest);
   const InfResultView view = {

@@ -27,11 +27,11 @@ static pid_t server_pid; /* of this host's step server, or 0 */
 
 /* Removes what launchers have left. The host file and the folders of commands stay. */
 static int
-remove_state (const char *path, const struct stat *info, int type, struct FTW *place)
+remove_state (const char *path, const struct stat *info, int type, struct FTW *walk)
 {
-  if (place->level == 1 && type == FTW_D && strcmp (path, INF_STEP_SESSION_DIR) != 0)
+  if (walk->level == 1 && type == FTW_D && strcmp (path, INF_STEP_SESSION_DIR) != 0)
     return FTW_SKIP_SUBTREE;
-  if (type != FTW_D && place->level > 0 && strcmp (path, INF_STEP_HOST_FILE) != 0)
+  if (type != FTW_D && walk->level > 0 && strcmp (path, INF_STEP_HOST_FILE) != 0)
     remove (path);
   return FTW_CONTINUE;
 }
@@ -125,7 +125,8 @@ start_agent (const char *address)
   return fds[0];
 }
 
-/* Call this in the runner's parent. @server: the first host's step server, or 0 */
+/* Starts an agent on each of the other hosts. Call this in the runner's parent.
+ * @server: the first host's step server, or 0 */
 bool
 inf_task_agents_start (pid_t server)
 {

@@ -37,7 +37,7 @@ static struct
   Buffer records;          /* not yet written to standard output */
   Buffer log;              /* not yet written to @log_fd */
   Buffer output_line;      /* the incomplete last line of the task's output */
-  Buffer error_line;       /* likewise for its standard error */
+  Buffer error_line;       /* the incomplete last line of its standard error */
 } report;
 
 static Buffer *
@@ -180,7 +180,8 @@ inf_task_report_read_output (int fd, bool is_error)
   return true;
 }
 
-/* Call this after each task. Returns whether all of its output has been reported. */
+/* Reports the incomplete last lines of a task's output. Call this after each task. Returns whether
+ * all of its output has been reported. */
 bool
 inf_task_report_end_output (void)
 {

@@ -168,7 +168,8 @@ read_controls (void)
   apply_controls (line);
 }
 
-/* The host is outside the namespace, so its signals have no sender. Those of tasks are ignored. */
+/* Reads the pending signals, and notes whether the host has asked the batch to stop. The host is
+ * outside the namespace, so its signals have no sender. Those of tasks are ignored. */
 static void
 read_signals (void)
 {

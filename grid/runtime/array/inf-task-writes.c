@@ -157,7 +157,8 @@ is_writable_mount_of (const struct mntent *mount, dev_t device)
   return info.st_dev == device;
 }
 
-/* The folder is mounted wherever the file system of the working directory is writable. */
+/* Visits every file of the job's folder, which consists of all writable mounts of the file system
+ * that has the working directory. */
 static void
 scan (void)
 {
@@ -197,7 +198,8 @@ visit_events (const char *events, size_t size_bytes)
   return true;
 }
 
-/* Call this before the first task. If @is_resumed, any file may have the work of ended tasks. */
+/* Notes the state of the job's files, and starts to watch for changes. Call this before the first
+ * task. If @is_resumed, any file may have the work of ended tasks. */
 void
 inf_task_writes_watch (bool is_resumed)
 {

@@ -7,7 +7,8 @@
 
 /* The first host's step server for the submitter's `job exec` and `job forward`. */
 
-/* Open MPI gets the ranks' variables as arguments: "-np N -x NAME=VALUE -x NAME=VALUE …". */
+/* Sets the variables that the job's @command gives its ranks. Open MPI gets them as arguments:
+ * "-np N -x NAME=VALUE -x NAME=VALUE …". */
 static void
 set_rank_variables (char **command)
 {

@@ -61,7 +61,8 @@ extend_spool (int spool_fd, char *data, size_t size_bytes, off_t offset)
   return n;
 }
 
-/* A pipe can be read only once, so the rank that is furthest ahead saves it for the others. */
+/* Reads the input at @offset from the spool file, and extends that if necessary. A pipe can be read
+ * only once, so the rank that is furthest ahead saves it for the others. */
 static ssize_t
 read_through_spool (int spool_fd, char *data, size_t size_bytes, off_t offset)
 {
@@ -92,7 +93,8 @@ read_source (const Source *source, char *data, size_t size_bytes, off_t done_byt
   return read_input (data, size_bytes);
 }
 
-/* A reset makes the rank fail, so that it cannot mistake partial input for all of it. */
+/* Sets whether closing @fd resets the connection. A reset makes the rank fail, so that it cannot
+ * mistake partial input for all of it. */
 static void
 set_reset_on_close (int fd, bool resets)
 {

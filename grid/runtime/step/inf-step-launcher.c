@@ -41,6 +41,8 @@
 #define SAMPLE_MS 100
 /* A launcher that writes less than this during the timeout is not forwarding output. */
 #define IDLE_BYTES 256
+/* In place of an exit status, this means that the launch has not ended. */
+#define STILL_RUNNING (-1)
 
 typedef struct
 {
@@ -69,7 +71,8 @@ count_written_bytes (pid_t pid)
   return n_bytes;
 }
 
-/* Waits for the timeout. A launcher is not idle while it writes output or waits for its reader. */
+/* Watches the launcher for HANG_TIMEOUT_MS, and returns whether it was idle. It is not idle while
+ * it writes output or waits for its reader. */
 static bool
 stays_idle (pid_t launcher)
 {
@@ -89,13 +92,6 @@ stays_idle (pid_t launcher)
   return !is_blocked && count_written_bytes (launcher) - before_bytes < IDLE_BYTES;
 }
 
-/* Returns the exit status of the rank that has failed worst, or 0. */
-static int
-get_highest_status (const InfStepRanks *ranks)
-{
-  return (int)(ranks->highest_status % INF_STEP_SIGNALED);
-}
-
 /* Returns whether the other ranks continue after one has failed, as under srun without -K. */
 static bool
 are_independent (void)
@@ -110,19 +106,21 @@ have_all_exited (const InfStepRanks *ranks)
          && ranks->n_started >= ranks->n_expected;
 }
 
-/* Returns the exit status with which the launcher should have exited by now, or -1 if its ranks
- * still have work. Unless it @waits_for_all, one failed rank counts as the end of all. */
+/* Returns the exit status that the ranks' records call for, or STILL_RUNNING. One failed rank ends
+ * the launch, with the lowest status of a failed rank.
+ * @waits_for_all: whether @ranks was read after waiting until no rank runs. Otherwise it can only
+ *   show a failure */
 static int
-get_due_status (const InfStepRanks *ranks, bool waits_for_all)
+get_expected_status (const InfStepRanks *ranks, bool waits_for_all)
 {
   if (ranks->lowest_status > 0)
     return (int)ranks->lowest_status;
   if (!waits_for_all)
-    return -1;
+    return STILL_RUNNING;
   /* No rank is running, so one that left no exit status was killed together with its wrapper. */
   if (ranks->n_exited < ranks->n_started)
     return INF_STEP_EXIT_SIGNAL_BASE + SIGKILL;
-  return have_all_exited (ranks) ? 0 : -1;
+  return have_all_exited (ranks) ? EXIT_SUCCESS : STILL_RUNNING;
 }
 
 /* Returns the ranks' exit status once the launcher hangs: it should have exited, but it stays idle
@@ -136,11 +134,11 @@ await_hang (const Supervisor *self, bool waits_for_all)
     {
       InfStepRanks before;
       InfStepRanks after;
-      int status = -1;
+      int status = STILL_RUNNING;
 
       if (inf_step_ranks_read (self->launch, query, &before))
-        status = get_due_status (&before, waits_for_all);
-      if (status < 0)
+        status = get_expected_status (&before, waits_for_all);
+      if (status == STILL_RUNNING)
         {
           sleep (WATCH_DELAY_S);
           continue;
@@ -150,7 +148,7 @@ await_hang (const Supervisor *self, bool waits_for_all)
       if (memcmp (&before, &after, sizeof after) != 0)
         continue;
       if (are_independent () && after.highest_status > 0)
-        return get_highest_status (&after);
+        return inf_step_ranks_get_highest_status (&after);
       return status;
     }
 }
@@ -185,7 +183,7 @@ hold_failures (unsigned number, int failures_fd)
       bool is_known = inf_step_ranks_read (number, INF_STEP_RANKS_INSPECT, &ranks);
 
       /* After an ordinary exit, the other ranks may be about to leave MPI_Finalize(). */
-      bool may_be_finalizing = is_first && ranks.highest_status <= INF_STEP_SIGNALED;
+      bool may_be_finalizing = is_first && !inf_step_ranks_has_killed_rank (&ranks);
 
       if (ranks.uses_mpi && !may_be_finalizing)
         return;
@@ -234,36 +232,59 @@ is_in_script (void)
   return access (INF_STEP_SCRIPT_FILE, F_OK) == 0 || getenv (INF_STEP_WORKFLOW_VARIABLE);
 }
 
-/* Returns the exit status of a launch whose launcher has failed with @status. */
+/* Returns whether @status is that of a process that a signal has killed. Some of Open MPI's own
+ * error codes look like that too, such as 134 for a missing program. */
+static bool
+is_like_signal (int status)
+{
+  return status > INF_STEP_EXIT_SIGNAL_BASE && status <= INF_STEP_EXIT_SIGNAL_BASE + SIGSYS;
+}
+
+/* Returns whether the launcher's @status means that it could not start the program. */
+static bool
+is_start_failure (const InfStepRanks *ranks, int status)
+{
+  bool have_all_started = ranks->n_started > 0 && ranks->n_started >= ranks->n_expected;
+  bool is_from_rank = ranks->lowest_status == (unsigned)status;
+
+  return is_like_signal (status) && !have_all_started && !is_from_rank;
+}
+
+/* Returns whether a rank has failed in a launch whose other ranks continue after that. */
+static bool
+has_independent_failure (const Supervisor *self)
+{
+  if (!are_independent ())
+    return false;
+  return inf_step_wait_for (self->failures_fd, POLLIN, 0) == 1;
+}
+
+/* Returns the exit status of a launch whose launcher has failed with @status. The ranks' records
+ * correct it in three cases. */
 static int
 check_failure (const Supervisor *self, int status)
 {
-  /* Some of Open MPI's own error codes look like signals, such as 134 for a missing program. */
-  bool is_like_signal
-      = status > INF_STEP_EXIT_SIGNAL_BASE && status <= INF_STEP_EXIT_SIGNAL_BASE + SIGSYS;
-  bool has_failed_rank = false;
+  bool has_failed_rank = has_independent_failure (self);
+  bool may_be_wrong = has_failed_rank || inf_step_uses_hydra () || is_like_signal (status);
   InfStepRanks ranks;
 
-  if (are_independent ())
-    has_failed_rank = inf_step_wait_for (self->failures_fd, POLLIN, 0) == 1;
-
-  /* Reading the records waits for a lost host until the job is stopped. A script always needs that,
-   * because it would take the loss for a failure of its program. */
-  bool may_be_wrong = is_like_signal || has_failed_rank || inf_step_uses_hydra ();
+  /* If a host is lost, reading the records blocks until the job is stopped. A script needs that
+   * even for a correct status, because it would take the loss for a failure of its program. */
   if (!may_be_wrong && !is_in_script ())
     return status;
   if (!inf_step_ranks_read (self->launch, INF_STEP_RANKS_COUNT, &ranks))
     return status;
 
+  /* 1. Independent ranks end with the highest of their statuses, as under srun. */
   if (has_failed_rank && ranks.highest_status > 0)
-    return get_highest_status (&ranks);
-  /* Hydra combines the statuses of all ranks, including those that it killed. */
+    return inf_step_ranks_get_highest_status (&ranks);
+
+  /* 2. Hydra combines the statuses of all ranks, including those that it killed. */
   if (inf_step_uses_hydra () && ranks.lowest_status > 0)
     return (int)ranks.lowest_status;
 
-  bool have_all_started = ranks.n_started > 0 && ranks.n_started >= ranks.n_expected;
-  bool is_from_rank = ranks.lowest_status == (unsigned)status;
-  if (is_like_signal && !have_all_started && !is_from_rank)
+  /* 3. The launcher's own error code must not be mistaken for a crash of the program. */
+  if (is_start_failure (&ranks, status))
     {
       fprintf (stderr, "mpiexec could not start the program\n");
       return EXIT_FAILURE;
@@ -293,10 +314,11 @@ check_success (const Supervisor *self)
       return EXIT_FAILURE;
     }
   /* Independent ranks hide their failures from the launcher. */
-  return are_independent () ? get_highest_status (&ranks) : EXIT_SUCCESS;
+  return are_independent () ? inf_step_ranks_get_highest_status (&ranks) : EXIT_SUCCESS;
 }
 
-/* Appends a byte to the file. That is atomic, so its position is unique without a lock. */
+/* Counts a launch by appending a byte to the file. That is atomic, so the number of earlier
+ * launches is unique without a lock. */
 static bool
 count_launch (const char *path, unsigned *ret_n_earlier)
 {
@@ -339,7 +361,8 @@ inf_step_launch_begin (InfStepLaunch *launch)
   return true;
 }
 
-/* Returns the exit status of the launch if a child's exit has decided it, otherwise -1. */
+/* Returns the exit status of the launch if a child's exit has decided it, otherwise
+ * STILL_RUNNING. */
 static int
 reap_children (const Supervisor *self)
 {
@@ -362,7 +385,7 @@ reap_children (const Supervisor *self)
           return status;
         }
     }
-  return -1;
+  return STILL_RUNNING;
 }
 
 /* Passes the blocked @signals on to the launcher. Returns the exit status of the launch. */
@@ -370,10 +393,10 @@ static int
 supervise (Supervisor *self, const sigset_t *signals)
 {
   const struct timespec watch_delay = { .tv_sec = WATCH_DELAY_S };
-  int status = -1;
+  int status = STILL_RUNNING;
 
   assert (self->launcher > 0);
-  while (status < 0)
+  while (status == STILL_RUNNING)
     {
       if (self->failure_watcher <= 0 && self->failures_fd >= 0)
         self->failure_watcher = start_failure_watcher (self);

@@ -100,7 +100,8 @@ find_option (char **args, const char *names)
   return NULL;
 }
 
-/* Each job sees all cores of a host, so two jobs would bind their ranks to the same ones. */
+/* Removes the options that bind ranks to cores from @args. Each job sees all cores of a host, so
+ * two jobs would bind their ranks to the same ones. */
 static void
 remove_bindings (char **args)
 {
@@ -192,7 +193,7 @@ inf_step_mpirun_launch (const InfStepLaunch *launch, const char *launcher, char 
   return inf_step_launcher_run (launch, launcher, argv);
 }
 
-/* Likewise for a job's own command, which uses all of its hosts. */
+/* Runs @launcher for a job's own command, which uses all of its hosts. Returns the exit status. */
 int
 inf_step_mpirun_job (const char *launcher, char **args)
 {
@@ -224,8 +225,8 @@ find_rank_count (char **args)
   return (unsigned)strtoul (count[1], NULL, 10);
 }
 
-/* Every launcher starts at the first host. Offering each only the free slots spreads the calls that
- * run side by side. */
+/* Takes @n_ranks free slots, and writes a host file that has only the free ones. Every launcher
+ * starts at the first host, so calls that run side by side would otherwise share its slots. */
 static bool
 select_free_slots (const InfStepLaunch *launch, unsigned n_ranks)
 {
@@ -268,7 +269,8 @@ select_free_slots (const InfStepLaunch *launch, unsigned n_ranks)
   return inf_step_hosts_select (&hosts, n_free, may_spawn, launch->dir);
 }
 
-/* @n_ranks: from find_rank_count() */
+/* Numbers the launch, chooses its slots, and provides its standard input.
+ * @n_ranks: from find_rank_count(); with 0, the launcher places the ranks */
 static bool
 prepare_launch (InfStepLaunch *launch, char **args, unsigned n_ranks)
 {

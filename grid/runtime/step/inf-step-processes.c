@@ -23,7 +23,7 @@ typedef struct
   pid_t parent; /* 0 if the process has exited, or is the first in the sandbox */
   char name[16];
   unsigned long long blocked; /* a mask with bit N - 1 for signal N */
-  unsigned long long caught;  /* likewise */
+  unsigned long long caught;  /* in the same format */
 } Process;
 
 /* The processes that got SIGTERM from inf_step_terminate_descendants(), and may still exist. */
@@ -254,7 +254,8 @@ inf_step_is_terminating (void)
   return false;
 }
 
-/* The processes of a workflow's step have its directory in their environment. */
+/* Returns whether @pid belongs to the same step of a workflow as this process. All processes of a
+ * step have its directory in their environment. */
 static bool
 is_in_this_step (pid_t pid)
 {

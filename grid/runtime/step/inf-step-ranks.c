@@ -25,6 +25,27 @@
 /* How /proc/net/tcp shows the state of a connection. */
 #define STATE_ESTABLISHED "01"
 
+/* Returns the plain exit status in a @recorded one, which may include %INF_STEP_SIGNALED. */
+static unsigned
+remove_signal_mark (unsigned recorded)
+{
+  return recorded % INF_STEP_SIGNALED;
+}
+
+/* Returns the highest exit status of a rank, or 0. Ranks that a signal has killed come first. */
+int
+inf_step_ranks_get_highest_status (const InfStepRanks *ranks)
+{
+  return (int)remove_signal_mark (ranks->highest_status);
+}
+
+/* Returns whether a signal has killed any of the ranks. */
+bool
+inf_step_ranks_has_killed_rank (const InfStepRanks *ranks)
+{
+  return ranks->highest_status > INF_STEP_SIGNALED;
+}
+
 static void
 add_ranks (InfStepRanks *sum, const InfStepRanks *more)
 {
@@ -38,7 +59,7 @@ add_ranks (InfStepRanks *sum, const InfStepRanks *more)
   if (more->lowest_status == 0)
     return;
   if (sum->lowest_status == 0 || more->lowest_status < sum->lowest_status)
-    sum->lowest_status = more->lowest_status % INF_STEP_SIGNALED;
+    sum->lowest_status = remove_signal_mark (more->lowest_status);
 }
 
 static void
@@ -49,7 +70,7 @@ add_record (InfStepRanks *sum, const InfStepRankRecord *record)
   if (record->has_exited)
     {
       rank.n_exited = 1;
-      rank.lowest_status = record->value % INF_STEP_SIGNALED;
+      rank.lowest_status = remove_signal_mark (record->value);
       rank.highest_status = record->value;
     }
   else
@@ -92,8 +113,9 @@ has_loaded_mpi (unsigned launch)
   return is_found;
 }
 
-/* Open MPI's ranks are connected to their daemon from MPI_Init() to MPI_Finalize(). Hydra's are
- * always connected, so having loaded the library counts there. */
+/* Returns whether a rank on this host uses MPI. Open MPI's ranks are connected to their daemon from
+ * MPI_Init() to MPI_Finalize(). Hydra's are always connected, so having loaded the library counts
+ * there. */
 static bool
 is_mpi_in_use (unsigned launch, unsigned pmix_port)
 {
@@ -102,7 +124,8 @@ is_mpi_in_use (unsigned launch, unsigned pmix_port)
   return has_loaded_mpi (launch);
 }
 
-/* Each running rank holds a read lock, so a write lock is granted when none is left. */
+/* Waits until no rank is running on this host. Each running rank holds a read lock, so a write lock
+ * is granted when none is left. */
 static bool
 await_local_ranks (int fd, unsigned launch)
 {

@@ -29,5 +29,8 @@ typedef enum
   INF_STEP_RANKS_INSPECT, /* also checks whether a running rank uses MPI */
 } InfStepRanksQuery;
 
+int inf_step_ranks_get_highest_status (const InfStepRanks *ranks);
+bool inf_step_ranks_has_killed_rank (const InfStepRanks *ranks);
+
 bool inf_step_ranks_read (unsigned launch, InfStepRanksQuery query, InfStepRanks *ranks);
 int inf_step_ranks_print (unsigned launch, InfStepRanksQuery query);

@@ -152,7 +152,8 @@ start_command (Connection *self, const char *line)
   return start_on_pipes (self, line, &children);
 }
 
-/* A forwarded port has its exit status from the start: whether anything listens there. */
+/* Connects a forwarded port. There is no process to wait for, so the exit status is set at once,
+ * and says whether anything listens there. */
 static void
 connect_to_port (Connection *self, const char *port)
 {
@@ -386,7 +387,8 @@ serve_connection (int fd, bool is_for_submitter, InfStepStartFunc serve_step)
   return EXIT_SUCCESS;
 }
 
-/* Ignoring SIGCHLD would remove the children too, but the kernel would discard their CPU time. */
+/* Reaps the children that have exited. Ignoring SIGCHLD would remove the children too, but the
+ * kernel would discard their CPU time. */
 static void
 on_child_exited (int number)
 {

@@ -19,7 +19,7 @@ inf_step_listen (const char *variable)
   struct sockaddr_in address = { .sin_family = AF_INET };
   socklen_t length = sizeof address;
   int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  char place[32];
+  char endpoint[32];
 
   if (fd < 0)
     return -1;
@@ -27,9 +27,9 @@ inf_step_listen (const char *variable)
     return -1;
   if (getsockname (fd, (struct sockaddr *)&address, &length) != 0)
     return -1;
-  snprintf (place, sizeof place, "%s:%u", inf_step_hosts_get_first_address (),
+  snprintf (endpoint, sizeof endpoint, "%s:%u", inf_step_hosts_get_first_address (),
             ntohs (address.sin_port));
-  setenv (variable, place, 1);
+  setenv (variable, endpoint, 1);
   return fd;
 }
 
@@ -48,15 +48,15 @@ connect_to (const struct sockaddr *address, socklen_t length)
   return fd;
 }
 
-/* Returns a connection to @place, which is an ADDRESS:PORT from inf_step_listen(), or -1. */
+/* Returns a connection to @endpoint, which is an ADDRESS:PORT from inf_step_listen(), or -1. */
 int
-inf_step_connect_to_place (const char *place)
+inf_step_connect_to_endpoint (const char *endpoint)
 {
   struct sockaddr_in address = { .sin_family = AF_INET };
   char host[INET_ADDRSTRLEN];
   unsigned short port;
 
-  if (sscanf (place, "%15[^:]:%hu", host, &port) != 2)
+  if (sscanf (endpoint, "%15[^:]:%hu", host, &port) != 2)
     return -1;
   if (inet_pton (AF_INET, host, &address.sin_addr) != 1)
     return -1;

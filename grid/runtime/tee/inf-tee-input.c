@@ -22,7 +22,7 @@ static bool
 fetch (const char *place, int to_fd)
 {
   static char data[PART_SIZE_BYTES];
-  int from_fd = inf_step_connect_to_place (place);
+  int from_fd = inf_step_connect_to_endpoint (place);
 
   if (from_fd < 0)
     return false;

@@ -80,7 +80,7 @@ inf_tee_output_connect_to_srun (void)
   if (!place)
     return true;
   snprintf (rank, sizeof rank, "%ld", inf_tee_rank_get_number ());
-  srun_fd = inf_step_connect_to_place (place);
+  srun_fd = inf_step_connect_to_endpoint (place);
   if (srun_fd < 0 || !send_to_srun (INF_STEP_RANK, rank, strlen (rank)))
     {
       perror ("infinity-tee: cannot connect to srun");

@@ -356,7 +356,7 @@ report_failure (void)
     return is_independent;
   if (!place)
     return false;
-  int fd = inf_step_connect_to_place (place);
+  int fd = inf_step_connect_to_endpoint (place);
   if (fd < 0 || !is_independent)
     return false;
   return read (fd, &permission, 1) == 1;

@@ -86,8 +86,8 @@ load_snapshot (InfJobDriver *driver, const InfRun *run, GError **error)
   return bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
 }
 
-/* The array's @driver must outlive the result. In this file, errors are those of the job store and
- * of inf_job_snapshot_decode(). */
+/* Loads the array's snapshot. The array's @driver must outlive the result. In this file, errors are
+ * those of the job store and of inf_job_snapshot_decode(). */
 InfArrayInputs *
 inf_array_inputs_load (InfJobDriver *driver, GError **error)
 {
@@ -165,7 +165,8 @@ add_files (InfArrayInputs *self, InfFileList *list, const InfTree *files)
     }
 }
 
-/* The links must fail inf_output_rule_is_submitted(), because a host may have chosen their paths.
+/* Adds a dangling link to @files for each file of the snapshot that they lack. The links must fail
+ * inf_output_rule_is_submitted(), because a host may have chosen their paths.
  * @files: sorted */
 static void
 add_unsent_links (InfArrayInputs *self, InfTree *files)
@@ -191,28 +192,29 @@ gboolean
 inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positions, GError **error)
 {
   g_autoptr (InfFileList) files = inf_file_list_new ();
-  InfJobSnapshot part = *self->snapshot;
+  InfJobSnapshot subset = *self->snapshot;
 
   add_files (self, files, self->shared);
   for (guint i = 0; i < positions->len; i++)
     add_files (self, files, get_task_files (self, g_array_index (positions, guint32, i)));
   inf_tree_sort (files->files);
   add_unsent_links (self, files->files);
-  part.files = files;
-  part.task_values = NULL;
-  part.task_paths = (char *[]){ NULL };
-  return save_snapshot (self, batch, &part, error);
+  subset.files = files;
+  subset.task_values = NULL;
+  subset.task_paths = (char *[]){ NULL };
+  return save_snapshot (self, batch, &subset, error);
 }
 
-/* Makes the files in @parts inputs of later batches, and adds their size to @total_bytes. */
+/* Makes a batch's outputs inputs of later batches, and adds their size to @total_bytes.
+ * @host_outputs: (element-type InfJobPart): the files that each host has changed */
 gboolean
-inf_array_inputs_add_outputs (InfArrayInputs *self, const GPtrArray *parts, guint64 *total_bytes,
-                              GError **error)
+inf_array_inputs_add_outputs (InfArrayInputs *self, const GPtrArray *host_outputs,
+                              guint64 *total_bytes, GError **error)
 {
-  for (guint i = 0; i < parts->len; i++)
+  for (guint i = 0; i < host_outputs->len; i++)
     {
       g_autoptr (InfFileList) outputs
-          = inf_job_part_decode (parts->pdata[i], self->array->spec, error);
+          = inf_job_part_decode (host_outputs->pdata[i], self->array->spec, error);
 
       if (!outputs)
         return FALSE;

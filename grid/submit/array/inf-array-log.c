@@ -25,8 +25,8 @@ has_ended_in_attempt (const InfArrayLog *self, guint position)
   return self->table->rows[position].attempt == (guint16)self->job->attempt;
 }
 
-/* The arguments must outlive @self. After a restart, the output of the attempt is copied again, and
- * @log drops what it already has. */
+/* Prepares to copy the tasks' output to @log. The arguments must outlive @self. After a restart,
+ * the output of the attempt is copied again, and @log drops what it already has. */
 void
 inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTaskTable *table)
 {
@@ -112,7 +112,7 @@ keep_in_thread (gpointer data, GError **error)
 
 /* Makes the log of @batch outlast the batch and a power failure. The #GTask returns a boolean. */
 void
-inf_array_log_keep_async (const InfJob *array, const InfRun *batch, GAsyncReadyCallback callback,
+inf_array_log_save_async (const InfJob *array, const InfRun *batch, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
   g_autofree char *to = dup_kept_path (array, batch->batch.number);
@@ -165,7 +165,7 @@ inf_array_log_read_task (const InfJob *array, const InfTaskRow *row, const char 
   return NULL;
 }
 
-/* Likewise for the only task of a plain job, whose output is the log at @path. */
+/* Reads the output of a plain job's only task, which is the whole log at @path, from @offset on. */
 GBytes *
 inf_array_log_read_whole (const char *path, guint64 offset, GError **error)
 {

@@ -18,7 +18,7 @@ typedef struct
 void inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTaskTable *table);
 gboolean inf_array_log_advance (InfArrayLog *self, gboolean skips_pending);
 
-void inf_array_log_keep_async (const InfJob *array, const InfRun *batch,
+void inf_array_log_save_async (const InfJob *array, const InfRun *batch,
                                GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_array_log_read_task (const InfJob *array, const InfTaskRow *row, const char *batch_log,
                                  guint64 offset, GError **error);

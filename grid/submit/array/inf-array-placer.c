@@ -44,7 +44,7 @@ inf_array_placer_clear (InfArrayPlacer *self)
   inf_record_unref (self->problem);
 }
 
-/* Returns whether @host was not being avoided yet. */
+/* Keeps new batches off @host for a while. Returns whether @host was not being avoided yet. */
 static gboolean
 avoid (InfArrayPlacer *self, const InfPeerId *host, InfError code)
 {
@@ -86,7 +86,7 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
   if (has_delivered)
     self->n_failures = 0;
   if (inf_cause_is (cause, INF_CAUSE_OUT_OF_CREDITS))
-    self->unfunded_us = MAX (self->unfunded_us, batch->report.undone_us);
+    self->unfunded_us = MAX (self->unfunded_us, batch->report.interrupted_us);
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -121,7 +121,8 @@ inf_array_get_task_lease_us (const InfJobSpec *spec)
               (gint64)INF_JOB_SPEC_MAX_TIME_US);
 }
 
-/* A batch must be funded for long enough to finish a task, or it would only waste credits. */
+/* Returns the shortest time for which a batch may be funded. It must be able to finish a task, or
+ * it would only waste credits. */
 static gint64
 get_min_funded_us (const InfArrayPlacer *self)
 {
@@ -346,8 +347,8 @@ get_space_bytes (const InfPeerInfo *host, guint slots)
   return usable_bytes / MAX (host->slots_total, slots) * slots;
 }
 
-/* Likewise for the hosts of @plan. A host's disk may be fuller than its limit suggests, so it gets
- * less after each failure. */
+/* Returns how much of the tasks' own files the first host of @plan can hold. Its disk may be fuller
+ * than its limit suggests, so it gets less after each failure. */
 guint64
 inf_array_placer_get_space_bytes (InfArrayPlacer *self, InfGossip *gossip, const InfPlan *plan)
 {

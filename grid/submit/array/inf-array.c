@@ -5,10 +5,11 @@
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/stage/inf-held-spec.h"
+#include "results/inf-merge-journal.h"
 
 /* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
  *
- *   keep the log ──▶ commit the new tasks ──▶ merge the changed outputs
+ *   save the log ──▶ commit the new tasks ──▶ merge the changed outputs
  *
  * The commit decides that a checkpoint counts, and is on disk before any output is copied. A merge
  * is repeated after a restart. There is one delivery at a time, so two batches can never commit the
@@ -32,7 +33,7 @@ struct _InfArray
   InfJobDriver *driver;
   InfJob *job;
   InfTaskTable *table;    /* NULL until it is needed, or if it is damaged */
-  InfArrayInputs *inputs; /* likewise */
+  InfArrayInputs *inputs; /* NULL until load_inputs() has succeeded */
   InfArrayLog log;
   InfArrayPlacer placer;
   GPtrArray *batches; /* of InfBatch, oldest first */
@@ -41,7 +42,7 @@ struct _InfArray
   guint64 carried_bytes; /* of the outputs that have become inputs of later batches */
 
   InfBatch *delivering;   /* or NULL */
-  guint n_delivering;     /* its ended tasks whose records the kept log has */
+  guint n_delivering;     /* its ended tasks whose records the saved log has */
   GError *delivery_error; /* why the last delivery has failed, or NULL */
   gint64 delivery_retry_us;
 };
@@ -90,8 +91,18 @@ update_soon (InfArray *self)
   self->timer = g_timeout_add_once (0, update, self);
 }
 
+/* Passes an event that has no data to the array's state machine. */
 static void
-report (InfArray *self, InfJobEventType type, InfError code, const InfCause *cause)
+send_event (InfArray *self, InfJobEventType type)
+{
+  InfJobEvent event = { .type = type };
+
+  inf_job_driver_handle (self->driver, &event);
+}
+
+/* Tells the array's state machine why it must fail, or wait for hosts. */
+static void
+send_failure (InfArray *self, InfJobEventType type, InfError code, const InfCause *cause)
 {
   InfJobEvent event = { .type = type, .no_hosts = { .code = code, .cause = cause } };
 
@@ -101,8 +112,8 @@ report (InfArray *self, InfJobEventType type, InfError code, const InfCause *cau
 static void
 fail (InfArray *self, const char *message)
 {
-  report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_FAILED,
-          &(InfCause){ .code = INF_CAUSE_NODE_FAILED, .detail = message });
+  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_FAILED,
+                &(InfCause){ .code = INF_CAUSE_NODE_FAILED, .detail = message });
 }
 
 /* Returns: whether @job is an array whose files or lines will be listed when it is released */
@@ -131,7 +142,8 @@ inf_array_get_table (InfArray *self)
   return self->table;
 }
 
-/* A job's dependencies change its snapshot, so this is not read before the first batch. */
+/* Loads the array's snapshot, unless that is done. This must wait for the first batch, because a
+ * job's dependencies change its snapshot. */
 static gboolean
 load_inputs (InfArray *self, GError **error)
 {
@@ -143,7 +155,7 @@ load_inputs (InfArray *self, GError **error)
 /* Sums up the batches' hosts and funding in the array's own run.
  * @added: (nullable): a batch that is not in the list yet */
 static void
-count_batches (InfArray *self, InfRun *added)
+update_run_totals (InfArray *self, InfRun *added)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (self->driver->context->keypair);
   g_autoptr (GPtrArray) runs = g_ptr_array_new ();
@@ -162,7 +174,8 @@ count_batches (InfArray *self, InfRun *added)
   inf_run_sum_batches (&self->job->run, runs, funded_us);
 }
 
-/* A result replaces a queued or running task, and a running task replaces a queued one. */
+/* Puts the @reported row into @rows if that task has come further than they show. A result replaces
+ * a queued or running task, and a running task replaces a queued one. */
 static void
 show_report (const InfTaskRow **rows, const InfTaskRow *reported)
 {
@@ -264,7 +277,7 @@ refresh (InfArray *self)
   inf_array_show_reports (self, rows);
   inf_task_table_summarize (self->table, rows, &self->job->tasks.counts);
   estimate_times (self, rows);
-  count_batches (self, NULL);
+  update_run_totals (self, NULL);
   if (self->delivery_error)
     inf_run_set_blocked (&self->job->run, self->delivery_error->message);
 }
@@ -284,15 +297,16 @@ on_removal_saved (gboolean is_saved, gpointer user_data)
     inf_job_log_remove (run->log.path);
 }
 
-/* Returns the task that @batch was running when it ended, or was about to start. */
+/* Returns the task that @batch was running when it ended, or was about to start.
+ * @was_first_interrupted: as for inf_retry_policy_judge_task() */
 static InfTaskRow *
-find_last_task (InfArray *self, const InfBatch *batch, gboolean had_whole_run)
+find_last_task (InfArray *self, const InfBatch *batch, gboolean was_first_interrupted)
 {
   const InfBatchReport *reported = &batch->report;
   guint place = reported->next_place;
 
   /* The runner has reported the task as interrupted, so it no longer counts as running. */
-  if (had_whole_run && inf_cause_is (batch->run->cause, INF_CAUSE_TIME_LIMIT))
+  if (was_first_interrupted && inf_cause_is (batch->run->cause, INF_CAUSE_TIME_LIMIT))
     return &self->table->rows[reported->running.position];
   if (reported->running.state == INF_ARRAY_TASK_RUNNING)
     place--;
@@ -320,11 +334,13 @@ fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTask
 static void
 blame_last_task (InfArray *self, const InfBatch *batch)
 {
-  /* The first task was interrupted, so no other has used up the lease. */
-  gboolean had_whole_run = batch->report.undone_us > 0 && batch->report.next_place == 1;
-  InfTaskRow *row = find_last_task (self, batch, had_whole_run);
+  /* If the first task was interrupted, it had the whole lease to itself. */
+  gboolean was_first_interrupted
+      = batch->report.interrupted_us > 0 && batch->report.next_place == 1;
+  InfTaskRow *row = find_last_task (self, batch, was_first_interrupted);
   gboolean fails;
-  InfTaskStop stop = inf_retry_policy_judge_task (batch->run, had_whole_run, row->stop, &fails);
+  InfTaskStop stop
+      = inf_retry_policy_judge_task (batch->run, was_first_interrupted, row->stop, &fails);
 
   if (stop == INF_TASK_STOP_NONE || batch->report.is_done || row->state != INF_ARRAY_TASK_QUEUED)
     return;
@@ -340,9 +356,9 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
   InfRun *run = batch->run;
 
   if (inf_retry_policy_is_fatal (run))
-    report (self, INF_JOB_EVENT_ARRAY_FAILED, run->error_code, run->cause);
+    send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, run->error_code, run->cause);
   if (batch->n_committed > 0)
-    inf_run_add_batch_not_found (&self->job->run, run);
+    inf_run_copy_not_found_warnings (&self->job->run, run);
   if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, error))
     return FALSE;
   blame_last_task (self, batch);
@@ -374,9 +390,11 @@ end_delivery (InfArray *self, GError *error)
   g_object_unref (self);
 }
 
-/* Lets tasks that run one after another share their folder, across slices and hosts. */
+/* Makes a batch's outputs inputs of later batches, so that tasks that run one after another share
+ * their folder across slices and hosts.
+ * @host_outputs: (element-type InfJobPart): the files that each host has changed */
 static gboolean
-carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
+carry_outputs (InfArray *self, const GPtrArray *host_outputs, GError **error)
 {
   g_autoptr (GError) local_error = NULL;
 
@@ -385,7 +403,8 @@ carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
   if (self->job->tasks.is_parallel)
     return TRUE;
   if (load_inputs (self, &local_error)
-      && inf_array_inputs_add_outputs (self->inputs, parts, &self->carried_bytes, &local_error))
+      && inf_array_inputs_add_outputs (self->inputs, host_outputs, &self->carried_bytes,
+                                       &local_error))
     return TRUE;
 
   /* A full disk makes the delivery wait. Any other error fails the array, but not the delivery. */
@@ -398,10 +417,12 @@ carry_outputs (InfArray *self, const GPtrArray *parts, GError **error)
   return TRUE;
 }
 
+/* Removes the batch that is being delivered if it is complete, or else notes its merged checkpoint.
+ * @host_outputs: (element-type InfJobPart): as for carry_outputs() */
 static gboolean
-finish_merge (InfArray *self, const GPtrArray *parts, GError **error)
+finish_merge (InfArray *self, const GPtrArray *host_outputs, GError **error)
 {
-  if (!carry_outputs (self, parts, error))
+  if (!carry_outputs (self, host_outputs, error))
     return FALSE;
   if (self->delivering->verdict == INF_BATCH_ACCEPTED)
     return remove_batch (self, self->delivering, error);
@@ -417,10 +438,15 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_assert (self->delivering != NULL);
   gboolean is_merged = g_task_propagate_boolean (G_TASK (result), &error);
   if (is_merged && !self->driver->is_suspended)
-    finish_merge (self, g_task_get_task_data (G_TASK (result)), &error);
+    {
+      const GPtrArray *host_outputs = g_task_get_task_data (G_TASK (result));
+
+      finish_merge (self, host_outputs, &error);
+    }
   end_delivery (self, error);
 }
 
+/* Starts the merge, now that the commit is on disk. */
 static void
 on_committed (gboolean is_saved, gpointer user_data)
 {
@@ -434,11 +460,11 @@ on_committed (gboolean is_saved, gpointer user_data)
       return;
     }
 
-  /* 0 selects the final outputs instead of a checkpoint. */
-  guint n_tasks = batch->verdict == INF_BATCH_ACCEPTED ? 0 : batch->n_committed;
+  guint n_tasks
+      = batch->verdict == INF_BATCH_ACCEPTED ? INF_MERGE_FINAL_OUTPUTS : batch->n_committed;
   GTask *task = g_task_new (NULL, NULL, on_merged, self);
   inf_result_writer_merge (self->driver->result_writer, self->job, batch->run, n_tasks,
-                           batch->report.parts, task);
+                           batch->report.written_ranges, task);
 }
 
 /* Stops the array, and discards @batch, if its new outputs would not fit into the result. */
@@ -454,19 +480,20 @@ check_output_limit (InfArray *self, InfBatch *batch)
   return FALSE;
 }
 
+/* Commits the new tasks of the batch that is being delivered, now that their log is on disk. */
 static void
-on_log_kept (GObject *source, GAsyncResult *result, gpointer user_data)
+commit_after_log_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfArray *self = user_data;
   InfBatch *batch = self->delivering;
   GError *error = NULL;
 
   g_assert (self->n_delivering > 0);
-  gboolean is_kept = g_task_propagate_boolean (G_TASK (result), &error);
-  if (is_kept && !self->driver->is_suspended)
+  gboolean is_log_saved = g_task_propagate_boolean (G_TASK (result), &error);
+  if (is_log_saved && !self->driver->is_suspended)
     {
       inf_batch_update (batch, self->table);
-      /* The kept log may lack the records of tasks that have become acceptable since. */
+      /* The saved log may lack the records of tasks that have become acceptable since. */
       gboolean is_unchanged = inf_batch_count_acceptable (batch) == self->n_delivering;
       if (is_unchanged && check_output_limit (self, batch))
         inf_batch_accept (batch, self->table, self->n_delivering, &error);
@@ -513,7 +540,8 @@ deliver_next (InfArray *self)
       if (self->n_delivering > 0)
         {
           self->delivering = batch;
-          inf_array_log_keep_async (self->job, batch->run, on_log_kept, g_object_ref (self));
+          inf_array_log_save_async (self->job, batch->run, commit_after_log_saved,
+                                    g_object_ref (self));
           return;
         }
     }
@@ -530,7 +558,8 @@ count_committed (const InfTaskTable *table, InfArrayTaskState state)
   return n;
 }
 
-/* Counts reported failures too, but only while they can be expected to be delivered. */
+/* Returns whether the failed tasks have reached --max-fails. Those that are only reported count
+ * too, while they can be expected to be delivered. */
 static gboolean
 has_too_many_fails (InfArray *self)
 {
@@ -555,7 +584,7 @@ is_stopping (const InfJob *job)
 
 /* Returns whether the ended tasks of @batch can be expected to be delivered soon. */
 static gboolean
-is_due (InfArray *self, const InfBatch *batch)
+expects_delivery (InfArray *self, const InfBatch *batch)
 {
   if (batch->verdict == INF_BATCH_DISCARDED || inf_batch_is_silent (batch))
     return FALSE;
@@ -567,23 +596,25 @@ is_due (InfArray *self, const InfBatch *batch)
 static gboolean
 is_near_output_limit (InfArray *self)
 {
-  guint64 n_merged = self->table->n_tasks - count_committed (self->table, INF_ARRAY_TASK_QUEUED);
-  guint64 n_due = 0;
+  guint64 n_merged_tasks
+      = self->table->n_tasks - count_committed (self->table, INF_ARRAY_TASK_QUEUED);
+  guint64 n_awaited_tasks = 0;
 
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
 
-      n_merged -= batch->n_committed - batch->n_merged;
-      if (is_due (self, batch))
-        n_due += batch->report.ended->len - batch->n_merged;
+      n_merged_tasks -= batch->n_committed - batch->n_merged_tasks;
+      if (expects_delivery (self, batch))
+        n_awaited_tasks += batch->report.ended->len - batch->n_merged_tasks;
     }
-  if (n_due == 0)
+  if (n_awaited_tasks == 0)
     return FALSE;
-  /* This compares the outputs per merged task, times all tasks, with the limit, without dividing.
-   */
-  return self->job->n_merged_outputs * (n_merged + n_due)
-         > INF_FILE_LIST_MAX_FILES * MAX (n_merged, 1);
+
+  guint64 n_tasks = n_merged_tasks + n_awaited_tasks;
+  double n_expected_outputs
+      = (double)self->job->n_merged_outputs * n_tasks / MAX (n_merged_tasks, 1);
+  return n_expected_outputs > INF_FILE_LIST_MAX_FILES;
 }
 
 static gboolean
@@ -602,25 +633,45 @@ may_continue (InfArray *self, const InfBatch *batch)
   return !is_stopping (self->job) || inf_batch_may_finish (batch);
 }
 
-/* @n_allowed: as for inf_batch_control() */
+/* How much more the working batches may do. */
+typedef enum
+{
+  WORK_WHOLE_LIST,
+  WORK_STARTED_TASKS, /* but at least one task */
+  WORK_HALT,          /* see inf_batch_halt() */
+} WorkLimit;
+
+/* Updates the controls of a working @batch, and downloads its checkpoint if that is due. */
 static void
-continue_batch (InfArray *self, InfBatch *batch, guint n_allowed)
+continue_batch (InfArray *self, InfBatch *batch, WorkLimit limit)
 {
   gboolean had_ended_slice = batch->run->batch.ends_slice;
 
-  inf_batch_control (batch, self->table, n_allowed);
+  if (limit == WORK_HALT)
+    inf_batch_halt (batch, self->table);
+  else if (limit == WORK_STARTED_TASKS)
+    inf_batch_shorten (batch, self->table, MAX (batch->report.next_place, 1));
+  else
+    inf_batch_update_controls (batch, self->table);
   if (batch->run->batch.ends_slice && !had_ended_slice)
     g_signal_emit_by_name (self, "slice-ended");
   inf_batch_download (batch);
+}
+
+static WorkLimit
+choose_work_limit (InfArray *self)
+{
+  /* The array fails only once the failures are delivered, because added software may cure them. */
+  if (has_too_many_fails (self) || is_stopping (self->job))
+    return WORK_HALT;
+  return is_near_output_limit (self) ? WORK_STARTED_TASKS : WORK_WHOLE_LIST;
 }
 
 /* Removes, stops or continues each batch. */
 static void
 control_batches (InfArray *self)
 {
-  /* The array fails only once the failures are delivered, because added software may cure them. */
-  gboolean halts = has_too_many_fails (self) || is_stopping (self->job);
-  gboolean pauses = !halts && is_near_output_limit (self);
+  WorkLimit limit = choose_work_limit (self);
 
   for (guint i = self->batches->len; i > 0; i--)
     {
@@ -633,12 +684,8 @@ control_batches (InfArray *self)
         }
       else if (!may_continue (self, batch))
         inf_batch_stop (batch, is_stopping (self->job));
-      else if (halts)
-        continue_batch (self, batch, 0);
-      else if (pauses)
-        continue_batch (self, batch, MAX (batch->report.next_place, 1));
       else
-        continue_batch (self, batch, G_MAXUINT);
+        continue_batch (self, batch, limit);
     }
 }
 
@@ -650,8 +697,8 @@ check_max_fails (InfArray *self)
 
   if (max_fails == 0 || count_committed (self->table, INF_ARRAY_TASK_FAILED) < max_fails)
     return;
-  report (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
-          &(InfCause){ .code = INF_CAUSE_TOO_MANY_FAILS, .found = max_fails });
+  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
+                &(InfCause){ .code = INF_CAUSE_TOO_MANY_FAILS, .found = max_fails });
 }
 
 /* Copies the output of committed tasks to the array's log. Returns whether more is waiting. */
@@ -680,7 +727,7 @@ update (gpointer array)
     return;
   if (!inf_array_get_table (self))
     {
-      report (self, INF_JOB_EVENT_ARRAY_ENDED, INF_ERROR_FAILED, NULL);
+      send_event (self, INF_JOB_EVENT_ARRAY_ENDED);
       return;
     }
   self->timer = g_timeout_add_once (UPDATE_INTERVAL_MS, update, self);
@@ -700,9 +747,10 @@ update (gpointer array)
   if (has_more_output)
     update_soon (self);
   else if (is_over && !inf_job_driver_is_waiting (self->driver))
-    report (self, INF_JOB_EVENT_ARRAY_ENDED, INF_ERROR_FAILED, NULL);
+    send_event (self, INF_JOB_EVENT_ARRAY_ENDED);
 }
 
+/* Gives later batches the software that @batch has added or upgraded. */
 static void
 adopt_software (InfArray *self, const InfRun *batch, const InfJobEvent *event)
 {
@@ -710,10 +758,12 @@ adopt_software (InfArray *self, const InfRun *batch, const InfJobEvent *event)
   g_autofree char *message
       = g_strconcat ("retrying tasks with the missing ", event->added.description, NULL);
 
-  /* Several batches usually find the same software. Only one that is not behind the array counts,
-   * and an addition must be ahead of it. */
+  /* The count rises with each addition. A batch with a lower one lacks software that the array has
+   * already adopted from another batch. */
   if (batch->n_software_retries < self->job->n_software_retries)
     return;
+  /* Several batches usually add the same software. If the counts are equal after this batch's
+   * addition, another one was first. */
   if (event->added.items && batch->n_software_retries == self->job->n_software_retries)
     return;
   if (!load_inputs (self, &error) || !inf_array_inputs_adopt_software (self->inputs, batch, &error))
@@ -751,7 +801,7 @@ add_batch (InfArray *self, InfRun *run, InfPlan *plan)
   else
     inf_job_driver_begin (runner->driver, INF_JOB_EVENT_RESTARTED);
   g_signal_connect_object (runner->driver, "handled", G_CALLBACK (on_batch_handled), self, 0);
-  count_batches (self, run);
+  update_run_totals (self, run);
 
   InfBatch *batch = inf_batch_new (runner, self->job, self->table);
   g_ptr_array_add (self->batches, batch);
@@ -826,8 +876,9 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   g_autoptr (InfRun) run
       = inf_run_new_batch (id, self->job, self->job->tasks.n_batches, positions, limit_us);
   run->batch.list = encode_list (self->table, positions);
-  run->batch.slice_us
-      = MAX (self->placer.longest_us ?: (gint64)run->batch.task_limit_us, G_TIME_SPAN_MINUTE);
+  /* A slice ends only between tasks, so it may last as long as the longest one. */
+  gint64 longest_task_us = self->placer.longest_us ?: (gint64)run->batch.task_limit_us;
+  run->batch.expected_slice_us = MAX (longest_task_us, G_TIME_SPAN_MINUTE);
   if (!inf_job_store_put (self->driver->job_store, self->job, error)
       || !inf_array_inputs_give (self->inputs, run, positions, error))
     return FALSE;
@@ -844,7 +895,9 @@ inf_array_is_working (InfArray *self)
   return count_working (self) > 0;
 }
 
-/* Returns whether a slot is between two batches, and would be idle if this node stopped now. */
+/* Returns whether this node should delay its shutdown, because the array is still choosing hosts,
+ * or has a batch that is neither running nor blocked. Those slots would stay idle while the node is
+ * off. That matters only for a prepaid array, whose running batches continue without the node. */
 gboolean
 inf_array_is_starting (InfArray *self)
 {
@@ -901,7 +954,7 @@ must_await_delivery (InfArray *self)
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
-      gboolean has_finished = !inf_batch_is_working (batch) && is_due (self, batch);
+      gboolean has_finished = !inf_batch_is_working (batch) && expects_delivery (self, batch);
 
       if (has_finished || inf_batch_must_merge (batch))
         n_undelivered++;
@@ -909,9 +962,11 @@ must_await_delivery (InfArray *self)
   return n_undelivered > max_undelivered;
 }
 
-/* Counts the batches that have returned tasks, but not yet their slots. Their share is kept. */
+/* Counts the batches that have ended before the end of their list, but still hold their slots.
+ * Their unstarted tasks are unassigned again, and a share of those is left for each of these
+ * slots. */
 static guint
-count_returning (InfArray *self)
+count_releasing_slots (InfArray *self)
 {
   guint n = 0;
 
@@ -929,7 +984,7 @@ count_returning (InfArray *self)
   return n;
 }
 
-/* Reports why no batch can start, which makes the array wait or fail. */
+/* Tells the state machine why no batch can start, which makes the array wait or fail. */
 static void
 explain_wait (InfArray *self, InfPlan *refusal)
 {
@@ -950,9 +1005,9 @@ explain_wait (InfArray *self, InfPlan *refusal)
   gboolean may_retry = waits_for_hosts && self->placer.n_failures < MAX_FAILURES;
   const InfCause *cause = self->placer.problem && !is_busy ? &both : refusal->cause;
   if (is_busy || self->batches->len > 0 || may_retry)
-    report (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
+    send_failure (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
   else
-    report (self, INF_JOB_EVENT_ARRAY_FAILED, refusal->code, cause);
+    send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, refusal->code, cause);
 }
 
 static gboolean
@@ -979,7 +1034,7 @@ start_batches (InfArray *self, InfTaskPool *pool, GPtrArray *plans, guint64 bala
       const InfPlanHost *first = plan->hosts->pdata[0];
       guint64 space_bytes
           = inf_array_placer_get_space_bytes (&self->placer, self->driver->context->gossip, plan);
-      guint n_shares = plans->len - i + count_returning (self);
+      guint n_shares = plans->len - i + count_releasing_slots (self);
       g_autoptr (GArray) positions
           = inf_task_pool_take (pool, self->inputs, &first->id, space_bytes, n_shares);
 
@@ -1024,7 +1079,7 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
     inf_bad_hosts_abandon_trials (self->placer.bad_hosts);
   gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0 && are_all_silent (self);
   if (!is_waiting && (self->job->state != INF_JOB_RUNNING || self->job->cause))
-    report (self, INF_JOB_EVENT_ARRAY_STARTED, INF_ERROR_FAILED, NULL);
+    send_event (self, INF_JOB_EVENT_ARRAY_STARTED);
   else if (is_waiting && refusal)
     explain_wait (self, refusal);
 

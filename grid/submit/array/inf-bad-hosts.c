@@ -60,7 +60,8 @@ inf_bad_hosts_free (InfBadHosts *self)
   g_free (self);
 }
 
-/* The result is valid until a call with a number that is new. */
+/* Returns the host with @number, as in #InfTaskRow. The result is valid until a call with a number
+ * that is new. */
 static Host *
 get_host (const InfBadHosts *self, guint number)
 {
@@ -105,7 +106,7 @@ start_trial (InfBadHosts *self, const InfTaskTable *table, guint number)
   inf_batch_discard (smallest);
   /* The task would otherwise wait for the end of another slot's list. */
   if (trusted && trusted->is_current)
-    inf_batch_control (trusted, table, trusted->report.next_place + 1);
+    inf_batch_shorten (trusted, table, trusted->report.next_place + 1);
 }
 
 static void
@@ -129,7 +130,7 @@ drop (InfBadHosts *self, guint number)
 /* Updates the hosts from their tasks and batches. Returns whether any task has succeeded in this
  * attempt. */
 static gboolean
-count_results (InfBadHosts *self, const InfTaskTable *table, const InfTaskRow **rows)
+update_hosts (InfBadHosts *self, const InfTaskTable *table, const InfTaskRow **rows)
 {
   gboolean has_success = FALSE;
 
@@ -206,7 +207,7 @@ inf_bad_hosts_update (InfBadHosts *self, const InfTaskTable *table, const InfTas
       return;
     }
 
-  gboolean has_success = count_results (self, table, rows);
+  gboolean has_success = update_hosts (self, table, rows);
   self->can_compare = has_success;
   for (guint number = 1; number <= job->run.hosts->len; number++)
     {

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MAX_PARTS 1000000
+#define MAX_WRITTEN_RANGES 1000000
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (FILE, fclose)
 
@@ -90,13 +90,13 @@ inf_batch_report_discard (InfBatchReport *self, guint n_kept)
       self->discarded_us = MIN (self->discarded_us + row->run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
     }
   g_array_set_size (self->ended, MIN (n_kept, self->ended->len));
-  while (self->parts->len > 0)
+  while (self->written_ranges->len > 0)
     {
-      const InfOutputPart *last = self->parts->pdata[self->parts->len - 1];
+      const InfOutputPart *last = self->written_ranges->pdata[self->written_ranges->len - 1];
 
       if (last->index < self->ended->len)
         break;
-      g_ptr_array_remove_index (self->parts, self->parts->len - 1);
+      g_ptr_array_remove_index (self->written_ranges, self->written_ranges->len - 1);
     }
 }
 
@@ -131,9 +131,10 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   return TRUE;
 }
 
-/* A file whose name is not UTF-8 is no output, so its record is ignored. */
+/* Adds the range in a `wrote` record. A file whose name is not UTF-8 is no output, so its record is
+ * ignored. */
 static void
-add_part (InfBatchReport *self, const Record *record)
+add_written_range (InfBatchReport *self, const Record *record)
 {
   g_autofree char *text = g_strndup (record->data, record->numbers[0]);
   InfOutputPart part
@@ -143,8 +144,8 @@ add_part (InfBatchReport *self, const Record *record)
     return;
   int n_numbers
       = sscanf (text, "%*c %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, &part.start, &part.end);
-  if (n_numbers == 2 && self->parts->len < MAX_PARTS)
-    inf_record_list_add (self->parts, &inf_output_part_type, &part);
+  if (n_numbers == 2 && self->written_ranges->len < MAX_WRITTEN_RANGES)
+    inf_record_list_add (self->written_ranges, &inf_output_part_type, &part);
 }
 
 /* Moves the running task to the ended ones. It has failed if it was stopped. */
@@ -177,7 +178,7 @@ take_data (InfBatchReport *self, const Record *record)
       end_task (self, INF_TASK_STOP_RESOURCE_LIMIT);
     }
   else if (is_kind (record, "wrote"))
-    add_part (self, record);
+    add_written_range (self, record);
   else
     self->running.log_end_bytes = self->offset;
 }
@@ -197,7 +198,7 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
   if (is_kind (record, "undone"))
     {
       row->run_us = (gint64)MIN (record->numbers[0], batch->task_limit_us);
-      self->undone_us = MAX (self->undone_us, row->run_us);
+      self->interrupted_us = MAX (self->interrupted_us, row->run_us);
       inf_batch_report_discard (self, self->ended->len);
       return TRUE;
     }
@@ -244,7 +245,7 @@ inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch, const
   if (!report->ended)
     {
       report->ended = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
-      report->parts = inf_record_list_new ();
+      report->written_ranges = inf_record_list_new ();
       report->reasons = g_hash_table_new_full (NULL, NULL, NULL, g_free);
     }
   while (file && !report->is_done && !report->is_invalid)
@@ -261,7 +262,7 @@ void
 inf_batch_report_clear (InfBatchReport *report)
 {
   g_clear_pointer (&report->ended, g_array_unref);
-  g_clear_pointer (&report->parts, g_ptr_array_unref);
+  g_clear_pointer (&report->written_ranges, g_ptr_array_unref);
   g_clear_pointer (&report->reasons, g_hash_table_unref);
 }
 

@@ -7,7 +7,7 @@
  * @ended: (element-type InfTaskRow): the tasks that have ended, without their batch and host
  * @running: the task that is running, if its state says so
  * @next_place: the place in the list after the last task that has started
- * @undone_us: the longest running time of a task that was interrupted
+ * @interrupted_us: the longest running time of a task that was interrupted
  * @is_done: whether the job folder has the work of exactly the tasks in @ended
  * @n_saved: how many of them were ended when the runner last requested a checkpoint
  * @n_discarded: the tasks that were interrupted, or dropped from @ended; they took @discarded_us
@@ -22,13 +22,13 @@ typedef struct
   InfTaskRow running;
   guint next_place;
   guint n_failed;
-  gint64 undone_us;
+  gint64 interrupted_us;
   gboolean is_done;
   guint n_saved;
   guint n_discarded;
   gint64 discarded_us;
   GHashTable *reasons;
-  GPtrArray *parts; /* an InfOutputPart for each `wrote` */
+  GPtrArray *written_ranges; /* an InfOutputPart for each `wrote` record */
   gboolean is_invalid;
 
   /*< private >*/

@@ -11,16 +11,23 @@
 #define SLICE_PER_SETUP_TIME 20
 #define MIN_SLICE_US (10 * G_TIME_SPAN_SECOND)
 #define MAX_SLICE_US (45 * G_TIME_SPAN_SECOND)
+/* Missing software is only searched for at the end of a batch, so that should come soon. */
+#define MISSING_SOFTWARE_SLICE_US (5 * G_TIME_SPAN_SECOND)
 /* The pause before the next checkpoint is downloaded. It is longer if the last merge was slow. */
 #define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
 #define PAUSE_PER_MERGE_TIME 10
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
 /* How long a halted batch may take to finish or repeat its unsaved tasks. */
-#define MAX_FINISH_US (10 * G_TIME_SPAN_SECOND)
+#define HALT_GRACE_US (10 * G_TIME_SPAN_SECOND)
+/* During that time, the task beyond the end of its list is interrupted once it has run this
+ * long. */
+#define HALT_MAX_TASK_US G_TIME_SPAN_SECOND
 
-/* Returns how many ended tasks the signed #InfLeaseOutputs cover; 0 unless the report agrees. */
+/* Returns how many ended tasks the outputs in @statement, a signed #InfLeaseOutputs, cover. That is
+ * 0 if the batch's report does not confirm them.
+ * @is_final: whether @statement may describe the final outputs, and not only a checkpoint */
 static guint
-count_stated (const InfBatch *self, GBytes *statement, gboolean is_final)
+count_tasks_in_statement (const InfBatch *self, GBytes *statement, gboolean is_final)
 {
   g_autoptr (InfLeaseOutputs) outputs
       = inf_signed_decode (&inf_lease_outputs_type, statement, NULL);
@@ -32,27 +39,28 @@ count_stated (const InfBatch *self, GBytes *statement, gboolean is_final)
   return is_final && self->report.is_done ? self->report.ended->len : 0;
 }
 
-/* Likewise for the downloaded checkpoint, which must exist. */
+/* Returns how many ended tasks the downloaded checkpoint covers. There must be one. */
 static guint
-count_downloaded (const InfBatch *self)
+count_downloaded_tasks (const InfBatch *self)
 {
   g_assert (self->downloaded != NULL);
-  return count_stated (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
+  return count_tasks_in_statement (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
 }
 
-/* Likewise for the outputs that the job store has under @run_number. */
+/* Returns how many ended tasks the outputs that the job store has under @run_number cover.
+ * @run_number: the run's own for its final outputs; %INF_RUN_NUMBER_ACCEPTED or
+ *   %INF_RUN_NUMBER_MERGED for a checkpoint */
 static guint
-count_recorded (const InfBatch *self, guint run_number)
+count_recorded_tasks (const InfBatch *self, guint run_number)
 {
   g_autoptr (InfJobPart) part
       = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, run_number);
+  gboolean is_checkpoint = run_number >= INF_RUN_NUMBER_MERGED;
 
-  gboolean is_final = run_number < INF_RUN_NUMBER_MERGED;
-
-  return part ? count_stated (self, part->statement, is_final) : 0;
+  return part ? count_tasks_in_statement (self, part->statement, !is_checkpoint) : 0;
 }
 
-/* Finds out how far the delivery had come before a restart. */
+/* Restores the numbers of committed and merged tasks, and the verdict, after a restart. */
 static void
 recover (InfBatch *self, const InfTaskTable *table)
 {
@@ -65,10 +73,11 @@ recover (InfBatch *self, const InfTaskTable *table)
     }
   if (self->n_committed == 0)
     return;
-  self->n_merged = count_recorded (self, INF_RUN_NUMBER_MERGED);
-  /* A checkpoint is recorded before its tasks are committed. */
+  self->n_merged_tasks = count_recorded_tasks (self, INF_RUN_NUMBER_MERGED);
+  /* A checkpoint is recorded before its tasks are committed. If the recorded one does not match the
+   * committed tasks, they came with the final outputs. */
   if (inf_batch_must_merge (self)
-      && count_recorded (self, INF_RUN_NUMBER_ACCEPTED) != self->n_committed)
+      && count_recorded_tasks (self, INF_RUN_NUMBER_ACCEPTED) != self->n_committed)
     self->verdict = INF_BATCH_ACCEPTED;
 }
 
@@ -130,7 +139,8 @@ inf_batch_free (InfBatch *self)
   g_free (self);
 }
 
-/* Returns whether its leases are closed. A batch never gets other hosts: its tasks do. */
+/* Returns whether its leases are closed. That is final: unlike a plain job, a batch is not retried
+ * on other hosts. Its remaining tasks go to new batches. */
 gboolean
 inf_batch_is_over (const InfBatch *self)
 {
@@ -207,11 +217,11 @@ has_outputs (const InfBatch *self)
 
 /* Returns how many ended tasks the final outputs of a batch that is over cover. */
 static guint
-count_final (const InfBatch *self)
+count_final_tasks (const InfBatch *self)
 {
   if (!has_outputs (self) || inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE))
     return 0;
-  return count_recorded (self, self->run->number);
+  return count_recorded_tasks (self, self->run->number);
 }
 
 /* Returns whether another batch has delivered one of its uncommitted tasks. */
@@ -248,11 +258,12 @@ is_useful (const InfBatch *self, const InfTaskTable *table)
 
 /* Returns whether more of its tasks may ever be committed. */
 static gboolean
-can_count (const InfBatch *self, const InfTaskTable *table)
+may_commit_more (const InfBatch *self, const InfTaskTable *table)
 {
   const InfBatchReport *report = &self->report;
 
-  /* Files cannot be divided among the uncommitted tasks, so one duplicate spoils them all. */
+  /* The outputs don't show which task wrote them, so a task that another batch has delivered cannot
+   * be left out. None of the uncommitted tasks can be committed then. */
   if (report->is_invalid || has_duplicate (self, table) || !is_useful (self, table))
     return FALSE;
   if (inf_batch_is_over (self))
@@ -260,8 +271,8 @@ can_count (const InfBatch *self, const InfTaskTable *table)
   return inf_batch_is_working (self) || report->is_done || report->n_saved > self->n_committed;
 }
 
-/* Returns: (nullable): a host that does not reply. The first one has less time, because it reports
- */
+/* Returns: (nullable): a host that does not reply. The first host sends the report every second, so
+ *   it counts as silent sooner than the others */
 static const InfJobHost *
 find_silent_host (const InfRun *run)
 {
@@ -295,7 +306,7 @@ measure_progress (const InfBatchReport *report)
   return report->is_done ? n_events + 1 : n_events;
 }
 
-/* After an outage, the records take a while to arrive. */
+/* Returns whether the records from the time of an outage are still arriving. */
 static gboolean
 is_catching_up (const InfBatch *self, gint64 now_us)
 {
@@ -305,6 +316,8 @@ is_catching_up (const InfBatch *self, gint64 now_us)
   return client && !inf_lease_client_has_caught_up (client);
 }
 
+/* Updates the durations in #InfBatch, and whether the report is current.
+ * @has_advanced: whether the run's state has changed, or a task has started or ended */
 static void
 update_times (InfBatch *self, gboolean has_advanced)
 {
@@ -318,7 +331,8 @@ update_times (InfBatch *self, gboolean has_advanced)
   else
     self->stalled_us += elapsed_us;
 
-  if (silent && inf_job_planner_is_online (self->runner->driver->context, &silent->peer_id))
+  if (silent
+      && inf_job_planner_can_blame_silent_host (self->runner->driver->context, &silent->peer_id))
     self->silent_us += elapsed_us;
   else
     self->silent_us = 0;
@@ -330,7 +344,8 @@ update_times (InfBatch *self, gboolean has_advanced)
   self->updated_us = now_us;
 }
 
-/* Reads the new records, advances the durations, and discards the batch if it cannot count. */
+/* Reads the new records, advances the durations, and discards the batch if no more of its tasks can
+ * be committed. */
 void
 inf_batch_update (InfBatch *self, const InfTaskTable *table)
 {
@@ -350,14 +365,15 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
 
       row->host = self->host;
       row->batch = self->run->batch.number;
-      /* The array's log may have passed a task that was cancelled too late. */
+      /* This task ended although it was cancelled. The array's log is in task order and may already
+       * be beyond it, so its output is dropped. */
       if (table->rows[row->position].state == INF_ARRAY_TASK_CANCELLED)
         row->log_end_bytes = 0;
     }
   /* Count only once: it reads the lists of outputs, which can have megabytes. */
   if (self->verdict == INF_BATCH_OPEN && self->n_final == 0 && inf_batch_is_over (self))
-    self->n_final = count_final (self);
-  if (self->verdict == INF_BATCH_OPEN && !can_count (self, table))
+    self->n_final = count_final_tasks (self);
+  if (self->verdict == INF_BATCH_OPEN && !may_commit_more (self, table))
     self->verdict = INF_BATCH_DISCARDED;
 }
 
@@ -393,14 +409,14 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfFileList) files
       = inf_lease_client_collect_finish (INF_LEASE_CLIENT (source), result, NULL);
 
-  /* The batch has been freed. */
+  /* Only inf_batch_free() cancels the download, so @self is invalid then. */
   if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
     return;
   g_assert (self->download != NULL);
   g_clear_object (&self->download);
   self->downloaded_us = g_get_monotonic_time ();
   self->next_download_us = self->downloaded_us + DOWNLOAD_PAUSE_US;
-  /* A lasting error is reported for the final outputs. */
+  /* The error is ignored. If it lasts, the download of the final outputs reports it. */
   if (!files)
     return;
   g_set_object (&self->downloaded, result);
@@ -416,7 +432,7 @@ inf_batch_download (InfBatch *self)
 
   if (!client || !self->is_current || self->download)
     return;
-  guint n_present = self->downloaded ? count_downloaded (self) : self->n_committed;
+  guint n_present = self->downloaded ? count_downloaded_tasks (self) : self->n_committed;
   if (self->report.n_saved <= n_present || g_get_monotonic_time () < self->next_download_us)
     return;
   /* The last checkpoint must be delivered first. */
@@ -446,7 +462,7 @@ inf_batch_count_acceptable (const InfBatch *self)
   if (inf_batch_is_over (self))
     n_tasks = self->n_final;
   else if (self->downloaded && self->run->state == INF_JOB_RUNNING && !may_lack_software (self))
-    n_tasks = count_downloaded (self);
+    n_tasks = count_downloaded_tasks (self);
   return n_tasks > self->n_committed ? n_tasks : 0;
 }
 
@@ -471,11 +487,11 @@ count_recorded_files (const InfBatch *self, guint run_number)
 gint64
 inf_batch_count_new_outputs (const InfBatch *self)
 {
-  gint64 n_merged = count_recorded_files (self, INF_RUN_NUMBER_MERGED);
+  gint64 n_merged_files = count_recorded_files (self, INF_RUN_NUMBER_MERGED);
 
   if (!inf_batch_is_over (self) && self->outputs)
-    return count_files (self->outputs) - n_merged;
-  return count_recorded_files (self, self->run->number) - n_merged;
+    return count_files (self->outputs) - n_merged_files;
+  return count_recorded_files (self, self->run->number) - n_merged_files;
 }
 
 static GArray *
@@ -537,7 +553,7 @@ inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **e
 gboolean
 inf_batch_must_merge (const InfBatch *self)
 {
-  return self->n_merged < self->n_committed;
+  return self->n_merged_tasks < self->n_committed;
 }
 
 /* Makes the accepted checkpoint the base of the next one. */
@@ -553,7 +569,7 @@ inf_batch_note_merged (InfBatch *self, GError **error)
   part->run_number = INF_RUN_NUMBER_MERGED;
   if (!inf_result_writer_keep_tasks (writer, part, error))
     return FALSE;
-  self->n_merged = self->n_committed;
+  self->n_merged_tasks = self->n_committed;
   if (self->downloaded_us > 0)
     {
       gint64 merge_us = g_get_monotonic_time () - self->downloaded_us;
@@ -574,13 +590,13 @@ inf_batch_discard (InfBatch *self)
 void
 inf_batch_give_up (InfBatch *self, InfTaskTable *table)
 {
-  g_autoptr (GArray) rows = copy_ended (self, self->n_merged, self->n_committed);
+  g_autoptr (GArray) rows = copy_ended (self, self->n_merged_tasks, self->n_committed);
 
   for (guint i = 0; i < rows->len; i++)
     g_array_index (rows, InfTaskRow, i).state = INF_ARRAY_TASK_CANCELLED;
   if (!inf_task_table_commit (table, rows, NULL))
     return;
-  self->n_committed = self->n_merged;
+  self->n_committed = self->n_merged_tasks;
   self->verdict = INF_BATCH_DISCARDED;
 }
 
@@ -611,20 +627,35 @@ is_slice_over (const InfBatch *self)
         is_contended = TRUE;
     }
   if (may_lack_software (self))
-    slice_us = MIN_SLICE_US / 2;
+    slice_us = MISSING_SOFTWARE_SLICE_US;
   else if (!is_contended && can_save)
     return FALSE;
   return run->state == INF_JOB_RUNNING
          && inf_job_driver_get_time_in_state_us (self->runner->driver) >= slice_us;
 }
 
-/* Returns whether interrupting it should wait, because that would discard tasks that have ended. */
+/* The array controls a working batch through the length of its list (n_allowed), which only ever
+ * shrinks, and the places to skip. Skipping the running task interrupts it. The host then returns
+ * to its last checkpoint, and repeats the tasks that have ended since: the unsaved ones.
+ *
+ *   WORKING ──inf_batch_halt(), with unsaved tasks──▶ FINISHING
+ *      │ inf_batch_halt(), without                        │ HALT_GRACE_US has passed
+ *      └─────────────────────▶ HALTED ◀───────────────────┘
+ *
+ * WORKING: halted_us is 0. Only tasks that are no longer pending are skipped.
+ * FINISHING: halted_us is set, and the list ends before the task that was running then. That task
+ *   is interrupted after HALT_MAX_TASK_US. The unsaved ones stay listed, so they can be repeated.
+ * HALTED: n_allowed is 0, and the running task is interrupted at once.
+ *
+ * An array that is stopping calls inf_batch_stop() instead of entering HALTED. */
+
+/* Returns whether a halt would leave the batch time to deliver its unsaved tasks (FINISHING). */
 gboolean
 inf_batch_may_finish (const InfBatch *self)
 {
   if (self->halted_us == 0)
     return self->is_current && self->report.ended->len > self->report.n_saved;
-  return self->run->batch.n_allowed > 0 && self->updated_us < self->halted_us + MAX_FINISH_US;
+  return self->run->batch.n_allowed > 0 && self->updated_us < self->halted_us + HALT_GRACE_US;
 }
 
 /* Returns the place of the running task, or else of the next one. */
@@ -637,13 +668,14 @@ get_current_place (const InfBatch *self)
   return self->report.next_place - 1;
 }
 
-/* Lists the places that the runner must skip or interrupt. Returns the length of the list that it
- * may use, which is less than @n_allowed if there are too many to skip. */
+/* Appends the places that the runner must skip or interrupt to @skipped. Returns the length of the
+ * list that it may use, which is less than @n_allowed if there are too many to skip. */
 static guint
 list_skipped (const InfBatch *self, const InfTaskTable *table, guint n_allowed, GArray *skipped)
 {
-  gboolean is_halt_overdue = self->halted_us > 0 && self->stalled_us > G_TIME_SPAN_SECOND;
-  gboolean interrupts = n_allowed == 0 || is_halt_overdue;
+  gboolean is_halted = n_allowed == 0;
+  gboolean is_finishing_slowly = self->halted_us > 0 && self->stalled_us > HALT_MAX_TASK_US;
+  gboolean interrupts = is_halted || is_finishing_slowly;
   guint end = MAX (n_allowed, self->report.next_place);
   guint32 place = get_current_place (self);
 
@@ -658,32 +690,17 @@ list_skipped (const InfBatch *self, const InfTaskTable *table, guint n_allowed, 
   return MIN (n_allowed, place);
 }
 
-/**
- * inf_batch_control:
- * @n_allowed: shortens the list to this length; 0 also interrupts the running task, soon
- *
- * Tells the task runner which tasks are no longer wanted, and when its slice is over.
- */
-void
-inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
+/* Tells the task runner to use at most @max_length places of its list, which tasks are no longer
+ * wanted, and whether its slice is over. */
+static void
+send_controls (InfBatch *self, const InfTaskTable *table, guint max_length)
 {
   InfJobBatch *controls = &self->run->batch;
   g_autoptr (GArray) skipped = g_array_new (FALSE, FALSE, sizeof (guint32));
 
   if (!inf_batch_is_working (self))
     return;
-  /* Interrupting a task makes the host repeat the unsaved ones before it, so those stay listed. */
-  if (n_allowed == 0 && inf_batch_may_finish (self))
-    {
-      if (self->halted_us == 0)
-        {
-          self->halted_us = self->updated_us;
-          n_allowed = get_current_place (self);
-        }
-      else
-        n_allowed = controls->n_allowed;
-    }
-  n_allowed = list_skipped (self, table, MIN (n_allowed, controls->n_allowed), skipped);
+  guint n_allowed = list_skipped (self, table, MIN (max_length, controls->n_allowed), skipped);
   /* The tasks beyond the limit may already be in another batch. */
   g_assert (n_allowed <= controls->n_allowed);
 
@@ -699,6 +716,37 @@ inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed)
   gboolean has_changed = is_shorter || (skipped->len > 0 && !skips_same);
   if (has_changed && self->run->state == INF_JOB_RUNNING)
     inf_job_hosts_send_status (self->runner->hosts);
+}
+
+/* Tells the task runner which tasks are no longer wanted, and whether its slice is over. */
+void
+inf_batch_update_controls (InfBatch *self, const InfTaskTable *table)
+{
+  send_controls (self, table, self->run->batch.n_allowed);
+}
+
+/* Updates the controls, and cuts the list to at most @n_allowed tasks, which must be positive. */
+void
+inf_batch_shorten (InfBatch *self, const InfTaskTable *table, guint n_allowed)
+{
+  send_controls (self, table, n_allowed);
+}
+
+/* Makes the batch end as soon as its unsaved tasks allow. Call this at each update from then on. */
+void
+inf_batch_halt (InfBatch *self, const InfTaskTable *table)
+{
+  if (!inf_batch_is_working (self))
+    return;
+  if (!inf_batch_may_finish (self))
+    send_controls (self, table, 0);
+  else if (self->halted_us == 0)
+    {
+      self->halted_us = self->updated_us;
+      send_controls (self, table, get_current_place (self));
+    }
+  else
+    inf_batch_update_controls (self, table);
 }
 
 /* Ends the batch early. It still delivers the tasks that are saved, unless it is discarded. With
@@ -721,11 +769,13 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
       return;
     }
 
-  /* The end of a runner that has finished is about to arrive, with the reason. */
+  /* If the task runner has finished, the host is about to report its exit and the reason.
+   * Cancelling now would hide that. */
   gboolean has_finished = run->state == INF_JOB_RUNNING && self->report.is_done;
   if (has_finished && (self->stalled_us < MAX_REPORT_AGE_US || has_silent_host))
     return;
 
+  /* A run that is already ending is left to download its outputs, unless nobody wants them. */
   gboolean is_ending = run->state > INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE;
   if (is_discarded || !is_ending)
     inf_job_driver_cancel (driver, NULL);

@@ -12,14 +12,14 @@ typedef enum
 
 /**
  * InfBatch:
- * @positions: (element-type guint32): its list
+ * @positions: (element-type guint32): for each place in its list, the task's position in the array
  * @host: as in #InfTaskRow
  * @stalled_us: for how long it has neither changed its state nor started or ended a task
  * @silent_us: for how long its host has not replied, while this node was online
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
  * @n_committed: how many of the report's ended tasks are committed
- * @n_merged: how many of them are in the last merged checkpoint
+ * @n_merged_tasks: how many of them are in the last merged checkpoint
  *
  * What an array knows about one of its batches.
  */
@@ -36,7 +36,7 @@ typedef struct
   gint64 age_us;
   gboolean is_current;
   guint n_committed;
-  guint n_merged;
+  guint n_merged_tasks;
   guint n_final; /* the ended tasks that the final outputs cover; 0 until it is over */
 
   /*< private >*/
@@ -44,11 +44,11 @@ typedef struct
   gboolean is_contended;
   GCancellable *download;   /* NULL unless a checkpoint is being downloaded */
   GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */
-  GBytes *outputs;          /* its list */
+  GBytes *outputs;          /* the encoded file list of @downloaded */
   gint64 downloaded_us;
   gint64 next_download_us;
   gint64 updated_us;
-  gint64 halted_us;       /* when its list was shortened to nothing, or 0 */
+  gint64 halted_us;       /* when its grace period began, or 0; see inf_batch_halt() */
   gint64 current_from_us; /* when the report will have caught up after an outage */
 } InfBatch;
 
@@ -76,5 +76,7 @@ void inf_batch_give_up (InfBatch *self, InfTaskTable *table);
 
 void inf_batch_set_contended (InfBatch *self, gboolean is_contended);
 gboolean inf_batch_may_finish (const InfBatch *self);
-void inf_batch_control (InfBatch *self, const InfTaskTable *table, guint n_allowed);
+void inf_batch_update_controls (InfBatch *self, const InfTaskTable *table);
+void inf_batch_shorten (InfBatch *self, const InfTaskTable *table, guint n_allowed);
+void inf_batch_halt (InfBatch *self, const InfTaskTable *table);
 void inf_batch_stop (InfBatch *self, gboolean is_final);

@@ -14,7 +14,8 @@
  * None of this affects correctness: if two batches finish a task, the later one is discarded. */
 
 #define MAX_SILENCE_US (20 * G_TIME_SPAN_SECOND)
-/* One repeated task discards a batch's undelivered ones, so a night's work gets more time. */
+/* Repeating one task discards all undelivered ones of its batch, so an older batch, which has more
+ * to lose, may be silent for longer: by its age divided by this. */
 #define AGE_PER_DELAY 10
 /* Less work is not worth a lease, and could be started before the victim learns of the theft. */
 #define MIN_STOLEN_US (2 * G_TIME_SPAN_SECOND)
@@ -43,34 +44,34 @@ add_claim (guint8 *claims, guint position, Claim claim)
 
 /* Returns for how long @batch may stall before its tasks are repeated. */
 static gint64
-get_due_us (const InfTaskPool *self, const InfBatch *batch)
+get_max_stall_us (const InfTaskPool *self, const InfBatch *batch)
 {
-  gint64 due_us = MAX (OVERDUE_PER_MEAN * self->mean_us, MIN_OVERDUE_US);
+  gint64 stall_us = MAX (OVERDUE_PER_MEAN * self->mean_us, MIN_OVERDUE_US);
   gboolean has_mean = self->mean_us != 0;
 
   if (!has_mean && inf_batch_get_running (batch))
-    return due_us + (gint64)batch->run->batch.task_limit_us;
+    return stall_us + (gint64)batch->run->batch.task_limit_us;
   /* It is transferring files, and the tasks' mean does not say how long that takes. */
   if (!has_mean || batch->report.is_done)
-    return due_us + G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
-  return due_us;
+    return stall_us + G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
+  return stall_us;
 }
 
 static Claim
-judge (const InfTaskPool *self, const InfBatch *batch)
+get_claim (const InfTaskPool *self, const InfBatch *batch)
 {
   if (batch->silent_us >= MAX_SILENCE_US + batch->age_us / AGE_PER_DELAY)
     return CLAIM_SILENT;
   if (!batch->is_current || batch->run->state >= INF_JOB_SETTLING)
     return CLAIM_FIRM;
-  return batch->stalled_us >= get_due_us (self, batch) ? CLAIM_SLOW : CLAIM_FIRM;
+  return batch->stalled_us >= get_max_stall_us (self, batch) ? CLAIM_SLOW : CLAIM_FIRM;
 }
 
 static void
 add_claims (InfTaskPool *self, const InfBatch *batch, guint8 *claims)
 {
   const InfTaskRow *running = inf_batch_get_running (batch);
-  Claim claim = judge (self, batch);
+  Claim claim = get_claim (self, batch);
 
   if (claim == CLAIM_SLOW)
     {
@@ -114,7 +115,7 @@ count_stealable (const InfTaskPool *self, const InfBatch *batch)
 static gboolean
 counts_as_running (const InfTaskPool *self, const InfBatch *batch)
 {
-  if (judge (self, batch) == CLAIM_SILENT)
+  if (get_claim (self, batch) == CLAIM_SILENT)
     return FALSE;
   /* With a limit of one, the next batch needs the outputs of this one. */
   if (self->table->range.max_running == 1)
@@ -166,9 +167,9 @@ inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches, 
     list_claimed (self, claims, CLAIM_SILENT, CLAIM_SILENT, self->unassigned);
   list_claimed (self, claims, CLAIM_SLOW, CLAIM_SLOW, self->overdue);
 
-  guint n_allowed = max_running > 0 ? max_running - MIN (n_running, max_running) : G_MAXUINT;
-  self->n_wanted = MIN (self->n_wanted + self->unassigned->len, n_allowed);
-  self->n_repeats = MIN (self->overdue->len, n_allowed - self->n_wanted);
+  guint max_new_batches = max_running > 0 ? max_running - MIN (n_running, max_running) : G_MAXUINT;
+  self->n_wanted = MIN (self->n_wanted + self->unassigned->len, max_new_batches);
+  self->n_repeats = MIN (self->overdue->len, max_new_batches - self->n_wanted);
 }
 
 void
@@ -211,7 +212,7 @@ steal (InfTaskPool *self)
       if (inf_task_table_is_pending (self->table, position))
         g_array_append_val (self->unassigned, position);
     }
-  inf_batch_control (victim, self->table, start);
+  inf_batch_shorten (victim, self->table, start);
   return self->unassigned->len > 0;
 }
 
@@ -257,7 +258,7 @@ count_list_bytes (const InfTaskPool *self, guint position)
   return numbers_bytes + strlen (self->table->values[position]);
 }
 
-/* A task that may have killed its batch must run alone. */
+/* Returns whether the task needs a batch of its own, because it may have killed an earlier one. */
 static gboolean
 must_run_alone (const InfTaskPool *self, guint position)
 {

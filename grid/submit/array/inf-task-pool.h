@@ -22,7 +22,7 @@ typedef struct
   GPtrArray *batches;
   gint64 mean_us;
   GArray *unassigned; /* positions, ascending */
-  GArray *overdue;    /* likewise */
+  GArray *overdue;    /* positions, ascending */
 } InfTaskPool;
 
 void inf_task_pool_init (InfTaskPool *self, InfTaskTable *table, GPtrArray *batches,

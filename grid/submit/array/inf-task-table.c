@@ -209,7 +209,8 @@ inf_task_table_list_rows (const InfTaskTable *table)
   return rows;
 }
 
-/* The queued tasks of an array that has stopped will never run. */
+/* Returns the state of a task as the user sees it. The queued tasks of an array that has stopped
+ * will never run. */
 static InfArrayTaskState
 get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
 {

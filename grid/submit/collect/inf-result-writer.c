@@ -14,6 +14,7 @@
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-array-result.h"
+#include "results/inf-merge-journal.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
@@ -397,7 +398,7 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
         continue;
       inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                        inf_missing_reason_to_text (file->reason));
-      manifest->n_scratch += writing->spec->is_script && file->reason == INF_MISSING_TEMPORARY;
+      manifest->n_temporary += writing->spec->is_script && file->reason == INF_MISSING_TEMPORARY;
       manifest->n_harmless += is_harmless;
     }
   manifest->n_missing += MIN (outputs->n_missing - outputs->missing->len, G_MAXUINT32);
@@ -820,8 +821,11 @@ write_in_thread (gpointer data, GError **error)
       g_autofree char *folder
           = inf_results_get_path (writing->results, writing->manifest->job_name);
       for (guint i = 0; writing->is_at_limit && i < writing->manifest->outputs->len; i++)
-        ((InfResultManifestOutput *)writing->manifest->outputs->pdata[i])->merge.is_replaceable
-            = TRUE;
+        {
+          InfResultManifestOutput *output = writing->manifest->outputs->pdata[i];
+
+          output->merge.is_only_from_failed_tasks = TRUE;
+        }
       writing->has_conflict
           = inf_result_notice_add_merged (writing->notice, writing->manifest, folder);
     }
@@ -984,8 +988,8 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
 {
   gboolean is_array = inf_job_is_array (job);
   GError *error = NULL;
-  g_autoptr (GPtrArray) parts
-      = list_parts (self, source, n_tasks ? INF_RUN_NUMBER_ACCEPTED : source->number, &error);
+  guint run_number = n_tasks == INF_MERGE_FINAL_OUTPUTS ? source->number : INF_RUN_NUMBER_ACCEPTED;
+  g_autoptr (GPtrArray) parts = list_parts (self, source, run_number, &error);
   GPtrArray *earlier = !parts ? NULL
                        : is_array
                            ? g_ptr_array_new ()
@@ -1057,15 +1061,16 @@ inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
 /* Adds the recorded outputs of @batch to its array's result and destination. @task is as for
  * inf_result_writer_save(). An array has one merge at a time, and repeats it after a crash or an
  * error.
- * @n_tasks: those of the accepted checkpoint, to merge that; 0 for the final outputs
+ * @n_tasks: those of the accepted checkpoint, to merge that; or %INF_MERGE_FINAL_OUTPUTS
+ * @written_ranges: (element-type InfOutputPart): from the batch's report
  * @task: on success, its data is a #GPtrArray with an #InfJobPart for each host's changes */
 void
 inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfRun *batch, guint n_tasks,
-                         const GPtrArray *parts, GTask *task)
+                         const GPtrArray *written_ranges, GTask *task)
 {
   InfArrayResult *result = take_array (self, array);
 
-  inf_array_result_set_parts (result, parts);
+  inf_array_result_set_written_ranges (result, written_ranges);
   g_hash_table_insert (self->arrays, g_strdup (array->id_text), result);
   start_writing (self, array, batch, n_tasks, task);
 }

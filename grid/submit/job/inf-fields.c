@@ -95,7 +95,7 @@ static const InfField run_fields[] = {
   { "number", INF_UINT32 (InfRun, batch.number) },
   { "positions", INF_BYTES (InfRun, batch.positions), .flags = UNSET },
   { "task-limit-us", INF_UINT64 (InfRun, batch.task_limit_us) },
-  { "turn-us", INF_INT64 (InfRun, batch.slice_us) },
+  { "turn-us", INF_INT64 (InfRun, batch.expected_slice_us) },
   { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
   { "workflow", INF_RECORD (InfRun, workflow, inf_step_counts_type), .flags = INF_FIELD_OPTIONAL },
 };

@@ -268,7 +268,7 @@ inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host)
 /**
  * inf_retry_policy_judge_task:
  * @run: a batch that has not ended between two tasks
- * @had_whole_run: whether its first task was interrupted
+ * @was_first_interrupted: whether its first task was interrupted
  * @before: how its last task has ended an earlier batch
  * @ret_fails: (out): whether that task must not run again
  *
@@ -278,11 +278,11 @@ inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host)
  * Returns: how the last task has ended @run
  */
 InfTaskStop
-inf_retry_policy_judge_task (const InfRun *run, gboolean had_whole_run, InfTaskStop before,
+inf_retry_policy_judge_task (const InfRun *run, gboolean was_first_interrupted, InfTaskStop before,
                              gboolean *ret_fails)
 {
   gboolean is_alone = g_bytes_get_size (run->batch.positions) == sizeof (guint32);
-  gboolean is_too_long = had_whole_run && inf_cause_is (run->cause, INF_CAUSE_TIME_LIMIT);
+  gboolean is_too_long = was_first_interrupted && inf_cause_is (run->cause, INF_CAUSE_TIME_LIMIT);
   gboolean has_crashed = run->has_failed_exit && run->outcome < INF_JOB_OUTCOME_RETRY;
   InfTaskStop stop = run->is_over_limit ? INF_TASK_STOP_RESOURCE_LIMIT
                      : is_too_long      ? INF_TASK_STOP_TIME_LIMIT

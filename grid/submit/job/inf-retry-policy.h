@@ -25,5 +25,5 @@ gboolean inf_retry_policy_can_add_software (const InfRun *run);
 gboolean inf_retry_policy_is_fatal (const InfRun *run);
 const InfCause *inf_retry_policy_get_problem (const InfRun *run);
 InfJobFault inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host);
-InfTaskStop inf_retry_policy_judge_task (const InfRun *run, gboolean had_whole_run,
+InfTaskStop inf_retry_policy_judge_task (const InfRun *run, gboolean was_first_interrupted,
                                          InfTaskStop before, gboolean *ret_fails);

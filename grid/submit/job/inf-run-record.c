@@ -225,7 +225,7 @@ inf_run_add_no_internet (InfRun *run)
 
 /* Copies the warnings about missing software and servers from @batch. */
 void
-inf_run_add_batch_not_found (InfRun *sum, const InfRun *batch)
+inf_run_copy_not_found_warnings (InfRun *sum, const InfRun *batch)
 {
   g_auto (GStrv) lines = g_strsplit (batch->notice ?: "", "\n", -1);
 

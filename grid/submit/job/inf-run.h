@@ -62,7 +62,8 @@ typedef struct
  * @number: counts the array's batches from 1
  * @positions: a guint32 for each task in the list: its position in the array
  * @task_limit_us: the time limit of each task
- * @slice_us: how long the array expects a batch to keep its slots while other jobs wait
+ * @expected_slice_us: an estimate, for the hosts' waitlists, of how long the batch keeps its slots
+ *   while other jobs wait. It does not decide when the slice ends
  * @list: two NUL-terminated strings for each task: its index, and the value of {}; not saved
  * @n_allowed: the runner starts only this many tasks, from the start of the list
  * @ends_slice: whether it should start no further task while this node is online; not saved
@@ -77,7 +78,7 @@ typedef struct
   guint number;
   GBytes *positions;
   guint64 task_limit_us;
-  gint64 slice_us;
+  gint64 expected_slice_us;
   GBytes *list;
 
   guint n_allowed;
@@ -184,7 +185,7 @@ void inf_run_set_notice (InfRun *run, const char *notice);
 void inf_run_add_not_found (InfRun *run, const char *const *items);
 void inf_run_add_dropped_host (InfRun *run, const InfJobHost *host);
 void inf_run_add_no_internet (InfRun *run);
-void inf_run_add_batch_not_found (InfRun *sum, const InfRun *batch);
+void inf_run_copy_not_found_warnings (InfRun *sum, const InfRun *batch);
 void inf_run_add_missing_bill (InfRun *run, const InfJobHost *host, guint64 reserved_ucredits);
 void inf_run_remove_missing_bill (InfRun *run, const InfJobHost *host);
 gboolean inf_run_uses_leases (const InfRun *run);

@@ -570,7 +570,7 @@ track_silence (Entry *entry)
   InfDispatcher *self = entry->dispatcher;
   const InfJobHost *silent = inf_run_get_silent_host (entry->run);
 
-  if (!silent || !inf_job_planner_is_online (self->context, &silent->peer_id))
+  if (!silent || !inf_job_planner_can_blame_silent_host (self->context, &silent->peer_id))
     entry->silent_since_us = 0;
   else if (entry->silent_since_us == 0)
     entry->silent_since_us = g_get_monotonic_time ();

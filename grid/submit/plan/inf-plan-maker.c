@@ -337,13 +337,14 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
   request->job_name = g_strdup (run->job->name);
   request->array_id = g_strdup (inf_run_get_array_id (run));
   request->min_duration_us = MIN ((gint64)run->batch.task_limit_us, request->duration_us);
-  request->slice_us = CLAMP (run->batch.slice_us, 0, request->duration_us);
+  request->slice_us = CLAMP (run->batch.expected_slice_us, 0, request->duration_us);
 }
 
-/* Returns whether the host @silent is offline, rather than this node. In a grid of two nodes, no
- * third one can show which of them is offline. */
+/* Returns whether the silence of the host @silent is its own fault, because this node still reaches
+ * another peer. In a grid of two nodes, no third one can show which is offline, so the host is
+ * blamed. */
 gboolean
-inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent)
+inf_job_planner_can_blame_silent_host (const InfJobContext *context, const InfPeerId *silent)
 {
   InfGossip *gossip = context->gossip;
   g_autoptr (GPtrArray) peers = inf_gossip_list (gossip);

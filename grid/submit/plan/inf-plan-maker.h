@@ -43,7 +43,8 @@ gboolean inf_job_planner_fits_without (const InfJobContext *context, const InfJo
                                        const InfJobFindings *findings, const char *host);
 guint64 inf_job_planner_quote (const InfJobContext *context, const InfJobSpec *spec,
                                const InfJobFindings *findings, gint64 time_us);
-gboolean inf_job_planner_is_online (const InfJobContext *context, const InfPeerId *silent);
+gboolean inf_job_planner_can_blame_silent_host (const InfJobContext *context,
+                                                const InfPeerId *silent);
 void inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
                                    const InfJobHost *host, InfLeaseRequest *request);
 

@@ -112,7 +112,7 @@ revert_output (Retry *self, const InfResultManifest *result, const InfResultMani
       && !(g_str_equal (copy, path) && has_only_grown (self, current, &output->entry, input)))
     return TRUE;
   if (old && old->kind == INF_ENTRY_FILE && !inf_result_file_equal (old, input)
-      && output->merge.n_failed_parts > 0 && !output->merge.is_replaceable)
+      && output->merge.n_failed_parts > 0 && !output->merge.is_only_from_failed_tasks)
     {
       char *temporary = NULL;
       inf_autofd int fd = inf_store_create_temporary (self->context->store, &temporary, error);
@@ -127,10 +127,11 @@ revert_output (Retry *self, const InfResultManifest *result, const InfResultMani
     }
   /* The store lacks inputs that were too large to copy. */
   if (old && input && input->kind == INF_ENTRY_FILE
-      && (output->merge.is_replaceable || !inf_store_owns (self->context->store, &old->object.id)))
+      && (output->merge.is_only_from_failed_tasks
+          || !inf_store_owns (self->context->store, &old->object.id)))
     return inf_result_file_equal (current, input)
            || revert_to_input (self, result, old, input, error);
-  revert (self, path, output->merge.is_replaceable ? input : old);
+  revert (self, path, output->merge.is_only_from_failed_tasks ? input : old);
   return TRUE;
 }
 
