@@ -23,7 +23,7 @@ typedef struct
   pid_t parent; /* 0 if the process has exited, or is the first in the sandbox */
   char name[16];
   unsigned long long blocked; /* a mask with bit N - 1 for signal N */
-  unsigned long long caught;  /* likewise */
+  unsigned long long caught;  /* in the same format */
 } Process;
 
 /* The processes that got SIGTERM from inf_step_terminate_descendants(), and may still exist. */
