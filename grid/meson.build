@@ -24,10 +24,11 @@ infinity_mmap = shared_module('infinity-mmap', 'runtime/sandbox/helper/infinity-
   link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)
 
-infinity_opens = shared_module('infinity-opens', 'runtime/folder/infinity-opens.c', write_mark_source,
-  'runtime/folder/inf-directory-move.c',
+infinity_opens = shared_module('infinity-opens', opens_sources,
   name_prefix: '', include_directories: root_inc, gnu_symbol_visibility: 'hidden',
-  c_args: ['-fno-sanitize=all', '-fno-stack-protector'],
+  # Outline atomics, the default on ARM, would need libgcc.
+  c_args: ['-fno-sanitize=all', '-fno-stack-protector',
+           meson.get_compiler('c').get_supported_arguments('-mno-outline-atomics')],
   link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)
 

@@ -1,3 +1,4 @@
+subdir('preload')
 subdir('folder')
 subdir('internet')
 subdir('sandbox')

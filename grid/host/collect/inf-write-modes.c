@@ -1,6 +1,6 @@
 #include "grid/host/collect/inf-write-modes.h"
 
-#include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "grid/runtime/folder/inf-folder-operation.h"
 
-#include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 
 #include <limits.h>
 #include <stdio.h>

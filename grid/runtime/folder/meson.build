@@ -1,5 +1,3 @@
-write_mark_source = files('inf-write-mark.c')
-
 # Link only GLib: infinity-folder starts on every host of a job, and each library slows that down.
 grid_folder_lib = static_library('inf-grid-folder',
   'inf-folder-client.c',

@@ -3,9 +3,9 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
-#include "grid/runtime/folder/inf-write-mark.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "grid/runtime/slurm/inf-script-runner.h"
 
-#include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"

@@ -1,6 +1,6 @@
 #include "grid/runtime/slurm/inf-srun-output.h"
 
-#include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-file.h"

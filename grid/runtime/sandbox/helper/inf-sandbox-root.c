@@ -1,6 +1,7 @@
 #include "grid/runtime/sandbox/helper/inf-sandbox-root.h"
 
 #include "common/inf-error.h"
+#include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/runtime/sandbox/helper/inf-mount-tree.h"
 #include "grid/runtime/sandbox/helper/inf-path-fd.h"
 #include "grid/runtime/sandbox/helper/inf-shared-paths.h"
@@ -79,6 +80,8 @@ add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
       if (!add_path (tree, from, to, INF_MOUNT_READ_ONLY, error))
         return FALSE;
     }
+  if (!add_path (tree, INF_STAGING_LOOKUPS, INF_LOOKUP_TABLE_PATH, INF_MOUNT_WRITABLE, error))
+    return FALSE;
   return add_binds (tree, config->binds, error);
 }
 

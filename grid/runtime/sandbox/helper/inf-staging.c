@@ -3,7 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-portable.h"
-#include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/preload/inf-lookup-table.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/sandbox/helper/inf-input-overlay.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
@@ -30,6 +31,7 @@
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf, ld.so.preload
  *   /tmp/tmp, shm    the job's tmpfs mounts
  *   /tmp/empty       an empty file, mounted over files that must be hidden
+ *   /tmp/lookups     the #InfLookupTable
  *   /tmp/seccomp     the seccomp filter
  *
  * The job directory may be in a home directory that the lease's uid cannot enter, so the sources
@@ -183,6 +185,17 @@ write_filter (gboolean polls_memory, GError **error)
   return inf_seccomp_write (fd, polls_memory, error);
 }
 
+/* The job may run as another user. It can enlarge the file only until this small tmpfs is full. */
+static gboolean
+create_lookup_table (GError **error)
+{
+  inf_autofd int fd = open (INF_STAGING_LOOKUPS, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+
+  if (fd < 0 || fchmod (fd, 0666) < 0 || ftruncate (fd, sizeof (InfLookupTable)) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_LOOKUPS);
+  return TRUE;
+}
+
 /* Mounts the job's /tmp and /dev/shm. They are mounted here instead of by bubblewrap, so that
  * their usage can be measured. */
 static gboolean
@@ -250,6 +263,6 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
       return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
-  return write_files (config, error) && mount_scratch (&config->limits, error)
-         && write_filter (config->polls_memory, error);
+  return write_files (config, error) && create_lookup_table (error)
+         && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
 }

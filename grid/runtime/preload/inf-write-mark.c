@@ -1,4 +1,4 @@
-#include "grid/runtime/folder/inf-write-mark.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,17 +32,29 @@ inf_write_mark_get_birth_unix_ns (const struct statx *info)
   return (uint64_t)info->stx_btime.tv_sec * 1000000000 + info->stx_btime.tv_nsec;
 }
 
-/* Not inlined, so that only a file's first append needs this much stack. */
-__attribute__ ((noinline)) static uint64_t
-hash_open_path (int fd, const char *root)
+/* Writes the path of the link in /proc that shows what @fd is open on. */
+void
+inf_write_mark_format_fd_link (int fd, char ret_link[static INF_FD_LINK_BYTES])
 {
-  char link[40] = "/proc/thread-self/fd/", path[PATH_MAX] = "";
-  char *digit = link + strlen (link);
+  static const char folder[] = "/proc/thread-self/fd/";
+  char *digit = ret_link + strlen (folder);
 
+  memset (ret_link, 0, INF_FD_LINK_BYTES);
+  memcpy (ret_link, folder, strlen (folder));
   for (int rest = fd; rest >= 10; rest /= 10)
     digit++;
   for (; *digit != '/'; fd /= 10)
     *digit-- = (char)('0' + fd % 10);
+}
+
+/* Not inlined, so that only a file's first append needs this much stack. */
+__attribute__ ((noinline)) static uint64_t
+hash_open_path (int fd, const char *root)
+{
+  char link[INF_FD_LINK_BYTES];
+  char path[PATH_MAX] = "";
+
+  inf_write_mark_format_fd_link (fd, link);
   syscall (SYS_readlinkat, AT_FDCWD, link, path, sizeof path - 1);
   return inf_write_mark_hash_path (path + strlen (root));
 }

@@ -1,4 +1,4 @@
-#include "grid/runtime/folder/inf-directory-move.h"
+#include "grid/runtime/preload/inf-directory-move.h"
 
 #include <dirent.h>
 #include <errno.h>

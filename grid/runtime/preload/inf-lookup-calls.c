@@ -1,0 +1,148 @@
+#include "grid/runtime/preload/inf-intercept.h"
+
+#include "grid/runtime/preload/inf-lookups.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* The calls that only look for a path or run it. Those that open it are in infinity-opens.c. */
+
+/* Returns @result, which is negative if the call has failed. */
+static int
+watch (long result, int dir, const char *path)
+{
+  if (result < 0)
+    inf_lookups_note_failure (dir, path);
+  return (int)result;
+}
+
+static int
+watch_search (int result, const char *name)
+{
+  if (result < 0)
+    inf_lookups_note_failed_command (name);
+  return result;
+}
+
+/* The names of the stat() functions depend on the version of glibc, so there may be no next one.
+ * Where the kernel has this call, they all use it, with the same structure. */
+#ifdef SYS_newfstatat
+static int
+watch_stat (int dir, const char *path, void *info, int flags)
+{
+  return watch (syscall (SYS_newfstatat, dir, path, info, flags), dir, path);
+}
+
+/* Programs that were built for glibc before 2.33, such as conda's, call the names with an x. */
+#define DEFINE_STAT_FUNCTIONS(suffix)                                                              \
+  INF_INTERCEPT (int, stat##suffix, (const char *path, struct stat##suffix *info))                 \
+  {                                                                                                \
+    return watch_stat (AT_FDCWD, path, info, 0);                                                   \
+  }                                                                                                \
+  INF_INTERCEPT (int, lstat##suffix, (const char *path, struct stat##suffix *info))                \
+  {                                                                                                \
+    return watch_stat (AT_FDCWD, path, info, AT_SYMLINK_NOFOLLOW);                                 \
+  }                                                                                                \
+  INF_INTERCEPT (int, fstatat##suffix,                                                             \
+                 (int dir, const char *path, struct stat##suffix *info, int flags))                \
+  {                                                                                                \
+    return watch_stat (dir, path, info, flags);                                                    \
+  }                                                                                                \
+  INF_INTERCEPT (int, __xstat##suffix, (int version, const char *path, void *info))                \
+  {                                                                                                \
+    return watch_stat (AT_FDCWD, path, info, 0);                                                   \
+  }                                                                                                \
+  INF_INTERCEPT (int, __lxstat##suffix, (int version, const char *path, void *info))               \
+  {                                                                                                \
+    return watch_stat (AT_FDCWD, path, info, AT_SYMLINK_NOFOLLOW);                                 \
+  }                                                                                                \
+  INF_INTERCEPT (int, __fxstatat##suffix,                                                          \
+                 (int version, int dir, const char *path, void *info, int flags))                  \
+  {                                                                                                \
+    return watch_stat (dir, path, info, flags);                                                    \
+  }
+
+DEFINE_STAT_FUNCTIONS ()
+DEFINE_STAT_FUNCTIONS (64)
+#endif
+
+INF_INTERCEPT (int, statx,
+               (int dir, const char *path, int flags, unsigned mask, struct statx *info))
+{
+  return watch (syscall (SYS_statx, dir, path, flags, mask, info), dir, path);
+}
+
+INF_INTERCEPT (int, access, (const char *path, int mode))
+{
+  return watch (INF_NEXT (access) (path, mode), AT_FDCWD, path);
+}
+
+INF_INTERCEPT (int, eaccess, (const char *path, int mode))
+{
+  return watch (INF_NEXT (eaccess) (path, mode), AT_FDCWD, path);
+}
+
+INF_INTERCEPT (int, euidaccess, (const char *path, int mode))
+{
+  return watch (INF_NEXT (euidaccess) (path, mode), AT_FDCWD, path);
+}
+
+INF_INTERCEPT (int, faccessat, (int dir, const char *path, int mode, int flags))
+{
+  return watch (INF_NEXT (faccessat) (dir, path, mode, flags), dir, path);
+}
+
+INF_INTERCEPT (int, chdir, (const char *path))
+{
+  return watch (INF_NEXT (chdir) (path), AT_FDCWD, path);
+}
+
+INF_INTERCEPT (int, execve, (const char *path, char *const argv[], char *const env[]))
+{
+  return watch (INF_NEXT (execve) (path, argv, env), AT_FDCWD, path);
+}
+
+INF_INTERCEPT (int, execv, (const char *path, char *const argv[]))
+{
+  return watch (INF_NEXT (execv) (path, argv), AT_FDCWD, path);
+}
+
+INF_INTERCEPT (int, execvp, (const char *name, char *const argv[]))
+{
+  return watch_search (INF_NEXT (execvp) (name, argv), name);
+}
+
+INF_INTERCEPT (int, execvpe, (const char *name, char *const argv[], char *const env[]))
+{
+  return watch_search (INF_NEXT (execvpe) (name, argv, env), name);
+}
+
+/* @code: the result of posix_spawn() or posix_spawnp(), which do not report in errno */
+static int
+watch_spawn (int code, const char *name)
+{
+  int saved_errno = errno;
+
+  errno = code;
+  inf_lookups_note_failed_command (name);
+  errno = saved_errno;
+  return code;
+}
+
+INF_INTERCEPT (int, posix_spawn,
+               (pid_t * pid, const char *path, const posix_spawn_file_actions_t *actions,
+                const posix_spawnattr_t *attributes, char *const argv[], char *const env[]))
+{
+  return watch_spawn (INF_NEXT (posix_spawn) (pid, path, actions, attributes, argv, env), path);
+}
+
+INF_INTERCEPT (int, posix_spawnp,
+               (pid_t * pid, const char *name, const posix_spawn_file_actions_t *actions,
+                const posix_spawnattr_t *attributes, char *const argv[], char *const env[]))
+{
+  return watch_spawn (INF_NEXT (posix_spawnp) (pid, name, actions, attributes, argv, env), name);
+}

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <stdint.h>
+
+/* The path of the #InfLookupTable inside the sandbox. */
+#define INF_LOOKUP_TABLE_PATH "/infinity/lookups"
+/* Longer paths are not recorded. The size includes the NUL. */
+#define INF_LOOKUP_MAX_PATH_BYTES 1024
+#define INF_LOOKUP_MAX_TEXT_BYTES (512 * 1024)
+#define INF_LOOKUP_N_SLOTS 16384
+
+/**
+ * InfLookupTable:
+ * @text_bytes: how much of @text is reserved; may exceed its size
+ * @n_misses: the number of paths in @text, by the hash of their folder
+ * @hashes: a hash set of the paths in @text; 0 marks a free slot
+ * @text: absolute paths that were not found, each followed by a NUL. A process that is killed while
+ *   it adds one leaves more NULs. The paths may contain "." and ".."
+ *
+ * A file in memory that all processes of a sandbox map and update without locks. It starts as all
+ * zero. The job can write anything to it.
+ */
+typedef struct
+{
+  _Atomic uint32_t text_bytes;
+  _Atomic uint8_t n_misses[INF_LOOKUP_N_SLOTS];
+  _Atomic uint32_t hashes[INF_LOOKUP_N_SLOTS];
+  char text[INF_LOOKUP_MAX_TEXT_BYTES];
+} InfLookupTable;

@@ -1,0 +1,226 @@
+#include "grid/runtime/preload/inf-lookups.h"
+
+#include "grid/runtime/preload/inf-write-mark.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* Records the paths that a job's programs did not find. The submitter decides which of them matter,
+ * so this leaves out only what would fill the table. */
+
+/* A program that probes a million names in one folder must not crowd out the other folders. */
+#define MAX_MISSES_IN_FOLDER 200
+#define MAX_PROBES 32
+#define DEFAULT_SEARCH_PATH "/bin:/usr/bin"
+
+/* Nothing in these is ever sent. */
+static const char *const kernel_dirs[] = { "/proc/", "/sys/", "/dev/", "/infinity/", NULL };
+/* In these, only commands, headers and libraries count. */
+static const char *const system_dirs[] = { "/usr/", "/etc/", "/lib/", "/lib64/", NULL };
+
+/* Returns: (nullable): the table, which stays mapped; NULL outside a sandbox. Changes errno */
+InfLookupTable *
+inf_lookups_get_table (void)
+{
+  static InfLookupTable *_Atomic table;
+
+  if (table)
+    return table;
+  int fd = (int)syscall (SYS_openat, AT_FDCWD, INF_LOOKUP_TABLE_PATH, O_RDWR | O_CLOEXEC);
+  if (fd < 0)
+    return NULL;
+  /* Two threads may each map it. Both mappings show the same memory. */
+  void *mapping = mmap (NULL, sizeof *table, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  syscall (SYS_close, fd);
+  if (mapping != MAP_FAILED)
+    table = mapping;
+  return table;
+}
+
+/* Returns: the length of the path of the open folder @dir, or 0 if it is unknown */
+static size_t
+read_dir_path (int dir, char ret_path[static INF_LOOKUP_MAX_PATH_BYTES])
+{
+  char link[INF_FD_LINK_BYTES];
+  long length;
+
+  if (dir == AT_FDCWD)
+    length = syscall (SYS_getcwd, ret_path, INF_LOOKUP_MAX_PATH_BYTES) - 1;
+  else
+    {
+      inf_write_mark_format_fd_link (dir, link);
+      length = syscall (SYS_readlinkat, AT_FDCWD, link, ret_path, INF_LOOKUP_MAX_PATH_BYTES);
+    }
+  return length > 0 && ret_path[0] == '/' ? (size_t)length : 0;
+}
+
+/**
+ * inf_lookups_make_absolute:
+ * @dir: as for openat()
+ *
+ * Joins @dir and @path, without resolving anything in @path. Changes errno.
+ *
+ * Returns: false if the folder is unknown, or the result is too long
+ */
+bool
+inf_lookups_make_absolute (int dir, const char *path,
+                           char ret_path[static INF_LOOKUP_MAX_PATH_BYTES])
+{
+  size_t path_bytes = strlen (path) + 1;
+  size_t start = 0;
+
+  if (*path != '/')
+    {
+      start = read_dir_path (dir, ret_path);
+      if (start == 0)
+        return false;
+      start++;
+    }
+  if (start + path_bytes > INF_LOOKUP_MAX_PATH_BYTES)
+    return false;
+  if (start > 0)
+    ret_path[start - 1] = '/';
+  memcpy (ret_path + start, path, path_bytes);
+  return true;
+}
+
+static bool
+is_in_any (const char *path, const char *const *dirs)
+{
+  for (; *dirs; dirs++)
+    if (strncmp (path, *dirs, strlen (*dirs)) == 0)
+      return true;
+  return false;
+}
+
+static bool
+is_worth_recording (const char *path)
+{
+  if (is_in_any (path, kernel_dirs))
+    return false;
+  if (!is_in_any (path, system_dirs))
+    return true;
+  const char *name = strrchr (path, '/') + 1;
+  bool is_library = strncmp (name, "lib", 3) == 0 && (strstr (name, ".so") || strstr (name, ".a"));
+  return is_library || strstr (path, "bin/") || strstr (path, "/include/");
+}
+
+/* Returns: whether @hash was new, and the set had space for it */
+static bool
+add_hash (InfLookupTable *table, uint64_t hash)
+{
+  uint32_t value = (uint32_t)(hash >> 32) | 1;
+
+  for (unsigned i = 0; i < MAX_PROBES; i++)
+    {
+      _Atomic uint32_t *slot = &table->hashes[(hash + i) % INF_LOOKUP_N_SLOTS];
+      uint32_t found = *slot;
+
+      if (found == 0 && atomic_compare_exchange_strong (slot, &found, value))
+        return true;
+      if (found == value)
+        return false;
+    }
+  return false;
+}
+
+/* @path: absolute. It is changed meanwhile */
+static uint64_t
+hash_folder (char *path)
+{
+  char *slash = strrchr (path, '/');
+
+  *slash = '\0';
+  uint64_t hash = inf_write_mark_hash_path (path);
+  *slash = '/';
+  return hash;
+}
+
+/* @path: absolute */
+static void
+record_miss (char *path)
+{
+  InfLookupTable *table = is_worth_recording (path) ? inf_lookups_get_table () : NULL;
+  uint32_t size_bytes = (uint32_t)strlen (path) + 1;
+
+  if (!table || table->text_bytes >= INF_LOOKUP_MAX_TEXT_BYTES)
+    return;
+  _Atomic uint8_t *n_misses = &table->n_misses[hash_folder (path) % INF_LOOKUP_N_SLOTS];
+  if (*n_misses >= MAX_MISSES_IN_FOLDER || !add_hash (table, inf_write_mark_hash_path (path)))
+    return;
+  atomic_fetch_add (n_misses, 1);
+  uint32_t start = atomic_fetch_add (&table->text_bytes, size_bytes);
+  if (start <= INF_LOOKUP_MAX_TEXT_BYTES - size_bytes)
+    memcpy (table->text + start, path, size_bytes);
+}
+
+/* These functions are not inlined, so that only a failed call needs the stack for a path. */
+
+/* Call this after a call with @dir and @path, as for openat(), has failed. */
+__attribute__ ((noinline)) void
+inf_lookups_note_failure (int dir, const char *path)
+{
+  char absolute[INF_LOOKUP_MAX_PATH_BYTES];
+
+  if (errno != ENOENT || *path == '\0')
+    return;
+  if (inf_lookups_make_absolute (dir, path, absolute))
+    record_miss (absolute);
+  errno = ENOENT;
+}
+
+/* The same for a call that would have created @path. It has missed the folder. */
+__attribute__ ((noinline)) void
+inf_lookups_note_failed_creation (int dir, const char *path)
+{
+  char absolute[INF_LOOKUP_MAX_PATH_BYTES];
+
+  if (errno != ENOENT || *path == '\0')
+    return;
+  if (inf_lookups_make_absolute (dir, path, absolute))
+    {
+      char *slash = strrchr (absolute, '/');
+
+      *slash = '\0';
+      if (slash > absolute)
+        record_miss (absolute);
+    }
+  errno = ENOENT;
+}
+
+/* The same for a call that has searched $PATH for @name, as execvp() does. */
+__attribute__ ((noinline)) void
+inf_lookups_note_failed_command (const char *name)
+{
+  char path[INF_LOOKUP_MAX_PATH_BYTES];
+
+  if (errno != ENOENT || *name == '\0')
+    return;
+  if (strchr (name, '/'))
+    {
+      inf_lookups_note_failure (AT_FDCWD, name);
+      return;
+    }
+  size_t name_bytes = strlen (name) + 1;
+  for (const char *dirs = getenv ("PATH") ?: DEFAULT_SEARCH_PATH; *dirs;)
+    {
+      size_t length = strcspn (dirs, ":");
+
+      if (*dirs == '/' && length + 1 + name_bytes <= sizeof path)
+        {
+          memcpy (path, dirs, length);
+          path[length] = '/';
+          memcpy (path + length + 1, name, name_bytes);
+          record_miss (path);
+        }
+      dirs += length;
+      dirs += strspn (dirs, ":");
+    }
+  errno = ENOENT;
+}

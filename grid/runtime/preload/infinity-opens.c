@@ -1,0 +1,147 @@
+/* infinity-opens.so is preloaded into a job's programs. It marks the files that they open for
+ * writing, and records the paths that they do not find. A program that bypasses it leaves no trace.
+ * It also lets them rename mounted folders.
+ *
+ * A seccomp listener would see those programs too. But a signal that arrives before the listener
+ * has received a call makes open() fail with EINTR, even with WAIT_KILLABLE_RECV.
+ *
+ * It must load with any version of glibc, so it is not linked against one. */
+
+#include "grid/runtime/preload/inf-intercept.h"
+
+#include "grid/runtime/preload/inf-directory-move.h"
+#include "grid/runtime/preload/inf-lookups.h"
+#include "grid/runtime/preload/inf-write-mark.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* The optional argument of open(), which follows @flags. */
+#define READ_MODE(flags)                                                                           \
+  ({                                                                                               \
+    va_list rest;                                                                                  \
+    mode_t given = 0;                                                                              \
+    va_start (rest, flags);                                                                        \
+    if ((flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE)                                     \
+      given = va_arg (rest, mode_t);                                                               \
+    va_end (rest);                                                                                 \
+    given;                                                                                         \
+  })
+
+/* Returns @fd, which is the result of openat() with the other arguments. */
+static int
+watch_open (int fd, int dir, const char *path, int flags)
+{
+  if (fd >= 0)
+    inf_write_mark_note_open (fd, flags, "");
+  else if (flags & O_CREAT)
+    inf_lookups_note_failed_creation (dir, path);
+  else
+    inf_lookups_note_failure (dir, path);
+  return fd;
+}
+
+/* Returns the flags of open() for the @mode of fopen(). */
+static int
+convert_mode (const char *mode)
+{
+  bool is_for_both = strchr (mode, '+') != NULL;
+
+  if (*mode == 'r')
+    return is_for_both ? O_RDWR : O_RDONLY;
+  int flags = *mode == 'w' ? O_CREAT | O_TRUNC : O_CREAT | O_APPEND;
+  return flags | (is_for_both ? O_RDWR : O_WRONLY);
+}
+
+/* Returns @stream, which is the result of fopen() with the other arguments.
+ * @path: (nullable): as for freopen() */
+static FILE *
+watch_stream (FILE *stream, const char *path, const char *mode)
+{
+  watch_open (stream ? fileno (stream) : -1, AT_FDCWD, path ?: "", convert_mode (mode));
+  return stream;
+}
+
+/* Each function has a second version for large files, whose name has the @suffix 64. Programs that
+ * are built with _FORTIFY_SOURCE call those that end in _2. */
+#define DEFINE_FUNCTIONS(suffix)                                                                   \
+  INF_INTERCEPT (int, open##suffix, (const char *path, int flags, ...))                            \
+  {                                                                                                \
+    int fd = INF_NEXT (open##suffix) (path, flags, READ_MODE (flags));                             \
+    return watch_open (fd, AT_FDCWD, path, flags);                                                 \
+  }                                                                                                \
+  INF_INTERCEPT (int, openat##suffix, (int dir, const char *path, int flags, ...))                 \
+  {                                                                                                \
+    int fd = INF_NEXT (openat##suffix) (dir, path, flags, READ_MODE (flags));                      \
+    return watch_open (fd, dir, path, flags);                                                      \
+  }                                                                                                \
+  INF_INTERCEPT (int, __open##suffix##_2, (const char *path, int flags))                           \
+  {                                                                                                \
+    int fd = INF_NEXT (__open##suffix##_2) (path, flags);                                          \
+    return watch_open (fd, AT_FDCWD, path, flags);                                                 \
+  }                                                                                                \
+  INF_INTERCEPT (int, __openat##suffix##_2, (int dir, const char *path, int flags))                \
+  {                                                                                                \
+    int fd = INF_NEXT (__openat##suffix##_2) (dir, path, flags);                                   \
+    return watch_open (fd, dir, path, flags);                                                      \
+  }                                                                                                \
+  INF_INTERCEPT (int, creat##suffix, (const char *path, mode_t mode))                              \
+  {                                                                                                \
+    int fd = INF_NEXT (creat##suffix) (path, mode);                                                \
+    return watch_open (fd, AT_FDCWD, path, O_WRONLY | O_CREAT | O_TRUNC);                          \
+  }                                                                                                \
+  INF_INTERCEPT (FILE *, fopen##suffix, (const char *path, const char *mode))                      \
+  {                                                                                                \
+    return watch_stream (INF_NEXT (fopen##suffix) (path, mode), path, mode);                       \
+  }                                                                                                \
+  INF_INTERCEPT (FILE *, freopen##suffix, (const char *path, const char *mode, FILE *stream))      \
+  {                                                                                                \
+    return watch_stream (INF_NEXT (freopen##suffix) (path, mode, stream), path, mode);             \
+  }                                                                                                \
+  INF_INTERCEPT (int, ftruncate##suffix, (int fd, off##suffix##_t size))                           \
+  {                                                                                                \
+    inf_write_mark_note_truncation (fd);                                                           \
+    return INF_NEXT (ftruncate##suffix) (fd, size);                                                \
+  }
+
+DEFINE_FUNCTIONS ()
+DEFINE_FUNCTIONS (64)
+
+INF_INTERCEPT (int, rename, (const char *from, const char *to))
+{
+  inf_write_mark_note_rename (from, to);
+  int result = INF_NEXT (rename) (from, to);
+  if (result != 0 && errno == EXDEV)
+    return inf_directory_move (AT_FDCWD, from, AT_FDCWD, to);
+  return result;
+}
+
+INF_INTERCEPT (int, renameat, (int from_dir, const char *from, int to_dir, const char *to))
+{
+  if (from_dir == AT_FDCWD && to_dir == AT_FDCWD)
+    inf_write_mark_note_rename (from, to);
+  int result = INF_NEXT (renameat) (from_dir, from, to_dir, to);
+  if (result != 0 && errno == EXDEV)
+    return inf_directory_move (from_dir, from, to_dir, to);
+  return result;
+}
+
+/* Newer versions of mv use this, and handle EXDEV themselves. Old versions of glibc lack it. */
+INF_INTERCEPT (int, renameat2,
+               (int from_dir, const char *from, int to_dir, const char *to, unsigned flags))
+{
+  if (from_dir == AT_FDCWD && to_dir == AT_FDCWD && flags == 0)
+    inf_write_mark_note_rename (from, to);
+  return (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, flags);
+}
+
+/* By default, AddressSanitizer exits if another library is loaded before it. */
+INF_INTERCEPT (const char *, __asan_default_options, (void))
+{
+  return "verify_asan_link_order=0";
+}
