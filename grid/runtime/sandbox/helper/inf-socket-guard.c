@@ -503,13 +503,16 @@ handle_peek (InfSocketGuard *self, Call *call, gboolean has_header)
   gssize wanted = MIN (buffer.iov_len, *layer ? MAX_ENCRYPTED_PEEK_BYTES : MAX_PEEK_BYTES);
   struct msghdr own
       = { &sender.storage, sizeof sender.storage, &(struct iovec){ data, wanted }, 1 };
+  /* Check this first. Otherwise the peer could send the rest and close in between, and the short
+   * result would seem to be all that it has sent. */
+  gboolean is_closed = poll (&(struct pollfd){ trapped->fd, POLLRDHUP }, 1, 0) > 0;
   gssize size = recvmsg (trapped->fd, &own, flags | MSG_DONTWAIT);
   int result = size < 0 ? -errno : size;
   if (*layer && size > 0)
     count_peek (self, trapped->fd, size);
 
   struct pollfd more = { trapped->fd, size < 0 ? POLLIN : POLLRDHUP };
-  gboolean is_short = (flags & MSG_WAITALL) && size > 0 && size < wanted && poll (&more, 1, 0) == 0;
+  gboolean is_short = (flags & MSG_WAITALL) && size > 0 && size < wanted && !is_closed;
   if ((result == -EAGAIN || is_short) && !(flags & MSG_DONTWAIT)
       && !(fcntl (trapped->fd, F_GETFL) & O_NONBLOCK))
     return await_socket (call, more, SO_RCVTIMEO, -EAGAIN);
