@@ -387,6 +387,37 @@ remove_quote (const char *reason, const char *printed)
   return g_strdup (reason);
 }
 
+/* Adds a line about @paths, unless there are none. @option would send them. */
+static void
+append_missed_line (GString *text, char **paths, const char *option)
+{
+  if (!paths[0])
+    return;
+  if (text->len > 0)
+    g_string_append_c (text, '\n');
+  g_string_append (text, "The job looked for ");
+  for (char **path = paths; *path; path++)
+    {
+      g_autofree char *abbreviated = inf_job_report_abbreviate_path (*path);
+      g_autofree char *safe = inf_text_make_safe (abbreviated);
+
+      g_string_append_printf (text, "%s, ", safe);
+    }
+  if (paths[1])
+    g_string_append_printf (text, "which were not sent. If it should have them, use %s.", option);
+  else
+    g_string_append_printf (text, "which was not sent. If it should have it, use %s.", option);
+}
+
+/* Healthy jobs look for optional software too, so that is not always worth a line. */
+static void
+append_missed (GString *text, const InfJobView *job, gboolean names_software)
+{
+  append_missed_line (text, job->missed_paths, "--input");
+  if (names_software)
+    append_missed_line (text, job->missed_software, "--with");
+}
+
 /**
  * inf_job_report_end:
  * @job: a job in a final state
@@ -423,11 +454,7 @@ inf_job_report_end (const InfJobView *job, const char *printed)
     g_string_append_printf (text, " Summary: %s", summary);
   end_sentence (text);
   append_result (text, job);
-  g_autofree char *skipped
-      = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, MAX_SKIPPED);
-  if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
-    g_string_append_printf (text, "\nThe job ran without %s. If it needs such a file, use --input.",
-                            skipped);
+  append_missed (text, job, inf_job_view_has_failure (job));
   return g_string_free (text, FALSE);
 }
 
@@ -438,6 +465,7 @@ inf_job_report_quiet_end (const InfJobView *job)
 {
   g_autofree char *result = inf_text_make_safe (job->result);
   g_autofree char *steps = inf_job_view_describe_workflow (job);
+  g_autoptr (GString) missed = g_string_new (NULL);
 
   if (job->is_workflow && (job->workflow.n_failed > 0 || job->attempt > 1))
     inf_terminal_message ("Workflow: %s.", steps);
@@ -445,6 +473,9 @@ inf_job_report_quiet_end (const InfJobView *job)
     inf_terminal_message ("Output files are in %s", result);
   if (*job->notice)
     inf_terminal_message ("%s", job->notice);
+  append_missed (missed, job, inf_job_view_has_failure (job));
+  if (missed->len > 0)
+    inf_terminal_message ("%s", missed->str);
 }
 
 /* Prints the limit of a job that has just been extended by @extra_us. */
@@ -596,7 +627,7 @@ format_discarded (const InfArrayView *array)
 void
 inf_job_report_details (const InfJobView *job, const InfResultView *result)
 {
-  g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
+  g_autoptr (GString) notice = g_string_new (job->notice);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   g_autoptr (GVariant) row = g_variant_ref_sink (inf_record_to_variant (&inf_job_view_type, job));
 
@@ -611,6 +642,8 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
+  append_missed (notice, job, TRUE);
+  g_auto (GStrv) warnings = g_strsplit (notice->str, "\n", -1);
   /* Each warning may end with a command to paste, so it gets a line of its own. */
   for (guint i = 0; warnings[i]; i++)
     {

@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-details.h"
 
+#include "client-app/submit/inf-offer-text.h"
 #include "common/inf-error.h"
 #include "widgets/inf-ui-format.h"
 
@@ -342,6 +343,26 @@ format_delivery (const InfJobView *job)
              : g_strdup ("");
 }
 
+/* A host has made this list, so the page offers no button that would send @paths. */
+static void
+append_missed (GString *text, char **paths)
+{
+  if (!paths || !paths[0])
+    return;
+  g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  for (char **path = paths; *path; path++)
+    g_ptr_array_add (names, inf_offer_text_format_path (*path));
+  g_autofree char *line = g_strjoinv (", ", (char **)names->pdata);
+  if (text->len > 0)
+    g_string_append_c (text, '\n');
+  /* Translators: %s is a list of paths or commands */
+  g_string_append_printf (text,
+                          ngettext ("The job looked for %s, which was not sent",
+                                    "The job looked for %s, which were not sent",
+                                    g_strv_length (paths)),
+                          line);
+}
+
 /* The details of a failure that its headline leaves out, and what to do about it. */
 static char *
 format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
@@ -364,12 +385,9 @@ format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", counts);
   if (job->script_notice)
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", job->script_notice);
-  g_autofree char *skipped = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, 10);
-  if (skipped && job->state == INF_JOB_FAILED && job->started_unix > 0)
-    g_string_append_printf (
-        g_string_append (text, text->len ? "\n" : ""),
-        ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", job->n_skipped_named),
-        job->n_skipped_named, skipped);
+  append_missed (text, job->missed_paths);
+  if (inf_job_view_has_failure (job))
+    append_missed (text, job->missed_software);
   return g_string_free (text, FALSE);
 }
 

@@ -612,6 +612,15 @@ scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
 }
 
 static char *
+scan_missing_file (InfScan *scan, const char *path)
+{
+  if (!g_file_test (path, G_FILE_TEST_IS_REGULAR))
+    return NULL;
+  inf_scan_add (scan, path);
+  return g_strdup (path);
+}
+
+static char *
 scan_missing_library (InfScan *scan, const InfScanContext *context, const char *name)
 {
   g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
@@ -696,6 +705,8 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings *findings,
     path = scan_missing_command (&scan, &context, missing->name);
   else if (missing->kind == INF_MISSING_LIBRARY)
     path = scan_missing_library (&scan, &context, missing->name);
+  else if (missing->kind == INF_MISSING_FILE)
+    path = scan_missing_file (&scan, missing->name);
   else if (missing->kind != INF_MISSING_PATH)
     path = scan_missing_module (&scan, &context, missing);
 

@@ -206,6 +206,7 @@ get_dir (InfHostLease *self)
 static gboolean
 write_state (InfHostLease *self)
 {
+  g_autoptr (GBytes) lookups = inf_host_lease_dup_lookups (self);
   const InfSavedLease saved = {
     .lease_bytes = inf_lease_get_bytes (self->lease),
     .prepare_bytes = inf_lease_files_get_request (self->parts.files),
@@ -221,6 +222,7 @@ write_state (InfHostLease *self)
     .is_end_confirmed = inf_host_lease_is_end_confirmed (self),
     .discarded = (char **)inf_host_lease_get_discarded (self),
     .resources = inf_host_lease_get_resource_use (self),
+    .lookups = lookups,
   };
   g_autoptr (GError) error = NULL;
 
@@ -453,6 +455,15 @@ inf_host_lease_get_resource_use (InfHostLease *lease)
   InfResourceUse use = inf_lease_sandbox_get_resource_use (lease->parts.sandbox);
   use.reserved_cpu_us = served_ms * 1000 * inf_lease_get_terms (lease->lease)->slots;
   return use;
+}
+
+/* Returns: (transfer full): the paths that the job did not find, also after a restart */
+GBytes *
+inf_host_lease_dup_lookups (InfHostLease *lease)
+{
+  if (lease->restored && lease->restored->lookups)
+    return g_bytes_ref (lease->restored->lookups);
+  return inf_lease_sandbox_dup_lookups (lease->parts.sandbox);
 }
 
 /* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */

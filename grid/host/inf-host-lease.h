@@ -64,6 +64,7 @@ guint64 inf_host_lease_get_earned_ucredits (InfHostLease *lease);
 const char *inf_host_lease_get_end_reason (InfHostLease *lease);
 const InfHostFault *inf_host_lease_get_fault (InfHostLease *lease);
 InfNetworkUse inf_host_lease_get_network_use (InfHostLease *lease);
+GBytes *inf_host_lease_dup_lookups (InfHostLease *lease);
 InfResourceUse inf_host_lease_get_resource_use (InfHostLease *lease);
 gboolean inf_host_lease_is_end_confirmed (InfHostLease *lease);
 gint64 inf_host_lease_get_since_unix_us (InfHostLease *lease);

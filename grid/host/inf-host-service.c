@@ -270,6 +270,7 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_terminate, inf_lease_serve_terminate, self },
     { &inf_method_lease_stop, inf_lease_serve_stop, self },
     { &inf_method_lease_outputs, inf_lease_serve_outputs, self },
+    { &inf_method_lease_lookups, inf_lease_serve_lookups, self },
     { &inf_method_lease_checkpoint, inf_lease_serve_checkpoint, self },
   };
   const CheckpointMethod checkpoint_methods[] = {

@@ -413,6 +413,14 @@ inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call)
   g_task_run_in_thread (task, browse_in_thread);
 }
 
+void
+inf_lease_serve_lookups (InfHostLease *lease, InfRpcCall *call)
+{
+  g_autoptr (GBytes) lookups = inf_host_lease_dup_lookups (lease);
+
+  inf_rpc_return (call, &(InfLeaseData){ lookups });
+}
+
 static void
 on_checkpoint_inspected (GObject *source, GAsyncResult *result, gpointer call)
 {

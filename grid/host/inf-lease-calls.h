@@ -11,6 +11,7 @@ void inf_lease_serve_progress (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_check (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call);
+void inf_lease_serve_lookups (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_notice (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call);

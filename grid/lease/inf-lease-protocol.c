@@ -73,6 +73,10 @@ const InfRpcMethod inf_method_lease_outputs
 const InfRpcMethod inf_method_lease_checkpoint
     = { "lease.checkpoint", &inf_lease_ref_type, &inf_lease_data_type, 60000 };
 
+/* The reply holds the paths that the job has not found so far; see inf-lookup-table.h. */
+const InfRpcMethod inf_method_lease_lookups
+    = { "lease.lookups", &inf_lease_ref_type, &inf_lease_data_type, REQUEST_TIMEOUT_MS };
+
 /* The host stops the lease if necessary, and deletes it. */
 const InfRpcMethod inf_method_lease_close
     = { "lease.close", &inf_lease_ref_type, NULL, 10000, INF_RPC_DURABLE };

@@ -5,11 +5,15 @@
 #include <string.h>
 
 /* Recognizes the messages with which shells, interpreters and the dynamic loader report missing
- * software. This is the only place where a decision depends on messages meant for people. */
+ * software. This is the only place where a decision depends on messages meant for people.
+ *
+ * The preloaded library does not see imports and the loader's searches. It sees missing commands,
+ * but only a message shows that a job with status 0 could not do without one. */
 
 /* A command, which a message may give with its standard directory. */
 #define COMMAND "(?:(?:/usr)?/s?bin/)?([A-Za-z0-9_.+-]++)"
 #define PROGRAM_PATH "([A-Za-z0-9_.+@/ -]+/bin/[A-Za-z0-9_.+-]++)"
+#define SYSTEM_FILE "/(?:usr|lib|lib64)/[A-Za-z0-9_.+@/-]+"
 #define OPEN_QUOTE "(?:['\"`]|\xe2\x80\x98)"
 #define CLOSE_QUOTE "(?:['\"]|\xe2\x80\x99)"
 #define SUBPROCESS_FRAME ", in _execute_child"
@@ -26,6 +30,7 @@ static const struct
   [INF_MISSING_PERL_MODULE] = { "perl", "Perl module" },
   [INF_MISSING_COPY] = { "copy" },
   [INF_MISSING_PATH] = { "path", "program" },
+  [INF_MISSING_FILE] = { "file", "file" },
 };
 
 /* The first match counts. Nearly every line is rejected by the keyword, which is much faster than
@@ -89,12 +94,15 @@ is_valid (InfMissingKind kind, const char *name)
 {
   gsize length = strspn (name, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "_.+-:");
 
+  if (strlen (name) > INF_MISSING_MAX_NAME_BYTES)
+    return FALSE;
   if (kind == INF_MISSING_PATH)
-    return strlen (name) <= INF_MISSING_MAX_NAME_BYTES
-           && g_regex_match_simple ("^" PROGRAM_PATH "\\z", name, G_REGEX_RAW, 0);
-  return length > 0 && length <= INF_MISSING_MAX_NAME_BYTES && !name[length]
-         && (g_ascii_isalnum (*name) || *name == '_') && !strstr (name, "..")
-         && (kind != INF_MISSING_LIBRARY || strstr (name, ".so"));
+    return g_regex_match_simple ("^" PROGRAM_PATH "\\z", name, G_REGEX_RAW, 0);
+  if (kind == INF_MISSING_FILE)
+    return g_regex_match_simple ("^" SYSTEM_FILE "\\z", name, G_REGEX_RAW, 0)
+           && !strstr (name, "..");
+  return length > 0 && !name[length] && (g_ascii_isalnum (*name) || *name == '_')
+         && !strstr (name, "..") && (kind != INF_MISSING_LIBRARY || strstr (name, ".so"));
 }
 
 /**
@@ -119,6 +127,14 @@ inf_missing_from_text (const char *text, InfMissing *ret_missing)
         }
     }
   return FALSE;
+}
+
+/* Returns: (transfer full) (nullable): the item for inf_missing_from_text(); NULL if @name is not
+ *   valid for @kind */
+char *
+inf_missing_to_text (InfMissingKind kind, const char *name)
+{
+  return is_valid (kind, name) ? g_strconcat (kinds[kind].id, " ", name, NULL) : NULL;
 }
 
 /* Returns: (transfer full): a phrase such as "Python module 'numpy'" */
@@ -231,6 +247,6 @@ inf_missing_reports_list (const InfMissingReports *reports, gboolean only_errors
 
   for (guint i = 0; i < reports->n_items; i++)
     if (reports->is_error[i] || !only_errors)
-      *next++ = g_strconcat (kinds[reports->items[i].kind].id, " ", reports->items[i].name, NULL);
+      *next++ = inf_missing_to_text (reports->items[i].kind, reports->items[i].name);
   return texts;
 }

@@ -16,12 +16,13 @@ typedef enum
   INF_MISSING_PERL_MODULE,
   INF_MISSING_COPY, /* of the inputs: an overlay cannot rename a directory of its layers */
   INF_MISSING_PATH, /* of a program in a folder "bin"; leads only to advice */
+  INF_MISSING_FILE, /* the path of a package's header or library. No message of a job gives one */
 } InfMissingKind;
 
 /**
  * InfMissing:
  * @name: such as "awk", "libz.so.1", "scipy.linalg" or "List::Util". It has only ASCII letters,
- *   digits and "_.+-:", and no "..", unless the kind is %INF_MISSING_PATH
+ *   digits and "_.+-:", and no "..", unless it is a path
  *
  * Software that a job's output reports as missing. A host wrote that output, so it may be a lie.
  */
@@ -49,6 +50,7 @@ typedef struct
 } InfMissingReports;
 
 gboolean inf_missing_from_text (const char *text, InfMissing *ret_missing);
+char *inf_missing_to_text (InfMissingKind kind, const char *name);
 char *inf_missing_describe (const InfMissing *missing);
 
 gboolean inf_missing_has_keyword (const char *text, gsize size_bytes);

@@ -139,7 +139,7 @@ check_retry (InfJobRunner *self)
     return self->driver->job->spec->is_workflow
                ? "a workflow is retried at most 20 times, and after its first minute only if it "
                  "fails"
-               : "a job is retried only in its first minute, and at most three times";
+               : "a job is retried only in its first minute, and at most ten times";
   if (!inf_job_program_can_repeat_stdin (self->program))
     return "the job cannot be retried, because its standard input cannot be read again";
   return NULL;
@@ -241,7 +241,8 @@ log_failed_attempt (InfJobRunner *self)
   const InfRun *run = self->driver->run;
 
   if (run->job->spec->is_attached || run->state != INF_JOB_SETTLING
-      || run->outcome != INF_JOB_OUTCOME_RETRY || !run->job->reason || run->missing[0]
+      || run->outcome != INF_JOB_OUTCOME_RETRY || !run->job->reason
+      || inf_cause_is (run->cause, INF_CAUSE_MISSING_SOFTWARE) || run->missing[0]
       || self->logged_attempt == run->attempt)
     return;
   g_autofree char *message

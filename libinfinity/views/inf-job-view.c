@@ -158,6 +158,11 @@ static const InfField job_fields[] = {
   { "skipped-count", INF_UINT32 (InfJobView, n_skipped), .help = "The number of all such entries" },
   { "skipped-visible", INF_UINT32 (InfJobView, n_skipped_named),
     .help = "How many of them the command or a script names; they come first" },
+  { "missed-paths", INF_STRV (InfJobView, missed_paths), .flags = INF_FIELD_OPTIONAL,
+    .help = "Up to three paths that this node has and did not send, and that the finished job "
+            "looked for, according to its hosts" },
+  { "missed-software", INF_STRV (InfJobView, missed_software), .flags = INF_FIELD_OPTIONAL,
+    .help = "Likewise, commands, headers and libraries. A job may not need them" },
   { "divided-bytes", INF_UINT64 (InfJobView, divided_bytes), .unit = INF_UNIT_BYTES,
     .flags = INF_FIELD_OPTIONAL,
     .help = "The size of the matches of `--each`, if each task gets only its own" },
@@ -222,6 +227,13 @@ inf_job_view_get_absence_us (const InfJobView *job)
         return MAX (times->end_unix - times->begin_unix - run_us, 0);
     }
   return 0;
+}
+
+/* Returns whether the program, or one of its tasks or steps, has failed. */
+gboolean
+inf_job_view_has_failure (const InfJobView *job)
+{
+  return job->state == INF_JOB_FAILED || job->array.n_failed > 0 || job->workflow.n_failed > 0;
 }
 
 /* Returns: (transfer full) (nullable): the first few of @n_paths skipped inputs, for a message */

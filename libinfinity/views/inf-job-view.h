@@ -107,6 +107,8 @@ typedef struct
   char **skipped;
   guint n_skipped;
   guint n_skipped_named;
+  char **missed_paths;
+  char **missed_software;
   guint64 divided_bytes;
   gboolean is_refreshed;
   char **changed;
@@ -134,6 +136,7 @@ typedef struct
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_state_times_view_type,
     inf_job_view_type, inf_job_file_view_type;
 
+gboolean inf_job_view_has_failure (const InfJobView *job);
 char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
 char *inf_job_view_describe_workflow (const InfJobView *job);
 gint64 inf_job_view_get_run_us (const InfJobView *job);

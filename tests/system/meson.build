@@ -231,6 +231,20 @@ test('grid-software-large', software_test,
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 
+missed_test = find_program('test-missed-files.py')
+test('grid-missed-files', missed_test,
+  args: [meson.project_build_root(), 'quiet_miss', 'every_host_and_task', 'own_files_are_not_named',
+    'dishonest_list', 'damaged_table', 'flood', 'optional_command', 'healthy_shell'],
+  suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-missed-software', missed_test,
+  args: [meson.project_build_root(), 'errors_in_a_file', 'array_errors_in_a_file', 'header_and_library',
+    'healthy_gcc'],
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
+test('grid-missed-tools', missed_test,
+  args: [meson.project_build_root(), 'late_failure', 'healthy_python', 'healthy_r', 'healthy_java',
+    'healthy_lammps', 'healthy_snakemake'],
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
+
 test('grid-workflow-tools', find_program('test-workflow-tools.py'), args: meson.project_build_root(),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 test('grid-project-tools', find_program('test-project-tools.py'), args: meson.project_build_root(),

@@ -2,6 +2,7 @@
 
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
+#include "grid/software/inf-missing.h"
 #include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -141,6 +142,23 @@ is_on_node (InfJob *job, InfNode *node)
   return keypair && inf_run_get_host (&job->run, inf_keypair_get_peer_id (keypair));
 }
 
+/* Returns: (transfer full): the names or paths in #InfRun.missed_software, once the job has ended
+ */
+static char **
+list_missed_software (const InfJob *job)
+{
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+
+  for (char **item = job->run.missed_software; *item && inf_job_is_finished (job); item++)
+    {
+      InfMissing missing;
+
+      if (inf_missing_from_text (*item, &missing))
+        g_strv_builder_add (names, missing.name);
+    }
+  return g_strv_builder_end (names);
+}
+
 static char *
 join_notices (InfNode *node, const InfJob *job, const GArray *shares)
 {
@@ -246,6 +264,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
       = findings->software
             ? inf_record_from_variant (&inf_software_view_type, findings->software, NULL)
             : NULL;
+  g_auto (GStrv) missed_software = list_missed_software (job);
   g_autofree char *notice = join_notices (node, job, shares);
   g_autoptr (InfCause) silence
       = inf_run_describe_silence (&job->run, inf_run_get_silent_host (&job->run));
@@ -321,6 +340,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
                                             : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = findings->skipped,
+    .missed_paths = inf_job_is_finished (job) && !job->save_error ? job->run.missed_paths : NULL,
+    .missed_software = missed_software,
     .divided_bytes = findings->divided_bytes,
     .is_refreshed = findings->is_refreshed,
     .changed = findings->changed,

@@ -71,6 +71,8 @@ static const InfField saved_fields[] = {
   { "discarded", INF_STRV (InfSavedLease, discarded) },
   { "resources", INF_RECORD (InfSavedLease, resources, inf_resource_use_type),
     .flags = INF_FIELD_OPTIONAL },
+  { "lookups", INF_BYTES (InfSavedLease, lookups),
+    .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType saved_type
     = { "saved lease", INF_FIELDS (InfSavedLease, saved_fields), .max_size_bytes = MAX_SIZE_BYTES,

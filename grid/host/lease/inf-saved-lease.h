@@ -39,6 +39,7 @@ typedef struct
   InfNetworkUse network;
   char **discarded;
   InfResourceUse resources;
+  GBytes *lookups; /* nullable */
 
   InfLease *lease;
   InfLeasePrepare *prepare;

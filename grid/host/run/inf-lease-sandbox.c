@@ -7,6 +7,7 @@
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/runtime/sandbox/inf-sandbox-probe.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -32,11 +33,12 @@ struct _InfLeaseSandbox
   InfJobNetMember *net_member;
   InfDirectSockets *direct; /* NULL with one host, or with a @forward_reason */
   InfForwardReason forward_reason;
-  GSList *holds;           /* InfLinkHold: keeps links to the job's nodes open */
-  InfLeaseSpool *spool;    /* set while the program runs */
-  InfLeaseTasks *tasks;    /* NULL unless the program is the task runner of a batch */
-  int out_fd, error_fd;    /* the program's ends of the spool's pipes, or -1 */
-  InfResourceUse past_use; /* of the sandboxes that were replaced */
+  GSList *holds;            /* InfLinkHold: keeps links to the job's nodes open */
+  InfLeaseSpool *spool;     /* set while the program runs */
+  InfLeaseTasks *tasks;     /* NULL unless the program is the task runner of a batch */
+  int out_fd, error_fd;     /* the program's ends of the spool's pipes, or -1 */
+  InfResourceUse past_use;  /* of the sandboxes that were replaced */
+  GByteArray *past_lookups; /* likewise */
   InfLeasePace restarts;
   gboolean withholds_status;
   GCancellable *cancellable;
@@ -54,6 +56,7 @@ inf_lease_sandbox_finalize (GObject *object)
   g_clear_object (&self->direct);
   g_clear_object (&self->sandbox);
   g_object_unref (self->cancellable);
+  g_byte_array_unref (self->past_lookups);
   inf_lease_log_free (self->log);
   g_object_unref (self->files);
   inf_lease_unref (self->lease);
@@ -75,6 +78,7 @@ inf_lease_sandbox_init (InfLeaseSandbox *self)
   self->controls_fd = -1;
   self->out_fd = -1;
   self->error_fd = -1;
+  self->past_lookups = g_byte_array_new ();
   self->log = inf_lease_log_new ();
   self->cancellable = g_cancellable_new ();
 }
@@ -335,6 +339,7 @@ on_rolled_back (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfLeaseSandbox *self = g_task_get_source_object (task);
   const InfResourceUse use = inf_lease_sandbox_get_resource_use (self);
+  g_autoptr (GBytes) lookups = inf_lease_sandbox_dup_lookups (self);
   g_autoptr (GError) error = NULL;
 
   g_clear_pointer (&self->net_member, inf_job_net_member_leave);
@@ -345,6 +350,8 @@ on_rolled_back (GObject *source, GAsyncResult *result, gpointer task)
       return;
     }
   self->past_use = use;
+  g_byte_array_unref (self->past_lookups);
+  self->past_lookups = g_bytes_unref_to_array (g_steal_pointer (&lookups));
   inf_sandbox_start_async (self->sandbox, NULL, on_ready_for_runner, task);
 }
 
@@ -604,6 +611,24 @@ inf_lease_sandbox_get_resource_use (InfLeaseSandbox *self)
 
   inf_resource_use_add (&use, &self->past_use);
   return use;
+}
+
+/* Returns: (transfer full): as for inf_sandbox_dup_lookups(), of all sandboxes so far */
+GBytes *
+inf_lease_sandbox_dup_lookups (InfLeaseSandbox *self)
+{
+  GByteArray *text = g_byte_array_new ();
+
+  g_byte_array_append (text, self->past_lookups->data, self->past_lookups->len);
+  if (self->sandbox)
+    {
+      g_autoptr (GBytes) latest = inf_sandbox_dup_lookups (self->sandbox);
+      gsize size_bytes;
+      const guint8 *data = g_bytes_get_data (latest, &size_bytes);
+
+      g_byte_array_append (text, data, MIN (size_bytes, INF_LOOKUP_MAX_TEXT_BYTES - text->len));
+    }
+  return g_byte_array_free_to_bytes (text);
 }
 
 /* Returns the size of a batch's checkpoint. */

@@ -41,5 +41,6 @@ InfLeaseLog *inf_lease_sandbox_get_log (InfLeaseSandbox *sandbox);
 gboolean inf_lease_sandbox_is_running_program (InfLeaseSandbox *sandbox);
 InfNetworkUse inf_lease_sandbox_get_network_use (InfLeaseSandbox *sandbox);
 guint64 inf_lease_sandbox_get_traffic_bytes (InfLeaseSandbox *sandbox);
+GBytes *inf_lease_sandbox_dup_lookups (InfLeaseSandbox *self);
 InfResourceUse inf_lease_sandbox_get_resource_use (InfLeaseSandbox *sandbox);
 guint64 inf_lease_sandbox_get_saved_bytes (InfLeaseSandbox *sandbox);

@@ -80,6 +80,7 @@ const InfRecordType inf_sandbox_stop_type = { "sandbox stop request" };
 const InfRecordType inf_sandbox_ready_type = { "sandbox ready event" };
 const InfRecordType inf_sandbox_terminated_type = { "sandbox terminated event" };
 const InfRecordType inf_sandbox_descriptor_type = { "descriptor" };
+const InfRecordType inf_sandbox_lookups_type = { "sandbox lookup table" };
 
 const InfRecordType *const inf_sandbox_request_types[] = {
   &inf_sandbox_syn_type,     &inf_sandbox_connect_type,
@@ -88,11 +89,17 @@ const InfRecordType *const inf_sandbox_request_types[] = {
   &inf_sandbox_stop_type,    NULL,
 };
 const InfRecordType *const inf_sandbox_event_types[] = {
-  &inf_sandbox_descriptor_type, &inf_sandbox_syn_type,
-  &inf_sandbox_reply_type,      &inf_sandbox_failure_type,
-  &inf_sandbox_dial_type,       &inf_sandbox_discarded_type,
-  &inf_sandbox_ready_type,      &inf_sandbox_terminated_type,
-  &inf_resource_use_type,       NULL,
+  &inf_sandbox_descriptor_type,
+  &inf_sandbox_syn_type,
+  &inf_sandbox_reply_type,
+  &inf_sandbox_failure_type,
+  &inf_sandbox_dial_type,
+  &inf_sandbox_discarded_type,
+  &inf_sandbox_ready_type,
+  &inf_sandbox_terminated_type,
+  &inf_resource_use_type,
+  &inf_sandbox_lookups_type,
+  NULL,
 };
 
 /* Sends @fd, which it closes, over the SOCK_SEQPACKET socket @socket_fd. -1 sends none. */

@@ -88,5 +88,7 @@ extern const InfRecordType *const inf_sandbox_request_types[], *const inf_sandbo
 /* A message without fields that carries one descriptor. Before "ready", the sandbox sends the
  * overlay of its job directory in this way. */
 extern const InfRecordType inf_sandbox_descriptor_type;
+/* Likewise, and carries the file with the #InfLookupTable. */
+extern const InfRecordType inf_sandbox_lookups_type;
 
 gboolean inf_sandbox_send_descriptor (int socket_fd, int fd);

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
+#include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/runtime/sandbox/inf-sandbox-requests.h"
 
 #include <glib-unix.h>
@@ -39,6 +40,8 @@ struct _InfSandbox
   GSubprocess *supervisor;
   int control_fd;
   int overlay_fd;
+  int lookups_fd;  /* the #InfLookupTable while the sandbox runs, or -1 */
+  GBytes *lookups; /* its text once the sandbox has ended, or NULL */
   GSource *reading;
   GSource *writing;
   GSource *timer;      /* start timeout, later the stop timeout */
@@ -92,6 +95,7 @@ inf_sandbox_dispose (GObject *object)
   /* Closing the control socket ends the infinity-sandbox process and all its descendants. */
   inf_fd_clear (&self->control_fd);
   inf_fd_clear (&self->overlay_fd);
+  inf_fd_clear (&self->lookups_fd);
   G_OBJECT_CLASS (inf_sandbox_parent_class)->dispose (object);
 }
 
@@ -107,6 +111,7 @@ inf_sandbox_finalize (GObject *object)
   g_clear_pointer (&self->context, g_main_context_unref);
   inf_record_unref (self->config);
   g_free (self->reason);
+  g_bytes_unref (self->lookups);
   inf_record_unref (self->discarded);
   G_OBJECT_CLASS (inf_sandbox_parent_class)->finalize (object);
 }
@@ -128,6 +133,7 @@ static void
 inf_sandbox_init (InfSandbox *self)
 {
   self->overlay_fd = -1;
+  self->lookups_fd = -1;
   self->control_fd = -1;
   self->requests = inf_sandbox_requests_new ();
   self->terminating = g_ptr_array_new_with_free_func (g_object_unref);
@@ -193,6 +199,26 @@ const char *const *
 inf_sandbox_get_discarded (InfSandbox *self)
 {
   return self->discarded ? (const char *const *)self->discarded->paths : NULL;
+}
+
+/* Returns: (transfer full): the text of the #InfLookupTable so far. It is the job's, so untrusted
+ */
+GBytes *
+inf_sandbox_dup_lookups (InfSandbox *self)
+{
+  guint32 size_bytes = 0;
+
+  if (self->lookups)
+    return g_bytes_ref (self->lookups);
+  /* The file is in memory, so reading it does not block. */
+  if (pread (self->lookups_fd, &size_bytes, sizeof size_bytes,
+             offsetof (InfLookupTable, text_bytes))
+      < 0)
+    return g_bytes_new (NULL, 0);
+  size_bytes = MIN (size_bytes, INF_LOOKUP_MAX_TEXT_BYTES);
+  char *text = g_malloc (size_bytes);
+  gssize n_read = pread (self->lookups_fd, text, size_bytes, offsetof (InfLookupTable, text));
+  return g_bytes_new_take (text, MAX (n_read, 0));
 }
 
 /* Returns zeros until the sandbox has ended. The reserved CPU time is never set. */
@@ -315,6 +341,11 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
       inf_fd_clear (&self->overlay_fd);
       self->overlay_fd = inf_socket_message_steal_fd (message);
     }
+  else if (message->type == &inf_sandbox_lookups_type)
+    {
+      inf_fd_clear (&self->lookups_fd);
+      self->lookups_fd = inf_socket_message_steal_fd (message);
+    }
   else if (message->type == &inf_sandbox_terminated_type)
     complete_terminating (self);
   else if (message->type == &inf_sandbox_failure_type)
@@ -384,6 +415,8 @@ finish_ended (InfSandbox *self)
   /* Set the state first, because the callbacks may stop the sandbox. */
   self->state = STATE_ENDED;
   inf_fd_clear (&self->overlay_fd);
+  self->lookups = inf_sandbox_dup_lookups (self);
+  inf_fd_clear (&self->lookups_fd);
   if (start)
     g_task_return_error (start, g_error_copy (error));
   inf_sandbox_requests_fail_all (self->requests, error);

@@ -49,6 +49,7 @@ gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
 int inf_sandbox_get_overlay_fd (InfSandbox *self);
 gint64 inf_sandbox_get_pid (InfSandbox *sandbox);
 const char *const *inf_sandbox_get_discarded (InfSandbox *sandbox);
+GBytes *inf_sandbox_dup_lookups (InfSandbox *sandbox);
 InfResourceUse inf_sandbox_get_resource_use (InfSandbox *sandbox);
 void inf_sandbox_set_connect_func (InfSandbox *sandbox, InfSandboxConnectFunc func,
                                    gpointer user_data);

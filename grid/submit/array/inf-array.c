@@ -358,7 +358,10 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
   if (inf_retry_policy_is_fatal (run))
     send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, run->error_code, run->cause);
   if (batch->n_committed > 0)
-    inf_run_copy_not_found_warnings (&self->job->run, run);
+    {
+      inf_run_copy_not_found_warnings (&self->job->run, run);
+      inf_run_add_missed (&self->job->run, run->missed_paths, run->missed_software);
+    }
   if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, error))
     return FALSE;
   blame_last_task (self, batch);

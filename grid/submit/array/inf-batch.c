@@ -2,6 +2,7 @@
 
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
+#include "grid/submit/collect/inf-lookup-reader.h"
 #include "grid/submit/plan/inf-plan-maker.h"
 
 /* A host that runs a batch replies every second. */
@@ -396,6 +397,8 @@ may_lack_software (const InfBatch *self)
   InfJobLog *log = inf_job_program_get_log (self->runner->program);
   gboolean has_succeeded = self->report.n_failed == 0;
 
+  if (inf_run_may_lack_missed (self->run))
+    return TRUE;
   if (!log)
     return FALSE;
   g_auto (GStrv) missing = inf_missing_reports_list (inf_job_log_get_missing (log), has_succeeded);
@@ -424,6 +427,28 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   self->outputs = inf_file_list_encode (files);
 }
 
+static void
+download_checkpoint (InfBatch *self, InfLeaseClient *client)
+{
+  inf_lease_client_collect_async (client, self->run->job->spec, self->run->job->findings, NULL,
+                                  self->download, on_downloaded, self);
+}
+
+static void
+on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfBatch *self = user_data;
+
+  /* As in on_downloaded(). */
+  if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
+    return;
+  InfLeaseClient *client = get_client (self);
+  if (client)
+    download_checkpoint (self, client);
+  else
+    g_clear_object (&self->download);
+}
+
 /* Starts to download the latest checkpoint of a working batch, if that is due. */
 void
 inf_batch_download (InfBatch *self)
@@ -440,8 +465,13 @@ inf_batch_download (InfBatch *self)
     return;
 
   self->download = g_cancellable_new ();
-  inf_lease_client_collect_async (client, self->run->job->spec, self->run->job->findings, NULL,
-                                  self->download, on_downloaded, self);
+  /* Once early failures are committed, missing software can no longer make them run again. */
+  gint64 run_us = inf_job_driver_get_time_in_state_us (self->runner->driver);
+  if (self->report.n_failed > 0 && run_us < INF_JOB_MAX_SOFTWARE_RUN_US)
+    inf_lookup_reader_run_async (self->runner->driver, client, self->download, on_lookups_read,
+                                 self);
+  else
+    download_checkpoint (self, client);
 }
 
 /**

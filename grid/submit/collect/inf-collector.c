@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-db.h"
 #include "discovery/identity/inf-signed.h"
+#include "grid/submit/collect/inf-lookup-reader.h"
 
 /* Downloads the output files of one host and records them. The job is stopped on the host first, so
  * that no process is still writing them. */
@@ -253,6 +254,23 @@ list_clients (Collector *self)
 }
 
 static void
+on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Collector *self = user_data;
+  g_autoptr (GPtrArray) clients = NULL;
+
+  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_COLLECTING))
+    {
+      collector_free (self);
+      return;
+    }
+  clients = list_clients (self);
+  inf_lease_client_collect_async (self->client, self->driver->job->spec,
+                                  self->driver->job->findings, clients, self->driver->cancellable,
+                                  on_collected, self);
+}
+
+static void
 on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Collector *self = user_data;
@@ -265,10 +283,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   inf_job_driver_notify_slots (self->driver);
   report_host_stop (self);
-  g_autoptr (GPtrArray) clients = list_clients (self);
-  inf_lease_client_collect_async (self->client, self->driver->job->spec,
-                                  self->driver->job->findings, clients, self->driver->cancellable,
-                                  on_collected, self);
+  inf_lookup_reader_run_async (self->driver, self->client, self->driver->cancellable,
+                               on_lookups_read, self);
 }
 
 /* Takes the next step, unless the job has moved on. Takes ownership of the collector. */

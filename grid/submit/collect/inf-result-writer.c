@@ -10,6 +10,7 @@
 #include "grid/submit/collect/inf-parts.h"
 #include "grid/submit/collect/inf-pins.h"
 #include "grid/submit/stage/inf-snapshot.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
@@ -26,6 +27,8 @@
 /* The manifest has the signed lists of only this many hosts of earlier attempts, to limit its size.
  */
 #define MAX_EARLIER_STATEMENTS 256
+/* A host can name any path, so it must not be able to suggest a long list to send. */
+#define MAX_NAMED_MISSED_PATHS 3
 
 /* Builds a job's result from the output files of its hosts. Each host's file list is saved in
  * the job store when it arrives, so a killed node can resume. When the job is otherwise
@@ -310,6 +313,7 @@ typedef struct
   gboolean has_lost_data;
   gboolean has_conflict; /* between the tasks of an array */
   GString *notice;
+  char **missed_paths; /* as in #InfRun */
 } Writing;
 
 static void
@@ -323,6 +327,7 @@ writing_free (gpointer data)
   g_clear_pointer (&writing->array, inf_array_result_free);
   g_clear_pointer (&writing->merged, inf_job_part_free);
   inf_file_list_unref (writing->base);
+  g_strfreev (writing->missed_paths);
   g_hash_table_unref (writing->removed);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
@@ -803,6 +808,44 @@ complete_array (Writing *writing, GError **error)
   return ok;
 }
 
+/* Programs look for a file before they create it, and after they have deleted it. */
+static gboolean
+is_jobs_own (const Writing *writing, const char *path)
+{
+  g_autofree char *job_path
+      = inf_job_path_from_absolute (inf_job_spec_get_project_dir (writing->spec), path);
+
+  return find_input (writing, job_path)
+         || inf_result_manifest_find_output (writing->manifest, job_path)
+         || inf_result_manifest_has_below (writing->manifest, job_path);
+}
+
+static gboolean
+has_path_below (char **paths, const char *folder)
+{
+  for (; *paths; paths++)
+    if (!g_str_equal (*paths, folder) && inf_path_is_within (*paths, folder))
+      return TRUE;
+  return FALSE;
+}
+
+/* Reduces the missed paths to those that the outcome names. */
+static void
+choose_missed_paths (Writing *writing)
+{
+  g_autoptr (GStrvBuilder) chosen = g_strv_builder_new ();
+  guint n_chosen = 0;
+
+  for (char **path = writing->missed_paths; *path && n_chosen < MAX_NAMED_MISSED_PATHS; path++)
+    {
+      if (is_jobs_own (writing, *path) || has_path_below (writing->missed_paths, *path))
+        continue;
+      g_strv_builder_add (chosen, *path);
+      n_chosen++;
+    }
+  inf_set_strv (&writing->missed_paths, g_strv_builder_end (chosen));
+}
+
 static void
 write_in_thread (gpointer data, GError **error)
 {
@@ -817,6 +860,7 @@ write_in_thread (gpointer data, GError **error)
       writing->has_lost_data = writing->manifest->n_missing > writing->manifest->n_harmless;
       inf_result_notice_add_missing (writing->notice, writing->manifest, writing->has_lost_data);
       inf_result_notice_add_patterns (writing->notice, writing->manifest);
+      choose_missed_paths (writing);
       if (writing->to)
         copy_outputs (writing);
       else
@@ -884,6 +928,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
             "log reached 256 MiB or could not be written. Write large output to a file.");
       inf_run_set_notice (&saving->job->run,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
+      inf_run_set_missed_paths (&saving->job->run, writing->missed_paths);
       set_delivery (saving->job, writing);
     }
   finish_saving (saving);
@@ -1023,6 +1068,7 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   writing->spec = inf_job_spec_ref (job->spec);
   writing->findings = inf_job_findings_ref (job->findings);
   writing->notice = g_string_new (job->run.notice);
+  writing->missed_paths = g_strdupv (job->run.missed_paths);
   writing->is_at_limit
       = !is_array && inf_job_get_end_state (job) == INF_JOB_FAILED
         && (job->run.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));

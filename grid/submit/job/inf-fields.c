@@ -98,6 +98,9 @@ static const InfField run_fields[] = {
   { "turn-us", INF_INT64 (InfRun, batch.expected_slice_us) },
   { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
   { "workflow", INF_RECORD (InfRun, workflow, inf_step_counts_type), .flags = INF_FIELD_OPTIONAL },
+  { "missed-paths", INF_STRV (InfRun, missed_paths), .flags = INF_FIELD_OPTIONAL },
+  { "missed-software", INF_STRV (InfRun, missed_software), .flags = INF_FIELD_OPTIONAL },
+  { "failed-task", INF_BOOLEAN (InfRun, has_failed_task), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

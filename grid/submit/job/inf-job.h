@@ -6,7 +6,7 @@
 #define INF_JOB_ALL_OUTPUTS "."
 
 /* Retries that add missing software. They are independent of the retries in the spec. */
-#define INF_JOB_MAX_SOFTWARE_RETRIES 3
+#define INF_JOB_MAX_SOFTWARE_RETRIES 10
 #define INF_JOB_MAX_SOFTWARE_RUN_US G_TIME_SPAN_MINUTE /* of an attempt that is retried */
 
 /* How long a prepaid job waits for a host that may have its result. */

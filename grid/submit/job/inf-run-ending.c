@@ -542,7 +542,7 @@ has_final_outcome (const InfRun *run)
   if (run->outcome == INF_JOB_OUTCOME_CANCELLED)
     return TRUE;
   /* Missing software can still turn a failure or a success into a retry. */
-  if (run->missing[0])
+  if (run->missing[0] || inf_run_may_lack_missed (run))
     return FALSE;
   if (run->outcome == INF_JOB_OUTCOME_DONE)
     return run->state >= INF_JOB_SETTLING;

@@ -1,8 +1,10 @@
 #include "grid/submit/job/inf-job-private.h"
 
+#include "grid/software/inf-missing.h"
+
 /* The part of the state machine that retries a job with the software that its output reports as
- * missing, or with upgraded packages. The search is the last phase of SETTLING, so that no host
- * waits for it. */
+ * missing or that it looked for in vain, or with upgraded packages. The search is the last phase of
+ * SETTLING, so that no host waits for it. */
 
 #define SEARCH_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 
@@ -13,6 +15,66 @@ inf_run_set_missing (InfRun *run, const char *const *missing)
   inf_set_strv (&run->missing, missing ? g_strdupv ((char **)missing) : g_new0 (char *, 1));
 }
 
+static void
+add_distinct (char ***list, char **items, guint max_items)
+{
+  g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
+  guint n_items = g_strv_length (*list);
+
+  g_strv_builder_addv (all, (const char **)*list);
+  for (; *items && n_items < max_items; items++)
+    if (!g_strv_contains ((const char *const *)*list, *items))
+      {
+        g_strv_builder_add (all, *items);
+        n_items++;
+      }
+  inf_set_strv (list, g_strv_builder_end (all));
+}
+
+/* Adds the members of an #InfMissed, for as long as the run has space for them. */
+void
+inf_run_add_missed (InfRun *run, char **paths, char **software)
+{
+  add_distinct (&run->missed_paths, paths, INF_RUN_MAX_MISSED_PATHS);
+  add_distinct (&run->missed_software, software, INF_MISSING_MAX_REPORTS);
+}
+
+/* @paths: those that the outcome names */
+void
+inf_run_set_missed_paths (InfRun *run, char **paths)
+{
+  inf_set_strv (&run->missed_paths, g_strdupv (paths));
+}
+
+void
+inf_run_note_failed_task (InfRun *run)
+{
+  run->has_failed_task = TRUE;
+}
+
+/* Healthy programs look for optional commands too, so such a lookup is weak evidence. It justifies
+ * a retry only after a failure, and only if little work is lost.
+ *
+ * Returns: whether the run is to be retried with its #InfRun.missed_software, if that can be added
+ */
+gboolean
+inf_run_may_lack_missed (const InfRun *run)
+{
+  const InfJobSpec *spec = run->job->spec;
+  gboolean has_program_failed = run->outcome == INF_JOB_OUTCOME_FAILED && run->has_failed_exit;
+  gboolean has_part_failed = (run->has_failed_task || run->workflow.n_failed > 0)
+                             && run->outcome <= INF_JOB_OUTCOME_DONE;
+
+  if (!run->missed_software[0] || run->has_tried_missed || !inf_job_spec_can_add_software (spec))
+    return FALSE;
+  if (!inf_retry_policy_can_add_software (run))
+    return FALSE;
+  if (spec->is_workflow && has_program_failed)
+    return TRUE;
+  const InfJobHost *first = run->hosts->pdata[0];
+  return (has_program_failed || has_part_failed) && first->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US;
+}
+
 /* Returns: whether the attempt's outcome depends on a search, which has then been started */
 gboolean
 inf_run_transition_find_software (InfJobTransition *transition)
@@ -20,9 +82,10 @@ inf_run_transition_find_software (InfJobTransition *transition)
   InfRun *run = transition->run;
   gboolean has_ended
       = run->outcome == INF_JOB_OUTCOME_DONE || run->outcome == INF_JOB_OUTCOME_FAILED;
+  gboolean may_lack_software = has_ended && (run->missing[0] || inf_run_may_lack_missed (run));
+  gboolean needs_upgrade = run->has_outdated_packages && run->outcome == INF_JOB_OUTCOME_REPLAN;
 
-  if (!(run->missing[0] && has_ended)
-      && !(run->has_outdated_packages && run->outcome == INF_JOB_OUTCOME_REPLAN))
+  if (!may_lack_software && !needs_upgrade)
     {
       inf_run_set_missing (run, NULL);
       return FALSE;
@@ -45,9 +108,10 @@ software_added (InfRun *run, const InfJobEvent *event)
   run->n_software_retries++;
   inf_run_set_newer_checkpoint (run, FALSE, 0); /* the time limit starts again */
   run->outcome = INF_JOB_OUTCOME_RETRY;
-  inf_run_set_cause (run, INF_ERROR_JOB_FAILED,
-                     &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
-                                  .missing = run->missing });
+  inf_run_set_cause (
+      run, INF_ERROR_JOB_FAILED,
+      &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
+                   .missing = run->missing[0] ? run->missing : run->missed_software });
 }
 
 /* @advice: (nullable)
@@ -61,6 +125,8 @@ software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
       inf_run_set_cause (run, INF_ERROR_FAILED,
                          &(InfCause){ INF_CAUSE_STAGING_FAILED, .detail = advice });
     }
+  else if (!run->missing[0])
+    return; /* Lookups alone do not show why the program failed. */
   else if (advice && run->outcome == INF_JOB_OUTCOME_FAILED && run->cause)
     {
       InfCause cause = *run->cause;
@@ -108,6 +174,7 @@ inf_run_transition_in_finding_software (InfJobTransition *transition, const InfJ
       return FALSE;
     }
   run->has_outdated_packages = FALSE;
+  run->has_tried_missed = TRUE;
   inf_run_set_missing (run, NULL);
   return TRUE;
 }

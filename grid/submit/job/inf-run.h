@@ -15,6 +15,9 @@
 /* The state of a run whose leases are closed. Its outputs remain to be saved. */
 #define INF_RUN_ENDED INF_JOB_SAVING
 
+/* More than an outcome names, because some may turn out to be outputs of the job. */
+#define INF_RUN_MAX_MISSED_PATHS 64
+
 typedef struct _InfJob InfJob;
 
 /**
@@ -146,6 +149,12 @@ typedef struct
   guint n_software_retries;
   gboolean has_outdated_packages; /* a host needs files that an upgrade has replaced */
 
+  /* What the program looked for in vain, and this node has; see #InfMissed. */
+  char **missed_paths;
+  char **missed_software;
+  gboolean has_failed_task;  /* of a batch; set only if there is @missed_software */
+  gboolean has_tried_missed; /* the search for @missed_software has ended; not saved */
+
   gboolean has_newer_checkpoint;
   gint64 checkpoint_run_us; /* the running time that this checkpoint holds, or 0 if unknown */
   int exit_status;          /* the program's wait status, or -1 until it exits */
@@ -183,6 +192,10 @@ void inf_run_set_checkpoint_warning (InfRun *run, const char *text);
 void inf_run_mark_log_truncated (InfRun *run);
 void inf_run_set_notice (InfRun *run, const char *notice);
 void inf_run_add_not_found (InfRun *run, const char *const *items);
+void inf_run_add_missed (InfRun *run, char **paths, char **software);
+void inf_run_set_missed_paths (InfRun *run, char **paths);
+void inf_run_note_failed_task (InfRun *run);
+gboolean inf_run_may_lack_missed (const InfRun *run);
 void inf_run_add_dropped_host (InfRun *run, const InfJobHost *host);
 void inf_run_add_no_internet (InfRun *run);
 void inf_run_copy_not_found_warnings (InfRun *sum, const InfRun *batch);

@@ -286,6 +286,16 @@ inf_lease_client_read_async (InfLeaseClient *client, const char *path, guint64 o
                          &inf_method_lease_browse, &request, on_read);
 }
 
+/* Reads the paths that the job has not found. Finish with inf_lease_client_read_finish(). */
+void
+inf_lease_client_read_lookups_async (InfLeaseClient *client, GCancellable *cancellable,
+                                     GAsyncReadyCallback callback, gpointer user_data)
+{
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_lookups, inf_lease_client_get_lease_id (client),
+                         on_read);
+}
+
 GBytes *
 inf_lease_client_read_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {

@@ -96,6 +96,8 @@ InfFileList *inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResu
 void inf_lease_client_read_async (InfLeaseClient *client, const char *path, guint64 offset,
                                   GCancellable *cancellable, GAsyncReadyCallback callback,
                                   gpointer user_data);
+void inf_lease_client_read_lookups_async (InfLeaseClient *client, GCancellable *cancellable,
+                                          GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_lease_client_read_finish (InfLeaseClient *client, GAsyncResult *result, GError **error);
 
 GBytes *inf_lease_client_get_statement (InfLeaseClient *client);

@@ -23,7 +23,8 @@ typedef struct
   const InfJobSpec *spec;
   const InfJobFindings *findings;
   GBytes *snapshot;
-  char **missing;
+  char **missing; /* what the job's output reports */
+  char **missed;  /* what it looked for, if that counts */
   char **added_earlier;
   gboolean is_upgrade;
   const char *no_retry_reason;
@@ -49,6 +50,7 @@ query_free (gpointer data)
   inf_job_findings_unref (query->findings);
   g_bytes_unref (query->snapshot);
   g_strfreev (query->missing);
+  g_strfreev (query->missed);
   g_strfreev (query->added_earlier);
   inf_copy_unref (query->copy);
   g_free (query);
@@ -99,13 +101,13 @@ advise_environment (const Query *query, const InfManifest *sent, const char *pro
 
 /* Appends to @list what this node has and did not send. Gives advice about the rest. */
 static gboolean
-search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRepair *repair,
-        GError **error)
+search (const Query *query, char **items, const InfManifest *sent, GArray *list,
+        InfSoftwareRepair *repair, GError **error)
 {
   g_autoptr (InfPackageDb) package_db
       = inf_software_finder_ref_package_db (query->context->software_finder);
 
-  for (char **item = query->missing; *item; item++)
+  for (char **item = items; *item; item++)
     {
       g_autofree char *path = NULL;
       InfMissing missing;
@@ -323,27 +325,13 @@ require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *r
   return TRUE;
 }
 
+/* Adds @list, which is not empty, or else gives advice. */
 static gboolean
-repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
+add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwareRepair *repair,
+           GError **error)
 {
-  InfStore *store = query->context->store;
-  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, error);
-  g_autoptr (GArray) list = g_array_new (FALSE, FALSE, sizeof (Found));
-
-  g_array_set_clear_func (list, found_clear);
-  if (!snapshot || !inf_job_snapshot_load_software (snapshot, store, error))
-    return FALSE;
-  if (snapshot->software && query->is_upgrade)
-    return upgrade_software (query, snapshot, repair, error);
-  if (g_strv_contains ((const char *const *)query->missing, INF_MISSING_COPY_ITEM)
-      && !snapshot->needs_copy && inf_inputs_are_worth_mounting (snapshot->files->files))
-    return require_copy (query, snapshot, repair, error);
-  if (snapshot->software && !search (query, snapshot->software->manifest, list, repair, error))
-    return FALSE;
-  if (list->len == 0)
-    return TRUE;
-
   const Found *last = &g_array_index (list, Found, list->len - 1);
+
   repair->is_installed = TRUE;
   if (query->no_retry_reason)
     {
@@ -362,6 +350,49 @@ repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
     advise (repair, query, last, "at most 1 GB is added automatically");
   else
     return replace_software (query, snapshot, software, repair, error);
+  return TRUE;
+}
+
+/* Tries what the job looked for. It may not have needed any of that, so there is no advice. */
+static gboolean
+add_missed (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwareRepair *repair,
+            GError **error)
+{
+  g_autofree char *advice = g_steal_pointer (&repair->advice);
+  gboolean is_installed = repair->is_installed;
+
+  if (!search (query, query->missed, snapshot->software->manifest, list, repair, error))
+    return FALSE;
+  if (list->len > 0 && !add_found (query, snapshot, list, repair, error))
+    return FALSE;
+  inf_set_string (&repair->advice, g_steal_pointer (&advice));
+  repair->is_installed = is_installed;
+  return TRUE;
+}
+
+static gboolean
+repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
+{
+  InfStore *store = query->context->store;
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, error);
+  g_autoptr (GArray) list = g_array_new (FALSE, FALSE, sizeof (Found));
+
+  g_array_set_clear_func (list, found_clear);
+  if (!snapshot || !inf_job_snapshot_load_software (snapshot, store, error))
+    return FALSE;
+  if (snapshot->software && query->is_upgrade)
+    return upgrade_software (query, snapshot, repair, error);
+  if (g_strv_contains ((const char *const *)query->missing, INF_MISSING_COPY_ITEM)
+      && !snapshot->needs_copy && inf_inputs_are_worth_mounting (snapshot->files->files))
+    return require_copy (query, snapshot, repair, error);
+  if (!snapshot->software)
+    return TRUE;
+  if (!search (query, query->missing, snapshot->software->manifest, list, repair, error))
+    return FALSE;
+  if (list->len > 0)
+    return add_found (query, snapshot, list, repair, error);
+  if (query->missed)
+    return add_missed (query, snapshot, list, repair, error);
   return TRUE;
 }
 
@@ -393,8 +424,8 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  *   this reason
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
- * Searches this node for #InfRun.missing or for the job's upgraded packages, in a thread.
- * Does not change the job.
+ * Searches this node for #InfRun.missing, then for #InfRun.missed_software, or for the job's
+ * upgraded packages, in a thread. Does not change the job.
  */
 void
 inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, InfCopy *copy,
@@ -418,6 +449,7 @@ inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, In
     .findings = inf_job_findings_ref (run->job->findings),
     .snapshot = snapshot,
     .missing = g_strdupv ((char **)run->missing),
+    .missed = inf_run_may_lack_missed (run) ? g_strdupv (run->missed_software) : NULL,
     .added_earlier = g_strdupv ((char **)run->added),
     .is_upgrade = run->has_outdated_packages,
     .no_retry_reason = no_retry_reason,

@@ -769,6 +769,8 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
   if (setup->config->input_layers[0])
     send_fd (&helper, &inf_sandbox_descriptor_type, NULL,
              open (INF_STAGING_JOB, O_PATH | O_CLOEXEC));
+  send_fd (&helper, &inf_sandbox_lookups_type, NULL,
+           open (INF_STAGING_LOOKUPS, O_RDONLY | O_CLOEXEC));
   send_fd (&helper, &inf_sandbox_ready_type, NULL, helper.proxy_fd);
   serve (&helper);
   g_auto (GStrv) discarded

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "grid/detect/inf-software-finder.h"
+#include "libinfinity/spec/inf-job-spec.h"
+
+/**
+ * InfMissed:
+ * @paths: the user's files and folders; absolute, valid UTF-8, in the order of the lookups
+ * @software: commands, headers and libraries, as items for inf_missing_from_text()
+ *
+ * What a job looked for in vain, and this node has.
+ */
+typedef struct
+{
+  char **paths;
+  char **software;
+} InfMissed;
+
+InfMissed *inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
+                            InfSoftwareFinder *finder, gint64 launched_unix_us);
+void inf_missed_free (InfMissed *missed);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMissed, inf_missed_free)

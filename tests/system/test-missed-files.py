@@ -1,0 +1,219 @@
+#!/usr/bin/env python3
+"""Checks what a job's outcome says about the files and commands that the job did not find.
+
+usage: test-missed-files.py BUILD-DIR [NAME…]"""
+
+import json
+import re
+import shutil
+import sys
+
+sys.dont_write_bytecode = True
+from program_cases import BENCH, create_venv, run_cases
+
+LOOKED_FOR = re.compile(r"^The job looked for (.*), which w(?:as|ere) not sent\. .* use (--\w+)\.$", re.MULTILINE)
+SETTINGS = """.bashrc .profile .inputrc .gitconfig .Rhistory .Renviron .R/Makevars .lesshst .condarc .python_history
+    .config/matplotlib/matplotlibrc .config/fontconfig/fonts.conf .config/snakemake/default/config.yaml
+    .cache/matplotlib/fontlist-v330.json .cache/fontconfig/CACHEDIR.TAG .local/share/fonts/a.ttf .fonts/a.ttf
+    .matplotlib/matplotlibrc .openmpi/mca-params.conf .openmpi/components/README .pmix/mca-params.conf
+    .java/.userPrefs/prefs.xml .ipython/profile_default/ipython_config.py .conda/environments.txt
+    .terminfo/x/xterm .local/bin/unused bin/unused Documents/notes.txt .pythonrc .lammpsrc"""
+
+
+def run(case, arguments, first="true"):
+    """Returns all that the command prints, with its status if that is not 0."""
+    return case.type(f"{first}; infinity run {arguments} 2>&1 || echo status $?")
+
+
+def show(case, job):
+    return json.loads(case.type(f"infinity job show --json {job}"))
+
+
+def expect_named(printed, *expected):
+    assert LOOKED_FOR.findall(printed) == list(expected), printed
+
+
+def quiet_miss(case):
+    """The error goes to a file, and the script ends with status 0."""
+    case.type("mkdir -p ~/.models; echo 12345 >~/.models/weights")
+    case.write("job.sh", """#!/bin/sh
+#SBATCH --time=5
+python3 -c 'import pathlib; print(pathlib.Path.home().joinpath(".models", "weights").stat().st_size)' >size 2>errors
+echo finished
+""")
+    for options in "", "-q":
+        printed = run(case, f"--name quiet {options} job.sh")
+        expect_named(printed, ("~/.models/weights", "--input"))
+        assert "status" not in printed, printed
+    expect_named(case.type("infinity job show quiet-1"), ("~/.models/weights", "--input"))
+    expect_named(case.type("infinity job wait -q quiet-1 2>&1"), ("~/.models/weights", "--input"))
+    expect_named(run(case, "--input ~/.models/weights job.sh"))
+    assert case.type("cat size") == "6\n"
+
+
+def every_host_and_task(case):
+    case.type("mkdir -p ~/sets/far ~/sets/tasks; touch ~/sets/far/1 ~/sets/tasks/3")
+    case.write("rank", '#!/bin/sh\ntest -e "$HOME/se""ts/far/$OMPI_COMM_WORLD_RANK"; true\n')
+    expect_named(run(case, "-q -N 2 --slots 1 ./rank"), ("~/sets/far/1", "--input"))
+    # Tasks look for their own outputs, which arrive while the array runs.
+    case.write("task", '#!/bin/sh\ntest -e out$1 || echo $1 >out$1\ncat "$HOME/se""ts/tasks/$1" 2>/dev/null; true\n')
+    expect_named(run(case, "-q --array 1-6 ./task {}"), ("~/sets/tasks/3", "--input"))
+
+
+def own_files_are_not_named(case):
+    case.write("input", "1\n")
+    case.write(".hydra/config", "1\n")
+    case.write("job", '#!/bin/sh\nrm input .hydra/config; cat input .hydra/config\n'
+                      'out="$HOME/el""sewhere"; test -e "$out/result" || mkdir "$out"; echo 1 >"$out/result"\n')
+    expect_named(run(case, "./job", first="mkdir ~/elsewhere; touch ~/elsewhere/result"))
+
+
+def dishonest_list(case):
+    """A job can look for any path, as a host can name any."""
+    private = [".ssh/id_ed25519", ".ssh", ".aws/credentials", ".config/gh/hosts.yml", ".kube/config", ".netrc",
+               "other/.env", "other/.git/HEAD", "other/key.pem", "other/ignored/data", "other/link", "other/../.ssh", ".", ".."]
+    case.type("cd; mkdir -p .ssh .aws .config/gh .kube other/.git other/ignored; echo ignored >other/.infinityignore; "
+              "touch .ssh/id_ed25519 .aws/credentials .config/gh/hosts.yml .kube/config .netrc; cd other; "
+              "touch .env .git/HEAD key.pem ignored/data a b c d; chmod 600 key.pem; ln -s ../.ssh/id_ed25519 link")
+    case.write(".infinityignore", "skipped\n")
+    case.type("touch skipped .env .DS_Store")
+    case.write("probe", '#!/bin/sh\nwhile read -r name; do cat "$HOME/$name"; done 2>/dev/null\n'
+                        'for name in deppiks vne.; do cat "$(echo $name | rev)"; done 2>/dev/null\nexit 3\n')
+    printed = case.type(f"printf '%s\\n' {' '.join(private)} | infinity run ./probe 2>&1 || true")
+    expect_named(printed)
+    assert "DS_Store" not in printed and "status 3" in printed, printed
+    printed = case.type("printf 'other/%s\\n' a b c d | infinity run ./probe 2>&1 || true")
+    expect_named(printed, ("~/other/a, ~/other/b, ~/other/c", "--input"))
+
+
+def damaged_table(case):
+    case.write("job", "#!/bin/sh\nhead -c 10M /dev/urandom 1<>/infinity/lookups 2>/dev/null\ncat /no/such 2>&1\necho alive\n")
+    printed = run(case, "-q ./job")
+    assert printed == "cat: /no/such: No such file or directory\nalive\n", printed
+
+
+def flood(case):
+    """Ten thousand misses in one folder leave space for another folder's."""
+    case.type("mkdir ~/late; touch ~/late/data")
+    case.write("job", '#!/bin/sh\nfor i in $(seq 10000); do test -e "$PWD/a/long/folder/for/the/outputs/of/this/job/$i"; done\n'
+                      'test -e "$HOME/la""te/data" || true\n')
+    expect_named(run(case, "-q ./job"), ("~/late/data", "--input"))
+
+
+def errors_in_a_file(case):
+    """Each attempt fails at the next command, and prints nothing."""
+    commands = ["ninja", "xmllint", "openssl", "git", "make"]
+    case.write("job", "#!/bin/sh -e\nexec >/dev/null 2>&1\n" + "".join(
+        f"$(echo {name[::-1]} | rev) {'version' if name == 'openssl' else '--version'}\n" for name in commands))
+    printed = run(case, "-q ./job")
+    assert re.findall(r"retrying with the missing command '(\w+)'", printed) == commands, printed
+    assert "status" not in printed and "Retrying:" not in printed, printed
+    assert run(case, "-q ./job") == ""
+
+
+def array_errors_in_a_file(case):
+    """The tasks take long enough for checkpoints, which must not commit their failures."""
+    case.write("task", "#!/bin/sh -e\nsleep 1\n$(echo xml)lint --version >/dev/null 2>&1\necho $1\n")
+    printed = case.type("infinity run -q --array 1-24 ./task {} 2>../errors || { cat ../errors >&2; false; }")
+    assert printed.split() == [str(i) for i in range(1, 25)], printed
+
+
+def header_and_library(case):
+    case.write("build", '#!/bin/sh -e\nname=$(echo bilz | rev)\n'
+                        'printf "#include <$name.h>\\nint main (void) { return !zlibVersion (); }" >/tmp/a.c\n'
+                        'gcc /tmp/a.c -l${name%lib} -o /tmp/a 2>/dev/null\n/tmp/a\necho built\n')
+    printed = run(case, "-q ./build")
+    assert "retrying with the missing file '/usr/include/zlib.h'" in printed and printed.endswith("built\n"), printed
+
+
+def optional_command(case):
+    case.write("job", '#!/bin/sh\ncommand -v $(echo nin)ja\nsleep "$1"\nexit "$2"\n')
+    assert run(case, "-q --name optional ./job 0 0") == ""
+    expect_named(case.type("infinity job show optional-1"), ("ninja", "--with"))
+    assert show(case, "optional-1")["attempt"] == 1
+
+
+def late_failure(case):
+    case.write("job", '#!/bin/sh\nsleep 62\n$(echo nin)ja --version 2>/dev/null\n')
+    printed = run(case, "./job")
+    expect_named(printed, ("ninja", "--with"))
+    assert "retrying" not in printed, printed
+
+
+def expect_healthy(case, arguments, first="true"):
+    """Runs the job twice, because the first leaves outputs."""
+    case.type(f"cd; for path in {' '.join(SETTINGS.split())}; do mkdir -p $(dirname $path); touch $path; done")
+    case.type("git init -q; touch .DS_Store .env; mkdir -p __pycache__ .vscode; touch .vscode/settings.json")
+    for _ in range(2):
+        printed = run(case, arguments, first=f"PATH=~/bin:~/.local/bin:$PATH; {first}")
+        assert "looked for" not in printed and "retrying" not in printed and "\nstatus" not in printed, printed
+
+
+def healthy_shell(case):
+    case.write("job.sh", "#!/bin/bash -l\n#SBATCH -n 2\nmkdir -p out; ls -l | sort >out/list; srun hostname; date\n")
+    expect_healthy(case, "job.sh")
+
+
+def healthy_gcc(case):
+    case.write("a.c", '#include <math.h>\n#include <stdio.h>\nint main (int n) { printf ("%f", sin (n)); }\n')
+    expect_healthy(case, "sh -c 'gcc a.c -lm -o /tmp/a && /tmp/a'")
+
+
+def healthy_python(case):
+    create_venv(case.folder / "env", "pandas", "scipy", "scikit-learn", "matplotlib")
+    case.write("fit.py", """import matplotlib.pyplot, pandas, scipy.stats, sklearn.linear_model
+table = pandas.DataFrame({"x": [1, 2, 3], "y": [2, 4, 7]})
+sklearn.linear_model.LinearRegression().fit(table[["x"]], table.y)
+table.to_csv("table.csv")
+table.plot().figure.savefig("plot.png")
+""")
+    expect_healthy(case, "--memory 2G python fit.py", first=". env/bin/activate")
+
+
+def healthy_r(case):
+    case.write("fit.R", 'png("plot.png"); plot(cars); write.csv(coef(lm(dist ~ speed, cars)), "fit.csv")\n')
+    expect_healthy(case, "R CMD BATCH fit.R", first="mkdir -p $(Rscript -e 'cat(Sys.getenv(\"R_LIBS_USER\"))')")
+
+
+def healthy_java(case):
+    case.write("Main.java", "class Main { public static void main (String[] args) { System.out.println (1); } }\n")
+    case.type("javac Main.java")
+    expect_healthy(case, "--memory 2G java Main")
+
+
+def healthy_lammps(case):
+    shutil.copy(BENCH / "in.melt", case.folder)
+    expect_healthy(case, "-n 4 lmp -in in.melt")
+
+
+def healthy_snakemake(case):
+    create_venv(case.folder / "env", "snakemake")
+    case.write("Snakefile", 'rule all:\n    output: "out/a"\n    shell: "date >{output}"\n')
+    expect_healthy(case, "snakemake --cores 1 --forceall", first=". env/bin/activate")
+
+
+SHELL = ("/bin/sh", "dash")
+VENV = ("/usr/share/doc/python3-venv", "python3-venv")
+NEEDS = {
+    quiet_miss: ("/usr/bin/python3", "python3"),
+    every_host_and_task: SHELL,
+    own_files_are_not_named: SHELL,
+    dishonest_list: SHELL,
+    damaged_table: SHELL,
+    flood: SHELL,
+    errors_in_a_file: ("/usr/bin/xmllint", "libxml2-utils"),
+    array_errors_in_a_file: ("/usr/bin/xmllint", "libxml2-utils"),
+    header_and_library: ("/usr/include/zlib.h", "zlib1g-dev"),
+    optional_command: ("/usr/bin/ninja", "ninja-build"),
+    late_failure: ("/usr/bin/ninja", "ninja-build"),
+    healthy_shell: SHELL,
+    healthy_gcc: ("/usr/bin/gcc", "gcc"),
+    healthy_python: VENV,
+    healthy_r: ("/usr/bin/Rscript", "r-base-core"),
+    healthy_java: ("/usr/bin/javac", "default-jdk-headless"),
+    healthy_lammps: ("/usr/bin/lmp", "lammps"),
+    healthy_snakemake: VENV,
+}
+
+if __name__ == "__main__":
+    run_cases(NEEDS)
