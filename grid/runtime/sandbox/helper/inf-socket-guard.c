@@ -515,7 +515,13 @@ handle_peek (InfSocketGuard *self, Call *call, gboolean has_header)
   gboolean is_short = (flags & MSG_WAITALL) && size > 0 && size < wanted && !is_closed;
   if ((result == -EAGAIN || is_short) && !(flags & MSG_DONTWAIT)
       && !(fcntl (trapped->fd, F_GETFL) & O_NONBLOCK))
-    return await_socket (call, more, SO_RCVTIMEO, -EAGAIN);
+    {
+      int outcome = await_socket (call, more, SO_RCVTIMEO, -EAGAIN);
+
+      /* After a timeout, the kernel returns the bytes that have arrived. */
+      if (!is_short || outcome != -EAGAIN)
+        return outcome;
+    }
   sender.size = own.msg_namelen;
   header.msg_flags = own.msg_flags;
   header.msg_controllen = 0;

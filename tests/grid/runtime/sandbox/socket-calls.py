@@ -155,6 +155,16 @@ def test_peek():
         assert connection.recv(4) == b"abcd"
 
 
+def test_peek_returns_a_part_after_a_timeout():
+    with pair() as connection:
+        if not IS_SERVER:
+            assert connection.recv(1, socket.MSG_PEEK) == b"a"
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("ll", 0, 100_000))
+            assert connection.recv(2, socket.MSG_PEEK | socket.MSG_WAITALL) == b"a"
+        connection.send(b"a")
+        assert connection.recv(1) == b"a"
+
+
 def test_frequent_signals_repeat_no_call():
     signal.signal(signal.SIGALRM, lambda *_: None)
     signal.siginterrupt(signal.SIGALRM, False)
