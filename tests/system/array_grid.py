@@ -45,7 +45,11 @@ class ArrayGrid(LabGrid):
         self.n_hosts -= 1
         super()._prepare()
 
-    def join(self, host):
+    def join(self, host, has_other_disk=False):
+        """With `has_other_disk`, the host keeps its jobs on a tmpfs, which lists folders in another order than
+        the disk that the other hosts share. Such a host cannot be booted again."""
+        if has_other_disk:
+            self.type(f"mkdir -p {STATE_DIR}; mount -t tmpfs -o mode=0700 tmpfs {STATE_DIR}", host)
         token = self.type("infinity grid invite").split()[0]
         self.type(f"infinity host set --slots 2; infinity grid join {token} --node-name {host}", host)
         self.hosts.append(host)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Large inputs are mounted from a host's cache.
+"""Large inputs are mounted from a host's cache, and folders list in one order on every disk.
 
 usage: test-mounted-inputs.py BUILD-DIR [CASE…]"""
 
@@ -166,9 +166,51 @@ def unlinked_files_count(grid):
     assert "disk limit" in grid.type(f"! {RUN} ./hog 2>&1")
 
 
+def make_samples(grid):
+    """Returns their paths in sorted order. The first call adds ash, whose disk lists differently."""
+    if "ash" not in grid.hosts:
+        grid.join("ash", has_other_disk=True)
+        grid.await_agreement()
+    names = [f"in/{name}.fq" for name in "k B f a10 Z c a9 _x h d j e".split()]
+    for name in names:
+        grid.write(name, name)
+    return sorted(names)
+
+
+def tasks_take_the_nth_file(grid):
+    names = make_samples(grid)
+    grid.write("nth.sh", "#!/bin/bash\n#SBATCH --array=0-11 -o /dev/null\nmapfile -t files < <(find in -type f)\n"
+                         f"{HOLD}\n"
+                         'mkdir -p out; cp "${files[$SLURM_ARRAY_TASK_ID]}" out/$SLURM_ARRAY_TASK_ID\n')
+    grid.type("infinity submit -q --no-software --name nth nth.sh")
+    grid.await_held(4)
+    grid.finish("nth-1")
+    expect(set(grid.tasks("nth-1", "host")), {"elm", "ash"})
+    taken = [grid.read(f"out/{index}") for index in range(len(names))]
+    expect(sorted(taken), names)
+    expect(taken, names)
+
+
+def ranks_list_in_one_order(grid):
+    """One rank sees mounted inputs with a new file among them, and the other the shared folder."""
+    names = make_samples(grid)
+    if not grid.shares_folders():
+        return "no shared folders"
+    grid.script("list.sh", "#SBATCH -N 2 -n 2 -o seen\ntouch in/b.fq\n"
+                           "srun sh -c 'echo $(stat -f -c %T in | cut -c1-4) $(find in -type f)' | sort")
+    grid.type("head -c 17M /dev/urandom >ref; infinity run -q --no-software list.sh")
+    listing = " ".join(sorted([*names, "in/b.fq"]))
+    fuse, local = grid.read("seen").splitlines()
+    expect(fuse, f"fuse {listing}")
+    # Before Linux 6.6, a tmpfs cannot hold an overlay's changes.
+    assert local in (f"over {listing}", f"tmpf {listing}"), local
+    return None
+
+
 if __name__ == "__main__":
     os.environ.pop("INFINITY_MOUNT_INPUTS", None)
     run_cases({"all": [a_tree_follows_its_project, changes_are_found, a_busy_tree_is_shared, outputs_are_not_sent_back,
                        reserved_blocks_are_not_cached, hard_links_are_hashed_once, holes_are_limited_in_total,
                        folders_can_be_renamed, a_failed_rename_gets_a_copy, damage_is_repaired,
-                       removals_survive_a_restart_of_the_host, unlinked_files_count]}, 2)
+                       removals_survive_a_restart_of_the_host, unlinked_files_count,
+                       tasks_take_the_nth_file, ranks_list_in_one_order]}, 2)

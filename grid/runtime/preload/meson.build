@@ -3,6 +3,7 @@ write_mark_source = files('inf-write-mark.c')
 opens_sources = write_mark_source + files(
   'inf-directory-move.c',
   'inf-intercept.c',
+  'inf-listing.c',
   'inf-lookup-calls.c',
   'inf-lookups.c',
   'infinity-opens.c')
