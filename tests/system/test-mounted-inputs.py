@@ -155,7 +155,11 @@ def hard_links_are_hashed_once(grid):
 
 
 def holes_are_limited_in_total(grid):
-    grid.script("holes", "mkdir d; cd d; echo | tee a b; truncate -s $(($(stat -f -c %b*%S .))) $(ls -U | tail -1)")
+    """The large file must be the one that the host reads last. ftw() lists in the disk's order, as the host does."""
+    grid.write("walk.py", "from ctypes import *\n"
+                          "CDLL(None).ftw(b'.', CFUNCTYPE(c_int, c_char_p)(lambda path: print(path.decode()) or 0), 1)")
+    grid.script("holes", "mkdir d; cd d; echo | tee a b; "
+                         "truncate -s $(($(stat -f -c %b*%S .))) $(python3 ../walk.py | tail -1)")
     assert "not enough disk space" in (printed := grid.type(f"! {RUN} --retries 0 ./holes 2>&1")), printed
 
 
