@@ -739,6 +739,8 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
             g_ptr_array_add (skipped, (char *)child->path + strlen (pending->prefix.top->path) + 1);
           continue;
         }
+      if (child->is_secret)
+        continue;
       if (pending->prefix.omits_job_folder
           && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))
         continue;
@@ -896,9 +898,30 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
     }
 }
 
+/* A command brings many packages, and few machines have changed none of their files. A retry
+ * therefore goes ahead without the @changed ones. */
+static void
+warn_of_changed_files (InfClosure *self, const GPtrArray *changed)
+{
+  g_autoptr (GString) names = g_string_new (NULL);
+
+  if (changed->len == 0)
+    return;
+  for (guint i = 0; i < MIN (changed->len, MAX_NAMED_FILES); i++)
+    {
+      const InfFile *file = changed->pdata[i];
+
+      g_string_append_printf (names, "%s%s", i > 0 ? ", " : "", file->path);
+    }
+  warn (self,
+        "files that were changed on this machine are not added automatically: %s%s; if the job "
+        "needs one, name it with --with",
+        names->str, changed->len > MAX_NAMED_FILES ? " and more" : "");
+}
+
 /**
  * inf_closure_check:
- * @error: #INF_ERROR_DENIED if a retry would get only part of its additions
+ * @error: #INF_ERROR_DENIED if a retry would need a file that is not a package's
  *
  * Removes the included files that inf_trust_check() refuses. Add nothing after this call.
  */
@@ -907,6 +930,7 @@ inf_closure_check (InfClosure *self, GError **error)
 {
   GPtrArray *files = inf_file_tree_get_included (self->tree);
   g_autoptr (GPtrArray) unverified = g_ptr_array_new ();
+  g_autoptr (GPtrArray) changed = g_ptr_array_new ();
   guint n_kept = 0;
 
   for (guint i = 0; i < files->len; i++)
@@ -917,10 +941,11 @@ inf_closure_check (InfClosure *self, GError **error)
     {
       InfFile *file = files->pdata[i];
       InfSendVerdict verdict = inf_trust_check (file);
+      gboolean is_for_retry = file->chooser == INF_CHOOSER_RETRY && verdict != INF_SEND_LOGIN_FILE;
 
       if (verdict == INF_SEND_ALLOWED)
         files->pdata[n_kept++] = file;
-      else if (file->chooser == INF_CHOOSER_RETRY && verdict != INF_SEND_LOGIN_FILE)
+      else if (is_for_retry && file->part->kind != INF_SOFTWARE_PART_PACKAGE)
         return inf_error_set (error, INF_ERROR_DENIED, "a retry cannot add '%s'", file->part->name);
       else
         {
@@ -928,10 +953,14 @@ inf_closure_check (InfClosure *self, GError **error)
             warn (self,
                   "'%s' is not sent, because keys and a node's state are never sent as software",
                   file->path);
+          /* A job that has internet access has the certificates already. */
+          else if (is_for_retry && !inf_file_is_below_path (file, "/etc/ssl/certs"))
+            g_ptr_array_add (changed, file);
           file->part = NULL;
         }
     }
   g_ptr_array_set_size (files, (int)n_kept);
+  warn_of_changed_files (self, changed);
   return TRUE;
 }
 

@@ -143,11 +143,30 @@ typedef struct
   GPtrArray *extra;      /* the paths that it was found with */
 } Search;
 
+/* Searches with the paths in `extra` from index @n_accepted on, and removes them if that fails. */
+static gboolean
+accept_paths (Search *search, guint n_accepted, GError **error)
+{
+  InfSoftware *software
+      = inf_software_finder_find (search->finder, search->spec, search->findings, search->programs,
+                                  (const char *const *)search->extra->pdata, search->copy, error);
+
+  if (!software)
+    {
+      g_ptr_array_set_size (search->extra, (int)n_accepted);
+      return FALSE;
+    }
+  inf_record_unref (search->software);
+  search->software = software;
+  return TRUE;
+}
+
 /* Adds all of @items to the result, or else as many as may be added. */
 static gboolean
 add_items (Search *search, char **items, guint n_items, GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (search->finder);
+  g_autofree char *command = NULL;
   guint n_accepted = search->extra->len;
 
   for (guint i = 0; i < n_items; i++)
@@ -163,26 +182,28 @@ add_items (Search *search, char **items, guint n_items, GError **error)
         return FALSE;
       for (guint j = 0; path && j < paths->len; j++)
         g_ptr_array_add (search->extra, g_strdup (paths->pdata[j]));
+      if (missing.kind == INF_MISSING_COMMAND && paths->len > 1)
+        inf_set_string (&command, g_steal_pointer (&path));
     }
   if (search->extra->len == n_accepted)
     return TRUE;
 
   g_autoptr (GError) local = NULL;
-  g_autoptr (InfSoftware) software
-      = inf_software_finder_find (search->finder, search->spec, search->findings, search->programs,
-                                  (const char *const *)search->extra->pdata, search->copy, &local);
-  if (software)
+  gboolean is_accepted = accept_paths (search, n_accepted, &local);
+  /* The scan only guesses what a command such as make will run. That may be the user's own. */
+  if (n_items == 1 && command && g_error_matches (local, INF_ERROR, INF_ERROR_DENIED))
     {
-      inf_record_unref (search->software);
-      search->software = g_steal_pointer (&software);
-      return TRUE;
+      g_clear_error (&local);
+      g_ptr_array_add (search->extra, g_steal_pointer (&command));
+      is_accepted = accept_paths (search, n_accepted, &local);
     }
+  if (is_accepted)
+    return TRUE;
   if (!g_error_matches (local, INF_ERROR, INF_ERROR_DENIED))
     {
       g_propagate_error (error, g_steal_pointer (&local));
       return FALSE;
     }
-  g_ptr_array_set_size (search->extra, (int)n_accepted);
   return n_items == 1
          || (add_items (search, items, n_items / 2, error)
              && add_items (search, items + n_items / 2, n_items - n_items / 2, error));

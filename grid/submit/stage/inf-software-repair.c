@@ -270,6 +270,10 @@ replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *sof
   g_auto (GStrv) changes = list_changes (snapshot->software, software);
   g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
 
+  /* The user has seen only the warnings of the submission. */
+  for (char **warning = software->warnings; repair->description && *warning; warning++)
+    if (!g_strv_contains ((const char *const *)snapshot->software->warnings, *warning))
+      inf_set_string (&repair->description, g_strjoin ("; ", repair->description, *warning, NULL));
   g_strv_builder_addv (all, (const char **)snapshot->software_changes);
   g_strv_builder_addv (all, (const char **)changes);
   inf_set_strv (&snapshot->software_changes, g_strv_builder_end (all));

@@ -821,10 +821,21 @@ test_retries_add_only_unmodified_packages (Fixture *f, gconstpointer data)
   assert_sent (f, "@/p/liba.so @/p/settings @/p/libb.so !@/p/libown.so");
   shell (f, "echo password >p/settings");
   retry (f, items);
-  assert_sent (f, "!@/p/liba.so !@/p/settings @/p/libb.so");
-  shell (f, "echo password >p/b");
+  assert_sent (f, "@/p/liba.so !@/p/settings @/p/libb.so");
+  g_assert_nonnull (strstr (f->software->warnings[0], "/p/settings;"));
+  shell (f, "echo password >>p/libb.so");
   retry (f, items);
-  assert_sent (f, "!@/p");
+  assert_sent (f, "@/p/liba.so !@/p/settings !@/p/libb.so");
+}
+
+/* Git's dependencies have a generated file in /etc, and make leads to the user's own program. */
+static void
+test_retries_add_make_and_git (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir home/tools; cp /bin/true home/tools/own;"
+            "printf 'all:\\n\\t@/home/tools/own\\n' >home/work/Makefile");
+  retry (f, "command make,command git");
+  assert_sent (f, "/usr/bin/make /usr/bin/git !@/home/tools !/etc/ssl/certs/ca-certificates.crt");
 }
 
 static void
@@ -903,6 +914,7 @@ main (int argc, char **argv)
       test_adds_unowned_files_of_own_directories },
     { "/software-finder/named-files-bring-their-packages", test_named_files_bring_their_packages },
     { "/software-finder/words-select-environments", test_words_select_environments },
+    { "/software-finder/retries-add-make-and-git", test_retries_add_make_and_git },
     { "/software-finder/uv", test_uv },
     { "/software-finder/pixi", test_pixi },
     { "/software-finder/home-prefix", test_home_prefix },
