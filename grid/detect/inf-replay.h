@@ -9,7 +9,7 @@
  * @skips_uv_sync: whether the job's `uv sync` does nothing
  * @skips_pixi_install: likewise for `pixi install`
  * @project_files: (element-type filename): the manifests and lock files that uv and pixi read
- * @job_env: (nullable): the variables that the job needs for uv and pixi
+ * @job_env: (nullable): the variables that the job needs for tools such as uv and Julia
  * @stand_ins: (element-type filename filename): maps a file of conda or the module system to the
  *   target of the link that the job gets instead
  * @paths: (element-type filename): the software that the commands activate

@@ -47,7 +47,11 @@ parse_code (const char *text, GPtrArray *items)
       else if (group == 3)
         g_ptr_array_add (items, g_strdup_printf ("%c%s", SOURCE_MARKER, name));
       else if (group > 0)
-        g_ptr_array_add (items, g_steal_pointer (&name));
+        {
+          if (inf_tools_match (INF_TOOL_R_BUILD_PACKAGES, name))
+            g_ptr_array_add (items, g_strdup_printf ("%c", COMPILE_MARKER));
+          g_ptr_array_add (items, g_steal_pointer (&name));
+        }
     }
 }
 

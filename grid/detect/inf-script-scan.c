@@ -1,7 +1,9 @@
+#include "common/inf-dir.h"
 #include "grid/detect/inf-loader.h"
 #include "grid/detect/inf-locale-files.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan-private.h"
+#include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
@@ -322,6 +324,47 @@ note_library_path (InfScan *scan, const InfScanContext *context, const char *pro
     g_hash_table_insert (scan->notes->library_paths, g_strdup (program), g_steal_pointer (&value));
 }
 
+static gboolean
+has_usual_marker (const InfScan *scan, const InfScanContext *context, const InfTool *tool)
+{
+  const char *const *markers = tool->values[INF_TOOL_USUAL_MARKERS];
+
+  for (const char *const *marker = markers; *marker; marker++)
+    if (inf_dir_has_entry (context->dir, *marker)
+        || inf_dir_has_entry (inf_job_spec_get_project_dir (scan->spec), *marker))
+      return TRUE;
+  return !markers[0];
+}
+
+/* Adds the folders in which the interpreter @program keeps the user's packages. The job may use
+ * none of them, so their libraries don't select its MPI, and a retry doesn't add them. */
+static void
+add_usual_folders (InfScan *scan, const InfScanContext *context, const char *program)
+{
+  if (!scan->notes)
+    return;
+  const char *home = scan->spec->home_dir ?: g_get_home_dir ();
+  g_autofree char *real = inf_path_resolve (program);
+  gboolean was_optional = scan->is_optional;
+
+  scan->is_optional = TRUE;
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    {
+      const char *const *commands = tool->values[INF_TOOL_USUAL_COMMANDS];
+      gboolean is_started = g_strv_contains (commands, basename (program))
+                            || g_strv_contains (commands, basename (real));
+
+      if (!is_started || !has_usual_marker (scan, context, tool))
+        continue;
+      g_autoptr (GPtrArray) paths = inf_usual_folders_list (tool, context->env, home);
+      for (guint i = 0; i < paths->len; i++)
+        inf_scan_add (scan, paths->pdata[i]);
+      scan->replay->job_env = inf_usual_folders_put_settings (scan->replay->job_env, tool,
+                                                              scan->spec->software_env, home);
+    }
+  scan->is_optional = was_optional;
+}
+
 static void
 scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
                  const char *const *argv)
@@ -347,6 +390,7 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
     return;
 
   inf_scan_project_tool (scan, context, name, argv + 1);
+  add_usual_folders (scan, context, path);
   /* R itself is a shell script, whose commands are covered by R's package or prefix. */
   if (language && (is_binary || language->scan == inf_scan_r))
     {

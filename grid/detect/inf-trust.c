@@ -2,6 +2,7 @@
 
 #include "grid/detect/inf-places.h"
 #include "grid/detect/inf-prefix.h"
+#include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -18,9 +19,6 @@
 #define INSTALLED_NAMES "^(s?bin|lib(32|64|exec)?|share|include|etc|ssl|conda-meta|pyvenv\\.cfg)$"
 /* Those that every environment has. A host could add one of the others to a project. */
 #define ENVIRONMENT_NAMES "^(bin|lib(64)?|conda-meta|pyvenv\\.cfg)$"
-
-/* Where interpreters look for modules, relative to the home directory. */
-static const char *const usual_folders[] = { ".local/lib", "R", NULL };
 
 struct _InfTrust
 {
@@ -374,6 +372,18 @@ select_variables (InfTrust *self, const InfJobSpec *spec, char **env)
     }
 }
 
+static void
+select_usual_folders (InfTrust *self, char **env)
+{
+  for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
+    {
+      g_autoptr (GPtrArray) paths = inf_usual_folders_list (tool, env, self->places->home_path);
+
+      for (guint i = 0; i < paths->len; i++)
+        inf_trust_select (self, paths->pdata[i]);
+    }
+}
+
 /* Below the working directory, or with a file as an argument, the user may be naming an earlier
  * job's output. */
 static void
@@ -428,12 +438,9 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->named = g_hash_table_new (NULL, NULL);
   self->unapproved = g_hash_table_new (NULL, NULL);
 
-  for (const char *const *name = usual_folders; *name; name++)
-    {
-      g_autofree char *path = g_build_filename (self->places->home_path, *name, NULL);
-
-      inf_trust_select (self, path);
-    }
+  select_usual_folders (self, spec->software_env);
+  select_usual_folders (self, spec->tool_env);
+  select_usual_folders (self, env);
   select_variables (self, spec, spec->software_env);
   select_variables (self, spec, spec->tool_env);
   select_variables (self, spec, env);

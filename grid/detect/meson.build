@@ -34,6 +34,7 @@ grid_detect_lib = static_library('inf-grid-detect', detect_resources,
   'inf-software-finder.c',
   'inf-source-file.c',
   'inf-trust.c',
+  'inf-usual-folders.c',
   c_args: '-DINF_MULTIARCH="@0@"'.format(multiarch),
   c_pch: '../..' / gio_pch,
   dependencies: grid_detect_deps)

@@ -23,7 +23,8 @@
 /* A line such as 'export NAME="$CONDA_PREFIX/path"'. The groups are the name and the path. */
 #define CONDA_ASSIGNMENT "^\\s*export (\\w+)=\"?\\$\\{?CONDA_PREFIX\\}?\"?([\\w/.+-]*)\"?\\s*$"
 /* A line of .Renviron that sets a library path. The groups are the name and the value. */
-#define R_LIBRARY_SETTING "^\\h*(R_LIBS(?:_USER|_SITE)?)\\h*=\\h*[\"']?([^\"'\\r\\n]*)"
+#define R_LIBRARY_SETTING                                                                          \
+  "^\\h*(R_LIBS(?:_USER|_SITE)?|RENV_PATHS_(?:CACHE|ROOT))\\h*=\\h*[\"']?([^\"'\\r\\n]*)"
 #define SYSTEM_DIRECTORY "^/(usr|s?bin|lib\\w*|opt)/"
 
 /**

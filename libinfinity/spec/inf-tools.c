@@ -32,7 +32,7 @@ static const struct
   [INF_TOOL_CREDENTIALS] = { "Credentials" },
   /* Names in /etc that are never sent as software, although everyone can read them. */
   [INF_TOOL_SYSTEM_SECRETS] = { "SystemSecrets" },
-  /* The ends of the paths of files with a token. */
+  /* The ends of the paths of files with a token, or with a record of the user's sessions. */
   [INF_TOOL_LOGINS] = { "Logins" },
   /* A file of such a name has a token if it is beside one of the same tool's neighbors. */
   [INF_TOOL_LOGIN_NAMES] = { "LoginNames" },
@@ -89,6 +89,15 @@ static const struct
   /* A job that uses one of the tool's Python modules gets its commands. */
   [INF_TOOL_MODULES] = { "Modules" },
   [INF_TOOL_COMMANDS] = { "Commands" },
+  /* Shell patterns for the user's software; see grid/detect/inf-usual-folders.c. A job may use it
+   * without a question. It gets all of it, and the settings, if it runs one of the commands. If the
+   * tool has markers, the project must also have one of those. */
+  [INF_TOOL_USUAL_FOLDERS] = { "UsualFolders" },
+  [INF_TOOL_USUAL_COMMANDS] = { "UsualCommands" },
+  [INF_TOOL_USUAL_MARKERS] = { "UsualMarkers" },
+  [INF_TOOL_USUAL_SETTINGS] = { "UsualSettings" },
+  /* R packages that a script loads in order to compile code. */
+  [INF_TOOL_R_BUILD_PACKAGES] = { "RBuildPackages" },
   /* R functions that compile the file in their first argument, and the command lines they need. */
   [INF_TOOL_R_COMPILERS] = { "RCompilers" },
   [INF_TOOL_R_BUILD_COMMANDS] = { "RBuildCommands" },

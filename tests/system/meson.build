@@ -239,6 +239,10 @@ test('grid-project-tools', find_program('test-project-tools.py'), args: meson.pr
 test('grid-software-models', software_test, args: [meson.project_build_root(), 'cached_model', 'pymc'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
+test('grid-software-interpreters', software_test,
+  args: [meson.project_build_root(), 'r_with_rcpp', 'r_with_renv', 'julia', 'juliaup', 'jupyter_kernel'],
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
+
 test('grid-software-trust', find_program('test-software-trust.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized', 'releases'], protocol: 'tap', env: test_env, timeout: 300, depends: grid_programs, priority: 2)
 

@@ -8,7 +8,7 @@ import os
 import sys
 
 sys.dont_write_bytecode = True
-from array_grid import run_cases
+from array_grid import expect, run_cases
 from dht_grid import HOME, poll
 from markers import FIRST_LINE, Markers, new_marker
 
@@ -266,6 +266,51 @@ def other_destination(grid):
     user.run(user.submit("--to sub"), "echo evil >>server.key")
 
 
+def start_interpreter(user, name, software):
+    """Makes job.sh name a stand-in for an interpreter. Returns controls, which are in the files `software`."""
+    controls = {new_marker(): path for path in software}
+    for marker, path in controls.items():
+        user.markers.write(f"{HOME}/{path}", marker.encode())
+    user.type(f"install -D /bin/true ~/tools/{name}")
+    user.markers.variables += "; export PATH=~/tools:$PATH"
+    user.markers.write(f"{user.folder}/job.sh", SCRIPT + f"{name} --version\n".encode(), 0o755)
+    return controls
+
+
+def julia_depots(grid):
+    """One depot is in a conda environment, which is sent whole."""
+    user = Submitter(grid)
+    depots = ".julia", "depot", "conda/share/julia"
+    for depot in depots:
+        for name in "logs/repl_history.jl", "logs/manifest_usage.toml", "servers/pkg.example.org/auth.toml":
+            user.markers.plant(f"{HOME}/{depot}/{name}")
+    for name in ".julia/config/startup.jl", ".julia/dev/A/a.jl", "depot/scratchspaces/a", "depot/logs/other":
+        user.markers.plant(f"{HOME}/{name}")
+    controls = start_interpreter(user, "julia", [f"{depot}/packages/A/a.jl" for depot in depots])
+    user.markers.variables += "; export CONDA_PREFIX=~/conda JULIA_DEPOT_PATH=~/conda/share/julia:~/depot:"
+    user.type("mkdir ~/conda/conda-meta; ln -s ~/.julia depot; ln -s ~/.julia/servers/*/auth.toml token")
+    job = user.submit()
+    user.controls[job] |= controls
+    user.run(job)
+
+
+def renv_links(grid):
+    """A host may have made any link in the project. Only those into the cache need no approval."""
+    user = Submitter(grid)
+    renv = f"{HOME}/.cache/R/renv"
+    user.markers.plant(f"{renv}/projects")
+    controls = start_interpreter(user, "Rscript", [".cache/R/renv/cache/v5/a/DESCRIPTION"])
+    user.type(f"mkdir -p renv/library; cd renv/library; ln -s {renv}/cache/v5/a a; ln -s {renv} above; "
+              f"ln -s ~/.ssh keys; ln -s ~/Documents {renv}/cache/v5/out; ln -s {renv}/cache/../projects dots; "
+              f"ln -s {renv}/cache/v5/out through")
+    preview = json.loads(user.type("infinity run --dry-run --json job.sh"))
+    expect(sorted(offer["path"] for offer in preview["offers"]), [f"{renv}/projects", f"{HOME}/Documents"])
+    user.type("! infinity submit job.sh 2>&1")
+    job = user.submit("--no-project --input .")
+    user.controls[job] |= controls
+    user.run(job, "test -f renv/library/a/DESCRIPTION || exit 1")
+
+
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"ways": [plain_from_project, plain_from_subfolder, plain_from_home, array, workflow,
@@ -273,4 +318,4 @@ if __name__ == "__main__":
                         dependent_from_home, dependent_from_project, dependent_after_conflict],
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
-                           guessed_link_in_retry, other_destination]}, n_hosts=2)
+                           guessed_link_in_retry, other_destination, julia_depots, renv_links]}, n_hosts=2)

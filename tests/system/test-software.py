@@ -465,6 +465,95 @@ mpi.quit()
     assert len(case.compare("-n 4 Rscript fit.R", r"slope [\d.]+")) == 4
 
 
+def r_with_rcpp(case):
+    """No scan sees which function compiles the code, and R's errors go to a file."""
+    case.write("twice.cpp", "#include <Rcpp.h>\n// [[Rcpp::export]]\nint twice (int value) { return 2 * value; }\n")
+    case.write("fit.R", 'library(Rcpp)\nlapply("twice.cpp", sourceCpp)\ncat(twice(21), file = "answer.txt")\n')
+    printed = case.type("infinity run R CMD BATCH fit.R 2>&1 || { cat fit.Rout >&2; false; }")
+    assert case.type("cat answer.txt") == "42" and "retrying" not in printed, printed
+
+
+def r_with_renv(case):
+    """The project's library links to a package in renv's cache. Debian has no renv, so it comes from conda-forge."""
+    prefix = case.folder.parent / "renv-files"
+    version = case.type("Rscript -e 'cat(R.version$major, substr(R.version$minor, 1, 1), sep = \"\")'")
+    create_conda_environment(prefix, "--no-deps", f"r-renv=*=r{version}*")
+    case.write("model/DESCRIPTION", "Package: model\nVersion: 1.0\nRepository: local\n")
+    case.write("model/NAMESPACE", "export(answer)\n")
+    case.write("model/R/model.R", "answer <- 17\n")
+    case.type(f"""mkdir -p ~/repository/src/contrib; tar -czf ~/repository/src/contrib/model_1.0.tar.gz model; rm -r model
+              R_LIBS={prefix}/lib/R/library Rscript -e 'tools::write_PACKAGES("~/repository/src/contrib")' \\
+                -e 'options(repos = c(local = "file:///home/owner/repository"), renv.consent = TRUE)' \\
+                -e 'renv::init(bare = TRUE); renv::install("model"); renv::snapshot(type = "all")'""")
+    assert "/.cache/R/renv/cache/" in case.type("find renv/library -name model -printf %l")
+    case.write("fit.R", 'library(model)\ncat("answer", answer, "\\n")\n')
+    printed = case.type("infinity run Rscript fit.R 2>&1")
+    assert "answer 17" in printed and not re.search("Warning|retrying|not sent", printed), printed
+
+
+def julia(case):
+    """The package has an artifact. Both are put into the depot by hand, as is an empty registry."""
+    prefix = case.folder.parent / "julia-env"
+    create_conda_environment(prefix, "julia")
+    uuid, tree = "7876af07-990d-54b4-ab0e-23690620f79a", "1" * 40
+    case.write("Project.toml", f'[deps]\nModel = "{uuid}"\n')
+    case.write("Manifest.toml", f'manifest_format = "2.0"\n[[deps.Model]]\nuuid = "{uuid}"\n'
+               f'git-tree-sha1 = "{tree}"\nversion = "1.0.0"\n')
+    case.write("Model.jl", f"""module Model
+answer() = readchomp(only(filter(isfile, joinpath.(DEPOT_PATH, "artifacts/{tree}/table"))))
+end
+""")
+    case.write("fit.jl", """import Pkg
+Pkg.instantiate()
+is_compiled = Base.isprecompiled(Base.identify_package("Model"))
+using Model
+println("answer ", Model.answer(), " ", is_compiled)
+""")
+    case.write("registries/General/Registry.toml",
+               'name = "General"\nuuid = "23338594-aafe-5451-b93e-139f81909106"\nrepo = "none"\n[packages]\n')
+    case.write("load.jl", 'using Model\nprintln("answer ", Model.answer(), " ", readdir(DEPOT_PATH[1]))\n')
+    first = f"PATH={prefix}/bin:$PATH"
+    case.type(f"""{first}; slug=$(julia -e 'print(Base.version_slug(Base.UUID("{uuid}"), Base.SHA1("{tree}")))')
+              mkdir -p ~/.julia/packages/Model/$slug/src ~/.julia/artifacts/{tree}; echo 17 >~/.julia/artifacts/{tree}/table
+              mv registries ~/.julia; mv Model.jl ~/.julia/packages/Model/$slug/src
+              environment=~/.julia/environments/$(julia -e 'print("v$(VERSION.major).$(VERSION.minor)")')
+              mkdir -p $environment; mv *.toml $environment; julia fit.jl""")
+    printed = case.type(f"{first}; infinity run julia fit.jl 2>&1")
+    assert "answer 17 true" in printed and not re.search("^Warning|retrying|not sent", printed, re.M), printed
+    # Other options need other compiled code, as another processor would.
+    printed = case.type(f"{first}; infinity run julia --check-bounds=yes load.jl 2>&1")
+    assert 'answer 17 ["compiled"' in printed and "No output files" in printed, printed
+
+
+def juliaup(case):
+    """The real launcher starts a stand-in, because its versions come from the internet."""
+    prefix = case.folder.parent / "juliaup-env"
+    create_conda_environment(prefix, "juliaup")
+    version = "1.10.0+0.x64.linux.gnu"
+    case.write(f"juliaup/julia-{version}/bin/julia", "#!/bin/sh\necho started\n")
+    case.write("juliaup/juliaup.json", json.dumps({
+        "Default": "1.10.0", "InstalledVersions": {version: {"Path": f"./julia-{version}"}},
+        "InstalledChannels": {"1.10.0": {"Version": version}}}))
+    case.type("mkdir -p ~/.julia; mv juliaup ~/.julia")
+    printed = case.type(f"PATH={prefix}/bin:$PATH infinity run julia 2>&1")
+    assert "\nstarted\n" in printed and "No output files" in printed and "Warning" not in printed, printed
+
+
+def jupyter_kernel(case):
+    """The guide's recipe. The kernel is a venv that nothing else selects."""
+    tools, kernel = case.folder.parent / "jupyter-env", case.folder.parent / "kernel-env"
+    create_venv(tools, "nbconvert")
+    create_venv(kernel, "ipykernel")
+    case.type(f"{kernel}/bin/python -m ipykernel install --user --name sim")
+    cell = {"cell_type": "code", "metadata": {}, "outputs": [], "execution_count": None,
+            "source": "import sys; print('in', sys.prefix)"}
+    case.write("a.ipynb", json.dumps({"nbformat": 4, "nbformat_minor": 2, "cells": [cell],
+                                      "metadata": {"kernelspec": {"name": "sim", "display_name": "sim"}}}))
+    case.type(f". {tools}/bin/activate; infinity run --with ~/.local/share/jupyter/kernels/sim --with {kernel} "
+              "jupyter nbconvert --execute --to markdown a.ipynb")
+    assert f"in {kernel}" in case.type("cat a.md")
+
+
 def conda(case):
     """The environment has its own Python, numpy and Open MPI 5."""
     prefix = case.folder.parent / "conda-env"
@@ -564,6 +653,11 @@ NEEDS = {
     python_user_site: PYTHON,
     r_user_library: ("/usr/bin/Rscript", "r-base-core"),
     r_with_rmpi: ("/usr/lib/R/site-library/Rmpi", "r-cran-rmpi"),
+    r_with_rcpp: ("/usr/lib/R/site-library/Rcpp", "r-cran-rcpp"),
+    r_with_renv: (MICROMAMBA, "micromamba") if os.path.exists("/usr/bin/Rscript") else ("/usr/bin/Rscript", "r-base-core"),
+    julia: (MICROMAMBA, "micromamba"),
+    juliaup: (MICROMAMBA, "micromamba"),
+    jupyter_kernel: PYTHON,
     conda: (MICROMAMBA, "micromamba"),
     real_conda_activate: (MICROMAMBA, "micromamba"),
     images: ("/usr/bin/podman", "podman"),

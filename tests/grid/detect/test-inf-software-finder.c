@@ -839,6 +839,37 @@ test_retries_add_make_and_git (Fixture *f, gconstpointer data)
 }
 
 static void
+test_julia_gets_its_depots (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir -p home/bin; cp /bin/true home/bin/julia;"
+            "for depot in home/.julia 'home/d[1]' home/other; do"
+            "  for name in packages/A/a artifacts/b compiled/c environments/v1/d logs/e servers/f"
+            "              juliaup/julia-1/g juliaup/juliaup.json; do"
+            "    install -D /dev/null \"$depot/$name\"; done; done");
+  write_job (f, "julia a.jl");
+  set_variable (f, "PATH", "@/home/bin:/usr/bin");
+  find (f, "@/home/work/job");
+  assert_sent (f, "@/home/.julia/packages/A/a @/home/.julia/artifacts/b @/home/.julia/compiled/c "
+                  "@/home/.julia/environments/v1/d @/home/.julia/juliaup/julia-1/g "
+                  "@/home/.julia/juliaup/juliaup.json !@/home/.julia/logs !@/home/.julia/servers");
+  g_assert_cmpstr (g_environ_getenv (f->software->env, "JULIA_DEPOT_PATH"), ==,
+                   expand (f, "/tmp/.cache/julia-depot:@/home/.julia:"));
+
+  set_variable (f, "JULIA_DEPOT_PATH", "~/d[1]");
+  find (f, "@/home/work/job");
+  assert_sent (f, "@/home/d[1]/packages/A/a !@/home/d[1]/servers !@/home/.julia/packages");
+  g_assert_cmpstr (g_environ_getenv (f->software->env, "JULIA_DEPOT_PATH"), ==,
+                   expand (f, "/tmp/.cache/julia-depot:@/home/d[1]"));
+
+  /* A host may have written the script. */
+  write_job (f, "JULIA_DEPOT_PATH=~/other julia a.jl");
+  find (f, "@/home/work/job");
+  assert_sent (f, "!@/home/other");
+  g_assert_true (g_strv_contains ((const char *const *)f->software->unapproved,
+                                  expand (f, "@/home/other/packages")));
+}
+
+static void
 assert_owner (Fixture *f, InfSoftwareFinder *finder, const char *path, const char *expected)
 {
   g_autofree char *owner = inf_software_finder_dup_owner (finder, expand (f, path));
@@ -915,6 +946,7 @@ main (int argc, char **argv)
     { "/software-finder/named-files-bring-their-packages", test_named_files_bring_their_packages },
     { "/software-finder/words-select-environments", test_words_select_environments },
     { "/software-finder/retries-add-make-and-git", test_retries_add_make_and_git },
+    { "/software-finder/julia-gets-its-depots", test_julia_gets_its_depots },
     { "/software-finder/uv", test_uv },
     { "/software-finder/pixi", test_pixi },
     { "/software-finder/home-prefix", test_home_prefix },
