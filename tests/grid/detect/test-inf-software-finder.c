@@ -821,10 +821,52 @@ test_retries_add_only_unmodified_packages (Fixture *f, gconstpointer data)
   assert_sent (f, "@/p/liba.so @/p/settings @/p/libb.so !@/p/libown.so");
   shell (f, "echo password >p/settings");
   retry (f, items);
-  assert_sent (f, "!@/p/liba.so !@/p/settings @/p/libb.so");
-  shell (f, "echo password >p/b");
+  assert_sent (f, "@/p/liba.so !@/p/settings @/p/libb.so");
+  g_assert_nonnull (strstr (f->software->warnings[0], "/p/settings;"));
+  shell (f, "echo password >>p/libb.so");
   retry (f, items);
-  assert_sent (f, "!@/p");
+  assert_sent (f, "@/p/liba.so !@/p/settings !@/p/libb.so");
+}
+
+/* Git's dependencies have a generated file in /etc, and make leads to the user's own program. */
+static void
+test_retries_add_make_and_git (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir home/tools; cp /bin/true home/tools/own;"
+            "printf 'all:\\n\\t@/home/tools/own\\n' >home/work/Makefile");
+  retry (f, "command make,command git");
+  assert_sent (f, "/usr/bin/make /usr/bin/git !@/home/tools !/etc/ssl/certs/ca-certificates.crt");
+}
+
+static void
+test_julia_gets_its_depots (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir -p home/bin; cp /bin/true home/bin/julia;"
+            "for depot in home/.julia 'home/d[1]' home/other; do"
+            "  for name in packages/A/a artifacts/b compiled/c environments/v1/d logs/e servers/f"
+            "              juliaup/julia-1/g juliaup/juliaup.json; do"
+            "    install -D /dev/null \"$depot/$name\"; done; done");
+  write_job (f, "julia a.jl");
+  set_variable (f, "PATH", "@/home/bin:/usr/bin");
+  find (f, "@/home/work/job");
+  assert_sent (f, "@/home/.julia/packages/A/a @/home/.julia/artifacts/b @/home/.julia/compiled/c "
+                  "@/home/.julia/environments/v1/d @/home/.julia/juliaup/julia-1/g "
+                  "@/home/.julia/juliaup/juliaup.json !@/home/.julia/logs !@/home/.julia/servers");
+  g_assert_cmpstr (g_environ_getenv (f->software->env, "JULIA_DEPOT_PATH"), ==,
+                   expand (f, "/tmp/.cache/julia-depot:@/home/.julia:"));
+
+  set_variable (f, "JULIA_DEPOT_PATH", "~/d[1]");
+  find (f, "@/home/work/job");
+  assert_sent (f, "@/home/d[1]/packages/A/a !@/home/d[1]/servers !@/home/.julia/packages");
+  g_assert_cmpstr (g_environ_getenv (f->software->env, "JULIA_DEPOT_PATH"), ==,
+                   expand (f, "/tmp/.cache/julia-depot:@/home/d[1]"));
+
+  /* A host may have written the script. */
+  write_job (f, "JULIA_DEPOT_PATH=~/other julia a.jl");
+  find (f, "@/home/work/job");
+  assert_sent (f, "!@/home/other");
+  g_assert_true (g_strv_contains ((const char *const *)f->software->unapproved,
+                                  expand (f, "@/home/other/packages")));
 }
 
 static void
@@ -903,6 +945,8 @@ main (int argc, char **argv)
       test_adds_unowned_files_of_own_directories },
     { "/software-finder/named-files-bring-their-packages", test_named_files_bring_their_packages },
     { "/software-finder/words-select-environments", test_words_select_environments },
+    { "/software-finder/retries-add-make-and-git", test_retries_add_make_and_git },
+    { "/software-finder/julia-gets-its-depots", test_julia_gets_its_depots },
     { "/software-finder/uv", test_uv },
     { "/software-finder/pixi", test_pixi },
     { "/software-finder/home-prefix", test_home_prefix },
