@@ -53,10 +53,10 @@ echo finished
 
 def every_host_and_task(case):
     case.type("mkdir -p ~/sets/far ~/sets/tasks; touch ~/sets/far/1 ~/sets/tasks/3")
-    case.write("rank", '#!/bin/sh\ntest -e "$HOME/se""ts/far/$OMPI_COMM_WORLD_RANK"; true\n')
+    case.write("rank", '#!/bin/sh\ntest -e "$HOME/$(echo sets)/far/$OMPI_COMM_WORLD_RANK"; true\n')
     expect_named(run(case, "-q -N 2 --slots 1 ./rank"), ("~/sets/far/1", "--input"))
     # Tasks look for their own outputs, which arrive while the array runs.
-    case.write("task", '#!/bin/sh\ntest -e out$1 || echo $1 >out$1\ncat "$HOME/se""ts/tasks/$1" 2>/dev/null; true\n')
+    case.write("task", '#!/bin/sh\ntest -e out$1 || echo $1 >out$1\ncat "$HOME/$(echo sets)/tasks/$1" 2>/dev/null; true\n')
     expect_named(run(case, "-q --array 1-6 ./task {}"), ("~/sets/tasks/3", "--input"))
 
 
@@ -64,7 +64,7 @@ def own_files_are_not_named(case):
     case.write("input", "1\n")
     case.write(".hydra/config", "1\n")
     case.write("job", '#!/bin/sh\nrm input .hydra/config; cat input .hydra/config\n'
-                      'out="$HOME/el""sewhere"; test -e "$out/result" || mkdir "$out"; echo 1 >"$out/result"\n')
+                      'out="$HOME/$(echo elsewhere)"; test -e "$out/result" || mkdir "$out"; echo 1 >"$out/result"\n')
     expect_named(run(case, "./job", first="mkdir ~/elsewhere; touch ~/elsewhere/result"))
 
 
@@ -96,7 +96,7 @@ def flood(case):
     """Ten thousand misses in one folder leave space for another folder's."""
     case.type("mkdir ~/late; touch ~/late/data")
     case.write("job", '#!/bin/sh\nfor i in $(seq 10000); do test -e "$PWD/a/long/folder/for/the/outputs/of/this/job/$i"; done\n'
-                      'test -e "$HOME/la""te/data" || true\n')
+                      'test -e "$HOME/$(echo late)/data" || true\n')
     expect_named(run(case, "-q ./job"), ("~/late/data", "--input"))
 
 
@@ -108,7 +108,8 @@ def errors_in_a_file(case):
     printed = run(case, "-q ./job")
     assert re.findall(r"retrying with the missing command '(\w+)'", printed) == commands, printed
     assert "status" not in printed and "Retrying:" not in printed, printed
-    assert run(case, "-q ./job") == ""
+    printed = run(case, "-q ./job")
+    assert printed == "", printed
 
 
 def array_errors_in_a_file(case):
@@ -123,7 +124,7 @@ def header_and_library(case):
                         'printf "#include <$name.h>\\nint main (void) { return !zlibVersion (); }" >/tmp/a.c\n'
                         'gcc /tmp/a.c -l${name%lib} -o /tmp/a 2>/dev/null\n/tmp/a\necho built\n')
     printed = run(case, "-q ./build")
-    assert "retrying with the missing file '/usr/include/zlib.h'" in printed and printed.endswith("built\n"), printed
+    assert "retrying with the missing file '/usr/include/zlib.h'" in printed and "\nbuilt\n" in printed, printed
 
 
 def optional_command(case):

@@ -27,6 +27,7 @@ typedef struct
   const InfJobFindings *findings;
   InfSoftwareFinder *finder;
   gint64 launched_unix_us;
+  GPtrArray *search_dirs; /* the entries of PATH and the other variables that select software */
   GPtrArray *paths;
   GPtrArray *software;
 } Search;
@@ -68,8 +69,8 @@ add_if_packaged (Search *search, const char *path)
   return TRUE;
 }
 
-static gboolean
-is_entry_in (char **env, const char *path)
+static void
+add_search_dirs (GPtrArray *dirs, char **env)
 {
   for (char **variable = env; *variable; variable++)
     {
@@ -79,34 +80,33 @@ is_entry_in (char **env, const char *path)
         continue;
       g_auto (GStrv) entries = g_strsplit (equals + 1, ":", -1);
       for (char **entry = entries; *entry; entry++)
-        {
-          g_autofree char *folder = g_canonicalize_filename (*entry, "/");
-
-          if (g_str_equal (folder, path))
-            return TRUE;
-        }
+        if (g_path_is_absolute (*entry))
+          g_ptr_array_add (dirs, g_canonicalize_filename (*entry, NULL));
     }
-  return FALSE;
 }
 
-/* Returns: whether @path is an entry of PATH, PYTHONPATH or another variable that selects software.
- *   Detection has sent what the job needs from these, and programs probe them all */
+/* Programs probe each entry of their search paths, and Python also its parents. Detection has sent
+ * what the job needs from them. */
 static gboolean
-is_in_search_path (const InfJobSpec *spec, const char *path)
+leads_to_search_dir (const Search *search, const char *path)
 {
-  return is_entry_in (spec->env, path) || is_entry_in (spec->software_env, path);
+  for (guint i = 0; i < search->search_dirs->len; i++)
+    if (inf_path_is_within (search->search_dirs->pdata[i], path))
+      return TRUE;
+  return FALSE;
 }
 
 /* Returns: whether @path is a program that belongs in the job's software, and not in its inputs */
 static gboolean
-is_own_command (const InfJobSpec *spec, const char *path)
+is_own_command (const Search *search, const char *path)
 {
   g_autofree char *folder = g_path_get_dirname (path);
 
   if (!g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
     return FALSE;
   g_autofree char *environment = inf_prefix_dup_environment (path);
-  return environment || is_in_search_path (spec, folder);
+  return environment
+         || g_ptr_array_find_with_equal_func (search->search_dirs, folder, g_str_equal, NULL);
 }
 
 /* Programs look for their settings at every start, and do without them. */
@@ -164,8 +164,7 @@ may_be_named (const Search *search, const char *path, const char *real, const st
 
   if (is_visible_input (search, path) || is_newer_than_job (search, info))
     return FALSE;
-  if (is_setting (search, path) || is_setting (search, real)
-      || is_in_search_path (search->spec, path))
+  if (is_setting (search, path) || is_setting (search, real) || leads_to_search_dir (search, path))
     return FALSE;
   if (has_private_name (path) || has_private_name (real))
     return FALSE;
@@ -196,7 +195,7 @@ examine (Search *search, const char *lookup)
     return;
   if (S_ISREG (info.stx_mode) && inf_path_is_in_system (path) && add_if_packaged (search, path))
     return;
-  if (S_ISREG (info.stx_mode) && is_own_command (search->spec, path))
+  if (S_ISREG (info.stx_mode) && is_own_command (search, path))
     {
       add_software (search, INF_MISSING_PATH, path);
       return;
@@ -222,7 +221,9 @@ InfMissed *
 inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
                  InfSoftwareFinder *finder, gint64 launched_unix_us)
 {
+  g_autoptr (GPtrArray) search_dirs = g_ptr_array_new_with_free_func (g_free);
   Search search = {
+    .search_dirs = search_dirs,
     .spec = spec,
     .findings = findings,
     .finder = finder,
@@ -234,6 +235,8 @@ inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *
   const char *text = g_bytes_get_data (lookups, &size_bytes);
   guint n_examined = 0;
 
+  add_search_dirs (search_dirs, spec->env);
+  add_search_dirs (search_dirs, spec->software_env);
   /* A table has no more paths than slots. */
   for (gsize start = 0; start < size_bytes && n_examined < INF_LOOKUP_N_SLOTS;)
     {
