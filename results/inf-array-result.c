@@ -459,19 +459,16 @@ is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
   return FALSE;
 }
 
-/* Returns whether tasks can replace @job_path without losing data that they may have read first. */
+/* Returns whether one version of @job_path is enough, if tasks have only replaced it.
+ * @are_reads_known: whether the file would count as updated if a task had read it first */
 static gboolean
-is_safe_to_overwrite (InfArrayResult *self, const char *job_path)
+is_safe_to_overwrite (InfArrayResult *self, const char *job_path, gboolean are_reads_known)
 {
-  const InfTreeEntry *submitted = inf_tree_lookup (self->manifest->inputs, job_path);
-  g_autofree char *local_path = locate (self, job_path);
-
   if (inf_job_patterns_match (self->manifest->log_patterns, job_path))
     return TRUE;
-  if (!submitted)
-    return !is_in_new_numbered_folder (self, job_path);
-  return inf_provenance_is_scratch (inf_results_get_provenance (self->results), local_path,
-                                    &submitted->object);
+  if (inf_tree_lookup (self->manifest->inputs, job_path))
+    return are_reads_known;
+  return !is_in_new_numbered_folder (self, job_path);
 }
 
 /* Returns: (transfer full): where @output is kept when a later attempt replaces it */
@@ -700,6 +697,8 @@ compare_with_existing (InfArrayResult *self, const Addition *addition, int old_f
 {
   const Output *old = addition->old;
   const InfTreeEntry *input = addition->input;
+  /* The task runner does not watch the separate folders of a batch's other hosts. */
+  gboolean are_reads_known = addition->host == self->manifest->hosts->pdata[0];
   InfMeeting meeting = {
     .input = input,
     .output = addition->version,
@@ -709,7 +708,7 @@ compare_with_existing (InfArrayResult *self, const Addition *addition, int old_f
     .is_retry
     = old->merge.is_only_from_failed_tasks && old->merge.attempt < self->manifest->attempt,
     .is_one_array = TRUE,
-    .is_safe_to_overwrite = is_safe_to_overwrite (self, addition->file->path),
+    .is_safe_to_overwrite = is_safe_to_overwrite (self, addition->file->path, are_reads_known),
   };
 
   /* Appending lines clears an output's hash. Such a file was examined at that time, so only its
@@ -1158,7 +1157,7 @@ will_be_rewritten (InfArrayResult *self, const Output *output)
 
   if (is_serial || output->entry.write_mode != INF_WRITE_REPLACED)
     return FALSE;
-  return is_safe_to_overwrite (self, inf_result_path_get_job_path (output->entry.path));
+  return is_safe_to_overwrite (self, inf_result_path_get_job_path (output->entry.path), TRUE);
 }
 
 /* Returns how many changes of failed tasks @output will still have after the retry. */
@@ -1309,31 +1308,6 @@ drop_unwanted (InfArrayResult *self)
   share_list (&self->manifest->outputs, wanted);
 }
 
-/* Records the files of which one version was picked from several, such as log.lammps. They become
- * inputs of the next array, whose tasks may then replace them without a conflict. */
-static gboolean
-record_scratch (InfArrayResult *self, GError **error)
-{
-  InfProvenance *provenance = inf_results_get_provenance (self->results);
-
-  for (guint i = 0; i < self->manifest->outputs->len; i++)
-    {
-      const Output *output = self->manifest->outputs->pdata[i];
-
-      if (!output->stays_in_result)
-        continue;
-      const char *job_path = inf_result_path_get_job_path (output->entry.path);
-      g_autofree char *path = inf_result_path_for_array (job_path);
-      const Output *picked = find (self, path);
-      if (!picked)
-        continue;
-      g_autofree char *local_path = locate (self, job_path);
-      if (!inf_provenance_add_scratch (provenance, local_path, &picked->entry.object, error))
-        return FALSE;
-    }
-  return TRUE;
-}
-
 /* Adds the notes of the outputs that earlier batches have @exported to @report. */
 static void
 add_earlier_notes (InfExportReport *report, const InfTree *exported)
@@ -1416,7 +1390,7 @@ inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHash
       g_hash_table_add (removed, g_strdup (path));
       add_removed_output_as_input (self, path);
     }
-  return record_scratch (self, error);
+  return TRUE;
 }
 
 /* Adds a file of the array's snapshot to the manifest's inputs, unless the result has an output at

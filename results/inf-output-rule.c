@@ -34,8 +34,8 @@ inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later)
   return earlier == INF_WRITE_REPLACED ? INF_WRITE_UPDATED : earlier;
 }
 
-/* Returns whether two tasks have each overwritten a file whose old content did not matter. With any
- * other file, they may have read it first, so that keeping one version would lose an update. */
+/* Returns whether two tasks have each overwritten a file whose old content did not matter. A file
+ * that a task has read first counts as updated, because keeping one version would lose a change. */
 static gboolean
 are_both_overwritten (const InfMeeting *meeting)
 {

@@ -18,16 +18,15 @@ struct _InfProvenance
  *
  *   delivered  the last file or folder that an export wrote
  *   created    the last version of a file that a job created, and that only jobs have changed
- *   appended   each version that consists only of what jobs appended
- *   scratch    each version that was picked from several that an array's tasks wrote */
+ *   appended   each version that consists only of what jobs appended */
 static const char tables[]
     = "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
-      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
-      "CREATE TABLE scratch (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;";
+      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;";
 
 static const InfDbMigration migrations[] = {
-  { "DROP TABLE outputs; DROP TABLE complete; DROP TABLE lists; DROP TABLE software;" },
+  { "DROP TABLE outputs; DROP TABLE complete; DROP TABLE lists; DROP TABLE software;"
+    "DROP TABLE scratch;" },
   { NULL },
 };
 
@@ -243,28 +242,4 @@ inf_provenance_get_write_mode (InfProvenance *self, const char *path)
   if (inf_db_next (&query))
     return INF_WRITE_APPENDED;
   return inf_object_id_equal (&found.id, &delivered) ? INF_WRITE_UPDATED : INF_WRITE_UNKNOWN;
-}
-
-/* Records that @content is an arbitrary one of the versions of @path that an array wrote. */
-gboolean
-inf_provenance_add_scratch (InfProvenance *self, const char *path, const InfObject *content,
-                            GError **error)
-{
-  if (!self)
-    return TRUE;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO scratch VALUES (?, ?)",
-                         INF_DB_TEXT (path), INF_DB_ID (content->id));
-}
-
-gboolean
-inf_provenance_is_scratch (InfProvenance *self, const char *path, const InfObject *content)
-{
-  if (!self)
-    return FALSE;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  g_auto (InfDbQuery) query
-      = inf_db_query (self->db, NULL, "SELECT 1 FROM scratch WHERE path = ? AND hash = ?",
-                      INF_DB_TEXT (path), INF_DB_ID (content->id));
-  return inf_db_next (&query);
 }

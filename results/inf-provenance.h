@@ -20,12 +20,8 @@ gboolean inf_provenance_add_delivered (InfProvenance *self, const char *director
                                        GError **error);
 gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
                                       const InfObject *content, GError **error);
-gboolean inf_provenance_add_scratch (InfProvenance *self, const char *path,
-                                     const InfObject *content, GError **error);
 
 gboolean inf_provenance_is_created (InfProvenance *self, const char *path,
-                                    const InfObject *content);
-gboolean inf_provenance_is_scratch (InfProvenance *self, const char *path,
                                     const InfObject *content);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_has_path (InfProvenance *self, const char *path);

@@ -298,7 +298,7 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
       "The other versions are in the folders " INF_RESULT_PATH_PREFIX
       "*. To avoid this, " INF_CONFLICT_ADVICE
       ". Use {} or $SLURM_ARRAY_TASK_ID in file and folder names. Before you submit, "
-      "create shared tables with their headers, and delete old files that all tasks overwrite. "
+      "create shared tables with their headers. "
       "If tasks must see each other's changes, as in a SQLite database, run one at a time: --array "
       "1-10%1.");
   add_list (notice, "Several tasks replaced these files, and one version was delivered", spares,

@@ -4,12 +4,14 @@
 usage: test-shared-outputs.py BUILD-DIR [CASE…]"""
 
 import contextlib
+import json
 import sys
 
 sys.dont_write_bytecode = True
 from array_grid import HOLD, STATE_DIR, await_value, expect, numbers, run_cases
 
 CONFLICT = 125
+REPLACED, UPDATED = 1, 3
 SUBMIT = "infinity submit --parsable --no-software -n 1 --input ."
 
 
@@ -50,7 +52,8 @@ def expect_lines(grid, names, lines):
 
 def tasks_append(grid):
     for n_runs in 1, 2:
-        array, later = run_tasks(grid, 12, "echo $N >>table.csv; echo hit >>tally; echo $N >scratch.log; echo $N")
+        array, later = run_tasks(grid, 12, "echo $N >>table.csv; echo hit >>tally; echo $N >scratch.log; "
+                                           "cat scratch.log")
         printed = wait(grid, array, "one version was delivered: scratch.log. ")
         expect("the same line in: tally. " in printed, n_runs == 1)
         wait(grid, later)
@@ -63,12 +66,85 @@ def tasks_append(grid):
 
 def tasks_conflict(grid):
     grid.type("echo 0 | tee count >best")
-    array, later = run_tasks(grid, 4, "echo n >table.csv; echo $N >>table.csv; echo $N >best; echo 1 >count", CONFLICT)
+    array, later = run_tasks(grid, 4, "echo n >table.csv; echo $N >>table.csv; echo $(cat best)$N >best; "
+                                      "echo $(($(cat count) + 1)) >count", CONFLICT)
     wait(grid, array, "conflicting changes to: best, table.csv. ", "its own file", "one copy was kept: count. ",
          status=CONFLICT)
     expect(sorted(grid.read_all("**/table.csv").values()), [f"n\n{i}\n" for i in numbers(1, 4)])
     assert "outputs not delivered" in grid.type("infinity jobs --all")
     wait(grid, later, "its outputs have a conflict", status=CONFLICT)
+
+
+# Each command writes $N to the file $F, which no task has to see.
+REPLACEMENTS = {
+    "shell": "echo $N >$F",
+    "cp": "cp /tmp/n $F",
+    "mv": "echo $N >$F.$N; mv $F.$N $F; cat $F",
+    "rm": "rm -f $F; echo $N >$F",
+    "reread": "echo 0 >$F; cat $F; echo $N >$F",
+    "python": "python3 -c \"import module; open('$F', 'w').write('$N')\"",
+}
+# Each command would keep the rows that other tasks have written to $F.
+REWRITES = {
+    "cat": "rows=$(cat $F); echo $N $rows >$F",
+    "test": "echo $N >/tmp/t; [ ! -f $F ] || cat $F >>/tmp/t; cp /tmp/t $F",
+    "rename": "(echo $N; cat ./$F) | sort >$F.$N; mv $F.$N $F",
+    "remove": "rows=$(cat $PWD/sub/../$F); rm -f $F; echo $N $rows >$F; chmod 444 $F",
+    "backup": "mv $F $F.$N; (echo $N; cat $F.$N) >$F; rm -f $F.$N",
+    "link": "rows=$(cat sub/up/$F); echo $N $rows >$F",
+    "dir/new": "rows=$(cat dir/.//new); mkdir -p dir; echo $N $rows >$F",
+    "exists": "python3 -c \"import os; rows = open('$F').read() if os.path.exists('$F') else ''; "
+              "open('$F', 'w').write('$N' + rows)\"",
+}
+
+
+def run_one_task_on_each_slot(grid, commands, status=0):
+    """Returns the outcome. No task sees the file of another."""
+    code = "".join(f"F={name}; {command}\n" for name, command in commands.items())
+    array, later = run_tasks(grid, 4, f"echo $N >/tmp/n; touch table.csv\n{code}true", status)
+    wait(grid, later, status=status)
+    return wait(grid, array, status=status)
+
+
+def list_other_versions(grid):
+    return sorted({path.split("/", 1)[1] for path in grid.read_all("from-*/**/[!d]*")})
+
+
+def unread_files_arrive_once(grid):
+    grid.write("module.py", "")
+    grid.write("shell", "the user's\n")
+    for _ in "new", "inputs":
+        assert "one version was delivered" in run_one_task_on_each_slot(grid, REPLACEMENTS)
+        expect(list_other_versions(grid), [])
+        assert all(int(grid.read(name)) in numbers(1, 4) for name in REPLACEMENTS)
+
+
+def rewritten_files_conflict(grid):
+    grid.type("mkdir sub; ln -s .. sub/up")
+    run_one_task_on_each_slot(grid, REWRITES, CONFLICT)
+    expect(list_other_versions(grid), sorted(REWRITES))
+
+    # ldconfig is a static program, so the preloaded library misses its read.
+    grid.type("rm -r from-*; echo 0 >static; chmod 644 remove")
+    commands = REWRITES | {"static": "/sbin/ldconfig -N -X -f $F; echo $N >$F"}
+    run_one_task_on_each_slot(grid, commands, CONFLICT)
+    expect(list_other_versions(grid), sorted(commands))
+
+
+def list_write_modes(grid, job):
+    manifest = json.loads(grid.type(f"cat {STATE_DIR}/results/{job}/manifest.json"))
+    return {output["path"]: output.get("write-mode") for output in manifest["outputs"]}
+
+
+def reads_count_for_their_own_task(grid):
+    grid.type("echo 0 >read; echo 0 >unread")
+    grid.script("second-host", "cat read; echo $1 >unread; echo $1 >t; mv t moved")
+    grid.script("job.sh", "#SBATCH --array=1-3%1 -N 2 -n 2 -o log\nN=$SLURM_ARRAY_TASK_ID\n"
+                          "srun sh -c '[ $SLURM_PROCID = 0 ] || ./second-host $0' $N\n"
+                          "echo $N >read; cat unread moved >/dev/null")
+    grid.type("infinity run --no-software --name hosts job.sh")
+    modes = list_write_modes(grid, "hosts-1")
+    expect([modes[name] for name in ("read", "unread", "moved", "log")], [UPDATED] + [REPLACED] * 3)
 
 
 def interrupted_tasks_append_once(grid):
@@ -185,7 +261,8 @@ def only_withheld_data_stays_a_warning(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [tasks_append, tasks_conflict, interrupted_tasks_append_once, jobs_append,
+    run_cases({"all": [tasks_append, tasks_conflict, unread_files_arrive_once, rewritten_files_conflict,
+                       reads_count_for_their_own_task, interrupted_tasks_append_once, jobs_append,
                        a_later_job_gets_only_delivered_rows, a_chain_changes_its_own_files,
                        force_replaces_the_last_table, jobs_conflict, jobs_delete_only_earlier_outputs,
                        a_write_beats_a_deletion, tasks_take_the_first_free_folder,

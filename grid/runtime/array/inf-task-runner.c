@@ -299,6 +299,7 @@ start_task (Task *task)
 
   char **argv = expand_command (index, value);
   set_variables (atoll (index));
+  inf_task_writes_start_task ();
   task->start_us = inf_step_now_us ();
   task->pid = spawn (argv, output[1], errors[1]);
   task->fds[OUTPUT] = output[0];

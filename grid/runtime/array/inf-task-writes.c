@@ -1,6 +1,8 @@
 #include "grid/runtime/array/inf-task-writes.h"
 
 #include "grid/runtime/array/inf-task-report.h"
+#include "grid/runtime/preload/inf-first-access.h"
+#include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/step/inf-step-error.h"
 
 #include <assert.h>
@@ -16,10 +18,14 @@
 #include <unistd.h>
 
 /* Reports the files and rows of failed tasks, which a retry must not repeat. A checkpoint cannot
- * tell, because it has the work of many tasks. inotify saves scanning the folder after each. */
+ * tell, because it has the work of many tasks. inotify saves scanning the folder after each.
+ *
+ * Also marks the files that a task has read and then replaced, so that they count as updated. */
 
 #define MAX_WATCHES 65536
 #define MAX_OPEN_DIRS 16
+#define WATCHED_EVENTS (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_ACCESS)
+#define EVENTS_BYTES 16384
 
 typedef struct
 {
@@ -28,6 +34,8 @@ typedef struct
   long long mtime_ns;           /* only for detecting changes; -1 for a new file */
   bool may_be_reported_partial; /* the submitter may believe that only failed tasks wrote it */
   bool has_finished_writer;     /* a successful task has written it */
+  bool is_rewritten;            /* a task has read it and then changed it */
+  unsigned last_reader;         /* the number of the last task that inotify saw reading it, or 0 */
 } File;
 
 static struct
@@ -36,6 +44,7 @@ static struct
   int inotify_fd;
   const char *watched[MAX_WATCHES]; /* the path of each watch descriptor */
   bool lacks_watch;                 /* if so, only a scan finds all changes */
+  unsigned task_number;             /* counts from 1 */
   bool is_resumed;
   bool is_after_task; /* false during the first scan */
   bool has_failed;    /* whether the task that has just ended has failed */
@@ -73,6 +82,35 @@ note_write (File *file, long long size_bytes)
   file->has_finished_writer = true;
 }
 
+/* Python and R load and save these by themselves. They are not copied back. */
+static bool
+is_interpreter_state (const char *path)
+{
+  return strstr (path, "/__pycache__/") || strcmp (strrchr (path, '/'), "/.RData") == 0;
+}
+
+/* Corrects the write mark of a regular @file that the task has changed. */
+static void
+mark_if_rewritten (File *file, mode_t mode)
+{
+  if (file->last_reader == folder.task_number || inf_first_access_may_be_read (file->path))
+    file->is_rewritten = true;
+  if (file->is_rewritten && !is_interpreter_state (file->path))
+    inf_write_mark_note_rewrite (file->path, mode & ALLPERMS);
+}
+
+/* inotify also sees the reads of programs that bypass the preloaded library. It cannot replace
+ * that, because it misses files that are absent, empty or mapped, and its queue overflows. */
+static void
+note_read (const char *path)
+{
+  const File key = { .path = path };
+  File **node = tfind (&key, &folder.files, compare_paths);
+
+  if (node)
+    (*node)->last_reader = folder.task_number;
+}
+
 static bool
 is_read_only (const char *dir)
 {
@@ -104,8 +142,7 @@ find_or_add_file (const char *path)
 static void
 watch (const File *file)
 {
-  int number
-      = inotify_add_watch (folder.inotify_fd, file->path, IN_CREATE | IN_MOVED_TO | IN_MODIFY);
+  int number = inotify_add_watch (folder.inotify_fd, file->path, WATCHED_EVENTS);
 
   if (number < 0 || number >= MAX_WATCHES)
     folder.lacks_watch = true;
@@ -129,7 +166,11 @@ visit (const char *path, const struct stat *info, int type, struct FTW *walk)
   bool has_changed = file->mtime_ns != mtime_ns || file->size_bytes != info->st_size;
 
   if (folder.is_after_task && has_changed)
-    note_write (file, info->st_size);
+    {
+      note_write (file, info->st_size);
+      if (S_ISREG (info->st_mode))
+        mark_if_rewritten (file, info->st_mode);
+    }
   if (!folder.is_after_task && folder.is_resumed)
     {
       file->may_be_reported_partial = true;
@@ -192,7 +233,10 @@ visit_events (const char *events, size_t size_bytes)
         snprintf (path, sizeof path, "%s/%s", folder.watched[event->wd], event->name);
       else
         snprintf (path, sizeof path, "%s", folder.watched[event->wd]);
-      nftw (path, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
+      if (event->mask & IN_ACCESS)
+        note_read (path);
+      else
+        nftw (path, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
       offset += sizeof *event + event->len;
     }
   return true;
@@ -209,20 +253,39 @@ inf_task_writes_watch (bool is_resumed)
   folder.is_after_task = true;
 }
 
+/* Call this before each task. */
+void
+inf_task_writes_start_task (void)
+{
+  _Alignas(struct inotify_event) char events[EVENTS_BYTES];
+  ssize_t n;
+
+  /* The host reads the outputs for a checkpoint, which must not count for this task. */
+  do
+    n = read (folder.inotify_fd, events, sizeof events);
+  while (n > 0);
+  folder.task_number++;
+  inf_first_access_start_task ();
+}
+
 /* Adds the `wrote` records of the task that has just ended. */
 void
 inf_task_writes_report (bool has_failed)
 {
-  _Alignas(struct inotify_event) char events[16384];
+  _Alignas(struct inotify_event) char events[EVENTS_BYTES];
   bool needs_scan = folder.lacks_watch;
   ssize_t n;
 
   assert (folder.is_after_task);
   folder.has_failed = has_failed;
-  /* The events are read even if a scan follows, so that the next task does not get them. */
+  /* The events count even if a scan follows, because only they have the reads. */
   while ((n = read (folder.inotify_fd, events, sizeof events)) > 0)
-    if (!needs_scan)
-      needs_scan = !visit_events (events, (size_t)n);
+    {
+      bool is_complete = visit_events (events, (size_t)n);
+
+      if (!is_complete)
+        needs_scan = true;
+    }
   if (needs_scan)
     scan ();
 }

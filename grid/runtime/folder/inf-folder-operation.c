@@ -1,5 +1,6 @@
 #include "grid/runtime/folder/inf-folder-operation.h"
 
+#include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 
 #include <limits.h>
@@ -238,6 +239,8 @@ rename_entry (InfFolderOperation *self, int from_fd)
     return -EINVAL;
   if (renameat2 (from_fd, from, to_fd, to, in->flags) < 0)
     return -errno;
+  inf_first_access_note_path (from_fd, from, INF_ACCESS_READ, FOLDER_ROOT);
+  inf_first_access_note_path (to_fd, to, INF_ACCESS_REPLACE, FOLDER_ROOT);
   if (inf_folder_fd_stat (to_fd, to, &info) == 0)
     inf_folder_nodes_move (self->nodes, in->newdir, to, &info);
   if ((in->flags & RENAME_EXCHANGE) && inf_folder_fd_stat (from_fd, from, &info) == 0)

@@ -1,5 +1,6 @@
 #include "grid/runtime/preload/inf-intercept.h"
 
+#include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-lookups.h"
 
 #include <errno.h>
@@ -20,6 +21,16 @@ watch (long result, int dir, const char *path)
   return (int)result;
 }
 
+/* Like watch(), for a call with @flags that can test whether a file exists. Such tests follow
+ * links. Programs that are about to remove or replace the name, like rm and mv, do not. */
+static int
+watch_check (long result, int dir, const char *path, int flags)
+{
+  if (result < 0 && errno == ENOENT && !(flags & AT_SYMLINK_NOFOLLOW))
+    inf_first_access_note_path (dir, path, INF_ACCESS_CHECK, "");
+  return watch (result, dir, path);
+}
+
 static int
 watch_search (int result, const char *name)
 {
@@ -34,7 +45,7 @@ watch_search (int result, const char *name)
 static int
 watch_stat (int dir, const char *path, void *info, int flags)
 {
-  return watch (syscall (SYS_newfstatat, dir, path, info, flags), dir, path);
+  return watch_check (syscall (SYS_newfstatat, dir, path, info, flags), dir, path, flags);
 }
 
 /* Programs that were built for glibc before 2.33, such as conda's, call the names with an x. */
@@ -73,27 +84,27 @@ DEFINE_STAT_FUNCTIONS (64)
 INF_INTERCEPT (int, statx,
                (int dir, const char *path, int flags, unsigned mask, struct statx *info))
 {
-  return watch (syscall (SYS_statx, dir, path, flags, mask, info), dir, path);
+  return watch_check (syscall (SYS_statx, dir, path, flags, mask, info), dir, path, flags);
 }
 
 INF_INTERCEPT (int, access, (const char *path, int mode))
 {
-  return watch (INF_NEXT (access) (path, mode), AT_FDCWD, path);
+  return watch_check (INF_NEXT (access) (path, mode), AT_FDCWD, path, 0);
 }
 
 INF_INTERCEPT (int, eaccess, (const char *path, int mode))
 {
-  return watch (INF_NEXT (eaccess) (path, mode), AT_FDCWD, path);
+  return watch_check (INF_NEXT (eaccess) (path, mode), AT_FDCWD, path, 0);
 }
 
 INF_INTERCEPT (int, euidaccess, (const char *path, int mode))
 {
-  return watch (INF_NEXT (euidaccess) (path, mode), AT_FDCWD, path);
+  return watch_check (INF_NEXT (euidaccess) (path, mode), AT_FDCWD, path, 0);
 }
 
 INF_INTERCEPT (int, faccessat, (int dir, const char *path, int mode, int flags))
 {
-  return watch (INF_NEXT (faccessat) (dir, path, mode, flags), dir, path);
+  return watch_check (INF_NEXT (faccessat) (dir, path, mode, flags), dir, path, flags);
 }
 
 INF_INTERCEPT (int, chdir, (const char *path))

@@ -8,6 +8,7 @@
 #define INF_LOOKUP_MAX_PATH_BYTES 1024
 #define INF_LOOKUP_MAX_TEXT_BYTES (512 * 1024)
 #define INF_LOOKUP_N_SLOTS 16384
+#define INF_LOOKUP_N_ACCESSES 262144
 
 /**
  * InfLookupTable:
@@ -16,6 +17,8 @@
  * @hashes: a hash set of the paths in @text; 0 marks a free slot
  * @text: absolute paths that were not found, each followed by a NUL. A process that is killed while
  *   it adds one leaves more NULs. The paths may contain "." and ".."
+ * @task_number: counts the array tasks that have started in the sandbox
+ * @accesses: what the current task did first with each file; see inf-first-access.c
  *
  * A file in memory that all processes of a sandbox map and update without locks. It starts as all
  * zero. The job can write anything to it.
@@ -26,4 +29,6 @@ typedef struct
   _Atomic uint8_t n_misses[INF_LOOKUP_N_SLOTS];
   _Atomic uint32_t hashes[INF_LOOKUP_N_SLOTS];
   char text[INF_LOOKUP_MAX_TEXT_BYTES];
+  _Atomic uint32_t task_number;
+  _Atomic uint64_t accesses[INF_LOOKUP_N_ACCESSES];
 } InfLookupTable;

@@ -90,8 +90,9 @@ inf_lookups_make_absolute (int dir, const char *path,
   return true;
 }
 
-static bool
-is_in_any (const char *path, const char *const *dirs)
+/* @dirs: (array zero-terminated=1): each ends in a slash */
+bool
+inf_lookups_is_in_any (const char *path, const char *const *dirs)
 {
   for (; *dirs; dirs++)
     if (strncmp (path, *dirs, strlen (*dirs)) == 0)
@@ -102,9 +103,9 @@ is_in_any (const char *path, const char *const *dirs)
 static bool
 is_worth_recording (const char *path)
 {
-  if (is_in_any (path, kernel_dirs))
+  if (inf_lookups_is_in_any (path, kernel_dirs))
     return false;
-  if (!is_in_any (path, system_dirs))
+  if (!inf_lookups_is_in_any (path, system_dirs))
     return true;
   const char *name = strrchr (path, '/') + 1;
   bool is_library = strncmp (name, "lib", 3) == 0 && (strstr (name, ".so") || strstr (name, ".a"));

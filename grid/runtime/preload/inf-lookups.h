@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 InfLookupTable *inf_lookups_get_table (void);
+bool inf_lookups_is_in_any (const char *path, const char *const *dirs);
 bool inf_lookups_make_absolute (int dir, const char *path,
                                 char ret_path[static INF_LOOKUP_MAX_PATH_BYTES]);
 

@@ -1,5 +1,7 @@
 #include "grid/runtime/preload/inf-write-mark.h"
 
+#include "grid/runtime/preload/inf-first-access.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -110,7 +112,7 @@ classify (int flags)
  * @fd: the result of open() with @flags, which may have failed
  * @root: where the caller sees the sandbox's root directory; "" in the sandbox
  *
- * Updates the file's mark. Call this before writing. Errors are ignored.
+ * Notes the access, and updates the file's mark. Call this before writing. Errors are ignored.
  */
 void
 inf_write_mark_note_open (int fd, int flags, const char *root)
@@ -118,7 +120,10 @@ inf_write_mark_note_open (int fd, int flags, const char *root)
   InfMarkKind kind = classify (flags);
   int saved_errno = errno;
 
-  if (fd >= 0 && kind != INF_MARK_NONE && !try_to_mark (fd, kind, root))
+  if (fd < 0)
+    return;
+  inf_first_access_note_open (fd, flags, root);
+  if (kind != INF_MARK_NONE && !try_to_mark (fd, kind, root))
     try_to_mark (fd, kind, root);
   errno = saved_errno;
 }
@@ -148,4 +153,24 @@ inf_write_mark_note_rename (const char *from, const char *to)
   if (mark.kind == INF_MARK_APPENDED || mark.kind == INF_MARK_UPDATED)
     lremovexattr (from, INF_WRITE_MARK_ATTRIBUTE);
   errno = saved_errno;
+}
+
+/* Marks the regular file @path as updated if it counts as replaced, because it was read before.
+ * @mode: its permissions */
+void
+inf_write_mark_note_rewrite (const char *path, unsigned mode)
+{
+  InfWriteMark mark = { 0 };
+  bool is_read_only = !(mode & S_IWUSR);
+
+  lgetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark);
+  if (mark.kind != INF_MARK_REPLACED)
+    return;
+  mark.kind = INF_MARK_UPDATED;
+  /* Setting an attribute takes write permission. */
+  if (is_read_only)
+    chmod (path, mode | S_IWUSR);
+  lsetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, 0);
+  if (is_read_only)
+    chmod (path, mode);
 }

@@ -10,6 +10,7 @@
 #include "grid/runtime/preload/inf-intercept.h"
 
 #include "grid/runtime/preload/inf-directory-move.h"
+#include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-lookups.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 
@@ -37,6 +38,8 @@
 static int
 watch_open (int fd, int dir, const char *path, int flags)
 {
+  if (fd < 0)
+    inf_first_access_note_failed_open (dir, path, flags);
   if (fd >= 0)
     inf_write_mark_note_open (fd, flags, "");
   else if (flags & O_CREAT)
@@ -112,13 +115,25 @@ watch_stream (FILE *stream, const char *path, const char *mode)
 DEFINE_FUNCTIONS ()
 DEFINE_FUNCTIONS (64)
 
+/* Returns @result, which is that of renameat() with the other arguments. A file that is moved away
+ * may be read under its new name. */
+static int
+watch_rename (int result, int from_dir, const char *from, int to_dir, const char *to)
+{
+  if (result == 0 || errno == ENOENT)
+    inf_first_access_note_path (from_dir, from, INF_ACCESS_READ, "");
+  if (result == 0)
+    inf_first_access_note_path (to_dir, to, INF_ACCESS_REPLACE, "");
+  return result;
+}
+
 INF_INTERCEPT (int, rename, (const char *from, const char *to))
 {
   inf_write_mark_note_rename (from, to);
   int result = INF_NEXT (rename) (from, to);
   if (result != 0 && errno == EXDEV)
     return inf_directory_move (AT_FDCWD, from, AT_FDCWD, to);
-  return result;
+  return watch_rename (result, AT_FDCWD, from, AT_FDCWD, to);
 }
 
 INF_INTERCEPT (int, renameat, (int from_dir, const char *from, int to_dir, const char *to))
@@ -128,7 +143,7 @@ INF_INTERCEPT (int, renameat, (int from_dir, const char *from, int to_dir, const
   int result = INF_NEXT (renameat) (from_dir, from, to_dir, to);
   if (result != 0 && errno == EXDEV)
     return inf_directory_move (from_dir, from, to_dir, to);
-  return result;
+  return watch_rename (result, from_dir, from, to_dir, to);
 }
 
 /* Newer versions of mv use this, and handle EXDEV themselves. Old versions of glibc lack it. */
@@ -137,7 +152,8 @@ INF_INTERCEPT (int, renameat2,
 {
   if (from_dir == AT_FDCWD && to_dir == AT_FDCWD && flags == 0)
     inf_write_mark_note_rename (from, to);
-  return (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, flags);
+  int result = (int)syscall (SYS_renameat2, from_dir, from, to_dir, to, flags);
+  return watch_rename (result, from_dir, from, to_dir, to);
 }
 
 /* By default, AddressSanitizer exits if another library is loaded before it. */

@@ -1,8 +1,7 @@
-write_mark_source = files('inf-write-mark.c')
+write_mark_source = files('inf-first-access.c', 'inf-lookups.c', 'inf-write-mark.c')
 
 opens_sources = write_mark_source + files(
   'inf-directory-move.c',
   'inf-intercept.c',
   'inf-lookup-calls.c',
-  'inf-lookups.c',
   'infinity-opens.c')

@@ -1,5 +1,6 @@
 #include "grid/runtime/sandbox/inf-bubblewrap.h"
 
+#include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
@@ -114,7 +115,8 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *cons
  * inf_bubblewrap_folder_argv:
  *
  * Builds the command line for this host's shared folder process. That process parses data from
- * other hosts, so it is sandboxed like a rank and sees only the job directory and system libraries.
+ * other hosts, so it is sandboxed like a rank and sees only the job directory, the lookup
+ * table and system libraries.
  *
  * Returns: (transfer full): the command line
  */
@@ -133,6 +135,9 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config)
   g_strv_builder_add_many (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB,
                            INF_SANDBOX_JOB_DIR, NULL);
   g_strv_builder_add_many (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
+  /* The server notes which files the ranks on other hosts read. */
+  if (!is_client)
+    g_strv_builder_add_many (argv, "--bind", INF_STAGING_LOOKUPS, INF_LOOKUP_TABLE_PATH, NULL);
   /* The shared folder's client needs /proc to detect killed ranks. This is safe: it is the
    * sandbox's /proc, not the machine's, and the client cannot follow the links in it from its
    * separate user namespace. */

@@ -252,7 +252,7 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
     return FALSE;
   if (!open_sources (sources, config, error))
     return FALSE;
-  if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
+  if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=6m") < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", INF_STAGING_DIR);
   for (guint i = 0; i < sources->len; i++)
     {

@@ -1,0 +1,255 @@
+#include "grid/runtime/preload/inf-first-access.h"
+
+#include "grid/runtime/preload/inf-lookups.h"
+#include "grid/runtime/preload/inf-write-mark.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* Records whether an array task has first read or first replaced each file. An extended attribute
+ * would not do: the file may not exist, and an overlay would copy each input that is read.
+ *
+ * An entry of the hash table has the upper bits of the real path's hash, the task's number, and
+ * READ_FLAG. The entries of earlier tasks count as free, so nothing is ever cleared. */
+
+#define READ_FLAG UINT64_C (1)
+#define TASK_MASK UINT64_C (0xfffffe)
+#define HASH_MASK (~(TASK_MASK | READ_FLAG))
+#define MAX_PROBES 64
+
+/* Searches for software fail in these all the time, and they have no outputs. */
+static const char *const software_dirs[]
+    = { "/usr/bin/",       "/usr/sbin/", "/usr/lib/", "/usr/share/", "/usr/include/",
+        "/usr/local/bin/", "/bin/",      "/lib/",     "/etc/",       "/proc/",
+        "/sys/",           "/infinity/", NULL };
+
+/* The hash of a path whose first access was a check by this process, or 0. */
+static _Atomic uint64_t checked_hash;
+
+/* Returns: (nullable): the table, if an array task is running */
+static InfLookupTable *
+get_task_table (void)
+{
+  InfLookupTable *table = inf_lookups_get_table ();
+
+  return table && table->task_number > 0 ? table : NULL;
+}
+
+/* Returns: (nullable): the task's entry for @hash, or the free one that it would take. NULL if the
+ *   table is full there
+ * @ret_entry: the value of that entry */
+static _Atomic uint64_t *
+find_slot (InfLookupTable *table, uint64_t hash, uint64_t task_bits, uint64_t *ret_entry)
+{
+  for (unsigned i = 0; i < MAX_PROBES; i++)
+    {
+      _Atomic uint64_t *slot = &table->accesses[(hash + i) % INF_LOOKUP_N_ACCESSES];
+      uint64_t entry = *slot;
+
+      if ((entry & TASK_MASK) != task_bits || (entry & HASH_MASK) == (hash & HASH_MASK))
+        {
+          *ret_entry = entry;
+          return slot;
+        }
+    }
+  return NULL;
+}
+
+static uint64_t
+get_task_bits (const InfLookupTable *table)
+{
+  return ((uint64_t)table->task_number << 1) & TASK_MASK;
+}
+
+/* @must_override: whether this access counts as the first, even if there was another
+ * Returns: whether it was recorded */
+static bool
+record (InfLookupTable *table, uint64_t hash, InfAccess access, bool must_override)
+{
+  uint64_t task_bits = get_task_bits (table);
+  uint64_t entry = (hash & HASH_MASK) | task_bits | (access == INF_ACCESS_REPLACE ? 0 : READ_FLAG);
+
+  for (;;)
+    {
+      uint64_t found;
+      _Atomic uint64_t *slot = find_slot (table, hash, task_bits, &found);
+
+      if (!slot || ((found & TASK_MASK) == task_bits && !must_override))
+        return false;
+      if (atomic_compare_exchange_strong (slot, &found, entry))
+        return true;
+    }
+}
+
+/* A program that checks for a table, to read it if it exists, has in effect read it. But cp checks
+ * its destination too. It then creates the file with O_EXCL, which takes that check back. */
+static void
+note (InfLookupTable *table, const char *real_path, InfAccess access, bool is_exclusive)
+{
+  uint64_t hash = inf_write_mark_hash_path (real_path);
+  bool follows_check = hash == checked_hash;
+  bool is_first = record (table, hash, access, follows_check && is_exclusive);
+
+  if (access == INF_ACCESS_CHECK && is_first)
+    checked_hash = hash;
+  else if (access != INF_ACCESS_CHECK && follows_check)
+    checked_hash = 0;
+}
+
+/* Returns: the length of the real path that @fd is open on, or 0 if it is unknown */
+static size_t
+read_fd_path (int fd, char ret_path[static INF_LOOKUP_MAX_PATH_BYTES])
+{
+  char link[INF_FD_LINK_BYTES];
+
+  inf_write_mark_format_fd_link (fd, link);
+  long length = syscall (SYS_readlinkat, AT_FDCWD, link, ret_path, INF_LOOKUP_MAX_PATH_BYTES);
+  if (length <= 0 || length >= INF_LOOKUP_MAX_PATH_BYTES || ret_path[0] != '/')
+    return 0;
+  ret_path[length] = '\0';
+  return (size_t)length;
+}
+
+/* Writes the real path of the last folder in the absolute @path that exists.
+ * Returns: (nullable): the rest of @path */
+static const char *
+resolve_existing_folder (char *path, char ret_folder[static INF_LOOKUP_MAX_PATH_BYTES])
+{
+  for (size_t i = strlen (path) - 1; i > 0; i--)
+    {
+      if (path[i] != '/')
+        continue;
+      path[i] = '\0';
+      int fd = (int)syscall (SYS_openat, AT_FDCWD, path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+      path[i] = '/';
+      if (fd < 0)
+        continue;
+      size_t length = read_fd_path (fd, ret_folder);
+      syscall (SYS_close, fd);
+      return length > 0 ? path + i : NULL;
+    }
+  *ret_folder = '\0';
+  return path;
+}
+
+/* Finds the real path that a file at @dir and @path has, or will have once its folders exist. */
+static bool
+resolve (int dir, const char *path, char ret_path[static INF_LOOKUP_MAX_PATH_BYTES])
+{
+  char absolute[INF_LOOKUP_MAX_PATH_BYTES];
+
+  if (!inf_lookups_make_absolute (dir, path, absolute))
+    return false;
+  const char *rest = resolve_existing_folder (absolute, ret_path);
+  if (!rest)
+    return false;
+
+  size_t length = strlen (ret_path);
+  if (length + strlen (rest) >= INF_LOOKUP_MAX_PATH_BYTES)
+    return false;
+  /* Each part is a slash and a name. */
+  for (size_t part_bytes; *rest; rest += part_bytes)
+    {
+      part_bytes = 1 + strcspn (rest + 1, "/");
+      if (part_bytes == 1 || (part_bytes == 2 && rest[1] == '.'))
+        continue;
+      memcpy (ret_path + length, rest, part_bytes);
+      length += part_bytes;
+    }
+  ret_path[length] = '\0';
+  return true;
+}
+
+/* The next two are not inlined, so that only array tasks need the stack for a path. */
+
+__attribute__ ((noinline)) static void
+note_path (InfLookupTable *table, int dir, const char *path, InfAccess access, const char *root)
+{
+  char real_path[INF_LOOKUP_MAX_PATH_BYTES];
+
+  if (resolve (dir, path, real_path) && strlen (real_path) > strlen (root))
+    note (table, real_path + strlen (root), access, false);
+}
+
+__attribute__ ((noinline)) static void
+note_fd (InfLookupTable *table, int fd, int flags, const char *root)
+{
+  InfAccess access = flags & (O_TRUNC | O_EXCL) ? INF_ACCESS_REPLACE : INF_ACCESS_READ;
+  char path[INF_LOOKUP_MAX_PATH_BYTES];
+
+  if (read_fd_path (fd, path) > strlen (root))
+    note (table, path + strlen (root), access, (flags & O_EXCL) != 0);
+}
+
+/* Notes an @access to @dir and @path, as for openat(). Preserves errno, like the next two.
+ * @root: where the caller sees the sandbox's root directory; "" in the sandbox */
+void
+inf_first_access_note_path (int dir, const char *path, InfAccess access, const char *root)
+{
+  if (*path == '\0' || inf_lookups_is_in_any (path, software_dirs))
+    return;
+  int saved_errno = errno;
+  InfLookupTable *table = get_task_table ();
+  if (table)
+    note_path (table, dir, path, access, root);
+  errno = saved_errno;
+}
+
+static bool
+reads_or_replaces (int flags)
+{
+  if (flags & (O_PATH | O_DIRECTORY))
+    return false;
+  return (flags & O_ACCMODE) != O_WRONLY || (flags & (O_TRUNC | O_EXCL)) != 0;
+}
+
+/* @fd: the result of a successful open() with @flags; @root: as above */
+void
+inf_first_access_note_open (int fd, int flags, const char *root)
+{
+  int saved_errno = errno;
+  InfLookupTable *table = reads_or_replaces (flags) ? get_task_table () : NULL;
+
+  if (table)
+    note_fd (table, fd, flags, root);
+  errno = saved_errno;
+}
+
+/* Call this after openat() has failed. A task that misses a file would have read it, had another
+ * task written it first. */
+void
+inf_first_access_note_failed_open (int dir, const char *path, int flags)
+{
+  if (errno == ENOENT && !(flags & O_CREAT) && reads_or_replaces (flags))
+    inf_first_access_note_path (dir, path, INF_ACCESS_READ, "");
+}
+
+/* Forgets all accesses. None are recorded before the first call in a sandbox. */
+void
+inf_first_access_start_task (void)
+{
+  InfLookupTable *table = inf_lookups_get_table ();
+
+  if (table)
+    table->task_number++;
+}
+
+/* Returns whether the current task has read the real @path before any replacement, or whether that
+ * is unknown. */
+bool
+inf_first_access_may_be_read (const char *path)
+{
+  InfLookupTable *table = get_task_table ();
+  uint64_t entry;
+
+  if (!table || strlen (path) >= INF_LOOKUP_MAX_PATH_BYTES)
+    return true;
+  uint64_t task_bits = get_task_bits (table);
+  if (!find_slot (table, inf_write_mark_hash_path (path), task_bits, &entry))
+    return true;
+  return (entry & TASK_MASK) == task_bits && (entry & READ_FLAG) != 0;
+}

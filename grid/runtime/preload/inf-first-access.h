@@ -1,0 +1,19 @@
+#pragma once
+
+#include "grid/runtime/preload/inf-lookup-table.h"
+
+#include <stdbool.h>
+
+typedef enum
+{
+  INF_ACCESS_READ,
+  INF_ACCESS_CHECK, /* whether the file exists; it did not */
+  INF_ACCESS_REPLACE,
+} InfAccess;
+
+void inf_first_access_note_path (int dir, const char *path, InfAccess access, const char *root);
+void inf_first_access_note_open (int fd, int flags, const char *root);
+void inf_first_access_note_failed_open (int dir, const char *path, int flags);
+
+void inf_first_access_start_task (void);
+bool inf_first_access_may_be_read (const char *path);
