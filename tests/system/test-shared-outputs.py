@@ -88,7 +88,7 @@ REPLACEMENTS = {
 REWRITES = {
     "cat": "rows=$(cat $F); echo $N $rows >$F",
     "test": "echo $N >/tmp/t; [ ! -f $F ] || cat $F >>/tmp/t; cp /tmp/t $F",
-    "rename": "(echo $N; cat ./$F) | sort >$F.$N; mv $F.$N $F",
+    "rename": "echo $N $(cat ./$F) >$F.$N; mv $F.$N $F",
     "remove": "rows=$(cat $PWD/sub/../$F); rm -f $F; echo $N $rows >$F; chmod 444 $F",
     "backup": "mv $F $F.$N; (echo $N; cat $F.$N) >$F; rm -f $F.$N",
     "link": "rows=$(cat sub/up/$F); echo $N $rows >$F",
@@ -99,7 +99,7 @@ REWRITES = {
 
 
 def run_one_task_on_each_slot(grid, commands, status=0):
-    """Returns the outcome. No task sees the file of another."""
+    """No task sees the files of another. Returns the outcome."""
     code = "".join(f"F={name}; {command}\n" for name, command in commands.items())
     array, later = run_tasks(grid, 4, f"echo $N >/tmp/n; touch table.csv\n{code}true", status)
     wait(grid, later, status=status)
@@ -107,7 +107,7 @@ def run_one_task_on_each_slot(grid, commands, status=0):
 
 
 def list_other_versions(grid):
-    return sorted({path.split("/", 1)[1] for path in grid.read_all("from-*/**/[!d]*")})
+    return sorted(set(grid.type("find . -path './from-*' -type f | cut -d/ -f3-").split()))
 
 
 def unread_files_arrive_once(grid):
