@@ -335,6 +335,7 @@ add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
   guint32 access = flags & (O_ACCMODE | O_APPEND);
   gboolean is_leased = access == O_RDONLY && fcntl (fd, F_SETLEASE, F_RDLCK) == 0;
 
+  inf_first_access_note_open (fd, AT_FDCWD, "", (int)flags, FOLDER_ROOT);
   inf_write_mark_note_open (fd, (int)flags, FOLDER_ROOT);
   handle->lease = is_leased ? INF_FOLDER_LEASED : INF_FOLDER_UNLEASED;
   handle->is_cached = (is_leased && is_worth_caching (self, handle))

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -21,7 +22,18 @@
 #define HASH_MASK (~(TASK_MASK | READ_FLAG))
 #define MAX_PROBES 64
 
-/* Searches for software fail in these all the time, and they have no outputs. */
+/* The first three members are as for resolve(). */
+typedef struct
+{
+  int fd;
+  int dir;
+  const char *path;
+  const char *root;
+  InfAccess access;
+  bool is_exclusive; /* it has created the file with O_EXCL */
+} Call;
+
+/* Most calls are about these, and they have no outputs. */
 static const char *const software_dirs[]
     = { "/usr/bin/",       "/usr/sbin/", "/usr/lib/", "/usr/share/", "/usr/include/",
         "/usr/local/bin/", "/bin/",      "/lib/",     "/etc/",       "/proc/",
@@ -136,19 +148,13 @@ resolve_existing_folder (char *path, char ret_folder[static INF_LOOKUP_MAX_PATH_
   return path;
 }
 
-/* Finds the real path that a file at @dir and @path has, or will have once its folders exist. */
+/* Appends the absolute @rest to @path, without "." and repeated slashes. Returns whether it fits.
+ */
 static bool
-resolve (int dir, const char *path, char ret_path[static INF_LOOKUP_MAX_PATH_BYTES])
+append_names (char path[static INF_LOOKUP_MAX_PATH_BYTES], const char *rest)
 {
-  char absolute[INF_LOOKUP_MAX_PATH_BYTES];
+  size_t length = strlen (path);
 
-  if (!inf_lookups_make_absolute (dir, path, absolute))
-    return false;
-  const char *rest = resolve_existing_folder (absolute, ret_path);
-  if (!rest)
-    return false;
-
-  size_t length = strlen (ret_path);
   if (length + strlen (rest) >= INF_LOOKUP_MAX_PATH_BYTES)
     return false;
   /* Each part is a slash and a name. */
@@ -157,75 +163,100 @@ resolve (int dir, const char *path, char ret_path[static INF_LOOKUP_MAX_PATH_BYT
       part_bytes = 1 + strcspn (rest + 1, "/");
       if (part_bytes == 1 || (part_bytes == 2 && rest[1] == '.'))
         continue;
-      memcpy (ret_path + length, rest, part_bytes);
+      memcpy (path + length, rest, part_bytes);
       length += part_bytes;
     }
-  ret_path[length] = '\0';
+  path[length] = '\0';
   return true;
 }
 
-/* The next two are not inlined, so that only array tasks need the stack for a path. */
-
-__attribute__ ((noinline)) static void
-note_path (InfLookupTable *table, int dir, const char *path, InfAccess access, const char *root)
+/* Returns whether @path surely has no link or "..". That saves using /proc, whose first use costs a
+ * short process a few percent. */
+static bool
+is_direct (int dir, const char *path)
 {
-  char real_path[INF_LOOKUP_MAX_PATH_BYTES];
+  const struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS };
 
-  if (resolve (dir, path, real_path) && strlen (real_path) > strlen (root))
-    note (table, real_path + strlen (root), access, false);
+  if (strstr (path, ".."))
+    return false;
+  long fd = syscall (SYS_openat2, dir, path, &how, sizeof how);
+  if (fd < 0)
+    return errno == ENOENT;
+  syscall (SYS_close, fd);
+  return true;
 }
 
-__attribute__ ((noinline)) static void
-note_fd (InfLookupTable *table, int fd, int flags, const char *root)
+/* Finds the real path that a file at @dir and @path has, or will have once its folders exist.
+ * @fd: the file if it is open, or -1. Only then is a link at the end followed
+ * @path: may be empty if @fd is given */
+static bool
+resolve (int fd, int dir, const char *path, char ret_path[static INF_LOOKUP_MAX_PATH_BYTES])
 {
-  InfAccess access = flags & (O_TRUNC | O_EXCL) ? INF_ACCESS_REPLACE : INF_ACCESS_READ;
+  char absolute[INF_LOOKUP_MAX_PATH_BYTES];
+  bool has_absolute = *path != '\0' && inf_lookups_make_absolute (dir, path, absolute);
+
+  *ret_path = '\0';
+  if (has_absolute && is_direct (dir, path))
+    return append_names (ret_path, absolute);
+  if (fd >= 0)
+    return read_fd_path (fd, ret_path) > 0;
+  if (!has_absolute)
+    return false;
+  const char *rest = resolve_existing_folder (absolute, ret_path);
+  return rest && append_names (ret_path, rest);
+}
+
+/* Not inlined, so that only array tasks need the stack for a path. */
+__attribute__ ((noinline)) static void
+resolve_and_note (InfLookupTable *table, const Call *call)
+{
   char path[INF_LOOKUP_MAX_PATH_BYTES];
+  size_t root_bytes = strlen (call->root);
 
-  if (read_fd_path (fd, path) > strlen (root))
-    note (table, path + strlen (root), access, (flags & O_EXCL) != 0);
+  if (resolve (call->fd, call->dir, call->path, path) && strlen (path) > root_bytes)
+    note (table, path + root_bytes, call->access, call->is_exclusive);
 }
 
-/* Notes an @access to @dir and @path, as for openat(). Preserves errno, like the next two.
- * @root: where the caller sees the sandbox's root directory; "" in the sandbox */
-void
-inf_first_access_note_path (int dir, const char *path, InfAccess access, const char *root)
+static void
+note_call (const Call *call)
 {
-  if (*path == '\0' || inf_lookups_is_in_any (path, software_dirs))
+  if (inf_lookups_is_in_any (call->path, software_dirs))
     return;
   int saved_errno = errno;
   InfLookupTable *table = get_task_table ();
   if (table)
-    note_path (table, dir, path, access, root);
+    resolve_and_note (table, call);
   errno = saved_errno;
 }
 
-static bool
-reads_or_replaces (int flags)
+/* Notes an @access to @dir and @path, as for openat(). Preserves errno.
+ * @root: where the caller sees the sandbox's root directory; "" in the sandbox */
+void
+inf_first_access_note_path (int dir, const char *path, InfAccess access, const char *root)
 {
-  if (flags & (O_PATH | O_DIRECTORY))
-    return false;
-  return (flags & O_ACCMODE) != O_WRONLY || (flags & (O_TRUNC | O_EXCL)) != 0;
+  note_call (&(Call){ -1, dir, path, root, access, false });
 }
 
-/* @fd: the result of a successful open() with @flags; @root: as above */
+/**
+ * inf_first_access_note_open:
+ * @fd: the result of openat() with @dir, @path and @flags, which may have failed
+ * @path: may be empty if it is unknown
+ * @root: as for inf_first_access_note_path()
+ *
+ * A failure counts too: a task that misses a file would have read it, had another task written it
+ * first. Preserves errno.
+ */
 void
-inf_first_access_note_open (int fd, int flags, const char *root)
+inf_first_access_note_open (int fd, int dir, const char *path, int flags, const char *root)
 {
-  int saved_errno = errno;
-  InfLookupTable *table = reads_or_replaces (flags) ? get_task_table () : NULL;
+  bool replaces = (flags & (O_TRUNC | O_EXCL)) != 0;
+  bool reads = (flags & O_ACCMODE) != O_WRONLY && !(flags & (O_PATH | O_DIRECTORY));
+  bool is_missed = fd < 0 && errno == ENOENT && !(flags & O_CREAT);
 
-  if (table)
-    note_fd (table, fd, flags, root);
-  errno = saved_errno;
-}
-
-/* Call this after openat() has failed. A task that misses a file would have read it, had another
- * task written it first. */
-void
-inf_first_access_note_failed_open (int dir, const char *path, int flags)
-{
-  if (errno == ENOENT && !(flags & O_CREAT) && reads_or_replaces (flags))
-    inf_first_access_note_path (dir, path, INF_ACCESS_READ, "");
+  if (fd >= 0 && replaces)
+    note_call (&(Call){ fd, dir, path, root, INF_ACCESS_REPLACE, (flags & O_EXCL) != 0 });
+  else if (reads && (fd >= 0 || is_missed))
+    note_call (&(Call){ fd, dir, path, root, INF_ACCESS_READ, false });
 }
 
 /* Forgets all accesses. None are recorded before the first call in a sandbox. */

@@ -12,8 +12,7 @@ typedef enum
 } InfAccess;
 
 void inf_first_access_note_path (int dir, const char *path, InfAccess access, const char *root);
-void inf_first_access_note_open (int fd, int flags, const char *root);
-void inf_first_access_note_failed_open (int dir, const char *path, int flags);
+void inf_first_access_note_open (int fd, int dir, const char *path, int flags, const char *root);
 
 void inf_first_access_start_task (void);
 bool inf_first_access_may_be_read (const char *path);

@@ -1,7 +1,5 @@
 #include "grid/runtime/preload/inf-write-mark.h"
 
-#include "grid/runtime/preload/inf-first-access.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -112,7 +110,7 @@ classify (int flags)
  * @fd: the result of open() with @flags, which may have failed
  * @root: where the caller sees the sandbox's root directory; "" in the sandbox
  *
- * Notes the access, and updates the file's mark. Call this before writing. Errors are ignored.
+ * Updates the file's mark. Call this before writing. Errors are ignored.
  */
 void
 inf_write_mark_note_open (int fd, int flags, const char *root)
@@ -120,10 +118,7 @@ inf_write_mark_note_open (int fd, int flags, const char *root)
   InfMarkKind kind = classify (flags);
   int saved_errno = errno;
 
-  if (fd < 0)
-    return;
-  inf_first_access_note_open (fd, flags, root);
-  if (kind != INF_MARK_NONE && !try_to_mark (fd, kind, root))
+  if (fd >= 0 && kind != INF_MARK_NONE && !try_to_mark (fd, kind, root))
     try_to_mark (fd, kind, root);
   errno = saved_errno;
 }

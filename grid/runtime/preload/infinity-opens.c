@@ -38,8 +38,7 @@
 static int
 watch_open (int fd, int dir, const char *path, int flags)
 {
-  if (fd < 0)
-    inf_first_access_note_failed_open (dir, path, flags);
+  inf_first_access_note_open (fd, dir, path, flags, "");
   if (fd >= 0)
     inf_write_mark_note_open (fd, flags, "");
   else if (flags & O_CREAT)

@@ -1,5 +1,6 @@
 #include "grid/runtime/slurm/inf-script-runner.h"
 
+#include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
@@ -219,7 +220,9 @@ open_files (const char *output, const char *error)
   runner.error_file = inf_srun_rank_open_output (error, flags);
   if (runner.error_file < 0)
     return false;
+  inf_first_access_note_open (runner.output_file, AT_FDCWD, "", O_WRONLY | flags, "");
   inf_write_mark_note_open (runner.output_file, O_WRONLY | O_APPEND | flags, "");
+  inf_first_access_note_open (runner.error_file, AT_FDCWD, "", O_WRONLY | flags, "");
   inf_write_mark_note_open (runner.error_file, O_WRONLY | O_APPEND | flags, "");
   if (getenv ("SLURM_RESTART_COUNT"))
     dprintf (runner.error_file, "infinity: this job was restarted; 'infinity job log' has the "

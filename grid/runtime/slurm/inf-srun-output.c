@@ -1,5 +1,6 @@
 #include "grid/runtime/slurm/inf-srun-output.h"
 
+#include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/step/inf-step-error.h"
@@ -304,6 +305,7 @@ create_files (const char *pattern)
 
       if (fd < 0)
         return false;
+      inf_first_access_note_open (fd, AT_FDCWD, "", O_WRONLY | flags, "");
       inf_write_mark_note_open (fd, O_WRONLY | O_APPEND | flags, "");
       close (fd);
     }
