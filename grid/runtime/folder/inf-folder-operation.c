@@ -1,5 +1,6 @@
 #include "grid/runtime/folder/inf-folder-operation.h"
 
+#include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 
 #include <limits.h>
@@ -238,6 +239,8 @@ rename_entry (InfFolderOperation *self, int from_fd)
     return -EINVAL;
   if (renameat2 (from_fd, from, to_fd, to, in->flags) < 0)
     return -errno;
+  inf_first_access_note_path (from_fd, from, INF_ACCESS_READ, FOLDER_ROOT);
+  inf_first_access_note_path (to_fd, to, INF_ACCESS_REPLACE, FOLDER_ROOT);
   if (inf_folder_fd_stat (to_fd, to, &info) == 0)
     inf_folder_nodes_move (self->nodes, in->newdir, to, &info);
   if ((in->flags & RENAME_EXCHANGE) && inf_folder_fd_stat (from_fd, from, &info) == 0)
@@ -332,6 +335,7 @@ add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
   guint32 access = flags & (O_ACCMODE | O_APPEND);
   gboolean is_leased = access == O_RDONLY && fcntl (fd, F_SETLEASE, F_RDLCK) == 0;
 
+  inf_first_access_note_open (fd, AT_FDCWD, "", (int)flags, FOLDER_ROOT);
   inf_write_mark_note_open (fd, (int)flags, FOLDER_ROOT);
   handle->lease = is_leased ? INF_FOLDER_LEASED : INF_FOLDER_UNLEASED;
   handle->is_cached = (is_leased && is_worth_caching (self, handle))

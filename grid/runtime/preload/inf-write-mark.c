@@ -149,3 +149,23 @@ inf_write_mark_note_rename (const char *from, const char *to)
     lremovexattr (from, INF_WRITE_MARK_ATTRIBUTE);
   errno = saved_errno;
 }
+
+/* Marks the regular file @path as updated if it counts as replaced, because it was read before.
+ * @mode: its permissions */
+void
+inf_write_mark_note_rewrite (const char *path, unsigned mode)
+{
+  InfWriteMark mark = { 0 };
+  bool is_read_only = !(mode & S_IWUSR);
+
+  lgetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark);
+  if (mark.kind != INF_MARK_REPLACED)
+    return;
+  mark.kind = INF_MARK_UPDATED;
+  /* Setting an attribute takes write permission. */
+  if (is_read_only)
+    chmod (path, mode | S_IWUSR);
+  lsetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, 0);
+  if (is_read_only)
+    chmod (path, mode);
+}
