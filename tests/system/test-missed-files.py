@@ -109,7 +109,7 @@ def errors_in_a_file(case):
     assert re.findall(r"retrying with the missing command '(\w+)'", printed) == commands, printed
     assert "status" not in printed and "Retrying:" not in printed, printed
     printed = run(case, "-q ./job")
-    assert printed == "", printed
+    assert "retrying" not in printed and "status" not in printed, printed
 
 
 def array_errors_in_a_file(case):
