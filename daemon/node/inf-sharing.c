@@ -55,6 +55,10 @@ apply_verdict (InfSharing *self)
   inf_capacity_set_paused (session->capacity,
                            is_sharing ? NULL : inf_owner_reason_describe (verdict.reason),
                            verdict.reason == INF_OWNER_ON_BATTERY, verdict.hours_end_unix_us);
+  for (guint i = 0; i < session->host->leases->all->len; i++)
+    inf_host_lease_suspend (session->host->leases->all->pdata[i],
+                            is_sharing ? INF_SUSPENSION_NONE : INF_SUSPENSION_PAUSED,
+                            verdict.until_unix_us);
   if (is_sharing || !pause_stops (self, verdict.reason))
     return;
   inf_host_service_end_all_async (session->host, inf_owner_reason_describe (verdict.reason), NULL,

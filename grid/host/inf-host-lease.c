@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-fd.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
+#include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/lease/inf-saved-lease.h"
 
 #include <fcntl.h>
@@ -30,6 +31,7 @@ struct _InfHostLease
   gboolean drops_folder;   /* only the checkpoint of a batch is kept */
   InfSavedLease *restored; /* NULL unless the lease is from before a restart */
 
+  gint64 granted_us;
   gint64 granted_boottime_us;
   gint64 boot_unix_us;  /* boot time, used to detect wall clock changes */
   gint64 since_unix_us; /* when the lease was granted */
@@ -119,6 +121,17 @@ on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
   handle (self, (InfLeaseEvent){ INF_LEASE_ON_HOST_FAULT, reason, .fault = fault });
 }
 
+static void
+on_suspended_elsewhere (gpointer user_data)
+{
+  InfHostLease *self = user_data;
+  guint own_index = inf_lease_files_get_prepare (self->parts.files)->own_index;
+  const InfSuspension other = inf_lease_heartbeat_get_suspension (self->parts.heartbeat, own_index);
+
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_OTHER_SUSPENSION,
+                                 .waits_for_others = other.reason != INF_SUSPENSION_NONE });
+}
+
 /* Tells the job's other hosts how it has ended here. */
 static void
 stop_heartbeat (InfHostLease *self)
@@ -170,14 +183,15 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, const InfPeerId *su
   inf_lease_log_set_func (inf_lease_sandbox_get_log (parts->sandbox), inf_lease_checkpoints_feed,
                           parts->checkpoints);
   parts->collector = inf_lease_collector_new (context, lease, parts->files);
-  parts->heartbeat
-      = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere, self);
+  parts->heartbeat = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere,
+                                              on_suspended_elsewhere, self);
   g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self,
                            G_CONNECT_SWAPPED);
   self->submitter = *submitter;
   self->submitter_name = g_strdup (submitter_name);
   self->array_id = g_strdup (array_id);
   self->job_name = g_strdup (job_name);
+  self->granted_us = g_get_monotonic_time ();
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;
@@ -667,13 +681,15 @@ take_readings (InfHostLease *self)
   const InfHostLeaseParts *parts = &self->parts;
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
   gint64 now_us = g_get_monotonic_time ();
-  /* A suspend counts toward the lease's duration, but the download of input files does not. */
-  gint64 age_us = inf_clock_get_boottime_us () - self->granted_boottime_us
-                  - inf_lease_files_get_staging_us (parts->files);
+  /* Neither sleep nor the download of input files counts toward the lease's duration. */
+  gint64 awake_us = now_us - self->granted_us;
+  gint64 age_us = awake_us - inf_lease_files_get_staging_us (parts->files);
+  gint64 slept_us = inf_clock_get_boottime_us () - self->granted_boottime_us - awake_us;
 
   return (InfLeaseReadings){
     .now_us = now_us,
     .expiry_us = now_us - age_us + (terms->expires_unix_us - terms->signed_unix_us),
+    .slept_us = MAX (slept_us, 0),
     .unpaid_us = inf_meter_host_get_deadline_us (parts->meter),
     .has_voucher = inf_meter_host_is_started (parts->meter),
     .is_first_host
@@ -684,6 +700,47 @@ take_readings (InfHostLease *self)
     .fetched_us = inf_lease_collector_get_served_us (parts->collector),
     .disk_bytes = inf_host_lease_get_disk_bytes (self),
   };
+}
+
+/**
+ * inf_host_lease_suspend:
+ * @reason: %INF_SUSPENSION_NONE to resume
+ * @until_unix_us: when @reason is expected to end, or 0 if that is unknown
+ *
+ * Freezes the job on all of its hosts, now or as soon as it runs. It continues once no host has a
+ * reason any more.
+ */
+void
+inf_host_lease_suspend (InfHostLease *lease, InfSuspensionReason reason, gint64 until_unix_us)
+{
+  inf_lease_heartbeat_set_suspension (lease->parts.heartbeat, reason, until_unix_us);
+  if (reason != lease->machine.suspension.own_reason)
+    handle (lease, (InfLeaseEvent){ INF_LEASE_ON_OWN_SUSPENSION, .own_reason = reason });
+}
+
+/* Returns the reason that inf_host_lease_suspend() got last. */
+InfSuspensionReason
+inf_host_lease_get_own_suspension (InfHostLease *lease)
+{
+  return lease->machine.suspension.own_reason;
+}
+
+/* Returns why the job is frozen; all zero if it is not. */
+InfSuspension
+inf_host_lease_get_suspension (InfHostLease *lease)
+{
+  if (!lease->machine.suspension.is_frozen)
+    return (InfSuspension){ 0 };
+  return inf_lease_heartbeat_get_suspension (lease->parts.heartbeat, 0);
+}
+
+/* Returns how long the job has been frozen, or this machine asleep, in total. */
+gint64
+inf_host_lease_get_suspended_us (InfHostLease *lease)
+{
+  const InfLeaseReadings readings = take_readings (lease);
+
+  return inf_lease_machine_get_suspended_us (&lease->machine, &readings);
 }
 
 /* Returns whether the lease is among the first to be deleted when space is short. That is any but
@@ -774,6 +831,8 @@ inf_host_lease_charge (InfHostLease *lease, InfQuotas *quotas, gint64 now_us)
     lease->is_preemptible
         = inf_host_lease_is_expendable (lease)
           || inf_quotas_get_blocked_us (quotas, &lease->submitter, INF_UNPAID_STORING, now_us) > 0;
+  else if (lease->machine.suspension.is_frozen)
+    lease->is_preemptible = inf_lease_machine_has_waited_for_others (&lease->machine, now_us);
   else
     lease->is_preemptible = !inf_lease_sandbox_is_running_program (lease->parts.sandbox)
                             && inf_quotas_must_yield (quotas, &lease->submitter, now_us);
@@ -781,18 +840,23 @@ inf_host_lease_charge (InfHostLease *lease, InfQuotas *quotas, gint64 now_us)
 }
 
 /* Returns whether other jobs may take the lease's slots and disk space, because it runs no program
- * and its submitter has used up its quota. */
+ * and its submitter has used up its quota. They may also take the slots of a job that has long been
+ * frozen for another host. */
 gboolean
 inf_host_lease_is_preemptible (InfHostLease *lease)
 {
   return lease->is_preemptible;
 }
 
-/* Ensures that a preemptible lease never starts a program. */
+/* Ensures that a preemptible lease never starts or continues a program. */
 void
 inf_host_lease_preempt (InfHostLease *lease)
 {
-  if (inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING)
+  if (lease->machine.suspension.is_frozen)
+    inf_host_lease_withdraw_async (
+        lease, "the job was waiting for another host, and another job needs this one",
+        INF_HOST_POLICY_NOTICE_S, NULL, NULL);
+  else if (inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING)
     inf_host_lease_end_async (
         lease, "the job took too long to start, and another job needs the host", NULL, NULL);
 }
@@ -983,6 +1047,13 @@ carry_out (InfHostLease *self, InfLeaseActions actions)
 
   if (self->machine.end_reason)
     inf_lease_sandbox_withhold_status (parts->sandbox);
+  if (actions & (INF_LEASE_DO_FREEZE | INF_LEASE_DO_THAW))
+    {
+      gboolean is_frozen = (actions & INF_LEASE_DO_FREEZE) != 0;
+
+      inf_meter_host_set_suspended (parts->meter, is_frozen, g_get_monotonic_time ());
+      inf_lease_sandbox_set_frozen (parts->sandbox, is_frozen);
+    }
   if (actions & INF_LEASE_DO_NOTE_TIME_OVER)
     inf_lease_spool_note_paid_time_over (parts->spool, inf_meter_host_get_funded_ms (parts->meter));
   if (actions & INF_LEASE_DO_TERMINATE)

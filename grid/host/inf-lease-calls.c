@@ -3,6 +3,7 @@
 #include "common/inf-fd.h"
 #include "grid/host/collect/inf-live-files.h"
 #include "grid/host/run/inf-participants.h"
+#include "grid/lease/inf-price.h"
 
 #include <string.h>
 
@@ -323,6 +324,9 @@ on_spool_read (GObject *source, GAsyncResult *result, gpointer user_data)
     .fault = *inf_host_lease_get_fault (lease),
     .network = inf_host_lease_get_network_use (lease),
     .is_contended = inf_host_lease_is_contended (lease),
+    .suspension = inf_host_lease_get_suspension (lease),
+    .suspended_ms
+    = MIN ((guint64)inf_host_lease_get_suspended_us (lease) / 1000, INF_SERVED_MS_MAX),
     .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
   };
 
@@ -454,6 +458,7 @@ inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
 {
   const InfLeaseTerminate *request = inf_rpc_get_request (call);
 
+  inf_host_lease_handle (lease, INF_LEASE_ON_SIGNAL);
   /* The submitter may notice a lost host before this host has missed a heartbeat. */
   if (request->has_lost_host)
     inf_lease_checkpoints_stop (inf_host_lease_get_parts (lease)->checkpoints);

@@ -17,6 +17,10 @@
  *    ▼
  *  STOPPING ──sandbox stopped, spool finished──▶ STOPPED ──close, or discarded───────▶ CLOSED
  *
+ * A RUNNING job that is paid for is frozen while this host or another one has a reason to suspend
+ * it. Its meter and its time limit then stand still. Leaving RUNNING thaws it, so that it can use
+ * the notice of a stop.
+ *
  * A TERMINATING program has received SIGTERM. After an exit, the lease waits only for its first
  * voucher. A stopped lease retains its outputs and its bill until the submitter returns. A paid
  * lease is saved in its directory, and is STOPPED after a restart of this node.
@@ -31,6 +35,8 @@
 /* After another host's notice, infinity-tee (the wrapper around each rank) hides the exit of this
  * host's ranks from mpiexec. The job would therefore hang if the other host did not stop. */
 #define NOTICE_TIMEOUT_US (2 * INF_HOST_POLICY_MAX_NOTICE_S * G_TIME_SPAN_SECOND)
+/* A submitter must not hold slots for free by having another host suspend its job. */
+#define MAX_WAIT_FOR_OTHERS_US (10 * G_TIME_SPAN_MINUTE)
 
 void
 inf_lease_machine_clear (InfLeaseMachine *self)
@@ -60,6 +66,56 @@ static gboolean
 has_exited (const InfLeaseMachine *self)
 {
   return self->phase == INF_LEASE_PHASE_EXITING || self->phase == INF_LEASE_PHASE_EXITED;
+}
+
+/* Returns the time for which the job has been frozen, and which the totals do not include yet. */
+static gint64
+get_uncounted_us (const InfLeaseSuspension *suspension, gint64 now_us)
+{
+  return suspension->is_frozen ? now_us - suspension->counted_us : 0;
+}
+
+static gint64
+get_frozen_us (const InfLeaseMachine *self, gint64 now_us)
+{
+  return self->suspension.total_us + get_uncounted_us (&self->suspension, now_us);
+}
+
+/* Returns how long the job has been frozen, or this machine asleep, in total. */
+gint64
+inf_lease_machine_get_suspended_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  return get_frozen_us (self, readings->now_us) + readings->slept_us;
+}
+
+/* Returns whether the job is frozen only for other hosts, and has been for so long in total that
+ * other jobs may take its slots. */
+gboolean
+inf_lease_machine_has_waited_for_others (const InfLeaseMachine *self, gint64 now_us)
+{
+  const InfLeaseSuspension *suspension = &self->suspension;
+
+  if (!suspension->is_frozen || suspension->own_reason != INF_SUSPENSION_NONE)
+    return FALSE;
+  return suspension->for_others_us + get_uncounted_us (suspension, now_us)
+         >= MAX_WAIT_FOR_OTHERS_US;
+}
+
+static gint64
+get_expiry_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  return readings->expiry_us + get_frozen_us (self, readings->now_us);
+}
+
+/* Returns when a running job will have been suspended for too long. */
+static gint64
+get_suspension_deadline_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  gint64 left_us = INF_SUSPENSION_MAX_US - inf_lease_machine_get_suspended_us (self, readings);
+
+  if (self->phase != INF_LEASE_PHASE_RUNNING || (left_us > 0 && !self->suspension.is_frozen))
+    return G_MAXINT64;
+  return readings->now_us + left_us;
 }
 
 /* Returns when the retention of a stopped lease ends. A download delays that, but only for as long
@@ -109,8 +165,11 @@ get_program_deadline_us (const InfLeaseMachine *self, const InfLeaseReadings *re
 gint64
 inf_lease_machine_get_deadline_us (const InfLeaseMachine *self, const InfLeaseReadings *readings)
 {
-  gint64 deadline_us = MIN (readings->unpaid_us, readings->expiry_us);
+  gint64 deadline_us = MIN (readings->unpaid_us, get_expiry_us (self, readings));
+  gint64 suspension_deadline_us = get_suspension_deadline_us (self, readings);
 
+  if (self->suspension.is_frozen)
+    return suspension_deadline_us;
   /* A download does not count toward the lease's duration. The meter detects a stalled one. */
   if (self->phase == INF_LEASE_PHASE_STAGING)
     return readings->unpaid_us;
@@ -122,6 +181,7 @@ inf_lease_machine_get_deadline_us (const InfLeaseMachine *self, const InfLeaseRe
   if (self->phase == INF_LEASE_PHASE_TERMINATING)
     deadline_us
         = MIN (deadline_us, MIN (self->terminating.grace_end_us, self->terminating.notice_end_us));
+  deadline_us = MIN (deadline_us, suspension_deadline_us);
   return MIN (deadline_us, get_program_deadline_us (self, readings));
 }
 
@@ -195,6 +255,15 @@ withdraw (InfLeaseMachine *self, const char *reason, gint64 end_us)
   return actions;
 }
 
+/* Ends the lease as an owner's stop, which costs the job no retry. */
+static InfLeaseActions
+reclaim (InfLeaseMachine *self, const char *reason, gint64 end_us)
+{
+  if (self->phase < INF_LEASE_PHASE_RUNNING || is_program_running (self))
+    set_reason (self, reason, &(InfHostFault){ .is_reclaimed = TRUE });
+  return withdraw (self, reason, end_us);
+}
+
 static InfLeaseActions
 end_funded_time (InfLeaseMachine *self, const InfLeaseReadings *readings)
 {
@@ -236,9 +305,12 @@ handle_deadline (InfLeaseMachine *self, const InfLeaseReadings *readings)
       self->storage = INF_LEASE_SYNCING;
       return INF_LEASE_DO_SYNC;
     }
+  if (now_us >= get_suspension_deadline_us (self, readings))
+    return reclaim (self, "the job was suspended for a day",
+                    now_us + INF_HOST_POLICY_NOTICE_S * G_TIME_SPAN_SECOND);
   if (now_us >= get_program_deadline_us (self, readings))
     return has_exited (self) ? begin_stopping (self, NULL) : end_funded_time (self, readings);
-  if (self->phase != INF_LEASE_PHASE_STAGING && now_us >= readings->expiry_us)
+  if (self->phase != INF_LEASE_PHASE_STAGING && now_us >= get_expiry_us (self, readings))
     return begin_stopping (self, "the lease expired");
   if (self->phase < INF_LEASE_PHASE_RUNNING)
     return begin_stopping (self, "the submitter did not start the program in time");
@@ -273,9 +345,7 @@ dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeas
         break;
       return self->storage == INF_LEASE_UNSAVED ? INF_LEASE_DO_SAVE : 0;
     case INF_LEASE_ON_WITHDRAW:
-      if (self->phase < INF_LEASE_PHASE_RUNNING || is_program_running (self))
-        set_reason (self, event->reason, &(InfHostFault){ .is_reclaimed = TRUE });
-      return withdraw (self, event->reason, now_us + event->notice_s * G_TIME_SPAN_SECOND);
+      return reclaim (self, event->reason, now_us + event->notice_s * G_TIME_SPAN_SECOND);
     case INF_LEASE_ON_OVERDRAWN:
       if (is_withdrawing (self))
         break;
@@ -287,6 +357,15 @@ dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeas
           && self->terminating.notice_end_us == G_MAXINT64)
         self->terminating.notice_end_us = now_us + NOTICE_TIMEOUT_US;
       break;
+    case INF_LEASE_ON_SIGNAL:
+      self->suspension.is_signaled = TRUE;
+      break;
+    case INF_LEASE_ON_OWN_SUSPENSION:
+      self->suspension.own_reason = event->own_reason;
+      return self->suspension.is_frozen ? INF_LEASE_DO_REPORT_STATE : 0;
+    case INF_LEASE_ON_OTHER_SUSPENSION:
+      self->suspension.waits_for_others = event->waits_for_others;
+      return self->suspension.is_frozen ? INF_LEASE_DO_REPORT_STATE : 0;
     case INF_LEASE_ON_HOST_FAULT:
       set_reason (self, event->reason, event->fault);
       /* Nothing can be saved without the first host, which has the job's folder and its output. */
@@ -343,6 +422,41 @@ dispatch (InfLeaseMachine *self, const InfLeaseReadings *readings, const InfLeas
   return 0;
 }
 
+static void
+count_suspended_time (InfLeaseSuspension *suspension, gint64 now_us)
+{
+  gint64 new_us = get_uncounted_us (suspension, now_us);
+
+  suspension->total_us += new_us;
+  if (suspension->own_reason == INF_SUSPENSION_NONE)
+    suspension->for_others_us += new_us;
+  suspension->counted_us = now_us;
+}
+
+/* Freezes or thaws the job after any event. A job is not frozen before its first voucher, because
+ * the submitter is still waiting for its launch. */
+static InfLeaseActions
+follow_suspension (InfLeaseMachine *self, const InfLeaseReadings *readings)
+{
+  InfLeaseSuspension *suspension = &self->suspension;
+  gboolean has_reason
+      = suspension->own_reason != INF_SUSPENSION_NONE || suspension->waits_for_others;
+  gboolean must_freeze
+      = has_reason && self->phase == INF_LEASE_PHASE_RUNNING && readings->has_voucher;
+
+  /* A job that has got SIGTERM may save its state, but cannot escape a suspension in this way. */
+  if (must_freeze && suspension->is_signaled)
+    {
+      begin_terminating (self);
+      self->terminating.grace_end_us = readings->now_us + INF_JOB_MAX_GRACE_US;
+      must_freeze = FALSE;
+    }
+  if (must_freeze == suspension->is_frozen)
+    return 0;
+  suspension->is_frozen = must_freeze;
+  return (must_freeze ? INF_LEASE_DO_FREEZE : INF_LEASE_DO_THAW) | INF_LEASE_DO_REPORT_STATE;
+}
+
 /* Asserts what holds after every event, in whatever order a submitter causes them. */
 static void
 check_invariants (const InfLeaseMachine *self, InfLeasePhase from, InfLeaseActions actions)
@@ -358,6 +472,8 @@ check_invariants (const InfLeaseMachine *self, InfLeasePhase from, InfLeaseActio
     g_assert (self->phase == INF_LEASE_PHASE_TERMINATING);
   if (actions & INF_LEASE_DO_FORGET)
     g_assert (self->phase == INF_LEASE_PHASE_CLOSED);
+  if (self->suspension.is_frozen)
+    g_assert (self->phase == INF_LEASE_PHASE_RUNNING);
   if (self->storage == INF_LEASE_SYNCING)
     g_assert (self->phase == INF_LEASE_PHASE_STOPPED);
 }
@@ -368,8 +484,10 @@ inf_lease_machine_handle (InfLeaseMachine *self, const InfLeaseReadings *reading
                           const InfLeaseEvent *event)
 {
   InfLeasePhase from = self->phase;
-  InfLeaseActions actions = dispatch (self, readings, event);
 
+  count_suspended_time (&self->suspension, readings->now_us);
+  InfLeaseActions actions = dispatch (self, readings, event);
+  actions |= follow_suspension (self, readings);
   check_invariants (self, from, actions);
   return actions;
 }

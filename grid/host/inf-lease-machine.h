@@ -21,6 +21,18 @@ typedef enum
   INF_LEASE_PHASE_CLOSED,
 } InfLeasePhase;
 
+/* Whether a RUNNING job is frozen, and for how long it has been. */
+typedef struct
+{
+  InfSuspensionReason own_reason; /* set in any phase, and applies once the job is paid for */
+  gboolean waits_for_others;      /* another host of the job has a reason */
+  gboolean is_signaled;           /* the submitter has sent SIGTERM */
+  gboolean is_frozen;
+  gint64 counted_us; /* the time up to which the totals below are counted */
+  gint64 total_us;
+  gint64 for_others_us; /* the part of @total_us without an own reason */
+} InfLeaseSuspension;
+
 /* The host's side of one lease, without I/O. It starts as all zero. Times are monotonic, and a
  * deadline that does not apply is G_MAXINT64. */
 typedef struct
@@ -56,6 +68,7 @@ typedef struct
     INF_LEASE_RETAIN_BRIEFLY,
     INF_LEASE_RETAIN_NOTHING,
   } retention;
+  InfLeaseSuspension suspension;
   gboolean is_exit_unexpected;
   char *end_reason;   /* why this host ended the lease, or NULL */
   InfHostFault fault; /* the other host that is the cause of @end_reason, if any */
@@ -65,7 +78,8 @@ typedef struct
 typedef struct
 {
   gint64 now_us;
-  gint64 expiry_us;
+  gint64 expiry_us; /* without the time for which the job was frozen */
+  gint64 slept_us;  /* how long this machine has slept since the grant; @now_us stood still */
   gint64 unpaid_us; /* the meter's deadline */
   gboolean has_voucher;
   gboolean is_first_host;
@@ -87,8 +101,11 @@ typedef enum
   INF_LEASE_ON_WITHDRAW,  /* with a reason and notice_s */
   INF_LEASE_ON_OVERDRAWN, /* with a reason */
   INF_LEASE_ON_NOTICE,
-  INF_LEASE_ON_HOST_FAULT, /* with a reason and its fault */
-  INF_LEASE_ON_FAILURE,    /* records its reason, but ends nothing */
+  INF_LEASE_ON_SIGNAL,           /* the submitter is about to send SIGTERM */
+  INF_LEASE_ON_OWN_SUSPENSION,   /* with own_reason, which is none to resume */
+  INF_LEASE_ON_OTHER_SUSPENSION, /* with waits_for_others */
+  INF_LEASE_ON_HOST_FAULT,       /* with a reason and its fault */
+  INF_LEASE_ON_FAILURE,          /* records its reason, but ends nothing */
   INF_LEASE_ON_EXIT,
   INF_LEASE_ON_FIRST_HOST_EXIT,
   INF_LEASE_ON_END,             /* with a reason unless the end is normal, and perhaps a fault */
@@ -109,24 +126,28 @@ typedef struct
   {
     const InfHostFault *fault;
     guint notice_s;
+    InfSuspensionReason own_reason;
+    gboolean waits_for_others;
   };
 } InfLeaseEvent;
 
 /* To be carried out in this order. The comments name the event that reports completion. */
 typedef enum
 {
-  INF_LEASE_DO_NOTE_TIME_OVER = 1 << 0,
-  INF_LEASE_DO_TERMINATE = 1 << 1, /* END */
-  INF_LEASE_DO_STOP_CLOCK = 1 << 2,
-  INF_LEASE_DO_NOTE_EXIT = 1 << 3,
-  INF_LEASE_DO_DISCONNECT = 1 << 4,
-  INF_LEASE_DO_STOP_SANDBOX = 1 << 5, /* SANDBOX_STOPPED; SPOOL_FINISHED if there is none */
-  INF_LEASE_DO_FINISH_SPOOL = 1 << 6, /* SPOOL_FINISHED */
-  INF_LEASE_DO_SETTLE = 1 << 7,
-  INF_LEASE_DO_SAVE = 1 << 8, /* SAVED, on success */
-  INF_LEASE_DO_SYNC = 1 << 9, /* SYNCED */
-  INF_LEASE_DO_FORGET = 1 << 10,
-  INF_LEASE_DO_REPORT_STATE = 1 << 11,
+  INF_LEASE_DO_FREEZE = 1 << 0,
+  INF_LEASE_DO_THAW = 1 << 1,
+  INF_LEASE_DO_NOTE_TIME_OVER = 1 << 2,
+  INF_LEASE_DO_TERMINATE = 1 << 3, /* END */
+  INF_LEASE_DO_STOP_CLOCK = 1 << 4,
+  INF_LEASE_DO_NOTE_EXIT = 1 << 5,
+  INF_LEASE_DO_DISCONNECT = 1 << 6,
+  INF_LEASE_DO_STOP_SANDBOX = 1 << 7, /* SANDBOX_STOPPED; SPOOL_FINISHED if there is none */
+  INF_LEASE_DO_FINISH_SPOOL = 1 << 8, /* SPOOL_FINISHED */
+  INF_LEASE_DO_SETTLE = 1 << 9,
+  INF_LEASE_DO_SAVE = 1 << 10, /* SAVED, on success */
+  INF_LEASE_DO_SYNC = 1 << 11, /* SYNCED */
+  INF_LEASE_DO_FORGET = 1 << 12,
+  INF_LEASE_DO_REPORT_STATE = 1 << 13,
 } InfLeaseActions;
 
 InfLeaseActions inf_lease_machine_handle (InfLeaseMachine *machine,
@@ -139,3 +160,6 @@ gint64 inf_lease_machine_get_deadline_us (const InfLeaseMachine *machine,
                                           const InfLeaseReadings *readings);
 gint64 inf_lease_machine_get_retention_end_us (const InfLeaseMachine *machine,
                                                const InfLeaseReadings *readings);
+gint64 inf_lease_machine_get_suspended_us (const InfLeaseMachine *machine,
+                                           const InfLeaseReadings *readings);
+gboolean inf_lease_machine_has_waited_for_others (const InfLeaseMachine *machine, gint64 now_us);

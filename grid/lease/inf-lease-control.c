@@ -61,6 +61,7 @@ static const InfField heartbeat_fields[] = {
   { "submitter", INF_FIXED_BYTES (InfJobHeartbeat, submitter) },
   { "ended", INF_BOOLEAN (InfJobHeartbeat, has_ended) },
   { "fault", INF_RECORD (InfJobHeartbeat, fault, inf_host_fault_type) },
+  { "suspension", INF_RECORD (InfJobHeartbeat, suspension, inf_suspension_type) },
 };
 const InfRecordType inf_heartbeat_type
     = { "job heartbeat", INF_FIELDS (InfJobHeartbeat, heartbeat_fields) };
@@ -81,7 +82,9 @@ static const InfField followed_fields[] = {
   { "fault", INF_RECORD (InfLeaseFollowed, fault, inf_host_fault_type) },
   { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
   { "network", INF_RECORD (InfLeaseFollowed, network, inf_network_use_type) },
-  { "contended", INF_BOOLEAN (InfLeaseFollowed, is_contended), .flags = INF_FIELD_OPTIONAL },
+  { "contended", INF_BOOLEAN (InfLeaseFollowed, is_contended) },
+  { "suspension", INF_RECORD (InfLeaseFollowed, suspension, inf_suspension_type) },
+  { "suspended-ms", INF_UINT64 (InfLeaseFollowed, suspended_ms), .max = INF_SERVED_MS_MAX },
 };
 const InfRecordType inf_lease_followed_type
     = { "lease follow reply", INF_FIELDS (InfLeaseFollowed, followed_fields),

@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-peer-id.h"
 #include "libinfinity/spec/inf-job-id.h"
 #include "libinfinity/views/inf-network-use.h"
+#include "libinfinity/views/inf-suspension.h"
 
 /* A request that only names a lease. Every other request about a lease starts with the same member,
  * so it can be read as this type. So can a bare lease id, and a job id as an #InfJobRef. */
@@ -178,13 +179,15 @@ typedef struct
   gboolean is_reclaimed;
 } InfHostFault;
 
-/* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender. */
+/* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender, and why
+ * the receiver must suspend it. */
 typedef struct
 {
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   InfPeerId submitter;
   gboolean has_ended;
   InfHostFault fault;
+  InfSuspension suspension;
 } InfJobHeartbeat;
 
 extern const InfRecordType inf_host_fault_type, inf_heartbeat_type;
@@ -210,6 +213,8 @@ typedef struct
  * @fault: the other host whose failure is the cause of @reason, if any
  * @served_ms: the running time so far
  * @is_contended: whether another submitter waits for the host's slots
+ * @suspension: why the job is frozen on this host, if it is. A change ends the host's delay
+ * @suspended_ms: how long the lease has been frozen or asleep in total
  *
  * The reply to `lease.follow`.
  */
@@ -223,6 +228,8 @@ typedef struct
   guint64 served_ms;
   InfNetworkUse network;
   gboolean is_contended;
+  InfSuspension suspension;
+  guint64 suspended_ms;
 } InfLeaseFollowed;
 
 extern const InfRecordType inf_lease_follow_type, inf_lease_followed_type;

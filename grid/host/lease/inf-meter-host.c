@@ -18,7 +18,8 @@
  * The clock starts with the launch or an earlier voucher. It stops when the program exits or is
  * told to stop. Later vouchers are accepted but do not change the bill. Time that vouchers do
  * not cover is never billed, so the grace period is the host's risk. If a late voucher arrives,
- * the clock resumes where the previous voucher ended. */
+ * the clock resumes where the previous voucher ended. While the job is suspended, the clock stands
+ * still, and no voucher is due. */
 
 /* A job keeps running unpaid during a network outage, so a submitter could fake outages to get
  * free time. The total length of all outages is therefore limited to MAX_GRACES grace periods
@@ -35,7 +36,9 @@ struct _InfMeterHost
   gboolean is_started;
   gboolean is_finished;
   gboolean is_clock_stopped;
-  gint64 signed_us; /* when the wait for the program began, or 0 */
+  gboolean is_suspended; /* since @stopped_us */
+  gint64 suspended_us;   /* total duration of the suspensions that have ended */
+  gint64 signed_us;      /* when the wait for the program began, or 0 */
   guint64 files_bytes;
   gint64 progress_us;
   gint64 outage_us; /* total duration of outages */
@@ -54,6 +57,13 @@ static const InfLeaseTerms *
 terms_of (const InfMeterHost *meter)
 {
   return inf_lease_get_terms (meter->lease);
+}
+
+/* Returns the time that the clock shows at @now_us. */
+static gint64
+read_clock_us (const InfMeterHost *meter, gint64 now_us)
+{
+  return meter->is_clock_stopped || meter->is_suspended ? MIN (now_us, meter->stopped_us) : now_us;
 }
 
 /**
@@ -147,8 +157,8 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
       meter->start_us = meter->is_launched ? meter->launched_us : now_us;
       meter->covers_ms = voucher->covers_ms;
     }
-  gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : now_us;
-  gint64 unpaid_us = ran_until_us - meter->start_us - (gint64)meter->covers_ms * 1000;
+  gint64 unpaid_us
+      = read_clock_us (meter, now_us) - meter->start_us - (gint64)meter->covers_ms * 1000;
   if (unpaid_us > 0)
     {
       meter->start_us += unpaid_us;
@@ -167,7 +177,7 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
 gint64
 inf_meter_host_get_deadline_us (const InfMeterHost *meter)
 {
-  if (meter->is_finished)
+  if (meter->is_finished || meter->is_suspended)
     return G_MAXINT64;
   if (meter->is_started)
     {
@@ -190,6 +200,22 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
               meter->progress_us + INF_UNPAID_IDLE_US);
 }
 
+/* Stops or continues the clock of a running job. It must have a voucher. */
+void
+inf_meter_host_set_suspended (InfMeterHost *meter, gboolean is_suspended, gint64 now_us)
+{
+  g_assert (meter->is_started && !meter->is_clock_stopped && !meter->is_finished);
+  g_assert (meter->is_suspended != is_suspended);
+  meter->is_suspended = is_suspended;
+  if (is_suspended)
+    {
+      meter->stopped_us = now_us;
+      return;
+    }
+  meter->start_us += now_us - meter->stopped_us;
+  meter->suspended_us += now_us - meter->stopped_us;
+}
+
 /**
  * inf_meter_host_stop_clock:
  *
@@ -199,6 +225,7 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
 void
 inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us)
 {
+  g_assert (!meter->is_suspended);
   if (meter->is_clock_stopped)
     return;
   meter->is_clock_stopped = TRUE;
@@ -269,7 +296,7 @@ take (gint64 *taken_us, gint64 total_us)
 static gint64
 get_ran_us (const InfMeterHost *meter, gint64 end_us)
 {
-  gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : end_us;
+  gint64 ran_until_us = read_clock_us (meter, end_us);
 
   if (meter->is_started)
     return ran_until_us - meter->start_us + meter->outage_us;
@@ -287,7 +314,9 @@ inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us)
   gint64 end_us = meter->is_finished ? meter->finished_us : now_us;
   gint64 ran_us = get_ran_us (meter, end_us);
   gint64 paid_us = (gint64)inf_meter_host_get_served_ms (meter, now_us) * 1000;
-  gint64 waited_us = end_us - meter->signed_us - ran_us;
+  gint64 suspended_us
+      = meter->suspended_us + (meter->is_suspended ? end_us - meter->stopped_us : 0);
+  gint64 waited_us = end_us - meter->signed_us - ran_us - suspended_us;
   gint64 grace_s = MAX (terms_of (meter)->grace_us, INF_PAY_GRACE_US) / G_USEC_PER_SEC;
   InfUsedTime used = { .paid_us = take (&meter->taken.paid_us, paid_us) };
 
@@ -329,7 +358,8 @@ inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
 gboolean
 inf_meter_host_is_running (const InfMeterHost *meter)
 {
-  return meter->is_started && !meter->is_clock_stopped && !meter->is_finished;
+  return meter->is_started && !meter->is_clock_stopped && !meter->is_suspended
+         && !meter->is_finished;
 }
 
 gboolean
@@ -345,6 +375,8 @@ inf_meter_host_get_funded_for_us (const InfMeterHost *meter, gint64 now_us)
 {
   if (!meter->is_started || meter->is_finished)
     return 0;
+  if (meter->is_suspended)
+    now_us = meter->stopped_us;
   return MAX (meter->start_us - meter->outage_us + (gint64)meter->funded_ms * 1000 - now_us, 0);
 }
 
@@ -361,9 +393,8 @@ inf_meter_host_get_served_ms (const InfMeterHost *meter, gint64 now_us)
     return meter->final_ms;
   if (!meter->is_started)
     return 0;
-  if (meter->is_clock_stopped)
-    now_us = MIN (now_us, meter->stopped_us);
-  return MIN (inf_price_served_ms (now_us - meter->start_us), meter->covers_ms);
+  return MIN (inf_price_served_ms (read_clock_us (meter, now_us) - meter->start_us),
+              meter->covers_ms);
 }
 
 guint64

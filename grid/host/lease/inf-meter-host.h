@@ -17,6 +17,7 @@ void inf_meter_host_launched (InfMeterHost *meter, gint64 now_us);
 gboolean inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us,
                              GError **error);
 void inf_meter_host_fund (InfMeterHost *meter, guint64 funded_ms);
+void inf_meter_host_set_suspended (InfMeterHost *meter, gboolean is_suspended, gint64 now_us);
 void inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_finish (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, gint64 now_us);

@@ -1,6 +1,7 @@
 #include "grid/host/run/inf-lease-heartbeat.h"
 
 #include "common/inf-clock.h"
+#include "grid/lease/inf-lease-times.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
 
 #include <string.h>
@@ -8,11 +9,14 @@
 /* Every other host of a job calls `lease.heartbeat` on the first host, again and again. The first
  * host holds each call until its next tick, but replies at once when the job ends there. Another
  * host reports its own end in a last call. Both sides treat a long silence as the loss of the
- * other, and the first host passes a failure on to the remaining hosts. */
+ * other, and the first host passes a failure on to the remaining hosts.
+ *
+ * A call also says whether its sender has suspended the job, and a reply whether any host but the
+ * caller has. A change is sent at once. */
 
 #define TICK_MS 2000
 /* A first host that replies at once must not keep this one busy. */
-#define MAX_REPLIES_PER_TICK 2
+#define MAX_REPLIES_PER_TICK 8
 /* The job's connections end with their link, so the grace period of an outage no longer helps. This
  * is enough for a new link after a change of address. */
 #define LINK_DOWN_TIMEOUT_US inf_clock_scale_timeout (10 * G_TIME_SPAN_SECOND)
@@ -22,9 +26,11 @@ typedef struct
 {
   gint64 deadline_us; /* 0 if it is not expected to be heard from */
   gint64 heard_us;
-  gboolean is_cut_off;   /* its link has closed since it was last heard from */
-  gboolean has_finished; /* it reported a normal end after the job had ended here */
-  InfRpcCall *call;      /* its held call, or NULL */
+  gboolean is_cut_off;             /* its link has closed since it was last heard from */
+  gboolean has_finished;           /* it reported a normal end after the job had ended here */
+  InfSuspension suspension;        /* the last that it has reported */
+  InfSuspensionReason told_reason; /* in the last reply to it */
+  InfRpcCall *call;                /* its held call, or NULL */
 } Other;
 
 struct _InfLeaseHeartbeat
@@ -33,8 +39,11 @@ struct _InfLeaseHeartbeat
   InfLease *lease;
   InfLeaseFiles *files;
   InfJobEndedFunc on_ended;
+  InfJobSuspendedFunc on_suspended;
   gpointer user_data;
-  GArray *others; /* Other, by index in the job's network */
+  InfSuspensionReason own_reason;
+  gint64 own_until_unix_us; /* when @own_reason is expected to end, or 0 */
+  GArray *others;           /* Other, by index in the job's network */
   InfJobHeartbeat own;
   GCancellable *calling; /* NULL between calls */
   guint n_replies;       /* since the last tick */
@@ -45,12 +54,20 @@ struct _InfLeaseHeartbeat
 /* The arguments must outlive the result. */
 InfLeaseHeartbeat *
 inf_lease_heartbeat_new (InfJobContext *context, InfLease *lease, InfLeaseFiles *files,
-                         InfJobEndedFunc on_ended, gpointer user_data)
+                         InfJobEndedFunc on_ended, InfJobSuspendedFunc on_suspended,
+                         gpointer user_data)
 {
   InfLeaseHeartbeat *self = g_new (InfLeaseHeartbeat, 1);
 
-  *self = (InfLeaseHeartbeat){ context,  lease,     files,
-                               on_ended, user_data, g_array_new (FALSE, TRUE, sizeof (Other)) };
+  *self = (InfLeaseHeartbeat){
+    .context = context,
+    .lease = lease,
+    .files = files,
+    .on_ended = on_ended,
+    .on_suspended = on_suspended,
+    .user_data = user_data,
+    .others = g_array_new (FALSE, TRUE, sizeof (Other)),
+  };
   memcpy (self->own.job_id, inf_lease_get_terms (lease)->job_id, sizeof self->own.job_id);
   inf_peer_id_of_key (&inf_lease_get_terms (lease)->submitter, &self->own.submitter);
   return self;
@@ -92,12 +109,87 @@ get_other (InfLeaseHeartbeat *self, guint index)
   return &g_array_index (self->others, Other, index);
 }
 
+static InfSuspension
+get_own_suspension (InfLeaseHeartbeat *self)
+{
+  if (self->own_reason == INF_SUSPENSION_NONE)
+    return (InfSuspension){ 0 };
+  return (InfSuspension){ .reason = self->own_reason,
+                          .host_index = get_prepare (self)->own_index,
+                          .left_us = CLAMP (self->own_until_unix_us - g_get_real_time (), 0,
+                                            INF_LEASE_MAX_DURATION_US) };
+}
+
+/* Returns: why a host of the job wants it suspended, as far as this one knows. Of several, it is
+ *   this host, or else the one that will take longest
+ * @except_index: a host whose own reason does not count, or 0 */
+InfSuspension
+inf_lease_heartbeat_get_suspension (InfLeaseHeartbeat *self, guint except_index)
+{
+  InfSuspension found = { 0 };
+
+  if (self->own_reason != INF_SUSPENSION_NONE && except_index != get_prepare (self)->own_index)
+    return get_own_suspension (self);
+  for (guint i = 0; i < self->others->len; i++)
+    {
+      const InfSuspension *other = &get_other (self, i)->suspension;
+
+      if (other->reason == INF_SUSPENSION_NONE || other->host_index == except_index)
+        continue;
+      if (found.reason == INF_SUSPENSION_NONE || other->left_us > found.left_us)
+        found = *other;
+    }
+  return found;
+}
+
+/* Completes the held call of the host @index, if there is one. */
+static void
+reply_to (InfLeaseHeartbeat *self, guint index)
+{
+  InfRpcCall *call = g_steal_pointer (&get_other (self, index)->call);
+  InfJobHeartbeat reply = self->own;
+
+  if (!call)
+    return;
+  reply.suspension = inf_lease_heartbeat_get_suspension (self, index);
+  get_other (self, index)->told_reason = reply.suspension.reason;
+  inf_rpc_return (call, &reply);
+}
+
 static void
 reply_to_all (InfLeaseHeartbeat *self)
 {
   for (guint i = 0; i < self->others->len; i++)
-    if (get_other (self, i)->call)
-      inf_rpc_return (g_steal_pointer (&get_other (self, i)->call), &self->own);
+    reply_to (self, i);
+}
+
+/* Records what the host @index has reported. */
+static void
+note_suspension (InfLeaseHeartbeat *self, guint index, InfSuspension suspension)
+{
+  InfSuspension *known = &get_other (self, index)->suspension;
+  gboolean has_changed
+      = known->reason != suspension.reason || known->host_index != suspension.host_index;
+
+  *known = suspension;
+  if (!has_changed)
+    return;
+  reply_to_all (self);
+  self->on_suspended (self->user_data);
+}
+
+/* A host that has announced its sleep was reclaimed by its owner, and has not failed. */
+static void
+report_loss (InfLeaseHeartbeat *self, guint index)
+{
+  const InfSuspension *last = &get_other (self, index)->suspension;
+  const InfHostFault fault = {
+    .host_index = index,
+    .is_lost = TRUE,
+    .is_reclaimed = last->reason == INF_SUSPENSION_ASLEEP && last->host_index == index,
+  };
+
+  self->on_ended (&fault, self->user_data);
 }
 
 static void
@@ -138,8 +230,23 @@ call_first_host (InfLeaseHeartbeat *self, GAsyncReadyCallback callback)
 
   if (callback)
     self->calling = g_cancellable_new ();
+  self->own.suspension = get_own_suspension (self);
   inf_rpc_call_async (self->context->links, &first->peer_id, &inf_method_lease_heartbeat,
                       &self->own, self->calling, callback, self);
+}
+
+/* Returns: the untrusted @suspension from the first host, with a valid index of another host */
+static InfSuspension
+check_suspension (InfLeaseHeartbeat *self, InfSuspension suspension)
+{
+  const InfLeasePrepare *prepare = get_prepare (self);
+  gboolean is_other_host = suspension.host_index >= INF_SANDBOX_FIRST_HOST_INDEX
+                           && suspension.host_index <= prepare->participants->len
+                           && suspension.host_index != prepare->own_index;
+
+  if (!is_other_host)
+    suspension.host_index = INF_SANDBOX_FIRST_HOST_INDEX;
+  return suspension;
 }
 
 static void
@@ -155,8 +262,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   g_clear_object (&self->calling);
   if (inf_error_is_not_found (error))
-    self->on_ended (&(InfHostFault){ INF_SANDBOX_FIRST_HOST_INDEX, .is_lost = TRUE },
-                    self->user_data);
+    report_loss (self, INF_SANDBOX_FIRST_HOST_INDEX);
   if (!reply)
     return; /* The next tick retries. */
   note_heard (self, INF_SANDBOX_FIRST_HOST_INDEX);
@@ -164,6 +270,8 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       if (++self->n_replies <= MAX_REPLIES_PER_TICK)
         call_first_host (self, on_reply);
+      note_suspension (self, INF_SANDBOX_FIRST_HOST_INDEX,
+                       check_suspension (self, reply->suspension));
       return;
     }
   if (reply->fault.host_index > get_prepare (self)->participants->len)
@@ -183,7 +291,7 @@ on_tick (gpointer user_data)
       if (deadline_us > 0 && g_get_monotonic_time () >= deadline_us)
         {
           get_other (self, i)->deadline_us = 0;
-          self->on_ended (&(InfHostFault){ i, .is_lost = TRUE }, self->user_data);
+          report_loss (self, i);
           return G_SOURCE_CONTINUE;
         }
     }
@@ -224,6 +332,31 @@ inf_lease_heartbeat_start (InfLeaseHeartbeat *self)
   call_first_host (self, on_reply);
 }
 
+/**
+ * inf_lease_heartbeat_set_suspension:
+ * @reason: why this host suspends the job; none if it does not
+ * @until_unix_us: when that is expected to end, or 0
+ */
+void
+inf_lease_heartbeat_set_suspension (InfLeaseHeartbeat *self, InfSuspensionReason reason,
+                                    gint64 until_unix_us)
+{
+  gboolean has_changed = reason != self->own_reason;
+
+  self->own_reason = reason;
+  self->own_until_unix_us = until_unix_us;
+  if (!has_changed || !self->timer)
+    return;
+  if (is_first (self))
+    {
+      reply_to_all (self);
+      return;
+    }
+  g_cancellable_cancel (self->calling);
+  g_clear_object (&self->calling);
+  call_first_host (self, on_reply);
+}
+
 /* Call this when the program exits. Open MPI 5 exits with status 0 as soon as it loses a host, so a
  * closed link counts as a loss at once. */
 void
@@ -231,7 +364,7 @@ inf_lease_heartbeat_check_links (InfLeaseHeartbeat *self)
 {
   for (guint i = 0; self->timer && i < self->others->len; i++)
     if (get_other (self, i)->is_cut_off && get_other (self, i)->deadline_us > 0)
-      self->on_ended (&(InfHostFault){ i, .is_lost = TRUE }, self->user_data);
+      report_loss (self, i);
 }
 
 /* Returns whether another host has missed a heartbeat, or has lost its link. */
@@ -312,7 +445,14 @@ inf_lease_heartbeat_serve (InfLeaseHeartbeat *self, InfRpcCall *call)
       return;
     }
   note_heard (self, index);
-  if (get_other (self, index)->call)
-    inf_rpc_return (get_other (self, index)->call, &self->own);
+  reply_to (self, index);
+  /* A host can speak only for itself. */
+  InfSuspension suspension = request->suspension;
+  suspension.host_index = index;
+  note_suspension (self, index, suspension);
   get_other (self, index)->call = call;
+  /* The caller has missed a change if that came between two of its calls. */
+  if (inf_lease_heartbeat_get_suspension (self, index).reason
+      != get_other (self, index)->told_reason)
+    reply_to (self, index);
 }

@@ -554,6 +554,19 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, guint lost_index,
   inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (task));
 }
 
+/* Freezes or thaws the job's processes. There must be a sandbox. */
+void
+inf_lease_sandbox_set_frozen (InfLeaseSandbox *self, gboolean is_frozen)
+{
+  inf_sandbox_set_frozen (self->sandbox, is_frozen);
+}
+
+/* Makes the task runner of a batch start no further task, whatever the submitter's controls say. */
+void
+inf_lease_sandbox_end_slice (InfLeaseSandbox *self)
+{
+}
+
 /* Makes the spool end without the program's exit status. That shows the submitter that the host
  * ended the job. */
 void

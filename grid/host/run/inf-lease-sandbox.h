@@ -32,6 +32,8 @@ gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *inco
 void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, guint lost_index,
                                             GAsyncReadyCallback callback, gpointer user_data);
 void inf_lease_sandbox_set_controls (InfLeaseSandbox *sandbox, GBytes *controls);
+void inf_lease_sandbox_set_frozen (InfLeaseSandbox *self, gboolean is_frozen);
+void inf_lease_sandbox_end_slice (InfLeaseSandbox *self);
 void inf_lease_sandbox_withhold_status (InfLeaseSandbox *sandbox);
 void inf_lease_sandbox_disconnect (InfLeaseSandbox *sandbox);
 

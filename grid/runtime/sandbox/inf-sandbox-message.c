@@ -44,6 +44,10 @@ static const InfField kill_fields[] = { { "id", INF_UINT32 (InfSandboxKill, id) 
 const InfRecordType inf_sandbox_kill_type
     = { "sandbox kill request", INF_FIELDS (InfSandboxKill, kill_fields) };
 
+static const InfField freeze_fields[] = { { "frozen", INF_BOOLEAN (InfSandboxFreeze, is_frozen) } };
+const InfRecordType inf_sandbox_freeze_type
+    = { "sandbox freeze request", INF_FIELDS (InfSandboxFreeze, freeze_fields) };
+
 static const InfField syn_fields[] = {
   { "peer", INF_UINT32 (InfTcpSyn, peer_index) },
   { "peer-port", INF_UINT32 (InfTcpSyn, peer_port) },
@@ -83,10 +87,9 @@ const InfRecordType inf_sandbox_descriptor_type = { "descriptor" };
 const InfRecordType inf_sandbox_lookups_type = { "sandbox lookup table" };
 
 const InfRecordType *const inf_sandbox_request_types[] = {
-  &inf_sandbox_syn_type,     &inf_sandbox_connect_type,
-  &inf_sandbox_exec_type,    &inf_sandbox_kill_type,
-  &inf_sandbox_sockets_type, &inf_sandbox_terminate_type,
-  &inf_sandbox_stop_type,    NULL,
+  &inf_sandbox_syn_type,  &inf_sandbox_connect_type, &inf_sandbox_exec_type,
+  &inf_sandbox_kill_type, &inf_sandbox_sockets_type, &inf_sandbox_terminate_type,
+  &inf_sandbox_stop_type, &inf_sandbox_freeze_type,  NULL,
 };
 const InfRecordType *const inf_sandbox_event_types[] = {
   &inf_sandbox_descriptor_type,

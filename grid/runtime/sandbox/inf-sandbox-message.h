@@ -52,6 +52,11 @@ typedef struct
 
 typedef struct
 {
+  gboolean is_frozen; /* FALSE thaws the job */
+} InfSandboxFreeze;
+
+typedef struct
+{
   guint id;
   int wait_status;     /* of a command */
   gboolean is_refused; /* whether a connection failed because nothing is listening */
@@ -72,7 +77,8 @@ typedef struct
 /* From the daemon. The last two have no fields: "terminate" sends SIGTERM to the program, and
  * "stop" kills everything. */
 extern const InfRecordType inf_sandbox_connect_type, inf_sandbox_exec_type, inf_sandbox_kill_type,
-    inf_sandbox_sockets_type, inf_sandbox_terminate_type, inf_sandbox_stop_type;
+    inf_sandbox_sockets_type, inf_sandbox_freeze_type, inf_sandbox_terminate_type,
+    inf_sandbox_stop_type;
 /* An #InfTcpSyn. The sandbox reports that a process is waiting in connect(), and the daemon sends
  * it back to refuse the connection. */
 extern const InfRecordType inf_sandbox_syn_type;

@@ -725,6 +725,14 @@ inf_sandbox_exec_finish (InfSandbox *self, GAsyncResult *result, int *ret_wait_s
   return TRUE;
 }
 
+/* Freezes or thaws the job's processes. */
+void
+inf_sandbox_set_frozen (InfSandbox *self, gboolean is_frozen)
+{
+  if (self->state == STATE_RUNNING)
+    send_record (self, &inf_sandbox_freeze_type, &(InfSandboxFreeze){ is_frozen });
+}
+
 /**
  * inf_sandbox_terminate_async:
  * @callback: called after the signaled processes have exited; there is no timeout, so use

@@ -73,6 +73,7 @@ void inf_sandbox_exec_async (InfSandbox *sandbox, const char *const *argv, const
 gboolean inf_sandbox_exec_finish (InfSandbox *sandbox, GAsyncResult *result, int *ret_wait_status,
                                   GError **error);
 
+void inf_sandbox_set_frozen (InfSandbox *sandbox, gboolean is_frozen);
 void inf_sandbox_terminate_async (InfSandbox *sandbox, GAsyncReadyCallback callback,
                                   gpointer user_data);
 

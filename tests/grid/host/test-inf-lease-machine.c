@@ -150,6 +150,83 @@ test_retention_is_bounded (void)
   expect_at (0, INF_LEASE_DO_SETTLE | INF_LEASE_DO_REPORT_STATE);
 }
 
+#define FREEZE (INF_LEASE_DO_FREEZE | INF_LEASE_DO_REPORT_STATE)
+#define THAW (INF_LEASE_DO_THAW | INF_LEASE_DO_REPORT_STATE)
+
+static void
+test_job_is_frozen_while_any_host_has_a_reason (void)
+{
+  launch ();
+  EXPECT (FREEZE, INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_BATTERY);
+  EXPECT (INF_LEASE_DO_REPORT_STATE, INF_LEASE_ON_OTHER_SUSPENSION, .waits_for_others = TRUE);
+  readings.now_us = 20000 * SECOND;
+  EXPECT (0, INF_LEASE_ON_TIMER);
+  EXPECT (INF_LEASE_DO_REPORT_STATE, INF_LEASE_ON_OWN_SUSPENSION,
+          .own_reason = INF_SUSPENSION_NONE);
+  g_assert_false (inf_lease_machine_has_waited_for_others (&machine, 20599 * SECOND));
+  g_assert_true (inf_lease_machine_has_waited_for_others (&machine, 20600 * SECOND));
+  EXPECT (THAW, INF_LEASE_ON_OTHER_SUSPENSION, .waits_for_others = FALSE);
+
+  /* The meter moves its own deadlines. */
+  readings.funded_end_us = 50000 * SECOND;
+  readings.unpaid_us = 50000 * SECOND;
+  expect_at (29000 * SECOND, STOP);
+  g_assert_cmpstr (machine.end_reason, ==, "the lease expired");
+}
+
+static void
+test_job_is_frozen_once_it_is_paid_for (void)
+{
+  prepare ();
+  readings.has_voucher = FALSE;
+  EXPECT (0, INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_PAUSED);
+  SEND (INF_LEASE_ON_STAGED);
+  EXPECT (INF_LEASE_DO_REPORT_STATE, INF_LEASE_ON_LAUNCH);
+  readings.has_voucher = TRUE;
+  EXPECT (FREEZE | INF_LEASE_DO_SAVE, INF_LEASE_ON_VOUCHER);
+}
+
+static void
+test_stop_thaws_job_for_its_notice (void)
+{
+  launch ();
+  SEND (INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_PAUSED);
+  EXPECT (THAW | INF_LEASE_DO_TERMINATE, INF_LEASE_ON_WITHDRAW, "owner", .notice_s = 10);
+  expect_at (10 * SECOND, STOP);
+}
+
+static void
+test_sigterm_does_not_escape_a_suspension (void)
+{
+  launch ();
+  EXPECT (0, INF_LEASE_ON_SIGNAL);
+  readings.now_us = 100 * SECOND;
+  EXPECT (0, INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_PAUSED);
+  expect_at (130 * SECOND, STOP);
+
+  launch ();
+  SEND (INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_PAUSED);
+  EXPECT (THAW, INF_LEASE_ON_SIGNAL);
+  expect_at (30 * SECOND, STOP);
+}
+
+static void
+test_waits_end_after_a_day_in_total (void)
+{
+  launch ();
+  readings.slept_us = 20 * G_TIME_SPAN_HOUR;
+  SEND (INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_HOURS);
+  readings.now_us = G_TIME_SPAN_HOUR;
+  SEND (INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_NONE);
+  SEND (INF_LEASE_ON_OWN_SUSPENSION, .own_reason = INF_SUSPENSION_HOURS);
+  expect_at (4 * G_TIME_SPAN_HOUR, THAW | INF_LEASE_DO_TERMINATE);
+  g_assert_true (machine.fault.is_reclaimed);
+
+  launch ();
+  readings.slept_us = G_TIME_SPAN_DAY;
+  expect_at (0, INF_LEASE_DO_TERMINATE);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -163,5 +240,15 @@ main (int argc, char **argv)
   g_test_add_func ("/lease-machine/false-notice-ends-lease", test_false_notice_ends_lease);
   g_test_add_func ("/lease-machine/staging-does-not-expire", test_staging_does_not_expire);
   g_test_add_func ("/lease-machine/retention-is-bounded", test_retention_is_bounded);
+  g_test_add_func ("/lease-machine/job-is-frozen-while-any-host-has-a-reason",
+                   test_job_is_frozen_while_any_host_has_a_reason);
+  g_test_add_func ("/lease-machine/job-is-frozen-once-it-is-paid-for",
+                   test_job_is_frozen_once_it_is_paid_for);
+  g_test_add_func ("/lease-machine/stop-thaws-job-for-its-notice",
+                   test_stop_thaws_job_for_its_notice);
+  g_test_add_func ("/lease-machine/sigterm-does-not-escape-a-suspension",
+                   test_sigterm_does_not_escape_a_suspension);
+  g_test_add_func ("/lease-machine/waits-end-after-a-day-in-total",
+                   test_waits_end_after_a_day_in_total);
   return g_test_run ();
 }

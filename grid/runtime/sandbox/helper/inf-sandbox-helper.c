@@ -392,6 +392,8 @@ handle_message (Helper *helper, InfSocketMessage *message)
     handle_exec (helper, message);
   else if (message->type == &inf_sandbox_kill_type)
     handle_kill (helper, message->record);
+  else if (message->type == &inf_sandbox_freeze_type)
+    kill (-1, ((const InfSandboxFreeze *)message->record)->is_frozen ? SIGSTOP : SIGCONT);
   else if (message->type == &inf_sandbox_terminate_type)
     handle_terminate (helper);
   else if (!end_if_out_of_memory (helper)) /* a stop request */
