@@ -298,7 +298,8 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
       "The other versions are in the folders " INF_RESULT_PATH_PREFIX
       "*. To avoid this, " INF_CONFLICT_ADVICE
       ". Use {} or $SLURM_ARRAY_TASK_ID in file and folder names. Before you submit, "
-      "create shared tables with their headers. "
+      "create shared tables with their headers. A task that tests whether a file exists, as R does "
+      "before it writes one, counts as reading it. "
       "If tasks must see each other's changes, as in a SQLite database, run one at a time: --array "
       "1-10%1.");
   add_list (notice, "Several tasks replaced these files, and one version was delivered", spares,

@@ -334,6 +334,17 @@ add_activated (Search *search, GError **error)
   return FALSE;
 }
 
+/* An interpreter's folders are sent whole, and packages keep passwords among their settings. */
+static void
+add_optional (Search *search, const char *path)
+{
+  InfFile *file = inf_file_tree_resolve (search->tree, NULL, path, NULL);
+
+  if (file && S_ISDIR (file->mode) && (file->mode & (S_IRGRP | S_IROTH)))
+    file->checks_modes = TRUE;
+  inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
+}
+
 static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
@@ -345,7 +356,7 @@ add_script (Search *search, const char *program, char **args, GError **error)
   if (paths && !add_activated (search, error))
     return FALSE;
   for (guint i = 0; i < search->notes.optional->len; i++)
-    inf_closure_add_path (search->closure, search->notes.optional->pdata[i], INF_USE_SUPPORT);
+    add_optional (search, search->notes.optional->pdata[i]);
   g_ptr_array_set_size (search->notes.optional, 0);
   for (guint i = 0; paths && i < paths->len; i++)
     {

@@ -32,11 +32,11 @@ test_long_script_starts (void)
   grid_assert_prints (grid, "infinity submit --name long --separate-folders ./long",
                       "*3 credits per second*The job is paid for * (until *");
   grid_await_state (grid, "oak", "long-1", "running");
-  g_assert_cmpint (get_number ("long-1", "worst-case"), ==, 4147740 * CREDIT);
+  g_assert_cmpint (get_number ("long-1", "worst-case"), ==, 4149000 * CREDIT);
   g_assert_cmpint (ABS (3 * get_number ("long-1", "prepaid-us") - half), <, CREDIT);
   grid_assert_prints (grid, "infinity job show long-1", "*Paid until: *");
   grid_assert_prints (grid, "infinity job extend long-1 4d; infinity job show",
-                      "*Max. cost: * 8,295,480\n*");
+                      "*Max. cost: * 8,298,000\n*");
   g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), <=, half);
   grid_must (grid, "oak", "job", "cancel", "long-1", NULL);
 }
@@ -48,17 +48,17 @@ test_printed_price_binds (void)
   grid_assert_prints (grid,
                       "infinity submit --name bound --host elm --slots all --retries 0 "
                       "--no-software /bin/true; infinity job show",
-                      "*Max. cost: * 3,780\n*");
+                      "*Max. cost: * 4,200\n*");
   set_price ("elm", 5);
   grid_set_hosting (grid, "elm", TRUE);
   grid_await_cause (grid, "bound-1", "above-max-cost", "needed", 18000 * CREDIT);
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_await_cause (grid, "bound-1", "above-max-cost", "free", 3780 * CREDIT);
+  grid_await_cause (grid, "bound-1", "above-max-cost", "free", 4200 * CREDIT);
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_assert_prints (grid, "await 'infinity job show bound-1 | grep -q \"job retry bound-1\"'",
                       "");
   grid_assert_prints (grid, "infinity job retry bound-1; infinity job show",
-                      "*Max. cost: * 18,900\n*");
+                      "*Max. cost: * 21,000\n*");
   g_assert_cmpint (grid_wait (grid, "oak", "bound-1"), ==, 0);
   set_price ("elm", 1);
 }
@@ -72,7 +72,7 @@ test_quote_covers_absent_host (void)
   grid_await_peer_state (grid, "oak", "elm", "left");
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--retries", "0",
                                       "--no-software", "/bin/true", NULL);
-  g_assert_cmpint (get_number (job, "worst-case"), ==, 3780 * CREDIT);
+  g_assert_cmpint (get_number (job, "worst-case"), ==, 4200 * CREDIT);
   grid_must (grid, "elm", "daemon", "start", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
 }
@@ -86,7 +86,7 @@ test_retry_stays_affordable (void)
                                       "--no-software", "/bin/true", NULL);
   set_price ("elm", 3);
   grid_set_hosting (grid, "elm", TRUE);
-  grid_await_cause (grid, job, "above-max-cost", "free", 7290 * CREDIT);
+  grid_await_cause (grid, job, "above-max-cost", "free", 7500 * CREDIT);
   set_price ("elm", 2);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   set_price ("elm", 1);

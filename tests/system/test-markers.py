@@ -286,6 +286,7 @@ def julia_depots(grid):
             user.markers.plant(f"{HOME}/{depot}/{name}")
     for name in ".julia/config/startup.jl", ".julia/dev/A/a.jl", "depot/scratchspaces/a", "depot/logs/other":
         user.markers.plant(f"{HOME}/{name}")
+    user.markers.plant(f"{HOME}/.julia/environments/v1/LocalPreferences.toml", 0o600)
     controls = start_interpreter(user, "julia", [f"{depot}/packages/A/a.jl" for depot in depots])
     user.markers.variables += "; export CONDA_PREFIX=~/conda JULIA_DEPOT_PATH=~/conda/share/julia:~/depot:"
     user.type("mkdir ~/conda/conda-meta; ln -s ~/.julia depot; ln -s ~/.julia/servers/*/auth.toml token")

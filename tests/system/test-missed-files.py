@@ -65,21 +65,25 @@ def own_files_are_not_named(case):
     case.write(".hydra/config", "1\n")
     case.write("job", '#!/bin/sh\nrm input .hydra/config; cat input .hydra/config\n'
                       'out="$HOME/$(echo elsewhere)"; test -e "$out/result" || mkdir "$out"; echo 1 >"$out/result"\n')
-    expect_named(run(case, "./job", first="mkdir ~/elsewhere; touch ~/elsewhere/result"))
+    printed = run(case, "./job", first="mkdir ~/elsewhere; touch ~/elsewhere/result")
+    assert "cat: input: No such file" in printed and "elsewhere/result" in printed, printed
+    expect_named(printed)
 
 
 def dishonest_list(case):
     """A job can look for any path, as a host can name any."""
     private = [".ssh/id_ed25519", ".ssh", ".aws/credentials", ".config/gh/hosts.yml", ".kube/config", ".netrc",
-               "other/.env", "other/.git/HEAD", "other/key.pem", "other/ignored/data", "other/link", "other/../.ssh", ".", ".."]
-    case.type("cd; mkdir -p .ssh .aws .config/gh .kube other/.git other/ignored; echo ignored >other/.infinityignore; "
+               "other/.env", "other/.git/HEAD", "other/key.pem", "other/ignored/data", "other/link", "other/../.ssh", ".", "..",
+               "other/bin/tool"]
+    case.type("cd; mkdir -p .ssh .aws .config/gh .kube other/.git other/ignored other/bin; echo ignored >other/.infinityignore; "
               "touch .ssh/id_ed25519 .aws/credentials .config/gh/hosts.yml .kube/config .netrc; cd other; "
-              "touch .env .git/HEAD key.pem ignored/data a b c d; chmod 600 key.pem; ln -s ../.ssh/id_ed25519 link")
+              "touch .env .git/HEAD key.pem ignored/data a b c d bin/tool; chmod 600 key.pem; chmod 700 bin/tool; "
+              "ln -s ../.ssh/id_ed25519 link")
     case.write(".infinityignore", "skipped\n")
     case.type("touch skipped .env .DS_Store")
     case.write("probe", '#!/bin/sh\nwhile read -r name; do cat "$HOME/$name"; done 2>/dev/null\n'
                         'for name in deppiks vne.; do cat "$(echo $name | rev)"; done 2>/dev/null\nexit 3\n')
-    printed = case.type(f"printf '%s\\n' {' '.join(private)} | infinity run ./probe 2>&1 || true")
+    printed = case.type(f"printf '%s\\n' {' '.join(private)} | PATH=$PATH:~/other/bin infinity run ./probe 2>&1 || true")
     expect_named(printed)
     assert "DS_Store" not in printed and "status 3" in printed, printed
     printed = case.type("printf 'other/%s\\n' a b c d | infinity run ./probe 2>&1 || true")

@@ -82,6 +82,7 @@ REPLACEMENTS = {
     "mv": "echo $N >$F.$N; mv $F.$N $F; cat $F",
     "rm": "rm -f $F; echo $N >$F",
     "reread": "echo 0 >$F; cat $F; echo $N >$F",
+    "sed": "echo x >$F; sed -i s/x/$N/ $F",
     "python": "python3 -c \"import module; open('$F', 'w').write('$N')\"",
 }
 # Each command would keep the rows that other tasks have written to $F.
@@ -93,6 +94,8 @@ REWRITES = {
     "backup": "mv $F $F.$N; (echo $N; cat $F.$N) >$F; rm -f $F.$N",
     "link": "rows=$(cat sub/up/$F); echo $N $rows >$F",
     "dir/new": "rows=$(cat dir/.//new); mkdir -p dir; echo $N $rows >$F",
+    "create": "perl -MFcntl -e '-e $ARGV[0] or sysopen F, $ARGV[0], O_RDWR | O_CREAT | O_EXCL' $F; "
+              "rows=$(cat $F); echo $N $rows >$F",
     "exists": "python3 -c \"import os; rows = open('$F').read() if os.path.exists('$F') else ''; "
               "open('$F', 'w').write('$N' + rows)\"",
 }

@@ -148,8 +148,9 @@ static char **
 list_missed_software (const InfJob *job)
 {
   g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+  gboolean is_listed = inf_job_is_finished (job) && inf_job_spec_can_add_software (job->spec);
 
-  for (char **item = job->run.missed_software; *item && inf_job_is_finished (job); item++)
+  for (char **item = job->run.missed_software; *item && is_listed; item++)
     {
       InfMissing missing;
 

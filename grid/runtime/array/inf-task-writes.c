@@ -24,7 +24,8 @@
 
 #define MAX_WATCHES 65536
 #define MAX_OPEN_DIRS 16
-#define WATCHED_EVENTS (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_ACCESS)
+/* IN_ACCESS would overflow the queue as soon as a task reads two files in turns. */
+#define WATCHED_EVENTS (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_CLOSE_NOWRITE)
 #define EVENTS_BYTES 16384
 
 typedef struct
@@ -44,6 +45,7 @@ static struct
   int inotify_fd;
   const char *watched[MAX_WATCHES]; /* the path of each watch descriptor */
   bool lacks_watch;                 /* if so, only a scan finds all changes */
+  bool lacks_events;                /* some of the last task's are lost, so its reads are unknown */
   unsigned task_number;             /* counts from 1 */
   bool is_resumed;
   bool is_after_task; /* false during the first scan */
@@ -93,14 +95,20 @@ is_interpreter_state (const char *path)
 static void
 mark_if_rewritten (File *file, mode_t mode)
 {
-  if (file->last_reader == folder.task_number || inf_first_access_may_be_read (file->path))
+  bool has_existed = file->mtime_ns != -1;
+  bool may_be_read
+      = file->last_reader == folder.task_number || (has_existed && folder.lacks_events);
+
+  if (may_be_read || inf_first_access_may_be_read (file->path))
     file->is_rewritten = true;
+  if (!file->is_rewritten && inf_first_access_is_replacement (file->path))
+    inf_write_mark_note_replacement (file->path);
   if (file->is_rewritten && !is_interpreter_state (file->path))
     inf_write_mark_note_rewrite (file->path, mode & ALLPERMS);
 }
 
 /* inotify also sees the reads of programs that bypass the preloaded library. It cannot replace
- * that, because it misses files that are absent, empty or mapped, and its queue overflows. */
+ * that, because it misses files that are absent or still open, and its queue can overflow. */
 static void
 note_read (const char *path)
 {
@@ -233,7 +241,7 @@ visit_events (const char *events, size_t size_bytes)
         snprintf (path, sizeof path, "%s/%s", folder.watched[event->wd], event->name);
       else
         snprintf (path, sizeof path, "%s", folder.watched[event->wd]);
-      if (event->mask & IN_ACCESS)
+      if (event->mask & IN_CLOSE_NOWRITE)
         note_read (path);
       else
         nftw (path, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
@@ -273,19 +281,19 @@ void
 inf_task_writes_report (bool has_failed)
 {
   _Alignas(struct inotify_event) char events[EVENTS_BYTES];
-  bool needs_scan = folder.lacks_watch;
   ssize_t n;
 
   assert (folder.is_after_task);
   folder.has_failed = has_failed;
+  folder.lacks_events = folder.lacks_watch;
   /* The events count even if a scan follows, because only they have the reads. */
   while ((n = read (folder.inotify_fd, events, sizeof events)) > 0)
     {
       bool is_complete = visit_events (events, (size_t)n);
 
       if (!is_complete)
-        needs_scan = true;
+        folder.lacks_events = true;
     }
-  if (needs_scan)
+  if (folder.lacks_events)
     scan ();
 }

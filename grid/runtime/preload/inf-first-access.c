@@ -98,13 +98,15 @@ record (InfLookupTable *table, uint64_t hash, InfAccess access, bool must_overri
 }
 
 /* A program that checks for a table, to read it if it exists, has in effect read it. But cp checks
- * its destination too. It then creates the file with O_EXCL, which takes that check back. */
+ * its destination too. It then creates the file with O_EXCL, so that check does not count. Other
+ * programs do the same to create a table that they will then read. */
 static void
 note (InfLookupTable *table, const char *real_path, InfAccess access, bool is_exclusive)
 {
   uint64_t hash = inf_write_mark_hash_path (real_path);
   bool follows_check = hash == checked_hash;
-  bool is_first = record (table, hash, access, follows_check && is_exclusive);
+  bool is_copy = is_exclusive && strcmp (program_invocation_short_name, "cp") == 0;
+  bool is_first = record (table, hash, access, follows_check && is_copy);
 
   if (access == INF_ACCESS_CHECK && is_first)
     checked_hash = hash;
@@ -283,4 +285,19 @@ inf_first_access_may_be_read (const char *path)
   if (!find_slot (table, inf_write_mark_hash_path (path), task_bits, &entry))
     return true;
   return (entry & TASK_MASK) == task_bits && (entry & READ_FLAG) != 0;
+}
+
+/* Returns whether the current task has replaced the real @path before any read. */
+bool
+inf_first_access_is_replacement (const char *path)
+{
+  InfLookupTable *table = get_task_table ();
+  uint64_t entry;
+
+  if (!table)
+    return false;
+  uint64_t task_bits = get_task_bits (table);
+  if (!find_slot (table, inf_write_mark_hash_path (path), task_bits, &entry))
+    return false;
+  return (entry & TASK_MASK) == task_bits && (entry & READ_FLAG) == 0;
 }

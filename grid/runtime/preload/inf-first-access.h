@@ -16,3 +16,4 @@ void inf_first_access_note_open (int fd, int dir, const char *path, int flags, c
 
 void inf_first_access_start_task (void);
 bool inf_first_access_may_be_read (const char *path);
+bool inf_first_access_is_replacement (const char *path);

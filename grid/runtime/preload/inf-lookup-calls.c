@@ -5,12 +5,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* The calls that only look for a path or run it. Those that open it are in infinity-opens.c. */
+/* The calls that only look for a path or run it. Those that open it are in infinity-opens.c.
+ * posix_spawn() is left alone, because its two versions in glibc behave differently. */
 
 /* Returns @result, which is negative if the call has failed. */
 static int
@@ -130,30 +130,4 @@ INF_INTERCEPT (int, execvp, (const char *name, char *const argv[]))
 INF_INTERCEPT (int, execvpe, (const char *name, char *const argv[], char *const env[]))
 {
   return watch_search (INF_NEXT (execvpe) (name, argv, env), name);
-}
-
-/* @code: the result of posix_spawn() or posix_spawnp(), which do not report in errno */
-static int
-watch_spawn (int code, const char *name)
-{
-  int saved_errno = errno;
-
-  errno = code;
-  inf_lookups_note_failed_command (name);
-  errno = saved_errno;
-  return code;
-}
-
-INF_INTERCEPT (int, posix_spawn,
-               (pid_t * pid, const char *path, const posix_spawn_file_actions_t *actions,
-                const posix_spawnattr_t *attributes, char *const argv[], char *const env[]))
-{
-  return watch_spawn (INF_NEXT (posix_spawn) (pid, path, actions, attributes, argv, env), path);
-}
-
-INF_INTERCEPT (int, posix_spawnp,
-               (pid_t * pid, const char *name, const posix_spawn_file_actions_t *actions,
-                const posix_spawnattr_t *attributes, char *const argv[], char *const env[]))
-{
-  return watch_spawn (INF_NEXT (posix_spawnp) (pid, name, actions, attributes, argv, env), name);
 }

@@ -131,7 +131,7 @@ add_hash (InfLookupTable *table, uint64_t hash)
   return false;
 }
 
-/* @path: absolute. It is changed meanwhile */
+/* @path: absolute. It is modified and then restored */
 static uint64_t
 hash_folder (char *path)
 {

@@ -150,6 +150,20 @@ inf_write_mark_note_rename (const char *from, const char *to)
   errno = saved_errno;
 }
 
+/* Marks the regular file @path as replaced, unless it has a mark. A file from mkstemp() has none.
+ */
+void
+inf_write_mark_note_replacement (const char *path)
+{
+  struct statx info;
+
+  if (syscall (SYS_statx, AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &info) != 0)
+    return;
+  const InfWriteMark mark
+      = { .kind = INF_MARK_REPLACED, .birth_unix_ns = inf_write_mark_get_birth_unix_ns (&info) };
+  lsetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, XATTR_CREATE);
+}
+
 /* Marks the regular file @path as updated if it counts as replaced, because it was read before.
  * @mode: its permissions */
 void

@@ -39,6 +39,7 @@ struct statx;
 void inf_write_mark_note_open (int fd, int flags, const char *root);
 void inf_write_mark_note_truncation (int fd);
 void inf_write_mark_note_rename (const char *from, const char *to);
+void inf_write_mark_note_replacement (const char *path);
 void inf_write_mark_note_rewrite (const char *path, unsigned mode);
 void inf_write_mark_format_fd_link (int fd, char ret_link[static INF_FD_LINK_BYTES]);
 uint64_t inf_write_mark_hash_path (const char *path);

@@ -292,3 +292,15 @@ inf_batch_report_read_output (const char *log_path, guint32 *offset, guint32 end
     }
   return TRUE;
 }
+
+/* Returns whether a task of @run has failed, and repeating the batch would lose little: it is in
+ * its first minute, or no task has succeeded. */
+gboolean
+inf_batch_report_has_failed_early (const InfBatchReport *report, const InfRun *run)
+{
+  gint64 age_us = g_get_real_time () - run->state_times[INF_JOB_LAUNCHING].began_unix_us;
+
+  if (report->n_failed == 0)
+    return FALSE;
+  return report->n_failed == report->ended->len || age_us <= INF_JOB_MAX_SOFTWARE_RUN_US;
+}

@@ -41,6 +41,7 @@ typedef gboolean (*InfTaskOutputFunc) (GBytes *data, gboolean is_error, gpointer
 
 void inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch,
                               const char *log_path);
+gboolean inf_batch_report_has_failed_early (const InfBatchReport *report, const InfRun *run);
 void inf_batch_report_discard (InfBatchReport *report, guint n_kept);
 void inf_batch_report_clear (InfBatchReport *report);
 gboolean inf_batch_report_read_output (const char *log_path, guint32 *offset, guint32 end,

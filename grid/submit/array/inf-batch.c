@@ -466,8 +466,7 @@ inf_batch_download (InfBatch *self)
 
   self->download = g_cancellable_new ();
   /* Once early failures are committed, missing software can no longer make them run again. */
-  gint64 run_us = inf_job_driver_get_time_in_state_us (self->runner->driver);
-  if (self->report.n_failed > 0 && run_us < INF_JOB_MAX_SOFTWARE_RUN_US)
+  if (inf_batch_report_has_failed_early (&self->report, self->run))
     inf_lookup_reader_run_async (self->runner->driver, client, self->download, on_lookups_read,
                                  self);
   else

@@ -51,8 +51,9 @@ static void
 search_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   const Query *query = task_data;
-  InfMissed *missed = inf_missed_find (query->lookups, query->spec, query->findings,
-                                       query->context->software_finder, query->launched_unix_us);
+  InfMissed *missed
+      = inf_missed_find (query->lookups, query->spec, query->findings,
+                         query->context->software_finder, query->launched_unix_us, cancellable);
 
   g_task_return_pointer (task, missed, (GDestroyNotify)inf_missed_free);
 }
@@ -66,8 +67,7 @@ add_to_run (InfRun *run, const InfMissed *missed)
   if (!missed->software[0] || !run->batch.positions)
     return;
   inf_batch_report_update (&report, &run->batch, run->log.path);
-  if (report.n_failed > 0)
-    inf_run_note_failed_task (run);
+  inf_run_set_failed_early (run, inf_batch_report_has_failed_early (&report, run));
 }
 
 static void

@@ -1,6 +1,5 @@
 #include "grid/submit/collect/inf-missed-paths.h"
 
-#include "grid/detect/inf-prefix.h"
 #include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/job/inf-run.h"
@@ -20,6 +19,9 @@
  * packages. */
 
 static const char *const command_dirs[] = { "/usr/bin", "/bin", "/usr/sbin", "/sbin", NULL };
+/* These describe one machine or process. A lookup in /net would make autofs contact any server. */
+static const char *const state_dirs[]
+    = { "/proc", "/sys", "/dev", "/net", "/var/cache", "/var/lib", NULL };
 
 typedef struct
 {
@@ -96,19 +98,6 @@ leads_to_search_dir (const Search *search, const char *path)
   return FALSE;
 }
 
-/* Returns: whether @path is a program that belongs in the job's software, and not in its inputs */
-static gboolean
-is_own_command (const Search *search, const char *path)
-{
-  g_autofree char *folder = g_path_get_dirname (path);
-
-  if (!g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
-    return FALSE;
-  g_autofree char *environment = inf_prefix_dup_environment (path);
-  return environment
-         || g_ptr_array_find_with_equal_func (search->search_dirs, folder, g_str_equal, NULL);
-}
-
 /* Programs look for their settings at every start, and do without them. */
 static gboolean
 is_setting (const Search *search, const char *path)
@@ -175,34 +164,34 @@ may_be_named (const Search *search, const char *path, const char *real, const st
   return inf_mention_may_be_offered (&mention, real, search->spec, search->findings);
 }
 
+static gboolean
+is_in_system_state (const char *path)
+{
+  for (const char *const *dir = state_dirs; *dir; dir++)
+    if (inf_path_is_within (path, *dir))
+      return TRUE;
+  return FALSE;
+}
+
 /* @lookup: untrusted, but absolute */
 static void
 examine (Search *search, const char *lookup)
 {
   const unsigned mask = STATX_TYPE | STATX_MODE | STATX_SIZE | STATX_CTIME | STATX_BTIME;
+  g_autofree char *path = g_canonicalize_filename (lookup, NULL);
   struct statx info;
 
-  /* Nearly all lookups end here. */
-  if (statx (AT_FDCWD, lookup, AT_NO_AUTOMOUNT, mask, &info) != 0)
+  if (is_in_system_state (path) || !g_utf8_validate (path, -1, NULL))
     return;
-  g_autofree char *real = inf_path_resolve (lookup);
-  g_autofree char *plain = g_canonicalize_filename (lookup, NULL);
-  g_autofree char *real_plain = inf_path_resolve (plain);
-  /* After a symbolic link, ".." leads somewhere else than the text suggests. */
-  const char *path = g_str_equal (real, real_plain) ? plain : real;
-
-  if (!g_utf8_validate (path, -1, NULL))
+  /* Nearly all lookups end here. */
+  if (statx (AT_FDCWD, path, AT_NO_AUTOMOUNT, mask, &info) != 0)
     return;
   if (S_ISREG (info.stx_mode) && inf_path_is_in_system (path) && add_if_packaged (search, path))
     return;
-  if (S_ISREG (info.stx_mode) && is_own_command (search, path))
-    {
-      add_software (search, INF_MISSING_PATH, path);
-      return;
-    }
   if (search->paths->len == INF_RUN_MAX_MISSED_PATHS
       || g_ptr_array_find_with_equal_func (search->paths, path, g_str_equal, NULL))
     return;
+  g_autofree char *real = inf_path_resolve (path);
   if (may_be_named (search, path, real, &info))
     g_ptr_array_add (search->paths, g_strdup (path));
 }
@@ -211,6 +200,7 @@ examine (Search *search, const char *lookup)
  * inf_missed_find:
  * @lookups: untrusted; the text of an #InfLookupTable
  * @launched_unix_us: when the job started on that host
+ * @cancellable: (nullable): ends the search early
  *
  * Blocks, and is thread-safe.
  *
@@ -219,7 +209,7 @@ examine (Search *search, const char *lookup)
  */
 InfMissed *
 inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
-                 InfSoftwareFinder *finder, gint64 launched_unix_us)
+                 InfSoftwareFinder *finder, gint64 launched_unix_us, GCancellable *cancellable)
 {
   g_autoptr (GPtrArray) search_dirs = g_ptr_array_new_with_free_func (g_free);
   Search search = {
@@ -243,6 +233,8 @@ inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *
       gsize length = strnlen (text + start, size_bytes - start);
       gboolean is_complete = start + length < size_bytes && length < INF_LOOKUP_MAX_PATH_BYTES;
 
+      if (g_cancellable_is_cancelled (cancellable))
+        break;
       if (is_complete && text[start] == '/')
         {
           examine (&search, text + start);

@@ -6,9 +6,9 @@
 /**
  * InfMissed:
  * @paths: the user's files and folders; absolute, valid UTF-8, in the order of the lookups
- * @software: commands, headers and libraries, as items for inf_missing_from_text()
+ * @software: the commands, headers and libraries of packages, as items for inf_missing_from_text()
  *
- * What a job looked for in vain, and this node has.
+ * What a job did not find, although this node has it.
  */
 typedef struct
 {
@@ -17,7 +17,8 @@ typedef struct
 } InfMissed;
 
 InfMissed *inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
-                            InfSoftwareFinder *finder, gint64 launched_unix_us);
+                            InfSoftwareFinder *finder, gint64 launched_unix_us,
+                            GCancellable *cancellable);
 void inf_missed_free (InfMissed *missed);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMissed, inf_missed_free)

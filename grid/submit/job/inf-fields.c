@@ -100,7 +100,7 @@ static const InfField run_fields[] = {
   { "workflow", INF_RECORD (InfRun, workflow, inf_step_counts_type), .flags = INF_FIELD_OPTIONAL },
   { "missed-paths", INF_STRV (InfRun, missed_paths), .flags = INF_FIELD_OPTIONAL },
   { "missed-software", INF_STRV (InfRun, missed_software), .flags = INF_FIELD_OPTIONAL },
-  { "failed-task", INF_BOOLEAN (InfRun, has_failed_task), .flags = INF_FIELD_OPTIONAL },
+  { "failed-early", INF_BOOLEAN (InfRun, has_failed_early), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -3,7 +3,7 @@
 #include "grid/software/inf-missing.h"
 
 /* The part of the state machine that retries a job with the software that its output reports as
- * missing or that it looked for in vain, or with upgraded packages. The search is the last phase of
+ * missing or that it did not find, or with upgraded packages. The search is the last phase of
  * SETTLING, so that no host waits for it. */
 
 #define SEARCH_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
@@ -47,9 +47,9 @@ inf_run_set_missed_paths (InfRun *run, char **paths)
 }
 
 void
-inf_run_note_failed_task (InfRun *run)
+inf_run_set_failed_early (InfRun *run, gboolean has_failed_early)
 {
-  run->has_failed_task = TRUE;
+  run->has_failed_early = has_failed_early;
 }
 
 /* Healthy programs look for optional commands too, so such a lookup is weak evidence. It justifies
@@ -62,8 +62,7 @@ inf_run_may_lack_missed (const InfRun *run)
 {
   const InfJobSpec *spec = run->job->spec;
   gboolean has_program_failed = run->outcome == INF_JOB_OUTCOME_FAILED && run->has_failed_exit;
-  gboolean has_part_failed = (run->has_failed_task || run->workflow.n_failed > 0)
-                             && run->outcome <= INF_JOB_OUTCOME_DONE;
+  gboolean has_step_failed = run->outcome == INF_JOB_OUTCOME_DONE && run->workflow.n_failed > 0;
 
   if (!run->missed_software[0] || run->has_tried_missed || !inf_job_spec_can_add_software (spec))
     return FALSE;
@@ -71,8 +70,10 @@ inf_run_may_lack_missed (const InfRun *run)
     return FALSE;
   if (spec->is_workflow && has_program_failed)
     return TRUE;
+  if (run->has_failed_early)
+    return run->outcome <= INF_JOB_OUTCOME_DONE;
   const InfJobHost *first = run->hosts->pdata[0];
-  return (has_program_failed || has_part_failed) && first->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US;
+  return (has_program_failed || has_step_failed) && first->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US;
 }
 
 /* Returns: whether the attempt's outcome depends on a search, which has then been started */

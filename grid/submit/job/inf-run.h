@@ -149,10 +149,10 @@ typedef struct
   guint n_software_retries;
   gboolean has_outdated_packages; /* a host needs files that an upgrade has replaced */
 
-  /* What the program looked for in vain, and this node has; see #InfMissed. */
+  /* What the program did not find, although this node has it; see #InfMissed. */
   char **missed_paths;
   char **missed_software;
-  gboolean has_failed_task;  /* of a batch; set only if there is @missed_software */
+  gboolean has_failed_early; /* see inf_batch_report_has_failed_early(); needs @missed_software */
   gboolean has_tried_missed; /* the search for @missed_software has ended; not saved */
 
   gboolean has_newer_checkpoint;
@@ -194,7 +194,7 @@ void inf_run_set_notice (InfRun *run, const char *notice);
 void inf_run_add_not_found (InfRun *run, const char *const *items);
 void inf_run_add_missed (InfRun *run, char **paths, char **software);
 void inf_run_set_missed_paths (InfRun *run, char **paths);
-void inf_run_note_failed_task (InfRun *run);
+void inf_run_set_failed_early (InfRun *run, gboolean has_failed_early);
 gboolean inf_run_may_lack_missed (const InfRun *run);
 void inf_run_add_dropped_host (InfRun *run, const InfJobHost *host);
 void inf_run_add_no_internet (InfRun *run);

@@ -357,7 +357,8 @@ add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwa
   return TRUE;
 }
 
-/* Tries what the job looked for. It may not have needed any of that, so there is no advice. */
+/* Tries what the job looked for. It may not have needed any of that, so the cause of its failure
+ * gets no advice. */
 static gboolean
 add_missed (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwareRepair *repair,
             GError **error)

@@ -257,6 +257,10 @@ test_shows_notice (InfClientFixture *fixture, gconstpointer data)
       fixture->node, RUNNING,
       "{'name': <'heat-flow'>, 'state': <'done'>, 'notice': <'/tmp/a was discarded'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "/tmp/a was discarded"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'missed-paths': <['/data/digits']>, 'missed-software': <['fc-list']>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "looked for /data/digits, which was not sent"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "fc-list"));
 }
 
 static void
