@@ -81,7 +81,8 @@ test_worst_case_includes_software_retries (void)
   g_assert_cmpuint (inf_job_spec_quote (spec, 1000000, G_TIME_SPAN_HOUR) / 1000000, ==,
                     2 * 3600 + 10 * 60);
   g_assert_cmpuint (inf_job_spec_quote (spec, G_MAXINT64, G_TIME_SPAN_HOUR), ==, G_MAXINT64);
-  g_assert_cmpuint (inf_job_spec_quote (spec, 1, 10 * G_TIME_SPAN_SECOND), ==, 2 * 10 + 10 * 10);
+  g_assert_cmpuint (inf_job_spec_quote (spec, 1000000, 10 * G_TIME_SPAN_SECOND), ==,
+                    (2 * 10 + 10 * 10) * 1000000);
   spec->kind = INF_PROGRAM_BUILTIN;
   /* 6.02 would be printed as 6. */
   g_assert_cmpuint (inf_job_spec_quote (spec, 301000, 10 * G_TIME_SPAN_SECOND), ==, 6100000);
