@@ -393,6 +393,8 @@ foreach name : ['chat', 'chat-faults', 'detached', 'queue', 'every-state', 'outa
     is_parallel: name != 'queue', priority: name == 'queue' ? -1 : 1)
 endforeach
 
+test('grid-suspension', find_program('test-suspension.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, grid_clock])
 

@@ -23,6 +23,7 @@ typedef enum
   FULL_DISK,
   CANCEL,
   RECLAIM,
+  SUSPEND,
   N_KINDS
 } Kind;
 
@@ -41,7 +42,8 @@ static Fault
 draw_fault (GRand *rand)
 {
   Kind kind = g_rand_int_range (rand, 0, N_KINDS);
-  int first = kind == POWER_CUT ? N_SMALL_DISKS + 1 : kind == RECLAIM ? 2 : 1;
+  gboolean needs_host = kind == RECLAIM || kind == SUSPEND;
+  int first = kind == POWER_CUT ? N_SMALL_DISKS + 1 : needs_host ? 2 : 1;
   int last = kind == CANCEL ? 1 : kind == FULL_DISK ? N_SMALL_DISKS : N_NODES;
 
   return (Fault){ kind, grid_host (grid, g_rand_int_range (rand, first, last + 1)) };
@@ -76,6 +78,9 @@ inject (Fault fault)
       is_cancelled[n_jobs - 1] = TRUE;
       grid_result_free (grid_call (grid, "oak", "job", "cancel", jobs[n_jobs - 1], NULL));
       break;
+    case RECLAIM:
+      grid_must (grid, fault.host, "host", "pause", "--stop", NULL);
+      break;
     default:
       grid_must (grid, fault.host, "host", "pause", NULL);
       break;
@@ -93,7 +98,7 @@ repair (Fault fault)
     g_assert_true (inf_lab_request_host (grid->lab, "loss", fault.host, NULL, 0, NULL));
   else if (fault.kind == FULL_DISK)
     grid_set_disk_full (grid, fault.host, FALSE);
-  else if (fault.kind == RECLAIM)
+  else if (fault.kind == RECLAIM || fault.kind == SUSPEND)
     grid_must (grid, fault.host, "host", "resume", NULL);
   grid_must (grid, fault.host, "daemon", "start", NULL);
 }
@@ -162,8 +167,7 @@ test_random_faults (void)
     {
       if (i <= N_SMALL_DISKS)
         grid_shrink_disk (grid, grid_host (grid, i));
-      grid_must (grid, grid_host (grid, i), "host", "set", "--slots", "2", "--when-paused", "stop",
-                 NULL);
+      grid_must (grid, grid_host (grid, i), "host", "set", "--slots", "2", NULL);
     }
   for (guint n_faults = 2; n_faults <= N_FAULTS; n_faults += 2)
     {

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Plays a week in a lab whose owners take their machines back every morning.
+"""Plays a week in a lab whose owners take their machines back every morning. On every other day,
+they only pause them, so that the jobs are suspended until the evening.
 
 oak, elm and ash submit jobs. oak upgrades a package on Wednesday, and ash is away for nine days.
 One of the three hosts is unplugged on Tuesday night, and never returns.
@@ -135,6 +136,8 @@ class Week(Lab):
             code = view["cause"].get("code")
             if view["state"] == "queued":
                 return not is_night or code == "too-few-credits"
+            if code == "host-suspended":
+                return not is_night
             if code == "host-silent":
                 # A submitter that was online gives up a dead host within seconds.
                 return view["cause"]["host"] in self.off and self.jobs[name].submitter == "ash"
@@ -158,8 +161,11 @@ class Week(Lab):
         self.await_steady(is_night=True)
 
     def morning(self):
-        at_once(lambda host: self.type(host, "infinity host pause --stop"), self.sharing())
-        await_none(self.sleeps)
+        if self.hours // 24 % 2 == 0:
+            at_once(lambda host: self.type(host, "infinity host pause"), self.sharing())
+        else:
+            at_once(lambda host: self.type(host, "infinity host pause --stop"), self.sharing())
+            await_none(self.sleeps)
         self.await_steady(is_night=False)
         active = [f"{name} (attempt {view['attempt']}, {self.steps_done[name]} steps)"
                   for name, view in self.views().items() if view["state"] != "done"]
@@ -224,7 +230,7 @@ def results_are_right(week):
         week.type(job.submitter, f"infinity results --verify {job.id}")
     assert week.type("oak", "cat upgraded/version") == "tool 3 library 3 data 3\n"
     attempts = {name: view["attempt"] for name, view in week.views().items()}
-    assert attempts["finished"] == 1 and attempts["long"] > 5 and attempts["late"] > 1, attempts
+    assert attempts["finished"] == 1 and attempts["long"] > 2 and attempts["late"] > 1, attempts
 
 
 def credits_add_up(week):

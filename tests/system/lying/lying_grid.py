@@ -158,6 +158,15 @@ class LyingGrid(Lab):
         print(f"# {time.monotonic() - began:5.1f} s {site}/{lie}, every time", flush=True)
         return running.result()
 
+    def insist_on_fields(self, action, sites, prefix):
+        """Calls insist() with a seeded choice of the lies about the fields that start with `prefix`."""
+        possible = self._discover(action, sites, 0)
+        for site in sites:
+            lies = [lie for lie in possible[site] if lie.startswith(prefix)]
+            assert lies, f"{site} has no field {prefix}"
+            for lie in self._choose(site, lies, self.options.lies):
+                self.insist(action, site, lie)
+
     def list_planned(self, site):
         return set(os.listdir(self.files / "planned" / site)) - {"skip"}
 

@@ -19,7 +19,7 @@ test('grid-lying-relay', lying_test, args: [meson.project_build_root(), 'relay']
   suite: ['lab', 'long', 'sanitized'], timeout: 400, kwargs: lying_options)
 
 # Most of the faults that the sweeps provoke are visible only to a sanitizer.
-foreach role : get_option('sanitize') ? ['host', 'submitter', 'prepaid', 'array', 'direct', 'replica', 'supernode', 'chat', 'member'] : []
+foreach role : get_option('sanitize') ? ['host', 'submitter', 'prepaid', 'suspension', 'array', 'direct', 'replica', 'supernode', 'chat', 'member'] : []
   if role != 'member'
     test('grid-lying-' + role, lying_test, args: [meson.project_build_root(), role],
       suite: ['lab', 'long', 'sanitized'], timeout: 300, kwargs: lying_options)

@@ -156,6 +156,27 @@ def prepaid(grid):
     get_balance(grid)
 
 
+def suspension(grid):
+    """An owner pauses a job on two hosts for a moment, and the liar is that host."""
+    def suspend(hosts):
+        grid.shell("oak", f"{SUBMIT} --host {hosts} --retries 0 /bin/sh -c 'sleep 3'; sleep 1.5")
+        grid.shell(LIAR, "infinity host pause; sleep 1.5; infinity host resume")
+        grid.shell("oak", "timeout 15 infinity job wait || infinity job cancel")
+
+    @one_at_a_time
+    def as_first_host(_):
+        suspend(f"{LIAR},elm")
+
+    @one_at_a_time
+    def as_other_host(_):
+        suspend(f"elm,{LIAR}")
+
+    grid.insist_on_fields(as_first_host, calls("reply", "lease.follow lease.heartbeat"), ".suspen")
+    grid.insist_on_fields(as_other_host, ["request lease.heartbeat"], ".suspen")
+    Jobs(grid, "oak", LIAR).await_end(should_cancel=True)
+    get_balance(grid)
+
+
 def array(grid):
     """The second task lasts until the submitter has asked for the checkpoint of the first."""
     def submit(node, server):
@@ -409,8 +430,8 @@ def check_honest_nodes(grid):
 
 def main():
     roles = {role.__name__: role
-             for role in (host, submitter, prepaid, array, direct, replica, supernode, chat, member, relay,
-                          regressions)}
+             for role in (host, submitter, prepaid, suspension, array, direct, replica, supernode, chat, member,
+                          relay, regressions)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)

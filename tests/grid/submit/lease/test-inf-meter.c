@@ -372,6 +372,29 @@ test_unused_lease_costs_nothing (void)
 
 #define ADD(name, func) g_test_add_func ("/meter/" name, func)
 
+static void
+test_suspended_time_is_free_and_endless (void)
+{
+  g_autoptr (InfMeterHost) host = new_host ();
+  InfVoucherSchedule schedule = make_schedule (HOUR);
+
+  inf_meter_host_expect (host, T0, 0);
+  inf_meter_host_launched (host, T0);
+  run (&schedule, host, T0 + 10 * SECOND);
+  gint64 deadline_us = inf_meter_host_get_deadline_us (host);
+  inf_meter_host_set_suspended (host, TRUE, T0 + 10 * SECOND);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, G_MAXINT64);
+  g_assert_cmpuint (inf_meter_host_get_served_ms (host, T0 + 5 * HOUR), ==, 10000);
+  g_assert_cmpint (inf_meter_host_get_funded_for_us (host, T0 + 5 * HOUR), ==, HOUR - 10 * SECOND);
+
+  inf_meter_host_set_suspended (host, FALSE, T0 + 10 * SECOND + 5 * HOUR);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, deadline_us + 5 * HOUR);
+  const InfUsedTime used = inf_meter_host_take_used_time (host, T0 + 11 * SECOND + 5 * HOUR);
+  g_assert_cmpint (used.paid_us, ==, 11 * SECOND);
+  for (guint kind = 0; kind < INF_UNPAID_N_KINDS; kind++)
+    g_assert_cmpint (used.unpaid_us[kind], ==, 0);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -380,6 +403,7 @@ main (int argc, char **argv)
   ADD ("clock-starts-at-the-launch", test_clock_starts_at_the_launch);
   ADD ("all-time-is-accounted-for", test_all_time_is_accounted_for);
   ADD ("downtime-is-not-unpaid-running", test_downtime_is_not_unpaid_running);
+  ADD ("suspended-time", test_suspended_time_is_free_and_endless);
   ADD ("outage", test_both_meters_pause_in_an_outage);
   ADD ("feigned-outages", test_feigned_outages_are_bounded);
   ADD ("late-voucher", test_late_voucher_does_not_add_to_the_bill);
