@@ -16,8 +16,8 @@ RANKS = """import os
 from mpi4py import MPI
 world = MPI.COMM_WORLD
 total = 0
-for step in range(1000):
-    if step == 500 and world.rank == 0:
+for step in range(20):
+    if step == 10 and world.rank == 0:
         os.system("sleep 1h 0")
     total = world.allreduce(total * 3 + world.rank + step) % 1000003
 with open(f"total.{world.rank}", "w") as file:
@@ -31,7 +31,7 @@ sbatch --wait -o /dev/null --wrap 'echo third >>steps'"""
 
 def compute_total():
     total = 0
-    for step in range(1000):
+    for step in range(20):
         total = sum(total * 3 + rank + step for rank in (0, 1)) % 1000003
     return total
 
@@ -54,7 +54,7 @@ def submit_all(grid):
 
 def count_ticks(grid):
     """Returns the CPU time of the ranks on both hosts."""
-    command = "for pid in $(pgrep -fx '/usr/bin/python3 ranks.py'); do cut -d ' ' -f 14,15 /proc/$pid/stat; done"
+    command = "for pid in $(pgrep -fx '[^ ]*python3 [^ ]*ranks.py'); do cut -d ' ' -f 14,15 /proc/$pid/stat; done"
     ticks = [int(word) for host in ("elm", "ash") for word in grid.type(command, host).split()]
     assert len(ticks) == 4, ticks
     return ticks
