@@ -29,6 +29,7 @@ struct _InfCapacity
   guint announced_load_milli;
   guint load_timer;
   guint publish_source;
+  GCancellable *probe; /* set while the machine is probed again */
 };
 
 static void
@@ -108,6 +109,32 @@ on_load_timer (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
+static void
+on_probed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfSandboxReport) found = inf_machine_probe_again_finish (result);
+  InfCapacity *self = user_data;
+
+  if (!found)
+    return;
+  g_clear_object (&self->probe);
+  /* If no sandbox starts at all, the cause may be temporary, and the other results mean nothing. */
+  if (!found->can_sandbox)
+    return;
+  self->machine->report->can_overlay = found->can_overlay;
+  self->machine->report->can_mount_inputs = found->can_mount_inputs;
+  inf_capacity_apply (self);
+}
+
+static void
+probe_again (InfCapacity *self)
+{
+  if (self->probe)
+    return;
+  self->probe = g_cancellable_new ();
+  inf_machine_probe_again_async (self->machine, self->probe, on_probed, self);
+}
+
 /**
  * inf_capacity_new:
  * @machine: a probed machine; must outlive the returned object
@@ -135,6 +162,7 @@ inf_capacity_new (const InfMachine *machine, const InfSettings *settings, InfHos
   self->allowed = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   self->load_timer = g_timeout_add_seconds (LOAD_INTERVAL_S, on_load_timer, self);
   g_signal_connect_swapped (host->leases, "capacity-changed", G_CALLBACK (publish_soon), self);
+  g_signal_connect_swapped (host->leases, "sandbox-failed", G_CALLBACK (probe_again), self);
   return self;
 }
 
@@ -143,6 +171,8 @@ inf_capacity_free (InfCapacity *capacity)
 {
   g_clear_handle_id (&capacity->load_timer, g_source_remove);
   g_clear_handle_id (&capacity->publish_source, g_source_remove);
+  g_cancellable_cancel (capacity->probe);
+  g_clear_object (&capacity->probe);
   g_signal_handlers_disconnect_by_data (capacity->host->leases, capacity);
   /* Reset the host's policy, because it borrows the allow list that is freed below. */
   inf_host_admission_set_policy (capacity->host->admission,

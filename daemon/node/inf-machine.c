@@ -186,6 +186,7 @@ void
 inf_machine_probe (InfMachine *machine, const char *local_dir)
 {
   inf_delegated_cgroup_claim ();
+  machine->probe_dir = g_strdup (local_dir);
   machine->report = inf_sandbox_probe (local_dir);
   inf_open_mpi_probe (machine->report);
   machine->processor = inf_machine_measure_processor (machine);
@@ -196,10 +197,36 @@ inf_machine_probe (InfMachine *machine, const char *local_dir)
   g_message ("this node cannot host jobs: %s", machine->blocked_reason);
 }
 
+static void
+probe_in_thread (GTask *task, gpointer source, gpointer dir, GCancellable *cancellable)
+{
+  g_task_return_pointer (task, inf_sandbox_probe (dir), (GDestroyNotify)inf_sandbox_report_free);
+}
+
+/* Tests the sandbox again in a thread, because the machine can change. For example, a new mount
+ * below /usr rules out overlays on it. @machine need not outlive the call. */
+void
+inf_machine_probe_again_async (const InfMachine *machine, GCancellable *cancellable,
+                               GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
+
+  g_task_set_task_data (task, g_strdup (machine->probe_dir), g_free);
+  g_task_run_in_thread (task, probe_in_thread);
+}
+
+/* Returns: (transfer full) (nullable): a report without Open MPI, or %NULL if it was cancelled */
+InfSandboxReport *
+inf_machine_probe_again_finish (GAsyncResult *result)
+{
+  return g_task_propagate_pointer (G_TASK (result), NULL);
+}
+
 void
 inf_machine_clear (InfMachine *machine)
 {
   g_clear_pointer (&machine->arch, g_free);
+  g_clear_pointer (&machine->probe_dir, g_free);
   g_clear_pointer (&machine->os, g_free);
   g_clear_pointer (&machine->report, inf_sandbox_report_free);
   g_clear_pointer (&machine->blocked_reason, g_free);

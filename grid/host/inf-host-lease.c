@@ -75,6 +75,8 @@ inf_host_lease_class_init (InfHostLeaseClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_host_lease_finalize;
   g_signal_new ("changed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 0);
+  g_signal_new ("sandbox-failed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void

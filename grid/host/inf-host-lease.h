@@ -22,6 +22,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
  *
  * Signals:
  * `changed`: the state, the earnings or the size of a stopped lease changed
+ * `sandbox-failed`: the sandbox could not start
  */
 
 /* These exist as long as their lease. */

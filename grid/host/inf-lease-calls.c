@@ -184,8 +184,11 @@ on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Check *check = user_data;
   g_autoptr (GError) error = NULL;
+  gboolean has_started = inf_sandbox_start_finish (INF_SANDBOX (source), result, &error);
 
-  if (!inf_sandbox_start_finish (INF_SANDBOX (source), result, &error) && !check->error)
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED))
+    g_signal_emit_by_name (check->lease, "sandbox-failed");
+  if (!has_started && !check->error)
     g_propagate_prefixed_error (&check->error, g_steal_pointer (&error),
                                 "cannot start the sandbox: ");
   end_check_step (check);

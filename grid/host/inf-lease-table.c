@@ -40,6 +40,7 @@ inf_lease_table_class_init (InfLeaseTableClass *klass)
   g_signal_new ("lease-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
                 INF_TYPE_HOST_LEASE);
   g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("sandbox-failed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("removed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
@@ -263,6 +264,12 @@ make_checkpoint_space (InfLeaseTable *self, const guint8 *lease_id, guint64 size
                                    error);
 }
 
+static void
+on_sandbox_failed (InfHostLease *lease, InfLeaseTable *self)
+{
+  g_signal_emit_by_name (self, "sandbox-failed");
+}
+
 /* @lease: (transfer full) */
 void
 inf_lease_table_add (InfLeaseTable *self, InfHostLease *lease)
@@ -270,6 +277,7 @@ inf_lease_table_add (InfLeaseTable *self, InfHostLease *lease)
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
 
   g_signal_connect_object (lease, "changed", G_CALLBACK (on_lease_changed), self, 0);
+  g_signal_connect_object (lease, "sandbox-failed", G_CALLBACK (on_sandbox_failed), self, 0);
   g_signal_connect_object (parts->checkpoints, "make-space", G_CALLBACK (make_checkpoint_space),
                            self, G_CONNECT_SWAPPED);
   g_ptr_array_add (self->all, lease);

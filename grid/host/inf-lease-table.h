@@ -15,6 +15,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseTable, inf_lease_table, INF, LEASE_TABLE, GObject)
  * `lease-changed` (InfHostLease *lease)
  * `capacity-changed`: slots were taken or released
  * `removed`: closed leases were removed
+ * `sandbox-failed`: the sandbox of a lease could not start
  */
 struct _InfLeaseTable
 {

@@ -7,6 +7,7 @@ subdir('net')
 
 # The parts of step/ that infinity-tee uses too.
 step_base_sources = files(
+  'step/inf-step-clock.c',
   'step/inf-step-env.c',
   'step/inf-step-error.c',
   'step/inf-step-file.c',
@@ -42,7 +43,6 @@ step_sources = step_base_sources + files(
   'slurm/inf-step-request.c',
   'step/inf-step-access.c',
   'step/inf-step-client.c',
-  'step/inf-step-clock.c',
   'step/inf-step-input.c',
   'step/inf-step-launcher.c',
   'step/inf-step-mpirun.c',

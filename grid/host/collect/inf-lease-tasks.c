@@ -270,6 +270,24 @@ inf_lease_tasks_set_reason (InfLeaseTasks *self, const char *reason)
   g_strlcpy (self->state->reason, reason, sizeof self->state->reason);
 }
 
+/* Makes this and any later runner end the batch after its current task. */
+void
+inf_lease_tasks_end_slice (InfLeaseTasks *self)
+{
+  self->state->is_slice_ended = TRUE;
+}
+
+/* Keeps the batch's age when a new sandbox replaces one whose clock has stood still for
+ * @frozen_us. */
+void
+inf_lease_tasks_convert_clock (InfLeaseTasks *self, gint64 frozen_us)
+{
+  gint64 start_us = self->state->start_us;
+
+  if (start_us > 0 && start_us < G_MAXINT64 - frozen_us)
+    self->state->start_us = start_us + frozen_us;
+}
+
 /* Call this after the last runner. If that ended between tasks, the folder itself is the result. */
 void
 inf_lease_tasks_end (InfLeaseTasks *self)

@@ -40,6 +40,10 @@ struct _InfLeaseSandbox
   InfResourceUse past_use;  /* of the sandboxes that were replaced */
   GByteArray *past_lookups; /* likewise */
   InfLeasePace restarts;
+  gboolean is_frozen;
+  gint64 frozen_us; /* how long the current sandbox has been frozen, as of @counted_us */
+  gint64 counted_us;
+  gboolean is_slice_ended;
   gboolean withholds_status;
   GCancellable *cancellable;
 };
@@ -299,6 +303,16 @@ exit_status_of (int wait_status)
   return WIFEXITED (wait_status) ? WEXITSTATUS (wait_status) : 128 + WTERMSIG (wait_status);
 }
 
+static void
+count_frozen_time (InfLeaseSandbox *self)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (self->is_frozen)
+    self->frozen_us += now_us - self->counted_us;
+  self->counted_us = now_us;
+}
+
 /* After a task of a batch was killed, the program continues in a new sandbox:
  *
  *   stop the sandbox ─▶ pause ─▶ roll the folder back ─▶ start a sandbox ─▶ run the step
@@ -331,6 +345,7 @@ on_ready_for_runner (GObject *source, GAsyncResult *result, gpointer task)
   InfLeaseSandbox *self = g_task_get_source_object (task);
 
   inf_lease_pace_end (&self->restarts);
+  inf_sandbox_set_frozen (self->sandbox, self->is_frozen);
   run_step (task, inf_lease_tasks_rewind (self->tasks));
 }
 
@@ -349,6 +364,9 @@ on_rolled_back (GObject *source, GAsyncResult *result, gpointer task)
       end_program (task, error);
       return;
     }
+  count_frozen_time (self);
+  inf_lease_tasks_convert_clock (self->tasks, self->frozen_us);
+  self->frozen_us = 0;
   self->past_use = use;
   g_byte_array_unref (self->past_lookups);
   self->past_lookups = g_bytes_unref_to_array (g_steal_pointer (&lookups));
@@ -504,7 +522,10 @@ inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLea
   g_object_unref (inf_link_incoming_accept (incoming, &splice));
   self->out_fd = pipes[1][1];
   self->error_fd = pipes[2][1];
-  if (g_set_object (&self->tasks, tasks))
+  g_set_object (&self->tasks, tasks);
+  if (tasks && self->is_slice_ended)
+    inf_lease_tasks_end_slice (tasks);
+  if (tasks)
     inf_lease_tasks_read_setup_async (tasks, g_steal_fd (&in_fd), self->cancellable,
                                       on_ready_for_runner, task);
   else
@@ -554,17 +575,24 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, guint lost_index,
   inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (task));
 }
 
-/* Freezes or thaws the job's processes. There must be a sandbox. */
+/* Freezes or thaws the job's processes, also in a sandbox that replaces this one. There must be a
+ * sandbox. */
 void
 inf_lease_sandbox_set_frozen (InfLeaseSandbox *self, gboolean is_frozen)
 {
+  count_frozen_time (self);
+  self->is_frozen = is_frozen;
   inf_sandbox_set_frozen (self->sandbox, is_frozen);
 }
 
-/* Makes the task runner of a batch start no further task, whatever the submitter's controls say. */
+/* Makes the task runner of a batch start no further task, whatever the submitter's controls say. A
+ * batch that has not begun still runs its first task. Other jobs are not affected. */
 void
 inf_lease_sandbox_end_slice (InfLeaseSandbox *self)
 {
+  self->is_slice_ended = TRUE;
+  if (self->tasks)
+    inf_lease_tasks_end_slice (self->tasks);
 }
 
 /* Makes the spool end without the program's exit status. That shows the submitter that the host

@@ -523,7 +523,7 @@ may_start_another (void)
   long long max_age_us
       = MAX (limit_us - get_setting (INF_BATCH_WORD_TASK_LIMIT_US), limit_us / MIN_START_PART);
 
-  bool is_slice_over = now_us < batch.slice_over_until_us;
+  bool is_slice_over = batch.state->is_slice_ended || now_us < batch.slice_over_until_us;
   bool is_lease_ending = now_us - batch.state->start_us > max_age_us;
 
   if (is_slice_over || is_lease_ending || inf_task_report_is_full ())
@@ -615,6 +615,9 @@ run_tasks (void)
       if (batch.n_ended > 0)
         {
           if (!may_start_another () || !save_if_due ())
+            break;
+          /* A checkpoint can take long. */
+          if (state->is_slice_ended)
             break;
         }
 

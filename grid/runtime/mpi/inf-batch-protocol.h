@@ -68,12 +68,13 @@ typedef struct
 
   /* Set by the host. */
   uint32_t can_save;
+  _Atomic uint32_t is_slice_ended;         /* whatever the controls say */
   char reason[INF_BATCH_MAX_REASON_BYTES]; /* why it last killed a task */
 
   /* Only for the next runner. */
   uint32_t place, saved_place, n_allowed;
   _Atomic uint32_t is_reporting;
   uint64_t report_bytes;
-  int64_t start_us;
+  int64_t start_us; /* on the job's clock; the host converts it for a new sandbox */
   uint8_t fates[INF_BATCH_MAX_LIST_BYTES / 2];
 } InfBatchState;

@@ -3,6 +3,7 @@ write_mark_source = files('inf-first-access.c', 'inf-lookups.c', 'inf-write-mark
 opens_sources = write_mark_source + files(
   'inf-directory-move.c',
   'inf-intercept.c',
+  'inf-job-control.c',
   'inf-listing.c',
   'inf-lookup-calls.c',
   'infinity-opens.c')

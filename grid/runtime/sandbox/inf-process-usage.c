@@ -158,3 +158,13 @@ inf_process_usage_of_others (InfProcessUsage *ret_usage)
     }
   *ret_usage = total;
 }
+
+/* Returns the ID of the newest process or thread in this PID namespace. */
+int
+inf_process_read_newest_pid (void)
+{
+  g_autofree char *text = inf_proc_read ("/proc", "loadavg");
+  const char *field = text ? strrchr (text, ' ') : NULL;
+
+  return field ? atoi (field) : 0;
+}

@@ -21,4 +21,5 @@ char *inf_process_read_status (const char *dir, char **ret_thread_dir);
 
 gboolean inf_process_usage_parse (const char *status, InfProcessUsage *ret_usage);
 gboolean inf_process_handles_signal (const char *status, int number);
+int inf_process_read_newest_pid (void);
 void inf_process_usage_of_others (InfProcessUsage *ret_usage);

@@ -725,7 +725,8 @@ inf_sandbox_exec_finish (InfSandbox *self, GAsyncResult *result, int *ret_wait_s
   return TRUE;
 }
 
-/* Freezes or thaws the job's processes. */
+/* Freezes or thaws the job's processes and its clock, including commands that start later. Does
+ * nothing unless the sandbox is running. A sandbox whose job keeps running all the same ends. */
 void
 inf_sandbox_set_frozen (InfSandbox *self, gboolean is_frozen)
 {

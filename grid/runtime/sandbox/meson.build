@@ -22,6 +22,7 @@ grid_sandbox_dep = declare_dependency(
 # Code that changes user or mounts file systems is not linked into the daemon.
 grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-cgroup.c',
+  'helper/inf-freezer.c',
   'helper/inf-input-overlay.c',
   'helper/inf-job-network.c',
   'helper/inf-lease-uid.c',

@@ -75,7 +75,7 @@ static _Noreturn void
 abort_step (void)
 {
   kill (step.srun, SIGTERM);
-  sleep (ABORT_TIMEOUT_S);
+  inf_step_wait_for (-1, 0, ABORT_TIMEOUT_S * 1000);
   kill (step.srun, SIGKILL);
   _exit (EXIT_FAILURE);
 }

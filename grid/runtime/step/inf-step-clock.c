@@ -1,13 +1,93 @@
 #include "grid/runtime/step/inf-step-clock.h"
 
-#include <time.h>
+#include "grid/runtime/sandbox/inf-job-clock.h"
 
-/* Returns the monotonic time. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <time.h>
+#include <unistd.h>
+
+#define US_PER_S 1000000LL
+
+static _Atomic long long deadline_us;
+
+/* Outside a sandbox, the clock never stops. */
+static const InfJobClock *
+map_clock (void)
+{
+  static const InfJobClock unshared;
+  int saved_errno = errno;
+  int fd = open (INF_JOB_CLOCK_PATH, O_RDONLY | O_CLOEXEC);
+  void *shared = mmap (NULL, sizeof unshared, PROT_READ, MAP_SHARED, fd, 0);
+
+  close (fd);
+  errno = saved_errno;
+  return shared == MAP_FAILED ? &unshared : shared;
+}
+
+static long long
+read_clock (const InfJobClock *clock)
+{
+  for (;;)
+    {
+      long long value_us = *clock;
+      struct timespec now;
+
+      if (value_us > 0)
+        return value_us;
+      clock_gettime (CLOCK_MONOTONIC, &now);
+      /* Otherwise, this process was frozen between the two readings. */
+      if (*clock == value_us)
+        return now.tv_sec * US_PER_S + now.tv_nsec / 1000 + value_us;
+    }
+}
+
+/* Returns the time on the job's clock, which is monotonic and stands still while the job is
+ * suspended. A timeout of the kernel does not, so check this clock after one has expired. */
 long long
 inf_step_now_us (void)
 {
-  struct timespec now;
+  static const InfJobClock *clock;
+  static long long latest_us;
 
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000000LL + now.tv_nsec / 1000;
+  if (!clock)
+    clock = map_clock ();
+  long long now_us = read_clock (clock);
+  /* A process that is frozen late may have read the clock just as it was stopped. */
+  latest_us = MAX (latest_us, now_us);
+  return latest_us;
+}
+
+static void
+on_alarm (int number)
+{
+  long long left_us = deadline_us - inf_step_now_us ();
+
+  if (left_us > 0)
+    {
+      alarm ((unsigned)howmany (left_us, US_PER_S));
+      return;
+    }
+  signal (SIGALRM, SIG_DFL);
+  raise (SIGALRM);
+}
+
+/* Makes SIGALRM end this process after @timeout_s on the job's clock. Until then, poll() may fail
+ * with EINTR. */
+void
+inf_step_set_timeout (unsigned timeout_s)
+{
+  deadline_us = inf_step_now_us () + timeout_s * US_PER_S;
+  signal (SIGALRM, on_alarm);
+  alarm (timeout_s);
+}
+
+void
+inf_step_clear_timeout (void)
+{
+  alarm (0);
+  signal (SIGALRM, SIG_DFL);
 }

@@ -1,6 +1,7 @@
 #include "grid/runtime/step/inf-step-file.h"
 
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/step/inf-step-clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,13 +11,24 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Calls poll() for one descriptor. Returns 1 if it is ready, 0 after the timeout, or -1. */
+/* Calls poll() for one descriptor, with a timeout on the job's clock. Returns 1 if it is ready, 0
+ * after the timeout, or -1. */
 int
 inf_step_wait_for (int fd, short events, int timeout_ms)
 {
   struct pollfd request = { .fd = fd, .events = events };
 
-  return poll (&request, 1, timeout_ms);
+  if (timeout_ms <= 0)
+    return poll (&request, 1, timeout_ms);
+
+  long long deadline_us = inf_step_now_us () + timeout_ms * 1000LL;
+  int n_ready = 0;
+  while (n_ready == 0 && timeout_ms > 0)
+    {
+      n_ready = poll (&request, 1, timeout_ms);
+      timeout_ms = (int)((deadline_us - inf_step_now_us ()) / 1000);
+    }
+  return n_ready;
 }
 
 /* Returns whether a failed read or write should be repeated. Waits if @fd is non-blocking. */

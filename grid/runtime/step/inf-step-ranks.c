@@ -1,6 +1,7 @@
 #include "grid/runtime/step/inf-step-ranks.h"
 
 #include "grid/runtime/step/inf-step-client.h"
+#include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-frame.h"
 #include "grid/runtime/step/inf-step-hosts.h"
@@ -193,7 +194,7 @@ query_host (const char *address, unsigned launch, InfStepRanksQuery query, int r
       || dup2 (null_fd, STDERR_FILENO) < 0)
     _exit (EXIT_FAILURE);
   if (query != INF_STEP_RANKS_AWAIT)
-    alarm (REPLY_TIMEOUT_S);
+    inf_step_set_timeout (REPLY_TIMEOUT_S);
   snprintf (command, sizeof command, INF_STEP_PATH " --ranks %u %d", launch, query);
   _exit (inf_step_client_run (address, words, false));
 }

@@ -1,5 +1,6 @@
 #include "grid/runtime/step/inf-step-server.h"
 
+#include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-hosts.h"
 #include "grid/runtime/step/inf-step-processes.h"
@@ -342,7 +343,7 @@ send_exit_status (Connection *self)
   if (!inf_step_frame_write (self->client_fd, INF_STEP_EXIT, &status, 1))
     return false;
   /* Closing with unread input would reset the connection and could discard the exit status. */
-  alarm (CLIENT_TIMEOUT_S);
+  inf_step_set_timeout (CLIENT_TIMEOUT_S);
   while (inf_step_frame_read (self->client_fd, &ignored))
     ;
   return true;
@@ -363,7 +364,7 @@ serve_connection (int fd, bool is_for_submitter, InfStepStartFunc serve_step)
   prctl (PR_SET_CHILD_SUBREAPER, 1);
   inf_step_disable_delay (fd);
 
-  alarm (CLIENT_TIMEOUT_S);
+  inf_step_set_timeout (CLIENT_TIMEOUT_S);
   if (!inf_step_frame_read (fd, &frame))
     return INF_STEP_EXIT_FAILED;
   if (frame.type == INF_STEP_START)
@@ -373,7 +374,7 @@ serve_connection (int fd, bool is_for_submitter, InfStepStartFunc serve_step)
   apply_environment (&frame);
   if (!read_request (&self, &frame))
     return INF_STEP_EXIT_FAILED;
-  alarm (0);
+  inf_step_clear_timeout ();
 
   if (frame.type == INF_STEP_CONNECT)
     connect_to_port (&self, frame.data);

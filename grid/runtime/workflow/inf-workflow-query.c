@@ -1,6 +1,7 @@
 #include "grid/runtime/workflow/inf-workflow-query.h"
 
 #include "grid/runtime/slurm/inf-step-request.h"
+#include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-text.h"
 
@@ -235,8 +236,8 @@ inf_workflow_query_format_id (const InfQueuedStep *step)
 static const char *
 format_elapsed (const InfQueuedStep *step)
 {
-  time_t end_unix = step->end_unix != 0 ? step->end_unix : time (NULL);
-  unsigned seconds = step->start_unix != 0 ? (unsigned)(end_unix - step->start_unix) : 0;
+  time_t end_s = step->state == INF_QUEUED_RUNNING ? inf_step_now_us () / 1000000 : step->end_s;
+  unsigned seconds = step->start_s != 0 && end_s != 0 ? (unsigned)(end_s - step->start_s) : 0;
 
   snprintf (formatted, sizeof formatted, "%02u:%02u:%02u", seconds / 3600, seconds / 60 % 60,
             seconds % 60);

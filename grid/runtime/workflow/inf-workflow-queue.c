@@ -1,6 +1,7 @@
 #include "grid/runtime/workflow/inf-workflow-queue.h"
 
 #include "grid/runtime/slurm/inf-step-request.h"
+#include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-socket.h"
 
@@ -501,7 +502,7 @@ inf_workflow_queue_mark_running (InfQueuedStep *step)
   assert (step->state == INF_QUEUED_PENDING);
   assert (!step->is_cancelled);
   step->submission->n_running++;
-  step->start_unix = time (NULL);
+  step->start_s = inf_step_now_us () / 1000000;
   set_state (step, INF_QUEUED_RUNNING);
   save_step (step);
 }
@@ -516,7 +517,7 @@ inf_workflow_queue_mark_ended (InfQueuedStep *step, InfQueuedState state)
       assert (step->submission->n_running > 0);
       step->submission->n_running--;
     }
-  step->end_unix = time (NULL);
+  step->end_s = inf_step_now_us () / 1000000;
   set_state (step, state);
   count_end (step);
   save_step (step);

@@ -47,8 +47,8 @@ typedef struct
   int status;
   bool is_cancelled;  /* by scancel; it may still be running */
   bool is_unattended; /* it had not ended when the command did, so its failure is the job's */
-  time_t start_unix;  /* 0 until it starts */
-  time_t end_unix;    /* 0 until it ends */
+  time_t start_s;     /* on the job's clock in that attempt; 0 until it starts */
+  time_t end_s;       /* likewise; 0 until it ends */
   /* The fields above are saved. */
   InfSubmission *submission;
   const char *nodes; /* the names of its hosts, if it has started in this attempt */

@@ -484,7 +484,7 @@ inf_workflow_step_serve (int fd, const InfStepFrame *frame)
   fcntl (errors[0], F_SETFL, O_NONBLOCK);
   bool is_ready = prepare (fd, &start);
   /* This ends the step server's timeout for receiving a request. */
-  alarm (0);
+  inf_step_clear_timeout ();
 
   /* Errors that would go to /dev/null go to the pipe instead, for the job's log. */
   bool has_error_file = is_ready && is_regular_file (error_file);

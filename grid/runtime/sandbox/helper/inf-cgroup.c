@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/runtime/sandbox/helper/inf-systemd-scope.h"
 #include "grid/runtime/sandbox/inf-delegated-cgroup.h"
 #include "grid/runtime/sandbox/inf-process-usage.h"
@@ -10,6 +11,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -23,6 +25,8 @@
 #define LOWEST_CPU_SHARES 15
 /* The index of cgroup v1's CPU hierarchy among the directories, where it is last. */
 #define CPU_DIR 2
+/* Where a system with cgroup v1 mounts v2, without controllers. */
+#define HYBRID_ROOT INF_CGROUP_ROOT "/unified"
 
 /* The cgroup of one sandbox. With cgroup v2 it is a child of the daemon's delegated group, or else
  * a systemd scope. With v1 it is a child of the daemon's group in each hierarchy. */
@@ -31,6 +35,13 @@ struct _InfCgroup
   gboolean is_unified; /* cgroup v2 */
   char *dirs[3];       /* the directories to enter and remove; each may be NULL */
   char *memory_dir;    /* the directory with the memory limit; NULL if there is none */
+
+  /* An empty v2 group, into which a job is moved to freeze it. The freezer of v1 is not used,
+   * because its processes cannot be killed. The helper cannot open these files itself. */
+  char *freezer_dir; /* NULL if there is none */
+  int freezer_lock_fd;
+  int freezer_procs_fd;
+  int freezer_state_fd;
 };
 
 static gboolean
@@ -49,8 +60,8 @@ max_processes (const InfSandboxLimits *limits)
 }
 
 /* Removes cgroups left behind by a killed infinity-sandbox process. rmdir() fails on a group
- * that is in use, and the age check protects a group that is being set up. A group's name ends
- * with "@" and its creation time on the boot clock. */
+ * that is in use, a lock protects an empty freezer, and the age check protects a group that is
+ * being set up. A group's name ends with "@" and its creation time on the boot clock. */
 static void
 sweep (const char *parent)
 {
@@ -62,10 +73,14 @@ sweep (const char *parent)
     {
       g_autofree char *path = g_build_filename (parent, name, NULL);
       const char *at = strrchr (name, '@');
+      gboolean is_old = g_str_has_prefix (name, INF_CGROUP_PREFIX) && at
+                        && now_us - g_ascii_strtoll (at + 1, NULL, 10) > SWEEP_AGE_US;
+      inf_autofd int fd = is_old ? open (path, O_RDONLY | O_CLOEXEC) : -1;
 
-      if (g_str_has_prefix (name, INF_CGROUP_PREFIX) && at
-          && now_us - g_ascii_strtoll (at + 1, NULL, 10) > SWEEP_AGE_US)
-        rmdir (path);
+      if (fd < 0 || flock (fd, LOCK_EX | LOCK_NB) != 0)
+        continue;
+      sweep (path);
+      rmdir (path);
     }
 }
 
@@ -141,6 +156,35 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
   return memory || pids || cpu;
 }
 
+/* Returns: (transfer full) (nullable): the v2 group that the sandbox's processes will be in */
+static char *
+find_unified_dir (InfCgroup *cgroup)
+{
+  if (cgroup->is_unified && cgroup->dirs[0])
+    return g_strdup (cgroup->dirs[0]);
+
+  g_autofree char *own = inf_cgroup_find_own_dir ("");
+  if (!own || cgroup->is_unified)
+    return g_steal_pointer (&own);
+  return g_build_filename (HYBRID_ROOT, own + strlen (INF_CGROUP_ROOT), NULL);
+}
+
+static void
+add_freezer (InfCgroup *cgroup, const char *name)
+{
+  g_autofree char *parent = find_unified_dir (cgroup);
+
+  cgroup->freezer_dir = make_dir (parent, name);
+  if (!cgroup->freezer_dir)
+    return;
+
+  int dir_fd = open (cgroup->freezer_dir, O_RDONLY | O_CLOEXEC);
+  flock (dir_fd, LOCK_EX | LOCK_NB);
+  cgroup->freezer_lock_fd = dir_fd;
+  cgroup->freezer_procs_fd = openat (dir_fd, "cgroup.procs", O_WRONLY | O_CLOEXEC);
+  cgroup->freezer_state_fd = openat (dir_fd, "cgroup.freeze", O_WRONLY | O_CLOEXEC);
+}
+
 /**
  * inf_cgroup_new:
  * @name: must be unique among the group's siblings
@@ -161,7 +205,10 @@ inf_cgroup_new (const char *name, const InfSandboxLimits *limits, GError **error
   if (cgroup->is_unified
           ? try_delegated (cgroup, name, limits) || try_scope (cgroup, name, limits, &cause)
           : try_version_1 (cgroup, name, limits))
-    return g_steal_pointer (&cgroup);
+    {
+      add_freezer (cgroup, name);
+      return g_steal_pointer (&cgroup);
+    }
   g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create a control group%s%s",
                cause ? ": " : "", cause ? cause->message : "");
   return NULL;
@@ -213,6 +260,29 @@ inf_cgroup_take_job_priority (const InfSandboxConfig *config)
       sched_setscheduler (0, SCHED_IDLE, &(struct sched_param){ 0 });
     }
   return config->cpu_group_fd < 0 || write (config->cpu_group_fd, "0", 1) == 1;
+}
+
+/* Freezes or thaws the processes that inf_cgroup_move_to_freezer() has moved. Returns FALSE if
+ * there is no freezer, or @cgroup is %NULL. */
+gboolean
+inf_cgroup_set_frozen (InfCgroup *cgroup, gboolean is_frozen)
+{
+  if (!cgroup || !cgroup->freezer_dir)
+    return FALSE;
+
+  gssize n_written = write (cgroup->freezer_state_fd, is_frozen ? "1" : "0", 1);
+  return n_written > 0;
+}
+
+/* Moves a process and its future children into the freezer. Its limits stay the same. Sets errno on
+ * failure; before Linux 5.16, that is EACCES if the caller has changed its uid. */
+gboolean
+inf_cgroup_move_to_freezer (InfCgroup *cgroup, int pid)
+{
+  g_autofree char *text = g_strdup_printf ("%d", pid);
+  gssize n_written = write (cgroup->freezer_procs_fd, text, strlen (text));
+
+  return n_written > 0;
 }
 
 /**
@@ -281,6 +351,14 @@ inf_cgroup_remove (InfCgroup *cgroup)
 {
   if (!cgroup)
     return;
+  if (cgroup->freezer_dir)
+    {
+      inf_fd_clear (&cgroup->freezer_procs_fd);
+      inf_fd_clear (&cgroup->freezer_state_fd);
+      rmdir (cgroup->freezer_dir);
+      inf_fd_clear (&cgroup->freezer_lock_fd);
+      g_free (cgroup->freezer_dir);
+    }
   for (guint i = 0; i < G_N_ELEMENTS (cgroup->dirs); i++)
     {
       if (cgroup->dirs[i])

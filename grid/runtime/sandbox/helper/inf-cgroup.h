@@ -11,6 +11,8 @@ InfCgroup *inf_cgroup_new (const char *name, const InfSandboxLimits *limits, GEr
 gboolean inf_cgroup_enter (InfCgroup *cgroup, GError **error);
 int inf_cgroup_open_cpu_group (InfCgroup *cgroup);
 gboolean inf_cgroup_take_job_priority (const InfSandboxConfig *config);
+gboolean inf_cgroup_set_frozen (InfCgroup *cgroup, gboolean is_frozen);
+gboolean inf_cgroup_move_to_freezer (InfCgroup *cgroup, int pid);
 gboolean inf_cgroup_limits_memory (InfCgroup *cgroup);
 gboolean inf_cgroup_has_killed (InfCgroup *cgroup);
 guint64 inf_cgroup_count_with_tcp (InfCgroup *cgroup);

@@ -73,6 +73,7 @@ struct _InfMemoryWatch
   GMutex lock; /* for the fields below */
   GCond wakeup;
   gboolean wants_scan;
+  gboolean may_pause;
   GArray *paused;       /* of pid_t */
   pid_t scanning_tid;   /* 0 between scans */
   gint64 stalled_us;    /* how long scans were blocked since the last conclusive one */
@@ -197,16 +198,6 @@ scan_process (Scan *scan, pid_t id)
     g_hash_table_add (scan->processes, GINT_TO_POINTER (pid));
 }
 
-/* Returns the ID of the newest process or thread in this PID namespace. */
-static pid_t
-read_last_pid (void)
-{
-  g_autofree char *text = inf_proc_read ("/proc", "loadavg");
-  const char *field = text ? strrchr (text, ' ') : NULL;
-
-  return field ? atoi (field) : 0;
-}
-
 /* Adds the processes and threads that started after @pid, and returns whether it caught up with
  * them. A process that exits before it is scanned can only leave its memory to one of those. */
 static gboolean
@@ -215,7 +206,7 @@ scan_new_processes (Scan *scan, pid_t pid)
   pid_t max_pid = pid + MAX_NEW_PIDS;
   pid_t last_pid;
 
-  while ((last_pid = read_last_pid ()) > pid && last_pid <= max_pid)
+  while ((last_pid = inf_process_read_newest_pid ()) > pid && last_pid <= max_pid)
     while (pid < last_pid)
       scan_process (scan, ++pid);
   return last_pid == pid;
@@ -226,7 +217,7 @@ scan_new_processes (Scan *scan, pid_t pid)
 static guint64
 scan_all (InfMemoryWatch *self, ScanMode mode, gboolean *ret_is_complete)
 {
-  pid_t last_pid = read_last_pid ();
+  pid_t last_pid = inf_process_read_newest_pid ();
   g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
   g_autoptr (GHashTable) pipes = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
   g_autoptr (GHashTable) processes = g_hash_table_new (NULL, NULL);
@@ -245,7 +236,7 @@ scan_all (InfMemoryWatch *self, ScanMode mode, gboolean *ret_is_complete)
     if (g_ascii_isdigit (*name))
       scan_process (&scan, atoi (name));
   if (mode == SCAN_EXACT || scan.user_bytes + scan.kernel_bytes > self->limit_bytes)
-    *ret_is_complete = read_last_pid () == last_pid;
+    *ret_is_complete = inf_process_read_newest_pid () == last_pid;
   else
     *ret_is_complete = scan_new_processes (&scan, last_pid);
   if (mode != SCAN_RESIDENT)
@@ -307,6 +298,8 @@ pause_process (InfMemoryWatch *self, pid_t pid)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
+  if (!self->may_pause)
+    return;
   if (kill (pid, SIGSTOP) == 0)
     g_array_append_val (self->paused, pid);
 }
@@ -451,6 +444,7 @@ inf_memory_watch_new (guint64 limit_bytes, GError **error)
   g_autofree InfMemoryWatch *self = g_new0 (InfMemoryWatch, 1);
 
   self->limit_bytes = limit_bytes;
+  self->may_pause = TRUE;
   self->paused = g_array_new (FALSE, FALSE, sizeof (pid_t));
   inf_socket_memory_init (&self->sockets);
   g_mutex_init (&self->lock);
@@ -459,6 +453,16 @@ inf_memory_watch_new (guint64 limit_bytes, GError **error)
   if (!thread)
     g_array_unref (self->paused);
   return thread ? g_steal_pointer (&self) : NULL;
+}
+
+/* Ends any pause of the watch. While pauses are not allowed, it sends no signals. */
+void
+inf_memory_watch_allow_pauses (InfMemoryWatch *self, gboolean may_pause)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+
+  resume_locked (self);
+  self->may_pause = may_pause;
 }
 
 /**

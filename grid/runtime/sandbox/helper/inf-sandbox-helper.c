@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "grid/runtime/folder/inf-folder-mount.h"
 #include "grid/runtime/sandbox/helper/inf-cgroup.h"
+#include "grid/runtime/sandbox/helper/inf-freezer.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-memory-watch.h"
 #include "grid/runtime/sandbox/helper/inf-namespaces.h"
@@ -85,6 +86,7 @@ typedef struct
   gint64 next_check_us;
   guint64 peak_memory_bytes;
   InfMemoryWatch *memory_watch; /* NULL if a cgroup limits memory */
+  InfFreezer *freezer;
   gboolean has_host_connection;
   gboolean waits_to_send;
   GArray *signalled;       /* of gint64: pids sent SIGTERM; NULL before it is sent */
@@ -279,6 +281,17 @@ handle_exec (Helper *helper, InfSocketMessage *message)
                 &(InfSandboxReply){ request->id, .problem = error->message });
   else
     g_hash_table_insert (helper->commands, GINT_TO_POINTER (pid), GUINT_TO_POINTER (request->id));
+  if (inf_freezer_is_frozen (helper->freezer))
+    inf_freezer_freeze (helper->freezer);
+}
+
+static void
+handle_freeze (Helper *helper, const InfSandboxFreeze *request)
+{
+  if (request->is_frozen)
+    inf_freezer_freeze (helper->freezer);
+  else
+    inf_freezer_thaw (helper->freezer);
 }
 
 static void
@@ -393,7 +406,7 @@ handle_message (Helper *helper, InfSocketMessage *message)
   else if (message->type == &inf_sandbox_kill_type)
     handle_kill (helper, message->record);
   else if (message->type == &inf_sandbox_freeze_type)
-    kill (-1, ((const InfSandboxFreeze *)message->record)->is_frozen ? SIGSTOP : SIGCONT);
+    handle_freeze (helper, message->record);
   else if (message->type == &inf_sandbox_terminate_type)
     handle_terminate (helper);
   else if (!end_if_out_of_memory (helper)) /* a stop request */
@@ -531,6 +544,17 @@ check_usage (Helper *helper)
 }
 
 static void
+check_suspension (Helper *helper)
+{
+  if (!inf_freezer_is_frozen (helper->freezer))
+    return;
+
+  gboolean is_at_rest = inf_freezer_enforce (helper->freezer);
+  if (!is_at_rest)
+    end_with_reason (helper, "the job kept running while it was suspended");
+}
+
+static void
 dispatch (Helper *helper, const struct epoll_event *event)
 {
   guint tag = event->data.u32;
@@ -565,6 +589,7 @@ serve (Helper *helper)
           if (now_us >= helper->next_check_us)
             {
               int delay_ms = check_usage (helper);
+              check_suspension (helper);
               helper->next_check_us = now_us + delay_ms * 1000;
             }
           wait_ms = (int)MAX ((helper->next_check_us - now_us) / 1000, 1);
@@ -690,7 +715,11 @@ set_up (Helper *helper, GError **error)
     }
   if (folder_fd >= 0)
     helper->folder_pid = inf_sandbox_command_start_folder (config, folder_fd, error);
-  return helper->folder_pid >= 0;
+  if (helper->folder_pid < 0)
+    return FALSE;
+  helper->freezer
+      = inf_freezer_new (helper->setup->cgroup, helper->memory_watch, helper->folder_pid, error);
+  return helper->freezer != NULL;
 }
 
 static gint64

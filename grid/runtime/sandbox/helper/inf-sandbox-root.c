@@ -7,6 +7,7 @@
 #include "grid/runtime/sandbox/helper/inf-shared-paths.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 #include "grid/runtime/sandbox/helper/inf-system-tree.h"
+#include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
@@ -81,6 +82,8 @@ add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
         return FALSE;
     }
   if (!add_path (tree, INF_STAGING_LOOKUPS, INF_LOOKUP_TABLE_PATH, INF_MOUNT_WRITABLE, error))
+    return FALSE;
+  if (!add_path (tree, INF_STAGING_CLOCK, INF_JOB_CLOCK_PATH, INF_MOUNT_READ_ONLY, error))
     return FALSE;
   return add_binds (tree, config->binds, error);
 }

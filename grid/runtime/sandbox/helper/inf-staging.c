@@ -8,6 +8,7 @@
 #include "grid/runtime/sandbox/helper/inf-input-overlay.h"
 #include "grid/runtime/sandbox/helper/inf-job-network.h"
 #include "grid/runtime/sandbox/helper/inf-seccomp.h"
+#include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
@@ -32,6 +33,7 @@
  *   /tmp/tmp, shm    the job's tmpfs mounts
  *   /tmp/empty       an empty file, mounted over files that must be hidden
  *   /tmp/lookups     the #InfLookupTable
+ *   /tmp/clock       the #InfJobClock
  *   /tmp/seccomp     the seccomp filter
  *
  * The job directory may be in a home directory that the lease's uid cannot enter, so the sources
@@ -185,14 +187,15 @@ write_filter (gboolean polls_memory, GError **error)
   return inf_seccomp_write (fd, polls_memory, error);
 }
 
-/* The job may run as another user. It can enlarge the file only until this small tmpfs is full. */
+/* The helper and the job may run as another user. A job can enlarge a file that is mounted writable
+ * only until this small tmpfs is full, so the first page is allocated here. */
 static gboolean
-create_lookup_table (GError **error)
+create_zeroed_file (const char *path, gsize size_bytes, GError **error)
 {
-  inf_autofd int fd = open (INF_STAGING_LOOKUPS, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+  inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 
-  if (fd < 0 || fchmod (fd, 0666) < 0 || ftruncate (fd, sizeof (InfLookupTable)) < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_LOOKUPS);
+  if (fd < 0 || fchmod (fd, 0666) < 0 || ftruncate (fd, size_bytes) < 0 || write (fd, "", 1) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
   return TRUE;
 }
 
@@ -263,6 +266,8 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
       return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
-  return write_files (config, error) && create_lookup_table (error)
+  return write_files (config, error)
+         && create_zeroed_file (INF_STAGING_LOOKUPS, sizeof (InfLookupTable), error)
+         && create_zeroed_file (INF_STAGING_CLOCK, sizeof (InfJobClock), error)
          && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
 }

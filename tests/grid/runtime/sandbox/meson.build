@@ -21,6 +21,12 @@ test('sandbox-script', script_test, args: ['--skip-prefix', '/script/long'], dep
 test('sandbox-script-long', script_test, args: ['-p', '/script/long'], depends: sandbox_test_programs,
   suite: ['mpi', 'root', 'long'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 
+test('sandbox-freezer',
+  executable('test-sandbox-freezer', 'test-sandbox-freezer.c',
+    link_with: test_job_lib, dependencies: grid_mpi_dep),
+  depends: sandbox_test_programs,
+  suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
+
 # AddressSanitizer would add its own memory to what this program holds.
 hold_memory = executable('hold-memory', 'hold-memory.c', dependencies: threads_dep,
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')

@@ -451,6 +451,22 @@ test_job_begin_batch (TestJob *job, const InfLaunchBatch *batch, const char *out
   return run;
 }
 
+/* Starts a batch on one host, and maps its state as a host does. The mapping is never removed. */
+TestRun *
+test_job_begin_shared_batch (TestJob *job, const InfLaunchBatch *batch, const char *const *argv,
+                             InfBatchState **ret_state)
+{
+  int fd = open_setup (job, 0, batch, NULL, argv);
+
+  g_assert_no_errno (ftruncate (fd, sizeof **ret_state));
+  *ret_state = mmap (NULL, sizeof **ret_state, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  g_assert_true (*ret_state != MAP_FAILED);
+  TestRun *run = begin_with_input (job, INF_SANDBOX_FIRST_HOST_INDEX,
+                                   (const char *[]){ INF_STEP_PATH, NULL }, fd);
+  close (fd);
+  return run;
+}
+
 char *
 test_run_get_output (TestRun *run)
 {

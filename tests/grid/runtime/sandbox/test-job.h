@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-launch.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
 
@@ -25,6 +26,8 @@ typedef struct _TestRun TestRun;
 TestRun *test_job_begin_mpiexec (TestJob *job, const char *mode);
 TestRun *test_job_begin_batch (TestJob *job, const InfLaunchBatch *batch, const char *output_file,
                                const char *const *argv);
+TestRun *test_job_begin_shared_batch (TestJob *job, const InfLaunchBatch *batch,
+                                      const char *const *argv, InfBatchState **ret_state);
 TestRun *test_job_begin (TestJob *job, guint index, const char *const *argv);
 TestRun *test_job_begin_escape (TestJob *job, guint index, const char *what, const char *first,
                                 const char *second);
