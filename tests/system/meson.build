@@ -222,7 +222,7 @@ test('grid-software', software_test,
     'home_prefix',
     'conda_activate', 'modules',
     'module_tools', 'sent_caches', 'no_internet',
-    'named_package', 'wrong_architecture', 'paths', 'https', 'cache'],
+    'named_package', 'wrong_architecture', 'paths', 'https', 'cache', 'late_mount'],
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 2)
 test('grid-software-large', software_test,
   args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'python_user_site',

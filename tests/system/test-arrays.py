@@ -677,6 +677,25 @@ def maximum_cost_binds(grid):
     check_outputs(grid, "bound-1", [1, 2])
 
 
+def new_sandbox_stays_frozen(grid):
+    """Without cgroups, files that the host writes count toward the memory limit of a frozen task."""
+    def list_stopped():
+        return [int(pid) for pid in grid.type("pgrep --runstates T || true", "elm").split()]
+
+    grid.type("mount -t tmpfs -o ro tmpfs /sys/fs/cgroup", "elm")
+    grid.script("wait", f": >/tmp/filler; {HOLD}")
+    grid.type("infinity submit --no-software --host elm --memory 64M --retries 0 --array 1-2%1 ./wait")
+    task, = grid.await_held(1)
+    grid.type("infinity host pause", "elm")
+    poll(lambda: int(task.pid) in list_stopped(), list_stopped)
+    grid.type(f"head -c 100M /dev/zero 1<>/proc/{task.pid}/root/tmp/filler || true", "elm")
+    poll(lambda: int(task.pid) < max(list_stopped(), default=0), list_stopped)
+    expect(grid.held(), [])
+    grid.type("infinity host resume; umount /sys/fs/cgroup", "elm")
+    grid.finish("wait-1", status=TASKS_FAILED)
+    expect(grid.tasks("wait-1", "state"), ["failed", "done"])
+
+
 GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
                one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task],
@@ -684,7 +703,7 @@ GROUPS = {
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,
               retry_of_updated_files, retry_after_a_rollback, retry_keeps_edits, removed_file_is_no_conflict,
-              retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk],
+              retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk, new_sandbox_stays_frozen],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds,
                 stops_keep_unsaved_tasks, separate_folders_deliver_early],
     "night": [checkpoints_arrive_early, night_with_a_hungry_task, night_with_mounted_inputs, night_with_a_power_failure,

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
+from dht_grid import poll
 from program_cases import (BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, create_venv,
                            download, run, run_cases)
 
@@ -345,6 +346,15 @@ def named_package(case):
     assert case.type(f"{start} {command}; {start} --with ninja-build {command}") == "0\n1\n"
 
 
+def late_mount(case):
+    """The kernel refuses an overlay on /usr once something is mounted below it. The mount stays."""
+    job = "infinity run -q --host elm --with ninja-build ninja --version"
+    case.type("cp /usr/bin/mount .; chmod u-s mount")  # a bare host has none
+    case.lab.on("elm", f"{case.folder}/mount", "-t", "tmpfs", "tmpfs", "/usr/src")
+    expected = case.type("ninja --version")
+    poll(lambda: case.type(f"{job} || true") == expected, lambda: case.type(f"{job} 2>&1 || true"))
+
+
 def wrong_architecture(case):
     """The image's shell claims to be for s390x, so no host is leased."""
     header = bytearray(pathlib.Path("/bin/sh").read_bytes())
@@ -662,6 +672,7 @@ NEEDS = {
     real_conda_activate: (MICROMAMBA, "micromamba"),
     images: ("/usr/bin/podman", "podman"),
     cache: SHELL,
+    late_mount: ("/usr/bin/ninja", "ninja-build"),
 }
 
 if __name__ == "__main__":

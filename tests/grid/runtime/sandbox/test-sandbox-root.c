@@ -241,11 +241,11 @@ test_mounts_are_nosuid_and_nodev (Fixture *fixture, gconstpointer data)
   set_software (fixture, fixture->config, TRUE, report->can_overlay);
   add_paths (fixture->config, "/home/u", "/home/u/env");
   start (fixture);
-  run_inside (
-      fixture->sandbox,
-      "cut -d' ' -f5,6 /proc/self/mountinfo | grep -v '^/dev[ /]' >/tmp/mounts\n"
-      "test -z \"$(grep -v nosuid,nodev /tmp/mounts)\"\n"
-      "test \"$(echo $(grep ' rw,' /tmp/mounts | cut -d' ' -f1 | sort))\" = '/home/u /tmp'");
+  run_inside (fixture->sandbox,
+              "cut -d' ' -f5,6 /proc/self/mountinfo | grep -v '^/dev[ /]' >/tmp/mounts\n"
+              "test -z \"$(grep -v nosuid,nodev /tmp/mounts)\"\n"
+              "test \"$(echo $(grep ' rw,' /tmp/mounts | cut -d' ' -f1 | sort))\" = '/home/u "
+              "/infinity/lookups /tmp'");
 }
 
 /* Mounts a file that contains "ours", as a host mounts its helper programs. */
