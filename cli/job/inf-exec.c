@@ -2,6 +2,7 @@
 
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-exit.h"
+#include "cli/inf-terminal.h"
 #include "cli/job/inf-step-channel.h"
 #include "common/inf-fd.h"
 #include "common/inf-interrupt.h"
@@ -15,7 +16,11 @@
 /* Undoes what an interrupted editor leaves on: the alternate screen, mouse reports, bracketed
  * paste, a hidden cursor and colors. */
 #define RESET_SCREEN "\033[?1047l\033[?1000;1002;1003;2004l\033[?25h\033[m\r\n"
+#define CHECK_INTERVAL_US (3 * G_TIME_SPAN_SECOND)
 
+static InfDBusJobs1 *jobs;
+static const char *job_name;
+static gint64 next_check_us;
 static gboolean has_terminal;
 static struct termios saved_mode;
 
@@ -49,6 +54,26 @@ enter_raw_mode (void)
   tcsetattr (STDIN_FILENO, TCSADRAIN, &raw);
 }
 
+/* The command is frozen with its job, and would otherwise seem to hang. */
+static void
+report_suspension (void)
+{
+  static gboolean was_suspended;
+
+  if (g_get_monotonic_time () < next_check_us)
+    return;
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, job_name, NULL);
+  gboolean is_suspended = job && inf_cause_is_suspension (job->cause);
+  if (is_suspended && !was_suspended)
+    {
+      inf_terminal_message ("Job %s is %s.", job->name, job->reason);
+      if (has_terminal)
+        inf_fd_write_all (STDERR_FILENO, "\r", 1);
+    }
+  was_suspended = is_suspended;
+  next_check_us = g_get_monotonic_time () + CHECK_INTERVAL_US;
+}
+
 static void
 on_poll (InfJobChannel *channel)
 {
@@ -57,6 +82,7 @@ on_poll (InfJobChannel *channel)
 
   /* Signals from infinityd would pile up. */
   g_main_context_iteration (NULL, FALSE);
+  report_suspension ();
   if (!has_terminal || ioctl (STDIN_FILENO, TIOCGWINSZ, &window) != 0)
     return;
   g_autofree char *size = g_strdup_printf ("%d %d", window.ws_row ?: 24, window.ws_col ?: 80);
@@ -110,7 +136,9 @@ inf_job_exec_run (char **arguments, GError **error)
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "missing command after '--'");
       return INF_EXIT_USAGE;
     }
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  job_name = arguments[0];
+  next_check_us = g_get_monotonic_time () + CHECK_INTERVAL_US;
+  jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   if (!jobs || !inf_job_channel_open (&channel, jobs, arguments[0], error))
     return INF_EXIT_FAILURE;
   has_terminal = isatty (STDOUT_FILENO) && isatty (STDERR_FILENO)

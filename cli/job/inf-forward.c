@@ -137,6 +137,7 @@ static int
 wait_for_end (guint local_port, GError **error)
 {
   g_autoptr (GMainLoop) loop = g_main_loop_new (NULL, FALSE);
+  gboolean was_suspended = FALSE;
 
   for (int was_running = -1;; g_main_loop_run (loop))
     {
@@ -153,6 +154,11 @@ wait_for_end (guint local_port, GError **error)
                               local_port, port, job->name);
       if (now->state < INF_JOB_RUNNING && was_running != FALSE)
         inf_terminal_message ("Waiting for job %s to start…", job->name);
+      gboolean is_suspended = inf_cause_is_suspension (now->cause);
+      if (is_suspended && !was_suspended)
+        inf_terminal_message ("Job %s is %s. Connections wait until it resumes.", job->name,
+                              now->reason);
+      was_suspended = is_suspended;
       was_running = now->state >= INF_JOB_RUNNING;
       g_timeout_add_once (POLL_MS, (GSourceOnceFunc)g_main_loop_quit, loop);
     }

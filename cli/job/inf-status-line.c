@@ -16,6 +16,7 @@ struct _InfJobStatus
   char *end_reason;  /* why the attempt is ending, or NULL */
   char *wait_reason; /* why the job waits, as last printed; NULL if it doesn't */
   gint64 wait_reported_us;
+  gboolean is_suspended;
   gint64 transfer_due_us; /* when to report the current transfer; 0 if there is none */
 };
 
@@ -41,10 +42,12 @@ inf_job_status_free (InfJobStatus *status)
   g_free (status);
 }
 
-/* Returns why the job is queued or blocked, or "" if it is neither. */
+/* Returns why the job is queued, blocked or suspended, or "". */
 static const char *
 get_wait_reason (const InfJobView *job)
 {
+  if (inf_cause_is_suspension (job->cause))
+    return job->reason;
   if (job->is_blocked)
     return job->progress_text;
   return job->state == INF_JOB_QUEUED ? job->reason : "";
@@ -73,7 +76,14 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
 {
   g_autofree char *reason = inf_text_make_safe (get_wait_reason (job));
   gboolean is_queued = job->state == INF_JOB_QUEUED;
+  gboolean was_suspended = status->is_suspended;
 
+  status->is_suspended = inf_cause_is (job->cause, INF_CAUSE_SUSPENDED);
+  /* The start and the end of a suspension are reported at once. */
+  if (status->is_suspended != was_suspended)
+    g_clear_pointer (&status->wait_reason, g_free);
+  if (was_suspended && job->state == INF_JOB_RUNNING && !job->cause && !*reason)
+    return g_strdup ("Resumed.");
   if (!*reason)
     {
       /* Keep the wait reason during planning and leasing. A queued job passes through these
@@ -88,6 +98,8 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
     return NULL;
   inf_set_string (&status->wait_reason, g_strdup (reason));
   status->wait_reported_us = now_us;
+  if (inf_cause_is_suspension (job->cause))
+    return g_strdup_printf ("%c%s.", g_ascii_toupper (*reason), reason + 1);
   if (g_str_has_prefix (reason, "waiting "))
     return g_strdup_printf ("W%s.", reason + 1);
   if (is_queued && inf_cause_is (job->cause, INF_CAUSE_TOO_FEW_CREDITS))
@@ -164,7 +176,18 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
       g_autofree char *counts = inf_array_report_progress (job);
       double n_ended = array->n_done + array->n_failed + array->n_cancelled;
 
+      if (inf_cause_is_suspension (job->cause))
+        inf_set_string (&counts, g_strconcat (counts, "; ", job->reason, NULL));
       inf_progress_update (progress, labels[job->state], n_ended / MAX (array->n_tasks, 1), counts);
+      return;
+    }
+  if (inf_cause_is (job->cause, INF_CAUSE_SUSPENDED))
+    {
+      InfCause why = *(job->cause->first ?: job->cause);
+
+      why.then = job->cause->then;
+      g_autofree char *detail = inf_cause_explain (&why, INF_CAUSE_STYLE_MESSAGE);
+      inf_progress_update (progress, "Suspended", INF_PROGRESS_UNKNOWN, detail);
       return;
     }
   if (*wait_reason || job->state != INF_JOB_RUNNING)
@@ -175,7 +198,8 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
                            fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN, detail);
       return;
     }
-  gint64 elapsed_s = MAX (g_get_real_time () - job->started_unix, 0) / G_USEC_PER_SEC;
+  gint64 elapsed_s
+      = MAX (g_get_real_time () - job->started_unix - job->suspended_us, 0) / G_USEC_PER_SEC;
   g_autofree char *spent = inf_credits_format ((gint64)MIN (job->spent, (guint64)G_MAXINT64));
   g_autofree char *detail = g_strdup_printf (
       "%" G_GINT64_FORMAT ":%02d:%02d  %s %s  %s", elapsed_s / 3600, (int)(elapsed_s / 60 % 60),

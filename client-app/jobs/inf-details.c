@@ -168,14 +168,15 @@ list_states (const InfJobView *job, int side, const char *mark)
 static char *
 format_time (const InfJobView *job, double fraction, gint64 now_unix)
 {
-  gint64 ran_us = now_unix - job->started_unix;
+  gint64 ran_us = now_unix - job->started_unix - job->suspended_us;
   double remaining_us
       = job->is_array ? job->array.left_us : ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
   g_autofree char *elapsed = inf_ui_format_duration (now_unix - job->submitted_unix);
 
   if (job->state != INF_JOB_RUNNING || job->is_blocked || job->started_unix <= 0
-      || ran_us < MIN_RUN_US || (fraction < MIN_PROGRESS && !job->is_array)
-      || remaining_us < G_TIME_SPAN_SECOND || remaining_us > MAX_REMAINING_US)
+      || inf_cause_is (job->cause, INF_CAUSE_SUSPENDED) || ran_us < MIN_RUN_US
+      || (fraction < MIN_PROGRESS && !job->is_array) || remaining_us < G_TIME_SPAN_SECOND
+      || remaining_us > MAX_REMAINING_US)
     /* Translators: %s is a duration */
     return g_strdup_printf (_ ("%s elapsed"), elapsed);
   g_autofree char *remaining = inf_ui_format_duration (remaining_us);
@@ -240,7 +241,8 @@ format_warning (const InfJobView *job)
 {
   g_autoptr (GString) idle = g_string_new (NULL);
   /* A running array can be out of hosts or credits for a while. */
-  char *cause = job->is_array && job->state == INF_JOB_RUNNING
+  gboolean has_cause = job->is_array || inf_cause_is (job->cause, INF_CAUSE_SUSPENDED);
+  char *cause = has_cause && job->state == INF_JOB_RUNNING
                     ? inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)
                     : NULL;
 

@@ -37,6 +37,7 @@ static const State deliveries[] = {
   = { N_ ("Outputs Not Delivered"), "dialog-warning-symbolic", "warning" },
 };
 static const State awaiting_host = { N_ ("Not Responding"), "infinity-paused-symbolic", "warning" };
+static const State suspended = { N_ ("Job Suspended"), "infinity-paused-symbolic", "warning" };
 static const State cancelling = { N_ ("Cancelling…"), "process-stop-symbolic", "accent" };
 
 static const State *
@@ -50,6 +51,8 @@ find_state (InfJobItem *self)
     return &cancelling;
   if (inf_cause_is (self->view.cause, INF_CAUSE_HOST_SILENT))
     return &awaiting_host;
+  if (inf_cause_is (self->view.cause, INF_CAUSE_SUSPENDED))
+    return &suspended;
   return &states[self->view.state];
 }
 
@@ -85,7 +88,8 @@ inf_job_item_format_reason (InfJobItem *self)
 {
   const InfJobView *job = &self->view;
   gboolean is_queued = job->state == INF_JOB_QUEUED;
-  gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host;
+  gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host
+                       || find_state (self) == &suspended;
   char *text;
 
   if (job->array.n_tasks > 0 && !is_queued

@@ -323,7 +323,16 @@ is_worth_storing (InfJobEventType type)
   return type != INF_JOB_EVENT_REPORTED && type != INF_JOB_EVENT_TRANSFER_PROGRESS
          && type != INF_JOB_EVENT_SPENT && type != INF_JOB_EVENT_USAGE
          && type != INF_JOB_EVENT_NO_HOSTS && type != INF_JOB_EVENT_BLOCKED
-         && type != INF_JOB_EVENT_HOST_SILENT;
+         && type != INF_JOB_EVENT_HOST_SILENT && type != INF_JOB_EVENT_HOST_OVERDUE
+         && type != INF_JOB_EVENT_SUSPENSION;
+}
+
+/* A sleeping host cannot repeat its report after a restart of this node. */
+static gboolean
+is_change_worth_storing (const InfRunSuspension *before, const InfRunSuspension *after)
+{
+  return before->reason != after->reason
+         || before->total_us / G_TIME_SPAN_MINUTE != after->total_us / G_TIME_SPAN_MINUTE;
 }
 
 /* Tells the job when the local disk is full, and when it has space again. A full disk blocks the
@@ -390,6 +399,7 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
     event = &disk_full;
   inf_job_driver_sync_clock (self);
   InfJobState before = get_state (self);
+  const InfRunSuspension old_suspension = self->run->suspension;
   gint64 now_us = g_get_monotonic_time (), unix_us = g_get_real_time ();
   g_autoptr (GPtrArray) actions = self->drives_job
                                       ? inf_job_handle (self->job, now_us, unix_us, event)
@@ -397,6 +407,7 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
   g_ptr_array_extend_and_steal (self->waiting_actions, g_steal_pointer (&actions));
   arm_timer (self);
   if (self->waiting_actions->len > 0 || get_state (self) != before
+      || is_change_worth_storing (&old_suspension, &self->run->suspension)
       || self->run->log.is_truncated != self->was_log_truncated || is_worth_storing (event->type))
     store_and_act (self);
   InfJobState after = get_state (self);

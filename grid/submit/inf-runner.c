@@ -245,10 +245,30 @@ log_failed_attempt (InfJobRunner *self)
       || inf_cause_is (run->cause, INF_CAUSE_MISSING_SOFTWARE) || run->missing[0]
       || self->logged_attempt == run->attempt)
     return;
+  const char *verb = inf_cause_is (run->cause, INF_CAUSE_MOVED) ? "ended" : "failed";
   g_autofree char *message
-      = g_strdup_printf ("attempt %u failed: %s", run->attempt, run->job->reason);
+      = g_strdup_printf ("attempt %u %s: %s", run->attempt, verb, run->job->reason);
   self->logged_attempt = run->attempt;
   inf_job_program_announce (self->program, message);
+}
+
+/* Writes a line to the log if the job has been suspended or has resumed since the last call. A job
+ * with a terminal shows that there. */
+void
+inf_job_runner_log_suspension (InfJobRunner *self)
+{
+  const InfRun *run = self->driver->run;
+  gboolean is_suspended = inf_run_get_suspended_host (run) || run->suspension.n_slots > 0;
+
+  if (run->job->spec->is_attached || is_suspended == self->has_logged_suspension)
+    return;
+  self->has_logged_suspension = is_suspended;
+  g_autoptr (InfCause) cause = inf_run_describe_suspension (run, g_get_real_time ());
+  g_autofree char *message = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+  if (message)
+    inf_job_program_announce (self->program, message);
+  else if (run->state == INF_JOB_RUNNING && !run->cause && !inf_run_is_blocked (run))
+    inf_job_program_announce (self->program, "resumed");
 }
 
 /* Stops reading files when the job no longer needs them. */
@@ -256,6 +276,7 @@ static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 {
   log_failed_attempt (self);
+  inf_job_runner_log_suspension (self);
   if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
     inf_job_program_announce (self->program, "retrying at the user's request");
   if (self->staging && driver->run->state != INF_JOB_STAGING)

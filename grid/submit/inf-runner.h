@@ -28,7 +28,8 @@ struct _InfJobRunner
   InfInputStaging *staging;
   InfJobProgram *program;
   InfJobExtender *extender;
-  guint n_upgrades;     /* searches for upgraded packages since the last launch */
+  guint n_upgrades; /* searches for upgraded packages since the last launch */
+  gboolean has_logged_suspension;
   guint logged_attempt; /* the last one whose failure is in the log */
 
   /*< private >*/
@@ -36,6 +37,7 @@ struct _InfJobRunner
 };
 
 InfJobRunner *inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in);
+void inf_job_runner_log_suspension (InfJobRunner *self);
 void inf_job_runner_suspend (InfJobRunner *self);
 char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfRun *run);
 InfJob *inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *text,

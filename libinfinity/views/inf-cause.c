@@ -176,6 +176,20 @@ static const Code codes[INF_N_CAUSES] = {
                                 N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,
                                     N_ ("{bytes} MiB of memory, {requested} needed") },
+  [INF_CAUSE_SUSPENDED] = { "suspended", FIRST, N_ ("suspended: {first}") },
+  [INF_CAUSE_SLOTS_SUSPENDED] = { "slots-suspended", FOUND | REQUESTED | FIRST,
+                                  N_ ("{found} of {requested} cores suspended: {first}") },
+  [INF_CAUSE_HOST_PAUSED] = { "host-paused", HOST, N_ ("{host} is paused") },
+  [INF_CAUSE_HOST_OUTSIDE_HOURS]
+  = { "host-outside-hours", HOST, N_ ("{host} is outside its hours") },
+  [INF_CAUSE_HOST_ON_BATTERY] = { "host-on-battery", HOST, N_ ("{host} is on battery") },
+  [INF_CAUSE_HOST_IN_USE] = { "host-in-use", HOST, N_ ("{host} is in use by its owner") },
+  [INF_CAUSE_HOST_ASLEEP] = { "host-asleep", HOST, N_ ("{host} is asleep") },
+  [INF_CAUSE_MOVES_AT] = { "moves-at", TIME, N_ ("moves at {time} if other hosts are free") },
+  [INF_CAUSE_MOVES_WHEN_FREE] = { "moves-when-free", 0, N_ ("moves when other hosts are free") },
+  [INF_CAUSE_MOVED] = { "moved", FIRST, N_ ("moving to other hosts: {first}") },
+  [INF_CAUSE_SUSPENSION_TIMEOUT]
+  = { "suspension-timeout", FIRST, N_ ("gave up after a day of suspension: {first}") },
   [INF_CAUSE_EXITED]
   = { "exited", STATUS | DETAIL, N_ ("the program exited with status {status}") },
   [INF_CAUSE_BAD_DATA]
@@ -332,6 +346,14 @@ gboolean
 inf_cause_is (const InfCause *cause, InfCauseCode code)
 {
   return cause && cause->code == code;
+}
+
+/* Returns whether @cause (nullable) says that a job, or a part of an array, is suspended. */
+gboolean
+inf_cause_is_suspension (const InfCause *cause)
+{
+  return inf_cause_is (cause, INF_CAUSE_SUSPENDED)
+         || inf_cause_is (cause, INF_CAUSE_SLOTS_SUSPENDED);
 }
 
 static GVariant *

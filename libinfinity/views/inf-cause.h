@@ -45,6 +45,19 @@ typedef enum
   INF_CAUSE_TOO_FEW_SLOTS,
   INF_CAUSE_TOO_LITTLE_MEMORY,
 
+  /* The job is suspended, and why. */
+  INF_CAUSE_SUSPENDED,
+  INF_CAUSE_SLOTS_SUSPENDED,
+  INF_CAUSE_HOST_PAUSED,
+  INF_CAUSE_HOST_OUTSIDE_HOURS,
+  INF_CAUSE_HOST_ON_BATTERY,
+  INF_CAUSE_HOST_IN_USE,
+  INF_CAUSE_HOST_ASLEEP,
+  INF_CAUSE_MOVES_AT,
+  INF_CAUSE_MOVES_WHEN_FREE,
+  INF_CAUSE_MOVED,
+  INF_CAUSE_SUSPENSION_TIMEOUT,
+
   /* The job failed. */
   INF_CAUSE_EXITED,
   INF_CAUSE_BAD_DATA,
@@ -186,6 +199,7 @@ char *inf_cause_format_names (char **names);
 char *inf_cause_format_time (gint64 unix_us);
 InfCause *inf_cause_copy (const InfCause *cause);
 gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);
+gboolean inf_cause_is_suspension (const InfCause *cause);
 char *inf_cause_explain (const InfCause *cause, InfCauseStyle style);
 char *inf_cause_list_unusable (const InfCause *cause, const char *separator);
 

@@ -102,6 +102,9 @@ static const InfField job_fields[] = {
     .help = "How long the program may run, including `kept-us`" },
   { "kept-us", INF_INT64 (InfJobView, kept_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The running time of ended attempts that checkpoints have kept" },
+  { "suspended-us", INF_INT64 (InfJobView, suspended_us), .unit = INF_UNIT_MICROSECONDS,
+    .flags = INF_FIELD_OPTIONAL,
+    .help = "How long the current or last attempt has been suspended" },
   { "near-time-limit", INF_BOOLEAN (InfJobView, is_near_time_limit),
     .help = "Whether the program is in the last fifth, and the last hour, of its time limit" },
   { "can-retry", INF_BOOLEAN (InfJobView, can_retry),
@@ -224,7 +227,7 @@ inf_job_view_get_absence_us (const InfJobView *job)
       const InfStateTimesView *times = job->state_times->pdata[i];
 
       if (times->state == INF_JOB_RUNNING && times->end_unix > times->begin_unix)
-        return MAX (times->end_unix - times->begin_unix - run_us, 0);
+        return MAX (times->end_unix - times->begin_unix - run_us - job->suspended_us, 0);
     }
   return 0;
 }

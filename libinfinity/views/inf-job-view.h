@@ -77,6 +77,7 @@ typedef struct
   guint64 worst_case;
   guint64 time_limit_us;
   gint64 kept_us;
+  gint64 suspended_us;
   gboolean is_near_time_limit;
   gboolean can_extend;
   gboolean can_retry;

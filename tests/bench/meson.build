@@ -15,6 +15,7 @@ executable('gossip-node', 'gossip-node.c', dependencies: gossip_dep)
 executable('link-tunnel', 'link-tunnel.c', dependencies: link_dep)
 executable('rpc-probe', 'rpc-probe.c', dependencies: rpc_dep)
 executable('files-probe', 'files-probe.c', dependencies: files_dep)
+executable('office-week', 'office-week.c', dependencies: grid_job_dep)
 shared_module('stall-probe', 'stall-probe.c', name_prefix: '', dependencies: glib_dep)
 shared_module('timer-probe', 'timer-probe.c', name_prefix: '', dependencies: glib_dep)
 

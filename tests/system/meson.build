@@ -261,7 +261,7 @@ test('grid-software-trust', find_program('test-software-trust.py'), args: meson.
   suite: ['lab', 'sanitized', 'releases'], protocol: 'tap', env: test_env, timeout: 300, depends: grid_programs, priority: 2)
 
 # Job arrays. Each group of cases shares one lab.
-foreach group : ['basics', 'tasks', 'sharing', 'night', 'hosts']
+foreach group : ['basics', 'tasks', 'sharing', 'night', 'suspended', 'hosts']
   test('grid-array-' + group, find_program('test-arrays.py'), args: [meson.project_build_root(), group],
     suite: ['lab', group == 'basics' ? ['sanitized', 'releases'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)

@@ -8,6 +8,7 @@ import pathlib
 import re
 import shutil
 import sys
+import time
 
 sys.dont_write_bytecode = True
 from array_grid import HOLD, STATE_DIR, await_value, expect, numbers, poll, run_cases
@@ -32,7 +33,7 @@ def check_outputs(grid, job, indices):
     expect(list(lines), indices)
     expect(grid.read_all("**/*.out"), {f"{index}.out": line for index, line in lines.items()})
     expect(sorted(grid.read("rows").splitlines(True)), sorted(["header\n", *lines.values()]))
-    expect(grid.type(f"infinity job log {job} | grep -v '^infinity: retrying'"), "".join(lines.values()))
+    expect(grid.type(f"infinity job log {job} | grep -Ev '^infinity: (retrying|resumed|.* suspended)'"), "".join(lines.values()))
     grid.type(f"infinity results --verify {job}")
 
 
@@ -510,6 +511,82 @@ def host_returns_with_duplicates(grid):
     check_outputs(grid, "twice-1", numbers(1, 4))
 
 
+def await_reason(grid, job, pattern):
+    poll(lambda: re.fullmatch(pattern, grid.query(f"job show {job}")["reason"]), lambda: grid.query(f"job show {job}"))
+
+
+def resume(grid, host):
+    grid.type("infinity host resume", host)
+    grid.set_hosting(host, True)
+
+
+def suspended_tasks_move(grid):
+    write_task(grid, "frozen", f"[ $1 -le 4 ] || [ $INFINITY_HOST = ash ] || {HOLD}")
+    grid.set_hosting("ash", False)
+    grid.type("infinity submit --array 1-12 ./frozen {}")
+    grid.await_held(2)
+    grid.type("infinity host pause", "elm")
+    await_reason(grid, "frozen-1", "2 of 2 cores suspended: elm is paused")
+    grid.set_hosting("ash", True)
+    grid.type("infinity job wait frozen-1")
+    resume(grid, "elm")
+    grid.await_settled()
+    check_outputs(grid, "frozen-1", numbers(1, 12))
+
+
+def suspended_run_waits(grid):
+    grid.script("waits", HOLD.replace("$SLURM_ARRAY_TASK_ID", "1"))
+    grid.type("(infinity run --host elm ./waits; echo status $?) >said 2>&1 &")
+    grid.await_held(1)
+    grid.type("infinity host pause", "elm")
+    await_reason(grid, "waits-1", "suspended: elm is paused")
+    before = grid.query("job show waits-1")
+    assert "job waits-1 is suspended" in grid.type("! infinity job exec waits-1 true 2>&1")
+    poll(lambda: grid.query("job show waits-1").get("suspended-us", 0) > before.get("suspended-us", 0) + 3_000_000,
+         lambda: "the suspended time does not grow")
+    expect(grid.query("job show waits-1")["spent"], before["spent"])
+    resume(grid, "elm")
+    poll(lambda: "Resumed." in grid.read("said"), lambda: grid.read("said"))
+    grid.finish("waits-1")
+    poll(lambda: "status 0" in grid.read("said"), lambda: grid.read("said"))
+    assert "Suspended: elm is paused." in grid.read("said"), grid.read("said")
+
+
+def suspended_job_moves(grid):
+    """The pause is known to last, so the job moves as soon as another host is free."""
+    grid.script("moves", "trap 'echo saved >state; exit 1' TERM\n[ -e state ] || { sleep 1h 1 & wait; }")
+    grid.set_hosting("ash", False)
+    grid.type("infinity submit --requeue ./moves")
+    grid.await_held(1)
+    grid.type("infinity host pause 2h", "elm")
+    await_reason(grid, "moves-1", "suspended: elm is paused; moves when other hosts are free")
+    grid.set_hosting("ash", True)
+    grid.type("infinity job wait moves-1")
+    job = grid.query("job show moves-1")
+    expect((job["attempt"], job["hosts"], grid.read("state")), (2, ["ash"], "saved\n"))
+    assert "infinity: suspended: elm is paused" in grid.type("infinity job log moves-1 2>&1")
+    resume(grid, "elm")
+
+
+def silent_host_is_kept_until_others_are_free(grid):
+    grid.script("kept", "[ $INFINITY_HOST = ash ] || sleep 1h 1")
+    grid.set_hosting("ash", False)
+    grid.type("infinity host set --submitter-timeout 1s", "elm")
+    grid.type("infinity submit ./kept")
+    grid.await_held(1)
+    await_value(lambda: grid.query("job show kept-1")["spent"] > 0, True)
+    grid.control("cut", "elm")
+    await_reason(grid, "kept-1", "waiting for elm.*")
+    time.sleep(8)  # The host must not be given up after its grace period.
+    expect(grid.query("job show kept-1")["attempt"], 1)
+    grid.set_hosting("ash", True)
+    grid.type("infinity job wait kept-1")
+    grid.control("heal", "elm")
+    grid.await_agreement()
+    grid.type("infinity host set --submitter-timeout 60s", "elm")
+    grid.await_settled()
+
+
 def start_night(grid, name, options):
     """Switches oak off while elm holds the first task of an array in one slot."""
     grid.set_hosting("ash", False)
@@ -689,6 +766,8 @@ GROUPS = {
                 stops_keep_unsaved_tasks, separate_folders_deliver_early],
     "night": [checkpoints_arrive_early, night_with_a_hungry_task, night_with_mounted_inputs, night_with_a_power_failure,
               night_at_the_disk_limit],
+    "suspended": [suspended_run_waits, suspended_job_moves, suspended_tasks_move,
+                  silent_host_is_kept_until_others_are_free],
     "hosts": [serial_tasks_share_files, owner_stops, straggler, submitter_is_off, submitter_stops_before_a_turn,
               host_loses_power,
               host_returns_with_duplicates, hosts_join],

@@ -153,7 +153,11 @@ handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError 
   if (!runner)
     return;
   InfJobNetMember *member = inf_job_program_get_net_member (runner->program);
-  if (job->state < INF_JOB_LAUNCHING)
+  g_autoptr (InfCause) suspension = inf_run_describe_suspension (&job->run, g_get_real_time ());
+  g_autofree char *suspension_text = inf_cause_explain (suspension, INF_CAUSE_STYLE_MESSAGE);
+  if (suspension)
+    inf_error_set (error, INF_ERROR_BUSY, "job %s is %s", job->name, suspension_text);
+  else if (job->state < INF_JOB_LAUNCHING)
     inf_error_set (error, INF_ERROR_BUSY,
                    "job %s has not started yet; try again when it is running", job->name);
   else if (job->state > INF_JOB_RUNNING || !member)

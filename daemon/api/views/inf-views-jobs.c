@@ -92,6 +92,8 @@ list_usage (InfJob *job, const GArray *shares)
   gint64 running_us = g_get_real_time () - job->state_times[INF_JOB_RUNNING].began_unix_us;
   GPtrArray *list = g_ptr_array_new_with_free_func (usage_free);
 
+  if (job->run.state == INF_JOB_RUNNING)
+    running_us = inf_run_get_running_us (&job->run, g_get_real_time ());
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -269,6 +271,12 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_autofree char *notice = join_notices (node, job, shares);
   g_autoptr (InfCause) silence
       = inf_run_describe_silence (&job->run, inf_run_get_silent_host (&job->run));
+  g_autoptr (InfCause) suspension = inf_run_describe_suspension (&job->run, g_get_real_time ());
+  g_autofree char *suspension_text = inf_cause_explain (suspension, INF_CAUSE_STYLE_MESSAGE);
+  const char *progress_text = inf_run_get_progress_text (&job->run);
+  /* A sleeping host is silent too. */
+  if (suspension && silence)
+    progress_text = suspension_text;
   g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
@@ -280,11 +288,11 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .name = job->name,
     .program = spec->program,
     .state = state,
-    .reason = silence ? inf_run_get_progress_text (&job->run) : job->reason,
-    .cause = silence ?: job->cause,
+    .reason = suspension_text ?: (silence ? progress_text : job->reason),
+    .cause = suspension ?: silence ?: job->cause,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
     .progress = job->run.progress,
-    .progress_text = inf_run_get_progress_text (&job->run),
+    .progress_text = progress_text,
     .transfer_progress = inf_run_get_transfer_progress (&job->run),
     .is_blocked = inf_run_is_blocked (&job->run),
     .unusable_hosts = unusable,
@@ -303,10 +311,11 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .worst_case = job->max_cost_ucredits,
     .paid_until_unix = job->state == INF_JOB_RUNNING && inf_run_uses_leases (&job->run)
                                && job->run.funded_us < inf_job_get_time_left_us (job)
-                           ? job->state_times[INF_JOB_RUNNING].began_unix_us + job->run.funded_us
+                           ? job->state_times[INF_JOB_RUNNING].began_unix_us + job->run.funded_us + job->run.suspension.total_us
                            : 0,
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
+    .suspended_us = job->run.suspension.total_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
     .can_extend = inf_job_can_extend (job),

@@ -744,6 +744,7 @@ update (gpointer array)
   gboolean is_over = self->batches->len == 0 && (is_stopping (job) || !has_pending);
   control_batches (self);
 
+  inf_job_runner_log_suspension (self->runner);
   gboolean has_more_output = advance_log (self, is_over);
   deliver_next (self);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);

@@ -157,7 +157,7 @@ inf_batch_is_working (const InfBatch *self)
   return self->run->state <= INF_JOB_RUNNING || self->run->in_state.phase == INF_JOB_PHASE_STOPPING;
 }
 
-/* Returns whether one of its hosts has stopped replying. */
+/* Returns whether one of its hosts has stopped replying, or has suspended it. */
 gboolean
 inf_batch_is_silent (const InfBatch *self)
 {
@@ -326,14 +326,19 @@ update_times (InfBatch *self, gboolean has_advanced)
   gint64 leased_unix_us = self->run->state_times[INF_JOB_LEASING].began_unix_us;
   gint64 now_us = g_get_monotonic_time ();
   gint64 elapsed_us = now_us - self->updated_us;
+  gboolean is_suspended = inf_run_get_suspended_host (self->run) != NULL;
 
   if (has_advanced)
     self->stalled_us = 0;
-  else
+  else if (!is_suspended)
     self->stalled_us += elapsed_us;
 
-  if (silent
-      && inf_job_planner_can_blame_silent_host (self->runner->driver->context, &silent->peer_id))
+  /* The report of a suspended batch stays current, so its saved tasks are still downloaded. */
+  gboolean is_absent = is_suspended;
+  if (silent)
+    is_absent
+        = inf_job_planner_can_blame_silent_host (self->runner->driver->context, &silent->peer_id);
+  if (is_absent)
     self->silent_us += elapsed_us;
   else
     self->silent_us = 0;
@@ -341,7 +346,8 @@ update_times (InfBatch *self, gboolean has_advanced)
   if (silent || is_catching_up (self, now_us))
     self->current_from_us = now_us + MAX_REPORT_AGE_US;
   self->is_current = now_us >= self->current_from_us;
-  self->age_us = MIN (g_get_real_time () - leased_unix_us, self->run->funded_us);
+  self->age_us = CLAMP (g_get_real_time () - leased_unix_us - self->run->suspension.total_us, 0,
+                        self->run->funded_us);
   self->updated_us = now_us;
 }
 
@@ -660,7 +666,8 @@ is_slice_over (const InfBatch *self)
   else if (!is_contended && can_save)
     return FALSE;
   return run->state == INF_JOB_RUNNING
-         && inf_job_driver_get_time_in_state_us (self->runner->driver) >= slice_us;
+         && inf_job_driver_get_time_in_state_us (self->runner->driver) - run->suspension.total_us
+                >= slice_us;
 }
 
 /* The array controls a working batch through the length of its list (n_allowed), which only ever
@@ -794,14 +801,15 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   gboolean is_discarded = self->verdict == INF_BATCH_DISCARDED;
   if (has_silent_host && (is_discarded || is_final))
     {
-      inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
+      inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_WAIT_EXPIRED });
       return;
     }
 
   /* If the task runner has finished, the host is about to report its exit and the reason.
    * Cancelling now would hide that. */
   gboolean has_finished = run->state == INF_JOB_RUNNING && self->report.is_done;
-  if (has_finished && (self->stalled_us < MAX_REPORT_AGE_US || has_silent_host))
+  gboolean is_exiting = self->stalled_us < MAX_REPORT_AGE_US && !inf_run_get_suspended_host (run);
+  if (has_finished && (is_exiting || has_silent_host))
     return;
 
   /* A run that is already ending is left to download its outputs, unless nobody wants them. */

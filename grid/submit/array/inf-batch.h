@@ -15,7 +15,8 @@ typedef enum
  * @positions: (element-type guint32): for each place in its list, the task's position in the array
  * @host: as in #InfTaskRow
  * @stalled_us: for how long it has neither changed its state nor started or ended a task
- * @silent_us: for how long its host has not replied, while this node was online
+ * @silent_us: for how long its host has not replied, while this node was online, or has
+ *   suspended it
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
  * @n_committed: how many of the report's ended tasks are committed

@@ -7,7 +7,7 @@
 /* A new batch gets its tasks from the first of these that has any:
  *
  *  1. the pending tasks that no batch has;
- *  2. those of batches whose host is silent;
+ *  2. those of batches whose host is silent or suspended;
  *  3. the second half of another batch's unstarted tasks (work stealing);
  *  4. overdue tasks (the backup tasks of Dean and Ghemawat 2004, "MapReduce", section 3.6).
  *
@@ -60,7 +60,10 @@ get_max_stall_us (const InfTaskPool *self, const InfBatch *batch)
 static Claim
 get_claim (const InfTaskPool *self, const InfBatch *batch)
 {
-  if (batch->silent_us >= MAX_SILENCE_US + batch->age_us / AGE_PER_DELAY)
+  gboolean is_lost = batch->run->in_state.is_overdue && inf_batch_is_silent (batch)
+                     && !inf_run_get_suspended_host (batch->run);
+
+  if (is_lost || batch->silent_us >= MAX_SILENCE_US + batch->age_us / AGE_PER_DELAY)
     return CLAIM_SILENT;
   if (!batch->is_current || batch->run->state >= INF_JOB_SETTLING)
     return CLAIM_FIRM;

@@ -5,6 +5,7 @@
 #include "grid/submit/job/inf-leased-host.h"
 #include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-progress-line.h"
+#include "libinfinity/views/inf-suspension.h"
 
 #include <glib.h>
 
@@ -95,7 +96,9 @@ typedef enum
   INF_JOB_EVENT_USAGE,             /* host, usage */
   INF_JOB_EVENT_SPENT,             /* host, spent */
   INF_JOB_EVENT_HOST_SILENT,       /* host: blocks the job until the next BLOCKED or progress */
-  INF_JOB_EVENT_SILENCE_EXPIRED,   /* other hosts should take over from the silent one */
+  INF_JOB_EVENT_HOST_OVERDUE,      /* the silent host has probably failed, but may still return */
+  INF_JOB_EVENT_SUSPENSION,        /* suspension: also sent while the job is not suspended */
+  INF_JOB_EVENT_WAIT_EXPIRED,      /* other hosts should replace the silent or suspended one */
   INF_JOB_EVENT_HOST_LOST,         /* host, loss */
   INF_JOB_EVENT_PAID_TIME_OVER,    /* limit_us: the funded time that a host enforced */
   INF_JOB_EVENT_TOPPED_UP,         /* limit_us: credits are reserved for this running time */
@@ -161,6 +164,14 @@ typedef struct
   const char *unfit_host;     /* it may lack an instruction, and the job fits without it; or NULL */
 } InfJobExit;
 
+/* What the first host has last said about the job. All of it is untrusted. */
+typedef struct
+{
+  InfSuspension current;
+  gint64 total_us;  /* of all suspensions */
+  gint64 served_us; /* the running time */
+} InfSuspensionReport;
+
 /**
  * InfJobEvent:
  * @type: selects the member of the union
@@ -183,6 +194,7 @@ typedef struct
     guint64 paid_ucredits;
     InfJobLoss loss;
     InfJobExit exit;
+    InfSuspensionReport suspension;
     struct
     {
       InfError code;

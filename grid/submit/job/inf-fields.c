@@ -101,6 +101,11 @@ static const InfField run_fields[] = {
   { "missed-paths", INF_STRV (InfRun, missed_paths), .flags = INF_FIELD_OPTIONAL },
   { "missed-software", INF_STRV (InfRun, missed_software), .flags = INF_FIELD_OPTIONAL },
   { "failed-early", INF_BOOLEAN (InfRun, has_failed_early), .flags = INF_FIELD_OPTIONAL },
+  { "suspension", INF_ENUM (InfRun, suspension.reason, inf_suspension_reason_names),
+    .flags = INF_FIELD_OPTIONAL },
+  { "suspended-host", INF_UINT32 (InfRun, suspension.host_position), .flags = INF_FIELD_OPTIONAL },
+  { "suspended-us", INF_INT64 (InfRun, suspension.total_us), .flags = INF_FIELD_OPTIONAL },
+  { "worked-us", INF_INT64 (InfRun, suspension.worked_us), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -103,6 +103,12 @@ void inf_run_transition_in_settling (InfJobTransition *transition, InfJobHost *h
 void inf_run_transition_cancel (InfJobTransition *transition, const char *text);
 void inf_run_transition_give_up_host (InfJobTransition *transition, gboolean uses_retry);
 
+/* Defined in inf-run-suspension.c. */
+void inf_run_transition_note_suspension (InfJobTransition *transition, const InfJobEvent *event);
+gboolean inf_run_transition_expire_suspension (InfJobTransition *transition);
+void inf_run_transition_move (InfJobTransition *transition);
+void inf_run_sum_suspensions (InfRun *sum, GPtrArray *batches);
+
 /* Defined in inf-run-missing.c. */
 void inf_run_set_missing (InfRun *run, const char *const *missing);
 gboolean inf_run_transition_find_software (InfJobTransition *transition);

@@ -14,6 +14,8 @@
 #define MAX_REFUSED_RUNS 3
 /* A workflow finds its programs one by one, and keeps its finished steps. */
 #define MAX_WORKFLOW_SOFTWARE_RETRIES 20
+/* Starting again takes time too, even if no work is lost. */
+#define MIN_MOVE_WAIT_US G_TIME_SPAN_MINUTE
 
 static guint
 count_used_retries (const InfJob *job)
@@ -41,6 +43,54 @@ static gboolean
 is_retry_free (const InfRun *run)
 {
   return is_repeatable (run) && run->is_reclaimed && run->attempt <= MAX_RESETTING_ATTEMPT;
+}
+
+/**
+ * inf_retry_policy_get_move_delay_us:
+ * @lost_us: the work that a move would throw away
+ * @waited_us: how long the attempt has been suspended in total
+ * @left_us: how much longer the suspension lasts at least, or 0 if that is unknown
+ *
+ * A job waits as long as the work that it would lose. That is the ski-rental rule (Karlin, Manasse,
+ * Rudolph and Sleator 1988, "Competitive snoopy caching").
+ *
+ * Returns: how much longer a suspended job waits; 0 if it moves as soon as other hosts are free
+ */
+gint64
+inf_retry_policy_get_move_delay_us (gint64 lost_us, gint64 waited_us, gint64 left_us)
+{
+  gint64 delay_us = MAX (lost_us, MIN_MOVE_WAIT_US) - waited_us;
+
+  return delay_us > left_us ? delay_us : 0;
+}
+
+/* A sleeping host cannot send any files, so only a checkpoint that is already here helps then. */
+static gboolean
+keeps_work (const InfRun *run)
+{
+  if (run->suspension.reason != INF_SUSPENSION_ASLEEP)
+    return inf_job_spec_resumes (run->job->spec);
+  return run->job->checkpoint_unix_us >= run->state_times[INF_JOB_RUNNING].began_unix_us;
+}
+
+/**
+ * inf_retry_policy_plans_move:
+ * @ret_delay_us: (out): as from inf_retry_policy_get_move_delay_us()
+ *
+ * Returns: whether @run is suspended, and its job may start again on other hosts
+ */
+gboolean
+inf_retry_policy_plans_move (const InfRun *run, gint64 *ret_delay_us)
+{
+  const InfRunSuspension *suspension = &run->suspension;
+  gboolean may_repeat = is_repeatable (run) && run->attempt <= MAX_RESETTING_ATTEMPT
+                        && !inf_job_needs_stdin (run->job);
+
+  if (!may_repeat || !inf_run_get_suspended_host (run))
+    return FALSE;
+  *ret_delay_us = inf_retry_policy_get_move_delay_us (keeps_work (run) ? 0 : suspension->worked_us,
+                                                      suspension->total_us, suspension->left_us);
+  return TRUE;
 }
 
 /* Returns whether a program that has ended with @wait_status is worth a try on another processor.
@@ -87,10 +137,12 @@ static void
 keep_checkpoint (InfJob *job)
 {
   const InfJobHost *first = job->run.hosts->pdata[0];
+  /* A suspension may also have come after the checkpoint. The job gets the benefit of the doubt. */
+  gint64 run_us = MAX (job->run.checkpoint_run_us, 0) - job->run.suspension.total_us;
 
   job->retries.n_failures = count_used_retries (job);
-  job->kept_us = MIN (job->kept_us + CLAMP (job->run.checkpoint_run_us, 0, first->run_us),
-                      (gint64)job->spec->time_limit_us);
+  job->kept_us
+      = MIN (job->kept_us + CLAMP (run_us, 0, first->run_us), (gint64)job->spec->time_limit_us);
   inf_run_set_newer_checkpoint (&job->run, FALSE, 0);
   /* This job would run out of hosts, because it does not get them back by being queued. */
   for (guint i = job->retries.excluded->len; job->spec->is_attached && i-- > 0;)

@@ -18,6 +18,8 @@ void inf_retry_policy_note_queued (InfJob *job);
 void inf_retry_policy_restore (InfJob *job);
 gboolean inf_retry_policy_wants_other_host (const InfRun *run, int wait_status);
 void inf_retry_policy_drop_host (InfJob *job, const char *name);
+gint64 inf_retry_policy_get_move_delay_us (gint64 lost_us, gint64 waited_us, gint64 left_us);
+gboolean inf_retry_policy_plans_move (const InfRun *run, gint64 *ret_delay_us);
 gboolean inf_retry_policy_may_retry (const InfRun *run);
 gboolean inf_retry_policy_has_free_run (const InfRun *run);
 InfJobOutcome inf_retry_policy_judge_refusal (const InfRun *run);

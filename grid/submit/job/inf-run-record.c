@@ -415,6 +415,7 @@ inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us)
       if (!shown && batch->in_state.status)
         shown = batch;
     }
+  inf_run_sum_suspensions (sum, batches);
   if (sum->job->state != INF_JOB_RUNNING)
     return;
   /* Transfers and outages matter to the user only while no task runs. */

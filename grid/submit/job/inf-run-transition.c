@@ -94,6 +94,8 @@ record_end_of_run (InfRun *run, gint64 unix_us)
       /* The program may have ended long before this node learned of it. */
       if (host->served_us > 0)
         host->run_us = MIN (host->run_us, host->served_us);
+      else
+        host->run_us = MAX (host->run_us - run->suspension.total_us, 0);
     }
 }
 

@@ -18,6 +18,7 @@
  *  - A program first receives SIGTERM if it is cancelled, this node shuts down, or a host other
  *    than the first is lost. The run stays RUNNING, and keeps paying, during the grace period.
  *  - The hosts end the program at its time limit, or when its credits are used up.
+ *  - A suspended run stays RUNNING; see inf-run-suspension.c.
  *  - A prepaid job stays RUNNING across restarts of this node.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
  *  - SETTLING ends with a search if the program reported missing software, or after a package
@@ -411,13 +412,13 @@ record_silence (InfRun *run, InfJobHost *host)
 }
 
 static void
-record_usage (InfJobHost *host, const InfJobEvent *event, gint64 now_us)
+record_usage (const InfRun *run, InfJobHost *host, const InfJobEvent *event, gint64 now_us)
 {
   gboolean is_unknown = host->in_state.cpu_milli < 0 || event->usage.cpu_milli < 0;
   gboolean is_busy
       = event->usage.cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI);
 
-  if (is_unknown || is_busy)
+  if (is_unknown || is_busy || inf_run_get_suspended_host (run))
     host->in_state.busy_us = now_us;
   host->in_state.is_idle = now_us - host->in_state.busy_us >= G_TIME_SPAN_MINUTE;
   host->in_state.cpu_milli = event->usage.cpu_milli;
@@ -459,8 +460,10 @@ record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
     }
   else if (event->type == INF_JOB_EVENT_HOST_SILENT && host)
     record_silence (run, host);
+  else if (event->type == INF_JOB_EVENT_HOST_OVERDUE)
+    run->in_state.is_overdue = run->in_state.silent_host != NULL;
   else if (event->type == INF_JOB_EVENT_USAGE && host && run->state == INF_JOB_RUNNING)
-    record_usage (host, event, now_us);
+    record_usage (run, host, event, now_us);
   else if (event->type == INF_JOB_EVENT_REPORTED)
     record_report (run, event);
 }
@@ -495,18 +498,33 @@ inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *ev
   InfRun *run = transition->run;
 
   g_assert (inf_run_is_active (run));
+  inf_run_transition_note_suspension (transition, event);
+  gboolean counts_time = event->type == INF_JOB_EVENT_SUSPENSION
+                         || event->type == INF_JOB_EVENT_TICK
+                         || event->type == INF_JOB_EVENT_HOST_SILENT;
+  gboolean has_expired = FALSE;
+  if (counts_time)
+    has_expired = inf_run_transition_expire_suspension (transition);
+  /* A suspension may have moved the deadline. */
+  if (has_expired || !inf_run_transition_is_due (transition, run->deadline_us, event))
+    return;
   if (event->type == INF_JOB_EVENT_HOST_LOST)
     {
+      const InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
+
       run->is_over_limit |= event->loss.is_over_limit;
-      run->is_reclaimed |= event->loss.is_reclaimed;
+      run->is_reclaimed |= event->loss.is_reclaimed || inf_run_is_host_asleep (run, host);
     }
   switch (event->type)
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:
       inf_run_transition_cancel (transition, event->reason);
       return;
-    case INF_JOB_EVENT_SILENCE_EXPIRED:
-      inf_run_transition_give_up_host (transition, TRUE);
+    case INF_JOB_EVENT_WAIT_EXPIRED:
+      if (inf_run_get_suspended_host (run))
+        inf_run_transition_move (transition);
+      else
+        inf_run_transition_give_up_host (transition, TRUE);
       return;
     case INF_JOB_EVENT_RESTARTED:
       restarted (transition);
@@ -542,6 +560,7 @@ inf_run_set_blocked (InfRun *run, const char *reason)
                   reason ? inf_sanitize_line (reason, -1, MAX_PROGRESS_BYTES) : NULL);
   run->in_state.is_blocked = TRUE;
   run->in_state.silent_host = NULL;
+  run->in_state.is_overdue = FALSE;
 }
 
 /* A tick counts only once the deadline has passed, and a reply only in its own run. */

@@ -58,7 +58,21 @@ typedef struct
   double transferred; /* the completed part of that transfer, or 0 */
   gboolean is_blocked;
   InfJobHost *silent_host; /* the host that blocks the job by not replying, or NULL */
+  gboolean is_overdue;     /* that host has probably failed */
 } InfJobStateData;
+
+/* The suspensions of a run. The first four members are saved. */
+typedef struct
+{
+  InfSuspensionReason reason; /* the last that is known; see inf_run_get_suspended_host() */
+  guint host_position;        /* of the host with that reason, in #InfRun.hosts */
+  gint64 total_us;
+  gint64 worked_us;  /* the running time before the last suspension */
+  gint64 left_us;    /* see #InfSuspension */
+  gint64 counted_us; /* the monotonic time up to which @total_us is counted, or 0 */
+  guint n_slots;     /* only for the sum of an array: its suspended slots */
+  guint n_all_slots; /* likewise, with those that are not suspended */
+} InfRunSuspension;
 
 /**
  * InfJobBatch:
@@ -129,6 +143,7 @@ typedef struct
   gint64 funded_us; /* the part of that which has credits */
   gint64 top_up_us; /* how far ahead it is kept funded; 0 if it began fully funded */
   gboolean is_metered;
+  InfRunSuspension suspension;
   InfResourceUse resources; /* of the settled leases */
 
   InfJobOutcome outcome;
@@ -207,6 +222,11 @@ InfCause *inf_run_describe_silence (const InfRun *run, const InfJobHost *host);
 void inf_run_set_newer_checkpoint (InfRun *run, gboolean is_newer, gint64 run_us);
 void inf_run_adopt_duration (InfRun *run, gint64 limit_us);
 void inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us);
+
+InfJobHost *inf_run_get_suspended_host (const InfRun *run);
+gboolean inf_run_is_host_asleep (const InfRun *run, const InfJobHost *host);
+gint64 inf_run_get_running_us (const InfRun *run, gint64 unix_us);
+InfCause *inf_run_describe_suspension (const InfRun *run, gint64 unix_us);
 
 void inf_state_times_shift (InfStateTimes *state_times, gint64 jump_us);
 

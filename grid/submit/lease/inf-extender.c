@@ -393,7 +393,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self
   self->warned_limit_us = run->job->spec->time_limit_us;
   g_autofree char *warning = inf_time_limit_format_warning (
       run->job->name, run->job->spec->time_limit_us,
-      run->job->kept_us + g_get_real_time () - run->state_times[INF_JOB_RUNNING].began_unix_us);
+      run->job->kept_us + inf_run_get_running_us (run, g_get_real_time ()));
   inf_job_program_announce (self->program, warning);
 }
 

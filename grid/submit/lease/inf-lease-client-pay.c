@@ -16,15 +16,22 @@ is_paying (InfLeaseClient *self)
   return self->payments.schedule.funded_ms > 0 && !self->payments.is_stopped;
 }
 
+static gboolean
+is_suspended (InfLeaseClient *self)
+{
+  return self->payments.suspension.reason != INF_SUSPENSION_NONE;
+}
+
 /* Includes the cost so far in the balance. */
 static void
 accrue (InfLeaseClient *self)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  gboolean is_running
+      = is_paying (self) && !is_suspended (self) && inf_lease_client_get_outage_us (self) == 0;
   InfLedgerAccrual accrual = {
     .amount_ucredits = self->payments.shown_ucredits,
-    .rate_ucredits
-    = is_paying (self) && inf_lease_client_get_outage_us (self) == 0 ? terms->price_ucredits : 0,
+    .rate_ucredits = is_running ? terms->price_ucredits : 0,
     .limit_ucredits = self->signed_ucredits,
   };
 
@@ -109,10 +116,13 @@ pay_if_due (gpointer client)
   g_clear_handle_id (&self->payments.timer, g_source_remove);
   if (!is_paying (self) || self->payments.is_sending)
     return;
-  inf_voucher_schedule_renew (schedule, now_us);
+  /* A prepaid job must get its extension now, because this node may be off when it resumes. */
+  gboolean waits_for_resume = is_suspended (self) && schedule->advance_us <= INF_LEASE_ADVANCE_US;
+  if (!waits_for_resume)
+    inf_voucher_schedule_renew (schedule, now_us);
   if (schedule->is_unacknowledged || self->payments.sent_funded_ms < schedule->funded_ms)
     send_voucher (self);
-  else
+  else if (!waits_for_resume)
     pay_later (self, inf_voucher_schedule_get_due_us (schedule) - now_us);
 }
 
@@ -152,6 +162,40 @@ inf_lease_client_stop_paying (InfLeaseClient *client)
     accrue (client);
 }
 
+/* Delays the vouchers by the suspended time. A host that overstates it is only paid later. */
+static void
+note_suspension (InfLeaseClient *self, const InfLeaseFollowed *reply)
+{
+  InfLeasePayments *payments = &self->payments;
+  gint64 suspended_us = (gint64)reply->suspended_ms * 1000;
+  gint64 added_us = MAX (suspended_us - payments->suspended_us, 0);
+  gboolean was_suspended = is_suspended (self);
+
+  payments->schedule.start_us
+      += CLAMP (payments->reported_us - payments->schedule.start_us, 0, added_us);
+  payments->suspended_us += added_us;
+  payments->suspension = reply->suspension;
+  payments->has_new_report = TRUE;
+  if (was_suspended == is_suspended (self) || !is_paying (self))
+    return;
+  accrue (self);
+  pay_if_due (self);
+}
+
+/* Returns: whether the host has reported since the last call, so that @ret_report is set */
+gboolean
+inf_lease_client_take_suspension (InfLeaseClient *client, InfSuspensionReport *ret_report)
+{
+  InfLeasePayments *payments = &client->payments;
+
+  if (!payments->has_new_report)
+    return FALSE;
+  payments->has_new_report = FALSE;
+  *ret_report = (InfSuspensionReport){ payments->suspension, payments->suspended_us,
+                                       (gint64)payments->served_ms * 1000 };
+  return TRUE;
+}
+
 /* Records a host's reply to `lease.follow`. */
 void
 inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply)
@@ -167,6 +211,7 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
   inf_network_use_merge (&client->network, reply->network);
   if (reply->is_stopped)
     inf_lease_client_stop_paying (client);
+  note_suspension (client, reply);
 }
 
 /* Returns whether a voucher is due, and the host has accepted none for its whole grace period. */
@@ -203,7 +248,7 @@ inf_lease_client_get_served_us (InfLeaseClient *client)
 {
   gint64 served_us = (gint64)client->payments.served_ms * 1000;
 
-  if (served_us == 0 || !is_paying (client))
+  if (served_us == 0 || !is_paying (client) || is_suspended (client))
     return served_us;
   return served_us
          + MIN (g_get_monotonic_time () - client->payments.reported_us,

@@ -13,11 +13,14 @@ typedef struct
   gboolean is_stopped;
   guint64 sent_funded_ms;
   gint64 seen_unix_us;
-  gint64 acknowledged_us; /* when the host last accepted a voucher, or payments started */
-  guint64 served_ms;      /* as reported by the host */
-  guint64 shown_ucredits; /* the cost that the job and the balance show */
-  gint64 reported_us;     /* the time of @served_ms, or 0 if it is unknown */
-  gboolean has_ended;     /* the host has sent its last report */
+  gint64 acknowledged_us;   /* when the host last accepted a voucher, or payments started */
+  guint64 served_ms;        /* as reported by the host */
+  guint64 shown_ucredits;   /* the cost that the job and the balance show */
+  gint64 reported_us;       /* the time of @served_ms, or 0 if it is unknown */
+  gboolean has_ended;       /* the host has sent its last report */
+  InfSuspension suspension; /* in the last report, and untrusted */
+  gint64 suspended_us;      /* likewise, in total */
+  gboolean has_new_report;  /* since inf_lease_client_take_suspension() */
 } InfLeasePayments;
 
 struct _InfLeaseClient

@@ -3,6 +3,7 @@
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-lease.h"
+#include "grid/submit/job/inf-event.h"
 
 #include <gio/gio.h>
 
@@ -62,6 +63,7 @@ void inf_lease_client_terminate_async (InfLeaseClient *client, gboolean has_lost
 void inf_lease_client_start_paying (InfLeaseClient *client, gint64 funded_us, gint64 now_us);
 void inf_lease_client_extend_payment (InfLeaseClient *client, gint64 funded_us);
 void inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply);
+gboolean inf_lease_client_take_suspension (InfLeaseClient *client, InfSuspensionReport *ret_report);
 InfNetworkUse inf_lease_client_get_network_use (InfLeaseClient *client);
 InfResourceUse inf_lease_client_get_resource_use (InfLeaseClient *client);
 gint64 inf_lease_client_get_served_us (InfLeaseClient *client);

@@ -37,9 +37,26 @@ inf_job_hosts_init (InfJobHosts *self)
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_object_unref);
 }
 
+/* This is not called for each reply, so that a host cannot keep the job store and the log busy. */
+static void
+report_suspension (InfJobHosts *self)
+{
+  const InfRun *run = self->driver->run;
+  InfJobEvent event = { .type = INF_JOB_EVENT_SUSPENSION };
+
+  if (run->state != INF_JOB_RUNNING)
+    return;
+  InfLeaseClient *first = inf_job_hosts_get_client (self, run->hosts->pdata[0]);
+  gboolean is_new = FALSE;
+  if (first)
+    is_new = inf_lease_client_take_suspension (first, &event.suspension);
+  if (is_new)
+    inf_job_driver_handle (self->driver, &event);
+}
+
 /* Passes the cost and running time so far to the job, and the job's figure to the balance. */
-void
-inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
+static void
+report_spent (InfJobHosts *self, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_hosts_get_client (self, host);
 
@@ -113,8 +130,9 @@ static gboolean
 on_status_timer (gpointer user_data)
 {
   g_autoptr (InfJobHosts) self = g_object_ref (user_data);
-  GPtrArray *hosts = self->driver->run->hosts;
 
+  report_suspension (self);
+  GPtrArray *hosts = self->driver->run->hosts;
   inf_job_hosts_send_status (self);
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -127,7 +145,7 @@ on_status_timer (gpointer user_data)
       if (self->driver->run->state == INF_JOB_LEASING)
         inf_lease_client_send_keepalive (client);
       else
-        inf_job_hosts_report_spent (self, host);
+        report_spent (self, host);
     }
   if (self->driver->run->state == INF_JOB_RUNNING)
     inf_job_hosts_check_outages (self);
@@ -163,6 +181,17 @@ inf_job_hosts_new (InfJobDriver *driver)
   return self;
 }
 
+/* Passes the last reports to the job, because its program has ended. */
+void
+inf_job_hosts_report_end (InfJobHosts *self)
+{
+  GPtrArray *hosts = self->driver->run->hosts;
+
+  report_suspension (self);
+  for (guint i = 0; i < hosts->len; i++)
+    report_spent (self, hosts->pdata[i]);
+}
+
 /* Passes an event about a host to the job. Fills in whether a lost host was unpaid. */
 void
 inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
@@ -173,6 +202,9 @@ inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
 
   if (lease && event->type == INF_JOB_EVENT_HOST_LOST && event->loss.kind != INF_JOB_LOSS_DEAD)
     extended.loss.is_unpaid = inf_lease_client_is_unpaid (client);
+  /* A host's last report may have announced its sleep. */
+  if (event->type == INF_JOB_EVENT_HOST_LOST)
+    report_suspension (self);
   inf_job_driver_handle (self->driver, &extended);
 }
 

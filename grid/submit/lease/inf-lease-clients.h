@@ -35,7 +35,7 @@ GPtrArray *inf_job_hosts_list_participants (InfJobHosts *self);
 void inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event);
 void inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean is_dead,
                                 const char *detail);
-void inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host);
+void inf_job_hosts_report_end (InfJobHosts *self);
 void inf_job_hosts_check_outages (InfJobHosts *self);
 void inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text);
 void inf_job_hosts_send_status (InfJobHosts *self);

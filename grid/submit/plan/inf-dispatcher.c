@@ -32,6 +32,10 @@ static const InfBackoff refusal_backoff
 #define OFFER_TIMEOUT_US (5 * G_TIME_SPAN_SECOND)
 /* How long a job waits for a silent host before it moves to other hosts that are free. */
 #define SILENCE_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
+/* After this node's own absence, a host that announced sleep may have long finished the job. */
+#define ASLEEP_TIMEOUT_US (30 * G_TIME_SPAN_SECOND)
+/* A host that runs a job replies every second. */
+#define MAX_REPORT_AGE_US (3 * G_TIME_SPAN_SECOND)
 
 typedef struct
 {
@@ -47,6 +51,7 @@ typedef struct
   guint n_refusals;
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
+  gboolean was_overdue;   /* see is_wait_overdue(); after the job's last event */
 } Entry;
 
 typedef struct
@@ -126,7 +131,7 @@ static void
 note_duration (InfDispatcher *self, InfJob *job)
 {
   const InfStateTimes *step = &job->run.state_times[INF_JOB_RUNNING];
-  gint64 ran_us = step->ended_unix_us - step->began_unix_us;
+  gint64 ran_us = step->ended_unix_us - step->began_unix_us - job->run.suspension.total_us;
 
   if (job->state == INF_JOB_DONE && ran_us > 0)
     g_hash_table_replace (self->durations, g_strdup (job->spec->program),
@@ -187,11 +192,40 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
 }
 
 static gboolean
-is_silence_overdue (const Entry *entry)
+has_been_silent (const Entry *entry, gint64 duration_us)
 {
   return entry->silent_since_us != 0 && inf_run_get_silent_host (entry->run)
-         && g_get_monotonic_time () - entry->silent_since_us >= SILENCE_TIMEOUT_US
+         && g_get_monotonic_time () - entry->silent_since_us >= duration_us;
+}
+
+static gboolean
+is_move_due (const Entry *entry)
+{
+  const InfJobHost *first = entry->run->hosts->pdata[0];
+  gboolean is_confirmed = g_get_real_time () - first->seen_unix_us < MAX_REPORT_AGE_US
+                          || has_been_silent (entry, ASLEEP_TIMEOUT_US);
+  gint64 delay_us = 0;
+  gboolean may_move = inf_retry_policy_plans_move (entry->run, &delay_us);
+
+  return may_move && delay_us == 0 && is_confirmed
+         && inf_job_program_can_repeat_stdin (entry->runner->program);
+}
+
+/* Returns whether the job should leave its suspended or silent host, if others can take it. */
+static gboolean
+is_wait_overdue (const Entry *entry)
+{
+  if (inf_run_get_suspended_host (entry->run))
+    return is_move_due (entry);
+  return has_been_silent (entry, entry->run->in_state.is_overdue ? 0 : SILENCE_TIMEOUT_US)
          && inf_retry_policy_has_retries_left (entry->run);
+}
+
+/* Returns whether the job is leaving a suspended host, and has not chosen its next hosts yet. */
+static gboolean
+is_moving (const Entry *entry)
+{
+  return inf_run_is_active (entry->run) && inf_cause_is (entry->run->cause, INF_CAUSE_MOVED);
 }
 
 static InfSchedule *
@@ -230,15 +264,22 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 
       left_us = MIN (left_us, entry->run->limit_us);
       if (state == INF_JOB_RUNNING)
-        left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver);
-      /* The other hosts of an overdue job have long ended it, and can run its next attempt. */
-      for (guint k = 0; k < hosts->len && !is_silence_overdue (entry); k++)
+        left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver)
+                   - entry->run->suspension.total_us;
+      gboolean is_suspended = inf_run_get_suspended_host (entry->run) != NULL;
+      /* The other hosts of a silent one have long ended the job, and can run its next attempt. */
+      if (!is_suspended && is_wait_overdue (entry))
+        continue;
+      for (guint k = 0; k < hosts->len; k++)
         {
           const InfJobHost *host = hosts->pdata[k];
 
-          if (inf_job_hosts_holds_slots (entry->runner->hosts, host))
-            inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
-                                    inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
+          if (!inf_job_hosts_holds_slots (entry->runner->hosts, host))
+            continue;
+          inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
+                                  inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
+          if (is_suspended || is_moving (entry))
+            inf_schedule_yield_lease (schedule, &host->peer_id, &entry->scheduled);
         }
     }
   return schedule;
@@ -343,8 +384,10 @@ decide_on_submitter (InfDispatcher *self, const InfJobPlanner *planner, const En
 
   if (lost->len == 0)
     {
-      request->avoids_submitter
-          = entry->job->avoids_submitter && !inf_run_get_silent_host (entry->run);
+      gboolean may_be_lost
+          = inf_run_get_silent_host (entry->run) && !inf_run_get_suspended_host (entry->run);
+
+      request->avoids_submitter = entry->job->avoids_submitter && !may_be_lost;
       return;
     }
   g_autofree InfPlanCandidate *nodes
@@ -366,7 +409,7 @@ limit_spending (InfPlanRequest *request, const InfJob *job)
       && inf_retry_policy_has_retries_left (&job->run))
     request->budget_ucredits /= 2;
   /* Shorter attempts would spend the credits on starting and stopping. */
-  if ((job->attempt > 1 || inf_run_get_silent_host (&job->run)) && inf_job_pauses_for_credits (job))
+  if ((job->attempt > 1 || job->run.is_metered) && inf_job_pauses_for_credits (job))
     request->min_run_us = (gint64)job->spec->checkpoint_interval_us;
 }
 
@@ -403,24 +446,51 @@ follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
   inf_job_leaser_follow_plan (entry->runner->leaser, waiting ?: plan);
 }
 
-/* The silent host may have the result, so it is given up only if the job can start elsewhere. */
-static void
-replace_silent_host (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
-                     Entry *entry)
+/* Takes the slots of the job's next attempt from @schedule. Returns whether they are free. */
+static gboolean
+place_next_attempt (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
+                    Entry *entry, const InfJobHost *avoided)
 {
   InfScheduleJob *job = &entry->scheduled;
 
   g_clear_pointer (&job->refusers, g_hash_table_unref);
   job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   job->can_defer = FALSE;
-  g_hash_table_insert (job->refusers,
-                       inf_peer_id_copy (&inf_run_get_silent_host (entry->run)->peer_id),
+  g_hash_table_insert (job->refusers, inf_peer_id_copy (&avoided->peer_id),
                        GINT_TO_POINTER (INF_ERROR_REFUSED));
   g_autoptr (InfPlan) plan
       = place_job (self, planner, schedule, job, entry->job->spec, entry->job->findings);
-  if (inf_plan_is_possible (plan))
-    inf_job_driver_handle (entry->runner->driver,
-                           &(InfJobEvent){ .type = INF_JOB_EVENT_SILENCE_EXPIRED });
+  return inf_plan_is_possible (plan);
+}
+
+/* A silent or suspended host has the job's work, so it is given up only if the job can start
+ * elsewhere. Jobs that are already moving come first, or all would give up their work for one slot.
+ */
+static void
+replace_hosts (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
+{
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      const InfRun *run = entry->run;
+
+      if (is_moving (entry) && run->suspension.host_position < run->hosts->len)
+        place_next_attempt (self, planner, schedule, entry,
+                            run->hosts->pdata[run->suspension.host_position]);
+    }
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      if (!is_wait_overdue (entry))
+        continue;
+      const InfJobHost *host
+          = inf_run_get_suspended_host (entry->run) ?: inf_run_get_silent_host (entry->run);
+      gboolean can_start = place_next_attempt (self, planner, schedule, entry, host);
+      if (can_start)
+        inf_job_driver_handle (entry->runner->driver,
+                               &(InfJobEvent){ .type = INF_JOB_EVENT_WAIT_EXPIRED });
+    }
 }
 
 /* Returns whether @entry is an ordinary job that must be placed. */
@@ -522,9 +592,7 @@ place_jobs (InfDispatcher *self)
   place_arrays (self, &planner, schedule);
   report_contention (self, ahead.other != NULL);
   update_waitlists (self, &planner, schedule);
-  for (guint i = 0; i < self->entries->len; i++)
-    if (is_silence_overdue (self->entries->pdata[i]))
-      replace_silent_host (self, &planner, schedule, self->entries->pdata[i]);
+  replace_hosts (self, &planner, schedule);
 }
 
 static gboolean
@@ -541,7 +609,7 @@ on_pass_due (gpointer user_data)
 
       is_needed = is_needed || wants_hosts (entry)
                   || (entry->array && inf_array_wants_hosts (entry->array))
-                  || is_silence_overdue (entry);
+                  || is_wait_overdue (entry);
       if (!inf_job_is_finished (entry->job) && !entry->runner->driver->is_suspended)
         continue;
       note_duration (self, entry->job);
@@ -572,7 +640,7 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
 }
 
 static void
-track_silence (Entry *entry)
+track_wait (Entry *entry)
 {
   InfDispatcher *self = entry->dispatcher;
   const InfJobHost *silent = inf_run_get_silent_host (entry->run);
@@ -581,8 +649,11 @@ track_silence (Entry *entry)
     entry->silent_since_us = 0;
   else if (entry->silent_since_us == 0)
     entry->silent_since_us = g_get_monotonic_time ();
-  else if (is_silence_overdue (entry))
-    schedule_pass (self, self->last_pass_us + MAX_PAUSE_US);
+
+  gboolean is_overdue = is_wait_overdue (entry);
+  if (is_overdue)
+    schedule_pass (self, entry->was_overdue ? self->last_pass_us + MAX_PAUSE_US : 0);
+  entry->was_overdue = is_overdue;
 }
 
 /* The job for which an array ends a slice may have arrived after the array drew its ticket. */
@@ -615,7 +686,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *a
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
   g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
-  g_signal_connect_swapped (runner->driver, "handled", G_CALLBACK (track_silence), entry);
+  g_signal_connect_swapped (runner->driver, "handled", G_CALLBACK (track_wait), entry);
   if (array)
     g_signal_connect_swapped (array, "slice-ended", G_CALLBACK (on_slice_ended), entry);
 }

@@ -18,7 +18,8 @@ typedef struct
 {
   guint slots;
   guint64 memory_bytes;
-  gint64 time_us; /* when a lease ends, or a reservation begins */
+  gint64 time_us;             /* when a lease ends, or a reservation begins */
+  const InfScheduleJob *heir; /* may use the slots of this lease; or NULL */
 } Booking;
 
 typedef struct
@@ -158,6 +159,18 @@ inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slot
     found->share = MIN (found->share + slots, found->candidate->slots_total);
 }
 
+/* Lets @job, and no other, use the slots of the lease that was last added on @host. */
+void
+inf_schedule_yield_lease (InfSchedule *schedule, const InfPeerId *host, const InfScheduleJob *job)
+{
+  Host *found = g_hash_table_lookup (schedule->by_id, host);
+
+  if (!found)
+    return;
+  g_assert (found->leases->len > 0);
+  g_array_index (found->leases, Booking, found->leases->len - 1).heir = job;
+}
+
 /**
  * inf_schedule_add_unreachable_pair:
  *
@@ -190,7 +203,7 @@ count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
     {
       const Booking *lease = &g_array_index (host->leases, Booking, i);
 
-      if (lease->time_us <= taken.time_us)
+      if (lease->time_us <= taken.time_us || lease->heir == job)
         continue;
       taken.slots += lease->slots;
       taken.memory_bytes += lease->memory_bytes;

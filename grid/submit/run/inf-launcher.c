@@ -246,9 +246,14 @@ on_follower_changed (InfJobLauncher *self)
     }
   if (stopped && self->stop_seen_us == 0)
     self->stop_seen_us = g_get_monotonic_time ();
-  if (first->has_ended
-      && ((self->exit_status != NO_EXIT_STATUS && !first->end_reason) || self->is_paid_time_over
-          || self->is_stopping))
+  /* A prepaid job on one host needs no other node, so it continues when that host returns. */
+  gboolean can_wait = !first->has_ended && first->may_return && self->followers->len == 1
+                      && inf_run_is_detached (self->driver->run);
+  if (first->is_lost && can_wait)
+    g_signal_emit_by_name (self, "event", &(InfJobEvent){ .type = INF_JOB_EVENT_HOST_OVERDUE });
+  else if (first->has_ended
+           && ((self->exit_status != NO_EXIT_STATUS && !first->end_reason)
+               || self->is_paid_time_over || self->is_stopping))
     end_followed_run (self);
   else if (first->has_ended || first->is_lost || (stopped && first->is_unreachable))
     blame_host (self, first);

@@ -71,6 +71,8 @@ take_reply (InfLeaseFollower *self, const InfLeaseFollowed *reply, gint64 asked_
   self->was_away = FALSE;
   self->is_unreachable = FALSE;
   self->is_lost = FALSE;
+  self->has_hung_up = FALSE;
+  self->is_asleep = reply->suspension.reason == INF_SUSPENSION_ASLEEP;
   self->silent_s = 0;
   self->unanswered_s = 0;
   self->online_boottime_us = inf_clock_get_boottime_us ();
@@ -105,6 +107,8 @@ on_followed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (is_stopped (self))
     return;
   self->n_link_failures = reply ? 0 : self->n_link_failures + inf_error_is_unreachable (error);
+  if (self->n_link_failures == 1 && self->silent_s < UNREACHABLE_S)
+    self->has_hung_up = TRUE;
   if (reply)
     {
       inf_lease_client_note_followed (self->client, reply);
@@ -178,7 +182,10 @@ judge_silence (InfLeaseFollower *self)
                   && (is_dead || self->silent_s * G_TIME_SPAN_SECOND > terms->grace_us);
   /* The host of a prepaid job keeps the result, however long this node is offline. */
   self->unanswered_s += self->silent_s > 0 || terms->advance_us <= INF_LEASE_ADVANCE_US;
-  self->is_lost |= self->unanswered_s * G_TIME_SPAN_SECOND >= terms->advance_us + terms->grace_us;
+  gboolean is_unpaid
+      = self->unanswered_s * G_TIME_SPAN_SECOND >= terms->advance_us + terms->grace_us;
+  self->is_lost |= is_unpaid;
+  self->may_return = !is_unpaid && (self->is_asleep || !self->has_hung_up);
 }
 
 static gboolean

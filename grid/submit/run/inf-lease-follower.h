@@ -16,6 +16,8 @@ G_DECLARE_FINAL_TYPE (InfLeaseFollower, inf_lease_follower, INF, LEASE_FOLLOWER,
  * @is_unreachable: the host has been silent for some seconds, although other nodes respond
  * @is_lost: the host failed while this node was watching, so it cannot have a result; or it has
  *   been silent for longer than its voucher and its grace period last
+ * @may_return: a lost host may still have the job: it has only stopped replying, or has announced
+ *   its sleep, and its voucher lasts
  *
  * Reads the spool of one lease from its start, over whatever link there is, and never gives
  * up by itself. The fields are read-only.
@@ -36,6 +38,7 @@ struct _InfLeaseFollower
   gint64 current_us;
   gboolean is_unreachable;
   gboolean is_lost;
+  gboolean may_return;
 
   /*< private >*/
   InfJobContext *context;
@@ -47,6 +50,8 @@ struct _InfLeaseFollower
   guint n_empty_replies; /* since the last tick */
   guint n_link_failures; /* since the last reply */
   gboolean was_away;
+  gboolean is_asleep;        /* according to the last reply */
+  gboolean has_hung_up;      /* the silence began with a closed link, as when a node crashes */
   gint64 online_boottime_us; /* when this node last knew that it was online */
   guint unanswered_s;        /* how long the host has been silent */
   guint silent_s;            /* the same, while this node was online */

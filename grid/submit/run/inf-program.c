@@ -349,8 +349,7 @@ report_exit (InfJobProgram *self, guint run_number, int wait_status)
         event.exit.unfit_host = host;
     }
   flush_lines (self);
-  for (guint i = 0; i < self->run->hosts->len; i++)
-    inf_job_hosts_report_spent (self->hosts, self->run->hosts->pdata[i]);
+  inf_job_hosts_report_end (self->hosts);
   if (may_be_cause && reports->needs_internet && !self->job->spec->internet
       && run_number == self->run->number)
     inf_run_add_no_internet (self->run);
