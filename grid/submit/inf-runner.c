@@ -262,12 +262,15 @@ inf_job_runner_log_suspension (InfJobRunner *self)
 
   if (run->job->spec->is_attached || is_suspended == self->has_logged_suspension)
     return;
+  /* Nobody knows whether the job has resumed on a silent host. */
+  if (!is_suspended && run->in_state.silent_host)
+    return;
   self->has_logged_suspension = is_suspended;
   g_autoptr (InfCause) cause = inf_run_describe_suspension (run, g_get_real_time ());
   g_autofree char *message = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
   if (message)
     inf_job_program_announce (self->program, message);
-  else if (run->state == INF_JOB_RUNNING && !run->cause && !inf_run_is_blocked (run))
+  else if (run->state == INF_JOB_RUNNING && !run->cause)
     inf_job_program_announce (self->program, "resumed");
 }
 

@@ -554,7 +554,7 @@ def suspended_run_waits(grid):
 
 def suspended_job_moves(grid):
     """The pause is known to last, so the job moves as soon as another host is free."""
-    grid.script("moves", "trap 'echo saved >state; exit 1' TERM\n[ -e state ] || { sleep 1h 1 & wait; }")
+    grid.script("moves", "trap 'echo saved >state; kill $!; exit 1' TERM\n[ -e state ] || { sleep 1h 1 & wait; }")
     grid.set_hosting("ash", False)
     grid.type("infinity submit --requeue ./moves")
     grid.await_held(1)
