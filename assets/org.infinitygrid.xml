@@ -340,7 +340,7 @@
     <property name="State" type="a{sv}" access="read"/>
     <!-- Stops accepting jobs temporarily, even across restarts. UNTIL is "time" (SECONDS from
          now), "tomorrow" (the next 06:00) or "resumed" (until Resume). RUNNING says what
-         happens to running jobs: "finish", "stop", or "" to follow the policy. -->
+         happens to running jobs: "stop", or "" to follow the policy. -->
     <method name="Pause">
       <arg name="until" type="s" direction="in"/>
       <arg name="seconds" type="u" direction="in"/>

@@ -14,6 +14,9 @@ format_slots (gconstpointer record)
 {
   const InfPeerView *peer = record;
 
+  if (peer->owner_cores > 0)
+    return g_strdup_printf ("%u/%u (owner uses %u)", peer->slots_free, peer->slots_total,
+                            peer->owner_cores);
   return g_strdup_printf ("%u/%u", peer->slots_free, peer->slots_total);
 }
 

@@ -45,6 +45,7 @@ cli_src = files(
   'job/inf-review.c',
   'job/inf-status-line.c',
   'job/inf-watch.c',
+  'inf-hosted-text.c',
   'inf-idle-warning.c',
   'inf-list.c',
   'inf-older-than.c',

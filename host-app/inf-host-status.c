@@ -24,7 +24,7 @@ static const StatusText pauses[] = {
   { "busy", N_ ("Paused: High Processor Load"),
     N_ ("Sharing will resume when your own programs use less processor time.") },
   { "shared-by-other-node", N_ ("Paused: Shared by Another User"),
-    N_ ("Sharing will resume when the other user stops sharing.") },
+    N_ ("When the other user has stopped sharing, turn sharing off and on again.") },
   { "traffic-limit", N_ ("Paused: Monthly Data Limit Reached"),
     N_ ("Sharing will resume next month, or when you raise the limit.") },
   { NULL, N_ ("Paused"), "" },

@@ -1,5 +1,6 @@
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-hosted-text.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
@@ -18,16 +19,19 @@
 
 static InfRecordOptions set_options = { &inf_settings_type, .unchecked = "allow" };
 
-static gboolean
+/* Returns: (transfer none) (nullable): the host, or %NULL on failure */
+static InfDBusHost1 *
 set_hosting (gboolean hosting, GError **error)
 {
   g_auto (GVariantDict) policy = G_VARIANT_DICT_INIT (NULL);
   InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
 
   if (!host)
-    return FALSE;
+    return NULL;
   g_variant_dict_insert (&policy, "hosting", "b", hosting);
-  return inf_dbus_host1_call_set_policy_sync (host, g_variant_dict_end (&policy), NULL, error);
+  if (!inf_dbus_host1_call_set_policy_sync (host, g_variant_dict_end (&policy), NULL, error))
+    return NULL;
+  return host;
 }
 
 /* Formats the hosting state, such as "paused (in-use) until 2026-01-05 18:00:00". */
@@ -60,6 +64,8 @@ run_start (char **arguments, GError **error)
       g_autofree char *text = format_state (view);
       inf_terminal_message ("Hosting is enabled, but this node cannot accept jobs right now: %s.",
                             text);
+      if (g_str_equal (view->reason, "shared-by-other-node"))
+        inf_terminal_message ("Run 'infinity host start' again when that node has stopped.");
     }
   else
     inf_terminal_message ("This node now accepts jobs.");
@@ -69,10 +75,12 @@ run_start (char **arguments, GError **error)
 static int
 run_stop (char **arguments, GError **error)
 {
-  if (!set_hosting (FALSE, error))
+  InfDBusHost1 *host = set_hosting (FALSE, error);
+
+  if (!host)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This node no longer accepts jobs. Run 'infinity host leases' to list jobs "
-                        "that are still running.");
+  inf_terminal_message ("This node no longer accepts jobs, and arrays start no more tasks here.");
+  inf_hosted_text_print_jobs (host, FALSE);
   return INF_EXIT_SUCCESS;
 }
 
@@ -96,6 +104,8 @@ run_set (char **arguments, GError **error)
   if (!host || !inf_dbus_host1_call_set_policy_sync (host, policy, NULL, error))
     return INF_EXIT_FAILURE;
   inf_idle_warning_print (host, policy);
+  inf_idle_warning_print_if_guest (policy);
+  inf_hosted_text_print_jobs (host, FALSE);
   return INF_EXIT_SUCCESS;
 }
 
@@ -257,7 +267,7 @@ static const InfColumn lease_columns[] = {
   { "slots", "SLOTS", INF_CELL_NUMBER, .rank = 1 },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE, .rank = 4 },
   { "disk-bytes", "DISK", INF_CELL_SIZE, .rank = 5 },
-  { "state", "STATE", INF_CELL_TEXT },
+  { "state", "STATE", INF_CELL_TEXT, .format_record = inf_hosted_text_format_state },
   { "since-unix", "SINCE", INF_CELL_TIME, .rank = 3 },
   { "price", "PRICE", INF_CELL_PRICE, .rank = 6 },
   { "earned", "EARNED", INF_CELL_CREDITS, .rank = 2 },

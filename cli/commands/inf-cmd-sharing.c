@@ -1,5 +1,6 @@
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-hosted-text.h"
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
@@ -9,7 +10,6 @@
 #include "libinfinity/views/inf-lease-view.h"
 
 static gboolean opt_stop;
-static gboolean opt_finish;
 static int opt_days;
 static gboolean opt_changes;
 static int opt_limit = 50;
@@ -33,15 +33,9 @@ run_pause (char **arguments, GError **error)
 {
   InfDBusHost1 *host;
   const char *until;
-  const char *running = opt_stop ? "stop" : opt_finish ? "finish" : "";
+  const char *running = opt_stop ? "stop" : "";
   guint seconds;
 
-  if (opt_stop && opt_finish)
-    {
-      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "use either --finish or --stop");
-      return INF_EXIT_USAGE;
-    }
   if (!read_until (arguments[0], &until, &seconds, error))
     return INF_EXIT_USAGE;
   if (inf_remote_target)
@@ -52,6 +46,7 @@ run_pause (char **arguments, GError **error)
   if (!host || !inf_dbus_host1_call_pause_sync (host, until, seconds, running, NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
+  inf_hosted_text_print_jobs (host, FALSE);
   return INF_EXIT_SUCCESS;
 }
 
@@ -183,9 +178,8 @@ run_history (char **arguments, GError **error)
 }
 
 static const GOptionEntry pause_options[] = {
-  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish,
-    "Let running jobs finish (default: the --when-paused setting)", NULL },
-  { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop running jobs", NULL },
+  { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop running jobs instead of suspending them",
+    NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry history_options[] = {

@@ -1,4 +1,5 @@
 #include "cli/inf-command.h"
+#include "cli/inf-hosted-text.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
@@ -241,6 +242,18 @@ print_warnings (InfDBusNode1 *node)
     print_warning (port_warning);
 }
 
+static void
+print_inhibit_warning (InfDBusHost1 *host)
+{
+  g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+
+  if (sharing->is_inhibit_refused)
+    inf_terminal_message (
+        "This machine may suspend during a job, because logind refused to keep it awake. To fix "
+        "this: allow this user the polkit actions org.freedesktop.login1.inhibit-block-sleep and "
+        "inhibit-block-idle, or turn off automatic suspend.");
+}
+
 /* Prints pending file offers, because their senders are waiting for a response. */
 static void
 print_offers (InfClient *client)
@@ -316,7 +329,9 @@ run_status (char **arguments, GError **error)
     {
       InfDBusHost1 *host = inf_client_get_host (client, NULL);
 
+      inf_hosted_text_print_jobs (host, TRUE);
       print_offers (client);
+      print_inhibit_warning (host);
       inf_idle_warning_print (host, inf_dbus_host1_get_policy (host));
       print_warnings (inf_client_get_node (client, NULL));
     }

@@ -21,7 +21,8 @@ struct _InfCapacity
   GHashTable *allowed;       /* of InfPeerId: the allow list */
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
   gint64 hours_end_unix_us;
-  gboolean admits_own_jobs; /* despite the pause */
+  guint owner_cores;
+  guint slots_withheld; /* see #InfHostPolicy */
   gboolean is_alone;
   gboolean is_draining;
   gboolean is_withdrawn;
@@ -49,10 +50,10 @@ publish (InfCapacity *self)
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
-  /* The free slots of a node that is not hosting are only for its own jobs. */
-  info->slots_free = hosting && (!is_paused || self->admits_own_jobs)
-                         ? info->slots_total - MIN (used, info->slots_total)
-                         : 0;
+  guint unused = hosting && !is_paused ? info->slots_total - MIN (used, info->slots_total) : 0;
+  info->slots_withheld = MIN (self->slots_withheld, unused);
+  info->slots_free = unused - info->slots_withheld;
+  info->owner_cores = self->owner_cores;
   self->announced_load_milli = inf_machine_load_milli ();
   info->load_milli = self->announced_load_milli;
   inf_set_string (&info->arch, g_strdup (machine->arch));
@@ -63,8 +64,7 @@ publish (InfCapacity *self)
   info->price_ucredits = self->settings->price_ucredits;
   info->hosting = hosting && !is_paused;
   info->is_reclaimed = is_paused;
-  if (self->settings->when_paused == INF_PAUSE_STOP)
-    info->stops_jobs_unix_us = self->hours_end_unix_us;
+  info->stops_jobs_unix_us = self->hours_end_unix_us;
   info->can_share_folder = machine->report->can_share_folder;
   info->internet = inf_name_list_has_all (self->settings->internet.names) ? INF_PEER_INTERNET_ALL
                    : *self->settings->internet.names                      ? INF_PEER_INTERNET_SOME
@@ -172,7 +172,7 @@ apply_policy (InfCapacity *self)
   InfHostPolicy policy = {
     .hosting = self->settings->hosting || self->is_alone,
     .paused_reason = self->paused_reason,
-    .admits_own_jobs = self->admits_own_jobs,
+    .slots_withheld = self->slots_withheld,
     .slots = inf_settings_get_slots (self->settings, self->machine->cores),
     .memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes),
     .disk_bytes = self->settings->disk_bytes,
@@ -221,15 +221,29 @@ inf_capacity_apply (InfCapacity *capacity)
  * Existing leases are not affected.
  */
 void
-inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gboolean admits_own_jobs,
-                         gint64 hours_end_unix_us)
+inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us)
 {
   if (g_strcmp0 (capacity->paused_reason, reason) == 0
       && capacity->hours_end_unix_us == hours_end_unix_us)
     return;
   capacity->paused_reason = reason;
-  capacity->admits_own_jobs = admits_own_jobs;
   capacity->hours_end_unix_us = hours_end_unix_us;
+  apply_policy (capacity);
+  publish_soon (capacity);
+}
+
+/**
+ * inf_capacity_set_load:
+ * @owner_cores: the cores that the owner is using
+ * @slots_withheld: the shared slots that other nodes don't get because of that
+ */
+void
+inf_capacity_set_load (InfCapacity *capacity, guint owner_cores, guint slots_withheld)
+{
+  if (capacity->owner_cores == owner_cores && capacity->slots_withheld == slots_withheld)
+    return;
+  capacity->owner_cores = owner_cores;
+  capacity->slots_withheld = slots_withheld;
   apply_policy (capacity);
   publish_soon (capacity);
 }

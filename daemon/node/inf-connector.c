@@ -236,14 +236,20 @@ inf_connector_require_session (InfConnector *self, GError **error)
   return FALSE;
 }
 
-/* The length of a suspend is unknown in advance. After a day, peers treat the node as dead. */
+/* Peers close their links to a node that is away, so submitters must learn first why their jobs are
+ * suspended. The length of a sleep is unknown. After a day, peers treat the node as dead. */
 static void
-on_sleep (gboolean sleeps, gpointer user_data)
+on_sleep (InfSleepStage stage, gpointer user_data)
 {
-  InfConnector *self = user_data;
+  InfSession *session = INF_CONNECTOR (user_data)->session;
 
-  if (self->session)
-    inf_gossip_set_away (self->session->gossip, sleeps ? g_get_real_time () + G_TIME_SPAN_DAY : 0);
+  if (!session)
+    return;
+  inf_suspender_set_asleep (session->suspender, stage != INF_SLEEP_OVER);
+  if (stage == INF_SLEEP_NOW)
+    inf_gossip_set_away (session->gossip, g_get_real_time () + G_TIME_SPAN_DAY);
+  else if (stage == INF_SLEEP_OVER)
+    inf_gossip_set_away (session->gossip, 0);
 }
 
 /* Completes the waiting tasks, with an error if @problem is set. */
@@ -442,6 +448,8 @@ on_departure_timer (gpointer user_data)
 {
   InfConnector *self = user_data;
 
+  /* A suspended job might not finish for a day. */
+  inf_suspender_stop_frozen (self->session->suspender, "the host was disconnected by its owner");
   if (inf_session_is_idle (self->session, TRUE))
     stop_session (self);
   g_signal_emit_by_name (self, "state-changed");

@@ -149,12 +149,19 @@ refuse_to_lose_keys (GTask *task, guint n_keys)
 }
 
 static void
+clear_cache_in_thread (GTask *task, gpointer node, gpointer data, GCancellable *cancellable)
+{
+  inf_file_cache_trim (inf_node_get_storage (node)->file_cache, 0);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
 complete_leave (GTask *task)
 {
   GError *error = NULL;
 
   if (inf_node_leave_grid (g_task_get_source_object (task), &error))
-    g_task_return_boolean (task, TRUE);
+    g_task_run_in_thread (task, clear_cache_in_thread);
   else
     g_task_return_error (task, error);
 }
@@ -211,7 +218,7 @@ on_dht_ready (GObject *source, GAsyncResult *result, gpointer user_data)
  * @callback: the task returns a boolean. It fails as inf_node_leave_grid() does, or with
  *   #INF_ERROR_NEEDS_APPROVAL if keys may be lost. The node then stays in its grid.
  *
- * Hands over the DHT keys, and leaves the grid.
+ * Hands over the DHT keys, leaves the grid, and clears the cache of its members' files.
  */
 void
 inf_node_leave_grid_async (InfNode *node, gboolean is_forced, GAsyncReadyCallback callback,

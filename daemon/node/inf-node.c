@@ -87,9 +87,26 @@ on_ledger_changed (gpointer user_data)
   g_signal_emit_by_name (user_data, "credits-changed");
 }
 
+/* Otherwise, this node would begin to host unnoticed as soon as the other one stops. */
+static void
+remember_refusal (InfNode *self)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_message ("another node shares this machine; run 'infinity host start' when it has stopped");
+  self->settings.rules.was_refused = TRUE;
+  if (!inf_settings_save (&self->settings, self->storage->state_dir, &error))
+    g_warning ("%s", error->message);
+  inf_sharing_apply_settings (self->sharing);
+}
+
 static void
 on_capacity_changed (gpointer user_data)
 {
+  InfNode *self = user_data;
+
+  if (self->sharing && inf_sharing_is_refused (self->sharing) && !self->settings.rules.was_refused)
+    remember_refusal (self);
   g_signal_emit_by_name (user_data, "capacity-changed");
 }
 

@@ -100,6 +100,8 @@ start_hosting (InfSession *self)
   self->capacity = inf_capacity_new (parts->machine, parts->settings, self->host, self->gossip,
                                      on_capacity_changed, self);
   inf_usage_monitor_set_host (parts->resources, self->host);
+  self->suspender = inf_suspender_new (parts->machine, parts->resources, self->host, self->capacity,
+                                       on_capacity_changed, self);
 }
 
 static void
@@ -219,6 +221,7 @@ inf_session_close (InfSession *self)
       g_clear_object (&self->settlements);
       g_clear_object (&self->jobs);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
+      g_clear_pointer (&self->suspender, inf_suspender_free);
       g_clear_pointer (&self->capacity, inf_capacity_free);
       g_clear_object (&self->host);
     }
@@ -239,6 +242,7 @@ void
 inf_session_apply_settings (InfSession *self)
 {
   inf_capacity_apply (self->capacity);
+  inf_suspender_apply_policy (self->suspender);
   inf_registry_set_supernode_mode (self->registry, self->parts.settings->supernode);
   inf_gossip_set_public_address (self->gossip, self->parts.settings->address);
   /* This does not wait for the election, so that a relay serves right after a restart. */

@@ -2,6 +2,7 @@
 
 #include "daemon/node/inf-capacity.h"
 #include "daemon/node/inf-storage.h"
+#include "daemon/node/inf-suspender.h"
 #include "daemon/node/usage/inf-usage-monitor.h"
 #include "discovery/membership/inf-peer-network.h"
 #include "discovery/membership/inf-reachability.h"
@@ -40,7 +41,7 @@ G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
  * above it. The fields are read-only, and all but @network are %NULL once the session is closed.
  *
  * Signals:
- * `capacity-changed`: the capacity was announced to peers
+ * `capacity-changed`: the capacity was announced to peers, or a job was suspended or resumed
  */
 struct _InfSession
 {
@@ -56,6 +57,7 @@ struct _InfSession
   InfJobContext *context;
   InfHostService *host;
   InfCapacity *capacity;
+  InfSuspender *suspender;
   InfJobQueue *jobs;
   InfSettlementSender *settlements;
   InfRegistry *registry;

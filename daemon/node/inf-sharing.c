@@ -19,11 +19,11 @@ struct _InfSharing
 };
 
 static guint64
-jobs_ticks (gpointer user_data)
+get_own_ticks (gpointer user_data)
 {
   InfSharing *self = user_data;
 
-  return inf_usage_monitor_get_jobs_ticks (self->resources);
+  return inf_usage_monitor_get_own_ticks (self->resources);
 }
 
 static guint64
@@ -41,28 +41,28 @@ pause_stops (InfSharing *self, InfOwnerReason reason)
                                      : self->settings->when_paused == INF_PAUSE_STOP;
 }
 
-/* Pauses or resumes hosting according to the rules. A pause also ends running leases if the
- * settings say so. */
+/* Pauses or resumes hosting according to the rules. A pause suspends the leases, or ends them if
+ * the settings say so. */
 static void
 apply_verdict (InfSharing *self)
 {
   InfSession *session = inf_connector_get_session (self->connector);
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
   gboolean is_sharing = verdict.reason == INF_OWNER_SHARING;
+  const char *description = is_sharing ? NULL : inf_owner_reason_describe (verdict.reason);
+  g_autoptr (GDateTime) now = g_date_time_new_now_local ();
 
   if (!session)
     return;
-  inf_capacity_set_paused (session->capacity,
-                           is_sharing ? NULL : inf_owner_reason_describe (verdict.reason),
-                           verdict.reason == INF_OWNER_ON_BATTERY, verdict.hours_end_unix_us);
-  for (guint i = 0; i < session->host->leases->all->len; i++)
-    inf_host_lease_suspend (session->host->leases->all->pdata[i],
-                            is_sharing ? INF_SUSPENSION_NONE : INF_SUSPENSION_PAUSED,
-                            verdict.until_unix_us);
-  if (is_sharing || !pause_stops (self, verdict.reason))
-    return;
-  inf_host_service_end_all_async (session->host, inf_owner_reason_describe (verdict.reason), NULL,
-                                  NULL);
+  inf_capacity_set_paused (session->capacity, description, verdict.hours_end_unix_us);
+  if (!is_sharing && pause_stops (self, verdict.reason))
+    {
+      inf_host_service_end_all_async (session->host, description, NULL, NULL);
+      inf_suspender_set_paused (session->suspender, INF_SUSPENSION_NONE, 0);
+    }
+  else
+    inf_suspender_set_paused (session->suspender, inf_owner_reason_to_suspension (verdict.reason),
+                              inf_owner_verdict_get_end_unix_us (&verdict, now));
 }
 
 static guint
@@ -76,7 +76,26 @@ count_jobs (InfSharing *self)
   return n;
 }
 
-/* A job that outlasts the mains power must not drain the battery, unless the owner allows it. */
+static gboolean
+has_unfrozen_job (InfSharing *self)
+{
+  GPtrArray *jobs = inf_usage_monitor_get_jobs (self->resources)->all;
+
+  for (guint i = 0; i < jobs->len; i++)
+    {
+      InfHostedJob *job = jobs->pdata[i];
+      guint frozen_slots = 0;
+
+      for (guint k = 0; k < job->leases->len; k++)
+        if (inf_host_lease_get_suspension (job->leases->pdata[k]).reason != INF_SUSPENSION_NONE)
+          frozen_slots += inf_host_lease_get_terms (job->leases->pdata[k])->slots;
+      if (job->size.slots > frozen_slots)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* A job that is starting or ending must not drain the battery, unless the owner allows it. */
 static void
 update_inhibitor (InfSharing *self)
 {
@@ -84,7 +103,7 @@ update_inhibitor (InfSharing *self)
       = self->settings->rules.mains_only && inf_owner_is_on_battery (self->owner);
 
   inf_suspend_inhibitor_set (self->inhibitor, self->settings->inhibits_suspend && !saves_battery
-                                                  && count_jobs (self) > 0);
+                                                  && has_unfrozen_job (self));
 }
 
 static void
@@ -107,8 +126,10 @@ apply_rules (InfSharing *self)
 
   rules.mains_only &= !is_alone;
   inf_owner_set_rules (self->owner, &rules);
-  if (session)
-    inf_capacity_set_alone (session->capacity, is_alone);
+  if (!session)
+    return;
+  inf_capacity_set_alone (session->capacity, is_alone);
+  inf_suspender_apply_policy (session->suspender);
 }
 
 /* Updates the lock that prevents suspend, and the claim that lets only one user's node host jobs
@@ -119,9 +140,9 @@ apply_limits (InfSharing *self)
   InfSession *session = inf_connector_get_session (self->connector);
 
   update_inhibitor (self);
-  inf_owner_set_hosting (self->owner, session && !session->network->is_removed
-                                          && self->settings->hosting
-                                          && !self->machine->blocked_reason);
+  inf_owner_set_hosting (
+      self->owner, session && !session->network->is_removed && self->settings->hosting
+                       && !self->settings->rules.was_refused && !self->machine->blocked_reason);
 }
 
 static void
@@ -153,8 +174,9 @@ InfSharing *
 inf_sharing_new (InfConnector *connector, const InfAccount *account, const InfSessionParts *parts,
                  InfCapacityChanged changed, gpointer user_data)
 {
-  const InfOwnerFuncs funcs
-      = { .changed = on_verdict_changed, .jobs_ticks = jobs_ticks, .month_bytes = get_month_bytes };
+  const InfOwnerFuncs funcs = { .changed = on_verdict_changed,
+                                .own_ticks = get_own_ticks,
+                                .month_bytes = get_month_bytes };
   InfSharing *self = g_new (InfSharing, 1);
 
   *self = (InfSharing){
@@ -167,7 +189,7 @@ inf_sharing_new (InfConnector *connector, const InfAccount *account, const InfSe
     .changed = changed,
     .user_data = user_data,
     .owner = inf_owner_new (&funcs, self),
-    .inhibitor = inf_suspend_inhibitor_new (),
+    .inhibitor = inf_suspend_inhibitor_new (changed, user_data),
   };
   g_signal_connect_swapped (connector, "session-opened", G_CALLBACK (on_session_opened), self);
   g_signal_connect_swapped (connector, "grid-changed", G_CALLBACK (apply_limits), self);
@@ -204,7 +226,15 @@ inf_sharing_apply_settings (InfSharing *self)
   apply_rules (self);
   if (session)
     inf_session_apply_settings (session);
+  apply_verdict (self);
   on_capacity_changed (self);
+}
+
+/* Returns whether another node has the machine, so that this one must wait for `host start`. */
+gboolean
+inf_sharing_is_refused (InfSharing *self)
+{
+  return inf_owner_is_refused (self->owner);
 }
 
 /**
@@ -216,7 +246,10 @@ GVariant *
 inf_sharing_describe (InfSharing *self)
 {
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
-  InfSharingView view = { .n_leases = count_jobs (self) };
+  InfSharingView view
+      = { .n_leases = count_jobs (self),
+          .is_inhibit_refused = self->settings->inhibits_suspend
+                                && inf_suspend_inhibitor_is_refused (self->inhibitor) };
 
   if (self->machine->blocked_reason)
     {
@@ -239,7 +272,7 @@ inf_sharing_describe (InfSharing *self)
       view.reason = inf_owner_reason_to_text (verdict.reason);
       view.until_unix_us = verdict.until_unix_us;
       if (view.n_leases > 0)
-        view.running = pause_stops (self, verdict.reason) ? "stop" : "finish";
+        view.running = pause_stops (self, verdict.reason) ? "stop" : "suspend";
     }
   else
     view.state = view.n_leases > 0 ? "hosting" : "ready";

@@ -16,5 +16,6 @@ InfSharing *inf_sharing_new (InfConnector *connector, const InfAccount *account,
 void inf_sharing_free (InfSharing *sharing);
 
 void inf_sharing_apply_settings (InfSharing *sharing);
+gboolean inf_sharing_is_refused (InfSharing *sharing);
 GVariant *inf_sharing_describe (InfSharing *sharing);
 GVariant *inf_sharing_describe_sensors (InfSharing *sharing);

@@ -10,6 +10,8 @@
 #define LOGIND_NAME "org.freedesktop.login1"
 #define LOGIND_PATH "/org/freedesktop/login1"
 #define LOGIND_MANAGER "org.freedesktop.login1.Manager"
+/* The time for messages to leave, after %INF_SLEEP_SOON. */
+#define DELAY_MS 750
 
 struct _InfSleepWatch
 {
@@ -18,6 +20,7 @@ struct _InfSleepWatch
   GCancellable *cancellable;
   GDBusConnection *connection; /* the system bus; NULL until connected */
   guint subscription;
+  guint timer;
   int lock_fd; /* logind's sleep delay lock; -1 if not held */
 };
 
@@ -55,6 +58,16 @@ inhibit (InfSleepWatch *watch)
 }
 
 static void
+on_delay_over (gpointer data)
+{
+  InfSleepWatch *watch = data;
+
+  watch->timer = 0;
+  watch->func (INF_SLEEP_NOW, watch->data);
+  inf_fd_clear (&watch->lock_fd);
+}
+
+static void
 on_prepare_for_sleep (GDBusConnection *connection, const char *sender, const char *path,
                       const char *interface, const char *signal, GVariant *parameters,
                       gpointer data)
@@ -65,9 +78,10 @@ on_prepare_for_sleep (GDBusConnection *connection, const char *sender, const cha
   if (!g_variant_is_of_type (parameters, G_VARIANT_TYPE ("(b)")))
     return;
   g_variant_get (parameters, "(b)", &sleeps);
-  watch->func (sleeps, watch->data);
+  g_clear_handle_id (&watch->timer, g_source_remove);
+  watch->func (sleeps ? INF_SLEEP_SOON : INF_SLEEP_OVER, watch->data);
   if (sleeps)
-    inf_fd_clear (&watch->lock_fd);
+    watch->timer = g_timeout_add_once (DELAY_MS, on_delay_over, watch);
   else
     inhibit (watch);
 }
@@ -126,6 +140,7 @@ inf_sleep_watch_free (InfSleepWatch *watch)
   if (!watch)
     return;
   g_cancellable_cancel (watch->cancellable);
+  g_clear_handle_id (&watch->timer, g_source_remove);
   if (watch->subscription)
     g_dbus_connection_signal_unsubscribe (watch->connection, watch->subscription);
   inf_fd_clear (&watch->lock_fd);

@@ -6,15 +6,18 @@
  * InfSleepWatch:
  *
  * Reports when logind is about to suspend the machine, and when it has resumed. The suspend is
- * delayed until the callback returns. Does nothing without logind.
+ * delayed until the callback for %INF_SLEEP_NOW returns. Does nothing without logind.
  */
 typedef struct _InfSleepWatch InfSleepWatch;
 
-/**
- * InfSleepWatchFunc:
- * @sleeps: %TRUE if the machine is about to sleep, %FALSE if it has just resumed
- */
-typedef void (*InfSleepWatchFunc) (gboolean sleeps, gpointer data);
+typedef enum
+{
+  INF_SLEEP_SOON, /* there is still a moment to send messages */
+  INF_SLEEP_NOW,
+  INF_SLEEP_OVER,
+} InfSleepStage;
+
+typedef void (*InfSleepWatchFunc) (InfSleepStage stage, gpointer data);
 
 InfSleepWatch *inf_sleep_watch_new (GDBusConnection *connection, InfSleepWatchFunc func,
                                     gpointer data);

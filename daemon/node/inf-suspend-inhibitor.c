@@ -9,18 +9,40 @@
  * https://systemd.io/INHIBITOR_LOCKS */
 struct _InfSuspendInhibitor
 {
+  void (*on_refused) (gpointer user_data);
+  gpointer user_data;
   gboolean inhibits;
+  gboolean is_refused;
   int fd;                    /* logind's inhibitor lock; -1 if not held */
   GCancellable *cancellable; /* cancels the pending lock request; NULL if none */
 };
 
+/* @on_refused: called when inf_suspend_inhibitor_is_refused() has changed */
 InfSuspendInhibitor *
-inf_suspend_inhibitor_new (void)
+inf_suspend_inhibitor_new (void (*on_refused) (gpointer user_data), gpointer user_data)
 {
   InfSuspendInhibitor *inhibitor = g_new0 (InfSuspendInhibitor, 1);
 
+  inhibitor->on_refused = on_refused;
+  inhibitor->user_data = user_data;
   inhibitor->fd = -1;
   return inhibitor;
+}
+
+/* Returns whether logind has denied the last request for the lock. */
+gboolean
+inf_suspend_inhibitor_is_refused (const InfSuspendInhibitor *inhibitor)
+{
+  return inhibitor->is_refused;
+}
+
+static gboolean
+is_denial (const GError *error)
+{
+  g_autofree char *name = g_dbus_error_get_remote_error (error);
+
+  return g_error_matches (error, G_DBUS_ERROR, G_DBUS_ERROR_ACCESS_DENIED)
+         || g_strcmp0 (name, "org.freedesktop.DBus.Error.InteractiveAuthorizationRequired") == 0;
 }
 
 static void
@@ -53,13 +75,17 @@ on_inhibited (GObject *source, GAsyncResult *result, gpointer user_data)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_clear_object (&self->cancellable);
-  if (!reply)
+  if (reply)
     {
-      g_message ("cannot prevent suspend while a job runs: %s", error->message);
-      return;
+      g_variant_get (reply, "(h)", &position);
+      self->fd = g_unix_fd_list_get (fds, position, NULL);
     }
-  g_variant_get (reply, "(h)", &position);
-  self->fd = g_unix_fd_list_get (fds, position, NULL);
+  else
+    g_message ("cannot prevent suspend while a job runs: %s", error->message);
+  gboolean was_refused = self->is_refused;
+  self->is_refused = !reply && is_denial (error);
+  if (self->is_refused != was_refused)
+    self->on_refused (self->user_data);
 }
 
 static void

@@ -9,6 +9,8 @@
  */
 typedef struct _InfSuspendInhibitor InfSuspendInhibitor;
 
-InfSuspendInhibitor *inf_suspend_inhibitor_new (void);
+InfSuspendInhibitor *inf_suspend_inhibitor_new (void (*on_refused) (gpointer user_data),
+                                                gpointer user_data);
+gboolean inf_suspend_inhibitor_is_refused (const InfSuspendInhibitor *inhibitor);
 void inf_suspend_inhibitor_free (InfSuspendInhibitor *inhibitor);
 void inf_suspend_inhibitor_set (InfSuspendInhibitor *inhibitor, gboolean inhibits);

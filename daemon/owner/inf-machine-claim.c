@@ -137,7 +137,13 @@ inf_machine_claim_hold (InfMachineClaim *claim)
     }
   if (get_holder (SYSTEMS_NAME) != NOBODY)
     return FALSE;
-  return claim->fd >= 0 || take (claim, USERS_NAME) || get_holder (USERS_NAME) == getuid ();
+  if (claim->fd >= 0)
+    return TRUE;
+  if (take (claim, USERS_NAME))
+    return TRUE;
+  /* A refusal lasts, so a holder that has just exited must not cause one. */
+  uid_t holder = get_holder (USERS_NAME);
+  return holder == getuid () || holder == NOBODY;
 }
 
 /* Returns whether the claim is notified when another node wants the machine. If not, the caller

@@ -137,7 +137,7 @@ inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sen
     return make_verdict (INF_OWNER_BUSY, 0);
   if (rules->month_bytes > 0 && sensors->month_bytes >= rules->month_bytes)
     return make_verdict (INF_OWNER_TRAFFIC_LIMIT, 0);
-  if (sensors->is_shared_by_other_node)
+  if (sensors->is_shared_by_other_node || rules->was_refused)
     return make_verdict (INF_OWNER_SHARED_BY_OTHER_NODE, 0);
   return (InfOwnerVerdict){ INF_OWNER_SHARING, .hours_end_unix_us = next_end_unix_us (rules, now) };
 }
@@ -154,6 +154,38 @@ inf_owner_rules_tomorrow_unix_us (GDateTime *now)
   int days = g_date_time_get_hour (now) < TOMORROW_HOUR ? 0 : 1;
 
   return minute_to_unix_us (now, days, TOMORROW_HOUR * 60);
+}
+
+/* Returns when suspended jobs can expect to resume, or 0 if that is unknown. @now is local. */
+gint64
+inf_owner_verdict_get_end_unix_us (const InfOwnerVerdict *verdict, GDateTime *now)
+{
+  int days_in_month
+      = g_date_get_days_in_month (g_date_time_get_month (now), g_date_time_get_year (now));
+
+  if (verdict->reason != INF_OWNER_TRAFFIC_LIMIT)
+    return verdict->until_unix_us;
+  return minute_to_unix_us (now, days_in_month + 1 - g_date_time_get_day_of_month (now), 0);
+}
+
+InfSuspensionReason
+inf_owner_reason_to_suspension (InfOwnerReason reason)
+{
+  switch (reason)
+    {
+    case INF_OWNER_SHARING:
+      return INF_SUSPENSION_NONE;
+    case INF_OWNER_OUTSIDE_HOURS:
+      return INF_SUSPENSION_HOURS;
+    case INF_OWNER_ON_BATTERY:
+      return INF_SUSPENSION_BATTERY;
+    case INF_OWNER_IN_USE:
+    case INF_OWNER_IDLE_UNKNOWN:
+    case INF_OWNER_BUSY:
+      return INF_SUSPENSION_IN_USE;
+    default:
+      return INF_SUSPENSION_PAUSED;
+    }
 }
 
 /**

@@ -2,13 +2,14 @@
 
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/views/inf-suspension.h"
 
 /**
  * InfOwnerSensors:
  * @idle_s: the machine's idle time; -1 if unknown
  * @power: the power source
- * @busy_percent: the CPU use of everything except jobs, in percent of all cores; -1 if not known
- *   yet
+ * @busy_percent: the CPU use of everything except this node and its jobs, in percent of all cores;
+ *   -1 if not known yet
  * @is_shared_by_other_node: whether another user's node shares the machine
  * @month_bytes: the file traffic of this month
  */
@@ -56,5 +57,7 @@ InfOwnerVerdict inf_owner_rules_evaluate (const InfOwnerRules *rules,
                                           const InfOwnerSensors *sensors, GDateTime *now,
                                           InfOwnerReason before);
 gint64 inf_owner_rules_tomorrow_unix_us (GDateTime *now);
+gint64 inf_owner_verdict_get_end_unix_us (const InfOwnerVerdict *verdict, GDateTime *now);
+InfSuspensionReason inf_owner_reason_to_suspension (InfOwnerReason reason);
 const char *inf_owner_reason_to_text (InfOwnerReason reason);
 const char *inf_owner_reason_describe (InfOwnerReason reason);

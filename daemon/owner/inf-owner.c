@@ -20,34 +20,25 @@ struct _InfOwner
   InfMachineClaim *claim;   /* exclusive right to host; NULL if hosting is off */
   guint timer;
   gboolean has_battery;
-  InfPower power; /* at the last evaluation */
+  InfPower power;      /* at the last evaluation */
+  gboolean is_refused; /* likewise; another node has the machine */
 
-  InfCpuTimes times; /* the machine's CPU times at the last sample */
-  guint64 jobs_ticks;
-  double busy_percent; /* average CPU load excluding jobs; -1 if not known yet */
+  InfLoadMeter meter;
+  double busy_percent; /* the owner's average load; -1 if not known yet */
 };
 
 static void
 sample_cpu (InfOwner *self)
 {
-  InfCpuTimes times;
-  guint64 jobs_ticks = self->funcs.jobs_ticks (self->user_data);
+  guint64 own_ticks = self->funcs.own_ticks (self->user_data);
+  double share;
 
-  if (!inf_cpu_times_read (&times))
+  if (!inf_load_meter_read (&self->meter, own_ticks, 0, &share))
     return;
-  if (self->times.total > 0 && times.total > self->times.total)
-    {
-      double total = (double)(times.total - self->times.total);
-      double busy = (double)times.busy - (double)self->times.busy;
-      /* The jobs' total CPU time can drop when a job ends, so clamp the difference at 0. */
-      double jobs = MAX ((double)jobs_ticks - (double)self->jobs_ticks, 0);
-      double percent = CLAMP (100 * (busy - jobs) / total, 0, 100);
-      self->busy_percent = self->busy_percent < 0
-                               ? percent
-                               : self->busy_percent + SMOOTHING * (percent - self->busy_percent);
-    }
-  self->times = times;
-  self->jobs_ticks = jobs_ticks;
+  if (self->busy_percent < 0)
+    self->busy_percent = 100 * share;
+  else
+    self->busy_percent += SMOOTHING * (100 * share - self->busy_percent);
 }
 
 static void
@@ -66,15 +57,18 @@ evaluate (InfOwner *self)
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
   InfOwnerVerdict before = self->verdict;
   InfPower power_before = self->power;
+  gboolean was_refused = self->is_refused;
   InfOwnerSensors sensors;
   const char *idle_source;
 
   read_sensors (self, &sensors, &idle_source);
   self->power = sensors.power;
+  self->is_refused = sensors.is_shared_by_other_node;
   self->verdict = inf_owner_rules_evaluate (&self->rules, &sensors, now, before.reason);
   /* While the owner uses the machine, the expected end of the pause changes constantly. Do not
    * report those changes. */
   if (self->verdict.reason != before.reason || self->power != power_before
+      || self->is_refused != was_refused
       || self->verdict.hours_end_unix_us != before.hours_end_unix_us
       || (self->verdict.reason != INF_OWNER_IN_USE
           && self->verdict.until_unix_us != before.until_unix_us))
@@ -99,10 +93,9 @@ needs_timer (const InfOwner *self)
 {
   const InfOwnerRules *rules = &self->rules;
 
-  return self->verdict.reason == INF_OWNER_SHARED_BY_OTHER_NODE
-         || (self->claim && !inf_machine_claim_is_listening (self->claim))
-         || rules->hours.n_ranges > 0 || rules->idle_minutes > 0 || self->has_battery
-         || rules->busy_percent > 0 || rules->month_bytes > 0
+  return (self->claim && !inf_machine_claim_is_listening (self->claim)) || rules->hours.n_ranges > 0
+         || rules->idle_minutes > 0 || self->has_battery || rules->busy_percent > 0
+         || rules->month_bytes > 0
          || (rules->snoozed_until_unix_us > 0
              && rules->snoozed_until_unix_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
 }
@@ -159,7 +152,7 @@ inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules)
     g_clear_pointer (&owner->idle_watch, inf_idle_watch_free);
   else if (!owner->idle_watch)
     owner->idle_watch = inf_idle_watch_new (reevaluate, owner);
-  if (rules->busy_percent > 0 && owner->times.total == 0)
+  if (rules->busy_percent > 0 && owner->meter.times.total == 0)
     sample_cpu (owner);
   reevaluate (owner);
 }
@@ -187,6 +180,13 @@ gboolean
 inf_owner_is_on_battery (InfOwner *owner)
 {
   return owner->power == INF_POWER_BATTERY;
+}
+
+/* Returns whether this node wants to host, but another one has the machine. */
+gboolean
+inf_owner_is_refused (InfOwner *owner)
+{
+  return owner->is_refused;
 }
 
 InfOwnerVerdict

@@ -15,13 +15,13 @@ typedef struct _InfOwner InfOwner;
 /**
  * InfOwnerFuncs:
  * @changed: called when the decision to host or pause (the verdict) has changed
- * @jobs_ticks: returns the CPU time that hosted jobs have used, in clock ticks
+ * @own_ticks: returns the CPU time that this node and its jobs have used, in clock ticks
  * @month_bytes: returns the file traffic of this month, in bytes
  */
 typedef struct
 {
   void (*changed) (gpointer user_data);
-  guint64 (*jobs_ticks) (gpointer user_data);
+  guint64 (*own_ticks) (gpointer user_data);
   guint64 (*month_bytes) (gpointer user_data);
 } InfOwnerFuncs;
 
@@ -30,6 +30,7 @@ void inf_owner_free (InfOwner *owner);
 void inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules);
 void inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing);
 gboolean inf_owner_is_on_battery (InfOwner *owner);
+gboolean inf_owner_is_refused (InfOwner *owner);
 InfOwnerVerdict inf_owner_get_verdict (InfOwner *owner);
 void inf_owner_read_sensors (InfOwner *owner, InfOwnerSensors *ret_sensors,
                              const char **ret_idle_source);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Reads CPU, memory and power information from /proc and /sys. */
 
@@ -40,6 +41,71 @@ inf_cpu_times_read (InfCpuTimes *ret_times)
          && inf_cpu_times_parse (text, ret_times);
 }
 
+/* Returns whether INFINITY_LOAD names a file that replaces the measurements. Its two numbers are
+ * the percentages of the cores and of the memory in use. They are 0 if they or the file are
+ * missing. */
+static gboolean
+read_simulated_load (double *ret_cpu_share, double *ret_memory_share)
+{
+  const char *path = g_getenv ("INFINITY_LOAD");
+  g_autofree char *text = NULL;
+  guint cpu_percent = 0, memory_percent = 0;
+
+  if (!path)
+    return FALSE;
+  if (g_file_get_contents (path, &text, NULL, NULL))
+    sscanf (text, "%u %u", &cpu_percent, &memory_percent);
+  *ret_cpu_share = MIN (cpu_percent, 100) / 100.0;
+  *ret_memory_share = MIN (memory_percent, 100) / 100.0;
+  return TRUE;
+}
+
+/**
+ * inf_load_meter_advance:
+ * @own_ticks: the CPU time of this node and its jobs
+ * @ret_share: (out): the owner's part of all processors since the previous call, from 0 to 1
+ *
+ * Returns: whether that is known. It is not at first, nor if a killed job took its CPU time along
+ */
+gboolean
+inf_load_meter_advance (InfLoadMeter *meter, const InfCpuTimes *times, guint64 own_ticks,
+                        double *ret_share)
+{
+  InfLoadMeter before = *meter;
+
+  *meter = (InfLoadMeter){ *times, own_ticks };
+  if (before.times.total == 0 || times->total <= before.times.total || own_ticks < before.own_ticks)
+    return FALSE;
+  double busy = (double)times->busy - (double)before.times.busy;
+  double own = (double)(own_ticks - before.own_ticks);
+  *ret_share = CLAMP ((busy - own) / (double)(times->total - before.times.total), 0, 1);
+  return TRUE;
+}
+
+/**
+ * inf_load_meter_read:
+ * @cores: how many processors this node may use; 0 for all
+ * @ret_share: (out): the part of @cores that the owner does not leave free
+ *
+ * Calls inf_load_meter_advance() with the current times.
+ */
+gboolean
+inf_load_meter_read (InfLoadMeter *meter, guint64 own_ticks, guint cores, double *ret_share)
+{
+  double all_cores = (double)sysconf (_SC_NPROCESSORS_ONLN), share, memory_share;
+  InfCpuTimes times;
+
+  if (read_simulated_load (ret_share, &memory_share))
+    return TRUE;
+  if (!inf_cpu_times_read (&times))
+    return FALSE;
+  if (!inf_load_meter_advance (meter, &times, own_ticks, &share))
+    return FALSE;
+  /* A container on a large machine loses nothing while enough other processors are idle. */
+  *ret_share = cores > 0 ? MAX (1 - (1 - share) * all_cores / cores, 0) : share;
+  return TRUE;
+}
+
 static gboolean
 find_kib (const char *text, const char *name, guint64 *ret_bytes)
 {
@@ -75,6 +141,23 @@ inf_memory_used_read (guint64 *ret_bytes)
 
   return g_file_get_contents ("/proc/meminfo", &text, NULL, NULL)
          && inf_memory_used_parse (text, ret_bytes);
+}
+
+/* Returns the part of the memory that is available, from 0 to 1; 1 if that is unknown. */
+double
+inf_memory_read_available_share (void)
+{
+  g_autofree char *text = NULL;
+  double cpu_share, used_share;
+  guint64 total, available;
+
+  if (read_simulated_load (&cpu_share, &used_share))
+    return 1 - used_share;
+  if (!g_file_get_contents ("/proc/meminfo", &text, NULL, NULL))
+    return 1;
+  if (!find_kib (text, "MemTotal:", &total) || !find_kib (text, "MemAvailable:", &available))
+    return 1;
+  return total > 0 ? (double)available / (double)total : 1;
 }
 
 static gboolean

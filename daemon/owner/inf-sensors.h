@@ -18,6 +18,20 @@ typedef struct
 gboolean inf_cpu_times_parse (const char *stat, InfCpuTimes *ret_times);
 gboolean inf_cpu_times_read (InfCpuTimes *ret_times);
 
+/* Measures the owner's load: the CPU time of everything but this node and its jobs. It starts as
+ * all zero. */
+typedef struct
+{
+  InfCpuTimes times;
+  guint64 own_ticks;
+} InfLoadMeter;
+
+gboolean inf_load_meter_advance (InfLoadMeter *meter, const InfCpuTimes *times, guint64 own_ticks,
+                                 double *ret_share);
+gboolean inf_load_meter_read (InfLoadMeter *meter, guint64 own_ticks, guint cores,
+                              double *ret_share);
+
+double inf_memory_read_available_share (void);
 gboolean inf_memory_used_parse (const char *meminfo, guint64 *ret_bytes);
 gboolean inf_memory_used_read (guint64 *ret_bytes);
 

@@ -19,7 +19,18 @@ format_status (const InfLeaseView *lease)
     [INF_HOST_LEASE_STOPPED] = N_ ("Keeping results for the submitter"),
     [INF_HOST_LEASE_CLOSED] = N_ ("Ended"),
   };
+  static const char *const suspensions[] = {
+    [INF_SUSPENSION_NONE] = N_ ("Suspended: waiting for another node"),
+    [INF_SUSPENSION_PAUSED] = N_ ("Suspended: sharing is paused"),
+    [INF_SUSPENSION_HOURS] = N_ ("Suspended: outside scheduled hours"),
+    [INF_SUSPENSION_BATTERY] = N_ ("Suspended: on battery power"),
+    [INF_SUSPENSION_IN_USE] = N_ ("Suspended: node in use"),
+    [INF_SUSPENSION_ASLEEP] = N_ ("Suspended: node asleep"),
+  };
   gboolean is_running = lease->state == INF_HOST_LEASE_RUNNING;
+
+  if (lease->suspended_slots > 0 && lease->suspended_slots >= lease->slots)
+    return g_strdup (_ (suspensions[lease->suspension]));
   GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
                                                                     : _ (states[lease->state]));
 

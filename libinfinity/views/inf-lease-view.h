@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
+#include "libinfinity/views/inf-suspension.h"
 
 /**
  * InfHostLeaseState:
@@ -53,6 +54,8 @@ typedef struct
   guint64 time_limit_us;
   guint64 disk_bytes;
   gint64 kept_until_unix;
+  guint suspended_slots;
+  InfSuspensionReason suspension;
 } InfLeaseView;
 
 extern const InfRecordType inf_lease_view_type;

@@ -47,6 +47,7 @@ typedef struct
   guint64 memory_bytes;
   guint slots_total;
   guint slots_free;
+  guint owner_cores;
   guint load_milli;
   guint64 price;
   gboolean is_hosting;

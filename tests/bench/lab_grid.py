@@ -153,7 +153,8 @@ class Lab:
         user = [] if os.geteuid() == 0 else ["--user", "--preserve-credentials"]
         return ["nsenter", "--target", str(self.pids[host]), *user,
                 *(namespaces or ["--net", "--uts", "--ipc", "--mount", "--pid"]),
-                "env", "-u", "TMPDIR", f"HOME={HOME}", f"INFINITY_HOME={HOME}/infinity"]
+                "env", "-u", "TMPDIR", f"HOME={HOME}", f"INFINITY_HOME={HOME}/infinity",
+                f"INFINITY_LOAD={HOME}/owner-load"]
 
 
 def skip_without_routers(build_dir):

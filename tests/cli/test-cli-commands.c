@@ -122,7 +122,7 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "identity", "create", "--no-passphrase", "--name=elm" }, "Register ('elm', '')" },
     { { "host", "pause" }, "Pause ('resumed', 0, '')" },
     { { "host", "pause", "1h", "--stop" }, "Pause ('time', 3600, 'stop')" },
-    { { "host", "pause", "tomorrow", "--finish" }, "Pause ('tomorrow', 0, 'finish')" },
+    { { "host", "pause", "tomorrow" }, "Pause ('tomorrow', 0, '')" },
     { { "host", "resume" }, "Resume ()" },
     { { "host", "history", "--limit=7" }, "ListPastLeases 0 7" },
     { { "host", "history", "--days=3" }, "GetEarnings 3" },
@@ -160,6 +160,7 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "host", "set" },
                                    { "host", "set", "--slots=-4" },
                                    { "host", "set", "--slots=many" },
+                                   { "host", "set", "--when-paused=finish" },
                                    { "peers", "add" },
                                    { "jobs", "--all", "--state", "done" },
                                    { "jobs", "--state", "asleep" },
@@ -373,7 +374,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Only on AC power:     yes\n"
                    "CPU threshold (%):    none\n"
                    "Submitters:           all\n"
-                   "Jobs when paused:     finish\n"
+                   "Jobs when paused:     suspend\n"
                    "Inhibit suspend:      yes\n"
                    "Direct sockets:       yes\n"
                    "Managed:              no\n"

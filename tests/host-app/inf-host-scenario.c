@@ -25,7 +25,7 @@ set_policy (InfDesktopNode *node)
       " 'grace-seconds': <@u 30>, 'hours': <@a(uuu) []>, 'idle-minutes': <@u 10>, 'mains-only': "
       "<true>,"
       " 'busy-percent': <@u 0>, 'internet': <'example.org'>, 'submitters': <'listed'>,"
-      " 'allowed': <['" INF_HOST_SCENARIO_ALLOWED_ID "']>, 'when-paused': <'finish'>,"
+      " 'allowed': <['" INF_HOST_SCENARIO_ALLOWED_ID "']>, 'when-paused': <'suspend'>,"
       " 'inhibit-suspend': <true>}");
 }
 

@@ -15,7 +15,7 @@ test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_shoot (fixture, "overview-ready");
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'paused'>, 'reason': <'in-use'>, 'until-unix': <@x 0>,"
-                        " 'leases': <@u 0>, 'running': <'finish'>}");
+                        " 'leases': <@u 0>, 'running': <'suspend'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Paused: Node in Use"));
   inf_host_fixture_shoot (fixture, "overview-paused");
 }
@@ -120,7 +120,7 @@ test_pauses_and_resumes (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.Pause ('tomorrow', 0, '')"));
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'paused'>, 'reason': <'snoozed'>, 'until-unix': <@x 0>,"
-                        " 'leases': <@u 0>, 'running': <'finish'>}");
+                        " 'leases': <@u 0>, 'running': <'suspend'>}");
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Resume"));
   inf_gui_test_click (fixture->root, "_Resume");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.Resume"));

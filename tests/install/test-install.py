@@ -36,7 +36,7 @@ MIME_TYPES = {"org.infinitygrid.Host": "x-scheme-handler/infinity;", "org.infini
 
 def run(command, **variables):
     environment = {key: value for key, value in os.environ.items()
-                   if key == "INFINITY_NORMAL_PRIORITY" or not key.startswith(("INFINITY_", "MESON"))}
+                   if key in ("INFINITY_NORMAL_PRIORITY", "INFINITY_LOAD") or not key.startswith(("INFINITY_", "MESON"))}
     environment.update(variables)
     done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           env=environment, encoding="utf-8", errors="replace", timeout=TIMEOUT_S, check=False)

@@ -113,6 +113,10 @@ class ArrayGrid(LabGrid):
         if host != SUBMITTER:
             await_value(lambda: [peer["hosting"] for peer in self.query("peers") if peer["name"] == host], [is_hosting])
 
+    def set_load(self, host, cpu_percent, memory_percent=0):
+        """Sets how much of the host its owner seems to use."""
+        self.type(f'echo {cpu_percent} {memory_percent} >"$INFINITY_LOAD.new"; mv "$INFINITY_LOAD.new" "$INFINITY_LOAD"', host)
+
     def held(self, *hosts):
         """Returns the tasks that wait in HOLD on these hosts or on all, by index."""
         return sorted(Held(int(line.split()[-1]), host, line.split()[0]) for host in hosts or self.hosts

@@ -266,6 +266,8 @@ foreach group : ['basics', 'tasks', 'sharing', 'night', 'hosts']
     suite: ['lab', group == 'basics' ? ['sanitized', 'releases'] : 'long'],
     protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach
+test('grid-owner-returns', find_program('test-owner.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs)
 foreach group, suite : {'hosts': ['lab', 'long'], 'outputs': 'slow'}
   test('grid-bad-' + group, find_program('test-bad-hosts.py'), args: [meson.project_build_root(), group],
     suite: suite, protocol: 'tap', env: test_env, timeout: group == 'hosts' ? 900 : 1800,

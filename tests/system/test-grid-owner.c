@@ -59,12 +59,13 @@ assert_stopped_by_owner (const char *job)
 }
 
 static void
-test_a_pause_lets_jobs_finish (void)
+test_a_pause_suspends_jobs (void)
 {
   g_autofree char *job = run_here ();
 
   await_sharing ("hosting");
-  grid_must (grid, "elm", "host", "pause", "--finish", NULL);
+  grid_assert_prints_on (grid, "elm", "infinity host pause 2>&1",
+                         "* of oak *: suspended (paused).\n");
   await_sharing ("paused");
   {
     g_autoptr (GridResult) second = grid_call (grid, "oak", "run", payload, "try", NULL);
@@ -295,7 +296,7 @@ add_tests (void)
       ADD ("disconnecting-times-out-dead-submitter", test_disconnecting_times_out_dead_submitter);
       return;
     }
-  ADD ("a-pause-lets-jobs-finish", test_a_pause_lets_jobs_finish);
+  ADD ("a-pause-suspends-jobs", test_a_pause_suspends_jobs);
   ADD ("pause-can-stop-jobs", test_pause_can_stop_jobs);
   ADD ("a-program-saves-before-it-is-stopped", test_a_program_saves_before_it_is_stopped);
   ADD ("the-owner-sees-job-output", test_the_owner_sees_job_output);

@@ -61,7 +61,7 @@ static void
 test_long_job_avoids_end_of_hours (void)
 {
   grid_assert_prints_on (grid, "elm",
-                         "infinity host set --when-paused stop --hours "
+                         "infinity host set --hours "
                          "\"mon-sun $(date -d '-2 hours' +%H:%M)-$(date -d '+2 hours' +%H:%M)\"",
                          "*");
   grid_assert_prints (grid,

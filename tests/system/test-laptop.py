@@ -28,6 +28,7 @@ class Logind:
     def __init__(self):
         os.environ["DBUS_SYSTEM_BUS_ADDRESS"] = os.environ["DBUS_SESSION_BUS_ADDRESS"]
         self.locks = []
+        self.refuses = False
         self.bus = Gio.bus_get_sync(Gio.BusType.SESSION)
         self.bus.register_object("/org/freedesktop/login1", Gio.DBusNodeInfo.new_for_xml(MANAGER).interfaces[0],
                                  self.inhibit)
@@ -37,10 +38,17 @@ class Logind:
 
     def inhibit(self, *call):
         arguments, invocation = call[-2:]
+        if self.refuses:
+            invocation.return_dbus_error("org.freedesktop.DBus.Error.AccessDenied", "Permission denied")
+            return
         ours, theirs = os.pipe()
         if "idle" in arguments[0]:
             self.locks.append(ours)
         invocation.return_value_with_unix_fd_list(GLib.Variant("(h)", (0,)), Gio.UnixFDList.new_from_array([theirs]))
+
+    def announce_sleep(self, sleeps):
+        self.bus.emit_signal(None, "/org/freedesktop/login1", "org.freedesktop.login1.Manager", "PrepareForSleep",
+                             GLib.Variant("(b)", (sleeps,)))
 
     def is_inhibited(self):
         return any(not select.select([lock], [], [], 0)[0] for lock in self.locks)
@@ -68,8 +76,6 @@ def drive(infinity):
     with steps.step("pauses when another node joins"):
         lab.infinity_on("elm", "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
         wait_for("a pause", lambda: get_reason() == "on-battery")
-    with steps.step("still runs its own job"):
-        lab.infinity_on("oak", "run", "--host", "oak", "true")
     with steps.step("stays awake for a job on mains power"):
         set_battery("Charging")
         wait_for("the end of the pause", lambda: not get_reason())
@@ -78,6 +84,24 @@ def drive(infinity):
     with steps.step("may suspend once it is unplugged"):
         set_battery("Discharging")
         wait_for("no lock", lambda: not logind.is_inhibited())
+        wait_for("a suspended job", lambda: "suspended (on battery)" in lab.infinity_on("oak", "host", "leases"))
+    with steps.step("stays awake again when the job resumes"):
+        set_battery("Charging")
+        wait_for("a lock", logind.is_inhibited)
+    with steps.step("may suspend while its job is frozen"):
+        lab.infinity_on("oak", "host", "pause")
+        wait_for("no lock", lambda: not logind.is_inhibited())
+    with steps.step("suspends its job for sleep"):
+        lab.infinity_on("oak", "host", "resume")
+        logind.announce_sleep(True)
+        wait_for("a suspended job", lambda: "suspended (asleep)" in lab.infinity_on("oak", "host", "leases"))
+        logind.announce_sleep(False)
+        wait_for("a running job", lambda: "running" in lab.infinity_on("oak", "host", "leases"))
+    with steps.step("reports that logind refuses the lock"):
+        lab.infinity_on("oak", "host", "pause")
+        logind.refuses = True
+        lab.infinity_on("oak", "host", "resume")
+        wait_for("a warning", lambda: "inhibit-refused" in lab.infinity_on("oak", "status", "--json"))
     print(f"1..{steps.number}", flush=True)
     return 0
 

@@ -31,7 +31,8 @@ REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "D
 REMOVED |= {"job record", "job run", "batch"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
-NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true"}
+NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",
+                ".settings.when-paused": "'suspend'"}
 
 
 def select_stable(messages):

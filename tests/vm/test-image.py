@@ -50,7 +50,7 @@ def start_container(lab, name, port, token):
          "--security-opt", "systempaths=unconfined", "--security-opt", "apparmor=unconfined",
          "-p", f"{port}:{port}", "-p", f"{port}:{port}/udp", "-v", f"{name}:/var/lib/infinity",
          "-v", f"{defaults}:/etc/infinity/defaults.ini:ro", "--cpus", "1", "--memory", "1g", "--device", "/dev/fuse",
-         "-e", f"INFINITY_INVITE={token}", "localhost/infinity"])
+         "-e", f"INFINITY_INVITE={token}", "-e", "INFINITY_LOAD=/dev/null", "localhost/infinity"])
 
 
 def test(lab, cleanup):

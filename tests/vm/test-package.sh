@@ -75,7 +75,8 @@ restart_prints() { sudo systemctl restart infinity && wait_for 60 prints "$1" sy
 pause_applies_to_user_nodes() { system_node host pause && prints shared-by-other-node infinity host start && system_node host resume; }
 
 takes_over() {
-  sudo systemctl stop infinity && wait_for 120 prints 'Accepts jobs:? +yes' infinity status &&
+  sudo systemctl stop infinity && prints shared-by-other-node infinity status && infinity host start >&2 &&
+    wait_for 120 prints 'Accepts jobs:? +yes' infinity status &&
     prints 'systemctl start infinity' system_node peers && sudo systemctl start infinity
 }
 
@@ -112,7 +113,7 @@ check "the system unit fails with a reason when defaults.ini is invalid" reports
 check "the system node joins with the settings in defaults.ini, without a grant" joins_by_files
 check "the user's node reports that the system node shares the machine" only_system_node_hosts
 check "the user's node does not host while the system node is paused" pause_applies_to_user_nodes
-check "the user's node hosts once the system node is stopped, and commands do not restart that node" takes_over
+check "the user's node can start hosting once the system node is stopped, and commands do not restart that node" takes_over
 check "the system node reapplies defaults.ini only when it has changed" reloads_defaults
 check "a job outlives an upgrade" upgrades_during_a_job
 check "both nodes then restart as the new version" restarts_as_new

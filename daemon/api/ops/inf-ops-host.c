@@ -43,6 +43,8 @@ inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
   if (g_variant_lookup (policy, "hosting", "b", &hosting) && hosting && blocked_reason)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
                           blocked_reason);
+  if (g_variant_lookup (policy, "hosting", "b", NULL))
+    settings.rules.was_refused = FALSE;
   g_autoptr (GVariant) resolved = resolve_allowed (node, policy, error);
   return resolved && inf_record_update (&inf_settings_type, &settings, resolved, error)
          && inf_node_set_settings (node, &settings, error);
@@ -85,9 +87,9 @@ inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *runn
                             : inf_node_get_settings (node)->when_paused == INF_PAUSE_STOP;
   gint64 until_unix_us = 0;
 
-  if (*running && !stops && !g_str_equal (running, "finish"))
+  if (*running && !stops)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "invalid action '%s' for running jobs; use 'finish' or 'stop'", running);
+                          "invalid action '%s' for running jobs; use 'stop' or none", running);
   return read_until (until, seconds, &until_unix_us, error)
          && set_pause (node, until_unix_us, stops, error);
 }

@@ -57,6 +57,13 @@ add_lease (InfNode *node, InfLeaseView *view, InfHostLease *lease)
     view->memory_used_bytes = MAX (view->memory_used_bytes, 0) + usage.memory_bytes;
   if (usage.network_bytes_s >= 0)
     view->network_bytes_s = MAX (view->network_bytes_s, 0) + usage.network_bytes_s;
+  InfSuspensionReason reason = inf_host_lease_get_own_suspension (lease);
+  gboolean is_frozen = inf_host_lease_get_suspension (lease).reason != INF_SUSPENSION_NONE;
+  if (is_frozen || (reason != INF_SUSPENSION_NONE && inf_host_lease_can_extend (lease)))
+    {
+      view->suspended_slots += inf_host_lease_get_terms (lease)->slots;
+      view->suspension = MAX (view->suspension, reason);
+    }
   view->memory_bytes += inf_host_lease_get_terms (lease)->memory_bytes;
   view->disk_bytes += inf_host_lease_get_disk_bytes (lease);
   view->kept_until_unix = view->kept_until_unix ?: inf_host_lease_get_kept_until_unix_us (lease);

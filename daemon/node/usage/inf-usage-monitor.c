@@ -6,6 +6,7 @@
 #include "daemon/owner/inf-sensors.h"
 #include "grid/runtime/sandbox/inf-process-tree.h"
 
+#include <sys/times.h>
 #include <unistd.h>
 
 #define MINUTE_S 60
@@ -46,6 +47,7 @@ struct _InfUsageMonitor
   gulong lease_handler;
   GHashTable *usages; /* InfHostLease → Usage */
   guint64 jobs_ticks; /* CPU time of all leases since startup */
+  guint64 own_ticks;  /* of this process and all of its descendants */
   guint64 jobs_memory_bytes;
   /* The earnings of leases that closed since startup. Samples don't use the ledger, where a late
    * payment would count a second time, when no job is running. */
@@ -165,7 +167,11 @@ static void
 update_usages (InfUsageMonitor *self, InfProcessTree *tree)
 {
   g_autoptr (GPtrArray) leases = list_running_leases (self);
+  struct tms own;
 
+  /* This includes the sandboxes that have exited, so that short jobs are not missed. */
+  times (&own);
+  self->own_ticks = (guint64)(own.tms_utime + own.tms_stime + own.tms_cutime + own.tms_cstime);
   self->measured_us = g_get_monotonic_time ();
   self->jobs_memory_bytes = 0;
   for (guint i = 0; i < leases->len; i++)
@@ -178,6 +184,7 @@ update_usages (InfUsageMonitor *self, InfProcessTree *tree)
       update_usage (usage, &total, self->measured_us);
       update_traffic (usage, leases->pdata[i], self->measured_us);
       self->jobs_ticks += more_than (usage->ticks, before);
+      self->own_ticks += total.cpu_ticks;
       self->jobs_memory_bytes += total.memory_bytes;
     }
 }
@@ -248,6 +255,36 @@ on_usage_requested (InfHostLease *lease, InfRpcCall *call, gpointer user_data)
   self->usage_cancellable = g_cancellable_new ();
   g_autoptr (GTask) task = g_task_new (lease, self->usage_cancellable, on_read_for_request, self);
   g_task_run_in_thread (task, read_for_request_in_thread);
+}
+
+static void
+on_read_for_measurement (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  g_autoptr (InfProcessTree) tree = g_task_propagate_pointer (G_TASK (result), NULL);
+
+  if (g_task_return_error_if_cancelled (task))
+    return;
+  update_usages (g_task_get_task_data (task), tree);
+  g_task_return_boolean (task, TRUE);
+}
+
+/**
+ * inf_usage_monitor_measure_async:
+ * @cancellable: must be cancelled before @resources is freed
+ * @callback: gets a boolean #GTask
+ *
+ * Measures the leases in a thread, so that the getters don't block when @callback calls them.
+ */
+void
+inf_usage_monitor_measure_async (InfUsageMonitor *resources, GCancellable *cancellable,
+                                 GAsyncReadyCallback callback, gpointer user_data)
+{
+  GTask *task = g_task_new (NULL, cancellable, callback, user_data);
+  g_autoptr (GTask) reading = g_task_new (NULL, NULL, on_read_for_measurement, task);
+
+  g_task_set_task_data (task, resources, NULL);
+  g_task_run_in_thread (reading, read_for_request_in_thread);
 }
 
 /* Returns the earnings of leases that are not closed yet. */
@@ -450,15 +487,16 @@ inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func
 }
 
 /**
- * inf_usage_monitor_get_jobs_ticks:
+ * inf_usage_monitor_get_own_ticks:
  *
- * Returns: the CPU time that hosted jobs have used since startup, in clock ticks
+ * Returns: the CPU time that this node and its jobs have used, in clock ticks. It can fall when
+ *   a job is killed
  */
 guint64
-inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources)
+inf_usage_monitor_get_own_ticks (InfUsageMonitor *resources)
 {
   measure_leases (resources);
-  return resources->jobs_ticks;
+  return resources->own_ticks;
 }
 
 /* Returns the resources that the processes of @lease use now. */

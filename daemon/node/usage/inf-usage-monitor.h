@@ -31,7 +31,9 @@ void inf_usage_monitor_start (InfUsageMonitor *resources);
 void inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func,
                                  gpointer user_data);
 
-guint64 inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources);
+void inf_usage_monitor_measure_async (InfUsageMonitor *resources, GCancellable *cancellable,
+                                      GAsyncReadyCallback callback, gpointer user_data);
+guint64 inf_usage_monitor_get_own_ticks (InfUsageMonitor *resources);
 InfLeaseUsage inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease);
 guint64 inf_usage_monitor_get_earned_today (InfUsageMonitor *resources);
 GArray *inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GError **error);

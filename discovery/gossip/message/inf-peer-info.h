@@ -109,6 +109,8 @@ typedef struct
  * @is_relay: whether the peer is a supernode that other networks can dial, and relays links now
  * @slots_total: the most ranks that the peer will run, or 0 if it is not hosting
  * @slots_free: the slots that are available now
+ * @slots_withheld: further free slots, which only its own jobs get because its owner uses the cores
+ * @owner_cores: the cores that the peer's owner is using
  * @load_milli: the one-minute load average, in thousandths
  * @arch: the CPU architecture, such as "x86_64"
  * @os: the operating system, such as "Debian GNU/Linux 12"
@@ -116,7 +118,7 @@ typedef struct
  * @price_ucredits: the price per node and second
  * @hosting: whether the peer accepts jobs
  * @is_reclaimed: whether hosting is paused because the owner is using the machine
- * @stops_jobs_unix_us: when the end of its sharing hours will stop running jobs, or 0
+ * @stops_jobs_unix_us: when the end of its sharing hours will suspend or stop running jobs, or 0
  * @can_share_folder: whether the peer supports a job folder that is shared between hosts
  * @offers: (array zero-terminated=1): the names of the peer's installed programs
  * @neighbors: (element-type InfNeighbor): the peer's latency and loss measurements to some other
@@ -160,6 +162,8 @@ typedef struct
   guint32 disk_mib; /* the limit for all jobs, or 0 if unknown */
   guint slots_total;
   guint slots_free;
+  guint slots_withheld;
+  guint owner_cores;
   guint load_milli;
   char *arch;
   char *os;

@@ -117,7 +117,7 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_AWAY, draft->away_until_unix_us);
   else if (draft->capacity->stops_jobs_unix_us > 0)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_STOPS_JOBS, draft->capacity->stops_jobs_unix_us);
-  /* A full record omits these two together with its neighbors. */
+  /* A full record omits these three together with its neighbors. */
   if (draft->capacity->disk_mib > 0 && draft->neighbors)
     add_extension (&builder, INF_PEER_RECORD_EXTENSION_DISK,
                    &(guint32){ GUINT32_TO_LE (draft->capacity->disk_mib) }, sizeof (guint32));
@@ -127,6 +127,13 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
       inf_le_write (data, 2, draft->capacity->processor.speed);
       inf_le_write (data + 2, 2, draft->capacity->processor.physical_cores);
       add_extension (&builder, INF_PEER_RECORD_EXTENSION_PROCESSOR, data, sizeof data);
+    }
+  if (draft->capacity->owner_cores + draft->capacity->slots_withheld > 0 && draft->neighbors)
+    {
+      guint8 data[4];
+      inf_le_write (data, 2, MIN (draft->capacity->owner_cores, G_MAXUINT16));
+      inf_le_write (data + 2, 2, MIN (draft->capacity->slots_withheld, G_MAXUINT16));
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_OWNER, data, sizeof data);
     }
   if (draft->coordinate && inf_coordinate_is_known (draft->coordinate))
     {

@@ -484,6 +484,9 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->is_reclaimed = (record->flags & INF_PEER_RECORD_FLAG_RECLAIMED) != 0;
   info->stops_jobs_unix_us
       = (gint64)read_uint32 (body, INF_PEER_RECORD_EXTENSION_STOPS_JOBS) * G_USEC_PER_SEC;
+  guint32 owner = read_uint32 (body, INF_PEER_RECORD_EXTENSION_OWNER);
+  info->owner_cores = owner & G_MAXUINT16;
+  info->slots_withheld = owner >> 16;
   info->processor = read_processor (body);
   info->disk_mib = read_uint32 (body, INF_PEER_RECORD_EXTENSION_DISK);
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;

@@ -264,6 +264,7 @@ major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
 {
   return a->cores != b->cores || a->memory_bytes != b->memory_bytes || a->disk_mib != b->disk_mib
          || a->slots_total != b->slots_total || a->slots_free != b->slots_free
+         || a->slots_withheld != b->slots_withheld || a->owner_cores != b->owner_cores
          || a->price_ucredits != b->price_ucredits || a->hosting != b->hosting
          || a->is_reclaimed != b->is_reclaimed || a->internet != b->internet
          || a->stops_jobs_unix_us != b->stops_jobs_unix_us

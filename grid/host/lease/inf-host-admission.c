@@ -48,7 +48,8 @@ static guint
 count_slots_for (const InfPeerId *submitter, gpointer user_data)
 {
   InfHostAdmission *self = user_data;
-  guint slots = self->policy.slots;
+  const InfPeerId *own_id = inf_keypair_get_peer_id (self->context->keypair);
+  guint slots = inf_host_policy_count_slots (&self->policy, own_id, submitter);
 
   for (guint i = 0; i < self->leases->all->len; i++)
     if (withholds_slots (self, self->leases->all->pdata[i], submitter)
@@ -417,8 +418,11 @@ void
 inf_host_admission_set_policy (InfHostAdmission *self, const InfHostPolicy *policy)
 {
   g_autofree char *old = g_steal_pointer (&self->paused_reason);
+  const InfPeerId *own_id = inf_keypair_get_peer_id (self->context->keypair);
 
   self->policy = *policy;
+  /* The owner's jobs must not wait behind jobs that the owner's load keeps out. */
+  inf_host_reservations_set_exempt (self->reservations, policy->slots_withheld > 0 ? own_id : NULL);
   inf_host_disk_set_limit (self->leases->disk, policy->disk_bytes);
   self->paused_reason = g_strdup (policy->paused_reason);
   self->policy.paused_reason = self->paused_reason;

@@ -21,20 +21,13 @@ check_hosting (const InfHostPolicy *policy, const InfHostState *state,
   return g_strdup ("the host is not accepting jobs; its owner can run 'infinity host start'");
 }
 
-static gboolean
-is_paused_for (const InfHostPolicy *policy, const InfHostState *state, const InfPeerId *submitter)
-{
-  return policy->paused_reason
-         && !(policy->admits_own_jobs && inf_peer_id_equal (submitter, &state->peer_id));
-}
-
 static char *
 check_paused (const InfHostPolicy *policy, const InfHostState *state,
               const InfLeaseRequest *request, const InfPeerId *submitter)
 {
   if (state->is_draining)
     return g_strdup ("the host is about to leave the grid or restart; try other hosts");
-  if (is_paused_for (policy, state, submitter))
+  if (policy->paused_reason)
     return g_strdup_printf ("%s; try again later or use other hosts", policy->paused_reason);
   return NULL;
 }
@@ -203,6 +196,21 @@ inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *
 }
 
 /**
+ * inf_host_policy_count_slots:
+ * @submitter: (nullable): %NULL for any node other than @host
+ *
+ * Returns: how many slots may be leased in total after a request of @submitter
+ */
+guint
+inf_host_policy_count_slots (const InfHostPolicy *policy, const InfPeerId *host,
+                             const InfPeerId *submitter)
+{
+  if (submitter && inf_peer_id_equal (submitter, host))
+    return policy->slots;
+  return policy->slots - MIN (policy->slots_withheld, policy->slots);
+}
+
+/**
  * inf_host_policy_decide:
  * @request: already completed by inf_host_policy_complete_request()
  * @submitter: the sender, as authenticated by the link
@@ -223,6 +231,10 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
   if (state->slots_used + state->slots_reserved + request->slots > policy->slots
       || state->memory_used_bytes > policy->memory_bytes - request->memory_bytes)
     return inf_error_set (error, INF_ERROR_BUSY, "lease refused: the host is busy with other jobs");
+  if (state->slots_used + state->slots_reserved + request->slots
+      > inf_host_policy_count_slots (policy, &state->peer_id, submitter))
+    return inf_error_set (error, INF_ERROR_BUSY,
+                          "lease refused: the host is busy with its owner's programs");
   return TRUE;
 }
 
@@ -253,7 +265,7 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
   if (inf_host_policy_get_rate (policy, state, request, submitter) > request->max_price_ucredits)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host has raised its price since the job started");
-  if (is_paused_for (policy, state, submitter))
+  if (policy->paused_reason)
     return inf_error_set (error, INF_ERROR_REFUSED, "%s; try again later", policy->paused_reason);
   return TRUE;
 }

@@ -11,8 +11,8 @@
  * InfHostPolicy:
  * @hosting: whether the host accepts jobs
  * @paused_reason: (nullable): a phrase such as "paused manually", or %NULL if not paused
- * @admits_own_jobs: whether the pause applies only to other nodes
  * @slots: the number of ranks for all leases together
+ * @slots_withheld: the part of @slots that other nodes don't get now, because of the owner's load
  * @memory_bytes: the memory for all leases together
  * @disk_bytes: the disk space for all leases together; 0 means the default
  * @price_ucredits: the price per second of all @slots and @memory_bytes
@@ -30,8 +30,8 @@ typedef struct
 {
   gboolean hosting;
   const char *paused_reason;
-  gboolean admits_own_jobs;
   guint slots;
+  guint slots_withheld;
   guint64 memory_bytes;
   guint64 disk_bytes;
   guint64 price_ucredits;
@@ -76,6 +76,8 @@ gboolean inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState
 gboolean inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostState *state,
                                            const InfLeaseRequest *request,
                                            const InfPeerId *submitter, GError **error);
+guint inf_host_policy_count_slots (const InfHostPolicy *policy, const InfPeerId *host,
+                                   const InfPeerId *submitter);
 gboolean inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfPeerId *submitter);
 guint64 inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state,

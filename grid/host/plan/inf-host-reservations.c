@@ -24,7 +24,8 @@ struct _InfHostReservations
   InfLeaseTable *leases;
   char *holder_name; /* in the last offers */
   InfWaitlist *list;
-  GHashTable *calls; /* InfPeerId → OpenCall; removal sends the reply */
+  GHashTable *calls;       /* InfPeerId → OpenCall; removal sends the reply */
+  const InfPeerId *exempt; /* never waits behind others; or NULL */
   InfCountSlotsFunc count;
   gpointer user_data;
   guint timer;
@@ -64,11 +65,26 @@ inf_host_reservations_free (InfHostReservations *reservations)
   g_free (reservations);
 }
 
+/* @submitter: (nullable): skips the waitlist from now on; borrowed until the next call */
+void
+inf_host_reservations_set_exempt (InfHostReservations *reservations, const InfPeerId *submitter)
+{
+  reservations->exempt = submitter;
+}
+
+static gboolean
+is_exempt (InfHostReservations *self, const InfPeerId *submitter)
+{
+  return self->exempt && inf_peer_id_equal (self->exempt, submitter);
+}
+
 /* Returns: the number of slots that @request must leave to waiting submitters */
 guint
 inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfPeerId *submitter,
                                    const InfLeaseRequest *request)
 {
+  if (is_exempt (reservations, submitter))
+    return 0;
   if (request->array_id)
     return inf_waitlist_hold_back_batch (reservations->list, submitter, request->slice_us);
   return inf_waitlist_count_ahead (reservations->list, submitter);
@@ -137,7 +153,8 @@ inf_host_reservations_offer (InfHostReservations *reservations)
     {
       OpenCall *open = value;
       guint slots = reservations->count (submitter, reservations->user_data);
-      guint share = slots - MIN (slots, inf_waitlist_count_ahead (reservations->list, submitter));
+      guint ahead = inf_waitlist_count_ahead (reservations->list, submitter);
+      guint share = is_exempt (reservations, submitter) ? slots : slots - MIN (slots, ahead);
 
       if (share == open->offer.share && !has_new_holder && now_us < open->due_us)
         continue;

@@ -25,4 +25,6 @@ guint inf_host_reservations_count_ahead (InfHostReservations *reservations,
 void inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call,
                                   guint max_slots);
 void inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter);
+void inf_host_reservations_set_exempt (InfHostReservations *reservations,
+                                       const InfPeerId *submitter);
 void inf_host_reservations_offer (InfHostReservations *reservations);

@@ -12,7 +12,9 @@ static const InfField sharing_fields[] = {
     .zero_help = "unknown", .help = "when the pause is expected to end" },
   { "leases", INF_UINT32 (InfSharingView, n_leases), .help = "the number of jobs hosted now" },
   { "running", INF_STRING (InfSharingView, running),
-    .help = "finish or stop while paused with leases; else empty" },
+    .help = "suspend or stop while paused with leases; else empty" },
+  { "inhibit-refused", INF_BOOLEAN (InfSharingView, is_inhibit_refused),
+    .flags = INF_FIELD_OPTIONAL, .help = "whether logind refused to keep the machine awake" },
 };
 
 const InfRecordType inf_sharing_view_type

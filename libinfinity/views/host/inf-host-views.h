@@ -13,6 +13,7 @@ typedef struct
   gint64 until_unix_us;
   guint n_leases;
   const char *running;
+  gboolean is_inhibit_refused;
 } InfSharingView;
 
 typedef enum

@@ -203,7 +203,7 @@ parse_pause_stops_key (const char *text, GError **error)
 {
   g_autoptr (GVariant) stops = inf_key_parse_boolean (text, error);
 
-  return stops ? g_variant_new_string (g_variant_get_boolean (stops) ? "stop" : "finish") : NULL;
+  return stops ? g_variant_new_string (g_variant_get_boolean (stops) ? "stop" : "suspend") : NULL;
 }
 
 static char *
@@ -226,7 +226,35 @@ parse_grace_key (const char *text, GError **error)
 }
 
 static const char *const admissions[] = { "all", "listed", NULL };
-static const char *const pause_actions[] = { "finish", "stop", NULL };
+static const char *const pause_actions[] = { "suspend", "stop", NULL };
+
+static GVariant *
+pack_pause_action (const InfField *field, gconstpointer member)
+{
+  return inf_field_enum.pack (field, member);
+}
+
+/* Nodes of release 0.10.0 report "finish" to their administrators. */
+static gboolean
+unpack_pause_action (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  if (!g_str_equal (g_variant_get_string (value, NULL), "finish"))
+    return inf_field_enum.unpack (field, member, value, error);
+  *(InfPauseAction *)member = INF_PAUSE_SUSPEND;
+  return TRUE;
+}
+
+static const InfFieldType pause_action_type = { "s", pack_pause_action, unpack_pause_action };
+
+static GVariant *
+parse_pause_action (const char *text, GError **error)
+{
+  if (g_strv_contains (pause_actions, text))
+    return g_variant_new_string (text);
+  inf_field_reject (error, "must be one of: suspend, stop");
+  return NULL;
+}
+
 static const char *const supernode_modes[] = { "auto", "yes", "no", NULL };
 
 static const InfField fields[] = {
@@ -299,10 +327,13 @@ static const InfField fields[] = {
     .max = INF_SETTINGS_MAX_ALLOWED, .key = "host/allowed", .option = "allow",
     .placeholder = "NAME,…", .parse_option = inf_option_parse_list, .label = "Allowed submitters",
     .help = "Allowed submitters by name or id; saved as full ids" },
-  { "when-paused", INF_ENUM (InfSettings, when_paused, pause_actions), .key = "rules/pause-stops",
+  { "when-paused",
+    INF_MEMBER (InfSettings, when_paused, pause_action_type,
+                INF_IS (InfSettings, when_paused, guint)),
+    .names = pause_actions, .parse_option = parse_pause_action, .key = "rules/pause-stops",
     .parse_key = parse_pause_stops_key, .format_key = format_pause_stops_key,
     .option = "when-paused", .label = "Jobs when paused",
-    .help = "Let running jobs finish or stop them when hosting pauses" },
+    .help = "Suspend or stop running jobs when hosting pauses" },
   { "inhibit-suspend", INF_BOOLEAN (InfSettings, inhibits_suspend), .initial = TRUE,
     .key = "host/inhibit-suspend", .option = "inhibit-suspend", .placeholder = "yes|no",
     .label = "Inhibit suspend", .help = "Prevent suspend while jobs are running" },
@@ -352,6 +383,8 @@ static const InfField fields[] = {
     .key = "rules/paused-until-unix-us", .help = "End of the pause set by 'host pause'" },
   { "manual-pause-stops", INF_BOOLEAN (InfSettings, snooze_stops), .flags = INF_FIELD_KEY_FILE_ONLY,
     .key = "rules/manual-pause-stops", .help = "Stop running jobs for that pause" },
+  { "refused", INF_BOOLEAN (InfSettings, rules.was_refused), .flags = INF_FIELD_KEY_FILE_ONLY,
+    .key = "rules/refused", .help = "Another node shared this machine; cleared by 'host start'" },
   { "port", INF_UINT16 (InfSettings, port), .flags = INF_FIELD_KEY_FILE_ONLY, .initial = 7848,
     .key = "node/port", .help = "TCP and UDP port; a free one is used if it is taken" },
   { "connected", INF_BOOLEAN (InfSettings, connected), .flags = INF_FIELD_KEY_FILE_ONLY,

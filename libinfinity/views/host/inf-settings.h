@@ -25,7 +25,7 @@ typedef enum
 /* What a pause does to running jobs. */
 typedef enum
 {
-  INF_PAUSE_FINISH,
+  INF_PAUSE_SUSPEND,
   INF_PAUSE_STOP,
 } InfPauseAction;
 
@@ -72,6 +72,7 @@ typedef struct
   guint busy_percent;
   guint64 month_bytes;
   gint64 snoozed_until_unix_us;
+  gboolean was_refused; /* another node had the machine, and `host start` has not run since */
 } InfOwnerRules;
 
 /**

@@ -24,7 +24,7 @@ typedef struct
   guint n_locks;
   InfSleepWatch *watch;
   guint n_reported;
-  gboolean sleeps;
+  InfSleepStage stage;
   gboolean was_locked_when_announced;
 } Fixture;
 
@@ -92,12 +92,12 @@ is_locked (const Fixture *fixture)
 }
 
 static void
-on_announced (gboolean sleeps, gpointer data)
+on_announced (InfSleepStage stage, gpointer data)
 {
   Fixture *fixture = data;
 
   fixture->n_reported++;
-  fixture->sleeps = sleeps;
+  fixture->stage = stage;
   fixture->was_locked_when_announced = is_locked (fixture);
 }
 
@@ -156,10 +156,13 @@ test_delays_sleep (Fixture *fixture, gconstpointer data)
 {
   announce (fixture, TRUE);
   g_assert_true (fixture->was_locked_when_announced);
-  g_assert_true (fixture->sleeps);
+  g_assert_cmpint (fixture->stage, ==, INF_SLEEP_SOON);
+  g_assert_true (is_locked (fixture));
   await_unlocked (fixture);
+  g_assert_cmpint (fixture->stage, ==, INF_SLEEP_NOW);
+  g_assert_true (fixture->was_locked_when_announced);
   announce (fixture, FALSE);
-  g_assert_false (fixture->sleeps);
+  g_assert_cmpint (fixture->stage, ==, INF_SLEEP_OVER);
   await (fixture, &fixture->n_locks, 2);
 }
 

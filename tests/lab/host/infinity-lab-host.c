@@ -116,6 +116,8 @@ make_environment (const char *host, char **base, const char *const *settings)
   env = g_environ_setenv (env, "INFINITY_HOME", INF_LAB_INFINITY_HOME, TRUE);
   /* Measured speeds would differ with the load, and hosts offer more slots than there are cores. */
   env = g_environ_setenv (env, "INFINITY_PROCESSOR", "500,1024,3", FALSE);
+  /* All hosts share the real machine, so each would take the others for its owner. */
+  env = g_environ_setenv (env, "INFINITY_LOAD", INF_LAB_HOME "/owner-load", TRUE);
   env = g_environ_setenv (env, "INFINITY_LAB_HOST", host, TRUE);
   /* Without this variable, Mesa ignores $HOME and uses the home directory of the real root. */
   env = g_environ_setenv (env, "XDG_CACHE_HOME", INF_LAB_HOME "/.cache", TRUE);

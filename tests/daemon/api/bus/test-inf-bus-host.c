@@ -173,7 +173,7 @@ test_pause_until_tomorrow_or_resumed (NodeFixture *fixture, gconstpointer data)
   create_grid (fixture);
   node_fixture_must (fixture, "Host1.Pause", pause_for ("tomorrow", 0, "stop"));
   g_assert_cmpint (paused_until (fixture), >, g_get_real_time ());
-  node_fixture_must (fixture, "Host1.Pause", pause_for ("resumed", 0, "finish"));
+  node_fixture_must (fixture, "Host1.Pause", pause_for ("resumed", 0, ""));
   assert_sharing (fixture, "paused", "snoozed");
   g_assert_cmpint (paused_until (fixture), ==, 0);
 }

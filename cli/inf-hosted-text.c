@@ -1,0 +1,64 @@
+#include "cli/inf-hosted-text.h"
+
+#include "cli/inf-terminal.h"
+#include "libinfinity/client/inf-reply.h"
+
+/* Tells an owner which jobs are on this host, and why they are suspended. */
+
+static const char *const reasons[] = {
+  [INF_SUSPENSION_NONE] = "waiting for another host", [INF_SUSPENSION_PAUSED] = "paused",
+  [INF_SUSPENSION_HOURS] = "outside hours",           [INF_SUSPENSION_BATTERY] = "on battery",
+  [INF_SUSPENSION_IN_USE] = "machine in use",         [INF_SUSPENSION_ASLEEP] = "asleep",
+};
+
+/* Returns: (transfer full): the state of an #InfLeaseView, such as "suspended (on battery)" */
+char *
+inf_hosted_text_format_state (gconstpointer record)
+{
+  const InfLeaseView *lease = record;
+
+  if (lease->suspended_slots == 0)
+    return g_strdup (inf_record_find_field (&inf_lease_view_type, "state")->names[lease->state]);
+  if (lease->suspended_slots < lease->slots)
+    return g_strdup_printf ("%u of %u slots suspended (%s)", lease->suspended_slots, lease->slots,
+                            reasons[lease->suspension]);
+  return g_strdup_printf ("suspended (%s)", reasons[lease->suspension]);
+}
+
+static void
+print_job (const InfLeaseView *lease)
+{
+  const char *name = *lease->job_name ? lease->job_name : lease->program;
+  g_autofree char *state = lease->suspended_slots > 0 ? inf_hosted_text_format_state (lease)
+                           : *lease->end_reason       ? g_strdup ("stopping")
+                                                      : g_strdup ("still running");
+
+  inf_terminal_message ("%s '%s' of %s (lease %.10s, %u slot%s): %s.",
+                        lease->is_array ? "Array" : "Job", name, lease->submitter_name, lease->id,
+                        lease->slots, lease->slots == 1 ? "" : "s", state);
+}
+
+/* Prints a line for each job that holds slots. This only adds to a command that has succeeded, so a
+ * failure is a message too. */
+void
+inf_hosted_text_print_jobs (InfDBusHost1 *host, gboolean is_suspended_only)
+{
+  g_autoptr (GVariant) leases = NULL;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, &error))
+    {
+      inf_terminal_message ("Cannot list the jobs on this host: %s", error->message);
+      return;
+    }
+  for (gsize i = 0; i < g_variant_n_children (leases); i++)
+    {
+      g_autoptr (GVariant) value = g_variant_get_child_value (leases, i);
+      g_autoptr (InfLeaseView) lease = inf_reply_decode (&inf_lease_view_type, value);
+
+      if (!lease || lease->state >= INF_HOST_LEASE_STOPPED)
+        continue;
+      if (lease->suspended_slots > 0 || !is_suspended_only)
+        print_job (lease);
+    }
+}

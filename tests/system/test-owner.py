@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""Checks that an owner gets the machine back from the jobs of others.
+
+usage: test-owner.py BUILD-DIR [GROUP|CASE…]"""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import HOLD, await_value, expect, run_cases
+
+
+def list_jobs(grid):
+    """Returns why each job on elm is suspended, by its name."""
+    return {lease["job-name"]: lease.get("suspension") for lease in grid.query("host leases", "elm")
+            if lease["state"] == "running"}
+
+
+def get_offer(grid):
+    elm, = [peer for peer in grid.query("peers") if peer["name"] == "elm"]
+    return elm["slots-free"], "owner-cores" in elm
+
+
+def start(grid, name, submitter="oak"):
+    """Starts a job that waits on elm, and never moves."""
+    n_held = len(grid.held("elm"))
+    grid.type(f"infinity submit --name {name} --host elm --no-requeue sleep 1h 0", submitter)
+    grid.await_held(n_held + 1, "elm")
+
+
+def cancel(grid, name, submitter="oak"):
+    grid.type(f"infinity job cancel {name}-1", submitter)
+    await_value(lambda: name in list_jobs(grid), False)
+
+
+def load_suspends_others(grid):
+    start(grid, "other")
+    grid.set_load("elm", 100)
+    await_value(lambda: list_jobs(grid), {"other": "in-use"})
+    assert "suspended (machine in use)" in grid.type("infinity status 2>&1", "elm")
+    await_value(lambda: get_offer(grid), (0, True))
+    assert "owner uses" in grid.type("infinity peers")
+    grid.type("infinity submit --name queued --host elm true")
+    start(grid, "own", "elm")
+    expect(list_jobs(grid), {"other": "in-use", "own": None})
+    cancel(grid, "own", "elm")
+    expect(grid.query("job show queued-1")["state"], "queued")
+    grid.set_load("elm", 0)
+    grid.type("infinity job wait queued-1")
+    expect(list_jobs(grid), {"other": None})
+    cancel(grid, "other")
+
+
+def low_memory_stops_frozen_jobs(grid):
+    start(grid, "large")
+    grid.set_load("elm", 0, 95)
+    grid.type("infinity host pause", "elm")
+    assert "needs the memory" in grid.type("infinity job wait large-1 2>&1", status=125)
+    grid.set_load("elm", 0)
+    grid.type("infinity host resume", "elm")
+
+
+def a_pause_can_become_a_stop(grid):
+    start(grid, "paused")
+    assert "'paused' of oak" in grid.type("infinity host pause 2>&1", "elm")
+    expect(list_jobs(grid), {"paused": "paused"})
+    grid.type("infinity host pause --stop", "elm")
+    grid.type("infinity job wait paused-1", status=125)
+    grid.type("infinity host resume", "elm")
+
+
+def disconnecting_stops_frozen_jobs(grid):
+    start(grid, "frozen")
+    grid.type("infinity host pause; infinity disconnect --finish", "elm")
+    await_value(lambda: grid.query("status", "elm")["connection"], "offline")
+    grid.type("infinity job wait frozen-1", status=125)
+    grid.type("infinity connect; infinity host resume", "elm")
+    grid.await_agreement()
+
+
+def sharing_less_ends_slots(grid):
+    def count_slots():
+        return sum(lease["slots"] for lease in grid.query("host leases", "elm") if lease["state"] == "running")
+
+    grid.script("task", HOLD)
+    grid.type("infinity submit --name array --host elm --array 1-200 ./task")
+    grid.await_held(2, "elm")
+    assert "still running" in grid.type("infinity host set --slots 1 2>&1", "elm")
+    await_value(lambda: grid.release(grid.held("elm")) or count_slots(), 1)
+    grid.type("infinity host stop", "elm")
+    await_value(lambda: grid.release(grid.held("elm")) or count_slots(), 0)
+    assert grid.count("array-1", "done") < 20
+    grid.type("infinity job cancel array-1")
+    grid.type("infinity host set --slots 2", "elm")
+    grid.set_hosting("elm", True)
+
+
+def a_refused_node_waits(grid):
+    def get_reason():
+        return grid.query("host show", "elm")["reason"]
+
+    name = "infinity-service-shares-this-machine"
+    grid.write("claim.py", f"import socket, time\ns = socket.socket(socket.AF_UNIX)\ns.bind('\\0{name}')\n"
+                           "s.listen(99)\nopen('claimed', 'w')\ntime.sleep(600)\n")
+    pid = grid.type("infinity host stop; setsid python3 claim.py >/dev/null 2>&1 & echo $!", "elm").strip()
+    await_value((grid.folder / "claimed").exists, True)
+    assert "start' again" in grid.type("infinity host start 2>&1", "elm")
+    grid.type(f"kill {pid}; while grep -q {name} /proc/net/unix; do sleep 0.1; done", "elm")
+    grid.type("infinity daemon stop; infinity daemon start", "elm")
+    expect(get_reason(), "shared-by-other-node")
+    grid.set_hosting("elm", True)
+    expect(get_reason(), "")
+
+
+def leaving_clears_the_cache(grid):
+    grid.join("ash")
+    grid.set_hosting("ash", True)
+    (grid.folder / "input").write_bytes(os.urandom(4 << 20))
+    grid.type("infinity run --host ash wc -c input")
+    await_value(lambda: bool(grid.query("cache", "ash")), True)
+    await_value(lambda: grid.query("host leases", "ash"), [])
+    grid.await_settled()
+    grid.type("infinity grid leave --force", "ash")
+    expect(grid.query("cache", "ash"), [])
+
+
+if __name__ == "__main__":
+    os.environ.setdefault("INFINITY_TIMEOUT_SCALE", "0.1")
+    run_cases({"owner": [load_suspends_others, low_memory_stops_frozen_jobs, a_pause_can_become_a_stop,
+                         disconnecting_stops_frozen_jobs, sharing_less_ends_slots, a_refused_node_waits,
+                         leaving_clears_the_cache]}, n_hosts=2)
