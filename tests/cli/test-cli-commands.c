@@ -160,7 +160,6 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "host", "set" },
                                    { "host", "set", "--slots=-4" },
                                    { "host", "set", "--slots=many" },
-                                   { "host", "set", "--when-paused=finish" },
                                    { "peers", "add" },
                                    { "jobs", "--all", "--state", "done" },
                                    { "jobs", "--state", "asleep" },

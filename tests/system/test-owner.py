@@ -12,7 +12,7 @@ from array_grid import HOLD, await_value, expect, run_cases
 
 def list_jobs(grid):
     """Returns why each job on elm is suspended, by its name."""
-    return {lease["job-name"]: lease.get("suspension") for lease in grid.query("host leases", "elm")
+    return {lease["job-name"].removesuffix("-1"): lease.get("suspension") for lease in grid.query("host leases", "elm")
             if lease["state"] == "running"}
 
 
@@ -24,7 +24,7 @@ def get_offer(grid):
 def start(grid, name, submitter="oak"):
     """Starts a job that waits on elm, and never moves."""
     n_held = len(grid.held("elm"))
-    grid.type(f"infinity submit --name {name} --host elm --no-requeue sleep 1h 0", submitter)
+    grid.type(f"infinity submit --name {name} --host elm --no-requeue sh -c 'exec sleep 1h 0'", submitter)
     grid.await_held(n_held + 1, "elm")
 
 
@@ -61,8 +61,9 @@ def low_memory_stops_frozen_jobs(grid):
 
 
 def a_pause_can_become_a_stop(grid):
+    assert "suspend, stop" in grid.type("infinity host set --when-paused finish 2>&1", "elm", status=1)
     start(grid, "paused")
-    assert "'paused' of oak" in grid.type("infinity host pause 2>&1", "elm")
+    assert "suspended (paused)" in grid.type("infinity host pause 2>&1", "elm")
     expect(list_jobs(grid), {"paused": "paused"})
     grid.type("infinity host pause --stop", "elm")
     grid.type("infinity job wait paused-1", status=125)

@@ -117,6 +117,19 @@ test_memory_in_use (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_memory_used_read (&bytes));
 }
 
+static void
+test_own_time_is_not_load (void)
+{
+  InfLoadMeter meter = { 0 };
+  double share = -1;
+
+  g_assert_false (inf_load_meter_advance (&meter, &(InfCpuTimes){ 100, 1000 }, 10, &share));
+  g_assert_true (inf_load_meter_advance (&meter, &(InfCpuTimes){ 500, 1400 }, 310, &share));
+  g_assert_cmpfloat (share, ==, 0.25);
+  /* A job was killed, and its time is no longer counted. */
+  g_assert_false (inf_load_meter_advance (&meter, &(InfCpuTimes){ 900, 1800 }, 20, &share));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -128,5 +141,6 @@ main (int argc, char **argv)
   ADD ("the-terminal-used-last-counts", test_the_terminal_used_last_counts);
   ADD ("processor-times", test_processor_times);
   ADD ("memory-in-use", test_memory_in_use);
+  g_test_add_func ("/sensors/own-time-is-not-load", test_own_time_is_not_load);
   return g_test_run ();
 }
