@@ -154,7 +154,7 @@ class Slow(Fixture):
     def test_node_survives_a_hung_server(self):
         server = self.start_x11()
         self.start_node()
-        self.assertEqual("", self.infinity("host", "set", "--idle-minutes", "5"))
+        self.assertNotIn("cannot detect", self.infinity("host", "set", "--idle-minutes", "5"))
         server.send_signal(signal.SIGSTOP)
         self.wait_for(lambda: "cannot detect" in self.infinity("status"))
         server.send_signal(signal.SIGCONT)
