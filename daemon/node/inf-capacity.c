@@ -21,6 +21,7 @@ struct _InfCapacity
   GHashTable *allowed;       /* of InfPeerId: the allow list */
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
   gint64 hours_end_unix_us;
+  gboolean admits_own_jobs; /* despite the pause */
   guint owner_cores;
   guint slots_withheld; /* see #InfHostPolicy */
   gboolean is_alone;
@@ -51,8 +52,9 @@ publish (InfCapacity *self)
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
-  guint unused = hosting && !is_paused ? info->slots_total - MIN (used, info->slots_total) : 0;
-  info->slots_withheld = MIN (self->slots_withheld, unused);
+  gboolean takes_jobs = hosting && (!is_paused || self->admits_own_jobs);
+  guint unused = takes_jobs ? info->slots_total - MIN (used, info->slots_total) : 0;
+  info->slots_withheld = is_paused ? unused : MIN (self->slots_withheld, unused);
   info->slots_free = unused - info->slots_withheld;
   info->owner_cores = self->owner_cores;
   self->announced_load_milli = inf_machine_load_milli ();
@@ -202,6 +204,7 @@ apply_policy (InfCapacity *self)
   InfHostPolicy policy = {
     .hosting = self->settings->hosting || self->is_alone,
     .paused_reason = self->paused_reason,
+    .admits_own_jobs = self->admits_own_jobs,
     .slots_withheld = self->slots_withheld,
     .slots = inf_settings_get_slots (self->settings, self->machine->cores),
     .memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes),
@@ -251,12 +254,14 @@ inf_capacity_apply (InfCapacity *capacity)
  * Existing leases are not affected.
  */
 void
-inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us)
+inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gboolean admits_own_jobs,
+                         gint64 hours_end_unix_us)
 {
   if (g_strcmp0 (capacity->paused_reason, reason) == 0
       && capacity->hours_end_unix_us == hours_end_unix_us)
     return;
   capacity->paused_reason = reason;
+  capacity->admits_own_jobs = admits_own_jobs;
   capacity->hours_end_unix_us = hours_end_unix_us;
   apply_policy (capacity);
   publish_soon (capacity);

@@ -26,7 +26,8 @@ InfCapacity *inf_capacity_new (const InfMachine *machine, const InfSettings *set
 void inf_capacity_free (InfCapacity *capacity);
 
 void inf_capacity_apply (InfCapacity *capacity);
-void inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gint64 hours_end_unix_us);
+void inf_capacity_set_paused (InfCapacity *capacity, const char *reason, gboolean admits_own_jobs,
+                              gint64 hours_end_unix_us);
 void inf_capacity_set_load (InfCapacity *capacity, guint owner_cores, guint slots_withheld);
 void inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining);
 void inf_capacity_set_alone (InfCapacity *capacity, gboolean is_alone);

@@ -54,7 +54,8 @@ apply_verdict (InfSharing *self)
 
   if (!session)
     return;
-  inf_capacity_set_paused (session->capacity, description, verdict.hours_end_unix_us);
+  inf_capacity_set_paused (session->capacity, description, verdict.reason == INF_OWNER_ON_BATTERY,
+                           verdict.hours_end_unix_us);
   if (!is_sharing && pause_stops (self, verdict.reason))
     {
       inf_host_service_end_all_async (session->host, description, NULL, NULL);

@@ -92,6 +92,7 @@ static void
 apply_to_lease (InfSuspender *self, InfHostLease *lease)
 {
   Note *note = get_note (lease);
+  gboolean ignores_pause = note->load.is_exempt && get_policy (self)->admits_own_jobs;
 
   if (note->slot == SLOT_EXCESS && inf_host_lease_get_state (lease) == INF_HOST_LEASE_RUNNING)
     {
@@ -101,7 +102,7 @@ apply_to_lease (InfSuspender *self, InfHostLease *lease)
     }
   if (self->is_asleep)
     inf_host_lease_suspend (lease, INF_SUSPENSION_ASLEEP, self->pause_end_unix_us);
-  else if (self->pause != INF_SUSPENSION_NONE)
+  else if (self->pause != INF_SUSPENSION_NONE && !ignores_pause)
     inf_host_lease_suspend (lease, self->pause, self->pause_end_unix_us);
   else if (note->load.is_starved)
     inf_host_lease_suspend (lease, INF_SUSPENSION_IN_USE, 0);

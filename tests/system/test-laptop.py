@@ -76,10 +76,12 @@ def drive(infinity):
     with steps.step("pauses when another node joins"):
         lab.infinity_on("elm", "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
         wait_for("a pause", lambda: get_reason() == "on-battery")
+    with steps.step("still runs its own job"):
+        lab.infinity_on("oak", "run", "--host", "oak", "true")
     with steps.step("stays awake for a job on mains power"):
         set_battery("Charging")
         wait_for("the end of the pause", lambda: not get_reason())
-        lab.infinity_on("oak", "submit", "--host", "oak", "sleep", "1000")
+        lab.infinity_on("elm", "submit", "--host", "oak", "sleep", "1000")
         wait_for("a lock", logind.is_inhibited)
     with steps.step("may suspend once it is unplugged"):
         set_battery("Discharging")

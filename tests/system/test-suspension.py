@@ -116,5 +116,14 @@ def without_submitter(grid):
     check_results(grid, jobs)
 
 
+def without_cgroups(grid):
+    """Repeats both cases on hosts that can only send SIGSTOP."""
+    for host in "elm", "ash":
+        grid.type("mount -t tmpfs -o ro tmpfs /sys/fs/cgroup", host)
+    for case in with_submitter, without_submitter:
+        grid.use_folder(f"signals_{case.__name__}")
+        case(grid)
+
+
 if __name__ == "__main__":
-    run_cases({"all": [with_submitter, without_submitter]}, n_hosts=3)
+    run_cases({"cgroups": [with_submitter, without_submitter], "signals": [without_cgroups]}, n_hosts=3)

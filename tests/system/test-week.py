@@ -136,7 +136,7 @@ class Week(Lab):
             code = view["cause"].get("code")
             if view["state"] == "queued":
                 return not is_night or code == "too-few-credits"
-            if code == "host-suspended":
+            if code == "suspended":
                 return not is_night
             if code == "host-silent":
                 # A submitter that was online gives up a dead host within seconds.

@@ -109,7 +109,8 @@ typedef struct
  * @is_relay: whether the peer is a supernode that other networks can dial, and relays links now
  * @slots_total: the most ranks that the peer will run, or 0 if it is not hosting
  * @slots_free: the slots that are available now
- * @slots_withheld: further free slots, which only its own jobs get because its owner uses the cores
+ * @slots_withheld: further free slots, which only its own jobs get, because its owner uses the
+ *   cores or it is on battery
  * @owner_cores: the cores that the peer's owner is using
  * @load_milli: the one-minute load average, in thousandths
  * @arch: the CPU architecture, such as "x86_64"

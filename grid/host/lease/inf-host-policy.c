@@ -21,13 +21,20 @@ check_hosting (const InfHostPolicy *policy, const InfHostState *state,
   return g_strdup ("the host is not accepting jobs; its owner can run 'infinity host start'");
 }
 
+static gboolean
+is_paused_for (const InfHostPolicy *policy, const InfHostState *state, const InfPeerId *submitter)
+{
+  return policy->paused_reason
+         && !(policy->admits_own_jobs && inf_peer_id_equal (submitter, &state->peer_id));
+}
+
 static char *
 check_paused (const InfHostPolicy *policy, const InfHostState *state,
               const InfLeaseRequest *request, const InfPeerId *submitter)
 {
   if (state->is_draining)
     return g_strdup ("the host is about to leave the grid or restart; try other hosts");
-  if (policy->paused_reason)
+  if (is_paused_for (policy, state, submitter))
     return g_strdup_printf ("%s; try again later or use other hosts", policy->paused_reason);
   return NULL;
 }
@@ -265,7 +272,7 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
   if (inf_host_policy_get_rate (policy, state, request, submitter) > request->max_price_ucredits)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "the host has raised its price since the job started");
-  if (policy->paused_reason)
+  if (is_paused_for (policy, state, submitter))
     return inf_error_set (error, INF_ERROR_REFUSED, "%s; try again later", policy->paused_reason);
   return TRUE;
 }

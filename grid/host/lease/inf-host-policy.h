@@ -11,6 +11,7 @@
  * InfHostPolicy:
  * @hosting: whether the host accepts jobs
  * @paused_reason: (nullable): a phrase such as "paused manually", or %NULL if not paused
+ * @admits_own_jobs: whether the pause applies only to other nodes
  * @slots: the number of ranks for all leases together
  * @slots_withheld: the part of @slots that other nodes don't get now, because of the owner's load
  * @memory_bytes: the memory for all leases together
@@ -30,6 +31,7 @@ typedef struct
 {
   gboolean hosting;
   const char *paused_reason;
+  gboolean admits_own_jobs;
   guint slots;
   guint slots_withheld;
   guint64 memory_bytes;

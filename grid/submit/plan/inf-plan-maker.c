@@ -26,7 +26,7 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .is_self = info->is_self,
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
     .lacks_address = !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
-    .is_hosting = info->hosting,
+    .is_hosting = info->hosting || (info->is_self && info->slots_withheld > 0),
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
     .has_overbilled
     = inf_ledger_find_overbill (planner->context->ledger, &info->id, NULL, &(InfOverbill){ 0 }),
