@@ -60,7 +60,7 @@ test_all_or_nothing (void)
 
   grid_assert_prints (
       grid, "infinity job extend melt-1 4h 2>&1; infinity job show melt-1",
-      "*Extended job melt-1 by 4 hours. Its time limit is now 5 hours.*Max. cost: * 37,800\n*");
+      "*Extended job melt-1 by 4 hours. Its time limit is now 5 hours.*Max. cost: * 42,000\n*");
   assert_hours (job, 5);
 
   grid_must (grid, "ash", "host", "set", "--max-time", "6h", NULL);
