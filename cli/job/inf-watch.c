@@ -150,9 +150,9 @@ static void
 warn_of_time_limit (InfJobWatch *watch)
 {
   g_autofree char *name = inf_text_make_safe (watch->job->name);
+  gint64 ran_us = g_get_real_time () - watch->job->started_unix - watch->job->suspended_us;
   g_autofree char *warning = inf_time_limit_format_warning (name, watch->job->time_limit_us,
-                                                            watch->job->kept_us + g_get_real_time ()
-                                                                - watch->job->started_unix);
+                                                            watch->job->kept_us + ran_us);
 
   prepare_message (watch);
   inf_terminal_message ("%s", warning);

@@ -213,7 +213,8 @@ static char *
 format_time_limit (const InfJobView *job, gint64 now_unix)
 {
   gint64 limit_us = (gint64)MIN (job->time_limit_us, G_MAXINT64 / 2);
-  gint64 left_us = limit_us - job->kept_us - (now_unix - job->started_unix);
+  gint64 ran_us = now_unix - job->started_unix - job->suspended_us;
+  gint64 left_us = limit_us - job->kept_us - ran_us;
   g_autofree char *limit = inf_ui_format_duration (limit_us);
   g_autofree char *left = inf_ui_format_duration (
       left_us > 2 * G_TIME_SPAN_MINUTE ? left_us - left_us % G_TIME_SPAN_MINUTE : left_us);

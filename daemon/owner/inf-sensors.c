@@ -11,7 +11,8 @@
  * @stat: the content of /proc/stat; see proc(5)
  * @ret_times: (out): unchanged on failure
  *
- * Guest time is already included in user time. I/O wait counts as idle.
+ * Guest time is already included in user time. I/O wait counts as idle. So does the time that a
+ * hypervisor steals, which grows with the load of jobs as much as with the owner's.
  *
  * Returns: whether @stat could be parsed
  */
@@ -27,8 +28,8 @@ inf_cpu_times_parse (const char *stat, InfCpuTimes *ret_times)
               &user, &nice, &system, &idle, &io_wait, &irq, &soft_irq, &steal)
       != 8)
     return FALSE;
-  ret_times->busy = user + nice + system + irq + soft_irq + steal;
-  ret_times->total = ret_times->busy + idle + io_wait;
+  ret_times->busy = user + nice + system + irq + soft_irq;
+  ret_times->total = ret_times->busy + idle + io_wait + steal;
   return TRUE;
 }
 

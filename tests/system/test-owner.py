@@ -80,17 +80,17 @@ def disconnecting_stops_frozen_jobs(grid):
 
 
 def sharing_less_ends_slots(grid):
-    def count_slots():
-        return sum(lease["slots"] for lease in grid.query("host leases", "elm") if lease["state"] == "running")
-
     grid.script("task", HOLD)
     grid.type("infinity submit --name array --host elm --array 1-200 ./task")
     grid.await_held(2, "elm")
     assert "still running" in grid.type("infinity host set --slots 1 2>&1", "elm")
-    await_value(lambda: grid.release(grid.held("elm")) or count_slots(), 1)
+    grid.release(grid.held("elm"))
+    await_value(lambda: grid.count("array-1", "done"), 2)
+    last = grid.await_held(1, "elm")
     grid.type("infinity host stop", "elm")
-    await_value(lambda: grid.release(grid.held("elm")) or count_slots(), 0)
-    assert grid.count("array-1", "done") < 20
+    grid.release(last)
+    await_value(lambda: [lease for lease in grid.query("host leases", "elm") if lease["state"] == "running"], [])
+    expect((grid.held("elm"), grid.count("array-1", "done")), ([], 3))
     grid.type("infinity job cancel array-1")
     grid.type("infinity host set --slots 2", "elm")
     grid.set_hosting("elm", True)

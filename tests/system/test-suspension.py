@@ -12,13 +12,13 @@ from array_grid import HOLD, await_value, expect, numbers, run_cases
 LIMIT_S = 40
 OPTIONS = f"-q --no-software --retries 0 --time-limit {LIMIT_S}s"
 # While the first rank is held, the second one polls, and so uses a core.
-RANKS = """import os
+RANKS = """import subprocess
 from mpi4py import MPI
 world = MPI.COMM_WORLD
 total = 0
 for step in range(20):
     if step == 10 and world.rank == 0:
-        os.system("sleep 1h 0")
+        subprocess.run(["sleep", "1h", "0"])
     total = world.allreduce(total * 3 + world.rank + step) % 1000003
 with open(f"total.{world.rank}", "w") as file:
     print(total, file=file)

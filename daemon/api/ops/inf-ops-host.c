@@ -87,7 +87,8 @@ inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *runn
                             : inf_node_get_settings (node)->when_paused == INF_PAUSE_STOP;
   gint64 until_unix_us = 0;
 
-  if (*running && !stops)
+  /* Administrators of release 0.10.0 send "finish". */
+  if (*running && !stops && !g_str_equal (running, "finish"))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid action '%s' for running jobs; use 'stop' or none", running);
   return read_until (until, seconds, &until_unix_us, error)

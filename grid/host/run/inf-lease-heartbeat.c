@@ -17,6 +17,8 @@
 #define TICK_MS 2000
 /* A first host that replies at once must not keep this one busy. */
 #define MAX_REPLIES_PER_TICK 8
+/* Each change freezes or thaws the job. One that is ignored is reported again at the next tick. */
+#define MAX_CHANGES_PER_TICK 4
 /* The job's connections end with their link, so the grace period of an outage no longer helps. This
  * is enough for a new link after a change of address. */
 #define LINK_DOWN_TIMEOUT_US inf_clock_scale_timeout (10 * G_TIME_SPAN_SECOND)
@@ -29,6 +31,7 @@ typedef struct
   gboolean is_cut_off;             /* its link has closed since it was last heard from */
   gboolean has_finished;           /* it reported a normal end after the job had ended here */
   InfSuspension suspension;        /* the last that it has reported */
+  guint n_changes;                 /* of @suspension, since the last tick */
   InfSuspensionReason told_reason; /* in the last reply to it */
   InfRpcCall *call;                /* its held call, or NULL */
 } Other;
@@ -171,6 +174,8 @@ note_suspension (InfLeaseHeartbeat *self, guint index, InfSuspension suspension)
   gboolean has_changed
       = known->reason != suspension.reason || known->host_index != suspension.host_index;
 
+  if (has_changed && ++get_other (self, index)->n_changes > MAX_CHANGES_PER_TICK)
+    return;
   *known = suspension;
   if (!has_changed)
     return;
@@ -288,6 +293,7 @@ on_tick (gpointer user_data)
     {
       gint64 deadline_us = get_other (self, i)->deadline_us;
 
+      get_other (self, i)->n_changes = 0;
       if (deadline_us > 0 && g_get_monotonic_time () >= deadline_us)
         {
           get_other (self, i)->deadline_us = 0;

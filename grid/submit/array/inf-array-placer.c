@@ -180,7 +180,23 @@ add_refuser (InfScheduleJob *job, const InfPeerId *host, InfError code)
   g_hash_table_insert (job->refusers, inf_peer_id_copy (host), GINT_TO_POINTER (code));
 }
 
-/* Replaces the refusers of @job with the hosts that are avoided or suspect. */
+/* A host that resumes or returns offers its free slots before its batches have reported. It must
+ * not be given their tasks again. */
+static void
+avoid_silent_hosts (InfArrayPlacer *self, InfScheduleJob *job)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+      const InfJobHost *host
+          = inf_run_get_suspended_host (batch->run) ?: inf_run_get_silent_host (batch->run);
+
+      if (host)
+        add_refuser (job, &host->peer_id, INF_ERROR_BUSY);
+    }
+}
+
+/* Replaces the refusers of @job with the hosts that are silent, avoided or suspect. */
 static void
 set_refusers (InfArrayPlacer *self, InfScheduleJob *job)
 {
@@ -191,6 +207,7 @@ set_refusers (InfArrayPlacer *self, InfScheduleJob *job)
 
   g_clear_pointer (&job->refusers, g_hash_table_unref);
   job->refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  avoid_silent_hosts (self, job);
   g_hash_table_iter_init (&iter, self->refusals);
   while (g_hash_table_iter_next (&iter, &peer_id, (gpointer *)&refusal))
     if (g_get_monotonic_time () < refusal->until_us)

@@ -185,7 +185,8 @@ judge_silence (InfLeaseFollower *self)
   gboolean is_unpaid
       = self->unanswered_s * G_TIME_SPAN_SECOND >= terms->advance_us + terms->grace_us;
   self->is_lost |= is_unpaid;
-  self->may_return = !is_unpaid && (self->is_asleep || !self->has_hung_up);
+  gboolean has_waited_enough = self->silent_s * G_TIME_SPAN_SECOND >= INF_SUSPENSION_MAX_US;
+  self->may_return = !is_unpaid && !has_waited_enough && (self->is_asleep || !self->has_hung_up);
 }
 
 static gboolean

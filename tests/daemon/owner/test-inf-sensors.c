@@ -98,8 +98,8 @@ test_processor_times (Fixture *fixture, gconstpointer data)
   InfCpuTimes times;
 
   g_assert_true (inf_cpu_times_parse ("cpu  10 20 30 400 50 6 7 8 90 90\ncpu0 1", &times));
-  g_assert_cmpuint (times.busy, ==, 10 + 20 + 30 + 6 + 7 + 8);
-  g_assert_cmpuint (times.total, ==, times.busy + 400 + 50);
+  g_assert_cmpuint (times.busy, ==, 10 + 20 + 30 + 6 + 7);
+  g_assert_cmpuint (times.total, ==, times.busy + 400 + 50 + 8);
   g_assert_false (inf_cpu_times_parse ("", &times));
   g_assert_false (inf_cpu_times_parse ("cpu 1 2 3", &times));
   g_assert_true (inf_cpu_times_read (&times));

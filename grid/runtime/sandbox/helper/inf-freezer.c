@@ -25,11 +25,14 @@
 /* After this time, processes are stopped in any order, and the next check finds the rest. */
 #define HOLD_TIMEOUT_US G_TIME_SPAN_SECOND
 #define HOLD_RETRY_US 500
-/* System calls in progress and the job's other hosts get this long to come to rest. */
-#define SETTLE_US (3 * G_TIME_SPAN_SECOND)
-/* After that, the sandbox may use a hundredth of a core, and exceed that by MAX_EXCESS_US. */
-#define TIME_PER_IDLE_USE 100
-#define MAX_EXCESS_US (2 * G_TIME_SPAN_SECOND)
+/* A token bucket limits the CPU time of a frozen job. It lets system calls in progress and the
+ * job's other hosts come to rest. A thaw does not refill it, or a submitter could get free CPU time
+ * by suspending the job again and again. */
+#define MAX_ALLOWANCE_US (3 * G_TIME_SPAN_SECOND)
+#define FROZEN_TIME_PER_ALLOWANCE 100
+#define RUNNING_TIME_PER_ALLOWANCE 10
+/* What a check costs at most if it finds that processes have come and gone. */
+#define MAX_UNSEEN_US (G_TIME_SPAN_SECOND / 2)
 
 struct _InfFreezer
 {
@@ -39,15 +42,14 @@ struct _InfFreezer
   InfJobClock *clock;
   gboolean is_frozen;
   gboolean uses_cgroup;
+  gint64 allowance_us; /* negative once the job has used too much */
+  gint64 checked_us;   /* when @allowance_us was updated */
 
   /* These are empty while the job runs. */
   GHashTable *held;   /* a set of pids */
   GArray *stopped;    /* of pid_t: those that need SIGCONT, parents first */
   GHashTable *listed; /* the processes at the last check, or NULL */
-  gint64 settled_us;
-  gint64 checked_us;
-  pid_t newest_pid; /* at the last check */
-  gint64 excess_us;
+  pid_t newest_pid;   /* at the last check */
 };
 
 typedef struct
@@ -278,6 +280,7 @@ inf_freezer_new (InfCgroup *cgroup, InfMemoryWatch *memory_watch, pid_t folder_p
   self->memory_watch = memory_watch;
   self->folder_pid = folder_pid;
   self->clock = clock;
+  self->allowance_us = MAX_ALLOWANCE_US;
   self->held = g_hash_table_new (NULL, NULL);
   self->stopped = g_array_new (FALSE, FALSE, sizeof (pid_t));
   return self;
@@ -287,47 +290,6 @@ gboolean
 inf_freezer_is_frozen (InfFreezer *self)
 {
   return self->is_frozen;
-}
-
-/* Call this again after starting a command in a frozen sandbox. It blocks for a few milliseconds,
- * or for a second if the job gets no CPU time in which to stop. */
-void
-inf_freezer_freeze (InfFreezer *self)
-{
-  if (self->is_frozen)
-    {
-      hold_all (self);
-      return;
-    }
-  self->is_frozen = TRUE;
-  if (self->memory_watch)
-    inf_memory_watch_allow_pauses (self->memory_watch, FALSE);
-  self->uses_cgroup = inf_cgroup_set_frozen (self->cgroup, TRUE);
-  hold_all (self);
-
-  gint64 now_us = g_get_monotonic_time ();
-  *self->clock += now_us;
-  self->settled_us = now_us + SETTLE_US;
-}
-
-void
-inf_freezer_thaw (InfFreezer *self)
-{
-  if (!self->is_frozen)
-    return;
-  self->is_frozen = FALSE;
-  *self->clock -= g_get_monotonic_time ();
-
-  for (guint i = self->stopped->len; i > 0; i--)
-    kill (g_array_index (self->stopped, pid_t, i - 1), SIGCONT);
-  inf_cgroup_set_frozen (self->cgroup, FALSE);
-  if (self->memory_watch)
-    inf_memory_watch_allow_pauses (self->memory_watch, TRUE);
-
-  g_hash_table_remove_all (self->held);
-  g_array_set_size (self->stopped, 0);
-  g_clear_pointer (&self->listed, g_hash_table_unref);
-  self->excess_us = 0;
 }
 
 static gint64
@@ -346,12 +308,13 @@ count_cpu_us (GHashTable *earlier, GHashTable *processes)
   return used_us;
 }
 
-/* Adds the CPU time since the last check to the excess. */
+/* Takes the CPU time since the last check of this freeze from the allowance. */
 static void
-measure_excess (InfFreezer *self, gint64 now_us)
+update_allowance (InfFreezer *self)
 {
   g_autoptr (GHashTable) earlier = g_steal_pointer (&self->listed);
   pid_t newest_pid = inf_process_read_newest_pid ();
+  gint64 now_us = g_get_monotonic_time ();
   gint64 interval_us = now_us - self->checked_us;
 
   self->listed = list_processes ();
@@ -361,11 +324,53 @@ measure_excess (InfFreezer *self, gint64 now_us)
 
       /* Processes that have come and gone may have run all the time. */
       if (newest_pid != self->newest_pid)
-        used_us = MAX (used_us, MIN (interval_us, MAX_EXCESS_US / 4));
-      self->excess_us = MAX (self->excess_us + used_us - interval_us / TIME_PER_IDLE_USE, 0);
+        used_us = MAX (used_us, MIN (interval_us, MAX_UNSEEN_US));
+      self->allowance_us += interval_us / FROZEN_TIME_PER_ALLOWANCE - used_us;
     }
+  else
+    self->allowance_us += interval_us / RUNNING_TIME_PER_ALLOWANCE;
+  self->allowance_us = MIN (self->allowance_us, MAX_ALLOWANCE_US);
   self->newest_pid = newest_pid;
   self->checked_us = now_us;
+}
+
+/* Call this again after starting a command in a frozen sandbox. It blocks for a few milliseconds,
+ * or for a second if the job gets no CPU time in which to stop. */
+void
+inf_freezer_freeze (InfFreezer *self)
+{
+  if (self->is_frozen)
+    {
+      hold_all (self);
+      return;
+    }
+  self->is_frozen = TRUE;
+  if (self->memory_watch)
+    inf_memory_watch_allow_pauses (self->memory_watch, FALSE);
+  self->uses_cgroup = inf_cgroup_set_frozen (self->cgroup, TRUE);
+  hold_all (self);
+  *self->clock += g_get_monotonic_time ();
+  update_allowance (self);
+}
+
+void
+inf_freezer_thaw (InfFreezer *self)
+{
+  if (!self->is_frozen)
+    return;
+  update_allowance (self);
+  self->is_frozen = FALSE;
+  *self->clock -= g_get_monotonic_time ();
+
+  for (guint i = self->stopped->len; i > 0; i--)
+    kill (g_array_index (self->stopped, pid_t, i - 1), SIGCONT);
+  inf_cgroup_set_frozen (self->cgroup, FALSE);
+  if (self->memory_watch)
+    inf_memory_watch_allow_pauses (self->memory_watch, TRUE);
+
+  g_hash_table_remove_all (self->held);
+  g_array_set_size (self->stopped, 0);
+  g_clear_pointer (&self->listed, g_hash_table_unref);
 }
 
 /**
@@ -379,11 +384,8 @@ measure_excess (InfFreezer *self, gint64 now_us)
 gboolean
 inf_freezer_enforce (InfFreezer *self)
 {
-  gint64 now_us = g_get_monotonic_time ();
-
   g_assert (self->is_frozen);
   hold_some (self, FALSE);
-  if (now_us >= self->settled_us)
-    measure_excess (self, now_us);
-  return self->excess_us <= MAX_EXCESS_US;
+  update_allowance (self);
+  return self->allowance_us >= 0;
 }
