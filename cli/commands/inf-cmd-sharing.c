@@ -45,7 +45,11 @@ run_pause (char **arguments, GError **error)
   host = inf_client_get_host (inf_daemon_connection_open (error), error);
   if (!host || !inf_dbus_host1_call_pause_sync (host, until, seconds, running, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
+  if (arguments[0])
+    inf_terminal_message ("Hosting is paused, and resumes by itself. To resume it sooner, run "
+                          "'infinity host resume'.");
+  else
+    inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
   inf_hosted_text_print_jobs (host, FALSE);
   return INF_EXIT_SUCCESS;
 }
@@ -62,6 +66,7 @@ run_resume (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   inf_terminal_message (
       "The pause has ended. Run 'infinity host show' to check whether this node accepts jobs.");
+  inf_hosted_text_print_jobs (host, TRUE);
   return INF_EXIT_SUCCESS;
 }
 

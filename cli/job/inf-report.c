@@ -71,6 +71,14 @@ format_prepaid (gconstpointer record)
 }
 
 static char *
+format_suspended (gconstpointer record)
+{
+  const InfJobView *job = record;
+
+  return job->suspended_us > 0 ? inf_quantity_format_duration (job->suspended_us) : NULL;
+}
+
+static char *
 format_attempt (gconstpointer record)
 {
   const InfJobView *job = record;
@@ -212,6 +220,7 @@ static const InfColumn detail_columns[] = {
   { "checkpoint-unix", "Checkpoint", INF_CELL_TIME },
   { "checkpoint-warning", "Warning", INF_CELL_TEXT },
   { "finished-unix", "Finished", INF_CELL_TIME },
+  { "suspended-us", "Suspended", INF_CELL_TEXT, .format_record = format_suspended },
   { "time-limit-us", "Time limit", INF_CELL_TEXT, .format_record = format_time_limit },
   { "prepaid-us", "Prepaid", INF_CELL_TEXT, .format_record = format_prepaid },
   { "paid-until-unix", "Paid until", INF_CELL_TIME },

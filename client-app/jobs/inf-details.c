@@ -242,8 +242,7 @@ format_warning (const InfJobView *job)
 {
   g_autoptr (GString) idle = g_string_new (NULL);
   /* A running array can be out of hosts or credits for a while. */
-  gboolean has_cause = job->is_array || inf_cause_is (job->cause, INF_CAUSE_SUSPENDED);
-  char *cause = has_cause && job->state == INF_JOB_RUNNING
+  char *cause = job->is_array && job->state == INF_JOB_RUNNING
                     ? inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)
                     : NULL;
 

@@ -104,6 +104,14 @@ inf_job_item_format_reason (InfJobItem *self)
     return g_strdup (job->summary);
   if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)
     return g_strdup (job->cause->error_line);
+  /* The name of the state already says that it is suspended. */
+  if (find_state (self) == &suspended && job->cause->first)
+    {
+      InfCause why = *job->cause->first;
+
+      why.then = job->cause->then;
+      return inf_cause_explain (&why, INF_CAUSE_STYLE_SENTENCE);
+    }
   if (has_cause)
     {
       text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE);
@@ -171,6 +179,9 @@ derive (gpointer item)
   self->title = g_strdup (is_task ? self->builtin_title : job->name);
   self->tag = g_strdup (is_task ? job->name : "");
   self->fraction = progress >= 0 && state != &cancelling ? MIN (progress, 1) : -1;
+  /* A bar that pulses would suggest activity. */
+  if (state == &suspended)
+    self->fraction = MAX (self->fraction, 0);
   self->status = format_status (self);
   self->cost = job->spent ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
   self->icon = g_strdup (state->icon);

@@ -8,6 +8,12 @@
 G_DEFINE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF_TYPE_ITEM)
 
 /* For example, "Running · 1.9 cores · 120 MiB of 2 GiB". */
+static gboolean
+is_suspended (const InfLeaseView *lease)
+{
+  return lease->suspended_slots > 0 && lease->suspended_slots >= lease->slots;
+}
+
 static char *
 format_status (const InfLeaseView *lease)
 {
@@ -29,7 +35,7 @@ format_status (const InfLeaseView *lease)
   };
   gboolean is_running = lease->state == INF_HOST_LEASE_RUNNING;
 
-  if (lease->suspended_slots > 0 && lease->suspended_slots >= lease->slots)
+  if (is_suspended (lease))
     return g_strdup (_ (suspensions[lease->suspension]));
   GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
                                                                     : _ (states[lease->state]));
@@ -74,6 +80,7 @@ derive (gpointer item)
 
   self->is_active = lease->state != INF_HOST_LEASE_CLOSED;
   self->can_stop = lease->state < INF_HOST_LEASE_STOPPED;
+  self->fraction = is_suspended (lease) ? MAX (lease->progress, 0) : lease->progress;
   self->name = g_strdup (*name ? name : _ ("Unnamed program"));
   self->search_text = g_strjoin (" ", self->name, lease->program, lease->submitter_name, NULL);
   self->status = format_status (lease);
@@ -91,6 +98,7 @@ derive (gpointer item)
 static const InfField derived[] = {
   { "active", INF_BOOLEAN (InfLeaseItem, is_active) },
   { "can-stop", INF_BOOLEAN (InfLeaseItem, can_stop) },
+  { "fraction", INF_DOUBLE (InfLeaseItem, fraction) },
   { "name", INF_STRING (InfLeaseItem, name) },
   { "search-text", INF_STRING (InfLeaseItem, search_text) },
   { "status", INF_STRING (InfLeaseItem, status) },

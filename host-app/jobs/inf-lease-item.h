@@ -16,6 +16,7 @@ struct _InfLeaseItem
 
   gboolean is_active;
   gboolean can_stop;
+  double fraction; /* negative if the job runs, but its progress is unknown */
   char *name;
   char *search_text;
   char *status;

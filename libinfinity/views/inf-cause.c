@@ -131,7 +131,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_NEXT_ALLOWANCE]
   = { "next-allowance", TIME, N_ ("the next daily allowance is due by {time}") },
   [INF_CAUSE_HOSTS_BUSY]
-  = { "hosts-busy", SHORTAGE, N_ ("other jobs are using the cores or memory that this job needs") },
+  = { "hosts-busy", SHORTAGE,
+      N_ ("other jobs or the owners are using the cores or memory that this job needs") },
   [INF_CAUSE_SLOTS_HELD] = { "slots-held", OTHER | PROGRAM | TIME,
                              N_ ("waiting for {other}'s {program}, which ends by {time}") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]

@@ -103,7 +103,6 @@ static const InfField job_fields[] = {
   { "kept-us", INF_INT64 (InfJobView, kept_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The running time of ended attempts that checkpoints have kept" },
   { "suspended-us", INF_INT64 (InfJobView, suspended_us), .unit = INF_UNIT_MICROSECONDS,
-    .flags = INF_FIELD_OPTIONAL,
     .help = "How long the current or last attempt has been suspended" },
   { "near-time-limit", INF_BOOLEAN (InfJobView, is_near_time_limit),
     .help = "Whether the program is in the last fifth, and the last hour, of its time limit" },

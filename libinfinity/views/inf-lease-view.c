@@ -57,11 +57,10 @@ static const InfField lease_fields[] = {
   { "kept-until-unix", INF_INT64 (InfLeaseView, kept_until_unix),
     .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "When its results become the first to be deleted for space; 0 unless 'stopped'" },
-  { "suspended-slots", INF_UINT32 (InfLeaseView, suspended_slots), .flags = INF_FIELD_OPTIONAL,
-    .help = "How many of its slots are suspended, or will be when they start; missing if none" },
+  { "suspended-slots", INF_UINT32 (InfLeaseView, suspended_slots),
+    .help = "How many of its slots are suspended, or will be when they start" },
   { "suspension", INF_ENUM (InfLeaseView, suspension, inf_suspension_reason_names),
-    .flags = INF_FIELD_OPTIONAL,
-    .help = "This host's reason for that; missing if the job only waits for another host" },
+    .help = "This host's reason for that; 'none' if the job only waits for another host" },
 };
 const InfRecordType inf_lease_view_type
     = { "lease view", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };

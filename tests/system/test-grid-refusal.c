@@ -46,7 +46,7 @@ test_not_hosting (void)
   grid_set_hosting (grid, "elm", TRUE);
 }
 
-#define BUSY "other jobs are using the cores or memory that this job needs*"
+#define BUSY "other jobs or the owners are using the cores or memory that this job needs*"
 
 /* Runs a job on elm, and starts `run` on oak, which must wait. Both have @option. Returns the first
  * job. */

@@ -12,7 +12,7 @@ from array_grid import HOLD, await_value, expect, run_cases
 
 def list_jobs(grid):
     """Returns why each job on elm is suspended, by its name."""
-    return {lease["job-name"].removesuffix("-1"): lease.get("suspension") for lease in grid.query("host leases", "elm")
+    return {lease["job-name"].removesuffix("-1"): lease["suspension"] for lease in grid.query("host leases", "elm")
             if lease["state"] == "running"}
 
 
@@ -42,12 +42,12 @@ def load_suspends_others(grid):
     assert "owner uses" in grid.type("infinity peers")
     grid.type("infinity submit --name queued --host elm true")
     start(grid, "own", "elm")
-    expect(list_jobs(grid), {"other": "in-use", "own": None})
+    expect(list_jobs(grid), {"other": "in-use", "own": "none"})
     cancel(grid, "own", "elm")
     expect(grid.query("job show queued-1")["state"], "queued")
     grid.set_load("elm", 0)
     grid.type("infinity job wait queued-1")
-    expect(list_jobs(grid), {"other": None})
+    expect(list_jobs(grid), {"other": "none"})
     cancel(grid, "other")
 
 
@@ -116,6 +116,9 @@ def a_refused_node_waits(grid):
 def leaving_clears_the_cache(grid):
     grid.join("ash")
     grid.set_hosting("ash", True)
+    # What it earned would leave with it, and the accounts would not add up.
+    grid.type("infinity host set --price 0", "ash")
+    await_value(lambda: [peer["price"] for peer in grid.query("peers") if peer["name"] == "ash"], [0])
     (grid.folder / "input").write_bytes(os.urandom(4 << 20))
     grid.type("infinity run --host ash wc -c input")
     await_value(lambda: bool(grid.query("cache", "ash")), True)

@@ -61,7 +61,9 @@ def count_ticks(grid):
 
 
 def list_earnings(grid):
-    return [lease["earned"] for host in ("elm", "ash") for lease in grid.query("host leases", host)]
+    """Returns what each suspended lease has earned."""
+    return [lease["earned"] for host in ("elm", "ash") for lease in grid.query("host leases", host)
+            if lease["suspended-slots"]]
 
 
 def await_standstill(grid):
@@ -71,6 +73,7 @@ def await_standstill(grid):
         time.sleep(1)
         return before == (count_ticks(grid), list_earnings(grid))
 
+    await_value(lambda: len(list_earnings(grid)), 4)
     await_value(has_stopped, True)
     return count_ticks(grid), list_earnings(grid)
 

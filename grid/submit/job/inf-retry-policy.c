@@ -85,8 +85,10 @@ inf_retry_policy_plans_move (const InfRun *run, gint64 *ret_delay_us)
   const InfRunSuspension *suspension = &run->suspension;
   gboolean may_repeat = is_repeatable (run) && run->attempt <= MAX_RESETTING_ATTEMPT
                         && !inf_job_needs_stdin (run->job);
+  guint n_named = g_strv_length (run->job->spec->hosts);
+  gboolean has_other_hosts = n_named == 0 || n_named > run->hosts->len;
 
-  if (!may_repeat || !inf_run_get_suspended_host (run))
+  if (!may_repeat || !has_other_hosts || !inf_run_get_suspended_host (run))
     return FALSE;
   *ret_delay_us = inf_retry_policy_get_move_delay_us (keeps_work (run) ? 0 : suspension->worked_us,
                                                       suspension->total_us, suspension->left_us);
