@@ -41,3 +41,8 @@ enter_vm() {
   script=$(readlink -f "$0")
   exec "${script%/*}/../lab/vm/machine.sh" "$script" "$@"
 }
+
+# has_freezer_state PROGRAM 0|1: checks whether the control group of PROGRAM is frozen.
+has_freezer_state() {
+  grep -qx "frozen $2" "/sys/fs/cgroup$(cut -d: -f3 "/proc/$(pgrep -x "$1")/cgroup")/cgroup.events"
+}

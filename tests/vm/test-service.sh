@@ -72,11 +72,19 @@ yields_to_owner() {
   systemctl --user stop owner && infinity job cancel "$job" >/dev/null 2>&1 && [ "$taken" -le 10 ]
 }
 
-echo 1..7
+freezes_jobs() {
+  local job
+  job=$(infinity submit /usr/bin/b2sum /dev/zero 2>/dev/null) && wait_for 60 pgrep -x b2sum || return 1
+  infinity host pause >&2 && wait_for 30 has_freezer_state b2sum 1 || return 1
+  infinity host resume >&2 && wait_for 30 has_freezer_state b2sum 0 && infinity job cancel "$job" >&2
+}
+
+echo 1..8
 check "without systemd, a command for the boot is printed" prints_boot_command
 check "the user's service starts" starts
 check "it restarts after a crash" restarts
 check "it has control groups for its jobs" has_control_groups
 check "the kernel enforces a job's memory limit" enforces_memory_limit
 check "a job has a CPU limit, and yields the CPU to the owner's programs" yields_to_owner
+check "a pause freezes a job with its control group" freezes_jobs
 check "it starts while its user is logged out" outlives_login

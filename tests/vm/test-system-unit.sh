@@ -71,6 +71,14 @@ limits_cpu_time() {
     infinity job cancel "$job" >&2
 }
 
+freezes_jobs() {
+  local job
+  job=$(infinity submit --quiet --host system b2sum /dev/zero) && wait_for 60 pgrep -x b2sum || return 1
+  system_node host pause >&2 && wait_for 30 has_freezer_state b2sum 1 || return 1
+  system_node host resume >&2 && wait_for 30 has_freezer_state b2sum 0 || return 1
+  infinity job cancel "$job" >&2 && wait_for 60 has_no_job_groups
+}
+
 has_no_job_groups() { ! compgen -G "$group/infinity-sandbox-*"; }
 
 runs_next_job() {
@@ -89,7 +97,7 @@ restarts() {
     wait_for 60 system_node peers && has_all_features && grep -q memory "$group/cgroup.subtree_control"
 }
 
-echo 1..9
+echo 1..10
 install_unit >&2
 check "the system node joins a grid" joins
 check "it asks for the tls module until that is loaded" notices_kernel_tls
@@ -98,5 +106,6 @@ check "it has no privileges and a read-only system" is_hardened
 check "the kernel enforces a job's memory limit" enforces_memory_limit
 check "the node survives that, and removes its jobs' control groups" runs_next_job
 check "a job's CPU time is limited to its slots" limits_cpu_time
+check "a pause freezes a job with its control group" freezes_jobs
 check "it shares a file from a home directory" shares_files
 check "it has control groups again after a crash" restarts
