@@ -119,7 +119,7 @@ const InfCommand inf_commands_peers[] = {
     .details
     = "Columns (select the last four with --columns):\n"
       "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
-      "  FREE       free slots out of all shared slots, and the cores that the owner uses\n"
+      "  FREE       free slots out of all shared, and the cores that the owner uses\n"
       "  PRICE      credits per second for the whole node\n"
       "  RTT        round-trip time; '~' marks an estimate\n"
       "  LOSS       percentage of this node's probes that got no reply\n"

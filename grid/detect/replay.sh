@@ -24,8 +24,9 @@ _infinity_edit () {
 # variables that only the submitter's shell has.
 _infinity_source () {
   case $1 in "${CONDA_PREFIX-}"/*) ;; *) return 0 ;; esac
-  # The hook activates the base environment, which is sent only if the script uses it.
-  [ -e "$1" ] || return 0
+  # The hook activates the base environment, which is sent only if the script uses it. A path
+  # below /proc is not reported as one that the job has missed.
+  [ -e "/proc/self/root$1" ] || return 0
   case $- in
     *u*) set +u; . "$1" || :; set -u ;;
     *) . "$1" || : ;;

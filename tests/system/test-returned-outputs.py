@@ -88,7 +88,7 @@ def array_in_input_folder(grid):
     expect(grid.type("sort data/x | xargs; cat data/out? | xargs; ls data/l | xargs"),
            "1 2 3 4 5 6 7\n2 3 4 5 6 7\n2 3 4 5 6 7\n")
     grid.type(f"cd p; {SUBMIT} --name clash -i ../data --array 1-2 /bin/sh -c "
-              f"'{HOLD}; echo $SLURM_ARRAY_TASK_ID >../data/x'")
+              f"'{HOLD}; cat ../data/x; echo $SLURM_ARRAY_TASK_ID >../data/x'")
     grid.await_held(2)
     grid.finish("clash-1", status=125)
 
