@@ -129,7 +129,7 @@ test_removed_inputs (void)
 static void
 test_conflicts (void)
 {
-  assert_prints ("touch same; sub k 'sleep 1; printf {} >same' --array 1-2\n"
+  assert_prints ("touch same; sub k 'sleep 1; cat same; printf {} >same' --array 1-2\n"
                  "sub l : -d afterany:k-1; sub m : --after k-1; end l; end m\n"
                  "sub x : --after k-1_1",
                  "*its outputs have a conflict*one task ('k-1_1') is not supported*");

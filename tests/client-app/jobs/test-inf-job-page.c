@@ -153,7 +153,7 @@ test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
   inf_jobs_scenario_tell (fixture->node, "job7waiting23456723456723456",
                           "{'cause': <{'code': <'hosts-busy'>,"
                           " 'unusable': <[('fir', {'code': <'offline'>})]>}>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Other jobs are using"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Other jobs or the owners are using"));
   g_assert_false (inf_gui_test_shows (fixture->root, "fir: offline"));
   gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_EXPANDER, NULL));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "fir: offline"));
