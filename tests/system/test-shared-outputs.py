@@ -140,6 +140,8 @@ def list_write_modes(grid, job):
 
 
 def reads_count_for_their_own_task(grid):
+    if not grid.shares_folders():
+        return "the hosts cannot share a folder"
     grid.type("echo 0 >read; echo 0 >unread")
     grid.script("second-host", "cat read; echo $1 >unread; echo $1 >t; mv t moved")
     grid.script("job.sh", "#SBATCH --array=1-3%1 -N 2 -n 2 -o log\nN=$SLURM_ARRAY_TASK_ID\n"
@@ -148,6 +150,7 @@ def reads_count_for_their_own_task(grid):
     grid.type("infinity run --no-software --name hosts job.sh")
     modes = list_write_modes(grid, "hosts-1")
     expect([modes[name] for name in ("read", "unread", "moved", "log")], [UPDATED] + [REPLACED] * 3)
+    return None
 
 
 def interrupted_tasks_append_once(grid):
