@@ -116,25 +116,24 @@ const InfCommand inf_commands_peers[] = {
   { .name = "peers",
     .arguments = "[NODE]",
     .summary = "List the nodes of the grid and their resources, or show one",
-    .details
-    = "Columns (select the last four with --columns):\n"
-      "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
-      "  FREE       free slots out of all shared, and the cores that the owner uses\n"
-      "  PRICE      credits per second for the whole node\n"
-      "  RTT        round-trip time; '~' marks an estimate\n"
-      "  LOSS       percentage of this node's probes that got no reply\n"
-      "  LAST SEEN  time since the last contact\n"
-      "  VERSION    release and commit of Infinity\n"
-      "  SPEED      benchmark score of one core; higher is faster\n"
-      "\n"
-      "States:\n"
-      "  self       this node\n"
-      "  alive      online\n"
-      "  reclaimed  online, but in use by its owner\n"
-      "  suspect    did not reply to a recent probe\n"
-      "  away       announced that it is asleep or switched off\n"
-      "  dead       stopped replying\n"
-      "  left       disconnected normally",
+    .details = "Columns (select the last four with --columns):\n"
+               "  ADDRESS    IP address and port, or 'via' and the node that relays the link\n"
+               "  FREE       free slots out of all shared, and the cores that the owner uses\n"
+               "  PRICE      credits per second for the whole node\n"
+               "  RTT        round-trip time; '~' marks an estimate\n"
+               "  LOSS       percentage of this node's probes that got no reply\n"
+               "  LAST SEEN  time since the last contact\n"
+               "  VERSION    release and commit of Infinity\n"
+               "  SPEED      benchmark score of one core; higher is faster\n"
+               "\n"
+               "States:\n"
+               "  self       this node\n"
+               "  alive      online\n"
+               "  reclaimed  online, but in use by its owner\n"
+               "  suspect    did not reply to a recent probe\n"
+               "  away       announced that it is asleep or switched off\n"
+               "  dead       stopped replying\n"
+               "  left       disconnected normally",
     .examples = "infinity peers\n"
                 "infinity peers elm\n"
                 "infinity peers --columns 'name,free,last seen'",
