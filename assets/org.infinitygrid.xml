@@ -554,8 +554,8 @@
       <arg name="job" type="s" direction="in"/>
       <arg name="channel" type="h" direction="out"/>
     </method>
-    <!-- Lists an array's tasks in order, as the view "array task". STATE is a task state, or "" for
-         all. The other arguments are as for ListRange. -->
+    <!-- Lists an array's tasks or a workflow's steps in order, as the view "array task". STATE is a
+         task state, or "" for all. The other arguments are as for ListRange. -->
     <method name="ListArrayTasks">
       <arg name="job" type="s" direction="in"/>
       <arg name="state" type="s" direction="in"/>
@@ -563,6 +563,13 @@
       <arg name="limit" type="u" direction="in"/>
       <arg name="total" type="u" direction="out"/>
       <arg name="tasks" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Returns the value and the answer of each task that is done, if both are finite numbers,
+         sorted by value. The value is the task's line, or else its index. Of more than 2,000
+         points, it returns those with the smallest and largest answers in 1,000 equal groups. -->
+    <method name="ListAnswers">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="points" type="a(dd)" direction="out"/>
     </method>
     <!-- Returns up to 1 MiB of an array task's standard output and error, starting at OFFSET.
          Empty DATA means the end. -->

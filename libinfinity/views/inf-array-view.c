@@ -22,20 +22,31 @@ static const InfField array_fields[] = {
     .help = "How many times a task was interrupted, or its result was not used" },
   { "discarded-us", INF_INT64 (InfArrayView, discarded_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The running time of those tasks, as far as it is known" },
+  { "error", INF_CAUSE (InfArrayView, error),
+    .help = "The most common cause among the failed tasks; empty if none has failed" },
+  { "error-count", INF_UINT32 (InfArrayView, n_errors), .help = "How many tasks have that cause" },
+  { "error-index", INF_UINT32 (InfArrayView, error_index), .help = "The index of the first one" },
+  { "error-position", INF_UINT32 (InfArrayView, error_position),
+    .help = "Its position in the list of all tasks, from 0" },
 };
 const InfRecordType inf_array_view_type
     = { "array", INF_FIELDS (InfArrayView, array_fields), INF_RECORD_DICTIONARY };
 
 static const InfField task_fields[] = {
-  { "index", INF_UINT32 (InfArrayTaskView, index), .help = "The task's SLURM_ARRAY_TASK_ID" },
-  { "value", INF_STRING (InfArrayTaskView, value), .help = "Its file or line, or empty" },
+  { "index", INF_UINT32 (InfArrayTaskView, index),
+    .help = "The task's SLURM_ARRAY_TASK_ID, or a step's job id" },
+  { "value", INF_STRING (InfArrayTaskView, value),
+    .help = "Its file or line, a step's name, or empty" },
   { "state", INF_ENUM (InfArrayTaskView, state, inf_array_task_state_names) },
   { "host", INF_STRING (InfArrayTaskView, host), .help = "The name of its first host, or empty" },
   { "run-us", INF_INT64 (InfArrayTaskView, run_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "How long it has run" },
   { "exit-status", INF_INT32 (InfArrayTaskView, exit_status), .initial = -1,
     .help = "Its exit status; -1 until it exits" },
-  { "reason", INF_STRING (InfArrayTaskView, reason), .help = "Why it was stopped, or empty" },
+  { "answer", INF_STRING (InfArrayTaskView, answer),
+    .help = "If it is done, its `@infinity answer`, or else its last line of output" },
+  { "reason", INF_STRING (InfArrayTaskView, reason), .help = "Why it has failed, or empty" },
+  { "cause", INF_CAUSE (InfArrayTaskView, cause), .help = "The same, machine-readable" },
 };
 const InfRecordType inf_array_task_view_type
     = { "array task", INF_FIELDS (InfArrayTaskView, task_fields), INF_RECORD_DICTIONARY };

@@ -1,8 +1,9 @@
 #pragma once
 
-#include "common/record/inf-record.h"
+#include "libinfinity/views/inf-cause.h"
 
 #define INF_ARRAY_MAX_MAP_LENGTH 1000
+#define INF_ARRAY_MAX_POINTS 2000
 
 typedef enum
 {
@@ -13,7 +14,7 @@ typedef enum
   INF_ARRAY_TASK_CANCELLED,
 } InfArrayTaskState;
 
-/* The progress of a job array. */
+/* The progress of a job array, or of the steps of a workflow. */
 typedef struct
 {
   guint n_tasks;
@@ -26,6 +27,10 @@ typedef struct
   guint group_size;
   guint n_discarded;
   gint64 discarded_us;
+  InfCause *error; /* or NULL */
+  guint n_errors;
+  guint error_index;
+  guint error_position;
 } InfArrayView;
 
 typedef struct
@@ -36,7 +41,9 @@ typedef struct
   const char *host;
   gint64 run_us;
   int exit_status;
+  const char *answer;
   const char *reason;
+  InfCause *cause; /* or NULL */
 } InfArrayTaskView;
 
 extern const char *const inf_array_task_state_names[]; /* ends with NULL */

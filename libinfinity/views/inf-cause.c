@@ -207,6 +207,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_INCOMPATIBLE_PROGRAM]
   = { "incompatible-program", HOST | DETAIL, N_ ("no host can run the program") },
   [INF_CAUSE_TIME_LIMIT] = { "time-limit", LIMIT, N_ ("time limit of {us} exceeded") },
+  [INF_CAUSE_OUT_OF_MEMORY]
+  = { "out-of-memory", HOST | MEMORY, N_ ("needed more than {bytes} MiB of memory") },
   [INF_CAUSE_HOST_DIED] = { "host-died", LOSS, N_ ("host {host} died {phase}") },
   [INF_CAUSE_LINK_LOST] = { "link-lost", LOSS, N_ ("lost the connection to host {host} {phase}") },
   [INF_CAUSE_HOST_SILENT]
@@ -244,6 +246,10 @@ static const Code codes[INF_N_CAUSES] = {
   = { "tasks-failed", FOUND | REQUESTED, N_ ("{found} of {requested} tasks did not succeed") },
   [INF_CAUSE_TOO_MANY_FAILS]
   = { "too-many-fails", FOUND, N_ ("stopped at the limit for failed tasks ({found})") },
+  [INF_CAUSE_FIRST_TASKS_FAILED]
+  = { "first-tasks-failed", FOUND, N_ ("stopped because the first {found} tasks all failed") },
+  [INF_CAUSE_TASK_STOPPED] = { "task-stopped", DETAIL, N_ ("the task was stopped") },
+  [INF_CAUSE_STEP_FAILED] = { "step-failed", OTHER | DETAIL, N_ ("step {other} failed") },
   [INF_CAUSE_OUT_OF_CREDITS] = { "out-of-credits", 0, N_ ("out of credits") },
   [INF_CAUSE_RESTARTED] = { "restarted", 0, N_ ("this node restarted {phase}") },
   [INF_CAUSE_NODE_STOPPED] = { "node-stopped", 0, N_ ("the job was interrupted") },

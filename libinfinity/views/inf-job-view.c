@@ -123,6 +123,8 @@ static const InfField job_fields[] = {
     INF_PRESENCE (InfJobView, is_array), .help = "Missing unless the job is an array" },
   { "workflow", INF_RECORD (InfJobView, workflow, inf_step_counts_type),
     INF_PRESENCE (InfJobView, is_workflow), .help = "Missing unless the job is a workflow" },
+  { "workflow-steps", INF_RECORD (InfJobView, steps, inf_array_view_type),
+    INF_PRESENCE (InfJobView, is_workflow), .help = "Its steps, counted like an array's tasks" },
   { "submitted-unix", INF_INT64 (InfJobView, submitted_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "When it was submitted" },
   { "started-unix", INF_INT64 (InfJobView, started_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
@@ -229,6 +231,15 @@ inf_job_view_get_absence_us (const InfJobView *job)
         return MAX (times->end_unix - times->begin_unix - run_us - job->suspended_us, 0);
     }
   return 0;
+}
+
+/* Returns: (nullable): the tasks of an array or the steps of a workflow; %NULL for other jobs */
+const InfArrayView *
+inf_job_view_get_tasks (const InfJobView *job)
+{
+  if (job->is_array)
+    return &job->array;
+  return job->is_workflow ? &job->steps : NULL;
 }
 
 /* Returns whether the program, or one of its tasks or steps, has failed. */

@@ -89,6 +89,7 @@ typedef struct
   gboolean is_array;
   InfStepCounts workflow;
   gboolean is_workflow;
+  InfArrayView steps;
   gint64 submitted_unix;
   gint64 started_unix;
   gint64 finished_unix;
@@ -137,6 +138,7 @@ typedef struct
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_state_times_view_type,
     inf_job_view_type, inf_job_file_view_type;
 
+const InfArrayView *inf_job_view_get_tasks (const InfJobView *job);
 gboolean inf_job_view_has_failure (const InfJobView *job);
 char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
 char *inf_job_view_describe_workflow (const InfJobView *job);
