@@ -95,6 +95,7 @@ inf_exit_from_job (const InfJobView *job)
     case INF_CAUSE_EXITED:
     case INF_CAUSE_BAD_DATA:
     case INF_CAUSE_IO_ERROR:
+    case INF_CAUSE_STEP_FAILED:
       return job->cause->status;
     case INF_CAUSE_KILLED:
       return 128 + job->cause->signal;
@@ -102,6 +103,7 @@ inf_exit_from_job (const InfJobView *job)
       return INF_EXIT_NOT_EXECUTABLE;
     case INF_CAUSE_TASKS_FAILED:
     case INF_CAUSE_TOO_MANY_FAILS:
+    case INF_CAUSE_FIRST_TASKS_FAILED:
       return INF_EXIT_TASKS_FAILED;
     case INF_CAUSE_TIME_LIMIT:
       return INF_EXIT_TIME_LIMIT;

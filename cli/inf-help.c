@@ -80,40 +80,6 @@ static const char *const equivalents[][2] = {
   { "web listen", "web address" },
 };
 
-/* Returns the length of the next piece of @text that must stay on one line. */
-static gsize
-measure_word (const char *text, gsize max_length)
-{
-  gsize default_length = g_str_has_prefix (text, "(default: ") ? strcspn (text, ")") : 0;
-  gsize length = default_length < max_length ? default_length : 0;
-
-  return length + strcspn (text + length, " ");
-}
-
-/* Appends @text and a newline. The current line is already filled up to @indent. */
-static void
-append_wrapped (GString *out, const char *text, gsize indent)
-{
-  gsize column = indent;
-
-  while (*text)
-    {
-      g_autofree char *word = g_strndup (text, measure_word (text, WIDTH - indent));
-      gsize width = inf_text_get_width (word);
-
-      if (column > indent && column + 1 + width > WIDTH)
-        {
-          g_string_append_printf (out, "\n%*s", (int)indent, "");
-          column = indent;
-        }
-      g_string_append_printf (out, "%s%s", column > indent ? " " : "", word);
-      column += (column > indent) + width;
-      text += strlen (word);
-      text += strspn (text, " ");
-    }
-  g_string_append_c (out, '\n');
-}
-
 static void
 append_row (GString *out, const char *label, const char *text, gsize column)
 {
@@ -123,7 +89,7 @@ append_row (GString *out, const char *label, const char *text, gsize column)
     g_string_append_printf (out, "  %s\n%*s", label, (int)column, "");
   else
     g_string_append_printf (out, "  %s%*s", label, (int)(column - end), "");
-  append_wrapped (out, text, column);
+  inf_text_append_wrapped (out, text, column, WIDTH);
 }
 
 /* Wraps each line of @details, except for indented lines, which are preformatted. */
@@ -137,7 +103,7 @@ append_details (GString *out, const char *details)
     if (**line == ' ')
       g_string_append_printf (out, "%s\n", *line);
     else
-      append_wrapped (out, *line, 0);
+      inf_text_append_wrapped (out, *line, 0, WIDTH);
 }
 
 static void

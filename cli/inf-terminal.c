@@ -126,6 +126,27 @@ inf_terminal_message (const char *format, ...)
     }
 }
 
+/* Like inf_terminal_message(), but on a terminal, lines that are too long break between words. */
+void
+inf_terminal_message_wrapped (const char *text)
+{
+  gsize width = inf_terminal_get_width (STDERR_FILENO);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+
+  for (guint i = 0; lines[i]; i++)
+    {
+      g_autofree char *line = inf_text_make_safe (lines[i]);
+      gsize indent = strspn (line, " ");
+      g_autoptr (GString) out = g_string_new_len (line, (gssize)indent);
+
+      if (indent < width && inf_text_get_width (line) > width)
+        inf_text_append_wrapped (out, line + indent, indent, width);
+      else
+        g_string_printf (out, "%s\n", line);
+      fputs (out->str, stderr);
+    }
+}
+
 /**
  * inf_terminal_confirm:
  *

@@ -20,3 +20,4 @@ void inf_terminal_print (const char *text);
 gboolean inf_terminal_write (const void *data, gsize size_bytes);
 gboolean inf_terminal_flush (void);
 void inf_terminal_message (const char *format, ...) G_GNUC_PRINTF (1, 2);
+void inf_terminal_message_wrapped (const char *text);

@@ -1,5 +1,7 @@
 #include "cli/inf-text.h"
 
+#include <string.h>
+
 /* Names and messages come from other nodes and are untrusted. Characters that could move
  * the cursor, set the terminal's title or reorder text are shown as escapes. */
 
@@ -89,4 +91,45 @@ inf_text_fit (const char *text, gsize width)
       used += next;
     }
   return g_strdup_printf ("%.*s…", (int)(p - text), text);
+}
+
+/* Returns the length of the next piece of @text that must stay on one line: a word, an option's
+ * default, or a command to paste. */
+static gsize
+measure_word (const char *text, gsize max_length)
+{
+  gsize length = 0;
+
+  if (g_str_has_prefix (text, "(default: "))
+    length = strcspn (text, ")");
+  else if (g_str_has_prefix (text, "'infinity "))
+    length = 1 + strcspn (text + 1, "'");
+  if (length >= max_length)
+    length = 0;
+  return length + strcspn (text + length, " ");
+}
+
+/* Appends @text in lines of at most @max_width columns, and a newline. The current line is already
+ * filled up to @indent, which must be less than @max_width. */
+void
+inf_text_append_wrapped (GString *out, const char *text, gsize indent, gsize max_width)
+{
+  gsize column = indent;
+
+  while (*text)
+    {
+      g_autofree char *word = g_strndup (text, measure_word (text, max_width - indent));
+      gsize width = inf_text_get_width (word);
+
+      if (column > indent && column + 1 + width > max_width)
+        {
+          g_string_append_printf (out, "\n%*s", (int)indent, "");
+          column = indent;
+        }
+      g_string_append_printf (out, "%s%s", column > indent ? " " : "", word);
+      column += (column > indent) + width;
+      text += strlen (word);
+      text += strspn (text, " ");
+    }
+  g_string_append_c (out, '\n');
 }

@@ -39,6 +39,7 @@ cli_src = files(
   'job/inf-submit-options.c',
   'job/inf-dry-run.c',
   'job/inf-local-path.c',
+  'job/inf-outcome.c',
   'job/inf-question.c',
   'job/inf-report.c',
   'job/inf-request.c',

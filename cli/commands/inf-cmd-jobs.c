@@ -10,6 +10,7 @@
 #include "cli/job/inf-forward.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
+#include "cli/job/inf-outcome.h"
 #include "cli/job/inf-question.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-watch.h"
@@ -150,7 +151,7 @@ run_rows (char **arguments, GError **error)
   return warn_of_undelivered (jobs, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-/* Returns: (transfer full) (nullable): @name, or the id of the newest job if that is NULL */
+/* Returns: (transfer full) (nullable): @name, or that of the newest job if that is NULL */
 static char *
 choose_job (const char *name, GError **error)
 {
@@ -166,7 +167,7 @@ choose_job (const char *name, GError **error)
   if (!newest)
     return NULL;
   if (newest->len > 0)
-    return g_strdup (((InfJobView *)newest->pdata[0])->id);
+    return g_strdup (((InfJobView *)newest->pdata[0])->name);
   inf_error_set (error, INF_ERROR_NOT_FOUND, "this node has no jobs");
   return NULL;
 }
@@ -207,10 +208,10 @@ static int
 run_tasks (char **arguments, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
   g_autoptr (GVariant) rows
-      = jobs ? list_rows (jobs, arguments[0], opt_failed ? "failed" : "", error) : NULL;
-  const char *if_empty
-      = opt_failed ? "No task has failed." : "The array gets its tasks after its dependencies.";
+      = name ? list_rows (jobs, name, opt_failed ? "failed" : "", error) : NULL;
+  const char *if_empty = opt_failed ? "No task has failed." : "The job has no tasks yet.";
 
   return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
               : INF_EXIT_FAILURE;
@@ -499,13 +500,9 @@ wait_for_job (const char *name, GError **error)
   if (inf_list_options.is_json)
     inf_job_report_json (job);
   if (!inf_list_options.is_quiet)
-    {
-      g_autofree char *text = inf_job_report_end (job, "");
-      inf_terminal_message ("%s", text);
-      inf_array_report_failures (job);
-    }
+    inf_job_outcome_print (job, "");
   else
-    inf_job_report_quiet_end (job);
+    inf_job_outcome_print_quietly (job);
   return inf_exit_from_job (job);
 }
 
@@ -548,10 +545,11 @@ run_retry (char **arguments, GError **error)
   if (!limits)
     return INF_EXIT_USAGE;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  if (!jobs)
+  g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
+  if (!name)
     return INF_EXIT_FAILURE;
   const char *indices;
-  g_autoptr (InfJobView) array = find_array (jobs, arguments[0], &indices);
+  g_autoptr (InfJobView) array = find_array (jobs, name, &indices);
   if (array && array->is_array)
     {
       inf_error_set (error, INF_ERROR_INVALID,
@@ -561,19 +559,18 @@ run_retry (char **arguments, GError **error)
       return INF_EXIT_FAILURE;
     }
   int status;
-  if (!retry_saving (jobs, arguments[0], &status, error))
+  if (!retry_saving (jobs, name, &status, error))
     return status;
-  if (!confirm_discard (jobs, arguments[0], TRUE))
+  if (!confirm_discard (jobs, name, TRUE))
     {
-      inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", arguments[0]);
+      inf_error_set (error, INF_ERROR_CANCELLED, "job %s was not retried", name);
       return INF_EXIT_FAILURE;
     }
   g_autoptr (GVariant) reply = NULL;
   do
-    reply = inf_copy_call (jobs, "Retry",
-                           g_variant_new ("(s@a{sv}s)", arguments[0], limits, INF_COPY_ID), TRUE,
-                           error);
-  while (!reply && approve_retry (jobs, arguments[0], error));
+    reply = inf_copy_call (jobs, "Retry", g_variant_new ("(s@a{sv}s)", name, limits, INF_COPY_ID),
+                           TRUE, error);
+  while (!reply && approve_retry (jobs, name, error));
   if (!reply)
     return INF_EXIT_FAILURE;
   g_autoptr (GVariant) info = g_variant_get_child_value (reply, 0);
@@ -741,11 +738,12 @@ const InfCommand inf_commands_jobs[] = {
     OPTIONAL_JOB_ARGUMENT,
     .run = run_show },
   { .name = "job tasks",
-    .arguments = "JOB",
-    .summary = "List the tasks of a job",
+    .summary = "List a job's tasks and their answers (default: the newest)",
+    .details = "A task's answer is its '@infinity answer', or else its last line of output. "
+               "A workflow's steps are listed like tasks.",
     .examples = "infinity job tasks sim-1 --failed",
     .options = task_options,
-    JOB_ARGUMENT,
+    OPTIONAL_JOB_ARGUMENT,
     .columns = inf_array_task_columns,
     .run = run_tasks },
   { .name = "job log",
@@ -767,10 +765,10 @@ const InfCommand inf_commands_jobs[] = {
     .words = INF_WORDS_JOBS,
     .run = run_cancel },
   { .name = "job retry",
-    .arguments = "JOB",
     .summary = "Resume a failed or cancelled job, or one with a silent host",
     .details
-    = "A job that has ended uses your files as they are now, without its own partial outputs. "
+    = "The default is the newest job. "
+      "A job that has ended uses your files as they are now, without its own partial outputs. "
       "It starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
       "current prices, so this also starts a job that waits because a price has risen. "
       "An array runs only its failed and cancelled tasks again.\n"
@@ -779,7 +777,7 @@ const InfCommand inf_commands_jobs[] = {
     .examples = "infinity job retry melt-1\n"
                 "infinity job retry --time-limit 2h --memory 8G sim-1",
     .record_options = &limit_options,
-    JOB_ARGUMENT,
+    OPTIONAL_JOB_ARGUMENT,
     .run = run_retry },
   { .name = "job extend",
     .arguments = "JOB DURATION",

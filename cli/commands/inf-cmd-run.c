@@ -5,10 +5,10 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
-#include "cli/job/inf-array-report.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-dry-run.h"
 #include "cli/job/inf-input-options.h"
+#include "cli/job/inf-outcome.h"
 #include "cli/job/inf-question.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-request.h"
@@ -32,6 +32,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define LEASES_TIMEOUT_US (2 * G_TIME_SPAN_SECOND)
+#define LEASES_POLL_US (10 * G_TIME_SPAN_MILLISECOND)
 #define HOSTS_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
 #define ARRAY_INPUT_REASON "the tasks of an array cannot read it; use --each-line FILE for a list"
 
@@ -420,12 +422,10 @@ report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_builtin)
       /* A built-in task prints its summary itself. */
       if (is_builtin)
         shown.summary = "";
-      g_autofree char *text = inf_job_report_end (&shown, inf_job_watch_get_errors (watch));
-      inf_terminal_message ("%s", text);
-      inf_array_report_failures (job);
+      inf_job_outcome_print (&shown, inf_job_watch_get_errors (watch));
     }
   else
-    inf_job_report_quiet_end (job);
+    inf_job_outcome_print_quietly (job);
   /* Follow the shell's convention for a process that was killed by a signal. */
   return number && job->state != INF_JOB_DONE ? 128 + number : inf_exit_from_job (job);
 }
@@ -602,6 +602,26 @@ await_hosts (InfDBusJobs1 *jobs, const char *id, GError **error)
                            "no host accepted the job in time; omit --no-wait to queue it");
 }
 
+/* Gives the hosts of a new @job (nullable) a moment to accept it, so that they can be named.
+ * Returns its latest state, and takes over @job. */
+static InfJobView *
+await_leases (InfDBusJobs1 *jobs, InfJobView *job)
+{
+  gint64 deadline_us = g_get_monotonic_time () + LEASES_TIMEOUT_US;
+
+  while (job && (job->state == INF_JOB_PLANNING || job->state == INF_JOB_LEASING)
+         && g_get_monotonic_time () < deadline_us)
+    {
+      g_usleep (LEASES_POLL_US);
+      InfJobView *latest = inf_client_fetch_job (jobs, job->id, NULL);
+      if (!latest)
+        break;
+      inf_record_unref (job);
+      job = latest;
+    }
+  return job;
+}
+
 static gboolean is_parsable;
 
 static int
@@ -644,6 +664,8 @@ run_submit (char **arguments, GError **error)
   plan->is_busy &= !spec->no_wait;
   /* The job exists, so its id must be printed even if this call fails. */
   job = inf_client_fetch_job (jobs, id, NULL);
+  if (!inf_list_options.is_quiet && plan->n_tasks == 0)
+    job = await_leases (jobs, job);
   if (job)
     inf_job_report_skipped (job);
   if (job && !builtin && job->has_software)

@@ -1,11 +1,8 @@
 #include "cli/job/inf-array-report.h"
 
-#include "cli/inf-daemon-connection.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-quantity.h"
-
-#define MAX_NAMED_FAILURES 5
 
 static char *
 format_run_time (gconstpointer record)
@@ -22,6 +19,7 @@ const InfColumn inf_array_task_columns[] = {
   { "run-us", "TIME", INF_CELL_NUMBER, .format_record = format_run_time, .rank = 1 },
   { "exit-status", "EXIT", INF_CELL_NUMBER },
   { "value", "VALUE", INF_CELL_TEXT },
+  { "answer", "ANSWER", INF_CELL_NOTE },
   { "reason", "REASON", INF_CELL_NOTE },
   { .row_type = &inf_array_task_view_type },
 };
@@ -47,40 +45,57 @@ inf_array_report_progress (const InfJobView *job)
   return g_string_free (text, FALSE);
 }
 
-/* If a finished @job has failed or cancelled tasks, prints the first failures, the counts and what
- * to do next. */
+/* Returns @error in short. An error line says more than the exit status. */
+static char *
+explain_error (const InfCause *error)
+{
+  if (*error->detail)
+    return g_strdup (error->detail);
+  if (error->code == INF_CAUSE_EXITED)
+    return g_strdup_printf ("exit status %d", error->status);
+  return inf_cause_explain (error, INF_CAUSE_STYLE_MESSAGE);
+}
+
+/* Returns: (transfer full) (nullable): the most common error of an array's tasks, such as "3 tasks
+ *   failed like sim-1_7: no such file". It is not safe to print yet */
+char *
+inf_array_report_error (const InfJobView *job)
+{
+  const InfArrayView *array = &job->array;
+
+  if (!job->is_array || !array->error)
+    return NULL;
+  g_autofree char *error = explain_error (array->error);
+  if (array->n_errors == 1)
+    return g_strdup_printf ("%s_%u failed: %s", job->name, array->error_index, error);
+  return g_strdup_printf ("%u tasks failed like %s_%u: %s", array->n_errors, job->name,
+                          array->error_index, error);
+}
+
+/* If a finished @job has failed or cancelled tasks, prints their most common error, the counts and
+ * what to do next. */
 void
 inf_array_report_failures (const InfJobView *job)
 {
   if (job->array.n_failed + job->array.n_cancelled == 0)
     return;
-  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (NULL), NULL);
   g_autofree char *name = inf_text_make_safe (job->name);
-  g_autoptr (GVariant) rows = NULL;
-  g_autoptr (GPtrArray) tasks = NULL;
-
-  /* The job's outcome has been printed, so an error here only shortens the message. */
-  if (jobs
-      && inf_dbus_jobs1_call_list_array_tasks_sync (jobs, job->id, "failed", 0, MAX_NAMED_FAILURES,
-                                                    NULL, &rows, NULL, NULL))
-    tasks = inf_record_list_from_variant (&inf_array_task_view_type, rows, NULL);
-  for (guint i = 0; tasks && i < tasks->len; i++)
-    {
-      const InfArrayTaskView *task = tasks->pdata[i];
-      g_autofree char *value = inf_text_make_safe (task->value);
-      g_autofree char *reason = *task->reason
-                                    ? inf_text_make_safe (task->reason)
-                                    : g_strdup_printf ("exit status %d", task->exit_status);
-
-      inf_terminal_message ("  %s_%u%s%s%s: %s", name, task->index, *value ? " (" : "", value,
-                            *value ? ")" : "", reason);
-    }
+  g_autofree char *error = inf_array_report_error (job);
   g_autofree char *counts = inf_array_report_progress (job);
-  inf_terminal_message ("Tasks: %s. See 'infinity job tasks %s%s'.", counts, name,
-                        job->array.n_failed > 0 ? " --failed" : "");
-  inf_terminal_message ("Run the %s tasks with 'infinity job retry %s'.",
-                        job->array.n_failed == 0      ? "cancelled"
-                        : job->array.n_cancelled == 0 ? "failed"
-                                                      : "failed and cancelled",
-                        name);
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  if (error)
+    {
+      g_autofree char *safe = inf_text_make_safe (error);
+
+      g_string_append_printf (text, "%s\n", safe);
+    }
+  g_string_append_printf (text, "Tasks: %s. See 'infinity job tasks %s%s'.\n", counts, name,
+                          job->array.n_failed > 0 ? " --failed" : "");
+  g_string_append_printf (text, "Run the %s tasks with 'infinity job retry %s'.",
+                          job->array.n_failed == 0      ? "cancelled"
+                          : job->array.n_cancelled == 0 ? "failed"
+                                                        : "failed and cancelled",
+                          name);
+  inf_terminal_message_wrapped (text->str);
 }

@@ -17,26 +17,22 @@
 #define MAX_CHANGED 10
 #define MAX_SKIPPED 30
 
-/* Returns "1,448 credits". A total is marked, because times cover only the last attempt. */
-static char *
-format_credits (guint64 ucredits, guint n_attempts)
+/* Returns: (transfer full): a text such as "1,448 credits" */
+char *
+inf_job_report_format_credits (guint64 ucredits)
 {
   g_autofree char *amount = inf_credits_format ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
 
-  return g_strconcat (amount, " ", inf_credits_get_unit (amount),
-                      n_attempts > 1 ? " over all attempts" : "", NULL);
+  return g_strconcat (amount, " ", inf_credits_get_unit (amount), NULL);
 }
 
 /* Formats the job's running time. Returns NULL if it has not started. */
 static char *
 format_elapsed (gconstpointer record)
 {
-  const InfJobView *job = record;
-  gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
-  gint64 elapsed_us
-      = (job->is_array ? 0 : inf_job_view_get_run_us (job)) ?: end_unix - job->started_unix;
+  gint64 elapsed_us = inf_job_view_get_elapsed_us (record);
 
-  return job->started_unix > 0 ? inf_quantity_format_duration (elapsed_us) : NULL;
+  return elapsed_us > 0 ? inf_quantity_format_duration (elapsed_us) : NULL;
 }
 
 static char *
@@ -163,15 +159,6 @@ format_software (gconstpointer record)
   return job->has_software ? describe_software (&job->software) : NULL;
 }
 
-static char *
-format_state_duration (gconstpointer record)
-{
-  const InfStateTimesView *times = record;
-  gint64 end_unix = times->end_unix > 0 ? times->end_unix : g_get_real_time ();
-
-  return inf_quantity_format_duration (MAX (end_unix - times->begin_unix, 0));
-}
-
 /* The hosts of earlier attempts have only a name and a cost. */
 static char *
 format_slots (gconstpointer record)
@@ -226,13 +213,6 @@ static const InfColumn detail_columns[] = {
   { "paid-until-unix", "Paid until", INF_CELL_TIME },
   { "result", "Result", INF_CELL_TEXT },
   { .row_type = &inf_job_view_type },
-};
-
-static const InfColumn state_columns[] = {
-  { "step", "STATE", INF_CELL_TEXT },
-  { "begin-unix", "STARTED", INF_CELL_TIME },
-  { "took", "DURATION", INF_CELL_RTT, .format_record = format_state_duration },
-  { .row_type = &inf_state_times_view_type },
 };
 
 static char *
@@ -304,98 +284,6 @@ inf_job_report_explain_plan (const InfPlanView *plan)
   return inf_cause_explain (plan->cause, INF_CAUSE_STYLE_DETAILED) ?: g_strdup (plan->reason);
 }
 
-static void
-end_sentence (GString *text)
-{
-  if (!strchr (".!?", text->str[text->len - 1]))
-    g_string_append_c (text, '.');
-}
-
-static const char *
-choose_verb (InfJobState state)
-{
-  if (state == INF_JOB_FAILED)
-    return "failed";
-  if (state == INF_JOB_CANCELLED)
-    return "was cancelled";
-  return state == INF_JOB_DONE ? "finished" : "is still active";
-}
-
-/* Checks whether a result folder has files other than the manifest and the log. An unreadable
- * folder is assumed to have some. */
-static gboolean
-has_outputs (const char *result)
-{
-  static const char *const own[] = { "manifest.json", "manifest.sha256", "log.txt", NULL };
-  g_autoptr (GDir) dir = g_dir_open (result, 0, NULL);
-  const char *name;
-
-  while (dir && (name = g_dir_read_name (dir)))
-    if (!g_strv_contains (own, name) && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX))
-      return TRUE;
-  return !dir;
-}
-
-static void
-append_result (GString *text, const InfJobView *job)
-{
-  gboolean has_files = has_outputs (job->result);
-  g_autofree char *result
-      = inf_text_make_safe (*job->copied_to && has_files ? job->copied_to : job->result);
-  g_autofree char *name = inf_text_make_safe (job->name);
-  g_autofree char *save_error = inf_text_make_safe (job->save_error);
-
-  if (*save_error)
-    g_string_append_printf (
-        text,
-        " The output files were received but not saved. To retry, run 'infinity job retry %s'.%s",
-        name, job->exit_status != 0 ? " That also runs the job again." : "");
-  else if (*result && has_files)
-    g_string_append_printf (text, " Output files are in %s", result);
-  else if (*result)
-    g_string_append_printf (text, " No output files. The log is in %s", result);
-  if (*save_error && !inf_cause_is (job->cause, INF_CAUSE_SAVING_FAILED))
-    g_string_append_printf (text, "\nAnother error occurred: %s", save_error);
-  if (*job->notice)
-    g_string_append_printf (text, "\n%s", job->notice);
-}
-
-/* Returns the end of the line of @printed with which @text starts, or NULL. Advice may follow that
- * line in @text, after a semicolon. */
-static const char *
-find_quote_end (const char *text, const char *printed)
-{
-  for (const char *end = text + strlen (text); end; end = g_strrstr_len (text, end - text, "; "))
-    {
-      g_autofree char *line = g_strdup_printf ("\n%.*s\n", (int)(end - text), text);
-
-      if (strstr (printed, line))
-        return end;
-    }
-  return NULL;
-}
-
-/* Returns why the job ended. The reason may quote the program's last output line; that quote is
- * removed if the line occurs in @printed, the error output that the user has just seen. */
-static char *
-remove_quote (const char *reason, const char *printed)
-{
-  static const char label[] = "; last output";
-
-  for (const char *colon = strstr (reason, ": "); colon; colon = strstr (colon + 1, ": "))
-    {
-      const char *end = find_quote_end (colon + 2, printed);
-
-      if (!end)
-        continue;
-      g_autofree char *start = g_strndup (reason, (gsize)(colon - reason));
-      if (g_str_has_suffix (start, label))
-        start[strlen (start) - strlen (label)] = '\0';
-      return g_strconcat (start, end, NULL);
-    }
-  return g_strdup (reason);
-}
-
 /* Adds a line about @paths, unless there are none. @option would send them. */
 static void
 append_missed_line (GString *text, char **paths, const char *option)
@@ -418,73 +306,14 @@ append_missed_line (GString *text, char **paths, const char *option)
     g_string_append_printf (text, "which was not sent. If it should have it, use %s.", option);
 }
 
-/* Healthy jobs look for optional software too, so that is not always worth a line. */
-static void
-append_missed (GString *text, const InfJobView *job, gboolean names_software)
+/* Adds lines about the paths that @job looked for in vain. Healthy jobs look for optional software
+ * too, so that is not always worth a line. */
+void
+inf_job_report_append_missed (GString *text, const InfJobView *job, gboolean names_software)
 {
   append_missed_line (text, job->missed_paths, "--input");
   if (names_software)
     append_missed_line (text, job->missed_software, "--with");
-}
-
-/**
- * inf_job_report_end:
- * @job: a job in a final state
- * @printed: the program's error output that was just shown, so that it is not repeated
- *
- * Returns: (transfer full): one line with the job's outcome, time, cost, summary and output
- * location, followed by a line for each warning
- */
-char *
-inf_job_report_end (const InfJobView *job, const char *printed)
-{
-  GString *text = g_string_new (NULL);
-  g_autofree char *elapsed = format_elapsed (job);
-  g_autofree char *spent = format_credits (job->spent, job->attempt);
-  g_autofree char *new_part = remove_quote (job->reason, printed);
-  /* Escape newlines too, so that untrusted text cannot imitate Infinity's own lines. */
-  g_autofree char *name = inf_text_make_safe (job->name);
-  g_autofree char *reason = inf_text_make_safe (new_part);
-  g_autofree char *summary = inf_text_make_safe (job->summary);
-  g_autofree char *steps = inf_job_view_describe_workflow (job);
-
-  g_string_append_printf (text, "Job %s %s", name, choose_verb (job->state));
-  if (elapsed)
-    g_string_append_printf (text, " after %s", elapsed);
-  else
-    g_string_append (text, " before it started");
-  g_string_append_printf (text, " and cost %s", job->spent > 0 ? spent : "nothing");
-  if (*reason)
-    g_string_append_printf (text, ": %s", reason);
-  end_sentence (text);
-  if (*steps)
-    g_string_append_printf (text, " Workflow: %s.", steps);
-  if (*summary)
-    g_string_append_printf (text, " Summary: %s", summary);
-  end_sentence (text);
-  append_result (text, job);
-  append_missed (text, job, inf_job_view_has_failure (job));
-  return g_string_free (text, FALSE);
-}
-
-/* Prints the part of the outcome that --quiet keeps: the warnings, and the location of output files
- * that had no destination. */
-void
-inf_job_report_quiet_end (const InfJobView *job)
-{
-  g_autofree char *result = inf_text_make_safe (job->result);
-  g_autofree char *steps = inf_job_view_describe_workflow (job);
-  g_autoptr (GString) missed = g_string_new (NULL);
-
-  if (job->is_workflow && (job->workflow.n_failed > 0 || job->attempt > 1))
-    inf_terminal_message ("Workflow: %s.", steps);
-  if (!*job->to && *result && has_outputs (job->result))
-    inf_terminal_message ("Output files are in %s", result);
-  if (*job->notice)
-    inf_terminal_message ("%s", job->notice);
-  append_missed (missed, job, inf_job_view_has_failure (job));
-  if (missed->len > 0)
-    inf_terminal_message ("%s", missed->str);
 }
 
 /* Prints the limit of a job that has just been extended by @extra_us. */
@@ -535,7 +364,7 @@ print_headline (const InfJobView *job)
 {
   g_autoptr (GString) text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
-  g_autofree char *spent = format_credits (job->spent, job->attempt);
+  g_autofree char *spent = inf_job_report_format_credits (job->spent);
   g_autofree char *hosts = inf_cause_format_names (job->hosts);
   const char *preposition = job->state == INF_JOB_DONE      ? "in"
                             : job->state == INF_JOB_RUNNING ? "for"
@@ -631,8 +460,8 @@ format_discarded (const InfArrayView *array)
                           array->n_discarded, array->n_discarded == 1 ? "" : "s");
 }
 
-/* Prints what the job ran and used. Its warnings, its other properties, the hosts of all its
- * attempts and its steps follow. @result may be %NULL. */
+/* Prints what the job ran and used. Its warnings, its other properties and the hosts of all its
+ * attempts follow. @result may be %NULL. */
 void
 inf_job_report_details (const InfJobView *job, const InfResultView *result)
 {
@@ -644,6 +473,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("Reason:", format_reason (job));
   print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
   print_field ("Workflow:", inf_job_view_describe_workflow (job));
+  print_field ("Error:", inf_array_report_error (job));
   print_field ("Lost:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
   print_field ("Folder:", inf_job_report_abbreviate_path (job->folder));
@@ -651,7 +481,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
-  append_missed (notice, job, TRUE);
+  inf_job_report_append_missed (notice, job, TRUE);
   g_auto (GStrv) warnings = g_strsplit (notice->str, "\n", -1);
   /* Each warning may end with a command to paste, so it gets a line of its own. */
   for (guint i = 0; warnings[i]; i++)
@@ -674,7 +504,6 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   inf_terminal_print ("\n");
   inf_list_print_record (detail_columns, row);
   inf_list_print_section (host_columns, hosts);
-  inf_list_print_section (state_columns, job->state_times);
 }
 
 /* Returns: (transfer full): a text such as "3 files, 1.2 KiB". infinityd stops counting early */
@@ -776,7 +605,7 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
 {
   g_autofree char *text
       = plan->is_possible ? format_plan (plan, TRUE) : inf_job_report_explain_plan (plan);
-  g_autofree char *most = format_credits (plan->worst_case, 1);
+  g_autofree char *most = inf_job_report_format_credits (plan->worst_case);
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
   g_autofree char *inputs = format_inputs (plan);
   g_autofree char *description = software ? describe_software (software) : NULL;
@@ -845,6 +674,22 @@ print_unattended (const InfPlanView *plan, const InfJobView *job)
                           time);
 }
 
+/* Returns whether the hosts of @plan have accepted @job. Another job may have taken them first. */
+static gboolean
+has_planned_hosts (const InfJobView *job, const InfPlanView *plan)
+{
+  if (job->state <= INF_JOB_LEASING || job->usage->len != plan->hosts->len)
+    return FALSE;
+  for (guint i = 0; i < plan->hosts->len; i++)
+    {
+      const InfPlanHostView *host = plan->hosts->pdata[i];
+
+      if (!g_ptr_array_find_with_equal_func (job->usage, host->name, has_name, NULL))
+        return FALSE;
+    }
+  return TRUE;
+}
+
 /* Prints the name and the plan of a job that was just submitted, and how to follow it. */
 void
 inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboolean has_dependencies)
@@ -863,9 +708,12 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
     inf_terminal_message ("Submitted %s to run after %s%s %s.%s", name,
                           has_dependencies ? "its dependencies" : "other jobs",
                           plan->n_tasks > 0 ? ":" : ",", plan->n_tasks > 0 ? text : rate, inputs);
+  else if (plan->n_tasks > 0)
+    inf_terminal_message ("Submitted %s with %s.%s", name, text, inputs);
+  else if (has_planned_hosts (job, plan))
+    inf_terminal_message ("Submitted %s to %s.%s", name, text, inputs);
   else
-    inf_terminal_message ("Submitted %s %s %s.%s", name, plan->n_tasks > 0 ? "with" : "to", text,
-                          inputs);
+    inf_terminal_message ("Submitted %s.%s", name, inputs);
   print_plan_warnings (plan);
   if (plan->is_possible && plan->n_tasks > 0 && !has_dependencies)
     print_unattended (plan, job);

@@ -8,7 +8,8 @@
 extern const InfColumn inf_job_columns[];
 
 char *inf_job_report_explain_plan (const InfPlanView *plan);
-char *inf_job_report_end (const InfJobView *job, const char *printed);
+char *inf_job_report_format_credits (guint64 ucredits);
+void inf_job_report_append_missed (GString *text, const InfJobView *job, gboolean names_software);
 
 char *inf_job_report_abbreviate_path (const char *path);
 char *inf_job_report_describe_files (guint n_files, guint64 size_bytes);
@@ -18,7 +19,6 @@ void inf_job_report_running (const InfPlanView *plan, const InfJobView *job);
 void inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job,
                                gboolean has_dependencies);
 void inf_job_report_retry (const InfJobView *job);
-void inf_job_report_quiet_end (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job, const InfResultView *result);
 void inf_job_report_json (const InfJobView *job);

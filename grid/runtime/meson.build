@@ -51,6 +51,7 @@ step_sources = step_base_sources + files(
   'step/inf-step-shell.c',
   'step/inf-step-slots.c',
   'workflow/inf-workflow-query.c',
+  'workflow/inf-workflow-report.c',
   'workflow/inf-workflow-queue.c',
   'workflow/inf-workflow-step.c',
   'workflow/inf-workflow.c',

@@ -10,6 +10,7 @@
 #include "grid/software/inf-missing.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
+#include "grid/submit/array/inf-task-answers.h"
 #include "grid/submit/inf-dependencies.h"
 #include "grid/submit/plan/inf-dispatcher.h"
 #include "grid/submit/plan/inf-plan-maker.h"
@@ -48,6 +49,7 @@ struct _InfJobQueue
   GHashTable *runners;      /* run id text → InfJobRunner */
   GHashTable *arrays;       /* job id text → InfArray, for those that are arrays */
   InfTaskTable *last_table; /* of a finished array, which clients read in many pages; or NULL */
+  InfStepTable *last_steps; /* likewise, of a finished workflow */
   GPtrArray *waiters;       /* GTasks of pending cancel and stop calls */
   GQueue due;               /* the InfJobRunner of held jobs whose dependencies are met */
   InfCopy *releasing;       /* reads the files of the first of those; or NULL */
@@ -66,6 +68,7 @@ inf_job_queue_finalize (GObject *object)
   g_queue_clear_full (&self->due, g_object_unref);
   g_hash_table_unref (self->arrays);
   g_clear_pointer (&self->last_table, inf_task_table_free);
+  g_clear_pointer (&self->last_steps, inf_step_table_free);
   g_hash_table_unref (self->runners);
   g_ptr_array_unref (self->waiters);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
@@ -309,6 +312,7 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
 
   /* A retry changes the tasks. */
   g_clear_pointer (&self->last_table, inf_task_table_free);
+  g_clear_pointer (&self->last_steps, inf_step_table_free);
   if (array)
     {
       g_hash_table_insert (self->arrays, g_strdup (job->id_text), array);
@@ -1334,14 +1338,35 @@ tasks_clear (Tasks *tasks)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Tasks, tasks_clear)
 
-/* See inf_task_table_describe(). This function and the next two also fail like
+/* Returns: (transfer none) (nullable): the steps of @job, if it is a workflow */
+static InfStepTable *
+get_steps (InfJobQueue *self, InfJob *job)
+{
+  InfJobRunner *runner = g_hash_table_lookup (self->runners, job->id_text);
+
+  if (!job->spec->is_workflow || inf_job_is_array (job))
+    return NULL;
+  if (runner)
+    return inf_job_program_get_steps (runner->program);
+  if (!self->last_steps || !inf_step_table_is_of_job (self->last_steps, job))
+    {
+      g_clear_pointer (&self->last_steps, inf_step_table_free);
+      self->last_steps = inf_step_table_load (self->job_store, job);
+    }
+  return self->last_steps;
+}
+
+/* See inf_task_table_describe(). This function and the next three also fail like
  * inf_task_table_load(). */
 GPtrArray *
 inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, guint offset,
                           guint limit, guint *ret_total, GError **error)
 {
+  InfStepTable *steps = get_steps (jobs, job);
   g_auto (Tasks) tasks = { 0 };
 
+  if (steps)
+    return inf_step_table_describe (steps, state, offset, limit, ret_total);
   if (!inf_job_is_array (job))
     return inf_task_describe_only (job, state, offset, limit, ret_total);
   if (inf_array_awaits_tasks (job))
@@ -1354,14 +1379,30 @@ inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, gui
              : NULL;
 }
 
+/* See inf_task_answers_list_points(). A job that is no array has none. */
+GArray *
+inf_job_queue_list_answers (InfJobQueue *jobs, InfJob *job, GError **error)
+{
+  g_auto (Tasks) tasks = { 0 };
+
+  if (!inf_job_is_array (job) || inf_array_awaits_tasks (job))
+    return g_array_new (FALSE, FALSE, sizeof (InfTaskPoint));
+  if (!open_tasks (jobs, job, &tasks, error))
+    return NULL;
+  return inf_task_answers_list_points (tasks.table, tasks.rows);
+}
+
 /* See inf_array_log_read_task(). */
 GBytes *
 inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
                              GError **error)
 {
+  InfStepTable *steps = get_steps (jobs, job);
   g_auto (Tasks) tasks = { 0 };
   guint position;
 
+  if (steps)
+    return inf_step_table_read_error (steps, index, offset, error);
   if (!inf_job_is_array (job))
     {
       g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, &job->run);

@@ -44,6 +44,7 @@ gboolean inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached);
 
 GPtrArray *inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state,
                                      guint offset, guint limit, guint *ret_total, GError **error);
+GArray *inf_job_queue_list_answers (InfJobQueue *jobs, InfJob *job, GError **error);
 GBytes *inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
                                      GError **error);
 gboolean inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices,

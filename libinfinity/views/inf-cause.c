@@ -249,7 +249,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_FIRST_TASKS_FAILED]
   = { "first-tasks-failed", FOUND, N_ ("stopped because the first {found} tasks all failed") },
   [INF_CAUSE_TASK_STOPPED] = { "task-stopped", DETAIL, N_ ("the task was stopped") },
-  [INF_CAUSE_STEP_FAILED] = { "step-failed", OTHER | DETAIL, N_ ("step {other} failed") },
+  [INF_CAUSE_STEP_FAILED] = { "step-failed", OTHER | STATUS | DETAIL, N_ ("step {other} failed") },
   [INF_CAUSE_OUT_OF_CREDITS] = { "out-of-credits", 0, N_ ("out of credits") },
   [INF_CAUSE_RESTARTED] = { "restarted", 0, N_ ("this node restarted {phase}") },
   [INF_CAUSE_NODE_STOPPED] = { "node-stopped", 0, N_ ("the job was interrupted") },

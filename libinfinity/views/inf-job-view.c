@@ -102,6 +102,8 @@ static const InfField job_fields[] = {
     .help = "How long the program may run, including `kept-us`" },
   { "kept-us", INF_INT64 (InfJobView, kept_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The running time of ended attempts that checkpoints have kept" },
+  { "earlier-us", INF_INT64 (InfJobView, earlier_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The running time of all attempts before the current or last one" },
   { "suspended-us", INF_INT64 (InfJobView, suspended_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "How long the current or last attempt has been suspended" },
   { "near-time-limit", INF_BOOLEAN (InfJobView, is_near_time_limit),
@@ -214,6 +216,20 @@ inf_job_view_get_run_us (const InfJobView *job)
   for (guint i = 0; job->usage && i < job->usage->len; i++)
     run_us = MAX (run_us, ((InfUsageView *)job->usage->pdata[i])->run_us);
   return run_us;
+}
+
+/* Returns: the job's duration, which is its running time in all attempts; 0 if it has never run */
+gint64
+inf_job_view_get_elapsed_us (const InfJobView *job)
+{
+  gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
+  gint64 run_us = job->is_array ? 0 : inf_job_view_get_run_us (job);
+
+  if (job->started_unix == 0)
+    return job->earlier_us;
+  if (run_us == 0)
+    run_us = MAX (end_unix - job->started_unix, 1);
+  return job->earlier_us + run_us;
 }
 
 /* Returns: the time between the end of the program and the moment when the submitter learned of it,

@@ -77,6 +77,7 @@ typedef struct
   guint64 worst_case;
   guint64 time_limit_us;
   gint64 kept_us;
+  gint64 earlier_us;
   gint64 suspended_us;
   gboolean is_near_time_limit;
   gboolean can_extend;
@@ -143,6 +144,7 @@ gboolean inf_job_view_has_failure (const InfJobView *job);
 char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
 char *inf_job_view_describe_workflow (const InfJobView *job);
 gint64 inf_job_view_get_run_us (const InfJobView *job);
+gint64 inf_job_view_get_elapsed_us (const InfJobView *job);
 gint64 inf_job_view_get_absence_us (const InfJobView *job);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobView, inf_record_unref)

@@ -6,7 +6,6 @@
 
 #include <glib/gi18n.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 /* Splits a job's output into lines and recognizes report lines. The output is untrusted: it may
@@ -16,7 +15,7 @@
 #define PROGRESS_WORD "progress "
 #define SUMMARY_WORD "summary "
 #define ANSWER_WORD "answer "
-#define STEPS_WORD "steps "
+#define STEP_WORD "step "
 
 static const InfField count_fields[] = {
   { "ended", INF_UINT32 (InfStepCounts, n_ended), .help = "The steps that have ended in any way" },
@@ -116,21 +115,6 @@ report_special (InfProgressParser *parser, InfProgressKind kind, double fraction
 }
 
 static gboolean
-try_counts (InfProgressParser *parser, const char *numbers)
-{
-  InfStepCounts counts;
-
-  if (!g_regex_match_simple ("^\\d{1,9} \\d{1,9} \\d{1,9}$", numbers, G_REGEX_RAW, 0)
-      || sscanf (numbers, "%u %u %u", &counts.n_ended, &counts.n_failed, &counts.n_steps) != 3
-      || counts.n_failed > counts.n_ended || counts.n_ended > counts.n_steps)
-    return FALSE;
-  g_autofree char *text = inf_step_counts_describe (&counts, 0);
-  parser->func (&(InfProgressLine){ INF_PROGRESS_FRACTION, .text = text, .counts = &counts },
-                parser->user_data);
-  return TRUE;
-}
-
-static gboolean
 try_special (InfProgressParser *parser, const char *text)
 {
   double fraction;
@@ -145,8 +129,13 @@ try_special (InfProgressParser *parser, const char *text)
     }
   if (!skip_word (&text, INF_REPORT_PREFIX))
     return FALSE;
-  if (skip_word (&text, STEPS_WORD))
-    return try_counts (parser, text);
+  if (skip_word (&text, STEP_WORD))
+    {
+      InfProgressLine line = { .kind = INF_PROGRESS_STEP, .text = text };
+
+      parser->func (&line, parser->user_data);
+      return TRUE;
+    }
   if (skip_word (&text, SUMMARY_WORD))
     {
       report_special (parser, INF_PROGRESS_SUMMARY, 0, text);

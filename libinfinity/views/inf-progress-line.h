@@ -9,10 +9,10 @@
 /**
  * InfProgressKind:
  * @INF_PROGRESS_PLAIN: any line of output
- * @INF_PROGRESS_FRACTION: `@infinity progress FRACTION TEXT…` or `@infinity steps ENDED FAILED
- * TOTAL`
+ * @INF_PROGRESS_FRACTION: `@infinity progress FRACTION TEXT…`
  * @INF_PROGRESS_SUMMARY: `@infinity summary TEXT…`
  * @INF_PROGRESS_ANSWER: `@infinity answer VALUE LABEL…`
+ * @INF_PROGRESS_STEP: `@infinity step TEXT…`, from a workflow's queue; the text is not shortened
  */
 typedef enum
 {
@@ -20,6 +20,7 @@ typedef enum
   INF_PROGRESS_FRACTION,
   INF_PROGRESS_SUMMARY,
   INF_PROGRESS_ANSWER,
+  INF_PROGRESS_STEP,
 } InfProgressKind;
 
 /* The steps of a workflow's attempt. */
@@ -48,7 +49,6 @@ typedef struct
   double fraction;
   const char *text;
   gboolean is_cut;
-  const InfStepCounts *counts; /* NULL unless the line reports them */
 } InfProgressLine;
 
 typedef void (*InfProgressLineFunc) (const InfProgressLine *line, gpointer user_data);

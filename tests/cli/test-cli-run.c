@@ -56,8 +56,8 @@ test_success (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
   g_assert_cmpstr (run->err->str, ==,
                    "Running on oak and elm, at 0.004 credits per second.\n"
-                   "Job sum-1 finished after 2.0 s and cost 1.5 credits. Output files are in "
-                   "/out/sum-1\n");
+                   "Job sum-1 finished after 2.0 s and cost 1.5 credits.\n"
+                   "Output files are in /out/sum-1\n");
   spec = g_variant_print (fixture->fake->spec, FALSE);
   inputs = g_strdup_printf ("'inputs': <[('numbers.txt', '%s')]>", fixture->numbers);
   inf_cli_assert_contains (spec, inputs);
@@ -70,7 +70,9 @@ fail_tasks (InfFakeNode *fake)
 {
   inf_fake_node_set_state (fake, "failed",
                            "'cause': <{'code': <'tasks-failed'>}>, 'slurm-job-id': <'42'>,"
-                           " 'array': <{'tasks': <@u 9>, 'done': <@u 6>, 'failed': <@u 3>}>");
+                           " 'array': <{'tasks': <@u 9>, 'done': <@u 6>, 'failed': <@u 3>,"
+                           " 'error': <{'code': <'exited'>, 'status': <2>}>, 'error-count': <@u "
+                           "3>, 'error-index': <@u 7>}>");
 }
 
 static void
@@ -80,7 +82,7 @@ test_array (Fixture *fixture, gconstpointer data)
 
   fixture->fake->on_submitted = fail_tasks;
   g_autoptr (InfCliRun) run = inf_cli_run (dir, "run", "-a", "1-9", "true", NULL);
-  inf_cli_assert_contains (run->err->str, "sum-1_7 (a.fa): exit status 2\n");
+  inf_cli_assert_contains (run->err->str, "3 tasks failed like sum-1_7: exit status 2\n");
   inf_cli_assert_contains (run->err->str, "'infinity job retry sum-1'");
   g_assert_cmpint (run->status, ==, 123);
 
@@ -312,7 +314,7 @@ test_end (Fixture *fixture, gconstpointer data)
   g_autofree char *said = NULL;
 
   current_end = data;
-  said = g_strdup_printf ("Job sum-1 %s after 2.0 s and cost 1.5 credits: ",
+  said = g_strdup_printf ("Job sum-1 %s after 2.0 s and cost 1.5 credits:",
                           g_str_equal (current_end->state, "failed") ? "failed" : "was cancelled");
   fixture->fake->on_submitted = end_so;
   run = inf_cli_run (fixture->dir, "run", "true", NULL);

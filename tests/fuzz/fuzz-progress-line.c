@@ -13,7 +13,7 @@ check (const InfProgressLine *line, gpointer user_data)
   g_assert_true (g_utf8_validate (line->text, -1, NULL));
   for (const char *c = line->text; *c; c = g_utf8_next_char (c))
     g_assert_true (g_unichar_isprint (g_utf8_get_char (c)));
-  if (line->kind != INF_PROGRESS_PLAIN)
+  if (line->kind != INF_PROGRESS_PLAIN && line->kind != INF_PROGRESS_STEP)
     g_assert_cmpuint (strlen (line->text), <=, INF_PROGRESS_TEXT_MAX_BYTES);
   g_assert_true (line->fraction >= 0 && line->fraction <= 1);
   inf_epilogue_add_line (user_data, line->text, TRUE);

@@ -773,14 +773,58 @@ def new_sandbox_stays_frozen(grid):
     expect(grid.tasks("wait-1", "state"), ["failed", "done"])
 
 
+def tasks_have_answers(grid):
+    grid.script("task", """case $1 in
+  1) echo working; echo 0.5; echo; echo noise >&2 ;;
+  2) echo '@infinity answer 7 the sum'; seq 20000 ;;
+  3) seq -s '' 3000 ;;
+  5) echo early >&2; exit 2 ;;
+  [67]) echo 1; echo "cannot open 'part-$1': no such file" >&2; echo 'Execution halted' >&2; exit 1 ;;
+esac""")
+    printed = grid.type("infinity run --array 1-7 ./task {} 2>&1 >/dev/null", status=TASKS_FAILED)
+    assert "\n2 tasks failed like task-1_6: cannot open 'part-6': no such file\n" in printed, printed
+    grid.type("infinity daemon stop; infinity daemon start")
+    long_number = "".join(map(str, numbers(1, 3000)))[:197] + "…"
+    expect(grid.tasks("", "answer"), ["0.5", "7", long_number, "", "", "", ""])
+    expect(grid.tasks("", "reason")[4:6], ["early", "cannot open 'part-6': no such file"])
+    assert re.search(r"^ *1 +done .* 0\.5 ", grid.type("infinity job tasks"), re.M)
+    await_value(lambda: [peer["hosting"] for peer in grid.query("peers") if peer["name"] in ("elm", "ash")], [True] * 2)
+
+
+def typo_stops_the_array(grid):
+    grid.write("typo.py", "import time\ntime.sleep(0.2)\nprnt(1)\n")
+    printed = grid.type("infinity run --array 1-500 /usr/bin/python3 typo.py {} 2>&1", status=TASKS_FAILED)
+    expect(printed.count("Traceback"), 1)
+    assert "tasks failed like typo.py-1_1: NameError" in printed, printed
+    job = grid.query("job show")
+    expect(job["cause"]["code"], "first-tasks-failed")
+    assert job["array"]["failed"] >= 10 and job["array"]["cancelled"] > 0, job["array"]
+
+    # A retry runs all tasks anyway.
+    grid.write("typo.py", "import os, sys\nos._exit(sys.argv[1] != '500')\n")
+    grid.type("infinity job retry; infinity job wait", status=TASKS_FAILED)
+    expect((grid.count("", "done"), grid.count("", "failed")), (1, 499))
+
+
+def slow_success_continues_the_array(grid):
+    grid.script("slow", f"[ $1 = 1 ] || exec sh -c 'sleep 0.3; exit 1'\n{HOLD}")
+    grid.type("infinity submit --host elm --array 1-40 ./slow {}")
+    held = grid.await_held(1)
+    poll(lambda: grid.count("", "failed") >= 10 and grid.count("", "running") == 1, lambda: grid.query("job show"))
+    grid.release(held)
+    grid.finish("slow-1", status=TASKS_FAILED)
+    expect(grid.tasks("", "state"), ["done"] + ["failed"] * 39)
+
+
 GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
-               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task],
+               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task, tasks_have_answers],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,
               retry_of_updated_files, retry_after_a_rollback, retry_keeps_edits, removed_file_is_no_conflict,
-              retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk, new_sandbox_stays_frozen],
+              retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk, new_sandbox_stays_frozen,
+              typo_stops_the_array, slow_success_continues_the_array],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds,
                 stops_keep_unsaved_tasks, separate_folders_deliver_early],
     "night": [checkpoints_arrive_early, night_with_a_hungry_task, night_with_mounted_inputs, night_with_a_power_failure,

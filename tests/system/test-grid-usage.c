@@ -97,7 +97,7 @@ test_output_locations (void)
   grid_assert_prints (grid, "infinity run -q --to logged ./logger; ls logged; cat logged/log.txt",
                       "*Warning: 1 of the job's files*\nlog.txt\nmine\n");
   grid_assert_prints (grid, "infinity run --to empty /bin/true",
-                      "*The log is in */results/true-1\n");
+                      "*Job true-1 finished after * and cost *.\n");
 
   grid_write_script (grid, "scan", "mkdir -p res/deep; cp case/-0.5 res/deep/-180; touch core");
   grid_assert_prints (

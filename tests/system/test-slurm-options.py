@@ -35,7 +35,7 @@ def logs(grid):
     job = grid.type(f"{SUBMIT} -o logs/%j.out -e ./err --retrieve '*.txt' job.sh").strip()
     grid.type(f"infinity job wait {job}; test -e a.txt; test ! -e b.dat; test ! -e unused")
     expect((grid.read(f"logs/{job}.out"), grid.read("err")), ("out\n", "err\n"))
-    assert re.search(r"^STATE +STARTED", grid.type(f"infinity job show {job}"), re.M)
+    assert grid.query(f"job show {job}")["steps"]
     for arguments in "-o '*.txt' job.sh", "-o a.txt -o b.dat job.sh", "--output a.txt /bin/true":
         expect_refusal(grid, f"{RUN} {arguments}", "write --retrieve '")
     grid.type("echo 1 >a.csv; echo 1 >logs/c.csv")

@@ -183,7 +183,8 @@ def sent_caches(case):
         printed = case.type(f"infinity run -q {ranks} --with ~/.cache/huggingface/hub/model ./job")
         assert sorted(printed.split()) == ["17", "17", "hub", "hub"], printed
     printed = case.type("XDG_CACHE_HOME=~/moved infinity run -n 1 --with ~/moved ./job 2>&1")
-    assert re.search(r"not sent: huggingface/token;.*\n17\nhub\n(?!token).*No output files", printed, re.S), printed
+    assert re.search(r"not sent: huggingface/token;.*\n17\nhub\n(?!token).*finished after", printed, re.S), printed
+    assert "Output files" not in printed, printed
     assert "discarded" not in printed, printed
     assert case.type("infinity run -q -n 1 --input ~/moved ls ~/moved/huggingface") == "hub\n"
 
@@ -532,7 +533,7 @@ println("answer ", Model.answer(), " ", is_compiled)
     assert "answer 17 true" in printed and not re.search("^Warning|retrying|not sent", printed, re.M), printed
     # Other options need other compiled code, as another processor would.
     printed = case.type(f"{first}; infinity run julia --check-bounds=yes load.jl 2>&1")
-    assert 'answer 17 ["compiled"' in printed and "No output files" in printed, printed
+    assert 'answer 17 ["compiled"' in printed and "Output files" not in printed, printed
 
 
 def juliaup(case):
@@ -546,7 +547,7 @@ def juliaup(case):
         "InstalledChannels": {"1.10.0": {"Version": version}}}))
     case.type("mkdir -p ~/.julia; mv juliaup ~/.julia")
     printed = case.type(f"PATH={prefix}/bin:$PATH infinity run julia 2>&1")
-    assert "\nstarted\n" in printed and "No output files" in printed and "Warning" not in printed, printed
+    assert "\nstarted\n" in printed and "Output files" not in printed and "Warning" not in printed, printed
 
 
 def jupyter_kernel(case):

@@ -125,6 +125,17 @@ def outcomes(grid):
     assert "--workflow" in grid.type("infinity run --wait plain.sh")
 
 
+def steps_are_tasks(grid):
+    printed = run(grid, """printf 'no newline'; a=$(add -J prepare -a 1-2 --wrap true)
+        b=$(add -J fit -d afterok:$a --wrap 'echo "Error: no data" >&2; echo Execution halted >&2; exit 6')
+        add -J plot -d afterok:$b --wrap true >/dev/null""", status=6)
+    assert "step fit failed: Error: no data" in printed and "@infinity" not in printed, printed
+    expect([(task["value"], task["state"], task["reason"]) for task in grid.query("job tasks")],
+           [("prepare_1", "done", ""), ("prepare_2", "done", ""), ("fit", "failed", "Error: no data"),
+            ("plot", "cancelled", "")])
+    expect(grid.query("job show")["workflow-steps"]["map"], "ddfc")
+
+
 def owner_returns(grid):
     """The interrupted step exits with status 0, and still runs again."""
     grid.set_hosting(SUBMITTER, False)
@@ -141,4 +152,5 @@ WORD=third sbatch -d afterok:$b --wrap 'echo $WORD >>order'""")
 
 
 if __name__ == "__main__":
-    run_cases({"all": [calls_of_tools, allocations, dependencies, signals, outcomes, owner_returns]}, n_hosts=3)
+    run_cases({"all": [calls_of_tools, allocations, dependencies, signals, outcomes, steps_are_tasks, owner_returns]},
+              n_hosts=3)

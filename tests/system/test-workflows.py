@@ -125,7 +125,7 @@ def queue_is_only_for_restarts(grid):
     await_command_exit(grid, "queue-1")
     grid.finish("queue-1", status=1)
     for printed in grid.type("infinity job wait queue-1 2>&1", status=1), grid.type("infinity job show queue-1"):
-        expect_in(printed, "appended to files twice", " over all attempts")
+        expect_in(printed, "appended to files twice")
     expect_in(grid.type("infinity job show queue-1"), "Workflow: 2 of 2 steps, 1 failed, 1 restart")
     expect((grid.read("runs"), grid.read_all(".inf*"), grid.query("job show queue-1")["notice"]), ("all\na\n", {}, ""))
     grid.type("touch fixed; infinity job retry queue-1")

@@ -185,6 +185,7 @@ static const InfBusMethod methods[] = {
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },
   { "OpenChannel", G_CALLBACK (handle_open_channel), INF_BUS_OP },
   { "ListArrayTasks", G_CALLBACK (inf_ops_list_array_tasks), INF_BUS_LARGE_OP },
+  { "ListAnswers", G_CALLBACK (inf_ops_list_answers) },
   { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
   { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },
   { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },

@@ -640,6 +640,20 @@ inf_ops_list_array_tasks (InfOp *op, const char *text, const char *state, guint 
 }
 
 GVariant *
+inf_ops_list_answers (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  if (!job)
+    return NULL;
+  g_autoptr (GArray) points = inf_job_queue_list_answers (inf_node_get_jobs (node), job, error);
+  if (!points)
+    return NULL;
+  return g_variant_new_fixed_array (G_VARIANT_TYPE ("(dd)"), points->data, points->len,
+                                    g_array_get_element_size (points));
+}
+
+GVariant *
 inf_ops_read_task_log (InfNode *node, const char *text, guint index, guint64 offset, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);

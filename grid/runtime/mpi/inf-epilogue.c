@@ -1,7 +1,9 @@
 #include "grid/runtime/mpi/inf-epilogue.h"
 
+#include "common/inf-sanitize.h"
 #include "grid/runtime/mpi/inf-mpiexec-output.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "libinfinity/views/inf-report-filter.h"
 
 #include <signal.h>
 #include <string.h>
@@ -130,10 +132,54 @@ find_frame (const char *line)
 }
 
 /* Returns FALSE if @text, the next lines of standard error, has no message of mpiexec. */
-gboolean
-inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text, gsize size_bytes)
+static gboolean
+may_be_from_mpiexec (const InfEpilogue *self, const char *text, gsize size_bytes)
 {
   return self->is_framed || memmem (text, size_bytes, INF_MPIEXEC_FRAME, INF_MPIEXEC_N_DASHES);
+}
+
+/* Returns: the start of the last complete line in @text that could explain a failure, or @text */
+static const char *
+find_last_output (const char *text, gsize size_bytes)
+{
+  const char *end = memrchr (text, '\n', size_bytes), *before;
+
+  for (; end && (before = memrchr (text, '\n', (gsize)(end - text))); end = before)
+    {
+      g_autofree char *line = inf_sanitize_line (before + 1, end - before - 1, G_MAXSIZE);
+
+      if (inf_epilogue_is_informative (line))
+        return before + 1;
+    }
+  return text;
+}
+
+/**
+ * inf_epilogue_feed_parser:
+ * @parser: of the stream that @text continues; its callback adds the lines to @self
+ *
+ * Feeds @parser the part of @text that matters. Parsing every line would limit a job's output to a
+ * few MB/s. Most pieces have no report and no message of mpiexec, and then only their first and
+ * last lines matter.
+ */
+void
+inf_epilogue_feed_parser (const InfEpilogue *self, InfProgressParser *parser, const char *text,
+                          gsize size_bytes, gboolean is_error)
+{
+  const char *end = text + size_bytes;
+  const char *first_end = memchr (text, '\n', size_bytes);
+
+  if (first_end)
+    {
+      inf_progress_parser_feed (parser, text, (gsize)(first_end + 1 - text));
+      text = first_end + 1;
+      size_bytes = (gsize)(end - text);
+      gboolean has_report
+          = memmem (text, size_bytes, INF_REPORT_PREFIX, strlen (INF_REPORT_PREFIX)) != NULL;
+      if (!has_report && !(is_error && may_be_from_mpiexec (self, text, size_bytes)))
+        text = find_last_output (text, size_bytes);
+    }
+  inf_progress_parser_feed (parser, text, (gsize)(end - text));
 }
 
 /**

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "libinfinity/views/inf-progress-line.h"
 
 /**
  * InfEpilogue:
@@ -30,8 +30,8 @@ gssize inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes);
 
 void inf_epilogue_clear (InfEpilogue *self);
 gboolean inf_epilogue_is_informative (const char *line);
-gboolean inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text,
-                                           gsize size_bytes);
+void inf_epilogue_feed_parser (const InfEpilogue *self, InfProgressParser *parser, const char *text,
+                               gsize size_bytes, gboolean is_error);
 void inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error);
 const char *inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status);
 char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host);

@@ -27,6 +27,13 @@
 /* In a workflow's working directory: its steps, once the command has exited. If an attempt finds
  * this file, it runs the unfinished steps instead of the command. */
 #define INF_STEP_QUEUE_FILE ".infinity-steps"
+/* A workflow's queue reports each changed step in the job's standard output, in one line:
+ *
+ *   @infinity step POSITION ID STATE STATUS MICROSECONDS␤HOSTS␤NAME␤ERROR LINE␤ERROR LINE…
+ *
+ * POSITION counts the steps from 0, and STATE is that of an array task. */
+#define INF_STEP_REPORT_SEPARATOR "␤"
+#define INF_STEP_MAX_QUEUED 1000000
 /* In a workflow's step: the lines of its host file, separated by commas, and its private files. */
 #define INF_STEP_HOSTS_VARIABLE "INFINITY_STEP_HOSTS"
 #define INF_STEP_DIR_VARIABLE "INFINITY_STEP_DIR"

@@ -49,12 +49,13 @@ static struct
   struct pollfd fds[N_FDS];
   int output_file;
   int error_file;
-  pid_t script;             /* 0 after it has exited */
-  int status;               /* of the script, after it has exited */
-  long long drain_end_us;   /* likewise */
-  bool has_lost_output;     /* whether a write to one of the files has failed */
-  bool is_in_line;          /* whether standard output has an incomplete line */
-  InfStepProgress progress; /* not printed yet, unless it has no steps */
+  pid_t script;           /* 0 after it has exited */
+  int status;             /* of the script, after it has exited */
+  long long drain_end_us; /* likewise */
+  bool has_lost_output;   /* whether a write to one of the files has failed */
+  bool is_in_line;        /* whether standard output has an incomplete line */
+  char *reports;          /* not printed yet */
+  size_t reports_bytes;
 } runner;
 
 static volatile sig_atomic_t is_in_grace;
@@ -108,27 +109,34 @@ copy_output (struct pollfd *from, int stream, int file)
   inf_step_write_all (stream, data, size_bytes);
 }
 
-/* Only the latest counts matter. */
+/* A full pipe is read at once, so nothing is left when the script has exited. */
 static void
 read_progress (void)
 {
-  InfStepProgress progress;
+  runner.reports = inf_step_need (realloc (runner.reports, runner.reports_bytes + READ_BYTES));
+  ssize_t n_read
+      = read (runner.fds[PROGRESS].fd, runner.reports + runner.reports_bytes, READ_BYTES);
 
-  while (read (runner.fds[PROGRESS].fd, &progress, sizeof progress) > 0)
-    runner.progress = progress;
+  if (n_read > 0)
+    runner.reports_bytes += (size_t)n_read;
 }
 
 /* A report must be a line of its own, so it waits for the end of the script's current line. */
 static void
 print_progress (bool is_last_chance)
 {
-  InfStepProgress *progress = &runner.progress;
-
-  if (progress->n_steps == 0 || (runner.is_in_line && !is_last_chance))
+  if (runner.reports_bytes == 0 || (runner.is_in_line && !is_last_chance))
     return;
-  dprintf (STDOUT_FILENO, "%s@infinity steps %u %u %u\n", runner.is_in_line ? "\n" : "",
-           progress->n_ended, progress->n_failed, progress->n_steps);
-  progress->n_steps = 0;
+  const char *last_end = memrchr (runner.reports, '\n', runner.reports_bytes);
+  if (!last_end)
+    return;
+
+  size_t size_bytes = (size_t)(last_end + 1 - runner.reports);
+  if (runner.is_in_line)
+    inf_step_write_all (STDOUT_FILENO, "\n", 1);
+  inf_step_write_all (STDOUT_FILENO, runner.reports, size_bytes);
+  runner.reports_bytes -= size_bytes;
+  memmove (runner.reports, last_end + 1, runner.reports_bytes);
 }
 
 static void
@@ -249,7 +257,7 @@ start_script (char **argv, InfScriptMain run_main)
   int children_fd = watch_children ();
 
   if (children_fd < 0 || pipe2 (output, O_CLOEXEC) != 0 || pipe2 (errors, O_CLOEXEC) != 0
-      || pipe2 (progress, O_CLOEXEC | O_NONBLOCK) != 0)
+      || pipe2 (progress, O_CLOEXEC) != 0)
     return false;
   runner.script = fork ();
   if (runner.script < 0)

@@ -3,17 +3,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The progress of a workflow, which the runner prints in the job's log. */
-typedef struct
-{
-  unsigned n_steps;
-  unsigned n_ended;
-  unsigned n_failed;
-} InfStepProgress;
-
 /* Runs in place of a script, and returns its exit status.
  *
- * @progress_fd: a pipe to which it may write an #InfStepProgress after each change */
+ * @progress_fd: a pipe for report lines, which the runner prints between the script's own */
 typedef int (*InfScriptMain) (char **argv, int progress_fd);
 
 size_t inf_step_remove_warnings (char *data, size_t size_bytes);

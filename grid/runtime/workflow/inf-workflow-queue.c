@@ -24,7 +24,6 @@
  * A submission with pending steps is in the ready list, or in the list of the one step that it
  * waits for, or at its array's limit. So the end of a step touches only its dependents. */
 
-#define MAX_STEPS 1000000
 /* Smaller steps can pass this many submissions that don't fit into the free slots. */
 #define MAX_PASSED 100
 #define SAVED_STEP_BYTES offsetof (InfQueuedStep, submission)
@@ -116,7 +115,7 @@ typedef struct
   unsigned n;
 } LoadedTexts;
 
-static Step *steps[MAX_STEPS];
+static Step *steps[INF_STEP_MAX_QUEUED];
 static Entries ready = TAILQ_HEAD_INITIALIZER (ready);
 static InfQueueTotals totals;
 static int file_fd = -1; /* open once the workflow's command has ended */
@@ -376,15 +375,16 @@ parse_submission (Entry *entry, char **words, uint32_t **ret_indices, FILE *erro
     }
   entry->public.options = reader.options;
   if (options->array)
-    n_steps = inf_slurm_parse_range (options->array, MAX_STEPS, ret_indices, &entry->max_running);
+    n_steps = inf_slurm_parse_range (options->array, INF_STEP_MAX_QUEUED, ret_indices,
+                                     &entry->max_running);
   if (n_steps == 0)
     {
       fprintf (errors, "invalid array: expected numbers such as 1-100, 1,5,9 or 0-90:10%%4");
       return 0;
     }
-  if (n_steps > MAX_STEPS - totals.n_steps)
+  if (n_steps > INF_STEP_MAX_QUEUED - totals.n_steps)
     {
-      fprintf (errors, "a workflow can have at most %d steps", MAX_STEPS);
+      fprintf (errors, "a workflow can have at most %d steps", INF_STEP_MAX_QUEUED);
       return 0;
     }
   if (!parse_dependency (entry, options->dependency))
@@ -414,7 +414,7 @@ add_step (InfSubmission *submission, unsigned index)
 {
   Step *step = inf_step_need (calloc (1, sizeof *step));
 
-  assert (totals.n_steps < MAX_STEPS);
+  assert (totals.n_steps < INF_STEP_MAX_QUEUED);
   step->public.id = totals.first_id + totals.n_steps;
   step->public.index = index;
   step->public.submission = submission;
@@ -468,8 +468,6 @@ count_end (const InfQueuedStep *step)
   if (status == 0 && step->state != INF_QUEUED_COMPLETED)
     status = EXIT_FAILURE;
   totals.n_ended++;
-  if (has_failed)
-    totals.n_failed++;
   if (has_failed && step->is_unattended && totals.status == 0)
     totals.status = status;
 
@@ -487,6 +485,7 @@ set_state (InfQueuedStep *step, InfQueuedState state)
   Entry *entry = (Entry *)step->submission;
 
   step->state = state;
+  step->is_reported = false;
   step->is_unattended = file_fd >= 0;
   TAILQ_CONCAT (&ready, &((Step *)step)->dependents, link);
   if (entry->is_at_limit)
@@ -502,7 +501,8 @@ inf_workflow_queue_mark_running (InfQueuedStep *step)
   assert (step->state == INF_QUEUED_PENDING);
   assert (!step->is_cancelled);
   step->submission->n_running++;
-  step->start_s = inf_step_now_us () / 1000000;
+  step->start_us = inf_step_now_us ();
+  step->start_s = step->start_us / 1000000;
   set_state (step, INF_QUEUED_RUNNING);
   save_step (step);
 }
@@ -516,6 +516,7 @@ inf_workflow_queue_mark_ended (InfQueuedStep *step, InfQueuedState state)
     {
       assert (step->submission->n_running > 0);
       step->submission->n_running--;
+      step->run_us = inf_step_now_us () - step->start_us;
     }
   step->end_s = inf_step_now_us () / 1000000;
   set_state (step, state);

@@ -51,7 +51,11 @@ typedef struct
   time_t end_s;       /* likewise; 0 until it ends */
   /* The fields above are saved. */
   InfSubmission *submission;
-  const char *nodes; /* the names of its hosts, if it has started in this attempt */
+  const char *nodes;  /* the names of its hosts, if it has started in this attempt */
+  long long start_us; /* like start_s, if it has started in this attempt */
+  long long run_us;   /* if it has also ended in this attempt */
+  char *error_lines;  /* of a failure that is not reported yet, or NULL */
+  bool is_reported;   /* in its current state */
 } InfQueuedStep;
 
 typedef struct
@@ -59,7 +63,6 @@ typedef struct
   unsigned first_id;
   unsigned n_steps;
   unsigned n_ended;
-  unsigned n_failed;
   int status; /* of the first unattended step that failed */
 } InfQueueTotals;
 

@@ -15,6 +15,7 @@
 #include "grid/runtime/step/inf-step-slots.h"
 #include "grid/runtime/step/inf-step-socket.h"
 #include "grid/runtime/workflow/inf-workflow-query.h"
+#include "grid/runtime/workflow/inf-workflow-report.h"
 #include "grid/runtime/workflow/inf-workflow-step.h"
 
 #include <assert.h>
@@ -103,7 +104,10 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
   if (step->status == 0 && result->has_timed_out)
     step->status = EXIT_FAILURE;
   if (inf_queued_state_is_failure (state))
-    print_failure (step, lines);
+    {
+      print_failure (step, lines);
+      inf_workflow_report_keep_errors (step, lines);
+    }
   /* A shell continues after a missing command. The submitter looks for its message in the log. */
   else if (strstr (lines, ": command not found") || strstr (lines, ": not found"))
     fprintf (stderr, "Step %s (%s) did not find a command:\n%s\n",
@@ -518,26 +522,20 @@ reap_command (void)
   on_command_ended ();
 }
 
-/* Sends the counts of steps if they have changed, but at most once in REPORT_INTERVAL_US. Returns
- * the milliseconds until a delayed report is due, or -1. */
+/* Reports the changed steps, but at most once in REPORT_INTERVAL_US, so that a short step takes
+ * only one line. Returns the milliseconds until the next report is due. */
 static int
-report_progress (int fd, bool is_urgent)
+report_progress (FILE *stream, bool is_urgent)
 {
-  static InfStepProgress reported;
   static long long due_us;
-  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
   long long now_us = inf_step_now_us ();
 
-  if (totals->n_steps == reported.n_steps && totals->n_ended == reported.n_ended)
-    return -1;
-  if (now_us < due_us && !is_urgent)
-    return (int)((due_us - now_us) / 1000) + 1;
-  reported.n_steps = totals->n_steps;
-  reported.n_ended = totals->n_ended;
-  reported.n_failed = totals->n_failed;
-  due_us = now_us + REPORT_INTERVAL_US;
-  inf_step_write_all (fd, &reported, sizeof reported);
-  return -1;
+  if (now_us >= due_us || is_urgent)
+    {
+      inf_workflow_report_changes (stream);
+      due_us = now_us + REPORT_INTERVAL_US;
+    }
+  return (int)((due_us - now_us) / 1000) + 1;
 }
 
 /* The hosts of this attempt may be smaller than those for which the steps were submitted. */
@@ -663,6 +661,8 @@ is_finished (void)
 int
 inf_workflow_run (char **argv, int progress_fd)
 {
+  FILE *progress = inf_step_need (fdopen (progress_fd, "w"));
+
   if (!start_workflow (argv))
     return inf_step_fail ("cannot start the workflow");
   for (;;)
@@ -672,11 +672,11 @@ inf_workflow_run (char **argv, int progress_fd)
         inf_workflow_queue_offer (start_step);
       if (is_finished ())
         break;
-      int report_timeout_ms = report_progress (progress_fd, is_in_grace);
+      int report_timeout_ms = report_progress (progress, is_in_grace);
       bool must_poll = waits_for_srun || n_lost > 0;
       handle_events (must_poll ? RETRY_MS : report_timeout_ms);
     }
-  report_progress (progress_fd, true);
+  report_progress (progress, true);
   inf_workflow_queue_close ();
   if (command_status != 0)
     return command_status;

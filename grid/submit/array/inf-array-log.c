@@ -12,6 +12,8 @@
 /* How long one call may keep the main loop busy. */
 #define MAX_COPY_US (20 * G_TIME_SPAN_MILLISECOND)
 #define MAX_READ_BYTES (1024 * 1024)
+/* Longer output of a failed task is always copied. */
+#define MAX_COMPARED_BYTES (64 * 1024)
 
 static char *
 dup_kept_path (const InfJob *array, guint batch)
@@ -41,12 +43,48 @@ inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTas
   inf_job_log_replay_from (log, job->run.log.start_bytes);
 }
 
+void
+inf_array_log_clear (InfArrayLog *self)
+{
+  g_clear_pointer (&self->last_errors, g_bytes_unref);
+}
+
+static gboolean
+collect_errors (GBytes *data, gboolean is_error, gpointer user_data)
+{
+  GByteArray *errors = user_data;
+
+  if (is_error)
+    g_byte_array_append (errors, g_bytes_get_data (data, NULL), g_bytes_get_size (data));
+  return TRUE;
+}
+
+/* Starts to copy the task in @row, whose records are in the log at @path. A typo gives all tasks
+ * the same traceback, so a failed task's standard error is left out if it equals the last one's. */
+static void
+begin_task (InfArrayLog *self, const InfTaskRow *row, const char *path)
+{
+  guint32 offset = row->log_start_bytes;
+
+  self->offset = offset;
+  self->skips_errors = FALSE;
+  if (row->state != INF_ARRAY_TASK_FAILED || row->log_end_bytes - offset > MAX_COMPARED_BYTES)
+    return;
+
+  GByteArray *collected = g_byte_array_new ();
+  inf_batch_report_read_output (path, &offset, row->log_end_bytes, collect_errors, collected);
+  g_autoptr (GBytes) last_errors = self->last_errors;
+  self->last_errors = g_byte_array_free_to_bytes (collected);
+  self->skips_errors = last_errors && g_bytes_equal (last_errors, self->last_errors);
+}
+
 static gboolean
 copy_output (GBytes *data, gboolean is_error, gpointer user_data)
 {
   InfArrayLog *self = user_data;
 
-  inf_job_log_add (self->log, data, is_error);
+  if (!is_error || !self->skips_errors)
+    inf_job_log_add (self->log, data, is_error);
   return g_get_monotonic_time () < self->deadline_us;
 }
 
@@ -72,7 +110,7 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
         continue;
       g_autofree char *path = dup_kept_path (self->job, row->batch);
       if (self->offset == 0)
-        self->offset = row->log_start_bytes;
+        begin_task (self, row, path);
       gboolean is_intact = inf_batch_report_read_output (path, &self->offset, row->log_end_bytes,
                                                          copy_output, self);
       if (!is_intact || inf_job_log_is_truncated (self->log))

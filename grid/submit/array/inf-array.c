@@ -24,6 +24,8 @@
 #define MAX_CARRIED_BYTES ((guint64)256 * 1024 * 1024)
 /* An array without usable hosts fails if this many transfers or checks have failed in a row. */
 #define MAX_FAILURES 8
+/* If this many tasks fail before one succeeds, the command is probably wrong. */
+#define MAX_FIRST_FAILS 10
 
 struct _InfArray
 {
@@ -57,6 +59,7 @@ inf_array_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   g_ptr_array_unref (self->batches);
   inf_array_placer_clear (&self->placer);
+  inf_array_log_clear (&self->log);
   g_clear_pointer (&self->table, inf_task_table_free);
   g_clear_pointer (&self->inputs, inf_array_inputs_free);
   g_clear_error (&self->delivery_error);
@@ -318,14 +321,14 @@ static void
 fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTaskStop stop)
 {
   g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
-  const InfTaskRow failed = { .position = row->position,
-                              .host = batch->host,
-                              .exit_status = -1,
-                              .state = INF_ARRAY_TASK_FAILED,
-                              .stop = stop };
+  InfTaskRow failed = { .position = row->position,
+                        .host = batch->host,
+                        .exit_status = -1,
+                        .state = INF_ARRAY_TASK_FAILED,
+                        .stop = stop };
 
   if (stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
-    inf_task_table_set_reason (self->table, row, batch->run->cause->detail);
+    failed.line = batch->run->cause->detail;
   g_array_append_val (rows, failed);
   inf_task_table_commit (self->table, rows, NULL);
 }
@@ -561,14 +564,12 @@ count_committed (const InfTaskTable *table, InfArrayTaskState state)
   return n;
 }
 
-/* Returns whether the failed tasks have reached --max-fails. Those that are only reported count
- * too, while they can be expected to be delivered. */
-static gboolean
-has_too_many_fails (InfArray *self)
+/* Tasks that are only reported count too, while they can be expected to be delivered. */
+static guint
+count_failed (InfArray *self)
 {
-  if (self->job->spec->max_fails == 0)
-    return FALSE;
   guint n_failed = count_committed (self->table, INF_ARRAY_TASK_FAILED);
+
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
@@ -576,7 +577,35 @@ has_too_many_fails (InfArray *self)
       if (batch->verdict == INF_BATCH_OPEN && !inf_batch_is_silent (batch))
         n_failed += inf_batch_count_failed (batch, batch->n_committed, batch->report.ended->len);
     }
-  return n_failed >= self->job->spec->max_fails;
+  return n_failed;
+}
+
+/* Returns whether the failed tasks have reached --max-fails. */
+static gboolean
+has_too_many_fails (InfArray *self)
+{
+  return self->job->spec->max_fails > 0 && count_failed (self) >= self->job->spec->max_fails;
+}
+
+/* Returns whether no more tasks may start, because many have failed and none has succeeded. A retry
+ * is the user's way to run them anyway, and job scripts run all their tasks, as in Slurm. */
+static gboolean
+has_only_fails (InfArray *self)
+{
+  const InfJob *job = self->job;
+
+  if (job->attempt > 1 || job->spec->is_script || job->spec->max_fails > 0)
+    return FALSE;
+  return job->tasks.counts.n_done == 0 && count_failed (self) >= MAX_FIRST_FAILS;
+}
+
+static gboolean
+are_all_silent (InfArray *self)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    if (!inf_batch_is_silent (self->batches->pdata[i]))
+      return FALSE;
+  return TRUE;
 }
 
 static gboolean
@@ -661,13 +690,29 @@ continue_batch (InfArray *self, InfBatch *batch, WorkLimit limit)
   inf_batch_download (batch);
 }
 
+/* Returns %FALSE while the records from the time of an outage arrive. They may have a success. */
+static gboolean
+are_reports_current (InfArray *self)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    {
+      const InfBatch *batch = self->batches->pdata[i];
+
+      if (inf_batch_is_working (batch) && !inf_batch_is_silent (batch) && !batch->is_current)
+        return FALSE;
+    }
+  return TRUE;
+}
+
 static WorkLimit
 choose_work_limit (InfArray *self)
 {
   /* The array fails only once the failures are delivered, because added software may cure them. */
   if (has_too_many_fails (self) || is_stopping (self->job))
     return WORK_HALT;
-  return is_near_output_limit (self) ? WORK_STARTED_TASKS : WORK_WHOLE_LIST;
+  if (is_near_output_limit (self))
+    return WORK_STARTED_TASKS;
+  return has_only_fails (self) && are_reports_current (self) ? WORK_STARTED_TASKS : WORK_WHOLE_LIST;
 }
 
 /* Removes, stops or continues each batch. */
@@ -704,6 +749,16 @@ check_max_fails (InfArray *self)
                 &(InfCause){ .code = INF_CAUSE_TOO_MANY_FAILS, .found = max_fails });
 }
 
+/* Fails the array once the tasks that were running have failed too, and are delivered. */
+static void
+check_first_fails (InfArray *self)
+{
+  if (!are_all_silent (self) || !has_only_fails (self))
+    return;
+  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
+                &(InfCause){ .code = INF_CAUSE_FIRST_TASKS_FAILED, .found = count_failed (self) });
+}
+
 /* Copies the output of committed tasks to the array's log. Returns whether more is waiting. */
 static gboolean
 advance_log (InfArray *self, gboolean is_over)
@@ -738,6 +793,8 @@ update (gpointer array)
   if (has_pending && !is_stopping (job))
     check_max_fails (self);
   refresh (self);
+  if (has_pending && !is_stopping (job))
+    check_first_fails (self);
   g_autofree const InfTaskRow **rows = inf_task_table_list_rows (self->table);
   inf_array_show_reports (self, rows);
   inf_bad_hosts_update (self->placer.bad_hosts, self->table, rows);
@@ -953,7 +1010,7 @@ must_await_delivery (InfArray *self)
 
   if (self->delivery_error || inf_db_is_disk_full ())
     return TRUE;
-  if (is_near_output_limit (self) || has_too_many_fails (self))
+  if (is_near_output_limit (self) || has_too_many_fails (self) || has_only_fails (self))
     return TRUE;
   for (guint i = 0; i < self->batches->len; i++)
     {
@@ -1012,15 +1069,6 @@ explain_wait (InfArray *self, InfPlan *refusal)
     send_failure (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
   else
     send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, refusal->code, cause);
-}
-
-static gboolean
-are_all_silent (InfArray *self)
-{
-  for (guint i = 0; i < self->batches->len; i++)
-    if (!inf_batch_is_silent (self->batches->pdata[i]))
-      return FALSE;
-  return TRUE;
 }
 
 /* Starts a batch for each of the @plans for which @pool has tasks. */

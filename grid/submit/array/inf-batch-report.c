@@ -124,6 +124,8 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   if (place < self->next_place || place >= size_bytes / sizeof (guint32))
     return FALSE;
   self->next_place = (guint)place + 1;
+  g_clear_pointer (&self->output, inf_task_lines_free);
+  self->output = inf_task_lines_new ();
   self->running = (InfTaskRow){ .log_start_bytes = self->offset,
                                 .exit_status = -1,
                                 .state = INF_ARRAY_TASK_RUNNING };
@@ -148,9 +150,10 @@ add_written_range (InfBatchReport *self, const Record *record)
     inf_record_list_add (self->written_ranges, &inf_output_part_type, &part);
 }
 
-/* Moves the running task to the ended ones. It has failed if it was stopped. */
+/* Moves the running task to the ended ones. It has failed if it was stopped.
+ * @line: (nullable): see #InfTaskRow */
 static void
-end_task (InfBatchReport *self, InfTaskStop stop)
+end_task (InfBatchReport *self, InfTaskStop stop, const char *line)
 {
   InfTaskRow *row = &self->running;
 
@@ -163,6 +166,7 @@ end_task (InfBatchReport *self, InfTaskStop stop)
       row->state = INF_ARRAY_TASK_FAILED;
       self->n_failed++;
     }
+  inf_task_row_set_line (row, self->lines, line);
   g_array_append_val (self->ended, *row);
 }
 
@@ -171,16 +175,18 @@ take_data (InfBatchReport *self, const Record *record)
 {
   if (is_kind (record, "killed"))
     {
-      char *reason = inf_sanitize_line (record->data, (gssize)record->numbers[0],
-                                        INF_BATCH_MAX_REASON_BYTES);
+      g_autofree char *reason
+          = inf_sanitize_line (record->data, (gssize)record->numbers[0], INF_TASK_LINE_MAX_BYTES);
 
-      g_hash_table_insert (self->reasons, GUINT_TO_POINTER (self->running.position), reason);
-      end_task (self, INF_TASK_STOP_RESOURCE_LIMIT);
+      end_task (self, INF_TASK_STOP_RESOURCE_LIMIT, reason);
     }
   else if (is_kind (record, "wrote"))
     add_written_range (self, record);
   else
-    self->running.log_end_bytes = self->offset;
+    {
+      inf_task_lines_add (self->output, record->data, record->numbers[0], is_kind (record, "err"));
+      self->running.log_end_bytes = self->offset;
+    }
 }
 
 /* Applies a record while a task is running. Returns whether it is valid there. */
@@ -208,7 +214,8 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
     return FALSE;
   row->exit_status = (gint16)record->numbers[0];
   row->run_us = (gint64)MIN (record->numbers[1], batch->task_limit_us);
-  end_task (self, is_timeout ? INF_TASK_STOP_TIME_LIMIT : INF_TASK_STOP_NONE);
+  g_autofree char *line = inf_task_lines_finish (self->output, (guint)row->exit_status);
+  end_task (self, is_timeout ? INF_TASK_STOP_TIME_LIMIT : INF_TASK_STOP_NONE, line);
   return TRUE;
 }
 
@@ -246,7 +253,7 @@ inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch, const
     {
       report->ended = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
       report->written_ranges = inf_record_list_new ();
-      report->reasons = g_hash_table_new_full (NULL, NULL, NULL, g_free);
+      report->lines = g_string_chunk_new (1024);
     }
   while (file && !report->is_done && !report->is_invalid)
     {
@@ -263,7 +270,8 @@ inf_batch_report_clear (InfBatchReport *report)
 {
   g_clear_pointer (&report->ended, g_array_unref);
   g_clear_pointer (&report->written_ranges, g_ptr_array_unref);
-  g_clear_pointer (&report->reasons, g_hash_table_unref);
+  g_clear_pointer (&report->output, inf_task_lines_free);
+  g_clear_pointer (&report->lines, g_string_chunk_free);
 }
 
 /**

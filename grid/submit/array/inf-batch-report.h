@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/submit/array/inf-task-lines.h"
 #include "grid/submit/array/inf-task-table.h"
 
 /**
@@ -11,7 +12,6 @@
  * @is_done: whether the job folder has the work of exactly the tasks in @ended
  * @n_saved: how many of them were ended when the runner last requested a checkpoint
  * @n_discarded: the tasks that were interrupted, or dropped from @ended; they took @discarded_us
- * @reasons: position → why the host killed that task
  * @is_invalid: whether the host broke the protocol
  *
  * The untrusted records that a batch's task runner has printed; see inf-batch-protocol.h.
@@ -27,13 +27,14 @@ typedef struct
   guint n_saved;
   guint n_discarded;
   gint64 discarded_us;
-  GHashTable *reasons;
   GPtrArray *written_ranges; /* an InfOutputPart for each `wrote` record */
   gboolean is_invalid;
 
   /*< private >*/
   guint32 offset;
   guint saved_place;
+  InfTaskLines *output; /* of the running task, or NULL */
+  GStringChunk *lines;  /* of the ended tasks */
 } InfBatchReport;
 
 /* Returns: whether to continue */

@@ -568,16 +568,6 @@ inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **e
     return FALSE;
   if (!inf_task_table_commit (table, rows, error))
     return FALSE;
-  for (guint i = 0; i < rows->len; i++)
-    {
-      const InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
-
-      if (row->stop != INF_TASK_STOP_RESOURCE_LIMIT)
-        continue;
-      const char *reason
-          = g_hash_table_lookup (self->report.reasons, GUINT_TO_POINTER (row->position));
-      inf_task_table_set_reason (table, row, reason);
-    }
   self->n_committed = n_tasks;
   if (inf_batch_is_over (self))
     self->verdict = INF_BATCH_ACCEPTED;

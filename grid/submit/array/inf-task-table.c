@@ -1,13 +1,30 @@
 #include "grid/submit/array/inf-task-table.h"
 
-#include "common/inf-quantity.h"
+#include "grid/submit/array/inf-task-lines.h"
+#include "grid/submit/array/inf-task-summary.h"
 
 #include <string.h>
 
 /* The job store has a journal for each array. Its first record holds the files or lines. Each later
- * one holds the rows that were committed together. */
+ * one holds the rows that were committed together, and a NUL-terminated line for each. */
 
-#define MAX_REASONS 100
+#define SAVED_ROW_BYTES G_STRUCT_OFFSET (InfTaskRow, line)
+
+G_STATIC_ASSERT (SAVED_ROW_BYTES == 32);
+
+/* Copies @line (nullable) into @lines, for a @row that has its final state. */
+void
+inf_task_row_set_line (InfTaskRow *row, GStringChunk *lines, const char *line)
+{
+  row->line = line && *line ? g_string_chunk_insert_const (lines, line) : NULL;
+  if (row->state != INF_ARRAY_TASK_FAILED)
+    return;
+  /* The status and the output of a task that was stopped say nothing about the reason. */
+  if (row->stop == INF_TASK_STOP_TIME_LIMIT)
+    row->error_hash = 0;
+  else
+    row->error_hash = inf_task_line_hash_error (line) + (guint)row->exit_status;
+}
 
 /* Starts the journal of @job, and discards one from an interrupted release.
  * @values is as in #InfJobSnapshot. */
@@ -18,7 +35,7 @@ inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values, GE
 
   if (!inf_job_store_remove_tasks (store, job, error))
     return FALSE;
-  return inf_job_store_append_tasks (store, job, values ?: none, error);
+  return inf_job_store_append_tasks (store, job, &(InfTaskRecord){ .rows = values ?: none }, error);
 }
 
 /* @record has a NUL-terminated value for each index from 1. Returns whether it is valid. */
@@ -58,26 +75,35 @@ make_queued_row (guint position)
 
 /* Replaces rows with those in a @record of the journal. Returns whether it is valid. */
 static gboolean
-apply (InfTaskTable *self, GBytes *record)
+apply (InfTaskTable *self, const InfTaskRecord *record)
 {
   gsize size_bytes;
-  const InfTaskRow *rows = g_bytes_get_data (record, &size_bytes);
+  const char *rows = g_bytes_get_data (record->rows, &size_bytes);
+  gsize lines_bytes = 0;
+  const char *lines = record->lines ? g_bytes_get_data (record->lines, &lines_bytes) : NULL;
+  gsize line_offset = 0;
 
-  for (gsize i = 0; i < size_bytes / sizeof *rows; i++)
+  if (size_bytes % SAVED_ROW_BYTES != 0 || (lines_bytes > 0 && lines[lines_bytes - 1] != '\0'))
+    return FALSE;
+  for (gsize offset = 0; offset < size_bytes; offset += SAVED_ROW_BYTES)
     {
-      const InfTaskRow *row = &rows[i];
+      const char *line = line_offset < lines_bytes ? lines + line_offset : "";
+      InfTaskRow row = { 0 };
 
-      if (row->position >= self->n_tasks || row->state > INF_ARRAY_TASK_CANCELLED
-          || row->stop >= INF_N_TASK_STOPS)
+      line_offset += strlen (line) + 1;
+      memcpy (&row, rows + offset, SAVED_ROW_BYTES);
+      if (row.position >= self->n_tasks || row.state > INF_ARRAY_TASK_CANCELLED
+          || row.stop >= INF_N_TASK_STOPS || !g_utf8_validate (line, -1, NULL))
         return FALSE;
       /* A retry of the array needs no record: it queues what did not succeed in earlier attempts.
        */
-      if (row->state == INF_ARRAY_TASK_DONE || row->attempt == (guint16)self->job->attempt)
-        self->rows[row->position] = *row;
+      if (row.state == INF_ARRAY_TASK_DONE || row.attempt == (guint16)self->job->attempt)
+        inf_task_row_set_line (&row, self->lines, line);
       else
-        self->rows[row->position] = make_queued_row (row->position);
+        row = make_queued_row (row.position);
+      self->rows[row.position] = row;
     }
-  return size_bytes % sizeof *rows == 0;
+  return TRUE;
 }
 
 static gboolean
@@ -87,7 +113,8 @@ read_journal (InfTaskTable *self, const GPtrArray *journal)
 
   if (journal->len == 0)
     return FALSE;
-  if (has_values && !read_values (self, journal->pdata[0]))
+  const InfTaskRecord *first = journal->pdata[0];
+  if (has_values && !read_values (self, first->rows))
     return FALSE;
   for (guint i = 1; i < journal->len; i++)
     if (!apply (self, journal->pdata[i]))
@@ -111,6 +138,7 @@ inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
   g_autoptr (InfTaskTable) self = g_new0 (InfTaskTable, 1);
   self->store = inf_job_store_ref (store);
   self->job = inf_record_ref (job);
+  self->lines = g_string_chunk_new (4096);
   if (!inf_array_range_parse_or_all (&self->range, job->spec->array, job->findings->n_tasks, error))
     return NULL;
   self->n_tasks = self->range.indices->len;
@@ -131,6 +159,7 @@ inf_task_table_free (InfTaskTable *table)
   g_bytes_unref (table->value_bytes);
   inf_job_store_unref (table->store);
   inf_record_unref (table->job);
+  g_string_chunk_free (table->lines);
   g_free (table->values);
   g_free (table->rows);
   g_free (table);
@@ -181,20 +210,28 @@ inf_task_table_is_pending (const InfTaskTable *table, guint position)
 gboolean
 inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error)
 {
+  g_autoptr (GByteArray) saved = g_byte_array_new ();
+  g_autoptr (GByteArray) lines = g_byte_array_new ();
+
   if (rows->len == 0)
     return TRUE;
   for (guint i = 0; i < rows->len; i++)
     {
       InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
+      const char *line = row->line ?: "";
 
       g_assert (row->state >= INF_ARRAY_TASK_DONE);
       row->attempt = (guint16)table->job->attempt;
+      g_byte_array_append (saved, (const guint8 *)row, SAVED_ROW_BYTES);
+      g_byte_array_append (lines, (const guint8 *)line, strlen (line) + 1);
     }
 
-  g_autoptr (GBytes) record = g_bytes_new (rows->data, rows->len * sizeof (InfTaskRow));
-  if (!inf_job_store_append_tasks (table->store, table->job, record, error))
+  g_autoptr (GBytes) saved_bytes = g_byte_array_free_to_bytes (g_steal_pointer (&saved));
+  g_autoptr (GBytes) line_bytes = g_byte_array_free_to_bytes (g_steal_pointer (&lines));
+  const InfTaskRecord record = { .rows = saved_bytes, .lines = line_bytes };
+  if (!inf_job_store_append_tasks (table->store, table->job, &record, error))
     return FALSE;
-  return apply (table, record);
+  return apply (table, &record);
 }
 
 /* Returns: (transfer container): a pointer to each row. The caller may replace some with reports
@@ -219,76 +256,50 @@ get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
   return row->state;
 }
 
-/* @filter: the name of a state, or "" for all */
-static gboolean
-matches_filter (InfArrayTaskState state, const char *filter)
+/* Returns: (transfer full): why a task has failed */
+static InfCause *
+explain_failure (const InfJob *job, const InfTaskRow *row)
 {
-  return *filter == '\0' || g_str_equal (filter, inf_array_task_state_names[state]);
+  InfCause cause = { .code = INF_CAUSE_TASK_STOPPED, .detail = row->line };
+
+  if (row->stop == INF_TASK_STOP_NONE)
+    {
+      cause.code = INF_CAUSE_EXITED;
+      cause.status = row->exit_status;
+      cause.error_line = row->line;
+    }
+  else if (row->stop == INF_TASK_STOP_TIME_LIMIT)
+    cause = (InfCause){ .code = INF_CAUSE_TIME_LIMIT, .limit_us = job->spec->time_limit_us };
+  else if (row->stop == INF_TASK_STOP_CRASH)
+    cause.detail = "killed the task runner";
+  else if (!row->line)
+    cause.detail = "too much memory, disk space or processes";
+  return inf_cause_copy (&cause);
 }
 
-/* Sets all fields of @view except the time left. */
+/* Returns: (transfer full) (nullable): @cause (nullable) in short, for a table that also has the
+ *   exit status */
+static char *
+format_reason (const InfCause *cause)
+{
+  if (inf_cause_is (cause, INF_CAUSE_EXITED) || inf_cause_is (cause, INF_CAUSE_TASK_STOPPED))
+    return g_strdup (cause->detail);
+  return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+}
+
+/* Sets all fields of @view except the time left and the discarded work. */
 void
 inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, InfArrayView *view)
 {
-  /* Each square of the map shows the initial of the most important state in its group of tasks. */
-  static const guint importance[] = { [INF_ARRAY_TASK_DONE] = 1,
-                                      [INF_ARRAY_TASK_CANCELLED] = 2,
-                                      [INF_ARRAY_TASK_QUEUED] = 3,
-                                      [INF_ARRAY_TASK_RUNNING] = 4,
-                                      [INF_ARRAY_TASK_FAILED] = 5 };
-  guint8 shown_importance[INF_ARRAY_MAX_MAP_LENGTH] = { 0 };
-  guint counts[INF_ARRAY_TASK_CANCELLED + 1] = { 0 };
-  char *map = g_malloc0 (INF_ARRAY_MAX_MAP_LENGTH + 1);
+  g_autoptr (InfTaskSummary) summary = inf_task_summary_new (table->n_tasks);
 
-  view->n_tasks = table->n_tasks;
-  view->group_size = (table->n_tasks - 1) / INF_ARRAY_MAX_MAP_LENGTH + 1;
   for (guint i = 0; i < table->n_tasks; i++)
-    {
-      InfArrayTaskState state = get_shown_state (table, rows[i]);
-      guint square = i / view->group_size;
-
-      g_assert (square < INF_ARRAY_MAX_MAP_LENGTH);
-      counts[state]++;
-      if (importance[state] > shown_importance[square])
-        {
-          shown_importance[square] = importance[state];
-          map[square] = inf_array_task_state_names[state][0];
-        }
-    }
-  inf_set_string (&view->map, map);
-  view->n_running = counts[INF_ARRAY_TASK_RUNNING];
-  view->n_done = counts[INF_ARRAY_TASK_DONE];
-  view->n_failed = counts[INF_ARRAY_TASK_FAILED];
-  view->n_cancelled = counts[INF_ARRAY_TASK_CANCELLED];
-}
-
-/* Records which limit of its host a task has exceeded, in the host's words. */
-void
-inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const char *reason)
-{
-  g_autofree char *key = g_strdup_printf ("%u", row->position);
-  InfJob *job = table->job;
-
-  job->tasks.reasons = g_environ_unsetenv (job->tasks.reasons, key);
-  if (*reason && g_strv_length (job->tasks.reasons) < MAX_REASONS)
-    job->tasks.reasons = g_environ_setenv (job->tasks.reasons, key, reason, TRUE);
-}
-
-/* Returns: (transfer full) (nullable): why a failed task was stopped */
-static char *
-describe_stop (const InfJob *job, const InfTaskRow *row)
-{
-  g_autofree char *key = g_strdup_printf ("%u", row->position);
-  g_autofree char *limit = inf_quantity_format_limit (job->spec->time_limit_us);
-
-  if (row->stop == INF_TASK_STOP_TIME_LIMIT)
-    return g_strdup_printf ("time limit of %s exceeded; raise it with --time-limit", limit);
-  if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
-    return g_strdup (g_environ_getenv (job->tasks.reasons, key)
-                         ?: "too much memory, disk space or processes; try a larger --memory");
-  if (row->stop == INF_TASK_STOP_CRASH)
-    return g_strdup ("killed the task runner");
-  return NULL;
+    inf_task_summary_add (summary, get_shown_state (table, rows[i]), rows[i]->error_hash);
+  inf_task_summary_fill (summary, view);
+  if (view->n_errors == 0)
+    return;
+  view->error = explain_failure (table->job, rows[view->error_position]);
+  view->error_index = inf_task_table_get_index (table, view->error_position);
 }
 
 /* Returns: (nullable): the name of the host that runs the task, or has run it */
@@ -322,14 +333,15 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
       const InfTaskRow *row = rows[i];
       InfArrayTaskState shown = get_shown_state (table, row);
 
-      if (!matches_filter (shown, state))
+      if (!inf_task_state_matches (shown, state))
         continue;
       n_matching++;
       if (n_matching <= offset || list->len == limit)
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
-      g_autofree char *reason
-          = shown == INF_ARRAY_TASK_FAILED ? describe_stop (table->job, row) : NULL;
+      g_autoptr (InfCause) cause
+          = shown == INF_ARRAY_TASK_FAILED ? explain_failure (table->job, row) : NULL;
+      g_autofree char *reason = format_reason (cause);
       inf_record_list_add (list, &inf_array_task_view_type,
                            &(InfArrayTaskView){
                                .index = inf_task_table_get_index (table, i),
@@ -338,7 +350,9 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
                                .host = get_host_name (table, row),
                                .run_us = row->run_us,
                                .exit_status = row->exit_status,
+                               .answer = shown == INF_ARRAY_TASK_DONE ? row->line : NULL,
                                .reason = reason,
+                               .cause = cause,
                            });
     }
   *ret_total = n_matching;
@@ -378,8 +392,11 @@ inf_task_describe_only (const InfJob *job, const char *state, guint offset, guin
     }
   if (job->state == INF_JOB_FAILED && !job->run.has_failed_exit)
     view.reason = job->reason;
+  if (job->state == INF_JOB_FAILED)
+    view.cause = job->cause;
+  view.answer = job->run.answer;
 
-  *ret_total = matches_filter (view.state, state) ? 1 : 0;
+  *ret_total = inf_task_state_matches (view.state, state) ? 1 : 0;
   if (offset < *ret_total && limit > 0)
     inf_record_list_add (list, &inf_array_task_view_type, &view);
   return list;

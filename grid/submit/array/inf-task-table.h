@@ -16,8 +16,12 @@
  * @host: 1 + the index in the array's hosts of the last host that got the task, or 0
  * @state: an #InfArrayTaskState
  * @stop: an #InfTaskStop. A queued task with one was running when an earlier batch was killed
+ * @line: (nullable): its answer if it is done, or its error if it has failed; see #InfTaskLines.
+ *   The table or the batch's report owns it
+ * @error_hash: of @line, if the task has failed
  *
- * One task. It is stored in this machine's byte order, because it is never sent.
+ * One task. The members before @line are stored in this machine's byte order, because they are
+ * never sent.
  */
 typedef struct
 {
@@ -31,6 +35,8 @@ typedef struct
   gint16 exit_status;
   guint8 state;
   guint8 stop;
+  const char *line;
+  guint error_hash;
 } InfTaskRow;
 
 /**
@@ -51,7 +57,10 @@ typedef struct
   InfJobStore *store;
   InfJob *job;
   GBytes *value_bytes;
+  GStringChunk *lines;
 } InfTaskTable;
+
+void inf_task_row_set_line (InfTaskRow *row, GStringChunk *lines, const char *line);
 
 gboolean inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values,
                                 GError **error);
@@ -67,7 +76,6 @@ gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **erro
 const InfTaskRow **inf_task_table_list_rows (const InfTaskTable *table);
 void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows,
                                InfArrayView *view);
-void inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const char *reason);
 GPtrArray *inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows,
                                     const char *state, guint offset, guint limit, guint *ret_total);
 GPtrArray *inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,

@@ -318,10 +318,27 @@ add_to_totals (InfJob *job, InfJobHost *host, guint batch)
   inf_job_host_set_paid (host, 0);
 }
 
+/* Adds the time for which the job's ended run has run to that of the earlier ones. */
+void
+inf_job_take_running_time (InfJob *job)
+{
+  gint64 run_us = 0;
+
+  for (guint i = 0; i < job->run.hosts->len; i++)
+    {
+      const InfJobHost *host = job->run.hosts->pdata[i];
+
+      run_us = MAX (run_us, host->run_us);
+    }
+  job->earlier_us = MIN (job->earlier_us + run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
+}
+
 /* Moves the cost and resource use of the ended @run to @job. A second call has no effect. */
 void
 inf_job_take_cost (InfJob *job, InfRun *run)
 {
+  if (!inf_run_is_batch (run))
+    inf_job_take_running_time (job);
   inf_resource_use_add (&job->resources, &run->resources);
   run->resources = (InfResourceUse){ 0 };
   for (guint i = 0; i < run->hosts->len; i++)

@@ -194,12 +194,16 @@ static const InfField fields[] = {
   { "parallel", INF_BOOLEAN (InfJob, tasks.is_parallel) },
   { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi) },
   { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type) },
-  { "task-reasons", INF_STRV (InfJob, tasks.reasons) },
+  { "task-reasons", INF_STRV (InfJob, tasks.unused) },
   { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
   { "reopened-round", INF_UINT32 (InfJob, reopened_run_number), .flags = INF_FIELD_OPTIONAL },
   { "dropped-hosts", INF_STRV (InfJob, retries.dropped), .flags = INF_FIELD_OPTIONAL },
   { "read-stdin", INF_BOOLEAN (InfJob, has_read_stdin), .flags = INF_FIELD_OPTIONAL },
+  { "earlier-us", INF_INT64 (InfJob, earlier_us), .max = INF_JOB_SPEC_MAX_TIME_US,
+    .flags = INF_FIELD_OPTIONAL },
+  { "steps-summary", INF_RECORD (InfJob, tasks.steps, inf_array_view_type),
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

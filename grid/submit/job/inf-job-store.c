@@ -43,7 +43,8 @@ static const char tables[]
       "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
       "  findings BLOB);" JOB_INDEXES RUNS_TABLE
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
-      "CREATE TABLE tasks (id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL);"
+      "CREATE TABLE tasks ("
+      "  id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL, lines BLOB);"
       "CREATE INDEX tasks_by_job ON tasks (job);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
       /* Each row lists the output files from one host in one attempt. */
@@ -61,7 +62,7 @@ static const InfDbMigration migrations[] = {
     "DROP INDEX jobs_by_state; DROP INDEX jobs_by_delivery;"
     "ALTER TABLE jobs DROP COLUMN is_batch;" JOB_INDEXES },
   /* The findings were keys of the spec. So they start as its message, under their own name. */
-  { "ALTER TABLE jobs ADD findings BLOB;"
+  { "ALTER TABLE tasks ADD lines BLOB; ALTER TABLE jobs ADD findings BLOB;"
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { NULL },
@@ -519,10 +520,12 @@ inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id)
 
 /* Adds a record to the journal of the array's tasks, which lasts as long as the array. */
 gboolean
-inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record, GError **error)
+inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, const InfTaskRecord *record,
+                            GError **error)
 {
-  return inf_db_execute (store->db, error, "INSERT INTO tasks VALUES (NULL, ?1, ?2)",
-                         INF_DB_TEXT (array->id_text), INF_DB_BYTES (record));
+  return inf_db_execute (store->db, error, "INSERT INTO tasks VALUES (NULL, ?1, ?2, ?3)",
+                         INF_DB_TEXT (array->id_text), INF_DB_BYTES (record->rows),
+                         INF_DB_BYTES (record->lines));
 }
 
 gboolean
@@ -532,18 +535,32 @@ inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **er
                          INF_DB_TEXT (array->id_text));
 }
 
-/* Returns: (transfer full) (nullable) (element-type GBytes): that journal, oldest record first */
+static void
+free_task_record (gpointer data)
+{
+  InfTaskRecord *record = data;
+
+  g_bytes_unref (record->rows);
+  g_bytes_unref (record->lines);
+  g_free (record);
+}
+
+/* Returns: (transfer full) (nullable) (element-type InfTaskRecord): that journal, oldest first */
 GPtrArray *
 inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error)
 {
-  g_auto (InfDbQuery) query
-      = inf_db_query (store->db, error, "SELECT record FROM tasks WHERE job = ?1 ORDER BY id",
-                      INF_DB_TEXT (array->id_text));
-  g_autoptr (GPtrArray) records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
-  GBytes *record;
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT record, lines FROM tasks WHERE job = ?1 ORDER BY id",
+      INF_DB_TEXT (array->id_text));
+  g_autoptr (GPtrArray) records = g_ptr_array_new_with_free_func (free_task_record);
+  InfTaskRecord record;
 
-  while (inf_db_next (&query, INF_DB_INTO (record)))
-    g_ptr_array_add (records, record ?: g_bytes_new (NULL, 0));
+  while (inf_db_next (&query, INF_DB_INTO (record.rows), INF_DB_INTO (record.lines)))
+    {
+      if (!record.rows)
+        record.rows = g_bytes_new (NULL, 0);
+      g_ptr_array_add (records, g_memdup2 (&record, sizeof record));
+    }
   return query.has_failed ? NULL : g_steal_pointer (&records);
 }
 

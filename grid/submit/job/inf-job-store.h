@@ -11,6 +11,13 @@
 
 typedef struct _InfJobStore InfJobStore;
 
+/* One record in a job's journal of tasks. Their writers define the formats. */
+typedef struct
+{
+  GBytes *rows;
+  GBytes *lines; /* or NULL */
+} InfTaskRecord;
+
 /**
  * InfJobRows:
  *
@@ -87,8 +94,8 @@ GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, gui
 GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
 
-gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, GBytes *record,
-                                     GError **error);
+gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array,
+                                     const InfTaskRecord *record, GError **error);
 gboolean inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error);
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
 gboolean inf_job_store_put_run (InfJobStore *store, const InfRun *run, GError **error);

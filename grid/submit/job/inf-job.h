@@ -43,8 +43,9 @@ typedef struct
 typedef struct
 {
   InfArrayView counts;
+  InfArrayView steps; /* of a workflow */
   guint n_batches;
-  char **reasons;       /* POSITION=TEXT for the first tasks that exceeded a limit of their host */
+  char **unused;        /* keeps the place of a list that 0.10.0 saved */
   gboolean is_parallel; /* it has had several batches at once */
 } InfJobTasks;
 
@@ -95,6 +96,7 @@ struct _InfJob
   guint64 max_cost_ucredits; /* the bills and open vouchers of all runs never exceed this */
   GPtrArray *past_hosts;     /* of InfJobHost: the cost of earlier runs */
   InfResourceUse resources;  /* of those runs */
+  gint64 earlier_us;         /* their running time */
 
   char *save_error;        /* why the result was not saved */
   guint n_earlier_results; /* those saved before the user retried the job */
@@ -138,6 +140,7 @@ guint64 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint6
 void inf_job_renew_quote (InfJob *job, guint64 quote_ucredits);
 guint64 inf_job_get_budget_ucredits (const InfJob *job);
 gboolean inf_job_pauses_for_credits (const InfJob *job);
+void inf_job_take_running_time (InfJob *job);
 void inf_job_take_cost (InfJob *job, InfRun *run);
 
 gboolean inf_job_needs_inputs (const InfJob *job);

@@ -286,6 +286,21 @@ describe_exit (const InfJobExit *exit)
                      .error_line = exit->error_line };
 }
 
+/* The last lines of a failed workflow are about the consequences, such as cancelled steps. So if a
+ * step has failed, this makes @cause name it. @cause then borrows from @job. */
+static void
+blame_failed_step (const InfJob *job, InfCause *cause)
+{
+  const InfCause *step = job->tasks.steps.error;
+
+  if (!step)
+    return;
+  cause->code = INF_CAUSE_STEP_FAILED;
+  cause->other = step->other;
+  cause->detail = step->detail;
+  cause->error_line = step->error_line;
+}
+
 /* Handles a program that exited without being asked to. */
 void
 inf_run_transition_exited (InfJobTransition *transition, const InfJobEvent *event)
@@ -324,6 +339,8 @@ inf_run_transition_exited (InfJobTransition *transition, const InfJobEvent *even
       inf_set_string (&run->unfit_host, g_strdup (event->exit.unfit_host));
       run->outcome = run->unfit_host ? INF_JOB_OUTCOME_RETRY : INF_JOB_OUTCOME_FAILED;
       run->has_failed_exit = cause.code == INF_CAUSE_EXITED || cause.code == INF_CAUSE_KILLED;
+      if (cause.code == INF_CAUSE_EXITED)
+        blame_failed_step (run->job, &cause);
       inf_run_set_cause (run, run->has_failed_exit ? INF_ERROR_JOB_FAILED : INF_ERROR_BAD_DATA,
                          &cause);
     }

@@ -2,9 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-sanitize.h"
 #include "common/inf-tree.h"
-#include "libinfinity/views/inf-report-filter.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -299,41 +297,15 @@ inf_job_log_get_missing (const InfJobLog *log)
   return &log->missing;
 }
 
-/* Returns: the start of the last complete line in @text that could explain a failure, or @text */
-static const char *
-find_last_output (const char *text, gsize size_bytes)
-{
-  const char *end = memrchr (text, '\n', size_bytes), *before;
-
-  for (; end && (before = memrchr (text, '\n', (gsize)(end - text))); end = before)
-    {
-      g_autofree char *line = inf_sanitize_line (before + 1, end - before - 1, G_MAXSIZE);
-
-      if (inf_epilogue_is_informative (line))
-        return before + 1;
-    }
-  return text;
-}
-
-/* Parsing every line would limit a job's output to a few MB/s. Most chunks contain no report and no
- * known message, and then only their first and last lines matter. */
 static void
 parse (InfJobLog *log, const char *text, gsize size_bytes, gboolean is_error)
 {
   InfProgressParser *parser = log->parsers[is_error ? 1 : 0];
-  const char *end = text + size_bytes, *first_end = memchr (text, '\n', size_bytes);
 
-  if (first_end)
-    {
-      inf_progress_parser_feed (parser, text, (gsize)(first_end + 1 - text));
-      text = first_end + 1;
-      size_bytes = (gsize)(end - text);
-      if (!memmem (text, size_bytes, INF_REPORT_PREFIX, strlen (INF_REPORT_PREFIX))
-          && !inf_missing_has_keyword (text, size_bytes)
-          && !(is_error && inf_epilogue_may_be_from_mpiexec (&log->epilogue, text, size_bytes)))
-        text = find_last_output (text, size_bytes);
-    }
-  inf_progress_parser_feed (parser, text, (gsize)(end - text));
+  if (inf_missing_has_keyword (text, size_bytes))
+    inf_progress_parser_feed (parser, text, size_bytes);
+  else
+    inf_epilogue_feed_parser (&log->epilogue, parser, text, size_bytes, is_error);
 }
 
 /**

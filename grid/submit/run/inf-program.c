@@ -36,7 +36,8 @@ struct _InfJobProgram
   char *summary;
   char *answer;
   double fraction;
-  InfStepCounts counts;
+  InfStepTable *steps; /* NULL unless the job is a workflow */
+  gboolean has_new_steps;
   guint lines_timer;
 
   /* The following fields are reset whenever the job chooses new hosts. */
@@ -59,6 +60,7 @@ inf_job_program_finalize (GObject *object)
 
   g_clear_pointer (&self->log, inf_job_log_close);
   g_clear_handle_id (&self->lines_timer, g_source_remove);
+  g_clear_pointer (&self->steps, inf_step_table_free);
   g_free (self->step);
   g_free (self->summary);
   g_free (self->answer);
@@ -83,6 +85,13 @@ InfJobLog *
 inf_job_program_get_log (InfJobProgram *self)
 {
   return self->log;
+}
+
+/* Returns: (transfer none) (nullable): the steps, if the job is a workflow */
+InfStepTable *
+inf_job_program_get_steps (InfJobProgram *self)
+{
+  return self->steps;
 }
 
 /* Returns: (transfer none) (nullable): this node in the network of the current attempt */
@@ -112,12 +121,21 @@ flush_lines (InfJobProgram *self)
   g_autofree char *step = g_steal_pointer (&self->step);
   g_autofree char *summary = g_steal_pointer (&self->summary);
   g_autofree char *answer = g_steal_pointer (&self->answer);
+  InfStepCounts counts = self->run->workflow;
 
   g_clear_handle_id (&self->lines_timer, g_source_remove);
+  if (self->has_new_steps)
+    {
+      counts = inf_step_table_summarize (self->steps);
+      inf_set_string (&step, inf_step_counts_describe (&counts, 0));
+      /* Tools submit their steps as they go, so the counts give no fraction. */
+      self->fraction = -1;
+      self->has_new_steps = FALSE;
+    }
   if (step || summary || answer)
     inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
                                                          .report = { step, self->fraction, summary,
-                                                                     answer, self->counts } });
+                                                                     answer, counts } });
 }
 
 static void
@@ -134,16 +152,28 @@ static void
 on_line (const InfProgressLine *line, gpointer user_data)
 {
   InfJobProgram *self = user_data;
-  char **text = line->kind == INF_PROGRESS_FRACTION ? &self->step
-                : line->kind == INF_PROGRESS_ANSWER ? &self->answer
-                                                    : &self->summary;
 
-  inf_set_string (text, g_strdup (line->text ? line->text : ""));
-  /* Tools submit their steps as they go, so the counts give no fraction. */
-  if (line->kind == INF_PROGRESS_FRACTION)
-    self->fraction = line->counts ? -1 : line->fraction;
-  if (line->counts)
-    self->counts = *line->counts;
+  switch (line->kind)
+    {
+    case INF_PROGRESS_FRACTION:
+      inf_set_string (&self->step, g_strdup (line->text));
+      self->fraction = line->fraction;
+      break;
+    case INF_PROGRESS_SUMMARY:
+      inf_set_string (&self->summary, g_strdup (line->text));
+      break;
+    case INF_PROGRESS_ANSWER:
+      inf_set_string (&self->answer, g_strdup (line->text));
+      break;
+    case INF_PROGRESS_STEP:
+      if (!self->steps)
+        return;
+      inf_step_table_add_report (self->steps, line->text);
+      self->has_new_steps = TRUE;
+      break;
+    case INF_PROGRESS_PLAIN:
+      g_assert_not_reached ();
+    }
   if (self->lines_timer == 0)
     self->lines_timer = g_timeout_add_once (LINES_INTERVAL_MS, on_lines_timer, self);
 }
@@ -196,6 +226,8 @@ inf_job_program_new (InfJobHosts *hosts, const char *log_path, InfJobStdin *in)
   self->job = hosts->driver->job;
   self->run = hosts->driver->run;
   self->in = in;
+  if (self->job->spec->is_workflow && !inf_job_is_array (self->job))
+    self->steps = inf_step_table_load (self->driver->job_store, self->job);
   if (!open_log (self, log_path, &error))
     g_warning ("cannot open the log of job %s: %s", self->job->name, error->message);
   return self;
@@ -260,7 +292,8 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_autoptr (GError) error = NULL;
 
   self->run_number = self->run->number;
-  self->counts = self->run->workflow;
+  if (self->steps)
+    inf_step_table_begin_attempt (self->steps);
   self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
@@ -349,6 +382,8 @@ report_exit (InfJobProgram *self, guint run_number, int wait_status)
         event.exit.unfit_host = host;
     }
   flush_lines (self);
+  if (self->steps && run_number == self->run_number)
+    inf_step_table_end_attempt (self->steps);
   inf_job_hosts_report_end (self->hosts);
   if (may_be_cause && reports->needs_internet && !self->job->spec->internet
       && run_number == self->run->number)
@@ -614,6 +649,9 @@ inf_job_program_stop (InfJobProgram *self)
 void
 inf_job_program_reset (InfJobProgram *self)
 {
+  if (self->steps)
+    inf_step_table_end_attempt (self->steps);
+  self->has_new_steps = FALSE;
   g_clear_pointer (&self->stop, stop_unref);
   g_clear_pointer (&self->net_member, inf_job_net_member_leave);
   if (self->launcher)

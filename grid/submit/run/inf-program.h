@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-software.h"
+#include "grid/submit/array/inf-step-table.h"
 #include "grid/submit/lease/inf-lease-clients.h"
 #include "grid/submit/run/inf-log-file.h"
 #include "grid/submit/run/inf-stdin.h"
@@ -17,6 +18,7 @@ InfJobProgram *inf_job_program_new (InfJobHosts *hosts, const char *log_path, In
 
 void inf_job_program_announce (InfJobProgram *self, const char *message);
 InfJobLog *inf_job_program_get_log (InfJobProgram *self);
+InfStepTable *inf_job_program_get_steps (InfJobProgram *self);
 InfJobNetMember *inf_job_program_get_net_member (InfJobProgram *self);
 gboolean inf_job_program_can_repeat_stdin (InfJobProgram *self);
 guint64 inf_job_program_get_log_size_bytes (InfJobProgram *self);

@@ -18,6 +18,9 @@ note (const InfProgressLine *line, gpointer user_data)
     case INF_PROGRESS_ANSWER:
       g_string_append_printf (notes, "<%s>", line->text);
       break;
+    case INF_PROGRESS_STEP:
+      g_string_append_printf (notes, "|%s|", line->text);
+      break;
     default:
       if (strlen (line->text) > 100)
         g_string_append_printf (notes, "(%u%s)", (guint)strlen (line->text),
@@ -52,8 +55,7 @@ test_distinguishes_line_kinds (void)
 {
   assert_parsed ("hello\n@infinity progress 0.5 half way\n@infinity summary sum has 7 digits\nbye",
                  "(hello)[0.5 half way]{sum has 7 digits}(bye)");
-  assert_parsed ("@infinity steps 12 1 40\n@infinity steps 2 0 1",
-                 "[0 12 of 40 steps, 1 failed](@infinity steps 2 0 1)");
+  assert_parsed ("@infinity step 0 7 done\n@infinity steps 2", "|0 7 done|(@infinity steps 2)");
   assert_parsed ("@infinity summary a\n@infinity raw\n@infinity summary b",
                  "{a}(@infinity summary b)");
   assert_parsed ("\nafter an empty line", "()(after an empty line)");

@@ -1,0 +1,6 @@
+#pragma once
+
+#include "grid/runtime/workflow/inf-workflow-queue.h"
+
+void inf_workflow_report_keep_errors (InfQueuedStep *step, const char *lines);
+void inf_workflow_report_changes (FILE *stream);
