@@ -376,7 +376,7 @@
 
     The kinds of samples are:
       cpu          total CPU use, in percent of all cores
-      cpu-jobs     the CPU use of hosted jobs
+      cpu-jobs     the part of it that this node and its jobs use; the rest is the owner's load
       memory       total memory use, in bytes
       memory-jobs  the memory use of hosted jobs
       earned       earnings, in micro-credits per second
@@ -958,6 +958,17 @@
       <arg name="offset" type="u" direction="in"/>
       <arg name="limit" type="u" direction="in"/>
       <arg name="transactions" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Returns the view "core time" for the last DAYS days (at most 366) in local time. It
+         includes free and running jobs. -->
+    <method name="GetCoreTime">
+      <arg name="days" type="u" direction="in"/>
+      <arg name="core_time" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Returns the grid's usual price per second of a whole node, in micro-credits. Fails while
+         this node is not connected. -->
+    <method name="GetUsualPrice">
+      <arg name="price" type="t" direction="out"/>
     </method>
   </interface>
 

@@ -13,13 +13,13 @@ static const InfField fields[] = {
   { "description", INF_STRING (InfHostModel, description) },
   { "offer", INF_STRING (InfHostModel, offer) },
   { "connected", INF_BOOLEAN (InfHostModel, is_connected) },
+  { "alone", INF_BOOLEAN (InfHostModel, is_alone) },
   { "snoozed", INF_BOOLEAN (InfHostModel, is_snoozed) },
   { "can-pause", INF_BOOLEAN (InfHostModel, can_pause) },
   { "sharing-off", INF_BOOLEAN (InfHostModel, is_sharing_off) },
   { "policy", INF_RECORD (InfHostModel, policy, inf_settings_type) },
   { "cores", INF_UINT32 (InfHostModel, cores) },
   { "memory-total", INF_UINT64 (InfHostModel, memory_total_bytes) },
-  { "memory-shared", INF_UINT64 (InfHostModel, policy.memory_bytes) },
   { "disk-total", INF_UINT64 (InfHostModel, disk_total_bytes) },
   { "n-leases", INF_UINT32 (InfHostModel, n_leases) },
   { "past-loaded", INF_BOOLEAN (InfHostModel, is_past_loaded) },
@@ -74,6 +74,7 @@ read_state (InfHostModel *self, InfDBusHost1 *host)
   self->offer = status.offer;
   self->is_connected = g_strcmp0 (snapshot.node_state, "connected") == 0
                        || g_strcmp0 (snapshot.node_state, "connecting") == 0;
+  self->is_alone = g_strcmp0 (detail->reason, "alone") == 0;
   self->is_snoozed = self->is_connected && g_str_equal (sharing->reason, "snoozed");
   self->is_sharing_off = self->is_connected && g_str_equal (sharing->state, "off");
   self->can_pause = self->is_connected && !self->is_snoozed && !self->is_sharing_off;

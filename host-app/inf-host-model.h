@@ -31,6 +31,7 @@ struct _InfHostModel
   char *description;
   char *offer;
   gboolean is_connected; /* or connecting */
+  gboolean is_alone;     /* the only member of its grid */
   gboolean is_snoozed;   /* paused by the owner rather than by a rule */
   gboolean can_pause;
   gboolean is_sharing_off;

@@ -121,10 +121,7 @@ static void
 describe_ready (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
   status->title = g_strdup (_ ("Ready for Jobs"));
-  if (g_strcmp0 (snapshot->node_reason, "alone") == 0)
-    status->description
-        = g_strdup (_ ("This is the only node in the grid. Invite others to join."));
-  else if (g_strcmp0 (snapshot->node_reason, "no-response") == 0)
+  if (g_strcmp0 (snapshot->node_reason, "no-response") == 0)
     status->description = g_strdup (_ ("No other nodes are currently reachable."));
   else
     status->description = g_strdup ("");

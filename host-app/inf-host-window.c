@@ -1,7 +1,6 @@
 #include "host-app/inf-host-window.h"
 
-#include "host-app/earnings/inf-host-earnings.h"
-#include "host-app/jobs/inf-host-jobs.h"
+#include "host-app/history/inf-host-history.h"
 #include "host-app/jobs/inf-lease-item.h"
 #include "host-app/overview/inf-host-overview.h"
 #include "host-app/sharing/inf-host-sharing.h"
@@ -22,8 +21,7 @@ struct _InfHostWindow
 
   InfHostModel *model;
   InfHostOverview *overview;
-  InfHostJobs *jobs;
-  InfHostEarnings *earnings;
+  InfHostHistory *history;
   InfPeersPage *peers;
   InfFilesPage *files;
   InfChatPage *chat;
@@ -155,8 +153,8 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   InfHostWindow *self = user_data;
   const char *page = inf_main_window_get_page (user_data);
 
-  if (g_str_equal (page, "jobs"))
-    inf_host_jobs_search (self->jobs);
+  if (g_str_equal (page, "history"))
+    inf_host_history_search (self->history);
   else if (g_str_equal (page, "files"))
     inf_files_page_search (self->files);
   else
@@ -207,15 +205,13 @@ inf_host_window_class_init (InfHostWindowClass *klass)
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->dispose = inf_host_window_dispose;
-  g_type_ensure (INF_TYPE_HOST_EARNINGS);
+  g_type_ensure (INF_TYPE_HOST_HISTORY);
   g_type_ensure (INF_TYPE_HOST_OVERVIEW);
-  g_type_ensure (INF_TYPE_HOST_JOBS);
   g_type_ensure (INF_TYPE_HOST_SHARING);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, overview);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, jobs);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, earnings);
+  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, history);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, peers);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, chat);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, files);
@@ -244,8 +240,7 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   InfHostWindow *self = g_object_new (INF_TYPE_HOST_WINDOW, "application", application, NULL);
 
   self->model = g_object_ref (model);
-  inf_host_jobs_set_model (self->jobs, model);
-  g_object_set (self->earnings, "model", model, NULL);
+  inf_host_history_set_model (self->history, model);
   inf_host_sharing_set_model (self->sharing, model);
   self->peer_list = g_object_new (INF_TYPE_PEER_LIST, NULL);
   inf_peer_list_follow (self->peer_list, inf_host_model_get_service (model));

@@ -1,13 +1,12 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <gresources>
   <gresource prefix="/org/infinitygrid/Host">
-    <file preprocess="xml-stripblanks" alias="inf-host-earnings.ui">earnings/inf-host-earnings.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-host-history.ui">history/inf-host-history.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-host-week.ui">history/inf-host-week.ui</file>
     <file preprocess="xml-stripblanks" alias="help.ui">inf-host-help.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-overview.ui">overview/inf-host-overview.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-active-jobs.ui">jobs/inf-active-jobs.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-lease-row.ui">jobs/inf-lease-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-lease-window.ui">jobs/inf-lease-window.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-host-jobs.ui">jobs/inf-host-jobs.ui</file>
     <file preprocess="xml-stripblanks">inf-host-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-sharing.ui">sharing/inf-host-sharing.ui</file>
     <file preprocess="xml-stripblanks">inf-host-window.ui</file>

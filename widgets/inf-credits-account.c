@@ -29,8 +29,25 @@ format_allowance (const InfCreditsView *view)
       = g_date_time_new_from_unix_local (view->next_allowance_unix / G_USEC_PER_SEC);
   g_autofree char *time = next ? g_date_time_format (next, _ ("%A at %H:%M")) : g_strdup ("");
 
+  if (view->allowance <= 0)
+    return g_strdup (
+        _ ("You earn what you spend, by sharing this node. There is no daily allowance."));
   /* Translators: an amount such as “500 credits”, and a time such as “Monday at 06:00” */
-  return g_strdup_printf (_ ("Next daily allowance: %s on %s"), amount, time);
+  return g_strdup_printf (_ ("You compute freely. Next daily allowance: %s on %s."), amount, time);
+}
+
+static char *
+format_worth (gint64 balance_ucredits, guint64 usual_price_ucredits)
+{
+  if (usual_price_ucredits == 0)
+    return g_strdup ("");
+  g_autofree char *time
+      = inf_ui_format_hours ((double)MAX (balance_ucredits, 0) / (double)usual_price_ucredits);
+  g_autofree char *price = inf_ui_format_price (usual_price_ucredits);
+
+  /* Translators: an amount such as “41 hours”, and a price such as “3 credits per second” */
+  return g_strdup_printf (_ ("Your balance buys %s on this grid’s usual node, at %s."), time,
+                          price);
 }
 
 static void
@@ -49,8 +66,8 @@ derive (gpointer item)
   self->escrowed_text = inf_ui_format_balance (self->view.escrowed);
   self->earned_text = inf_ui_format_balance (self->view.earned);
   self->paid_text = inf_ui_format_balance (self->view.paid);
-  self->has_allowance = self->view.allowance > 0;
   self->allowance_text = format_allowance (&self->view);
+  self->worth_text = format_worth (self->view.balance, self->usual_price_ucredits);
   self->has_rate = rate != 0;
   /* Translators: credits per second, in little space; %s is an amount such as “+3” */
   self->rate_text = g_strdup_printf (_ ("%s/s"), change);
@@ -66,8 +83,8 @@ static const InfField derived[] = {
   { "escrowed-text", INF_STRING (InfCreditsAccount, escrowed_text) },
   { "earned-text", INF_STRING (InfCreditsAccount, earned_text) },
   { "paid-text", INF_STRING (InfCreditsAccount, paid_text) },
-  { "has-allowance", INF_BOOLEAN (InfCreditsAccount, has_allowance) },
   { "allowance-text", INF_STRING (InfCreditsAccount, allowance_text) },
+  { "worth-text", INF_STRING (InfCreditsAccount, worth_text) },
   { "has-rate", INF_BOOLEAN (InfCreditsAccount, has_rate) },
   { "rate-text", INF_STRING (InfCreditsAccount, rate_text) },
   { "rate-classes", INF_STRV (InfCreditsAccount, rate_classes) },
@@ -129,4 +146,27 @@ inf_credits_account_follow (InfCreditsAccount *self, InfService *service)
   g_signal_connect_object (service, "notify::state", G_CALLBACK (on_service_state), self,
                            G_CONNECT_SWAPPED);
   on_service_state (self);
+}
+
+static void
+on_usual_price (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfCreditsAccount) self = user_data;
+  guint64 price_ucredits = 0;
+
+  /* A disconnected node knows no prices, and then shows none. */
+  inf_dbus_credits1_call_get_usual_price_finish (INF_DBUS_CREDITS1 (source), &price_ucredits,
+                                                 result, NULL);
+  self->usual_price_ucredits = price_ucredits;
+  inf_item_update (self, NULL);
+}
+
+/* Updates "worth-text" from the hosts' current prices. A page calls this when it is shown. */
+void
+inf_credits_account_load_usual_price (InfCreditsAccount *self)
+{
+  InfDBusCredits1 *credits = self->service ? inf_service_get_credits (self->service) : NULL;
+
+  if (credits)
+    inf_dbus_credits1_call_get_usual_price (credits, NULL, on_usual_price, g_object_ref (self));
 }

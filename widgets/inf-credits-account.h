@@ -19,6 +19,7 @@ struct _InfCreditsAccount
 
   InfCreditsView view;
   InfService *service;
+  guint64 usual_price_ucredits; /* per second; 0 until it is loaded */
 
   gboolean is_open; /* whether the user is signed in to a grid */
   char *balance_text;
@@ -26,8 +27,8 @@ struct _InfCreditsAccount
   char *escrowed_text;
   char *earned_text;
   char *paid_text;
-  gboolean has_allowance;
   char *allowance_text;
+  char *worth_text; /* empty while the usual price is unknown */
   gboolean has_rate;
   char *rate_text;
   char **rate_classes;
@@ -35,3 +36,4 @@ struct _InfCreditsAccount
 };
 
 void inf_credits_account_follow (InfCreditsAccount *self, InfService *service);
+void inf_credits_account_load_usual_price (InfCreditsAccount *self);

@@ -139,6 +139,23 @@ inf_ui_format_duration (gint64 duration_us)
   return g_strdup_printf (_ ("%d d %d h"), (int)(seconds / 86400), (int)(seconds / 3600 % 24));
 }
 
+/* Returns (transfer full) an amount of computing time in one unit, which is at most hours:
+ * "35 seconds", "12 minutes", "2.5 hours" or "1,250 hours". */
+char *
+inf_ui_format_hours (double duration_s)
+{
+  double hours = duration_s / 3600;
+
+  if (duration_s < 60)
+    return inf_ui_format_duration ((gint64)(duration_s * US_PER_S));
+  if (hours < 1.05)
+    return inf_ui_format_duration (MIN ((gint64)(duration_s / 60 + 0.5), 60) * US_PER_MIN);
+  g_autofree char *number = hours < 9.95 ? g_strdup_printf ("%.1f", hours)
+                                         : inf_ui_format_count ((guint64)(hours + 0.5));
+  /* Translators: %s is a number above 1, such as “2.5” */
+  return g_strdup_printf (_ ("%s hours"), number);
+}
+
 /* Like inf_ui_format_duration(), but with tenths of a second below one minute: "0.8 s". */
 char *
 inf_ui_format_run_time (gint64 duration_us)

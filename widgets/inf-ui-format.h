@@ -13,6 +13,7 @@ char *inf_ui_format_price (guint64 ucredits_per_second);
 char *inf_ui_format_size (guint64 size_bytes);
 char *inf_ui_format_percent (double percent);
 char *inf_ui_format_duration (gint64 duration_us);
+char *inf_ui_format_hours (double duration_s);
 char *inf_ui_format_run_time (gint64 duration_us);
 char *inf_ui_format_round_trip (gint64 rtt_us);
 char *inf_ui_format_age (gint64 ago_ms);

@@ -20,7 +20,7 @@ format_allowance (gconstpointer record)
   g_autofree char *next = inf_quantity_format_time (credits->next_allowance_unix);
 
   return credits->allowance ? g_strdup_printf ("%s per day, next on %s", amount, next)
-                            : g_strdup ("-");
+                            : g_strdup ("none; you earn what you spend");
 }
 
 static const InfColumn account_columns[] = {

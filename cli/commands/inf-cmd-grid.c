@@ -295,10 +295,12 @@ const InfCommand inf_commands_grid[] = {
   { .name = "grid create",
     .arguments = "NAME",
     .summary = "Create a grid with this node as its founder",
-    .details = "The command prints the recovery key to standard output, and does not store it. "
+    .details = "By default, members compute freely, because they get new credits every day. With "
+               "--allowance 0, members earn what they spend. "
+               "The command prints the recovery key to standard output, and does not store it. "
                "Only that key can remove administrators, including the founder.",
     .examples = "infinity grid create physics\n"
-                "infinity grid create physics --node-name oak --grant 500",
+                "infinity grid create physics --node-name oak --grant 500 --allowance 0",
     .options = create_options,
     .min_arguments = 1,
     .max_arguments = 1,

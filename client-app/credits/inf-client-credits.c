@@ -5,6 +5,7 @@
 #include "libinfinity/client/inf-keyed-list.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-closures.h"
 #include "widgets/inf-credits-account.h"
 
 #include <glib/gi18n.h>
@@ -175,6 +176,7 @@ inf_client_credits_map (GtkWidget *widget)
 
   GTK_WIDGET_CLASS (inf_client_credits_parent_class)->map (widget);
   gtk_adjustment_set_value (gtk_scrolled_window_get_vadjustment (self->scrolled), 0);
+  inf_credits_account_load_usual_price (self->account);
   reload (self);
 }
 
@@ -219,6 +221,7 @@ inf_client_credits_class_init (InfClientCreditsClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, problem);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, list);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, older);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, clear);
   gtk_widget_class_bind_template_callback (widget_class, load);
   gtk_widget_class_bind_template_callback (widget_class, on_row_activated);

@@ -21,6 +21,23 @@
   "ALTER TABLE escrows ADD billed INTEGER NOT NULL DEFAULT 0;"                                     \
   "CREATE INDEX overbilled ON escrows (host) WHERE " INF_LEDGER_IS_OVERBILLED
 
+/* See inf-ledger-core-time.c. */
+#define CORE_TIME                                                                                  \
+  "CREATE TABLE counted_leases ("                                                                  \
+  "  lease BLOB NOT NULL,"                                                                         \
+  "  is_given INTEGER NOT NULL,"                                                                   \
+  "  served INTEGER NOT NULL,"                                                                     \
+  "  PRIMARY KEY (lease, is_given)"                                                                \
+  ") STRICT, WITHOUT ROWID;"                                                                       \
+  "CREATE TABLE core_time ("                                                                       \
+  "  day TEXT NOT NULL,"                                                                           \
+  "  is_given INTEGER NOT NULL,"                                                                   \
+  "  submitter TEXT NOT NULL,"                                                                     \
+  "  job TEXT NOT NULL,"                                                                           \
+  "  seconds REAL NOT NULL,"                                                                       \
+  "  PRIMARY KEY (day, is_given, submitter, job)"                                                  \
+  ") STRICT, WITHOUT ROWID;"
+
 static const char tables[]
     = "CREATE TABLE account (owner BLOB NOT NULL) STRICT;"
       "CREATE TABLE transactions ("
@@ -94,9 +111,9 @@ static const char tables[]
       "  payer BLOB PRIMARY KEY,"
       "  elsewhere INTEGER NOT NULL,"
       "  served INTEGER NOT NULL"
-      ") STRICT, WITHOUT ROWID;" BILL_CHECK;
+      ") STRICT, WITHOUT ROWID;" CORE_TIME BILL_CHECK;
 
-static const InfDbMigration migrations[] = { { BILL_CHECK }, { 0 } };
+static const InfDbMigration migrations[] = { { BILL_CHECK }, { CORE_TIME }, { 0 } };
 
 const InfDbSchema inf_ledger_schema = { .label = "ledger",
                                         .application_id = 0x496e664c /* "InfL" */,

@@ -7,13 +7,13 @@
 
 G_DEFINE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF_TYPE_ITEM)
 
-/* For example, "Running · 1.9 cores · 120 MiB of 2 GiB". */
 static gboolean
 is_suspended (const InfLeaseView *lease)
 {
   return lease->suspended_slots > 0 && lease->suspended_slots >= lease->slots;
 }
 
+/* For example, "Running · 1.9 cores · 120 MiB of 2 GiB". */
 static char *
 format_status (const InfLeaseView *lease)
 {
@@ -40,6 +40,13 @@ format_status (const InfLeaseView *lease)
   GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
                                                                     : _ (states[lease->state]));
 
+  if (is_running && lease->suspended_slots > 0)
+    {
+      g_string_append (text, " · ");
+      g_string_append_printf (
+          text, ngettext ("%u core suspended", "%u cores suspended", lease->suspended_slots),
+          lease->suspended_slots);
+    }
   if (is_running && lease->is_submitter_away)
     g_string_append_printf (text, " · %s", _ ("Submitter away"));
   if (is_running && lease->cpu_milli >= 0)
@@ -82,6 +89,8 @@ derive (gpointer item)
   self->can_stop = lease->state < INF_HOST_LEASE_STOPPED;
   self->fraction = is_suspended (lease) ? MAX (lease->progress, 0) : lease->progress;
   self->name = g_strdup (*name ? name : _ ("Unnamed program"));
+  /* Translators: job name, submitter name */
+  self->heading = g_strdup_printf (_ ("%s for %s"), self->name, lease->submitter_name);
   self->search_text = g_strjoin (" ", self->name, lease->program, lease->submitter_name, NULL);
   self->status = format_status (lease);
   /* A host has a reason only if it ended the job. It does not learn the job's outcome. */
@@ -89,6 +98,10 @@ derive (gpointer item)
       = g_strdup (*lease->end_reason || self->can_stop ? lease->end_reason : _ ("Job ended"));
   self->end_text[0] = g_ascii_toupper (self->end_text[0]);
   self->duration_text = inf_ui_format_duration (end_unix - lease->since_unix);
+  g_autofree char *cores
+      = g_strdup_printf (ngettext ("%u core", "%u cores", lease->slots), lease->slots);
+  self->summary = g_strjoin (" · ", self->duration_text, cores,
+                             *lease->end_reason ? self->end_text : NULL, NULL);
   self->time_limit_text = lease->time_limit_us
                               ? inf_ui_format_duration (MIN (lease->time_limit_us, G_MAXINT64))
                               : g_strdup ("");
@@ -100,6 +113,8 @@ static const InfField derived[] = {
   { "can-stop", INF_BOOLEAN (InfLeaseItem, can_stop) },
   { "fraction", INF_DOUBLE (InfLeaseItem, fraction) },
   { "name", INF_STRING (InfLeaseItem, name) },
+  { "heading", INF_STRING (InfLeaseItem, heading) },
+  { "summary", INF_STRING (InfLeaseItem, summary) },
   { "search-text", INF_STRING (InfLeaseItem, search_text) },
   { "status", INF_STRING (InfLeaseItem, status) },
   { "end-text", INF_STRING (InfLeaseItem, end_text) },

@@ -18,6 +18,8 @@ struct _InfLeaseItem
   gboolean can_stop;
   double fraction; /* negative if the job runs, but its progress is unknown */
   char *name;
+  char *heading;
+  char *summary; /* of a past job */
   char *search_text;
   char *status;
   char *end_text; /* empty until the program has ended */

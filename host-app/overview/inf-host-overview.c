@@ -2,17 +2,20 @@
 
 #include "host-app/inf-host-status.h"
 #include "host-app/inf-usage.h"
-#include "host-app/jobs/inf-active-jobs.h"
+#include "host-app/jobs/inf-lease-row.h"
+#include "host-app/jobs/inf-lease-window.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/peers/inf-peer-graph.h"
+#include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
+#include <math.h>
 
-/* The host's state and price, what jobs use and earn, the active jobs, and the grid. */
+/* The host's state and price, what the owner and the grid use, the active jobs, and the grid. */
 struct _InfHostOverview
 {
   AdwBin parent_instance;
@@ -20,10 +23,11 @@ struct _InfHostOverview
   InfHostModel *model;
   InfUsage *usage;
   GtkWidget *pause;
-  GtkWidget *cpu;
+  InfPlot *cpu;
   GtkWidget *memory;
+  GtkWidget *memory_jobs;
   GtkWidget *earned;
-  InfActiveJobs *jobs;
+  GtkListBox *leases;
   InfPeerGraph *graph;
 };
 
@@ -35,17 +39,52 @@ get_orientation (InfHostOverview *self, gboolean is_narrow)
   return is_narrow ? GTK_ORIENTATION_VERTICAL : GTK_ORIENTATION_HORIZONTAL;
 }
 
+static GtkOrientation
+get_other_orientation (InfHostOverview *self, gboolean is_narrow)
+{
+  return get_orientation (self, !is_narrow);
+}
+
 static char *
-format_percent (InfHostOverview *self, double percent)
+format_percent (double percent)
 {
   return percent < 0 ? g_strdup ("—") : inf_ui_format_percent (percent);
 }
 
+/* The two parts are rounded so that they never add up to more than the whole. */
 static char *
-format_memory (InfHostOverview *self, double used_bytes, guint64 shared_bytes)
+format_owner_load (InfHostOverview *self, double total_percent, double grid_percent)
+{
+  g_autofree char *load
+      = format_percent (total_percent < 0 ? -1 : rint (total_percent) - rint (grid_percent));
+
+  /* Translators: the processor use of the owner's own programs, such as “42 %” */
+  return g_strdup_printf (_ ("You %s"), load);
+}
+
+static char *
+format_grid_load (InfHostOverview *self, double grid_percent)
+{
+  g_autofree char *load = format_percent (grid_percent);
+
+  /* Translators: the processor use of the grid's jobs, such as “42 %” */
+  return g_strdup_printf (_ ("Grid %s"), load);
+}
+
+static char *
+format_memory (InfHostOverview *self, double used_bytes, guint64 total_bytes)
 {
   return used_bytes < 0 ? g_strdup ("—")
-                        : inf_host_status_format_share ((guint64)used_bytes, shared_bytes);
+                        : inf_host_status_format_share ((guint64)used_bytes, total_bytes);
+}
+
+static char *
+format_grid_memory (InfHostOverview *self, double used_bytes)
+{
+  g_autofree char *size = inf_ui_format_size ((guint64)MAX (used_bytes, 0));
+
+  /* Translators: %s is an amount of memory */
+  return used_bytes < 0 ? g_strdup ("") : g_strdup_printf (_ ("%s for the grid"), size);
 }
 
 static char *
@@ -65,6 +104,15 @@ on_start_sharing (InfHostOverview *self)
 }
 
 static void
+on_lease_activated (InfHostOverview *self, InfLeaseRow *row)
+{
+  g_autoptr (InfLeaseItem) item = NULL;
+
+  g_object_get (row, "item", &item, NULL);
+  inf_lease_window_show (GTK_WIDGET (self), self->model, item);
+}
+
+static void
 start_usage (InfHostOverview *self)
 {
   inf_usage_start (self->usage, inf_host_model_get_service (self->model));
@@ -78,7 +126,6 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
   inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL,
                                offsetof (InfHostOverview, model));
-  g_type_ensure (INF_TYPE_ACTIVE_JOBS);
   g_type_ensure (INF_TYPE_PEER_GRAPH);
   g_type_ensure (INF_TYPE_USAGE);
   gtk_widget_class_set_template_from_resource (widget_class,
@@ -87,15 +134,20 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, pause);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, cpu);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, memory);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, memory_jobs);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, earned);
-  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, jobs);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, leases);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, graph);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, get_orientation);
-  gtk_widget_class_bind_template_callback (widget_class, format_percent);
+  gtk_widget_class_bind_template_callback (widget_class, get_other_orientation);
+  gtk_widget_class_bind_template_callback (widget_class, format_owner_load);
+  gtk_widget_class_bind_template_callback (widget_class, format_grid_load);
+  gtk_widget_class_bind_template_callback (widget_class, format_grid_memory);
   gtk_widget_class_bind_template_callback (widget_class, format_memory);
   gtk_widget_class_bind_template_callback (widget_class, format_credits);
   gtk_widget_class_bind_template_callback (widget_class, on_start_sharing);
+  gtk_widget_class_bind_template_callback (widget_class, on_lease_activated);
 }
 
 static void
@@ -103,8 +155,11 @@ inf_host_overview_init (InfHostOverview *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_name_inner (self->pause, GTK_TYPE_BUTTON, _ ("Pause"));
-  g_object_set (self->cpu, "series", inf_usage_get_series (self->usage, "cpu-jobs"), NULL);
-  g_object_set (self->memory, "series", inf_usage_get_series (self->usage, "memory-jobs"), NULL);
+  inf_plot_set_series (self->cpu, inf_usage_get_series (self->usage, "cpu"), INF_PLOT_PERCENT);
+  inf_plot_set_part (self->cpu, inf_usage_get_series (self->usage, "cpu-jobs"));
+  g_object_set (self->memory, "series", inf_usage_get_series (self->usage, "memory"), NULL);
+  g_object_set (self->memory_jobs, "series", inf_usage_get_series (self->usage, "memory-jobs"),
+                NULL);
   g_object_set (self->earned, "series", inf_usage_get_series (self->usage, "earned-today"), NULL);
 }
 
@@ -119,6 +174,7 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
   g_signal_connect_object (pages, "unmap", G_CALLBACK (inf_usage_stop), self->usage,
                            G_CONNECT_SWAPPED);
   g_object_set (self, "model", model, NULL);
-  inf_active_jobs_set_model (self->jobs, model, inf_host_model_get_leases (model));
+  gtk_list_box_bind_model (self->leases, inf_host_model_get_leases (model), inf_lease_row_new, NULL,
+                           NULL);
   inf_peer_graph_set_list (self->graph, peers);
 }

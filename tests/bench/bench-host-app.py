@@ -13,14 +13,12 @@ import rows
 from lab_grid import LabGrid
 
 N_PEERS = 5000
-N_PAST = 2000
 N_CHANGES = 50
 
 
 def cpu_rows(build_dir, host_node):
     """Measures CPU use in a simulated grid, first large and busy, then quiet."""
     changes = f"{N_CHANGES} changes per second"
-    with (app_probe.node(host_node, "--peers", str(N_PEERS), "--past", str(N_PAST), "--changes",
                        str(N_CHANGES)) as environment,
           app_probe.shown(build_dir, "Host", environment) as app):
         yield app.cpu_row("showing plots", "<= 2", "show-page", "earnings")
@@ -39,10 +37,10 @@ def lab_rows(build_dir):
         yield from app.hidden_rows("job in a lab", "<= 1")
 
 
-def scroll(probe, what, n_items):
+def scroll(probe, n_items):
     """Scrolls a list. Returns the median and 99th percentile frame time in milliseconds, and the
     frame rate."""
-    median, most, _, rate = app_probe.run_probe([probe, what, str(n_items)])
+    median, most, _, rate = app_probe.run_probe([probe, str(n_items)])
     return median, most, rate
 
 
@@ -66,12 +64,10 @@ def main():
     # No jobs run, because their changing credit totals would keep redrawing the window.
     with app_probe.node(host_node, "--ready") as environment:
         started = app_probe.start_rows(host_app, environment, given.rounds)
-    peers_scroll = scroll(probe, "peers", N_PEERS)
-    past_scroll = scroll(probe, "jobs", N_PAST)
+    peers_scroll = scroll(probe, N_PEERS)
     sys.exit(rows.finish([
         *started,
         *scroll_rows(f"{N_PEERS} peers scroll and change", peers_scroll),
-        *scroll_rows(f"{N_PAST} past jobs scroll while more arrive", past_scroll),
         *cpu_rows(build_dir, host_node),
         *lab_rows(build_dir),
     ], given.json))

@@ -57,7 +57,7 @@ def run_on_a_live_host(lab, client, host, steps):
         lab.on("oak", "submit", "--host", "elm", "--name", "nap", "sleep", "600")
         wait_for("a cost", lambda: lab.json_on("oak", "job", "show", "nap-1")["spent"] > CREDIT)
         host.bring_to_front()
-        host.select("Pages", "Jobs")
+        host.select("Pages", "Overview")
         host.activate_row(host.wait("the job", lambda: next((text for text in host.texts() if text.endswith("for oak")), None)))
         host.wait_shows(" s × ")
         earned, seconds, rate = map(float, re.search(r"(\S+) credits · (\S+) s × (\S+)", " ".join(host.texts())).groups())
@@ -68,7 +68,8 @@ def run_on_a_live_host(lab, client, host, steps):
         wait_for("the job's end", lambda: lab.json_on("oak", "job", "show", "nap-1")["state"] == "cancelled")
         usage = check_figures(lab, client, "nap-1", GRANT)
         assert usage["price"] == rate * CREDIT and seconds - 0.1 <= usage["paid-us"] / 1e6 < usage["run-us"] / 1e6 + 1
-        client.wait_shows("Next daily allowance: 1,000,000 credits on ")
+        client.wait_shows("You compute freely. Next daily allowance: 1,000,000 credits on ")
+        client.wait_shows("Your balance buys 278 hours on this grid’s usual node, at 1 credit per second.")
         host.wait_shows(f"Balance: {format_credits(GRANT + usage['spent'])} credits")
 
 

@@ -8,6 +8,7 @@
 #include "libinfinity/views/host/inf-remote.h"
 #include "libinfinity/views/host/inf-settings.h"
 #include "libinfinity/views/inf-chat-view.h"
+#include "libinfinity/views/inf-core-time-view.h"
 #include "libinfinity/views/inf-credits-view.h"
 #include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-file-view.h"
@@ -89,6 +90,8 @@ static const InfRecordType *const records[] = {
   &inf_export_options_type,
   &inf_credits_view_type,
   &inf_account_view_type,
+  &inf_core_time_view_type,
+  &inf_given_time_view_type,
   &inf_share_view_type,
   &inf_transaction_view_type,
   &inf_lease_view_type,

@@ -54,9 +54,6 @@ inf_host_scenario_ready (InfDesktopNode *node)
                         " 'leases': <@u 0>, 'running': <''>}");
   set_policy (node);
   inf_desktop_node_answer (
-      node, "Resources1.GetEarnings",
-      g_variant_new_parsed ("(@a(xtu) [(0, 41200000, 3), (1, 12640000, 2)],)"));
-  inf_desktop_node_answer (
       node, "Node1.Invite",
       g_variant_new ("(sxbs)",
                      "infinity:aebagbafaydqqcikbmga2dqpcaireeyuculbogazdinryhi6d"
@@ -103,6 +100,9 @@ inf_host_scenario_hosting (InfDesktopNode *node)
   inf_desktop_node_set (node, "Host1.State",
                         "{'state': <'hosting'>, 'reason': <''>, 'until-unix': <@x 0>,"
                         " 'leases': <@u 2>, 'running': <''>}");
+  inf_desktop_node_answer (
+      node, "Resources1.GetEarnings",
+      g_variant_new_parsed ("(@a(xtu) [(0, 41200000, 3), (1, 12640000, 2)],)"));
   for (guint i = 0; i < G_N_ELEMENTS (running); i++)
     {
       g_variant_ref_sink (running[i]);
@@ -161,6 +161,7 @@ inf_host_scenario_add_peers (InfDesktopNode *node, guint n_peers)
   inf_desktop_node_answer (node, "Node1.ListPeers", g_variant_new ("(aa{sv})", &peers));
 }
 
+/* A busy week, and @n_leases past jobs. */
 void
 inf_host_scenario_add_past (InfDesktopNode *node, guint n_leases)
 {
@@ -182,6 +183,20 @@ inf_host_scenario_add_past (InfDesktopNode *node, guint n_leases)
                                                i % 5 == 4 ? "the owner stopped it" : ""));
     }
   inf_desktop_node_answer_pages (node, "Host1.ListPastLeases", g_variant_builder_end (&leases));
+  inf_desktop_node_answer (
+      node, "Credits1.GetCoreTime",
+      g_variant_new_parsed (
+          "({'given-us': <@x 234000000000>, 'used-us': <@x 9000000000>, 'largest': <["
+          "{'submitter-name': <'oak'>, 'job-name': <'heat'>, 'given-us': <@x 147600000000>},"
+          "{'submitter-name': <'elm'>, 'job-name': <'lattice'>, 'given-us': <@x 54000000000>},"
+          "{'submitter-name': <'ash'>, 'job-name': <'R&D'>, 'given-us': <@x 29700000000>}"
+          "]>},)"));
+  inf_desktop_node_answer (node, "Credits1.GetUsualPrice", g_variant_new_parsed ("(@t 1000000,)"));
+  inf_desktop_node_answer (
+      node, "Resources1.GetEarnings",
+      g_variant_new_parsed ("(@a(xtu) [(0, 9100000000, 9), (1, 0, 0), (2, 14200000000, 7),"
+                            " (3, 3000000000, 2), (4, 8000000000, 5), (5, 4687360000, 3),"
+                            " (6, 12640000, 2)],)"));
 }
 
 /* Emits the usage and earnings sample for @second seconds after the first one. */

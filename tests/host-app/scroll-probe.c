@@ -7,22 +7,19 @@
 
 #include <stdlib.h>
 
-/* Benchmark that scrolls through a long, changing list, one step per frame:
+/* Benchmark that scrolls through a long, changing list of peers, one step per frame:
  *
- *   scroll-probe peers|jobs N [WIDTH HEIGHT]
+ *   scroll-probe N [WIDTH HEIGHT]
  *
  * Prints the median, 99th percentile and maximum frame time in milliseconds, and the frame rate. */
 
 /* About a quarter of 5,000 peers change per second. */
 #define CHANGES_PER_FRAME 20
-/* Four jobs end per second. */
-#define FRAMES_PER_END 15
 
 typedef struct
 {
   InfDesktopNode *node;
   guint n_items;
-  gboolean is_peers;
 } Probe;
 
 static void
@@ -39,26 +36,6 @@ change_peers (guint n_frames, gpointer user_data)
     }
 }
 
-/* Updates the usage of running jobs and periodically adds a past job. */
-static void
-change_jobs (guint n_frames, gpointer user_data)
-{
-  Probe *probe = user_data;
-  g_autofree char *running = g_strdup_printf (
-      "({'id': <'lease2'>, 'state': <'running'>, 'earned': <@t %u>, 'cpu-milli': <@x 1930>},)",
-      754000 + n_frames);
-  g_autofree char *ended = g_strdup_printf (
-      "({'id': <'ended%u'>, 'submitter-name': <'elm'>, 'program': <'taskmult'>, 'state': "
-      "<'closed'>,"
-      " 'since-unix': <@x 1700000000000000>, 'ended-unix': <@x %" G_GINT64_FORMAT ">,"
-      " 'earned': <@t 754000>, 'end-reason': <''>},)",
-      n_frames, g_get_real_time ());
-
-  inf_desktop_node_emit (probe->node, "Host1.LeaseChanged", g_variant_new_parsed (running));
-  if (n_frames % FRAMES_PER_END == 0)
-    inf_desktop_node_emit (probe->node, "Host1.LeaseChanged", g_variant_new_parsed (ended));
-}
-
 static void
 scroll (GtkWidget *window, Probe *probe)
 {
@@ -67,7 +44,7 @@ scroll (GtkWidget *window, Probe *probe)
 
   INF_GUI_WAIT ((view = inf_gui_test_find (window, GTK_TYPE_COLUMN_VIEW, NULL)) != NULL);
   inf_gui_test_settle (window);
-  times = inf_loop_probe_scroll (window, view, probe->is_peers ? change_peers : change_jobs, probe);
+  times = inf_loop_probe_scroll (window, view, change_peers, probe);
   g_print ("%.2f %.2f %.2f %.1f\n", times.median_ms, times.most_ms, times.worst_ms, times.rate_hz);
 }
 
@@ -75,35 +52,32 @@ int
 main (int argc, char **argv)
 {
   static Probe probe;
-  gboolean is_peers = argc >= 3 && g_str_equal (argv[1], "peers");
   char *dir = inf_gui_test_make_dir ();
   g_autoptr (InfService) service = NULL;
   g_autoptr (InfHostModel) model = NULL;
   g_autoptr (GSettings) settings = NULL;
   InfHostWindow *window;
 
-  g_assert_true (argc == 3 || argc == 5);
-  probe.is_peers = is_peers;
-  probe.n_items = (guint)atoi (argv[2]);
+  g_assert_true (argc == 2 || argc == 4);
+  probe.n_items = (guint)atoi (argv[1]);
   inf_gui_test_init (&argc, &argv);
   g_resources_register (inf_host_get_resource ());
   probe.node = inf_desktop_node_new (dir);
   inf_host_scenario_hosting (probe.node);
-  inf_host_scenario_add_peers (probe.node, is_peers ? probe.n_items : 9);
-  inf_host_scenario_add_past (probe.node, is_peers ? 0 : probe.n_items);
+  inf_host_scenario_add_peers (probe.node, probe.n_items);
   service = inf_service_new ();
   model = inf_host_model_new (service);
   settings = g_settings_new ("org.infinitygrid.Host");
-  if (argc == 5)
+  if (argc == 4)
     {
-      g_settings_set_int (settings, "window-width", atoi (argv[3]));
-      g_settings_set_int (settings, "window-height", atoi (argv[4]));
+      g_settings_set_int (settings, "window-width", atoi (argv[2]));
+      g_settings_set_int (settings, "window-height", atoi (argv[3]));
     }
   window = inf_host_window_new (NULL, model, settings);
   gtk_window_present (GTK_WINDOW (window));
   inf_service_open (service);
   INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "Running 2 Jobs"));
-  inf_main_window_show_page (INF_MAIN_WINDOW (window), is_peers ? "grid" : "jobs");
+  inf_main_window_show_page (INF_MAIN_WINDOW (window), "grid");
   inf_gui_test_settle (GTK_WIDGET (window));
   scroll (GTK_WIDGET (window), &probe);
   gtk_window_destroy (GTK_WINDOW (window));

@@ -40,8 +40,8 @@ def main():
                 app.register("correct horse")
                 app.wait_shows("Running 2 Jobs")
                 report.check(app, "overview")
-                for screen, text in (("Jobs", "47 minutes ago"), ("Earnings", "Last 7 Days"),
-                                     ("Grid", "hazel"), ("Sharing", "Share This Node")):
+                for screen, text in (("History", "for oak’s heat"), ("Grid", "hazel"),
+                                     ("Sharing", "Share This Node")):
                     app.select("Pages", screen)
                     app.wait_shows(text)
                     report.check(app, screen)

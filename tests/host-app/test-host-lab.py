@@ -8,6 +8,7 @@ usage: test-host-lab.py INFINITY-HOST INFINITY PAYLOAD"""
 
 import json
 import os
+import re
 import subprocess
 import sys
 
@@ -31,6 +32,13 @@ def kill_service(lab):
 
 def list_rows(lab, host, *command):
     return json.loads(lab.infinity_on(host, *command, "--json"))
+
+
+def get_core_time(lab, host):
+    """Returns the given and the used time of the last week, in whole milliseconds."""
+    reply = lab.on(host, "sh", "-c", "dbus-send --peer=unix:path=$INFINITY_HOME/bus --print-reply /org/infinitygrid "
+                   "org.infinitygrid.Credits1.GetCoreTime uint32:7")
+    return [round(int(re.search(rf'"{key}"\s+variant\s+int64 (\d+)', reply)[1]) / 1000) for key in ("given-us", "used-us")]
 
 
 def stop_array(app, lab):
@@ -104,13 +112,17 @@ def drive(infinity_host, infinity, payload):
         with steps.step("earns credits"):
             before = earned(app)
             app.wait("more credits", lambda: earned(app) > before)
-        with steps.step("plots its earnings"):
-            app.select("Pages", "Earnings")
-            app.wait("a rate above nothing", lambda: any(
-                text.endswith(("credit/s", "credits/s")) and not text.startswith("0 ")
-                for text in app.texts()))
+        with steps.step("says whom it helps while the job runs"):
+            app.select("Pages", "History")
+            app.wait_shows("for elm’s visit")
+            app.select("Pages", "Overview")
+        with steps.step("says why the job is suspended, until it is resumed"):
+            lab.infinity_on("oak", "host", "pause")
+            app.wait_shows("Suspended: sharing is paused")
+            assert not app.is_disabled("Stop")
+            app.press("Resume")
+            app.wait("no suspension", lambda: app.shows("Running 1 Job") and not app.shows("Suspended"))
         with steps.step("shows the job's output"):
-            app.select("Pages", "Jobs")
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
             app.wait_shows("Output")
@@ -169,6 +181,15 @@ def drive(infinity_host, infinity, payload):
             app.type("Passphrase", PASSPHRASE)
             app.press("Sign In")
             app.wait_shows("Ready for Jobs")
+        with steps.step("still has the week after the crash"):
+            app.select("Pages", "History")
+            app.wait_shows("for elm’s visit")
+            app.wait_shows("visit-1 for elm")
+            app.select("Pages", "Overview")
+        with steps.step("both sides count the same core time"):
+            app.wait("equal times", lambda: get_core_time(lab, "oak") == get_core_time(lab, "elm")[::-1])
+            given_ms, used_ms = get_core_time(lab, "oak")
+            assert given_ms > 0 and used_ms == 0
         with steps.step("offers Start at Login when sharing is turned on later"):
             os.remove(os.path.expanduser("~/.config/autostart/org.infinitygrid.Host.desktop"))
             lab.infinity_on("oak", "host", "stop")

@@ -49,7 +49,7 @@ open_details (InfHostFixture *fixture)
   GtkWidget *dialog;
 
   inf_host_scenario_hosting (fixture->node);
-  inf_host_fixture_open_page (fixture, "jobs");
+  inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   g_signal_emit_by_name (inf_gui_test_find (fixture->root, INF_TYPE_LEASE_ROW, NULL), "activate");
   INF_GUI_WAIT ((dialog = inf_host_fixture_find_dialog (fixture->root)) != NULL);

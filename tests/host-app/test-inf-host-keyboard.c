@@ -8,10 +8,11 @@
 static void
 test_every_screen (InfHostFixture *fixture, gconstpointer data)
 {
-  static const char *const pages[] = { "overview", "jobs", "earnings", "grid", "sharing" };
+  static const char *const pages[] = { "overview", "history", "grid", "sharing" };
 
   inf_host_scenario_hosting (fixture->node);
   inf_host_scenario_add_peers (fixture->node, 9);
+  inf_host_scenario_add_past (fixture->node, 4);
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   for (guint i = 0; i < G_N_ELEMENTS (pages); i++)

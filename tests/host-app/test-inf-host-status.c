@@ -27,7 +27,7 @@ test_ready (void)
       = { .node_state = "connected", .node_reason = "alone", .host_state = "ready" };
   InfHostSnapshot one = { .node_state = "connected", .host_state = "ready" };
 
-  check (&alone, "Ready for Jobs", "This is the only node in the grid. Invite others to join.");
+  check (&alone, "Ready for Jobs", "");
   check (&one, "Ready for Jobs", "");
 }
 

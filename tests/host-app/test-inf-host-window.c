@@ -1,4 +1,5 @@
 #include "inf-host-resources.h"
+#include "libinfinity/views/inf-lease-view.h"
 #include "tests/host-app/inf-host-fixture.h"
 #include "tests/host-app/inf-host-scenario.h"
 #include "widgets/app/inf-sidebar.h"
@@ -32,18 +33,87 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
   for (guint i = 0; i < 70; i++)
     inf_host_scenario_sample (fixture->node, i);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "41.6 credits"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "25 %"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB of 8.0\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Grid 25 %"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "You 47 %"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB for the grid"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
   g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
   inf_host_fixture_shoot (fixture, "overview-hosting");
 }
 
 static void
+test_alone_offers_join_and_invite (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open (fixture);
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Join a Grid…"));
+  inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'alone'>}");
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Invite Nodes…"));
+  inf_host_fixture_shoot (fixture, "overview-alone");
+  inf_gui_test_click (fixture->root, "_Join a Grid…");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Invite Code"));
+}
+
+/* Encodes the lease as infinityd does, so that a field that is omitted while 0 stays stale. */
+static void
+emit_suspension (InfHostFixture *fixture, guint suspended_slots, InfSuspensionReason reason)
+{
+  const InfLeaseView lease = {
+    .id = "lease",
+    .submitter_name = "oak",
+    .job_name = "heat-3",
+    .state = INF_HOST_LEASE_RUNNING,
+    .since_unix = g_get_real_time (),
+    .slots = 4,
+    .progress = 0.5,
+    .cpu_milli = -1,
+    .memory_used_bytes = -1,
+    .network_bytes_s = -1,
+    .suspended_slots = suspended_slots,
+    .suspension = reason,
+  };
+
+  inf_desktop_node_emit (
+      fixture->node, "Host1.LeaseChanged",
+      g_variant_new ("(@a{sv})", inf_record_to_variant (&inf_lease_view_type, &lease)));
+}
+
+static void
+test_suspended_job_says_why (InfHostFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog;
+
+  inf_host_scenario_ready (fixture->node);
+  inf_desktop_node_set (fixture->node, "Host1.State",
+                        "{'state': <'paused'>, 'reason': <'snoozed'>, 'leases': <@u 1>}");
+  inf_host_fixture_open (fixture);
+  emit_suspension (fixture, 1, INF_SUSPENSION_IN_USE);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Running · 1 core suspended"));
+  emit_suspension (fixture, 4, INF_SUSPENSION_PAUSED);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Suspended: sharing is paused"));
+  inf_host_fixture_shoot (fixture, "overview-suspended");
+  g_assert_true (
+      gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Stop")));
+  inf_gui_test_click (fixture->root, "Stop");
+  INF_GUI_WAIT (inf_host_fixture_find_dialog (fixture->root));
+  dialog = inf_host_fixture_find_dialog (fixture->root);
+  inf_gui_test_click (dialog, "_Stop Job");
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease',)"));
+
+  inf_gui_test_click (fixture->root, "_Resume");
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.Resume"));
+  emit_suspension (fixture, 0, INF_SUSPENSION_NONE);
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "uspended"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Running"));
+}
+
+static void
 test_ended_job_moves_to_history (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
-  inf_host_fixture_open_page (fixture, "jobs");
+  inf_host_fixture_open_page (fixture, "history");
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), "overview");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   g_assert_true (
       g_action_group_get_action_enabled (G_ACTION_GROUP (fixture->window), "stop-lease"));
@@ -138,38 +208,69 @@ test_shows_error (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
+test_history_leads_with_the_week (InfHostFixture *fixture, gconstpointer data)
 {
-  inf_host_scenario_hosting (fixture->node);
-  inf_host_scenario_add_past (fixture->node, 2000);
-  inf_host_fixture_open_page (fixture, "jobs");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  INF_GUI_WAIT (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)) == 2000);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job ended"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The owner stopped it"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "47 minutes ago"));
-  inf_host_fixture_shoot (fixture, "jobs");
+  static const char *const texts[] = {
+    "65 hours",
+    "2.5 hours",
+    "41 hours for oak’s heat",
+    "hours for ash’s R&D",
+    "45 minutes for other jobs",
+    "39,000 credits",
+    "14,200.0",
+    "Your balance buys 21 minutes",
+    "taskadd for oak",
+    "47 minutes ago",
+    "The owner stopped it",
+  };
 
-  /* A job that has just ended appears in view, not above it. */
-  GtkScrollable *past
-      = GTK_SCROLLABLE (inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL));
-  inf_desktop_node_emit (
-      fixture->node, "Host1.LeaseChanged",
-      g_variant_new_parsed ("({'id': <'lease2'>, 'state': <'closed'>, 'ended-unix': <%x>},)",
-                            g_get_real_time ()));
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  inf_gui_test_settle (fixture->root);
-  g_assert_cmpfloat (gtk_adjustment_get_value (gtk_scrollable_get_vadjustment (past)), ==, 0);
+  inf_host_scenario_hosting (fixture->node);
+  inf_host_scenario_add_past (fixture->node, 20);
+  inf_host_fixture_open_page (fixture, "history");
+  for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
+    INF_GUI_WAIT (inf_gui_test_shows (fixture->root, texts[i]));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Job ended"));
+  inf_host_fixture_shoot (fixture, "history");
+  inf_host_scenario_sample (fixture->node, 50);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "39,010 credits"));
 }
 
 static void
-test_empty_job_list (InfHostFixture *fixture, gconstpointer data)
+test_long_history (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_hosting (fixture->node);
+  inf_host_scenario_add_past (fixture->node, 5000);
+  inf_host_fixture_open_page (fixture, "history");
+  INF_GUI_WAIT (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)) == 5000);
+  GtkListBoxRow *row
+      = GTK_LIST_BOX_ROW (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, NULL));
+  GtkListBox *list = GTK_LIST_BOX (gtk_widget_get_parent (GTK_WIDGET (row)));
+  g_assert_null (gtk_list_box_get_row_at_index (list, 30));
+  inf_gui_test_click (fixture->root, "Show _Older");
+  g_assert_nonnull (gtk_list_box_get_row_at_index (list, 59));
+
+  inf_desktop_node_emit (
+      fixture->node, "Host1.LeaseChanged",
+      g_variant_new_parsed ("({'id': <'new'>, 'state': <'closed'>, 'job-name': <'melt<1>'>,"
+                            " 'submitter-name': <'fir'>, 'ended-unix': <%x>},)",
+                            g_get_real_time ()));
+  INF_GUI_WAIT (
+      inf_gui_test_shows (GTK_WIDGET (gtk_list_box_get_row_at_index (list, 0)), "melt<1> for fir"));
+  gtk_widget_activate (GTK_WIDGET (gtk_list_box_get_row_at_index (list, 0)));
+  INF_GUI_WAIT (inf_host_fixture_find_dialog (fixture->root));
+  g_assert_true (inf_gui_test_shows (inf_host_fixture_find_dialog (fixture->root), "melt<1>"));
+  gtk_window_destroy (GTK_WINDOW (inf_host_fixture_find_dialog (fixture->root)));
+}
+
+static void
+test_empty_history (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
-  inf_host_fixture_open_page (fixture, "jobs");
-  g_assert_true (inf_gui_test_shows (fixture->root, "No jobs are running"));
+  inf_host_fixture_open_page (fixture, "history");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "runs for others will appear here"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Past Jobs"));
-  inf_host_fixture_shoot (fixture, "jobs-empty");
+  g_assert_false (inf_gui_test_shows (fixture->root, "Today"));
+  inf_host_fixture_shoot (fixture, "history-empty");
 }
 
 static void
@@ -177,7 +278,9 @@ test_past_jobs_error (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Host1.ListPastLeases", "cannot read <history.db>");
-  inf_host_fixture_open_page (fixture, "jobs");
+  inf_desktop_node_fail (fixture->node, "Credits1.GetCoreTime", "cannot read the ledger");
+  inf_host_fixture_open_page (fixture, "history");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could not load this week’s core time"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cannot read <history.db>"));
 }
 
@@ -209,43 +312,33 @@ has_line_at (GtkWidget *plot, double fraction)
   return has_line;
 }
 
-/* The node was off for the middle third of the day. */
+/* There are no samples for the middle third of the plot. */
 static void
 test_plot_leaves_gaps (InfHostFixture *fixture, gconstpointer data)
 {
-  gint64 start_us = g_get_real_time () - G_TIME_SPAN_DAY;
+  gint64 start_us = g_get_real_time () - 2 * G_TIME_SPAN_MINUTE;
   GVariantBuilder samples;
   GtkWidget *plot;
 
   inf_host_scenario_ready (fixture->node);
-  inf_host_fixture_open_page (fixture, "earnings");
   g_variant_builder_init (&samples, G_VARIANT_TYPE ("a(xd)"));
-  for (guint minute = 0; minute < 24 * 60; minute++)
-    if (minute / (8 * 60) != 1)
-      g_variant_builder_add (&samples, "(xd)", start_us + minute * G_TIME_SPAN_MINUTE, 1e6);
+  for (guint second = 0; second < 120; second++)
+    if (second / 40 != 1)
+      g_variant_builder_add (&samples, "(xd)", start_us + second * G_TIME_SPAN_SECOND, 60.0);
   inf_desktop_node_answer (fixture->node, "Resources1.GetHistory",
                            g_variant_new ("(a(xd))", &samples));
-  gtk_drop_down_set_selected (
-      GTK_DROP_DOWN (inf_gui_test_find (fixture->root, GTK_TYPE_DROP_DOWN, NULL)), 1);
+  inf_host_fixture_open (fixture);
   plot = inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL);
   INF_GUI_WAIT (has_line_at (plot, 0.2) && has_line_at (plot, 0.85));
   g_assert_false (has_line_at (plot, 0.5));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "earnings-gap");
 }
 
 static void
 test_plots_update_while_visible (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
-  inf_host_fixture_open_page (fixture, "earnings");
+  inf_host_fixture_open_page (fixture, "history");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Resources1.Subscribe"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "No data yet"));
-  inf_host_fixture_shoot (fixture, "earnings-empty");
-  for (guint i = 0; i < 120; i++)
-    inf_host_scenario_sample (fixture->node, i);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 credits/s"));
-  inf_host_fixture_shoot (fixture, "earnings");
-  g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0"));
   inf_desktop_node_forget_calls (fixture->node);
   inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), "sharing");
   inf_gui_test_settle (fixture->root);
@@ -261,15 +354,15 @@ test_search_jobs (InfHostFixture *fixture, gconstpointer data)
 
   inf_host_scenario_hosting (fixture->node);
   inf_host_scenario_add_past (fixture->node, 4);
-  inf_host_fixture_open_page (fixture, "jobs");
+  inf_host_fixture_open_page (fixture, "history");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
   gtk_editable_set_text (GTK_EDITABLE (search), "HEAT");
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "heat-flow for oak"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "heat-flow for ash"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Jobs Found"));
-  inf_host_fixture_shoot (fixture, "jobs-nothing-found");
+  inf_host_fixture_shoot (fixture, "history-nothing-found");
 }
 
 /* Returns the control of type @type in the row titled @title. */
@@ -426,8 +519,11 @@ main (int argc, char **argv)
   ADD ("other-states", test_other_states);
   ADD ("pauses-and-resumes", test_pauses_and_resumes);
   ADD ("shows-error", test_shows_error);
-  ADD ("jobs-are-listed", test_jobs_are_listed);
-  ADD ("empty-job-list", test_empty_job_list);
+  ADD ("alone-offers-join-and-invite", test_alone_offers_join_and_invite);
+  ADD ("suspended-job-says-why", test_suspended_job_says_why);
+  ADD ("history-leads-with-the-week", test_history_leads_with_the_week);
+  ADD ("long-history", test_long_history);
+  ADD ("empty-history", test_empty_history);
   ADD ("past-jobs-error", test_past_jobs_error);
   ADD ("plot-leaves-gaps", test_plot_leaves_gaps);
   ADD ("plots-update-while-visible", test_plots_update_while_visible);

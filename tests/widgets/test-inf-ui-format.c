@@ -18,6 +18,10 @@ test_credits (void)
   check (inf_ui_format_credits (G_MININT64), "−9,223,372,036,854.8");
   check (inf_ui_format_balance (1000000000000), "1,000,000.0");
   check (inf_ui_format_change (3800000), "+3.8");
+  check (inf_ui_format_hours (35), "35 seconds");
+  check (inf_ui_format_hours (3599), "1 hour");
+  check (inf_ui_format_hours (9000), "2.5 hours");
+  check (inf_ui_format_hours (4.5e6), "1,250 hours");
   check (inf_ui_format_rate (999000), "1 credit/s");
   check (inf_ui_format_rate (3000000), "3 credits/s");
   check (inf_ui_format_cost (999000), "1 credit");

@@ -1,6 +1,7 @@
 #include "widgets/app/inf-invite-window.h"
 
 #include "libinfinity/client/inf-client.h"
+#include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-member-view.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/app/inf-sharing-switch.h"
@@ -9,6 +10,8 @@
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
+
+#define NEW_GRID_HEIGHT 620
 
 /**
  * InfInviteWindow:
@@ -29,6 +32,7 @@ struct _InfInviteWindow
   GtkWidget *new_grid;
   GtkEditable *grid_name;
   GtkSwitch *sharing;
+  GtkCheckButton *earn;
   GtkSpinButton *uses;
   AdwComboRow *lifetime;
   GtkSwitch *grant;
@@ -197,11 +201,13 @@ on_create_clicked (InfInviteWindow *self)
       create_invite (self);
       return;
     }
+  const InfGridOptions options
+      = { .has_allowance = gtk_check_button_get_active (self->earn), .allowance_ucredits = 0 };
   /* Closing the window now would lose the recovery key. */
   gtk_window_set_deletable (GTK_WINDOW (self), FALSE);
   inf_dbus_node1_call_create_grid (self->node, gtk_editable_get_text (self->grid_name), "",
-                                   g_variant_new ("a{sv}", NULL), self->cancellable,
-                                   on_grid_created, self);
+                                   inf_record_to_variant (&inf_grid_options_type, &options),
+                                   self->cancellable, on_grid_created, self);
 }
 
 static gboolean
@@ -285,6 +291,7 @@ inf_invite_window_class_init (InfInviteWindowClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, new_grid);
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, grid_name);
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, sharing);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, earn);
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, copy);
   gtk_widget_class_bind_template_callback (widget_class, on_copy_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_create_clicked);
@@ -350,6 +357,8 @@ on_members_listed (GObject *source, GAsyncResult *result, gpointer user_data)
                            G_CONNECT_SWAPPED);
   gtk_widget_set_visible (self->new_grid, g_strcmp0 (detail->reason, "alone") == 0
                                               && !inf_dbus_node1_get_has_recovery_key (node));
+  if (gtk_widget_get_visible (self->new_grid))
+    g_object_set (self, "default-height", NEW_GRID_HEIGHT, NULL);
   inf_sharing_switch_bind (self->sharing, g_object_get_data (G_OBJECT (parent), "invite-service"));
   gtk_window_present (GTK_WINDOW (self));
   gtk_widget_grab_focus (self->create);

@@ -567,7 +567,7 @@ inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *sett
   inf_credits_button_set_service (private->balance, service);
   gtk_actionable_set_action_target (
       GTK_ACTIONABLE (private->balance), "s",
-      adw_view_stack_get_child_by_name (private->pages, "credits") ? "credits" : "earnings");
+      adw_view_stack_get_child_by_name (private->pages, "credits") ? "credits" : "history");
   gtk_actionable_set_action_name (GTK_ACTIONABLE (private->balance), "win.show-page");
   g_signal_connect_swapped (service, "node-changed", G_CALLBACK (update_sign_out), self);
   update_sign_out (self);

@@ -24,6 +24,7 @@ struct _InfPlot
   GtkWidget parent_instance;
 
   InfPlotLayer layer;
+  InfSeries *part; /* of the layer's series, or NULL */
   InfPlotUnit unit;
   InfAxis axis;
   char *summary;
@@ -91,7 +92,7 @@ fit_axis (InfPlot *self)
       inf_axis_fit_binary (&axis, lowest, MAX (highest, lowest * 1.2 + 1024), MAX_TICKS);
       break;
     case INF_PLOT_PERCENT:
-      inf_axis_fit (&axis, 0, MAX (highest, 10), MAX_TICKS);
+      inf_axis_fit (&axis, 0, 100, MAX_TICKS);
       break;
     case INF_PLOT_CREDITS:
       inf_axis_fit (&axis, 0, highest >= 10 ? highest : INF_UCREDITS_PER_CREDIT, MAX_TICKS);
@@ -270,7 +271,17 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   draw_time_axis (self, snapshot, &area, &text);
   cr = gtk_snapshot_append_cairo (
       snapshot, &GRAPHENE_RECT_INIT (left, half - 1, area.size.width + 1, area.size.height + 2));
-  inf_plot_layer_draw (&self->layer, cr, &self->axis, &area);
+  InfPlotLayer whole = self->layer;
+  InfPlotLayer part = self->layer;
+  part.series = self->part;
+  if (self->part)
+    {
+      whole.color = text;
+      whole.color.alpha *= 0.5f;
+    }
+  inf_plot_layer_draw (&whole, cr, &self->axis, &area);
+  if (self->part)
+    inf_plot_layer_draw (&part, cr, &self->axis, &area);
   cairo_destroy (cr);
 }
 
@@ -280,6 +291,7 @@ inf_plot_dispose (GObject *object)
   InfPlot *self = INF_PLOT (object);
 
   inf_plot_set_series (self, NULL, self->unit);
+  g_clear_object (&self->part);
   for (guint i = 0; i <= MAX_TICKS; i++)
     g_clear_object (&self->ticks[i]);
   G_OBJECT_CLASS (inf_plot_parent_class)->dispose (object);
@@ -335,14 +347,11 @@ inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit)
   gtk_widget_queue_draw (GTK_WIDGET (self));
 }
 
-/**
- * inf_plot_set_window:
- *
- * Sets the time span that the width of the plot represents.
- */
+/* Splits the area below the series in two: @part at the bottom, and the rest in gray above it.
+ * @part must get its samples together with the series. */
 void
-inf_plot_set_window (InfPlot *self, gint64 window_us)
+inf_plot_set_part (InfPlot *self, InfSeries *part)
 {
-  self->layer.window_us = MAX (window_us, 1);
+  g_set_object (&self->part, part);
   gtk_widget_queue_draw (GTK_WIDGET (self));
 }

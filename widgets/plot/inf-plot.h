@@ -24,4 +24,4 @@ typedef enum
 G_DECLARE_FINAL_TYPE (InfPlot, inf_plot, INF, PLOT, GtkWidget)
 
 void inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit);
-void inf_plot_set_window (InfPlot *self, gint64 window_us);
+void inf_plot_set_part (InfPlot *self, InfSeries *part);

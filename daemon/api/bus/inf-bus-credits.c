@@ -51,6 +51,8 @@ credits_free (gpointer data)
 
 static const InfBusMethod methods[] = {
   { "Audit", G_CALLBACK (inf_ops_audit_credits), INF_BUS_OP },
+  { "GetCoreTime", G_CALLBACK (inf_view_get_core_time) },
+  { "GetUsualPrice", G_CALLBACK (inf_view_get_usual_price) },
   { "History", G_CALLBACK (inf_view_list_transactions) },
   { NULL },
 };

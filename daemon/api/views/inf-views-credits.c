@@ -1,6 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-base32.h"
+#include "grid/submit/plan/inf-plan-maker.h"
 
 static GVariant *
 describe_transaction (InfNode *node, const InfTransaction *transaction)
@@ -58,4 +59,16 @@ inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **e
   for (guint i = 0; i < transactions->len; i++)
     g_variant_builder_add_value (&builder, describe_transaction (node, transactions->pdata[i]));
   return g_variant_builder_end (&builder);
+}
+
+/* Returns: (transfer floating) (nullable): the price in micro-credits per second, as `t` */
+GVariant *
+inf_view_get_usual_price (InfNode *node, GError **error)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  if (!inf_connector_require_session (inf_node_get_connector (node), error))
+    return NULL;
+  inf_job_planner_init (&planner, inf_node_get_context (node));
+  return g_variant_new_uint64 (inf_plan_get_usual_price (planner.candidates, planner.n_candidates));
 }

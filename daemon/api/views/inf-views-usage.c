@@ -1,6 +1,8 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-error.h"
+#include "daemon/node/usage/inf-earnings.h"
+#include "grid/credits/inf-ledger-core-time.h"
 
 #define MAX_DAYS 366
 
@@ -26,6 +28,32 @@ inf_view_list_samples (InfNode *node, const char *kind_text, gint64 since_unix_u
   return samples ? g_variant_builder_end (&builder) : NULL;
 }
 
+static gboolean
+check_days (guint n_days, GError **error)
+{
+  if (n_days >= 1 && n_days <= MAX_DAYS)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID, "the number of days must be 1 to %u, not %u",
+                        MAX_DAYS, n_days);
+}
+
+/* Returns an #InfCoreTimeView of the last @n_days days. */
+GVariant *
+inf_view_get_core_time (InfNode *node, guint n_days, GError **error)
+{
+  InfLedger *ledger = inf_node_get_account (node)->ledger;
+  g_autoptr (GDateTime) now = g_date_time_new_now_local ();
+
+  if (!check_days (n_days, error))
+    return NULL;
+  if (!ledger && !inf_view_require_grid (node, error))
+    return NULL;
+  inf_hosted_jobs_save (inf_usage_monitor_get_jobs (inf_node_get_resources (node)));
+  g_autoptr (InfCoreTimeView) view
+      = inf_ledger_sum_core_time (ledger, inf_day_begin_unix_us (now, 1 - (int)n_days), error);
+  return view ? inf_record_to_variant (&inf_core_time_view_type, view) : NULL;
+}
+
 /* Returns a list of #InfEarningDay. */
 GVariant *
 inf_view_list_earnings (InfNode *node, guint n_days, GError **error)
@@ -33,11 +61,8 @@ inf_view_list_earnings (InfNode *node, guint n_days, GError **error)
   GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(xtu)"));
   g_autoptr (GArray) days = NULL;
 
-  if (n_days >= 1 && n_days <= MAX_DAYS)
+  if (check_days (n_days, error))
     days = inf_usage_monitor_list_earnings (inf_node_get_resources (node), n_days, error);
-  else
-    inf_error_set (error, INF_ERROR_INVALID, "the number of days must be 1 to %u, not %u", MAX_DAYS,
-                   n_days);
   for (guint i = 0; days && i < days->len; i++)
     g_variant_builder_add_value (
         &builder,

@@ -50,6 +50,8 @@ GVariant *inf_view_list_replicas (InfNode *node, const char *key);
 InfDhtStats inf_view_get_dht_stats (InfNode *node);
 GVariant *inf_view_describe_dht (InfNode *node);
 
+GVariant *inf_view_get_core_time (InfNode *node, guint n_days, GError **error);
+GVariant *inf_view_get_usual_price (InfNode *node, GError **error);
 GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostedJob *job);

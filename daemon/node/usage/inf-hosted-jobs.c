@@ -1,6 +1,7 @@
 #include "daemon/node/usage/inf-hosted-jobs.h"
 
 #include "common/inf-base32.h"
+#include "grid/credits/inf-ledger-core-time.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -58,6 +59,20 @@ save (InfHostedJob *job)
     }
   if (*past.program && !inf_history_put_lease (job->jobs->history, &past, &error))
     g_warning ("%s", error->message);
+}
+
+static void
+count_given_time (InfHostLease *lease)
+{
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
+  const char *job_name = inf_host_lease_get_job_name (lease);
+  gboolean has_name = job_name && *job_name;
+
+  inf_ledger_count_given_time (parts->context->ledger, inf_host_lease_get_terms (lease),
+                               inf_host_lease_get_submitter_name (lease),
+                               has_name ? job_name : inf_host_lease_get_program (lease),
+                               inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
+                               g_get_real_time ());
 }
 
 static gboolean on_gap_over (gpointer user_data);
@@ -201,6 +216,8 @@ on_lease_changed (InfHostedJobs *self, InfHostLease *lease)
 
   if (!job)
     return;
+  if (!inf_host_lease_holds_slots (lease))
+    count_given_time (lease);
   if (job->is_array && inf_host_lease_get_state (lease) == INF_HOST_LEASE_CLOSED)
     {
       guint64 start;
@@ -268,11 +285,18 @@ inf_hosted_jobs_set_table (InfHostedJobs *self, InfLeaseTable *table)
                            G_CONNECT_SWAPPED);
 }
 
-/* Updates the records that the running jobs would leave in the history after a crash. */
+/* Updates the given core time, and the records that the running jobs would leave in the history
+ * after a crash. */
 void
 inf_hosted_jobs_save (InfHostedJobs *self)
 {
   for (guint i = 0; i < self->all->len; i++)
-    if (((InfHostedJob *)self->all->pdata[i])->size.slots > 0)
-      save (self->all->pdata[i]);
+    {
+      InfHostedJob *job = self->all->pdata[i];
+
+      for (guint k = 0; k < job->leases->len; k++)
+        count_given_time (job->leases->pdata[k]);
+      if (job->size.slots > 0)
+        save (job);
+    }
 }

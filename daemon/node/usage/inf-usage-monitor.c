@@ -32,8 +32,8 @@ static const InfLeaseUsage unknown = { -1, -1, -1 };
 /* The counters at the start of a sampling interval. */
 typedef struct
 {
-  InfCpuTimes times;
-  guint64 jobs_ticks;
+  InfLoadMeter meter;
+  double owner_share; /* of all processors, in the last interval for which it is known */
   guint64 earned_ucredits;
   gint64 at_us;
 } Baseline;
@@ -46,8 +46,7 @@ struct _InfUsageMonitor
   InfLedger *ledger;    /* the credit ledger; NULL if not in a grid */
   gulong lease_handler;
   GHashTable *usages; /* InfHostLease → Usage */
-  guint64 jobs_ticks; /* CPU time of all leases since startup */
-  guint64 own_ticks;  /* of this process and all of its descendants */
+  guint64 own_ticks;  /* CPU time of this process and all of its descendants */
   guint64 jobs_memory_bytes;
   /* The earnings of leases that closed since startup. Samples don't use the ledger, where a late
    * payment would count a second time, when no job is running. */
@@ -177,13 +176,11 @@ update_usages (InfUsageMonitor *self, InfProcessTree *tree)
   for (guint i = 0; i < leases->len; i++)
     {
       Usage *usage = usage_of (self, leases->pdata[i]);
-      guint64 before = usage->ticks;
       InfProcessTotal total;
 
       inf_process_tree_sum (tree, inf_host_lease_get_pid (leases->pdata[i]), &total);
       update_usage (usage, &total, self->measured_us);
       update_traffic (usage, leases->pdata[i], self->measured_us);
-      self->jobs_ticks += more_than (usage->ticks, before);
       self->own_ticks += total.cpu_ticks;
       self->jobs_memory_bytes += total.memory_bytes;
     }
@@ -303,8 +300,13 @@ earned_in_open_leases (InfUsageMonitor *self)
 static void
 set_baseline (InfUsageMonitor *self, Baseline *baseline)
 {
-  inf_cpu_times_read (&baseline->times);
-  baseline->jobs_ticks = self->jobs_ticks;
+  InfCpuTimes times = baseline->meter.times;
+
+  /* The two CPU times are subtracted, so an earlier measurement of the leases is too old. */
+  self->measured_us = 0;
+  measure_leases (self);
+  inf_cpu_times_read (&times);
+  inf_load_meter_advance (&baseline->meter, &times, self->own_ticks, &baseline->owner_share);
   baseline->earned_ucredits = self->closed_ucredits + earned_in_open_leases (self);
   baseline->at_us = g_get_monotonic_time ();
 }
@@ -323,15 +325,14 @@ take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
   InfSample sample = { .time_unix_us = g_get_real_time () };
   guint64 memory = 0;
 
-  measure_leases (self);
   set_baseline (self, baseline);
-  guint64 total = more_than (baseline->times.total, before.times.total);
+  double cpu = percent_of (more_than (baseline->meter.times.busy, before.meter.times.busy),
+                           more_than (baseline->meter.times.total, before.meter.times.total));
   gint64 passed_us = baseline->at_us - before.at_us;
   guint64 earned = more_than (baseline->earned_ucredits, before.earned_ucredits);
   inf_memory_used_read (&memory);
-  sample.values[INF_SAMPLE_CPU]
-      = percent_of (more_than (baseline->times.busy, before.times.busy), total);
-  sample.values[INF_SAMPLE_CPU_JOBS] = percent_of (baseline->jobs_ticks - before.jobs_ticks, total);
+  sample.values[INF_SAMPLE_CPU] = cpu;
+  sample.values[INF_SAMPLE_CPU_JOBS] = MAX (cpu - 100 * baseline->owner_share, 0);
   sample.values[INF_SAMPLE_MEMORY] = (double)memory;
   sample.values[INF_SAMPLE_MEMORY_JOBS] = (double)self->jobs_memory_bytes;
   sample.values[INF_SAMPLE_EARNED]
@@ -480,7 +481,6 @@ inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func
     g_clear_handle_id (&resources->second_timer, g_source_remove);
   else if (resources->second_timer == 0)
     {
-      measure_leases (resources);
       set_baseline (resources, &resources->second);
       resources->second_timer = g_timeout_add (1000, on_second, resources);
     }

@@ -2,6 +2,7 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "grid/credits/inf-ledger-core-time.h"
 #include "grid/lease/inf-voucher.h"
 #include "grid/submit/plan/inf-plan-maker.h"
 
@@ -24,25 +25,30 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
   return FALSE;
 }
 
+/* @bill: (nullable): the verified bill */
 static guint64
-decide_amount (InfLeaseClient *self)
+decide_amount (InfLeaseClient *self, const InfBill *bill)
 {
-  InfBill bill;
-
   /* A host that has stopped without a bill never got a voucher, and accepts none now. If it lies,
    * its record corrects the ledger. */
   if (self->is_stopped && !self->bill)
     return 0;
-  return inf_bill_get_payable_ucredits (read_bill (self, &bill) ? &bill : NULL,
-                                        self->signed_ucredits);
+  return inf_bill_get_payable_ucredits (bill, self->signed_ucredits);
 }
 
-/* A free lease, such as one on the submitter's own machine, is not recorded. */
+/* A free lease, such as one on the submitter's own machine, has no payment to record. */
 static gboolean
 record_settlement (InfLeaseClient *self, guint64 *ret_paid_ucredits, GError **error)
 {
-  guint64 amount_ucredits = decide_amount (self);
+  InfBill bill;
+  gboolean has_bill = read_bill (self, &bill);
+  guint64 amount_ucredits = decide_amount (self, has_bill ? &bill : NULL);
+  /* No payment limits the time that a free lease's bill can claim. */
+  guint64 limit_ms = (guint64)inf_lease_get_time_limit_us (self->lease) / 1000;
+  guint64 served_ms = has_bill ? MIN (bill.served_ms, limit_ms) : self->payments.served_ms;
 
+  inf_ledger_count_used_time (self->context->ledger, inf_lease_get_terms (self->lease), served_ms,
+                              g_get_real_time ());
   if (inf_lease_get_terms (self->lease)->price_ucredits > 0
       && !inf_ledger_settle_paid (self->context->ledger, inf_lease_client_get_lease_id (self),
                                   amount_ucredits, g_get_real_time (), error))

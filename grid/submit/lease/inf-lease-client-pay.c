@@ -1,6 +1,7 @@
 #include "grid/submit/lease/inf-lease-client-private.h"
 
 #include "common/inf-db.h"
+#include "grid/credits/inf-ledger-core-time.h"
 #include "grid/lease/inf-price.h"
 
 #include <string.h>
@@ -9,6 +10,8 @@
  * voucher, and one more for each extension. The host measures the running time. */
 
 #define RETRY_US G_TIME_SPAN_SECOND
+/* How often a running lease is added to the used core time. Its bill adds the rest. */
+#define COUNT_INTERVAL_MS 60000
 
 static gboolean
 is_paying (InfLeaseClient *self)
@@ -202,8 +205,12 @@ inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *
 {
   InfLeasePayments *payments = &client->payments;
 
+  guint64 served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
+  if (served_ms / COUNT_INTERVAL_MS > payments->served_ms / COUNT_INTERVAL_MS)
+    inf_ledger_count_used_time (client->context->ledger, inf_lease_get_terms (client->lease),
+                                served_ms, g_get_real_time ());
   payments->reported_us = g_get_monotonic_time ();
-  payments->served_ms = MIN (reply->served_ms, payments->schedule.covers_ms);
+  payments->served_ms = served_ms;
   payments->seen_unix_us = g_get_real_time ();
   payments->has_ended = reply->is_stopped && !reply->has_more;
   client->has_caught_up = !reply->has_more;

@@ -827,15 +827,15 @@ compare_amounts (gconstpointer a, gconstpointer b)
 }
 
 /**
- * inf_plan_get_default_max_price:
+ * inf_plan_get_usual_price:
  *
  * The submitter's price counts even if it is not a host, and the lower of two middle prices is the
  * median. A single host therefore never sets its own limit.
  *
- * Returns: ten times the median price of the hosts, or of the default price if that is higher
+ * Returns: the median price of the hosts, or the default price if that is higher
  */
 guint64
-inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_candidates)
+inf_plan_get_usual_price (const InfPlanCandidate *candidates, guint n_candidates)
 {
   g_autoptr (GArray) prices = g_array_new (FALSE, FALSE, sizeof (guint64));
 
@@ -844,8 +844,14 @@ inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_cand
       g_array_append_val (prices, candidates[i].price_ucredits);
   g_array_sort (prices, compare_amounts);
   guint64 median = prices->len > 0 ? g_array_index (prices, guint64, (prices->len - 1) / 2) : 0;
-  return MAX_PRICE_FACTOR
-         * CLAMP (median, INF_DEFAULT_PRICE_UCREDITS, INF_UCREDITS_MAX / MAX_PRICE_FACTOR);
+  return CLAMP (median, INF_DEFAULT_PRICE_UCREDITS, INF_UCREDITS_MAX / MAX_PRICE_FACTOR);
+}
+
+/* Returns: ten times the usual price */
+guint64
+inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_candidates)
+{
+  return MAX_PRICE_FACTOR * inf_plan_get_usual_price (candidates, n_candidates);
 }
 
 static char **

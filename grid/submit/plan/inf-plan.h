@@ -210,6 +210,7 @@ gboolean inf_plan_is_possible (const InfPlan *plan);
 
 gboolean inf_plan_should_avoid_submitter (const InfPlanRequest *request,
                                           const InfPlanCandidate *candidates, guint n_candidates);
+guint64 inf_plan_get_usual_price (const InfPlanCandidate *candidates, guint n_candidates);
 guint64 inf_plan_get_default_max_price (const InfPlanCandidate *candidates, guint n_candidates);
 InfCause inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate);
 gboolean inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate);

@@ -58,7 +58,7 @@ typedef struct
 /**
  * InfSampleKind:
  * @INF_SAMPLE_CPU: total CPU use, in percent of all processors
- * @INF_SAMPLE_CPU_JOBS: the CPU use of hosted jobs, in percent of all processors
+ * @INF_SAMPLE_CPU_JOBS: the part of that which is not the owner's load: this node and its jobs
  * @INF_SAMPLE_MEMORY: total memory use, in bytes
  * @INF_SAMPLE_MEMORY_JOBS: the memory use of hosted jobs, in bytes
  * @INF_SAMPLE_EARNED: earnings, in micro-credits per second

@@ -183,6 +183,21 @@ test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_says_what_balance_buys (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_desktop_node_answer (fixture->node, "Credits1.GetUsualPrice",
+                           g_variant_new_parsed ("(@t 2000000,)"));
+  open_page (fixture, "credits", (Statement){ .n_rows = 4 });
+  inf_desktop_node_set (fixture->node, "Credits1.Balance", "@x 86400000000");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "buys 12 hours on this grid’s usual node"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "You earn what you spend"));
+  inf_client_fixture_shoot (fixture, "credits-earned");
+  inf_desktop_node_set (fixture->node, "Credits1.Allowance", "@x 500000000");
+  INF_GUI_WAIT (
+      inf_gui_test_shows (fixture->root, "You compute freely. Next daily allowance: 500"));
+}
+
+static void
 test_loading_state (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
@@ -206,5 +221,6 @@ main (int argc, char **argv)
   ADD ("empty-account", test_empty_account);
   ADD ("load-error-and-retry", test_load_error_and_retry);
   ADD ("loading-state", test_loading_state);
+  ADD ("says-what-balance-buys", test_says_what_balance_buys);
   return g_test_run ();
 }

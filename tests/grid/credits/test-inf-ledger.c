@@ -1,6 +1,7 @@
 #include "grid/credits/inf-ledger.h"
 
 #include "common/inf-error.h"
+#include "grid/credits/inf-ledger-core-time.h"
 #include "tests/grid/credits/inf-ledger-fixture.h"
 
 #include <sqlite3.h>
@@ -514,6 +515,42 @@ test_statement_has_one_row_per_array (Fixture *f, gconstpointer data)
   g_assert_cmpuint (g_array_index (earnings, InfEarning, 0).amount_ucredits, ==, 10);
 }
 
+static void
+test_core_time_is_counted_once (Fixture *f, gconstpointer data)
+{
+  const gint64 today_us = G_GINT64_CONSTANT (1700000000000000);
+  const gint64 last_week_us = today_us - 7 * G_TIME_SPAN_DAY;
+  InfLeaseTerms terms = fixture_claim (f->ledger, 1, 0, 0);
+
+  terms.slots = 2;
+  inf_ledger_count_given_time (f->ledger, &terms, "oak", "heat-1", 5000, last_week_us);
+  fixture_reopen (f);
+  for (guint i = 0; i < 2; i++)
+    inf_ledger_count_given_time (f->ledger, &terms, "oak", "heat-1", 8000, today_us);
+  for (guint i = 0; i < 3000; i++)
+    {
+      g_autofree char *name = g_strdup_printf ("%s-%u", i % 3 ? "heat" : "md-2d", i);
+
+      memcpy (terms.lease_id, &i, sizeof i);
+      inf_ledger_count_given_time (f->ledger, &terms, "oak", name, 500, today_us);
+    }
+  inf_ledger_count_used_time (f->ledger, &terms, 1500, today_us);
+  terms.submitter = terms.host;
+  inf_ledger_count_used_time (f->ledger, &terms, 9000, today_us);
+
+  fixture_reopen (f);
+  g_autoptr (InfCoreTimeView) week
+      = inf_ledger_sum_core_time (f->ledger, today_us - 5 * G_TIME_SPAN_DAY, NULL);
+  g_assert_cmpint (week->given_us, ==, 3006 * G_TIME_SPAN_SECOND);
+  g_assert_cmpint (week->used_us, ==, 3 * G_TIME_SPAN_SECOND);
+  g_assert_cmpuint (week->largest->len, ==, 2);
+  const InfGivenTimeView *first = week->largest->pdata[0];
+  const InfGivenTimeView *second = week->largest->pdata[1];
+  g_assert_cmpstr (first->job_name, ==, "heat");
+  g_assert_cmpint (first->given_us, ==, 2006 * G_TIME_SPAN_SECOND);
+  g_assert_cmpstr (second->job_name, ==, "md-2d");
+}
+
 #define ADD(name, func)                                                                            \
   g_test_add ("/ledger/" name, Fixture, NULL, fixture_set_up, func, fixture_tear_down)
 
@@ -545,5 +582,6 @@ main (int argc, char **argv)
   ADD ("newer-file-is-left-alone", test_newer_file_is_left_alone);
   ADD ("damaged-file-is-moved-aside", test_damaged_file_is_moved_aside);
   ADD ("statement-has-one-row-per-array", test_statement_has_one_row_per_array);
+  ADD ("core-time-is-counted-once", test_core_time_is_counted_once);
   return g_test_run ();
 }

@@ -318,6 +318,33 @@ test_founder_appoints (Fixture *fixture, gconstpointer data)
 }
 
 static void
+create_grid (Fixture *fixture, gboolean earns, const char *call)
+{
+  GtkWidget *dialog = open_dialog (fixture->window, "_Invite Nodes");
+
+  if (earns)
+    adw_action_row_activate (ADW_ACTION_ROW (
+        inf_gui_test_find (dialog, ADW_TYPE_ACTION_ROW, "Members Earn What They Spend")));
+  else
+    inf_gui_test_screenshots (GTK_WINDOW (dialog), "invite-first");
+  inf_gui_test_click (dialog, "C_reate Invite");
+  INF_GUI_WAIT (inf_gui_test_shows (dialog, "Not today"));
+  g_assert_cmpstr (inf_desktop_node_find_last_call (fixture->node, "Node1.CreateGrid"), ==, call);
+  gtk_window_destroy (GTK_WINDOW (dialog));
+}
+
+static void
+test_first_invite_offers_allowance (Fixture *fixture, gconstpointer data)
+{
+  set_nodes (fixture, 1);
+  inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'alone'>}");
+  inf_desktop_node_fail (fixture->node, "Node1.CreateGrid", "not today");
+  open_page (fixture, "No Other Nodes Yet");
+  create_grid (fixture, FALSE, "Node1.CreateGrid ('my-grid', '', {})");
+  create_grid (fixture, TRUE, "Node1.CreateGrid ('my-grid', '', {'allowance': <uint64 0>})");
+}
+
+static void
 test_invite_many (Fixture *fixture, gconstpointer data)
 {
   set_nodes (fixture, 1);
@@ -388,6 +415,7 @@ main (int argc, char **argv)
   ADD ("joining-node-moves-nothing", test_joining_node_moves_nothing);
   ADD ("founder-appoints", test_founder_appoints);
   ADD ("administrator-removes-node", test_administrator_removes_node);
+  ADD ("first-invite-offers-allowance", test_first_invite_offers_allowance);
   ADD ("invite-many", test_invite_many);
   ADD ("add-by-address-while-alone", test_add_by_address_while_alone);
   ADD ("error-and-offline", test_error_and_offline);
