@@ -28,6 +28,12 @@ struct _InfHostHistory
 
 G_DEFINE_FINAL_TYPE (InfHostHistory, inf_host_history, ADW_TYPE_BIN)
 
+static GtkOrientation
+get_orientation (InfHostHistory *self, gboolean is_narrow)
+{
+  return is_narrow ? GTK_ORIENTATION_VERTICAL : GTK_ORIENTATION_HORIZONTAL;
+}
+
 static char *
 escape_markup (InfHostHistory *self, const char *text)
 {
@@ -128,6 +134,7 @@ inf_host_history_class_init (InfHostHistoryClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostHistory, matches);
   gtk_widget_class_bind_template_child (widget_class, InfHostHistory, shown);
   gtk_widget_class_bind_template_callback (widget_class, escape_markup);
+  gtk_widget_class_bind_template_callback (widget_class, get_orientation);
   gtk_widget_class_bind_template_callback (widget_class, load_past_leases);
   gtk_widget_class_bind_template_callback (widget_class, on_row_activated);
   gtk_widget_class_bind_template_callback (widget_class, show_older);

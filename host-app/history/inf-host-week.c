@@ -15,7 +15,7 @@
  * earned. It follows infinityd only while it is mapped. */
 struct _InfHostWeek
 {
-  AdwBin parent_instance;
+  GtkBox parent_instance;
 
   InfService *service;
   GCancellable *loading; /* set while a request for the core time is pending */
@@ -32,13 +32,7 @@ struct _InfHostWeek
   GtkGrid *days;
 };
 
-G_DEFINE_FINAL_TYPE (InfHostWeek, inf_host_week, ADW_TYPE_BIN)
-
-static GtkOrientation
-get_orientation (InfHostWeek *self, gboolean is_narrow)
-{
-  return is_narrow ? GTK_ORIENTATION_VERTICAL : GTK_ORIENTATION_HORIZONTAL;
-}
+G_DEFINE_FINAL_TYPE (InfHostWeek, inf_host_week, GTK_TYPE_BOX)
 
 /* Screen readers skip the bar, because a label next to it has the amount. */
 static GtkWidget *
@@ -231,7 +225,6 @@ inf_host_week_class_init (InfHostWeekClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostWeek, days_card);
   gtk_widget_class_bind_template_child (widget_class, InfHostWeek, days);
   inf_closures_bind (widget_class);
-  gtk_widget_class_bind_template_callback (widget_class, get_orientation);
   gtk_widget_class_bind_template_callback (widget_class, show_earnings);
 }
 

@@ -205,13 +205,14 @@ inf_host_scenario_sample (InfDesktopNode *node, guint second)
 {
   GVariantDict dict;
   double wave = sin (second / 9.0);
+  double jobs = second < 40 ? 0 : 24 + wave;
 
   g_variant_dict_init (&dict, NULL);
   g_variant_dict_insert (&dict, "time-unix", "x",
                          G_GINT64_CONSTANT (1700000000000000) + second * (gint64)G_USEC_PER_SEC);
-  g_variant_dict_insert (&dict, "cpu", "d", 48 + 30 * wave + 6 * sin (second * 1.7));
+  g_variant_dict_insert (&dict, "cpu", "d", 30 + 15 * wave + 3 * sin (second * 1.7) + jobs);
   g_variant_dict_insert (&dict, "memory", "d", (6.2 + 0.8 * wave) * (1 << 30));
-  g_variant_dict_insert (&dict, "cpu-jobs", "d", second < 40 ? 0.0 : 24 + wave);
+  g_variant_dict_insert (&dict, "cpu-jobs", "d", jobs);
   g_variant_dict_insert (&dict, "memory-jobs", "d", second < 40 ? 0.0 : 431 << 20);
   g_variant_dict_insert (&dict, "earned", "d", second < 40 ? 0.0 : second < 80 ? 1e6 : 2e6);
   g_variant_dict_insert (&dict, "earned-today", "t",

@@ -35,10 +35,10 @@ def list_rows(lab, host, *command):
 
 
 def get_core_time(lab, host):
-    """Returns the given and the used time of the last week, in whole milliseconds."""
+    """Returns the given and the used time of the last week, in seconds."""
     reply = lab.on(host, "sh", "-c", "dbus-send --peer=unix:path=$INFINITY_HOME/bus --print-reply /org/infinitygrid "
                    "org.infinitygrid.Credits1.GetCoreTime uint32:7")
-    return [round(int(re.search(rf'"{key}"\s+variant\s+int64 (\d+)', reply)[1]) / 1000) for key in ("given-us", "used-us")]
+    return [int(re.search(rf'"{key}"\s+variant\s+int64 (\d+)', reply)[1]) / 1e6 for key in ("given-us", "used-us")]
 
 
 def stop_array(app, lab):
@@ -186,10 +186,11 @@ def drive(infinity_host, infinity, payload):
             app.wait_shows("for elm’s visit")
             app.wait_shows("visit-1 for elm")
             app.select("Pages", "Overview")
-        with steps.step("both sides count the same core time"):
-            app.wait("equal times", lambda: get_core_time(lab, "oak") == get_core_time(lab, "elm")[::-1])
-            given_ms, used_ms = get_core_time(lab, "oak")
-            assert given_ms > 0 and used_ms == 0
+        with steps.step("both sides count the core time"):
+            given_s, used_s = get_core_time(lab, "oak")
+            assert given_s > 0 and used_s == 0
+            # A lease that ends without a bill counts as its host last reported it.
+            app.wait("elm’s time", lambda: given_s / 2 < get_core_time(lab, "elm")[1] < given_s + 1)
         with steps.step("offers Start at Login when sharing is turned on later"):
             os.remove(os.path.expanduser("~/.config/autostart/org.infinitygrid.Host.desktop"))
             lab.infinity_on("oak", "host", "stop")

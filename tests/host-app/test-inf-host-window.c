@@ -34,7 +34,7 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
     inf_host_scenario_sample (fixture->node, i);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "41.6 credits"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Grid 25 %"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "You 47 %"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "You 42 %"));
   g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0\u00a0GiB"));
   g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB for the grid"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
