@@ -74,17 +74,6 @@ inf_ui_format_change (gint64 ucredits)
   return g_strconcat (ucredits > 0 ? "+" : "", amount, NULL);
 }
 
-/* Returns (transfer full) a measured rate, rounded, such as "2.9 credits/s". */
-char *
-inf_ui_format_rate (gint64 ucredits_per_second)
-{
-  g_autofree char *amount = inf_ui_format_credits (ucredits_per_second);
-
-  /* Translators: credits per second; %s is an amount */
-  return g_strdup_printf (g_str_equal (amount, "1") ? _ ("%s credit/s") : _ ("%s credits/s"),
-                          amount);
-}
-
 /* Returns (transfer full) an exact price such as "0.25 credits per second", or "Free". */
 char *
 inf_ui_format_price (guint64 ucredits_per_second)

@@ -8,7 +8,6 @@ char *inf_ui_format_credits (gint64 ucredits);
 char *inf_ui_format_cost (gint64 ucredits);
 char *inf_ui_format_balance (gint64 ucredits);
 char *inf_ui_format_change (gint64 ucredits);
-char *inf_ui_format_rate (gint64 ucredits_per_second);
 char *inf_ui_format_price (guint64 ucredits_per_second);
 char *inf_ui_format_size (guint64 size_bytes);
 char *inf_ui_format_percent (double percent);

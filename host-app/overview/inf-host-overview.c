@@ -155,7 +155,7 @@ inf_host_overview_init (InfHostOverview *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_name_inner (self->pause, GTK_TYPE_BUTTON, _ ("Pause"));
-  inf_plot_set_series (self->cpu, inf_usage_get_series (self->usage, "cpu"), INF_PLOT_PERCENT);
+  inf_plot_set_series (self->cpu, inf_usage_get_series (self->usage, "cpu"));
   inf_plot_set_part (self->cpu, inf_usage_get_series (self->usage, "cpu-jobs"));
   g_object_set (self->memory, "series", inf_usage_get_series (self->usage, "memory"), NULL);
   g_object_set (self->memory_jobs, "series", inf_usage_get_series (self->usage, "memory-jobs"),

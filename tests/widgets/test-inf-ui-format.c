@@ -22,8 +22,6 @@ test_credits (void)
   check (inf_ui_format_hours (3599), "1 hour");
   check (inf_ui_format_hours (9000), "2.5 hours");
   check (inf_ui_format_hours (4.5e6), "1,250 hours");
-  check (inf_ui_format_rate (999000), "1 credit/s");
-  check (inf_ui_format_rate (3000000), "3 credits/s");
   check (inf_ui_format_cost (999000), "1 credit");
   check (inf_ui_format_price (0), "Free");
   check (inf_ui_format_price (1000000), "1 credit per second");

@@ -57,20 +57,6 @@ inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
     }
 }
 
-/**
- * inf_axis_fit_binary:
- *
- * Like inf_axis_fit(), but with a power of two as the step so that byte labels are round.
- */
-void
-inf_axis_fit_binary (InfAxis *axis, double lowest, double highest, guint max_ticks)
-{
-  double step = exp2 (ceil (log2 (fmax ((highest - lowest) / (max_ticks - 1), 1))));
-
-  for (set_steps (axis, lowest, highest, step); axis->n_ticks > max_ticks; step *= 2)
-    set_steps (axis, lowest, highest, step * 2);
-}
-
 /* Returns the shortest round interval, such as 15 minutes, that divides @span_us into at most
  * @max_steps parts. */
 gint64

@@ -25,7 +25,6 @@ struct _InfPlot
 
   InfPlotLayer layer;
   InfSeries *part; /* of the layer's series, or NULL */
-  InfPlotUnit unit;
   InfAxis axis;
   char *summary;
   PangoLayout *ticks[MAX_TICKS + 1];
@@ -34,29 +33,6 @@ struct _InfPlot
 };
 
 G_DEFINE_FINAL_TYPE (InfPlot, inf_plot, GTK_TYPE_WIDGET)
-
-static char *
-format_value (InfPlot *self, double value)
-{
-  switch (self->unit)
-    {
-    case INF_PLOT_BYTES:
-      return inf_ui_format_size ((guint64)MAX (value, 0));
-    case INF_PLOT_CREDITS:
-      return inf_ui_format_rate ((gint64)value);
-    case INF_PLOT_PERCENT:
-    default:
-      return inf_ui_format_percent (value);
-    }
-}
-
-static char *
-format_tick (InfPlot *self, double value)
-{
-  if (self->unit == INF_PLOT_CREDITS)
-    return inf_ui_format_credits ((gint64)value);
-  return format_value (self, value);
-}
 
 static void
 layout_ticks (InfPlot *self)
@@ -70,41 +46,11 @@ layout_ticks (InfPlot *self)
       g_clear_object (&self->ticks[i]);
       if (i >= self->axis.n_ticks)
         continue;
-      text = format_tick (self, inf_axis_get_tick (&self->axis, i));
+      text = inf_ui_format_percent (inf_axis_get_tick (&self->axis, i));
       self->ticks[i] = gtk_widget_create_pango_layout (GTK_WIDGET (self), text);
       pango_layout_get_pixel_size (self->ticks[i], &width, &self->tick_height);
       self->tick_width = MAX (self->tick_width, width);
     }
-}
-
-/* Rates start at 0. Memory is scaled to its change, within a minimum range that keeps the
- * labels distinct. */
-static void
-fit_axis (InfPlot *self)
-{
-  double lowest = inf_series_get_lowest (self->layer.series);
-  double highest = inf_series_get_highest (self->layer.series);
-  InfAxis axis;
-
-  switch (self->unit)
-    {
-    case INF_PLOT_BYTES:
-      inf_axis_fit_binary (&axis, lowest, MAX (highest, lowest * 1.2 + 1024), MAX_TICKS);
-      break;
-    case INF_PLOT_PERCENT:
-      inf_axis_fit (&axis, 0, 100, MAX_TICKS);
-      break;
-    case INF_PLOT_CREDITS:
-      inf_axis_fit (&axis, 0, highest >= 10 ? highest : INF_UCREDITS_PER_CREDIT, MAX_TICKS);
-      break;
-    default:
-      inf_axis_fit (&axis, 0, highest, MAX_TICKS);
-    }
-  if (self->ticks[0] && axis.lower == self->axis.lower && axis.upper == self->axis.upper
-      && axis.step == self->axis.step)
-    return;
-  self->axis = axis;
-  layout_ticks (self);
 }
 
 static void
@@ -119,8 +65,8 @@ update_summary (InfPlot *self)
     summary = g_strdup (_ ("No data yet"));
   else
     {
-      now = format_value (self, inf_series_get_latest (self->layer.series));
-      highest = format_value (self, inf_series_get_highest (self->layer.series));
+      now = inf_ui_format_percent (inf_series_get_latest (self->layer.series));
+      highest = inf_ui_format_percent (inf_series_get_highest (self->layer.series));
       span = inf_ui_format_duration (self->layer.window_us);
       /* Translators: describes a plot for screen readers; current value, highest value, duration */
       summary = g_strdup_printf (_ ("Currently %s, with a peak of %s in the last %s"), now, highest,
@@ -142,7 +88,6 @@ on_changed (InfSeries *series, gpointer user_data)
   /* An unmapped plot is updated when it is mapped again. */
   if (!gtk_widget_get_mapped (GTK_WIDGET (self)))
     return;
-  fit_axis (self);
   update_summary (self);
   gtk_widget_queue_draw (GTK_WIDGET (self));
 }
@@ -290,7 +235,7 @@ inf_plot_dispose (GObject *object)
 {
   InfPlot *self = INF_PLOT (object);
 
-  inf_plot_set_series (self, NULL, self->unit);
+  inf_plot_set_series (self, NULL);
   g_clear_object (&self->part);
   for (guint i = 0; i <= MAX_TICKS; i++)
     g_clear_object (&self->ticks[i]);
@@ -330,19 +275,19 @@ inf_plot_init (InfPlot *self)
 /**
  * inf_plot_set_series:
  *
- * Draws @series and follows its changes. @series may be %NULL.
+ * Draws @series, which is in percent, and follows its changes. @series may be %NULL.
  */
 void
-inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit)
+inf_plot_set_series (InfPlot *self, InfSeries *series)
 {
   if (self->layer.series)
     g_signal_handlers_disconnect_by_func (self->layer.series, on_changed, self);
   g_set_object (&self->layer.series, series);
-  self->unit = unit;
   if (!series)
     return;
   g_signal_connect (series, "changed", G_CALLBACK (on_changed), self);
-  fit_axis (self);
+  inf_axis_fit (&self->axis, 0, 100, MAX_TICKS);
+  layout_ticks (self);
   update_summary (self);
   gtk_widget_queue_draw (GTK_WIDGET (self));
 }

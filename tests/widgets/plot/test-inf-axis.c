@@ -52,22 +52,6 @@ test_degenerate_range (void)
 }
 
 static void
-test_bytes_have_powers_of_two (void)
-{
-  InfAxis axis;
-
-  inf_axis_fit_binary (&axis, 0, 7.5 * 1024 * 1024, 5);
-  g_assert_cmpfloat (axis.step, ==, 2 * 1024 * 1024);
-  g_assert_cmpfloat (axis.upper, ==, 8 * 1024 * 1024);
-  g_assert_cmpuint (axis.n_ticks, ==, 5);
-  inf_axis_fit_binary (&axis, 6000, 7000, 4);
-  g_assert_cmpfloat (axis.lower, ==, 5632);
-  g_assert_cmpfloat (axis.upper, ==, 7168);
-  inf_axis_fit_binary (&axis, 0, 0, 4);
-  g_assert_cmpfloat (axis.upper, >=, 1);
-}
-
-static void
 test_time_steps_are_round (void)
 {
   g_assert_cmpint (inf_axis_choose_time_step (2 * G_TIME_SPAN_MINUTE, 5), ==,
@@ -95,7 +79,6 @@ main (int argc, char **argv)
   g_test_add_func ("/axis/ticks-are-round", test_ticks_are_round);
   g_test_add_func ("/axis/tick-count-is-limited", test_tick_count_is_limited);
   g_test_add_func ("/axis/degenerate-range", test_degenerate_range);
-  g_test_add_func ("/axis/bytes-have-powers-of-two", test_bytes_have_powers_of_two);
   g_test_add_func ("/axis/time-steps-are-round", test_time_steps_are_round);
   g_test_add_func ("/axis/positions", test_positions);
   return g_test_run ();
