@@ -530,10 +530,11 @@
     </method>
     <!-- Lists the files of a running job: name, size in bytes, host and modification time in
          microseconds. Returns at most 20,000 per host. For an array, lists the output files that
-         have been copied back so far, without a host. -->
+         have been copied back so far, without a host. The last member is the value of the array
+         task that wrote a picture, or empty. -->
     <method name="ListFiles">
       <arg name="job" type="s" direction="in"/>
-      <arg name="files" type="a(stsx)" direction="out"/>
+      <arg name="files" type="a(stsxs)" direction="out"/>
     </method>
     <!-- Returns up to 1 MiB of such a file, starting at OFFSET. Empty DATA means the current
          end of the file. A HOST of "" selects the first host that has it. -->

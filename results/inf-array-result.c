@@ -203,6 +203,7 @@ apply_record (InfArrayResult *self, const InfMergeRecord *record)
       Output *added = inf_result_manifest_add_output (manifest, &output->entry, &output->host);
 
       added->merge = output->merge;
+      inf_set_string (&added->task, g_strdup (output->task));
       added->stays_in_result = output->stays_in_result;
     }
   for (guint i = 0; i < record->inputs->len; i++)
@@ -267,7 +268,7 @@ share_list (GPtrArray **to, GPtrArray *from)
   *to = g_ptr_array_ref (from);
 }
 
-/* Reads the finished result @name into a new object, which cannot be opened afterwards.
+/* Reads the result @name into a new object, which cannot be opened afterwards.
  * Returns: (transfer none) (nullable): its outputs, with their #InfResultMergeState */
 InfTree *
 inf_array_result_read (InfArrayResult *self, const char *name, GError **error)
@@ -900,8 +901,14 @@ mark_failures_in_copy (InfArrayResult *self, const Addition *addition, InfResult
 static Output *
 write_output (InfArrayResult *self, const Addition *addition, const char *path, GError **error)
 {
-  return inf_results_write (self->dir_fd, self->manifest, addition->host, addition->file, path,
-                            addition->fd, addition->is_verified, error);
+  g_autofree char *sandbox_path = locate (self, addition->file->path);
+  const char *task = inf_failed_parts_find_task (self->failed_parts, sandbox_path, self->n_tasks);
+  Output *output = inf_results_write (self->dir_fd, self->manifest, addition->host, addition->file,
+                                      path, addition->fd, addition->is_verified, error);
+
+  if (output)
+    inf_set_string (&output->task, g_strdup (task));
+  return output;
 }
 
 /* Writes the file at its own path, with the state @merge. That replaces any counterpart. */

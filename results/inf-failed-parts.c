@@ -149,6 +149,20 @@ inf_failed_parts_add_reported (InfFailedParts *self, const InfMergedFile *file,
     merge->is_only_from_failed_tasks = FALSE;
 }
 
+/* @sandbox_path, @n_tasks: as in #InfMergedFile
+ * Returns: (transfer none) (nullable): the value of the only task that wrote that picture */
+const char *
+inf_failed_parts_find_task (InfFailedParts *self, const char *sandbox_path, guint n_tasks)
+{
+  const GPtrArray *parts = g_hash_table_lookup (self->reported, sandbox_path);
+
+  if (!parts || parts->len != 1)
+    return NULL;
+  const InfOutputPart *part = parts->pdata[0];
+  gboolean is_merged = n_tasks == INF_MERGE_FINAL_OUTPUTS || part->index < n_tasks;
+  return is_merged ? part->task : NULL;
+}
+
 /* Returns: (transfer none) (element-type InfOutputPart): the parts for the journal's next record */
 GPtrArray *
 inf_failed_parts_get_uncommitted (InfFailedParts *self)

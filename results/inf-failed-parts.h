@@ -38,6 +38,8 @@ void inf_failed_parts_add_reported (InfFailedParts *self, const InfMergedFile *f
 void inf_failed_parts_add_permanent (InfFailedParts *self, const char *path,
                                      InfResultMergeState *merge);
 
+const char *inf_failed_parts_find_task (InfFailedParts *self, const char *sandbox_path,
+                                        guint n_tasks);
 GPtrArray *inf_failed_parts_get_uncommitted (InfFailedParts *self);
 void inf_failed_parts_commit (InfFailedParts *self, const GPtrArray *parts);
 

@@ -51,6 +51,7 @@ static const InfField output_fields[] = {
   { "header", INF_BOOLEAN (Output, merge.repeats_header), .flags = INF_FIELD_OPTIONAL },
   { "failed-parts", INF_UINT32 (Output, merge.n_failed_parts), .flags = INF_FIELD_OPTIONAL },
   { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup), .flags = INF_FIELD_OPTIONAL },
+  { "task", INF_STRING (Output, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 
@@ -60,6 +61,7 @@ static const InfField part_fields[] = {
   { "start", INF_UINT64 (InfOutputPart, start) },
   { "end", INF_UINT64 (InfOutputPart, end) },
   { "partial", INF_BOOLEAN (InfOutputPart, is_partial) },
+  { "task", INF_STRING (InfOutputPart, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 const InfRecordType inf_output_part_type
     = { "output part", INF_FIELDS (InfOutputPart, part_fields) };

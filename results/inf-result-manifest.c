@@ -146,6 +146,7 @@ static const InfField file_fields[] = {
   { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
     .flags = INF_FIELD_OPTIONAL },
   { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
+  { "task", INF_STRING (Output, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 
 static const InfField directory_fields[] = {

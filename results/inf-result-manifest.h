@@ -41,6 +41,7 @@ typedef struct
   guint64 start;
   guint64 end;
   gboolean is_partial;
+  char *task; /* (nullable): in a report, the task's value, if the file is a picture */
 } InfOutputPart;
 
 /* How an output met other versions. Only an array saves this; see inf-array-result.c. */
@@ -63,6 +64,7 @@ typedef struct
  * InfResultManifestOutput:
  * @entry: its path is relative to the result's folder. Of its mode, only executability is saved
  * @host: the host that produced the output and reported its hash and size
+ * @task: (nullable): the value of the array task that wrote this picture, if that is known
  * @verified_ctime_ns: the ctime at which the file was known to match @entry; 0 if unknown. It is
  *   not saved, because a disk can damage a file later without changing its ctime
  */
@@ -70,6 +72,7 @@ typedef struct
 {
   InfTreeEntry entry;
   InfPeerId host;
+  char *task;
   gint64 verified_ctime_ns;
   InfResultMergeState merge;
   gboolean stays_in_result; /* see %INF_MEETING_KEEP_IN_RESULT */

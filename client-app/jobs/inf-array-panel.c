@@ -1,10 +1,13 @@
 #include "client-app/jobs/inf-array-panel.h"
 
 #include "client-app/jobs/inf-array-map.h"
+#include "client-app/jobs/inf-task-columns.h"
+#include "client-app/jobs/inf-task-list.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-view.h"
+#include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -12,7 +15,8 @@
 /**
  * InfArrayPanel:
  *
- * The map of an array's tasks, with the state and the output of the chosen one.
+ * The tasks of an array or the steps of a workflow: a map, a plot of their answers, a table, and
+ * the output of the selected one. Emits "plotted" when it has received the answers.
  */
 struct _InfArrayPanel
 {
@@ -20,16 +24,28 @@ struct _InfArrayPanel
 
   InfService *service;
   InfJobItem *job;
-  int position;           /* of the chosen task, or of the first candidate; -1 for none */
-  gboolean seeks_failure; /* the search continues in the next group if no candidate has failed */
-  InfArrayTaskView *task; /* the task that is shown, or NULL */
-  guint64 log_bytes;
-  GCancellable *loading; /* set while a request is pending */
-  gboolean is_stale;     /* the array has changed since that request */
+  InfTaskList *list;
+  InfTaskItem *task;       /* the selected one, or NULL */
+  gboolean is_user_choice; /* if not, the selection follows the most common error */
 
+  GCancellable *searching; /* set while the candidates are being listed */
+  guint first_candidate;
+  gboolean seeks_failure; /* the search continues in the next group if no candidate has failed */
+
+  GCancellable *reading; /* set while the task's output is being read */
+  guint64 log_bytes;
+
+  GCancellable *plotting; /* set while the answers are being listed */
+  guint n_plotted;        /* the tasks that were done at that request */
+
+  GtkLabel *heading;
   InfArrayMap *map;
   GtkFlowBox *legend;
   GtkLabel *scale;
+  InfPlot *plot;
+  GtkColumnView *table;
+  GtkSingleSelection *selection;
+  GtkLabel *problem;
   GtkLabel *status;
   GtkWidget *next_failed;
   InfLogView *log;
@@ -37,38 +53,46 @@ struct _InfArrayPanel
 
 G_DEFINE_FINAL_TYPE (InfArrayPanel, inf_array_panel, GTK_TYPE_BOX)
 
-static const char *const state_labels[] = {
-  [INF_ARRAY_TASK_QUEUED] = N_ ("Waiting"),      [INF_ARRAY_TASK_RUNNING] = N_ ("Running"),
-  [INF_ARRAY_TASK_DONE] = N_ ("Finished"),       [INF_ARRAY_TASK_FAILED] = N_ ("Failed"),
-  [INF_ARRAY_TASK_CANCELLED] = N_ ("Cancelled"),
-};
+static void search (InfArrayPanel *self, guint position, guint n_candidates);
+static void read_log (InfArrayPanel *self);
+static void update_plot (InfArrayPanel *self);
 
-static void choose (InfArrayPanel *self, int position, int n_candidates);
-static void read_log (InfArrayPanel *self, GObject *jobs);
+static const InfArrayView *
+get_tasks (InfArrayPanel *self)
+{
+  return inf_job_view_get_tasks (&self->job->view);
+}
 
-static int
+static guint
 get_group_size (InfArrayPanel *self)
 {
-  return (int)MAX (self->job->view.array.group_size, 1);
+  return MAX (get_tasks (self)->group_size, 1);
+}
+
+static void
+cancel (GCancellable **request)
+{
+  g_cancellable_cancel (*request);
+  g_clear_object (request);
 }
 
 static void
 update_map (InfArrayPanel *self)
 {
-  inf_array_map_set (self->map, self->job->view.array.map,
-                     self->position < 0 ? -1 : self->position / get_group_size (self));
+  inf_array_map_set (self->map, get_tasks (self)->map,
+                     self->task ? (int)(self->task->position / get_group_size (self)) : -1);
 }
 
+/* @message: (nullable): why the tasks could not be listed */
 static void
-finish_loading (InfArrayPanel *self, GError *error)
+show_problem (InfArrayPanel *self, const char *message)
 {
-  g_clear_object (&self->loading);
-  if (error)
-    g_dbus_error_strip_remote_error (error);
-  inf_log_view_set_loading (self->log, FALSE);
-  inf_log_view_set_error (self->log, error ? error->message : NULL);
-  if (self->is_stale)
-    choose (self, self->position, 1);
+  g_autofree char *text = NULL;
+
+  if (message)
+    text = g_strdup_printf (_ ("Could not update the table: %s"), message);
+  gtk_label_set_text (self->problem, text ? text : "");
+  gtk_widget_set_visible (GTK_WIDGET (self->problem), text != NULL);
 }
 
 static void
@@ -78,40 +102,54 @@ on_log_read (GObject *jobs, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) data = NULL;
 
-  if (inf_dbus_jobs1_call_read_task_log_finish (INF_DBUS_JOBS1 (jobs), &data, result, &error)
-      && g_variant_get_size (data) > 0)
+  inf_dbus_jobs1_call_read_task_log_finish (INF_DBUS_JOBS1 (jobs), &data, result, &error);
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return;
+  g_clear_object (&self->reading);
+  if (data && g_variant_get_size (data) > 0)
     {
       inf_log_view_append (self->log, g_variant_get_data (data), g_variant_get_size (data));
       self->log_bytes += g_variant_get_size (data);
-      read_log (self, jobs);
+      read_log (self);
+      return;
     }
-  else if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    finish_loading (self, error);
+  if (error)
+    g_dbus_error_strip_remote_error (error);
+  inf_log_view_set_loading (self->log, FALSE);
+  inf_log_view_set_error (self->log, error ? error->message : NULL);
 }
 
 static void
-read_log (InfArrayPanel *self, GObject *jobs)
+read_log (InfArrayPanel *self)
 {
-  inf_dbus_jobs1_call_read_task_log (INF_DBUS_JOBS1 (jobs), self->job->view.id, self->task->index,
-                                     self->log_bytes, self->loading, on_log_read, self);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
+
+  if (!jobs || self->reading)
+    return;
+  self->reading = g_cancellable_new ();
+  inf_dbus_jobs1_call_read_task_log (jobs, self->job->view.id, self->task->view->index,
+                                     self->log_bytes, self->reading, on_log_read, self);
 }
 
 /* "Task 7 · data/x.fa · Failed · exit status 1 · elm · 4 s" */
 static char *
-describe_task (const InfArrayTaskView *task)
+describe_task (InfArrayPanel *self)
 {
+  const InfArrayTaskView *task = self->task->view;
   g_autofree char *status = g_strdup_printf (_ ("exit status %d"), task->exit_status);
+  g_autofree char *reason = inf_task_item_explain (self->task);
   g_autofree char *time = inf_ui_format_run_time (task->run_us);
-  /* A screen reader would repeat the text every second if it had the time of a running task. */
+  /* The output below has the program's own error. A screen reader would repeat the text every
+   * second if it had the time of a running task. */
   const char *parts[] = { task->value,
-                          _ (state_labels[task->state]),
+                          inf_task_state_get_label (task->state),
                           task->exit_status > 0 ? status : "",
-                          task->reason,
+                          inf_cause_is (task->cause, INF_CAUSE_EXITED) ? "" : reason,
                           task->host,
                           task->exit_status >= 0 ? time : "" };
   GString *text = g_string_new (NULL);
 
-  g_string_printf (text, _ ("Task %u"), task->index);
+  g_string_printf (text, self->job->view.is_workflow ? _ ("Step %u") : _ ("Task %u"), task->index);
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
     if (*parts[i])
       g_string_append_printf (text, " · %s", parts[i]);
@@ -119,132 +157,211 @@ describe_task (const InfArrayTaskView *task)
 }
 
 static void
-show_task (InfArrayPanel *self, InfArrayTaskView *task)
+reset_output (InfArrayPanel *self, const char *status)
 {
-  g_autoptr (InfArrayTaskView) before = self->task;
-  g_autofree char *text = describe_task (task);
-
-  self->task = inf_record_ref (task);
-  if (before && g_str_equal (text, gtk_label_get_text (self->status)))
-    return;
-  gtk_label_set_text (self->status, text);
-  gtk_accessible_update_property (GTK_ACCESSIBLE (self->map), GTK_ACCESSIBLE_PROPERTY_LABEL, text,
-                                  -1);
+  cancel (&self->reading);
   self->log_bytes = 0;
+  gtk_label_set_text (self->status, status);
   inf_log_view_clear (self->log);
-  inf_log_view_set_loading (self->log, TRUE);
-  inf_log_view_set_empty (
-      self->log, task->state < INF_ARRAY_TASK_DONE ? _ ("No Output Yet") : _ ("No Output"), NULL);
+  inf_log_view_set_loading (self->log, self->task != NULL);
+  gtk_widget_set_visible (GTK_WIDGET (self->log), self->task != NULL);
 }
 
-/* Chooses the first failed task from @position on, or else from the start. */
 static void
-find_failure (InfArrayPanel *self, int position)
+show_task (InfArrayPanel *self)
 {
-  const char *map = self->job->view.array.map;
-  int size = get_group_size (self), n_skipped = position % size;
-  const char *start = map + MIN ((gsize)(position / size), strlen (map));
+  g_autofree char *text = describe_task (self);
+  gboolean has_ended = self->task->view->state >= INF_ARRAY_TASK_DONE;
+
+  if (!g_str_equal (text, gtk_label_get_text (self->status)))
+    {
+      reset_output (self, text);
+      gtk_accessible_update_property (GTK_ACCESSIBLE (self->map), GTK_ACCESSIBLE_PROPERTY_LABEL,
+                                      text, -1);
+      inf_log_view_set_empty (self->log, has_ended ? _ ("No Output") : _ ("No Output Yet"), NULL);
+    }
+  read_log (self);
+}
+
+static void
+show_selection (InfArrayPanel *self)
+{
+  update_map (self);
+  if (!self->task)
+    reset_output (self, self->job->view.is_workflow ? _ ("Select a step to see its output")
+                                                    : _ ("Select a task to see its output"));
+  else if (!self->task->view)
+    reset_output (self, "");
+  else
+    show_task (self);
+}
+
+static void
+on_selected (InfArrayPanel *self)
+{
+  InfTaskItem *task = gtk_single_selection_get_selected_item (self->selection);
+
+  if (task == self->task)
+    return;
+  cancel (&self->searching);
+  if (self->task)
+    g_signal_handlers_disconnect_by_func (self->task, show_task, self);
+  g_set_object (&self->task, task);
+  if (task)
+    g_signal_connect_object (task, "loaded", G_CALLBACK (show_task), self, G_CONNECT_SWAPPED);
+  self->is_user_choice = TRUE;
+  show_selection (self);
+}
+
+/* @position may be %GTK_INVALID_LIST_POSITION. */
+static void
+select_task (InfArrayPanel *self, guint position, gboolean is_user_choice)
+{
+  /* GTK 4.8 has the action only on the list inside a column view. */
+  GtkWidget *rows = gtk_widget_get_last_child (GTK_WIDGET (self->table));
+  gboolean is_new = position != gtk_single_selection_get_selected (self->selection);
+
+  gtk_single_selection_set_selected (self->selection, position);
+  self->is_user_choice = is_user_choice;
+  if (self->task && (is_new || is_user_choice))
+    gtk_widget_activate_action (rows, "list.scroll-to-item", "u", position);
+}
+
+/* Selects the first failed task from @position on, or else from the start. */
+static void
+find_failure (InfArrayPanel *self, guint position)
+{
+  const char *map = get_tasks (self)->map;
+  guint size = get_group_size (self), n_skipped = position % size;
+  const char *start = map + MIN (position / size, strlen (map));
   const char *found = strchr (start, 'f') ?: strchr (map, 'f');
 
   if (!found)
     return;
   if (found != start)
     n_skipped = 0;
-  choose (self, (int)(found - map) * size + n_skipped, size - n_skipped);
+  search (self, (guint)(found - map) * size + n_skipped, size - n_skipped);
   self->seeks_failure = n_skipped > 0;
 }
 
 static void
-on_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
+on_candidates_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
 {
   InfArrayPanel *self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) reply = NULL;
-  guint i = 0;
 
   inf_dbus_jobs1_call_list_array_tasks_finish (INF_DBUS_JOBS1 (jobs), NULL, &reply, result, &error);
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
+  g_clear_object (&self->searching);
+
   g_autoptr (GPtrArray) tasks
       = reply ? inf_reply_decode_list (&inf_array_task_view_type, reply) : NULL;
-  guint n_tasks = tasks ? tasks->len : 0;
-  int size = get_group_size (self);
-
-  while (i < n_tasks && ((InfArrayTaskView *)tasks->pdata[i])->state != INF_ARRAY_TASK_FAILED)
-    i++;
-  if (i == n_tasks && self->seeks_failure && strchr (self->job->view.array.map, 'f'))
-    find_failure (self, (self->position / size + 1) * size);
-  else if (n_tasks == 0)
-    finish_loading (self, error);
+  guint size = get_group_size (self);
+  for (guint i = 0; tasks && i < tasks->len; i++)
+    if (((InfArrayTaskView *)tasks->pdata[i])->state == INF_ARRAY_TASK_FAILED)
+      {
+        select_task (self, self->first_candidate + i, TRUE);
+        return;
+      }
+  if (self->seeks_failure)
+    find_failure (self, (self->first_candidate / size + 1) * size);
   else
-    {
-      i = i < n_tasks ? i : 0;
-      self->position += (int)i;
-      show_task (self, tasks->pdata[i]);
-      read_log (self, jobs);
-    }
+    select_task (self, self->first_candidate, TRUE);
 }
 
-/* Shows the first failed task of the @n_candidates from @position on, or else the first of them. */
+/* Selects the first failed task of the @n_candidates from @position on, or else the first of them.
+ */
 static void
-choose (InfArrayPanel *self, int position, int n_candidates)
+search (InfArrayPanel *self, guint position, guint n_candidates)
 {
   InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
 
-  g_cancellable_cancel (self->loading);
-  g_clear_object (&self->loading);
+  cancel (&self->searching);
   if (!jobs)
     return;
-  self->loading = g_cancellable_new ();
-  self->position = position;
-  self->is_stale = FALSE;
+  self->searching = g_cancellable_new ();
+  self->first_candidate = position;
   self->seeks_failure = FALSE;
-  update_map (self);
-  gtk_widget_set_visible (GTK_WIDGET (self->log), TRUE);
   inf_dbus_jobs1_call_list_array_tasks (jobs, self->job->view.id, "", position, n_candidates,
-                                        self->loading, on_listed, self);
+                                        self->searching, on_candidates_listed, self);
 }
 
 static void
 on_cell_chosen (InfArrayPanel *self, int cell)
 {
-  choose (self, cell * get_group_size (self), get_group_size (self));
-}
+  guint size = get_group_size (self);
 
-static void
-on_previous (InfArrayPanel *self)
-{
-  choose (self, (self->position > 0 ? self->position : (int)self->job->view.array.n_tasks) - 1, 1);
-}
-
-static void
-on_next (InfArrayPanel *self)
-{
-  choose (self, (self->position + 1) % (int)MAX (self->job->view.array.n_tasks, 1), 1);
+  select_task (self, cell * size, TRUE);
+  if (size > 1 && get_tasks (self)->map[cell] == 'f')
+    search (self, cell * size, size);
 }
 
 static void
 on_next_failed (InfArrayPanel *self)
 {
-  find_failure (self, self->position + 1);
+  find_failure (self, self->task ? self->task->position + 1 : 0);
+}
+
+static void
+on_answers_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
+{
+  InfArrayPanel *self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  gsize n_points;
+
+  inf_dbus_jobs1_call_list_answers_finish (INF_DBUS_JOBS1 (jobs), &reply, result, &error);
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return;
+  g_clear_object (&self->plotting);
+  if (error)
+    {
+      /* The next update retries. The table reports a lasting error. */
+      self->n_plotted = G_MAXUINT;
+      return;
+    }
+
+  const InfPlotPoint *points = g_variant_get_fixed_array (reply, &n_points, sizeof *points);
+  inf_plot_set_points (self->plot, points, n_points);
+  gtk_widget_set_visible (GTK_WIDGET (self->plot), n_points > 0);
+  g_signal_emit_by_name (self, "plotted");
+  update_plot (self);
+}
+
+static void
+update_plot (InfArrayPanel *self)
+{
+  InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
+  guint n_done = self->job->view.array.n_done;
+
+  if (!jobs || self->plotting || n_done == self->n_plotted)
+    return;
+  self->n_plotted = n_done;
+  self->plotting = g_cancellable_new ();
+  inf_dbus_jobs1_call_list_answers (jobs, self->job->view.id, self->plotting, on_answers_listed,
+                                    self);
 }
 
 static void
 update (InfArrayPanel *self)
 {
-  const InfArrayView *array = &self->job->view.array;
-  g_autofree char *scale = g_strdup_printf (
-      ngettext ("%u task per square", "%u tasks per square", array->group_size), array->group_size);
+  const InfArrayView *tasks = get_tasks (self);
 
+  if (!tasks || self->job->is_removed)
+    return;
+  g_autofree char *scale = g_strdup_printf (
+      ngettext ("%u task per square", "%u tasks per square", tasks->group_size), tasks->group_size);
+
+  inf_task_list_refresh (self->list, tasks->n_tasks);
   update_map (self);
-  gtk_label_set_text (self->scale, array->group_size > 1 ? scale : "");
-  gtk_widget_set_visible (self->next_failed, array->n_failed > 0);
-  if (self->loading)
-    self->is_stale = TRUE;
-  else if (self->position >= 0)
-    choose (self, self->position, 1);
-  else if (!self->job->is_active)
-    find_failure (self, 0);
+  update_plot (self);
+  gtk_label_set_text (self->scale, tasks->group_size > 1 ? scale : "");
+  gtk_widget_set_visible (self->next_failed, tasks->n_failed > 0);
+  if (!self->is_user_choice)
+    select_task (self, tasks->n_errors > 0 ? tasks->error_position : GTK_INVALID_LIST_POSITION,
+                 FALSE);
 }
 
 static void
@@ -252,11 +369,15 @@ inf_array_panel_dispose (GObject *object)
 {
   InfArrayPanel *self = INF_ARRAY_PANEL (object);
 
-  g_cancellable_cancel (self->loading);
-  g_clear_object (&self->loading);
+  cancel (&self->searching);
+  cancel (&self->reading);
+  cancel (&self->plotting);
+  if (self->list)
+    g_signal_handlers_disconnect_by_data (self->selection, self);
+  g_clear_object (&self->task);
+  g_clear_object (&self->list);
   g_clear_object (&self->service);
   g_clear_object (&self->job);
-  g_clear_pointer (&self->task, inf_record_unref);
   G_OBJECT_CLASS (inf_array_panel_parent_class)->dispose (object);
 }
 
@@ -266,6 +387,9 @@ inf_array_panel_class_init (InfArrayPanelClass *klass)
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->dispose = inf_array_panel_dispose;
+  g_signal_new ("plotted", INF_TYPE_ARRAY_PANEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
+  g_type_ensure (INF_TYPE_PLOT);
   g_type_ensure (INF_TYPE_ARRAY_MAP);
   g_type_ensure (INF_TYPE_LOG_VIEW);
   gtk_widget_class_set_template_from_resource (widget_class,
@@ -273,21 +397,24 @@ inf_array_panel_class_init (InfArrayPanelClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, map);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, legend);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, scale);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, heading);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, plot);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, table);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, selection);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, problem);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, status);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, next_failed);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, log);
   gtk_widget_class_bind_template_callback (widget_class, on_cell_chosen);
-  gtk_widget_class_bind_template_callback (widget_class, on_previous);
-  gtk_widget_class_bind_template_callback (widget_class, on_next);
+  gtk_widget_class_bind_template_callback (widget_class, on_selected);
   gtk_widget_class_bind_template_callback (widget_class, on_next_failed);
 }
 
 static void
 inf_array_panel_init (InfArrayPanel *self)
 {
-  self->position = -1;
   gtk_widget_init_template (GTK_WIDGET (self));
-  for (guint i = 0; i < G_N_ELEMENTS (state_labels); i++)
+  for (guint i = 0; inf_array_task_state_names[i]; i++)
     {
       GtkWidget *entry = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
       GtkWidget *sample = inf_accessible_new_hidden (INF_TYPE_ARRAY_MAP);
@@ -295,13 +422,13 @@ inf_array_panel_init (InfArrayPanel *self)
       inf_array_map_set (INF_ARRAY_MAP (sample), (char[]){ *inf_array_task_state_names[i], 0 }, -1);
       gtk_widget_set_valign (sample, GTK_ALIGN_CENTER);
       gtk_box_append (GTK_BOX (entry), sample);
-      gtk_box_append (GTK_BOX (entry), gtk_label_new (_ (state_labels[i])));
+      gtk_box_append (GTK_BOX (entry), gtk_label_new (inf_task_state_get_label (i)));
       gtk_flow_box_append (self->legend, entry);
       gtk_widget_set_focusable (gtk_widget_get_parent (entry), FALSE);
     }
 }
 
-/* @job must be an array. */
+/* @job must be an array or a workflow. */
 GtkWidget *
 inf_array_panel_new (InfService *service, InfJobItem *job)
 {
@@ -309,7 +436,24 @@ inf_array_panel_new (InfService *service, InfJobItem *job)
 
   self->service = g_object_ref (service);
   self->job = g_object_ref (job);
+  self->list = inf_task_list_new (service, job->view.id);
+  gtk_label_set_text (self->heading, job->view.is_workflow ? _ ("Steps") : _ ("Tasks"));
+  inf_task_columns_add (self->table, job->view.is_workflow ? _ ("Step") : _ ("Value"));
+  gtk_single_selection_set_model (self->selection, G_LIST_MODEL (self->list));
+  show_selection (self);
+  g_signal_connect_object (self->list, "replied", G_CALLBACK (show_problem), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (service, "notify::state", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (job, "changed", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
   update (self);
   return GTK_WIDGET (self);
+}
+
+/* Returns whether the panel shows a plot or a failed task. */
+gboolean
+inf_array_panel_has_findings (InfArrayPanel *self)
+{
+  const InfArrayView *tasks = get_tasks (self);
+
+  return gtk_widget_get_visible (GTK_WIDGET (self->plot)) || (tasks && tasks->n_failed > 0);
 }

@@ -11,6 +11,7 @@
 #define ROWS_PER_PAGE 10
 #define TILE_PIXELS 84
 #define ONLY_TILE_PIXELS 300
+#define VIEWER_FRACTION 0.9 /* of the main window */
 
 /**
  * InfGallery:
@@ -90,12 +91,19 @@ is_same_version (const InfOutputItem *one, const InfOutputItem *other)
 static void
 view_file (InfGallery *self, InfOutputItem *file)
 {
+  GtkWidget *root = GTK_WIDGET (gtk_widget_get_root (GTK_WIDGET (self)));
+  const char *task = file->view->task;
+  g_autofree char *title = g_strjoin (" · ", file->view->name, *task ? task : NULL, NULL);
+
   g_set_object (&self->viewed, file);
   adw_bin_set_child (self->preview,
                      inf_preview_new (file, inf_output_item_open,
                                       file->jobs ? NULL : file->location, file->view->name));
-  gtk_window_set_title (self->viewer, file->view->name);
-  gtk_window_set_transient_for (self->viewer, GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))));
+  gtk_window_set_title (self->viewer, title);
+  gtk_window_set_transient_for (self->viewer, GTK_WINDOW (root));
+  if (!gtk_widget_get_visible (GTK_WIDGET (self->viewer)))
+    gtk_window_set_default_size (self->viewer, gtk_widget_get_width (root) * VIEWER_FRACTION,
+                                 gtk_widget_get_height (root) * VIEWER_FRACTION);
   gtk_window_present (self->viewer);
 }
 
@@ -270,7 +278,7 @@ fill_cell (Cell *cell, InfOutputItem *file)
       g_object_set (cell->widget, "title", name, "subtitle", description, NULL);
       return;
     }
-  gtk_label_set_text (cell->caption, basename (name));
+  gtk_label_set_text (cell->caption, *file->view->task ? file->view->task : basename (name));
   gtk_widget_set_tooltip_text (cell->widget, tooltip);
   gtk_accessible_update_property (GTK_ACCESSIBLE (cell->widget), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   name, -1);

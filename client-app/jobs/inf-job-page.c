@@ -56,28 +56,38 @@ choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
   return g_strdup (*of_job ? of_job : of_result);
 }
 
-/* The results come first, unless a task has an error to read. */
+/* The results come first, unless the tasks have a plot, or an error to read. */
 static void
 place_gallery (InfJobPage *self)
 {
   GtkWidget *page = gtk_widget_get_parent (self->gallery);
+  GtkWidget *panel = adw_bin_get_child (self->tasks);
+  gboolean tasks_lead = panel && inf_array_panel_has_findings (INF_ARRAY_PANEL (panel));
 
   gtk_box_reorder_child_after (GTK_BOX (page), self->gallery,
-                               self->job->view.array.n_failed > 0
-                                   ? GTK_WIDGET (self->tasks)
-                                   : gtk_widget_get_first_child (page));
+                               tasks_lead ? GTK_WIDGET (self->tasks)
+                                          : gtk_widget_get_first_child (page));
+}
+
+static void
+add_tasks (InfJobPage *self)
+{
+  GtkWidget *panel = inf_array_panel_new (inf_client_model_get_service (self->model), self->job);
+
+  g_signal_connect_object (panel, "plotted", G_CALLBACK (place_gallery), self, G_CONNECT_SWAPPED);
+  adw_bin_set_child (self->tasks, panel);
 }
 
 static gboolean
 update_details (gpointer user_data)
 {
   InfJobPage *self = user_data;
-  gboolean has_tasks = self->job->view.array.n_tasks > 0 && !self->job->is_removed;
+  const InfArrayView *tasks = inf_job_view_get_tasks (&self->job->view);
+  gboolean has_tasks = tasks && tasks->n_tasks > 0 && !self->job->is_removed;
 
   gtk_widget_set_visible (GTK_WIDGET (self->tasks), has_tasks);
   if (has_tasks && !adw_bin_get_child (self->tasks))
-    adw_bin_set_child (self->tasks,
-                       inf_array_panel_new (inf_client_model_get_service (self->model), self->job));
+    add_tasks (self);
   inf_job_details_update (self->details, self->job, g_get_real_time ());
   /* A narrow header bar has no space for the name. */
   gtk_label_set_text (self->name, gtk_widget_has_css_class (GTK_WIDGET (self), "narrow")

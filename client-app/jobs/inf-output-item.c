@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-picture-name.h"
 #include "widgets/inf-ui-format.h"
 
 #include <gio/gunixoutputstream.h>
@@ -141,13 +142,10 @@ inf_output_item_init (InfOutputItem *self)
 InfOutputItem *
 inf_output_item_new (const InfJobFileView *view, InfDBusJobs1 *jobs, const char *location)
 {
-  static const char *const image_suffixes[]
-      = { ".png", ".jpg", ".jpeg", ".gif", ".pbm", ".pgm", ".ppm", ".pnm", NULL };
   InfOutputItem *self = g_object_new (INF_TYPE_OUTPUT_ITEM, NULL);
-  g_autofree char *suffix = g_ascii_strdown (strrchr (view->name, '.') ?: "", -1);
 
   self->view = inf_record_copy (&inf_job_file_view_type, view);
-  self->is_image = g_strv_contains (image_suffixes, suffix);
+  self->is_image = inf_is_picture_name (view->name);
   self->location = g_strdup (location);
   g_set_object (&self->jobs, jobs);
   return self;

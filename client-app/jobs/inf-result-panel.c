@@ -188,7 +188,8 @@ on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
   for (guint i = 0; i < self->view.outputs->len; i++)
     {
       const InfOutputFileView *output = self->view.outputs->pdata[i];
-      const InfJobFileView view = { output->name, output->size_bytes, output->host };
+      const InfJobFileView view
+          = { output->name, output->size_bytes, output->host, .task = output->task };
 
       g_ptr_array_add (self->files, inf_output_item_new (&view, NULL, self->view.directory));
     }

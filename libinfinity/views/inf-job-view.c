@@ -201,6 +201,8 @@ static const InfField job_file_fields[] = {
   { "host", INF_STRING (InfJobFileView, host) },
   { "modified-unix", INF_INT64 (InfJobFileView, modified_unix),
     .unit = INF_UNIT_UNIX_MICROSECONDS },
+  { "task", INF_STRING (InfJobFileView, task), .flags = INF_FIELD_OPTIONAL,
+    .help = "For a picture, the value of the array task that wrote it" },
 };
 const InfRecordType inf_job_file_view_type
     = { "job file entry", INF_FIELDS (InfJobFileView, job_file_fields) };

@@ -133,6 +133,7 @@ typedef struct
   guint64 size_bytes;
   const char *host;
   gint64 modified_unix;
+  const char *task;
 } InfJobFileView;
 
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_state_times_view_type,

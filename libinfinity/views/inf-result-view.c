@@ -9,6 +9,8 @@ static const InfField output_file_fields[] = {
   { "sha256", INF_STRING (InfOutputFileView, sha256),
     .help = "Hexadecimal; empty for a symbolic link" },
   { "host", INF_STRING (InfOutputFileView, host), .help = "Empty if array tasks appended to it" },
+  { "task", INF_STRING (InfOutputFileView, task), .flags = INF_FIELD_OPTIONAL,
+    .help = "For a picture, the value of the array task that wrote it" },
 };
 const InfRecordType inf_output_file_view_type
     = { "output file", INF_FIELDS (InfOutputFileView, output_file_fields) };

@@ -23,6 +23,7 @@ typedef struct
   guint64 size_bytes;
   const char *sha256;
   const char *host;
+  const char *task;
 } InfOutputFileView;
 
 typedef struct

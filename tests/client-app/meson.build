@@ -40,6 +40,7 @@ endif
 
 # Used by the benchmarks.
 executable('jobs-probe', 'jobs-probe.c', dependencies: client_test_dep)
+executable('tasks-probe', 'tasks-probe.c', dependencies: client_test_dep)
 
 # Tests that drive the real app through its accessibility tree.
 client_node = executable('client-node', 'client-node.c', dependencies: client_test_dep)

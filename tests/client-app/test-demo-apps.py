@@ -166,6 +166,7 @@ def fix_the_sweep(lab, client, steps):
         name = submit(lab, client)
         client.wait_shows("Results · 3 files")
         assert [file["name"] for file in lab.json_on("oak", "job", "ls", name)] == [f"images/0{n}.png" for n in (1, 2, 3)]
+        assert [file["task"] for file in lab.json_on("oak", "job", "ls", name)] == ["1", "2", "3"]
     with steps.step("arrow keys move through the images in the large view"):
         client.press("images/01.png")
         client.wait_shows("256 × 256 pixels")

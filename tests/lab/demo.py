@@ -26,6 +26,7 @@ JOIN_TIMEOUT_S = 30
 EXAMPLES = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "tasks", "examples")
 # The client app's form for each example.
 PROJECTS = {"sweep": {"command": "python3 julia.py {}", "run": "array", "array": "1-48"},
+            "magnet": {"command": "python3 ising.py {}", "run": "array", "array": "600-1500:25"},
             "heat": {"command": "./heat 4000", "run": "mpi", "ranks": "4"},
             "slurm": {"command": "./job.sh"}}
 APP_ENV = ("env", "GSETTINGS_BACKEND=keyfile")

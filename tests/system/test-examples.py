@@ -13,9 +13,13 @@ from array_grid import await_value, expect, run_cases
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "tasks/examples"
 
 
+def read_commands(grid):
+    return re.search(r"(?s)```sh\n(.*?)```", grid.read("README.md"))[1]
+
+
 def follow_readme(grid):
     shutil.copytree(EXAMPLES / grid.folder.name, grid.folder, dirs_exist_ok=True)
-    return grid.type(re.search(r"(?s)```sh\n(.*?)```", grid.read("README.md"))[1])
+    return grid.type(read_commands(grid))
 
 
 def count_different_pictures(grid):
@@ -34,6 +38,24 @@ def heat(grid):
 def sweep(grid):
     follow_readme(grid)
     expect(count_different_pictures(grid), 48)
+    expect({file["name"]: file["task"] for file in grid.query("results show julia.py-1")["outputs"]},
+           {f"images/{n:02}.png": str(n) for n in range(1, 49)})
+
+
+def pictures_have_their_tasks_value(grid):
+    grid.write("colors", "red\ndark green\n")
+    grid.write("draw.sh", 'echo "$1" | tee "$2.PNG" >"$2.txt"\n')
+    grid.type("infinity run --name draw --each-line colors sh draw.sh {} {#}")
+    expect({file["name"]: file.get("task", "") for file in grid.query("results show draw-1")["outputs"]},
+           {"1.PNG": "red", "2.PNG": "dark green", "1.txt": "", "2.txt": ""})
+
+
+def magnet(grid):
+    """The whole curve would take a minute."""
+    shutil.copytree(EXAMPLES / "magnet", grid.folder, dirs_exist_ok=True)
+    grid.type(read_commands(grid).replace("600-1500:25", "600-1500:900"))
+    cold, hot = (float(task["answer"]) for task in grid.query("job tasks ising.py-1"))
+    assert cold > 0.99 and hot < 0.2, (cold, hot)
 
 
 def slurm(grid):
@@ -63,4 +85,4 @@ def waiting_job_names_another(grid):
     await_value(lambda: "melt-1" in [lease.get("job-name") for lease in grid.query("host history", "elm")], True)
 
 
-run_cases({"all": [heat, sweep, slurm, workflow, waiting_job_names_another]}, 3)
+run_cases({"all": [heat, sweep, pictures_have_their_tasks_value, magnet, slurm, workflow, waiting_job_names_another]}, 3)

@@ -2,7 +2,7 @@
 foreach path : ['../libinfinity/client/inf-item',
     'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'plot/inf-axis', 'plot/inf-series',
-    'peers/inf-graph-layout', 'preview/inf-preview-kind']
+    'peers/inf-graph-layout', 'preview/inf-csv', 'preview/inf-preview-kind']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: widgets_dep),

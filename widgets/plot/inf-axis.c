@@ -2,6 +2,9 @@
 
 #include <math.h>
 
+#define MIN_MAGNITUDE 1e-290
+#define MAX_MAGNITUDE 1e300
+
 /* Rounds @step up to 1, 2 or 5 times a power of ten. */
 static double
 round_up_step (double step)
@@ -55,6 +58,35 @@ inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
       step = round_up_step (step * 1.5);
       set_steps (axis, lowest, highest, step);
     }
+}
+
+/* Like inf_axis_fit(), but for any finite numbers. The axis ends near ±1e300, so that its length is
+ * finite. Numbers that cannot be told apart are in its middle. */
+void
+inf_axis_fit_any (InfAxis *axis, double lowest, double highest, guint max_ticks)
+{
+  lowest = CLAMP (lowest, -MAX_MAGNITUDE, MAX_MAGNITUDE);
+  highest = CLAMP (highest, -MAX_MAGNITUDE, MAX_MAGNITUDE);
+  double magnitude = fmax (fabs (lowest), fabs (highest));
+  double margin = 0;
+
+  if (magnitude < MIN_MAGNITUDE)
+    margin = 1;
+  else if (highest - lowest <= magnitude * 1e-9)
+    margin = magnitude / 10;
+  inf_axis_fit (axis, lowest - margin, highest + margin, max_ticks);
+}
+
+/* Returns: (transfer full): the number at a tick, with enough digits to differ from the others */
+char *
+inf_axis_format_tick (const InfAxis *axis, guint index)
+{
+  /* Counting steps makes 0 exact, and adding 0 removes its sign. */
+  double value = (round (axis->lower / axis->step) + index + 0.0) * axis->step;
+  double n_steps = fmax (fabs (axis->lower), fabs (axis->upper)) / axis->step;
+  int n_digits = (int)ceil (log10 (n_steps)) + 1;
+
+  return g_strdup_printf ("%.*g", MAX (n_digits, 6), value);
 }
 
 /**

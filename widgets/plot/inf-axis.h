@@ -18,6 +18,8 @@ typedef struct
 } InfAxis;
 
 void inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks);
+void inf_axis_fit_any (InfAxis *axis, double lowest, double highest, guint max_ticks);
+char *inf_axis_format_tick (const InfAxis *axis, guint index);
 void inf_axis_fit_binary (InfAxis *axis, double lowest, double highest, guint max_ticks);
 gint64 inf_axis_choose_time_step (gint64 span_us, guint max_steps);
 double inf_axis_get_tick (const InfAxis *axis, guint index);

@@ -9,7 +9,8 @@
 #define MAX_TICKS 4
 #define MIN_WIDTH 120
 #define HEIGHT 130
-#define TIME_LABEL_LINES 6 /* the space for each time label, in line heights */
+#define TIME_LABEL_LINES 6   /* the space for each time label, in line heights */
+#define NUMBER_LABEL_LINES 4 /* likewise, for each number on an x axis */
 #define GAP 6
 #define DEFAULT_WINDOW_US (2 * 60 * G_USEC_PER_SEC)
 
@@ -18,6 +19,8 @@
  *
  * A live line plot of an #InfSeries. The newest sample is at the right edge. It redraws only when
  * a sample arrives. Its accessible description summarizes the data.
+ *
+ * With inf_plot_set_points(), it plots numbers against numbers instead.
  */
 struct _InfPlot
 {
@@ -30,6 +33,7 @@ struct _InfPlot
   PangoLayout *ticks[MAX_TICKS + 1];
   int tick_width;
   int tick_height;
+  InfScatter *scatter; /* NULL for a time series */
 };
 
 G_DEFINE_FINAL_TYPE (InfPlot, inf_plot, GTK_TYPE_WIDGET)
@@ -69,7 +73,10 @@ layout_ticks (InfPlot *self)
       g_clear_object (&self->ticks[i]);
       if (i >= self->axis.n_ticks)
         continue;
-      text = format_tick (self, inf_axis_get_tick (&self->axis, i));
+      if (self->scatter)
+        text = inf_axis_format_tick (&self->axis, i);
+      else
+        text = format_tick (self, inf_axis_get_tick (&self->axis, i));
       self->ticks[i] = gtk_widget_create_pango_layout (GTK_WIDGET (self), text);
       pango_layout_get_pixel_size (self->ticks[i], &width, &self->tick_height);
       self->tick_width = MAX (self->tick_width, width);
@@ -212,6 +219,48 @@ format_time (InfPlot *self, gint64 time_us, gint64 step_us)
   return g_date_time_format (time, step_us < G_TIME_SPAN_MINUTE ? "%H:%M:%S" : "%H:%M");
 }
 
+/* Draws a tick with its @label below @area, at a @fraction of its width. */
+static void
+draw_x_tick (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area, const GdkRGBA *text,
+             double fraction, const char *label)
+{
+  g_autoptr (PangoLayout) layout = gtk_widget_create_pango_layout (GTK_WIDGET (self), label);
+  float bottom = area->origin.y + area->size.height;
+  int x = area->origin.x + area->size.width * fraction;
+  GdkRGBA faint = *text;
+  int width;
+
+  faint.alpha *= 0.6f;
+  pango_layout_get_pixel_size (layout, &width, NULL);
+  gtk_snapshot_append_color (snapshot, &faint, &GRAPHENE_RECT_INIT (x, bottom, 1, GAP / 2));
+  x = MAX (MIN (x - width / 2, gtk_widget_get_width (GTK_WIDGET (self)) - width), 0);
+  gtk_snapshot_save (snapshot);
+  gtk_snapshot_translate (snapshot, &GRAPHENE_POINT_INIT (x, bottom + GAP));
+  gtk_snapshot_append_layout (snapshot, layout, &faint);
+  gtk_snapshot_restore (snapshot);
+}
+
+static void
+draw_scatter (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area,
+              const GdkRGBA *text)
+{
+  guint max_ticks = MAX (area->size.width / (NUMBER_LABEL_LINES * MAX (self->tick_height, 1)), 3);
+  graphene_rect_t bounds;
+  InfAxis x_axis;
+
+  inf_axis_fit_any (&x_axis, self->scatter->lowest.x, self->scatter->highest.x, max_ticks);
+  for (guint i = 0; i < x_axis.n_ticks; i++)
+    {
+      g_autofree char *label = inf_axis_format_tick (&x_axis, i);
+
+      draw_x_tick (self, snapshot, area, text, (double)i / (x_axis.n_ticks - 1), label);
+    }
+  graphene_rect_inset_r (area, -GAP, -GAP, &bounds);
+  cairo_t *cr = gtk_snapshot_append_cairo (snapshot, &bounds);
+  inf_scatter_draw (self->scatter, cr, &x_axis, &self->axis, area, &self->layer.color);
+  cairo_destroy (cr);
+}
+
 static void
 draw_time_axis (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area,
                 const GdkRGBA *text)
@@ -222,25 +271,14 @@ draw_time_axis (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *are
   gint64 step_us = inf_axis_choose_time_step (
       self->layer.window_us,
       (guint)MAX (area->size.width / (TIME_LABEL_LINES * MAX (self->tick_height, 1)), 2));
-  float bottom = area->origin.y + area->size.height;
-  GdkRGBA faint = *text;
 
-  faint.alpha *= 0.6f;
   for (gint64 time_us = self->layer.end_us - (self->layer.end_us + offset_us) % step_us;
        time_us >= start_us; time_us -= step_us)
     {
       g_autofree char *label = format_time (self, time_us, step_us);
-      g_autoptr (PangoLayout) layout = gtk_widget_create_pango_layout (GTK_WIDGET (self), label);
-      int x = area->origin.x + area->size.width * (time_us - start_us) / self->layer.window_us;
-      int width;
+      double fraction = (double)(time_us - start_us) / self->layer.window_us;
 
-      pango_layout_get_pixel_size (layout, &width, NULL);
-      gtk_snapshot_append_color (snapshot, &faint, &GRAPHENE_RECT_INIT (x, bottom, 1, GAP / 2));
-      x = MAX (MIN (x - width / 2, gtk_widget_get_width (GTK_WIDGET (self)) - width), 0);
-      gtk_snapshot_save (snapshot);
-      gtk_snapshot_translate (snapshot, &GRAPHENE_POINT_INIT (x, bottom + GAP));
-      gtk_snapshot_append_layout (snapshot, layout, &faint);
-      gtk_snapshot_restore (snapshot);
+      draw_x_tick (self, snapshot, area, text, fraction, label);
     }
 }
 
@@ -255,7 +293,7 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   GdkRGBA text;
   cairo_t *cr;
 
-  if (!self->layer.series || !self->ticks[0])
+  if ((!self->layer.series && !self->scatter) || !self->ticks[0])
     return;
   area = GRAPHENE_RECT_INIT (left, half, (float)gtk_widget_get_width (widget) - left,
                              (float)gtk_widget_get_height (widget) - 3 * half - GAP);
@@ -263,6 +301,11 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   draw_grid (self, snapshot, &area, &text);
   if (!gtk_style_context_lookup_color (context, "accent_color", &self->layer.color))
     self->layer.color = text;
+  if (self->scatter)
+    {
+      draw_scatter (self, snapshot, &area, &text);
+      return;
+    }
   if (!inf_series_get_length (self->layer.series))
     return;
   self->layer.end_us
@@ -289,6 +332,7 @@ static void
 inf_plot_finalize (GObject *object)
 {
   g_free (INF_PLOT (object)->summary);
+  g_clear_pointer (&INF_PLOT (object)->scatter, inf_scatter_free);
   G_OBJECT_CLASS (inf_plot_parent_class)->finalize (object);
 }
 
@@ -313,6 +357,26 @@ inf_plot_init (InfPlot *self)
 {
   self->layer.window_us = DEFAULT_WINDOW_US;
   gtk_widget_add_css_class (GTK_WIDGET (self), "caption");
+}
+
+/* Draws the finite ones of the untrusted @points, in a plot that has no series. */
+void
+inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points)
+{
+  InfScatter *scatter = inf_scatter_new (points, n_points);
+  g_autofree char *summary
+      /* Translators: describes a plot for screen readers; the ranges of its y and x axes */
+      = g_strdup_printf (_ ("Ranges from %g to %g, for values from %g to %g"), scatter->lowest.y,
+                         scatter->highest.y, scatter->lowest.x, scatter->highest.x);
+
+  g_assert (!self->layer.series);
+  g_clear_pointer (&self->scatter, inf_scatter_free);
+  self->scatter = scatter;
+  inf_axis_fit_any (&self->axis, scatter->lowest.y, scatter->highest.y, MAX_TICKS);
+  layout_ticks (self);
+  gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
+                                  summary, -1);
+  gtk_widget_queue_draw (GTK_WIDGET (self));
 }
 
 /**

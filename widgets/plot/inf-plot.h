@@ -1,5 +1,6 @@
 #pragma once
 
+#include "widgets/plot/inf-scatter.h"
 #include "widgets/plot/inf-series.h"
 
 #include <gtk/gtk.h>
@@ -23,5 +24,6 @@ typedef enum
 
 G_DECLARE_FINAL_TYPE (InfPlot, inf_plot, INF, PLOT, GtkWidget)
 
+void inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points);
 void inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit);
 void inf_plot_set_window (InfPlot *self, gint64 window_us);

@@ -4,6 +4,7 @@
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-buffer.h"
+#include "widgets/preview/inf-csv-view.h"
 #include "widgets/preview/inf-picture.h"
 
 #include <glib/gi18n.h>
@@ -11,8 +12,8 @@
 /**
  * InfPreview:
  *
- * Previews an untrusted output file as text, a number or an image. Only the start of a long text is
- * read.
+ * Previews an untrusted output file as text, a table, a number or an image. Only the start of a
+ * long text or table is read.
  */
 struct _InfPreview
 {
@@ -27,7 +28,9 @@ struct _InfPreview
   GtkPicture *picture;
   AdwStatusPage *message;
   GtkLabel *summary;
+  AdwBin *table;
   GtkWidget *notice;
+  GtkLabel *omission;
   GtkWidget *open;
 };
 
@@ -91,6 +94,45 @@ show_text (InfPreview *self)
   gtk_stack_set_visible_child_name (self->stack, "text");
 }
 
+/* Returns: (transfer full): a line for each way in which @csv differs from its file */
+static char *
+describe_omissions (const InfCsv *csv)
+{
+  g_autofree char *n_rows = inf_ui_format_count (csv->rows->len);
+  GString *text = g_string_new (NULL);
+
+  if (csv->lacks_rows)
+    g_string_append_printf (text,
+                            ngettext ("Only the first %s row is shown",
+                                      "Only the first %s rows are shown", csv->rows->len),
+                            n_rows);
+  if (csv->lacks_columns)
+    g_string_append_printf (g_string_append_c (text, '\n'),
+                            _ ("Only the first %u columns are shown"), csv->n_columns);
+  if (csv->lacks_text)
+    g_string_append_printf (text, "\n%s", _ ("Long cells are shortened"));
+  return g_strchug (g_string_free (text, FALSE));
+}
+
+static void
+show_table_or_text (InfPreview *self)
+{
+  GBytes *head = self->load->head;
+  gboolean is_whole = g_bytes_get_size (head) >= inf_untrusted_file_get_size (self->load->file);
+  InfCsv *csv = inf_csv_parse (self->name, head, is_whole);
+
+  if (!csv)
+    {
+      show_text (self);
+      return;
+    }
+  g_autofree char *omissions = describe_omissions (csv);
+  gtk_label_set_text (self->omission, omissions);
+  gtk_widget_set_visible (self->notice, *omissions != '\0');
+  adw_bin_set_child (self->table, inf_csv_view_new (csv));
+  gtk_stack_set_visible_child_name (self->stack, "table");
+}
+
 static void
 show_picture (InfPreview *self)
 {
@@ -117,7 +159,7 @@ show_loaded (InfPreview *self)
     {
     case INF_PREVIEW_NUMBER:
     case INF_PREVIEW_TEXT:
-      show_text (self);
+      show_table_or_text (self);
       break;
     case INF_PREVIEW_PICTURE:
       show_picture (self);
@@ -185,7 +227,9 @@ inf_preview_class_init (InfPreviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfPreview, buffer);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, picture);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, message);
+  gtk_widget_class_bind_template_child (widget_class, InfPreview, table);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, notice);
+  gtk_widget_class_bind_template_child (widget_class, InfPreview, omission);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, open);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, summary);
   gtk_widget_class_bind_template_callback (widget_class, on_open);

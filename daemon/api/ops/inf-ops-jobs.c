@@ -17,6 +17,7 @@
 #include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-script.h"
+#include "results/inf-array-result.h"
 #include "results/inf-result-path.h"
 
 #define MAX_LISTED 1000
@@ -503,6 +504,8 @@ find_runner (InfNode *node, const char *text, GError **error)
 /* A request for the files that a running array has merged into its result so far. */
 typedef struct
 {
+  InfResults *results;
+  const char *name;
   const char *folder;
   const char *file; /* NULL for the list */
   guint64 offset;
@@ -523,12 +526,18 @@ list_array_files (InfOp *op, GError **error)
   g_autoptr (GBytes) bytes = inf_live_files_list (request->folder, "/", NULL);
   g_autoptr (InfFileList) list = bytes ? inf_file_list_decode (bytes, error) : inf_file_list_new ();
   g_autoptr (GPtrArray) views = inf_record_list_new ();
+  g_autoptr (InfArrayResult) result = inf_array_result_new (request->results);
+  /* The journal only adds the labels of pictures, so the list does not depend on it. */
+  const InfTree *merged = bytes ? inf_array_result_read (result, request->name, NULL) : NULL;
 
+  inf_array_result_close (result);
   for (guint i = 0; list && i < list->files->len; i++)
     {
       const InfTreeEntry *file = list->files->pdata[i];
-      const InfJobFileView view
-          = { file->path, file->object.size_bytes, "", file->mtime_unix_ns / 1000 };
+      const InfResultManifestOutput *output
+          = merged ? (gconstpointer)inf_tree_lookup (merged, file->path) : NULL;
+      const InfJobFileView view = { file->path, file->object.size_bytes, "",
+                                    file->mtime_unix_ns / 1000, output ? output->task : NULL };
 
       if (!is_own_file (file->path))
         inf_record_list_add (views, &inf_job_file_view_type, &view);
@@ -556,8 +565,14 @@ serve_array_files (InfOp *op, const char *text, const char *file, guint64 offset
 
   if (!job || !inf_job_is_array (job) || inf_job_is_finished (job))
     return FALSE;
-  char *folder = inf_results_get_path (inf_node_get_storage (op->node)->results, job->name);
-  const ArrayFiles request = { inf_op_own (op, folder, g_free), file, offset };
+  InfResults *results = inf_node_get_storage (op->node)->results;
+  const ArrayFiles request = {
+    .results = inf_op_own (op, inf_results_ref (results), (GDestroyNotify)inf_results_unref),
+    .name = inf_op_own (op, g_strdup (job->name), g_free),
+    .folder = inf_op_own (op, inf_results_get_path (results, job->name), g_free),
+    .file = file,
+    .offset = offset,
+  };
 
   inf_op_set_data (op, &request, sizeof request);
   inf_op_run_in_thread (op, file ? read_array_file : list_array_files, NULL);

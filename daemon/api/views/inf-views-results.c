@@ -46,9 +46,10 @@ list_outputs (const InfResultManifest *manifest)
       gboolean is_merged = manifest->is_array && output->entry.write_mode == INF_WRITE_APPENDED;
       g_autofree char *host = is_merged ? g_strdup ("") : name_host (manifest, &output->host);
       if (output->entry.kind != INF_ENTRY_DIRECTORY)
-        inf_record_list_add (
-            list, &inf_output_file_view_type,
-            &(InfOutputFileView){ output->entry.path, output->entry.object.size_bytes, hex, host });
+        inf_record_list_add (list, &inf_output_file_view_type,
+                             &(InfOutputFileView){ output->entry.path,
+                                                   output->entry.object.size_bytes, hex, host,
+                                                   output->task });
     }
   return list;
 }

@@ -1,5 +1,6 @@
 #include "grid/runtime/array/inf-task-writes.h"
 
+#include "common/inf-picture-name.h"
 #include "grid/runtime/array/inf-task-report.h"
 #include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-write-mark.h"
@@ -20,10 +21,13 @@
 /* Reports the files and rows of failed tasks, which a retry must not repeat. A checkpoint cannot
  * tell, because it has the work of many tasks. inotify saves scanning the folder after each.
  *
+ * Also reports which task wrote a picture, so that the apps can label it.
+ *
  * Also marks the files that a task has read and then replaced, so that they count as updated. */
 
 #define MAX_WATCHES 65536
 #define MAX_OPEN_DIRS 16
+#define MAX_PICTURES 20000
 /* IN_ACCESS would overflow the queue as soon as a task reads two files in turns. */
 #define WATCHED_EVENTS (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_CLOSE_NOWRITE)
 #define EVENTS_BYTES 16384
@@ -36,6 +40,7 @@ typedef struct
   bool may_be_reported_partial; /* the submitter may believe that only failed tasks wrote it */
   bool has_finished_writer;     /* a successful task has written it */
   bool is_rewritten;            /* a task has read it and then changed it */
+  unsigned n_records;           /* how many `wrote` records name it */
   unsigned last_reader;         /* the number of the last task that inotify saw reading it, or 0 */
 } File;
 
@@ -47,6 +52,7 @@ static struct
   bool lacks_watch;                 /* if so, only a scan finds all changes */
   bool lacks_events;                /* some of the last task's are lost, so its reads are unknown */
   unsigned task_number;             /* counts from 1 */
+  unsigned n_pictures;              /* that successful tasks have reported */
   bool is_resumed;
   bool is_after_task; /* false during the first scan */
   bool has_failed;    /* whether the task that has just ended has failed */
@@ -56,6 +62,15 @@ static int
 compare_paths (const void *a, const void *b)
 {
   return strcmp (((const File *)a)->path, ((const File *)b)->path);
+}
+
+/* A picture gets a label only if it has exactly one record, so a third would add nothing. */
+static bool
+is_picture_to_report (const File *file)
+{
+  if (!inf_is_picture_name (file->path))
+    return false;
+  return file->n_records == 1 || (file->n_records == 0 && folder.n_pictures < MAX_PICTURES);
 }
 
 /* Adds a `wrote` record if the submitter needs one for the task's change of @file. */
@@ -71,14 +86,17 @@ note_write (File *file, long long size_bytes)
       snprintf (text, sizeof text, "%d %lld %lld %s", is_partial, file->size_bytes, size_bytes,
                 file->path);
       inf_task_report_add_data ("wrote", text, strlen (text));
+      file->n_records++;
       file->may_be_reported_partial = is_partial;
       return;
     }
 
-  if (file->may_be_reported_partial)
+  if (file->may_be_reported_partial || is_picture_to_report (file))
     {
       snprintf (text, sizeof text, "0 0 0 %s", file->path);
       inf_task_report_add_data ("wrote", text, strlen (text));
+      file->n_records++;
+      folder.n_pictures += inf_is_picture_name (file->path);
     }
   file->may_be_reported_partial = false;
   file->has_finished_writer = true;

@@ -9,14 +9,14 @@
  *   out SIZE, err SIZE        followed by SIZE bytes of the task's output, and a newline
  *   wrote SIZE                followed by "PARTIAL START END PATH", like output. The task has
  *                             failed, and changed that file's size from START to END. PARTIAL is 1
- *                             if only failed tasks wrote it; "0 0 0" says that this is no longer so
- *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
- *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
- *   killed SIZE               it exceeded a limit of the host; followed by the reason, like output
- *   undone MICROSECONDS       it was interrupted, so the job folder is useless
- *   save                      the host is asked for a checkpoint of the tasks that have ended
- *   reset                     the folder and the report are back at the last `save`, or the start
- *   done                      the job folder has the work of exactly the tasks that have ended
+ *                             if only failed tasks wrote it; "0 0 0" says that this is no longer
+ * so, or that a task which has succeeded wrote a picture end STATUS MICROSECONDS   the task has
+ * exited; STATUS is as in a shell timeout STATUS MICROSECONDS   likewise, after it was stopped at
+ * its time limit killed SIZE               it exceeded a limit of the host; followed by the reason,
+ * like output undone MICROSECONDS       it was interrupted, so the job folder is useless save the
+ * host is asked for a checkpoint of the tasks that have ended reset                     the folder
+ * and the report are back at the last `save`, or the start done                      the job folder
+ * has the work of exactly the tasks that have ended
  *
  * A runner may be killed within a record. The next one then completes it with padding. Lines that
  * are empty or end with the padding are ignored. */

@@ -1,10 +1,14 @@
 #include "grid/submit/array/inf-batch.h"
 
+#include "common/inf-picture-name.h"
+#include "common/inf-sanitize.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-lookup-reader.h"
 #include "grid/submit/plan/inf-plan-maker.h"
+#include "results/inf-result-manifest.h"
 
+#define MAX_LABEL_BYTES 200
 /* A host that runs a batch replies every second. */
 #define MAX_REPORT_AGE_US (5 * G_TIME_SPAN_SECOND)
 /* A slice is longer if starting the batch was slow, but other users must wait less than a minute.
@@ -816,4 +820,25 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   gboolean is_ending = run->state > INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE;
   if (is_discarded || !is_ending)
     inf_job_driver_cancel (driver, NULL);
+}
+
+/* Gives each picture in the report the value of the task that wrote it, for the next merge. */
+void
+inf_batch_label_pictures (InfBatch *self, const InfTaskTable *table)
+{
+  const GPtrArray *parts = self->report.written_ranges;
+
+  for (guint i = 0; parts && i < parts->len; i++)
+    {
+      InfOutputPart *part = parts->pdata[i];
+      gboolean has_ended = part->index < self->report.ended->len;
+
+      if (part->task || !has_ended || !inf_is_picture_name (part->path))
+        continue;
+      guint position = inf_batch_get_ended (self, part->index)->position;
+      if (table->values)
+        part->task = inf_sanitize_line (table->values[position], -1, MAX_LABEL_BYTES);
+      else
+        part->task = g_strdup_printf ("%u", inf_task_table_get_index (table, position));
+    }
 }

@@ -6,6 +6,7 @@
 #include "widgets/app/inf-sidebar.h"
 #include "widgets/inf-progress-bar.h"
 #include "widgets/log/inf-log-view.h"
+#include "widgets/plot/inf-plot.h"
 
 #define RUNNING "job5running23456723456723456"
 
@@ -402,8 +403,8 @@ test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, RUNNING);
   inf_desktop_node_answer (
       fixture->node, "Jobs1.ListFiles",
-      g_variant_new_parsed ("([('log.<foam>', @t 4, 'ash', %x), ('input.txt', 4, 'ash', 1),"
-                            " ('a.png', 4, 'ash', %x), ('b.png', 4, 'ash', %x)],)",
+      g_variant_new_parsed ("([('log.<foam>', @t 4, 'ash', %x, ''), ('input.txt', 4, 'ash', 1, ''),"
+                            " ('a.png', 4, 'ash', %x, ''), ('b.png', 4, 'ash', %x, '')],)",
                             now, now + 1, now));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "log.<foam>"));
   g_assert_true (inf_gui_test_shows (fixture->root, "a.png"));
@@ -474,7 +475,7 @@ test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpoin
   g_assert_cmpfloat (gtk_adjustment_get_value (get_scroll_position (fixture)), ==, 0);
 }
 
-/* Tasks 5, 6 and 902 have failed. */
+/* Tasks 5, 6 and 902 have failed. @user_data (nullable) counts the tasks that are listed. */
 static void
 serve_tasks (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
 {
@@ -486,8 +487,23 @@ serve_tasks (InfDesktopNode *node, const char *method, GVariant *arguments, gpoi
     {
       g_variant_get (arguments, "(ssuu)", NULL, NULL, &first, &limit);
       for (guint i = first + 1; i <= first + limit; i++)
-        g_variant_builder_add_parsed (&tasks, "{'index': <%u>, 'state': <%s>, 'host': <'elm'>}", i,
-                                      i == 5 || i == 6 || i == 902 ? "failed" : "done");
+        {
+          g_autofree char *answer = g_strdup_printf ("%u.5", i);
+
+          if (i == 5 || i == 6 || i == 902)
+            g_variant_builder_add_parsed (
+                &tasks,
+                "{'index': <%u>, 'state': <'failed'>, 'host': <'elm'>,"
+                " 'cause': <{'code': <'exited'>, 'error-line': <'NameError: tau'>}>}",
+                i);
+          else
+            g_variant_builder_add_parsed (
+                &tasks,
+                "{'index': <%u>, 'state': <'done'>, 'answer': <%s>, 'run-us': <@x 1500000>}", i,
+                answer);
+        }
+      if (user_data)
+        *(guint *)user_data += limit;
       inf_desktop_node_answer (node, method, g_variant_new ("(uaa{sv})", 3000, &tasks));
     }
   if (g_str_equal (method, "Jobs1.ReadTaskLog"))
@@ -516,6 +532,66 @@ press_key (GtkWidget *widget, guint key)
   g_assert_true (is_handled);
 }
 
+static gboolean
+has_cell (InfClientFixture *fixture, const char *text)
+{
+  return inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, text) != NULL;
+}
+
+static void
+report_tasks (InfClientFixture *fixture, guint n_done, int error_position)
+{
+  g_autofree char *array = g_strdup_printf (
+      "{'array': <{'tasks': <@u 100000>, 'done': <@u %u>, 'group-size': <@u 100>, 'map': <'dfdr'>,"
+      " 'failed': <@u %d>, 'error-count': <@u %d>, 'error-position': <@u %d>}>}",
+      n_done, error_position >= 0, error_position >= 0, MAX (error_position, 0));
+
+  inf_jobs_scenario_tell (fixture->node, RUNNING, array);
+}
+
+static void
+test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
+{
+  guint n_listed = 0;
+
+  open_job (fixture, RUNNING);
+  inf_desktop_node_set_hook (fixture->node, serve_tasks, &n_listed);
+  inf_desktop_node_answer (fixture->node, "Jobs1.ListAnswers",
+                           g_variant_new_parsed ("(@a(dd) [],)"));
+  report_tasks (fixture, 1, -1);
+  INF_GUI_WAIT (has_cell (fixture, "3.5") && has_cell (fixture, "NameError: tau"));
+  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, "Answers"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Select a task"));
+
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.ListAnswers",
+      g_variant_new_parsed ("([(1.0, -0.5), (2.0, 0.25), (3.0, 0.6), (4.0, 0.7)],)"));
+  report_tasks (fixture, 4, -1);
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, "Answers"));
+  gtk_test_accessible_assert_property (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, "Answers"),
+                                       GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
+                                       "Ranges from -0.5 to 0.7, for values from 1 to 4");
+
+  /* The selection follows the most common error, until the user chooses a task. */
+  report_tasks (fixture, 4, 4);
+  INF_GUI_WAIT (prints (fixture, "seed 5."));
+  report_tasks (fixture, 4, 901);
+  INF_GUI_WAIT (prints (fixture, "seed 902.") && has_cell (fixture, "901.5"));
+  GtkWidget *table = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
+  GtkSelectionModel *selection = gtk_column_view_get_model (GTK_COLUMN_VIEW (table));
+  gtk_selection_model_select_item (selection, 99999, TRUE);
+  INF_GUI_WAIT (prints (fixture, "seed 100000."));
+  report_tasks (fixture, 5, 4);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5 of 100,000"));
+  g_assert_true (gtk_selection_model_is_selected (selection, 99999));
+  g_assert_cmpuint (n_listed, <, 10000);
+
+  inf_desktop_node_set_hook (fixture->node, NULL, NULL);
+  inf_desktop_node_fail (fixture->node, "Jobs1.ListArrayTasks", "the list is damaged");
+  report_tasks (fixture, 6, 4);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could not update the table"));
+}
+
 static void
 test_workflow (InfClientFixture *fixture, gconstpointer data)
 {
@@ -524,6 +600,12 @@ test_workflow (InfClientFixture *fixture, gconstpointer data)
                           "{'progress': <-1.0>,"
                           " 'workflow': <{'ended': <@u 12>, 'failed': <@u 1>, 'steps': <@u 40>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12 of 40 steps, 1 failed"));
+  inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'workflow-steps': <{'tasks': <@u 6>, 'failed': <@u 2>, 'group-size': <@u 1>,"
+      " 'map': <'ddddff'>, 'error-count': <@u 2>, 'error-position': <@u 4>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Step 5 · Failed") && has_cell (fixture, "4.5"));
   inf_client_fixture_shoot (fixture, "job-workflow");
   inf_jobs_scenario_tell (fixture->node, RUNNING,
                           "{'state': <'failed'>, 'failure': <'JobFailed'>, 'attempt': <@u 3>}");
@@ -584,6 +666,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
                    test_failed_job_shows_reason_and_advice);
   INF_CLIENT_TEST ("/job-page/array", test_array);
+  INF_CLIENT_TEST ("/job-page/table-and-plot", test_table_and_plot);
   INF_CLIENT_TEST ("/job-page/extend", test_extend);
   INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
   INF_CLIENT_TEST ("/job-page/last-checkpoint", test_last_checkpoint);

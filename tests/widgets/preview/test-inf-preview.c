@@ -1,6 +1,7 @@
 #include "widgets/preview/inf-preview.h"
 
 #include "tests/widgets/inf-gui-test.h"
+#include "widgets/plot/inf-plot.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 #include <glib/gstdio.h>
@@ -76,6 +77,58 @@ test_text (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_gui_test_shows (fixture->root, "Open File"));
   g_assert_true (inf_gui_test_shows (fixture->root, "wrong byte \xef\xbf\xbd"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-text");
+}
+
+static void
+click_cell (GtkWidget *table, const char *text)
+{
+  g_autoptr (GListModel) controllers = gtk_widget_observe_controllers (table);
+  GtkWidget *cell = inf_gui_test_find (table, GTK_TYPE_WIDGET, text);
+  graphene_rect_t bounds;
+
+  g_assert_true (gtk_widget_compute_bounds (cell, table, &bounds));
+  for (guint i = 0; i < g_list_model_get_n_items (controllers); i++)
+    {
+      g_autoptr (GObject) controller = g_list_model_get_item (controllers, i);
+
+      if (GTK_IS_GESTURE_CLICK (controller))
+        g_signal_emit_by_name (controller, "pressed", 1, bounds.origin.x + 1.0, 1.0);
+    }
+}
+
+static void
+test_table (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GString) text = g_string_new ("time,height,phase,speed\n");
+
+  for (guint i = 0; i <= 40; i++)
+    g_string_append_printf (text, "%u,%u,\"free, falling\",%s\n", i, 1600 - i * i,
+                            i == 3   ? "1e308"
+                            : i == 4 ? "-1e308"
+                                     : "nan");
+  write_file (fixture, "fall.csv", text->str, -1);
+  show (fixture, "fall.csv");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "against time"));
+  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, "free, falling"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Only the"));
+  inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-table");
+
+  GtkWidget *table = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
+  GtkWidget *plot = inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL);
+  click_cell (table, "phase");
+  gtk_test_accessible_assert_property (plot, GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
+                                       "Ranges from 0 to 1600, for values from 0 to 40");
+  click_cell (table, "speed");
+  gtk_test_accessible_assert_property (plot, GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
+                                       "Ranges from -1e+308 to 1e+308, for values from 3 to 4");
+  inf_gui_test_settle (fixture->root);
+
+  for (guint i = 41; i < 20000; i++)
+    g_string_append_printf (text, "%u,%u\n", i, i % 997);
+  write_file (fixture, "long.csv", text->str, -1);
+  show (fixture, "long.csv");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Only the first 10,000 rows are shown"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-long-table");
 }
 
 static void
@@ -220,6 +273,7 @@ main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
   ADD ("text", test_text);
+  ADD ("table", test_table);
   ADD ("huge-number", test_huge_number);
   ADD ("many-lines", test_many_lines);
   ADD ("picture", test_picture);

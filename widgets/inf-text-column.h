@@ -1,0 +1,7 @@
+#pragma once
+
+#include <gtk/gtk.h>
+
+GtkColumnViewColumn *inf_text_column_append (GtkColumnView *table, const char *title,
+                                             guint n_chars);
+void inf_text_column_set_cell (GtkInscription *cell, const char *text);
