@@ -31,3 +31,27 @@ inf_list_view_show_new_rows (GtkListView *view)
                            G_CALLBACK (on_items_changed), view,
                            G_CONNECT_SWAPPED | G_CONNECT_AFTER);
 }
+
+static gboolean
+leave_on_tab (GtkWidget *view, guint key, guint code, GdkModifierType modifiers)
+{
+  GtkDirectionType direction
+      = modifiers & GDK_SHIFT_MASK ? GTK_DIR_TAB_BACKWARD : GTK_DIR_TAB_FORWARD;
+
+  if (key != GDK_KEY_Tab && key != GDK_KEY_ISO_Left_Tab && key != GDK_KEY_KP_Tab)
+    return FALSE;
+  gtk_widget_set_can_focus (view, FALSE);
+  g_signal_emit_by_name (gtk_widget_get_root (view), "move-focus", direction);
+  gtk_widget_set_can_focus (view, TRUE);
+  return TRUE;
+}
+
+/* Makes Tab leave the list or column @view. GTK 4.8 would visit each of its rows first. */
+void
+inf_list_view_skip_on_tab (GtkWidget *view)
+{
+  GtkEventController *keys = gtk_event_controller_key_new ();
+
+  g_signal_connect_swapped (keys, "key-pressed", G_CALLBACK (leave_on_tab), view);
+  gtk_widget_add_controller (view, keys);
+}

@@ -23,24 +23,22 @@ set_up_cell (GtkListItemFactory *factory, GtkListItem *item, gpointer n_chars)
 }
 
 /**
- * inf_text_column_append:
+ * inf_text_column_new:
  * @n_chars: the least width
  *
- * Adds a resizable column of #GtkInscription cells. Their size does not depend on their text, so
- * scrolling only lays out the visible ones. Connect to the factory's "bind" to fill them, before
- * @table has rows.
+ * Creates a resizable column of #GtkInscription cells. Their size does not depend on their text, so
+ * scrolling only lays out the visible ones. Connect to the factory's "bind" to fill them.
  *
- * Returns: (transfer none): the column
+ * Returns: (transfer full): the column
  */
 GtkColumnViewColumn *
-inf_text_column_append (GtkColumnView *table, const char *title, guint n_chars)
+inf_text_column_new (const char *title, guint n_chars)
 {
   GtkListItemFactory *factory = gtk_signal_list_item_factory_new ();
-  g_autoptr (GtkColumnViewColumn) column = gtk_column_view_column_new (title, factory);
+  GtkColumnViewColumn *column = gtk_column_view_column_new (title, factory);
 
   g_signal_connect (factory, "setup", G_CALLBACK (set_up_cell), GUINT_TO_POINTER (n_chars));
   gtk_column_view_column_set_resizable (column, TRUE);
-  gtk_column_view_append_column (table, column);
   return column;
 }
 

@@ -2,6 +2,5 @@
 
 #include <gtk/gtk.h>
 
-GtkColumnViewColumn *inf_text_column_append (GtkColumnView *table, const char *title,
-                                             guint n_chars);
+GtkColumnViewColumn *inf_text_column_new (const char *title, guint n_chars);
 void inf_text_column_set_cell (GtkInscription *cell, const char *text);

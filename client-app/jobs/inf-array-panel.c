@@ -5,6 +5,7 @@
 #include "client-app/jobs/inf-task-list.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-list-view.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-view.h"
 #include "widgets/plot/inf-plot.h"
@@ -414,6 +415,7 @@ static void
 inf_array_panel_init (InfArrayPanel *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
+  inf_list_view_skip_on_tab (GTK_WIDGET (self->table));
   for (guint i = 0; inf_array_task_state_names[i]; i++)
     {
       GtkWidget *entry = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);

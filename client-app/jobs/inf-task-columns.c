@@ -89,11 +89,12 @@ inf_task_columns_add (GtkColumnView *table, const char *first_title)
   for (guint i = 0; i < G_N_ELEMENTS (columns); i++)
     {
       const char *title = columns[i].title ? _ (columns[i].title) : first_title;
-      GtkColumnViewColumn *column = inf_text_column_append (table, title, columns[i].n_chars);
+      g_autoptr (GtkColumnViewColumn) column = inf_text_column_new (title, columns[i].n_chars);
       GtkListItemFactory *factory = gtk_column_view_column_get_factory (column);
 
       gtk_column_view_column_set_expand (column, columns[i].expands);
       g_signal_connect (factory, "bind", G_CALLBACK (bind_cell), (gpointer)&columns[i]);
       g_signal_connect (factory, "unbind", G_CALLBACK (unbind_cell), NULL);
+      gtk_column_view_append_column (table, column);
     }
 }

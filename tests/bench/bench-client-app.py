@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares infinity-client with gnome-text-editor, and measures it with large data.
 
-The data are a log of a million lines and ten thousand jobs.
+The data are a log of a million lines, ten thousand jobs, and an array of 100,000 tasks.
 Probe programs show them in the app's own widgets, with a simulated infinityd. CPU use is
 also measured with a real job in a lab. Everything runs on a private display and session bus,
 with software rendering."""
@@ -16,6 +16,7 @@ from lab_grid import SUBMITTER, LabGrid
 N_LINES = 1_000_000
 STALL_MS = 50
 N_JOBS = 10_000
+N_TASKS = 100_000
 RUNNING = "job5running23456723456723456"
 
 
@@ -51,6 +52,17 @@ def jobs_rows(rounds, probe):
     ]
 
 
+def tasks_rows(rounds, probe):
+    opening, changing, jumping, median, _, _ = run(rounds, probe, N_TASKS)
+    stall = f"longest stall while a table of {N_TASKS:,} tasks"
+    return [
+        row(f"{stall} opens", "ms", opening, 500),
+        row(f"{stall} changes", "ms", changing, 100),
+        row(f"{stall} jumps", "ms", jumping, 100),
+        row("frame time while tasks scroll, median", "ms", median, 16.7),
+    ]
+
+
 def app_rows(rounds, build_dir):
     """Measures startup, and CPU use while a simulated job reports progress every second."""
     client_node = os.path.join(build_dir, "tests", "client-app", "client-node")
@@ -80,6 +92,7 @@ def main():
         *lab_rows(build_dir),
         *log_rows(given.rounds, os.path.join(tests, "widgets", "log-probe")),
         *jobs_rows(given.rounds, os.path.join(tests, "client-app", "jobs-probe")),
+        *tasks_rows(given.rounds, os.path.join(tests, "client-app", "tasks-probe")),
     ], given.json))
 
 

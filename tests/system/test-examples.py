@@ -38,7 +38,7 @@ def heat(grid):
 def sweep(grid):
     follow_readme(grid)
     expect(count_different_pictures(grid), 48)
-    expect({file["name"]: file["task"] for file in grid.query("results show julia.py-1")["outputs"]},
+    expect({file["name"]: file["task"] for file in grid.query("results julia.py-1")["outputs"]},
            {f"images/{n:02}.png": str(n) for n in range(1, 49)})
 
 
@@ -46,7 +46,7 @@ def pictures_have_their_tasks_value(grid):
     grid.write("colors", "red\ndark green\n")
     grid.write("draw.sh", 'echo "$1" | tee "$2.PNG" >"$2.txt"\n')
     grid.type("infinity run --name draw --each-line colors sh draw.sh {} {#}")
-    expect({file["name"]: file.get("task", "") for file in grid.query("results show draw-1")["outputs"]},
+    expect({file["name"]: file.get("task", "") for file in grid.query("results draw-1")["outputs"]},
            {"1.PNG": "red", "2.PNG": "dark green", "1.txt": "", "2.txt": ""})
 
 

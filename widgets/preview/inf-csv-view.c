@@ -1,12 +1,15 @@
 #include "widgets/preview/inf-csv-view.h"
 
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-list-view.h"
 #include "widgets/inf-text-column.h"
 #include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
 
 #define MAX_COLUMN_CHARS 24
+/* A column view has 200 cells for each column. Creating all at once would freeze the window. */
+#define COLUMNS_PER_FRAME 3
 
 /**
  * InfCsvView:
@@ -22,6 +25,7 @@ struct _InfCsvView
   InfCsv *csv;
   guint numeric[INF_CSV_MAX_COLUMNS]; /* the column of each choice in the drop-down */
   guint n_numeric;
+  guint n_added; /* the columns that the table has */
 
   GtkWidget *figure;
   GtkDropDown *choice;
@@ -101,19 +105,32 @@ bind_cell (GtkListItemFactory *factory, GtkListItem *item, InfCsvView *self)
 }
 
 static void
-add_column (InfCsvView *self, guint column, const char *title)
+add_column (InfCsvView *self, guint column)
 {
+  g_autofree char *title = format_title (self, column);
   glong n_chars = 1;
 
   for (guint row = 0; row < self->csv->rows->len; row++)
     n_chars = MAX (n_chars, g_utf8_strlen (inf_csv_get_cell (self->csv, row, column), -1));
-  GtkColumnViewColumn *added
-      = inf_text_column_append (self->table, title, MIN (n_chars, MAX_COLUMN_CHARS) + 1);
+  g_autoptr (GtkColumnViewColumn) added
+      = inf_text_column_new (title, MIN (n_chars, MAX_COLUMN_CHARS) + 1);
   GtkListItemFactory *factory = gtk_column_view_column_get_factory (added);
 
   gtk_column_view_column_set_expand (added, TRUE);
   g_object_set_data (G_OBJECT (factory), "column", GUINT_TO_POINTER (column));
   g_signal_connect (factory, "bind", G_CALLBACK (bind_cell), self);
+  gtk_column_view_append_column (self->table, added);
+}
+
+static gboolean
+add_columns (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
+{
+  InfCsvView *self = INF_CSV_VIEW (widget);
+  guint end = MIN (self->n_added + COLUMNS_PER_FRAME, self->csv->n_columns);
+
+  for (; self->n_added < end; self->n_added++)
+    add_column (self, self->n_added);
+  return end < self->csv->n_columns ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
 /* The cells find their text by position, so the items only have to exist. */
@@ -157,6 +174,7 @@ static void
 inf_csv_view_init (InfCsvView *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
+  inf_list_view_skip_on_tab (GTK_WIDGET (self->table));
   inf_accessible_name_inner (GTK_WIDGET (self->choice), GTK_TYPE_TOGGLE_BUTTON,
                              _ ("Plotted Column"));
 }
@@ -173,7 +191,6 @@ inf_csv_view_new (InfCsv *csv)
     {
       g_autofree char *title = format_title (self, column);
 
-      add_column (self, column, title);
       if (!inf_csv_is_numeric (csv, column))
         continue;
       self->numeric[self->n_numeric] = column;
@@ -181,6 +198,7 @@ inf_csv_view_new (InfCsv *csv)
       gtk_string_list_append (choices, title);
     }
   add_rows (self);
+  gtk_widget_add_tick_callback (GTK_WIDGET (self), add_columns, NULL, NULL);
   gtk_drop_down_set_model (self->choice, G_LIST_MODEL (choices));
   if (self->n_numeric > 1 && self->numeric[0] == 0)
     gtk_drop_down_set_selected (self->choice, 1);

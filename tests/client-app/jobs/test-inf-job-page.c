@@ -522,7 +522,7 @@ press_key (GtkWidget *widget, guint key)
   g_autoptr (GListModel) controllers = gtk_widget_observe_controllers (widget);
   gboolean is_handled = FALSE;
 
-  for (guint i = 0; i < g_list_model_get_n_items (controllers); i++)
+  for (guint i = 0; !is_handled && i < g_list_model_get_n_items (controllers); i++)
     {
       g_autoptr (GObject) controller = g_list_model_get_item (controllers, i);
 
@@ -585,6 +585,13 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5 of 100,000"));
   g_assert_true (gtk_selection_model_is_selected (selection, 99999));
   g_assert_cmpuint (n_listed, <, 10000);
+
+  /* Tab does not visit every row. */
+  g_assert_true (gtk_widget_child_focus (table, GTK_DIR_TAB_FORWARD));
+  press_key (table, GDK_KEY_Tab);
+  g_assert_true (
+      gtk_widget_get_ancestor (gtk_root_get_focus (GTK_ROOT (fixture->root)), INF_TYPE_LOG_VIEW)
+      != NULL);
 
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ListArrayTasks", "the list is damaged");

@@ -109,7 +109,7 @@ test_table (Fixture *fixture, gconstpointer data)
   write_file (fixture, "fall.csv", text->str, -1);
   show (fixture, "fall.csv");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "against time"));
-  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, "free, falling"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, "free, falling"));
   g_assert_false (inf_gui_test_shows (fixture->root, "Only the"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-table");
 
