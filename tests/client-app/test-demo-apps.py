@@ -197,6 +197,19 @@ def fix_the_sweep(lab, client, steps):
         client.press("Multiply Integers")
 
 
+def plot_the_magnet(lab, client, steps):
+    with steps.step("the magnet is a recent project, and its answers are in a table and a plot"):
+        client.select("Pages", "New Job")
+        client.press("magnet")
+        client.wait_shows("Runs 37 tasks")
+        client.type("Numbers", "600,1500")
+        client.wait_shows("Runs 2 tasks")
+        name = submit(lab, client)
+        lab.on("oak", "job", "wait", name)
+        client.wait_shows("Answers Against Values")
+        client.wait_shows(lab.json_on("oak", "job", "tasks", name)[0]["answer"])
+
+
 def watch_a_running_job(lab, client, host, steps):
     with steps.step("a failed program's page leads with its last error line"):
         lab.on("oak", "submit", "--host", "ash,fir", "--name", "broken", "sh", "-c", "echo no mesh >&2; exit 3")
@@ -252,6 +265,7 @@ def main():
     with open_apps(build) as (lab, client, host):
         add_numbers(lab, client, host, steps)
         run_projects(lab, client, steps)
+        plot_the_magnet(lab, client, steps)
         fix_the_sweep(lab, client, steps)
         watch_a_running_job(lab, client, host, steps)
     with steps.step("the demo opens both apps without warnings, and ends when their windows are closed"):
