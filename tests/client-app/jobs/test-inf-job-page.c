@@ -577,6 +577,7 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (prints (fixture, "seed 5."));
   report_tasks (fixture, 4, 901);
   INF_GUI_WAIT (prints (fixture, "seed 902.") && has_cell (fixture, "901.5"));
+  inf_client_fixture_shoot (fixture, "job-plot");
   GtkWidget *table = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
   GtkSelectionModel *selection = gtk_column_view_get_model (GTK_COLUMN_VIEW (table));
   gtk_selection_model_select_item (selection, 99999, TRUE);
