@@ -7,7 +7,7 @@ import random
 import sys
 
 SIZE = 32
-N_SWEEPS = 1500
+N_SWEEPS = 4000
 N_WARM_UP_SWEEPS = 300
 CURIE_KELVIN = 1043  # of iron
 
