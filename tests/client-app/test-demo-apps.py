@@ -166,6 +166,7 @@ def fix_the_sweep(lab, client, steps):
         name = submit(lab, client)
         client.wait_shows("Results · 3 files")
         assert [file["name"] for file in lab.json_on("oak", "job", "ls", name)] == [f"images/0{n}.png" for n in (1, 2, 3)]
+        assert [file["task"] for file in lab.json_on("oak", "job", "ls", name)] == ["1", "2", "3"]
     with steps.step("arrow keys move through the images in the large view"):
         client.press("images/01.png")
         client.wait_shows("256 × 256 pixels")
@@ -194,6 +195,19 @@ def fix_the_sweep(lab, client, steps):
             "--method", "org.freedesktop.Application.Open", f"['{job.as_uri()}']", "{}")
         client.wait_shows("4 files match. First command: wc ")
         client.press("Multiply Integers")
+
+
+def plot_the_magnet(lab, client, steps):
+    with steps.step("the magnet is a recent project, and its answers are in a table and a plot"):
+        client.select("Pages", "New Job")
+        client.press("magnet")
+        client.wait_shows("Runs 37 tasks")
+        client.type("Numbers", "600,1500")
+        client.wait_shows("Runs 2 tasks")
+        name = submit(lab, client)
+        lab.on("oak", "job", "wait", name)
+        client.wait_shows("Answers Against Values")
+        client.wait_shows(lab.json_on("oak", "job", "tasks", name)[0]["answer"])
 
 
 def watch_a_running_job(lab, client, host, steps):
@@ -251,6 +265,7 @@ def main():
     with open_apps(build) as (lab, client, host):
         add_numbers(lab, client, host, steps)
         run_projects(lab, client, steps)
+        plot_the_magnet(lab, client, steps)
         fix_the_sweep(lab, client, steps)
         watch_a_running_job(lab, client, host, steps)
     with steps.step("the demo opens both apps without warnings, and ends when their windows are closed"):
