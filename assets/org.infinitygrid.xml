@@ -635,14 +635,6 @@
       <arg name="copy" type="s" direction="in"/>
       <arg name="report" type="a{sv}" direction="out"/>
     </method>
-    <!-- Verifies the result and writes its output files, manifest and log to FILE, an absolute
-         path that ends in .zip, .tar.gz or .tar.zst. An existing file is replaced once the new
-         one is complete. COPY is described in Copies1. -->
-    <method name="Archive">
-      <arg name="name" type="s" direction="in"/>
-      <arg name="file" type="s" direction="in"/>
-      <arg name="copy" type="s" direction="in"/>
-    </method>
     <!-- Deletes a result with all its files, and emits ResultChanged. -->
     <method name="Remove">
       <arg name="name" type="s" direction="in"/>

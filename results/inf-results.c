@@ -386,21 +386,16 @@ check_manifest_hash (int dir_fd, GBytes *json, GError **error)
   return FALSE;
 }
 
-/* Like inf_results_load(), for the open folder @dir_fd.
- * @ret_json: (out) (optional) (transfer full): the text of the manifest */
-InfResultManifest *
-inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
+/* Like inf_results_load(), for the open folder @dir_fd. */
+static InfResultManifest *
+load_manifest (int dir_fd, GError **error)
 {
   g_autoptr (GBytes) json = read_file (dir_fd, INF_RESULTS_MANIFEST, error);
-  InfResultManifest *manifest;
 
   if (!json || !check_manifest_hash (dir_fd, json, error))
     return NULL;
-  manifest = inf_result_manifest_from_json (g_bytes_get_data (json, NULL),
-                                            (gssize)g_bytes_get_size (json), error);
-  if (manifest && ret_json)
-    *ret_json = g_steal_pointer (&json);
-  return manifest;
+  return inf_result_manifest_from_json (g_bytes_get_data (json, NULL),
+                                        (gssize)g_bytes_get_size (json), error);
 }
 
 /**
@@ -421,7 +416,7 @@ inf_results_load (InfResults *results, const char *name, GError **error)
       inf_error_set (error, INF_ERROR_NOT_FOUND, "result '%s' is not finished yet", name);
       return NULL;
     }
-  InfResultManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
+  InfResultManifest *manifest = load_manifest (dir_fd, error);
   if (!manifest)
     {
       g_prefix_error (error, "result '%s': ", name);
@@ -484,7 +479,7 @@ inf_results_verify (InfResults *results, const char *name, GError **error)
 
   if (dir_fd < 0)
     return NULL;
-  g_autoptr (InfResultManifest) manifest = inf_results_load_from (dir_fd, NULL, error);
+  g_autoptr (InfResultManifest) manifest = load_manifest (dir_fd, error);
   if (!manifest)
     return NULL;
 

@@ -49,8 +49,6 @@ void inf_results_apply_deletions (InfResults *results, const InfResultManifest *
                                   InfExportReport *report);
 InfExportReport *inf_results_export_new (InfResults *results, const InfResultManifest *manifest,
                                          const char *to_dir, gboolean force, GError **error);
-gboolean inf_results_archive (InfResults *results, const char *name, const char *file,
-                              InfCopy *copy, GError **error);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResults, inf_results_unref)

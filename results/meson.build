@@ -23,12 +23,11 @@ results_lib = static_library('inf-results',
   'inf-result-manifest.c',
   'inf-result-notice.c',
   'inf-result-path.c',
-  'inf-results-archive.c',
   'inf-results-deletion.c',
   'inf-results-export.c',
   'inf-results.c',
   c_pch: '..' / gio_pch,
-  dependencies: [identity_dep, db_dep, spec_dep, json_dep, archive_dep])
+  dependencies: [identity_dep, db_dep, spec_dep, json_dep])
 
 results_dep = declare_dependency(
   link_with: results_lib,

@@ -12,7 +12,6 @@
 static gboolean opt_verify;
 static gboolean opt_force;
 static char *opt_to;
-static char *opt_archive;
 
 static char *
 format_outputs (gconstpointer result)
@@ -144,28 +143,14 @@ export_files (InfDBusResults1 *results, const char *name, char **files, GError *
   return report->is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;
 }
 
-static int
-make_archive (InfDBusResults1 *results, const char *name, GError **error)
-{
-  g_autofree char *file = g_canonicalize_filename (opt_archive, NULL);
-  g_autoptr (GVariant) reply
-      = inf_copy_call (results, "Archive", g_variant_new ("(sss)", name, file, INF_COPY_ID),
-                       !inf_list_options.is_quiet, error);
-
-  if (!reply)
-    return INF_EXIT_FAILURE;
-  inf_terminal_message ("Archived '%s' to %s.", name, file);
-  return INF_EXIT_SUCCESS;
-}
-
 static gboolean
 check_options (char **arguments, GError **error)
 {
   const char *problem = NULL;
 
-  if (opt_verify + (opt_to != NULL) + (opt_archive != NULL) > 1)
-    problem = "use only one of --verify, --to and --archive";
-  else if ((opt_verify || opt_to || opt_archive) && !arguments[0])
+  if (opt_verify && opt_to)
+    problem = "use either --verify or --to";
+  else if ((opt_verify || opt_to) && !arguments[0])
     problem = "missing result name; run 'infinity results' for a list";
   else if (opt_force && !opt_to)
     problem = "--force requires --to";
@@ -250,8 +235,6 @@ run_results (char **arguments, GError **error)
     return verify (results, name, error);
   if (opt_to)
     return export_files (results, name, arguments + 1, error);
-  if (opt_archive)
-    return make_archive (results, name, error);
   if (name)
     return show_result (results, name, error);
   if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
@@ -313,24 +296,21 @@ static const GOptionEntry options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
     "Copy the result's files to DIR (default: only list them)", "DIR" },
   { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Overwrite files in DIR that differ", NULL },
-  { "archive", 0, 0, G_OPTION_ARG_FILENAME, &opt_archive,
-    "Pack the result into a .zip, .tar.gz or .tar.zst file (default: no archive)", "FILE" },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_results[] = {
   { .name = "results",
     .arguments = "[NAME [FILE…]]",
-    .summary = "List job results, or show, verify, export or archive one",
+    .summary = "List job results, or show, verify or export one",
     .details = "With --verify, the exit status is 1 if a file is missing or modified.\n"
                "\n"
                "--to copies the named files, or all files. The exit status is 125 if any conflict "
                "with existing files. New scripts, hidden files and unsent folders are copied into "
-               "an existing directory only if you name the FILE. Ctrl+C cancels a copy or an "
-               "archive and removes the partial output.",
+               "an existing directory only if you name the FILE. Ctrl+C cancels a copy "
+               "and removes the partial output.",
     .examples = "infinity results\n"
-                "infinity results melt-1 --to out\n"
-                "infinity results melt-1 --archive melt.zip",
+                "infinity results melt-1 --to out",
     .options = options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,

@@ -314,7 +314,7 @@ format_rounded (gint64 duration_us)
   return inf_ui_format_duration (MAX ((duration_us + unit_us / 2) / unit_us, 1) * unit_us);
 }
 
-/* "38 minutes of computing in 5 minutes, on 4 nodes", or "" if the job hardly computed */
+/* "38 minutes of computing in 5 minutes, on 4 nodes", or "" unless that is a gain */
 static char *
 format_computing (const InfJobView *job)
 {
@@ -328,6 +328,8 @@ format_computing (const InfJobView *job)
   gint64 took_us = job->finished_unix - began_unix - inf_job_view_get_absence_us (job);
   /* The subtitle rounds seconds down too. */
   g_autofree char *took = format_rounded (took_us - took_us % G_TIME_SPAN_SECOND);
+  if (job->cpu_us <= (guint64)MAX (took_us, 0) || g_str_equal (cpu, took))
+    return g_strdup ("");
   /* Translators: the CPU time, the elapsed time, and a number */
   return g_strdup_printf (
       ngettext ("%s of computing in %s, on %u node", "%s of computing in %s, on %u nodes", n_nodes),

@@ -263,8 +263,6 @@ fill_cell (Cell *cell, InfOutputItem *file)
   if (cell->thumbnail == THUMBNAIL_CURRENT && !is_same_version (cell->file, file))
     cell->thumbnail = THUMBNAIL_STALE;
   g_set_object (&cell->file, file);
-  (file->is_damaged ? gtk_widget_add_css_class : gtk_widget_remove_css_class) (cell->widget,
-                                                                               "error");
   if (!cell->image)
     {
       g_object_set (cell->widget, "title", name, "subtitle", description, NULL);

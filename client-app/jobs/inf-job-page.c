@@ -117,11 +117,8 @@ on_result_changed (InfJobPage *self)
 {
   GtkWidget *widget = GTK_WIDGET (self);
   gboolean exists = *self->result->view.name != '\0';
-  gboolean has_files = self->result->has_files;
 
-  gtk_widget_action_set_enabled (widget, "result.download", has_files);
-  gtk_widget_action_set_enabled (widget, "result.verify", has_files);
-  gtk_widget_action_set_enabled (widget, "result.archive", exists);
+  gtk_widget_action_set_enabled (widget, "result.download", self->result->has_files);
   gtk_widget_action_set_enabled (widget, "result.open-folder", exists);
 }
 
@@ -172,21 +169,6 @@ activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
     file = ((const InfOutputFileView *)outputs->pdata[0])->name;
   inf_result_download_export (self->download, get_window (widget), self->model,
                               self->result->view.name, file);
-}
-
-static void
-activate_archive (GtkWidget *widget, const char *action, GVariant *parameter)
-{
-  InfJobPage *self = INF_JOB_PAGE (widget);
-
-  inf_result_download_archive (self->download, get_window (widget), self->model,
-                               self->result->view.name, g_variant_get_string (parameter, NULL));
-}
-
-static void
-activate_verify (GtkWidget *widget, const char *action, GVariant *parameter)
-{
-  inf_job_result_verify (INF_JOB_PAGE (widget)->result);
 }
 
 static void
@@ -273,8 +255,6 @@ inf_job_page_class_init (InfJobPageClass *klass)
 
   gtk_widget_class_install_action (widget_class, "result.download-file", "(s)", activate_download);
   gtk_widget_class_install_action (widget_class, "result.download", NULL, activate_download);
-  gtk_widget_class_install_action (widget_class, "result.archive", "s", activate_archive);
-  gtk_widget_class_install_action (widget_class, "result.verify", NULL, activate_verify);
   gtk_widget_class_install_action (widget_class, "result.open-folder", NULL, activate_open_folder);
 }
 

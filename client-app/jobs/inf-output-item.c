@@ -13,15 +13,14 @@
 
 G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, G_TYPE_OBJECT)
 
-/* Returns (transfer full) a text such as "13 bytes from elm · checksum matches". */
+/* Returns (transfer full) a text such as "13 bytes from elm ". */
 char *
 inf_output_item_describe (InfOutputItem *self)
 {
   g_autofree char *size = inf_ui_format_size (self->view->size_bytes);
   const char *host = self->view->host;
-  g_autofree char *text = *host ? g_strdup_printf (_ ("%s from %s"), size, host) : g_strdup (size);
 
-  return g_strjoin (" · ", text, self->check, NULL);
+  return *host ? g_strdup_printf (_ ("%s from %s"), size, host) : g_strdup (size);
 }
 
 static gboolean

@@ -7,8 +7,7 @@
 #define INF_TYPE_OUTPUT_ITEM (inf_output_item_get_type ())
 G_DECLARE_FINAL_TYPE (InfOutputItem, inf_output_item, INF, OUTPUT_ITEM, GObject)
 
-/* An output file, either in a result or of a running job. Threads read it, so only its check may
- * change once it is listed. */
+/* An output file, either in a result or of a running job. Threads read it, so it is constant. */
 struct _InfOutputItem
 {
   GObject parent_instance;
@@ -17,9 +16,6 @@ struct _InfOutputItem
   gboolean is_image;  /* according to its name; its contents choose the decoder */
   InfDBusJobs1 *jobs; /* NULL for a file in a result */
   char *location;     /* the ID of the running job, or the result's directory */
-
-  const char *check; /* a translated text such as "checksum matches", or NULL */
-  gboolean is_damaged;
 };
 
 InfOutputItem *inf_output_item_new (const InfJobFileView *view, InfDBusJobs1 *jobs,

@@ -170,94 +170,49 @@ on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
     show_report (self, report, text);
 }
 
-/* Returns the proxy to call for a new copy, or %NULL if infinityd has stopped. */
-static InfDBusResults1 *
-create_copy (InfResultDownload *self)
-{
-  InfService *service = inf_client_model_get_service (self->model);
-
-  if (!inf_service_get_results (service))
-    return NULL;
-  self->copy = inf_copy_op_new (service);
-  g_signal_connect_swapped (self->copy, "changed", G_CALLBACK (on_progress), self);
-  on_progress (self);
-  return inf_service_get_results (service);
-}
-
 static void
 export_files (InfResultDownload *self, gboolean replaces)
 {
-  InfDBusResults1 *results = create_copy (self);
+  InfService *service = inf_client_model_get_service (self->model);
+  InfDBusResults1 *results = inf_service_get_results (service);
   const char *files[] = { self->file, NULL };
 
-  if (results)
-    inf_copy_op_begin (self->copy, results, "Export",
-                       g_variant_new ("(s^assbs)", self->result, files, self->destination, replaces,
-                                      inf_copy_op_get_id (self->copy)),
-                       on_saved, g_object_ref (self));
-}
-
-static void
-write_archive (InfResultDownload *self)
-{
-  InfDBusResults1 *results = create_copy (self);
-
-  if (results)
-    inf_copy_op_begin (
-        self->copy, results, "Archive",
-        g_variant_new ("(sss)", self->result, self->destination, inf_copy_op_get_id (self->copy)),
-        on_saved, g_object_ref (self));
-}
-
-/* Returns (transfer full) the result's name as a file name that is not hidden. */
-static char *
-make_file_name (InfResultDownload *self, const char *suffix)
-{
-  char *name = g_strconcat (*self->result == '.' ? "result" : "", self->result, suffix, NULL);
-
-  return g_strdelimit (name, "/\\", '-');
-}
-
-/* @child: (nullable): a name below @chosen */
-static gboolean
-set_destination (InfResultDownload *self, GFile *chosen, const char *child)
-{
-  const char *path = g_file_peek_path (chosen);
-
-  g_free (self->destination);
-  self->destination = path ? g_build_filename (path, child, NULL) : NULL;
-  /* D-Bus strings must be UTF-8. */
-  if (path && g_utf8_validate (path, -1, NULL))
-    return TRUE;
-  inf_client_model_show_toast (self->model, _ ("Cannot save there. Select another local folder."));
-  return FALSE;
+  if (!results)
+    return;
+  self->copy = inf_copy_op_new (service);
+  g_signal_connect_swapped (self->copy, "changed", G_CALLBACK (on_progress), self);
+  on_progress (self);
+  inf_copy_op_begin (self->copy, results, "Export",
+                     g_variant_new ("(s^assbs)", self->result, files, self->destination, replaces,
+                                    inf_copy_op_get_id (self->copy)),
+                     on_saved, g_object_ref (self));
 }
 
 static void
 on_folder_chosen (gpointer download, GFile *folder)
 {
   InfResultDownload *self = download;
-  g_autofree char *name = make_file_name (self, "");
+  const char *path = g_file_peek_path (folder);
 
-  /* Several files get a folder of their own, so that they don't mix with others. */
-  if (set_destination (self, folder, self->file ? NULL : name))
-    export_files (self, FALSE);
+  /* D-Bus strings must be UTF-8. */
+  if (!path || !g_utf8_validate (path, -1, NULL))
+    {
+      inf_client_model_show_toast (self->model,
+                                   _ ("Cannot save there. Select another local folder."));
+      return;
+    }
+  /* Several files get a visible folder of their own, so that they don't mix with others. */
+  g_autofree char *name = g_strconcat (*self->result == '.' ? "result" : "", self->result, NULL);
+  g_strdelimit (name, "/\\", '-');
+  inf_set_string (&self->destination, g_build_filename (path, self->file ? NULL : name, NULL));
+  export_files (self, FALSE);
 }
 
-static void
-on_archive_chosen (gpointer self, GFile *file)
+/* Saves the output file @file of @result in a folder, or all its files if @file is %NULL. */
+void
+inf_result_download_export (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
+                            const char *result, const char *file)
 {
-  if (set_destination (self, file, NULL))
-    write_archive (self);
-}
-
-/* @suffix: (nullable): the suffix of an archive, or %NULL to choose a folder */
-static void
-choose_destination (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
-                    const char *result, const char *file, const char *suffix)
-{
-  GtkFileChooser *chooser;
-
   if (self->copy)
     {
       inf_client_model_show_toast (model, _ ("Another download is in progress"));
@@ -270,33 +225,10 @@ choose_destination (InfResultDownload *self, GtkWindow *window, InfClientModel *
   self->result = g_strdup (result);
   self->file = g_strdup (file);
 
-  chooser = inf_file_prompt_new (
-      self, GTK_WIDGET (window), suffix ? _ ("Export as Archive") : _ ("Select Destination Folder"),
-      suffix ? GTK_FILE_CHOOSER_ACTION_SAVE : GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Save"),
-      suffix ? on_archive_chosen : on_folder_chosen);
-  if (suffix)
-    {
-      g_autofree char *name = make_file_name (self, suffix);
-
-      gtk_file_chooser_set_current_name (chooser, name);
-    }
+  GtkFileChooser *chooser
+      = inf_file_prompt_new (self, GTK_WIDGET (window), _ ("Select Destination Folder"),
+                             GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Save"), on_folder_chosen);
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
-}
-
-/* Saves the output file @file of @result in a folder, or all its files if @file is %NULL. */
-void
-inf_result_download_export (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
-                            const char *result, const char *file)
-{
-  choose_destination (self, window, model, result, file, NULL);
-}
-
-/* Saves @result as one file. @suffix is ".zip", ".tar.gz" or ".tar.zst". */
-void
-inf_result_download_archive (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
-                             const char *result, const char *suffix)
-{
-  choose_destination (self, window, model, result, NULL, suffix);
 }
 
 void

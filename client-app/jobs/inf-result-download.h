@@ -9,6 +9,4 @@ G_DECLARE_FINAL_TYPE (InfResultDownload, inf_result_download, INF, RESULT_DOWNLO
 
 void inf_result_download_export (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
                                  const char *result, const char *file);
-void inf_result_download_archive (InfResultDownload *self, GtkWindow *window, InfClientModel *model,
-                                  const char *result, const char *suffix);
 void inf_result_download_cancel (InfResultDownload *self);

@@ -28,7 +28,6 @@ format_warning (InfJobResult *self)
 {
   const InfMissingOutputView *first = find_missing_output (self->view.missing);
   guint n_missing = MIN (self->view.n_missing, G_MAXUINT);
-  guint n_damaged = self->n_damaged;
   GString *text = g_string_new (self->error);
 
   if (n_missing > 0)
@@ -41,12 +40,6 @@ format_warning (InfJobResult *self)
   else if (!self->view.is_complete && self->has_files)
     g_string_append_printf (text, "\n%s",
                             _ ("The job did not finish, so its output files may be incomplete."));
-  if (n_damaged > 0)
-    g_string_append_printf (g_string_append_c (text, '\n'),
-                            ngettext ("%u output file is missing or has been modified.",
-                                      "%u output files are missing or have been modified.",
-                                      n_damaged),
-                            n_damaged);
   return g_strchug (g_string_free (text, FALSE));
 }
 
@@ -73,90 +66,6 @@ renew_cancellable (InfJobResult *self)
   return self->cancellable;
 }
 
-/* Cancels the previous call. Hashing can take longer than the default timeout. */
-static void
-call (InfJobResult *self, const char *method, const char *name, GAsyncReadyCallback callback)
-{
-  InfDBusResults1 *results = inf_service_get_results (inf_client_model_get_service (self->model));
-
-  renew_cancellable (self);
-  if (results)
-    g_dbus_proxy_call (G_DBUS_PROXY (results), method, g_variant_new ("(s)", name),
-                       G_DBUS_CALL_FLAGS_NONE, G_MAXINT, self->cancellable, callback, self);
-}
-
-/* Returns %FALSE if the call was cancelled; @self is then invalid. Otherwise stores the reply's
- * only value in @ret_value, or %NULL after an error. */
-static gboolean
-finish_call (InfJobResult *self, GObject *proxy, GAsyncResult *result, GVariant **ret_value)
-{
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, &error);
-
-  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    return FALSE;
-  if (error)
-    g_dbus_error_strip_remote_error (error);
-  inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
-  inf_item_update (self, NULL);
-  *ret_value = reply ? g_variant_get_child_value (reply, 0) : NULL;
-  return TRUE;
-}
-
-/* @checks: (nullable): maps file names to their #InfOutputCheckView; %NULL while verifying */
-static void
-set_checks (InfJobResult *self, GHashTable *checks)
-{
-  static const char *const labels[] = {
-    /* Translators: this and the next two describe an output file */
-    [INF_RESULT_VERIFIED] = N_ ("checksum matches"),
-    [INF_RESULT_CHANGED] = N_ ("checksum mismatch"),
-    [INF_RESULT_MISSING] = N_ ("missing"),
-  };
-
-  self->n_damaged = 0;
-  for (guint i = 0; i < self->files->len; i++)
-    {
-      InfOutputItem *file = self->files->pdata[i];
-      const InfOutputCheckView *check
-          = checks ? g_hash_table_lookup (checks, file->view->name) : NULL;
-
-      file->check = check    ? _ (labels[check->state])
-                    : checks ? _ ("not verified")
-                             : _ ("verifying…");
-      file->is_damaged = check && check->state != INF_RESULT_VERIFIED;
-      self->n_damaged += file->is_damaged;
-    }
-  inf_item_update (self, NULL);
-  g_signal_emit_by_name (self, "files-changed");
-}
-
-static void
-on_verified (GObject *proxy, GAsyncResult *result, gpointer self)
-{
-  g_autoptr (GHashTable) checks = g_hash_table_new (g_str_hash, g_str_equal);
-  g_autoptr (GVariant) reply = NULL;
-
-  if (!finish_call (self, proxy, result, &reply))
-    return;
-  g_autoptr (GPtrArray) list
-      = reply ? inf_reply_decode_list (&inf_output_check_view_type, reply) : NULL;
-  for (guint i = 0; list && i < list->len; i++)
-    g_hash_table_replace (checks, (char *)((InfOutputCheckView *)list->pdata[i])->name,
-                          list->pdata[i]);
-  set_checks (self, checks);
-}
-
-/* Compares the files with their checksums. */
-void
-inf_job_result_verify (InfJobResult *self)
-{
-  if (!self->has_files)
-    return;
-  set_checks (self, NULL);
-  call (self, "Verify", self->view.name, on_verified);
-}
-
 static int
 compare_files (gconstpointer a, gconstpointer b)
 {
@@ -179,11 +88,19 @@ static void
 on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
   InfJobResult *self = user_data;
+  g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) reply = NULL;
 
-  if (!finish_call (self, proxy, result, &reply) || !reply)
+  inf_dbus_results1_call_get_finish (INF_DBUS_RESULTS1 (proxy), &reply, result, &error);
+  /* @self may be gone. */
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
+  if (error)
+    g_dbus_error_strip_remote_error (error);
+  inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
   inf_item_update (self, reply);
+  if (!reply)
+    return;
   g_ptr_array_set_size (self->files, 0);
   for (guint i = 0; i < self->view.outputs->len; i++)
     {
@@ -193,7 +110,6 @@ on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
       g_ptr_array_add (self->files, inf_output_item_new (&view, NULL, self->view.directory));
     }
   announce_files (self);
-  inf_job_result_verify (self);
 }
 
 /* Loads the result of @job, or clears everything if it has none. */
@@ -205,14 +121,17 @@ inf_job_result_load (InfJobResult *self, InfClientModel *model, InfJobItem *job)
   self->next_poll_us = 0;
   if (*job->view.result)
     {
-      call (self, "Get", job->view.name, on_loaded);
+      InfDBusResults1 *results = inf_service_get_results (inf_client_model_get_service (model));
+      GCancellable *cancellable = renew_cancellable (self);
+
+      if (results)
+        inf_dbus_results1_call_get (results, job->view.name, cancellable, on_loaded, self);
       return;
     }
   g_cancellable_cancel (self->cancellable);
   g_ptr_array_set_size (self->files, 0);
   announce_files (self);
   g_clear_pointer (&self->error, g_free);
-  self->n_damaged = 0;
   inf_item_set_record (self, &(InfResultView){ 0 });
 }
 

@@ -9,8 +9,8 @@ G_DECLARE_FINAL_TYPE (InfJobResult, inf_job_result, INF, JOB_RESULT, InfItem)
 /**
  * InfJobResult:
  *
- * A job's result as Results1 describes it. Its files are verified once it has been loaded.
- * Until then, it can list the files that the job has written so far. Emits "files-changed".
+ * A job's result as Results1 describes it. Until there is one, it can list the files that the job
+ * has written so far. Emits "files-changed".
  */
 struct _InfJobResult
 {
@@ -22,8 +22,7 @@ struct _InfJobResult
   InfJobItem *job;
   GPtrArray *files;    /* of InfOutputItem: images first, then by name */
   gint64 next_poll_us; /* monotonic; G_MAXINT64 while a list is pending */
-  char *error;         /* why loading or verifying failed, or NULL */
-  guint n_damaged;     /* found by the last verification */
+  char *error;         /* why loading failed, or NULL */
 
   gboolean has_files;
   char *warning;
@@ -31,4 +30,3 @@ struct _InfJobResult
 
 void inf_job_result_load (InfJobResult *self, InfClientModel *model, InfJobItem *job);
 void inf_job_result_poll (InfJobResult *self);
-void inf_job_result_verify (InfJobResult *self);

@@ -45,7 +45,7 @@ is_file_name (const char *name, gsize length)
     return FALSE;
 
   gboolean is_dots = length <= 2 && strncmp (name, "..", length) == 0;
-  /* This would leave the directory when an archive of the result is unpacked on Windows. */
+  /* This would leave the directory when the result is copied to Windows. */
   gboolean has_windows_parent = g_strstr_len (name, (gssize)length, "..\\") != NULL;
   if (is_dots || has_windows_parent)
     return FALSE;

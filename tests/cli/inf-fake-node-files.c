@@ -168,7 +168,6 @@ inf_fake_node_connect_files (InfFakeNode *fake)
     { fake->results, "handle-get", G_CALLBACK (on_get_result) },
     { fake->results, "handle-verify", G_CALLBACK (on_verify) },
     { fake->results, "handle-export", G_CALLBACK (on_export) },
-    { fake->results, "handle-archive", G_CALLBACK (on_copy_3) },
     { fake->files, "handle-list", G_CALLBACK (on_list_files) },
     { fake->files, "handle-list-transfers", G_CALLBACK (on_list_transfers) },
     { fake->files, "handle-add", G_CALLBACK (on_add_file) },

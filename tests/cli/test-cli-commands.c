@@ -166,8 +166,6 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "results", "--verify" },
                                    { "results", "a", "--force" },
                                    { "results", "a", "b" },
-                                   { "results", "--archive", "a.zip" },
-                                   { "results", "a", "--verify", "--archive", "a.zip" },
                                    { "results", "a", "--verify", "--to", "b" },
                                    { "run" },
                                    { "run", "--nodes", "x", "taskadd" },

@@ -199,7 +199,6 @@ test_a_signal_cancels_a_copy (Fixture *fixture, gconstpointer data)
 {
   const char *const commands[][8] = {
     { "files", "add", "/a", "/b" },
-    { "results", "sum-1", "--archive", "/tmp/x.zip" },
     { "results", "sum-1", "--to", "/tmp/x" },
     { "results", "sum-1", "a.txt", "--to", "/tmp/x" },
   };

@@ -352,20 +352,17 @@ test_verify (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_export_and_archive (Fixture *fixture, gconstpointer data)
+test_export (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfCliRun) all = NULL, some = NULL, archive = NULL;
+  g_autoptr (InfCliRun) all = NULL, some = NULL;
 
   all = inf_cli_run (fixture->dir, "results", "--to", "/a/b", "sum-1", NULL);
   some = inf_cli_run (fixture->dir, "results", "--force", "--to", "/a/b", "sum-1", "x", "y", NULL);
-  archive = inf_cli_run (fixture->dir, "results", "--archive", "/a/../b.zip", "sum-1", NULL);
-  g_assert_cmpint (all->status + some->status + archive->status, ==, 0);
+  g_assert_cmpint (all->status + some->status, ==, 0);
   g_assert_true (
       inf_fake_node_was_called (fixture->fake, "Export ('sum-1', [], '/a/b', false, 'copy')"));
   g_assert_true (inf_fake_node_was_called (fixture->fake,
                                            "Export ('sum-1', ['x', 'y'], '/a/b', true, 'copy')"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Archive ('sum-1', '/b.zip', 'copy')"));
-  inf_cli_assert_contains (archive->err->str, "/b.zip");
 }
 
 static void
@@ -472,7 +469,7 @@ main (int argc, char **argv)
   ADD ("invalid-record-fails", test_invalid_record_fails);
   ADD ("results", test_results);
   ADD ("verify", test_verify);
-  ADD ("export-and-archive", test_export_and_archive);
+  ADD ("export", test_export);
   ADD ("credits", test_credits);
   ADD ("history-in-pages", test_history_in_pages);
   ADD ("peers-behind", test_peers_behind);

@@ -105,13 +105,10 @@ test_outputs_keep_their_times (void)
                      "mkdir -p d/empty; echo x | tee d/a >d/b; ln -s a d/link;"
                      "touch -d @3.000000001 d/a; touch -d @3.25 d/b; touch -hd @4 d/link;"
                      "touch -d @5 d/empty; touch -d @2 d; touch -d @6 stamp");
-  grid_assert_prints (grid,
-                      "touch stamp same; infinity run -q --to out ./make &&"
-                      "infinity results make-1 --archive r.tar.gz >/dev/null 2>&1 &&"
-                      "tar xf r.tar.gz --warning=no-timestamp; ls out",
+  grid_assert_prints (grid, "touch stamp same; infinity run -q --to out ./make && ls out",
                       "d\nstamp\n");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "make-1");
-  const char *const copies[] = { grid_text (job, "result"), "out", "make-1" };
+  const char *const copies[] = { grid_text (job, "result"), "out" };
   for (guint i = 0; i < G_N_ELEMENTS (copies); i++)
     {
       g_autofree char *script

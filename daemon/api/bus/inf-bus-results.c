@@ -11,7 +11,6 @@ static const InfBusMethod methods[] = {
   { "Get", G_CALLBACK (inf_ops_get_result), INF_BUS_OP },
   { "Verify", G_CALLBACK (inf_ops_verify_result), INF_BUS_OP },
   { "Export", G_CALLBACK (inf_ops_export_result), INF_BUS_OP },
-  { "Archive", G_CALLBACK (inf_ops_archive_result), INF_BUS_OP },
   { "Remove", G_CALLBACK (inf_ops_remove_result), INF_BUS_OP },
   { NULL },
 };

@@ -8,7 +8,7 @@
 typedef struct
 {
   const char *name;
-  const char *to;             /* the target folder or archive */
+  const char *to;             /* the target folder */
   const char *const *outputs; /* the output files to copy */
   gboolean force;
   InfExportReport *report;
@@ -98,24 +98,6 @@ inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,
   inf_op_set_data (op, &(Request){ name, directory, outputs, force }, sizeof (Request));
   if (inf_op_begin_copy (op, copy_id, error))
     inf_op_run_in_thread (op, export_in_thread, update_job);
-}
-
-static gboolean
-archive_in_thread (InfOp *op, GError **error)
-{
-  const Request *request = op->data;
-
-  return inf_results_archive (inf_node_get_storage (op->node)->results, request->name, request->to,
-                              op->copy, error);
-}
-
-void
-inf_ops_archive_result (InfOp *op, const char *name, const char *file, const char *copy_id,
-                        GError **error)
-{
-  inf_op_set_data (op, &(Request){ name, file }, sizeof (Request));
-  if (inf_op_begin_copy (op, copy_id, error))
-    inf_op_run_in_thread (op, archive_in_thread, NULL);
 }
 
 static gboolean

@@ -96,8 +96,6 @@ void inf_ops_verify_result (InfOp *op, const char *name, GError **error);
 void inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,
                             const char *directory, gboolean force, const char *copy_id,
                             GError **error);
-void inf_ops_archive_result (InfOp *op, const char *name, const char *file, const char *copy_id,
-                             GError **error);
 void inf_ops_check_disk (InfOp *op, GError **error);
 void inf_ops_remove_result (InfOp *op, const char *name, GError **error);
 

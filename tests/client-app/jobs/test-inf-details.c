@@ -99,6 +99,9 @@ test_usage (void)
   check (job, "cpu", "38 minutes, 95 % of 8 cores");
   check (job, "memory", "1.0\u00a0KiB at most, of 2.0\u00a0KiB reserved");
   check ("{'state': <'done'>}", "computing", "");
+  check ("{'state': <'done'>, 'finished-unix': <@x 17000000>, 'cpu-us': <@t 11000000>,"
+         " 'usage': <[{'id': <'a'>}]>}",
+         "computing", "");
   check ("{'state': <'done'>}", "cpu", "");
 }
 

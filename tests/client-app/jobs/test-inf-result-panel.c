@@ -79,21 +79,6 @@ open_product (InfClientFixture *fixture)
   open_result (fixture, make_product (fixture));
 }
 
-static void
-test_verify_progress_and_repeat (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_desktop_node_hold (fixture->node, "Results1.Verify");
-  open_product (fixture);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "verifying…"));
-  inf_desktop_node_answer (
-      fixture->node, "Results1.Verify",
-      g_variant_new_parsed ("([('product.txt', 'verified'), ('report.txt', 'verified'),"
-                            " ('state.bin', 'verified')],)"));
-  gtk_widget_activate_action (inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Job Menu"),
-                              "result.verify", NULL);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "checksum matches"));
-}
-
 static gboolean
 is_chosen_below (GtkWidget *dialog, GFile *directory)
 {
@@ -176,21 +161,6 @@ test_save_one_file (InfClientFixture *fixture, gconstpointer data)
   inf_gui_test_click (fixture->root, "Save File");
   choose (fixture);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
-}
-
-static void
-test_create_archive (InfClientFixture *fixture, gconstpointer data)
-{
-  g_autofree char *call = g_strdup_printf (
-      "Results1.Archive ('taskmult-1', '%s/taskmult-1.tar.zst', 'copy-", fixture->dir);
-
-  open_product (fixture);
-  inf_desktop_node_hold (fixture->node, "Results1.Archive");
-  gtk_widget_activate_action (inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Job Menu"),
-                              "result.archive", "s", ".tar.zst");
-  choose (fixture);
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saving…"));
 }
 
 static void
@@ -309,8 +279,6 @@ test_answer_and_download (InfClientFixture *fixture, gconstpointer data)
       fixture->node, "Results1.Get",
       g_variant_new ("(@a{sv})", make_result (fixture, "sum-1", "taskadd", 1, TRUE,
                                               "[('sum.txt', @t 13, 'aa', 'elm')]")));
-  inf_desktop_node_answer (fixture->node, "Results1.Verify",
-                           g_variant_new_parsed ("([('sum.txt', 'verified')],)"));
   inf_client_fixture_open (fixture, "jobs");
   inf_client_window_show_job (fixture->window, "job5running23456723456723456");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "credits spent"));
@@ -319,7 +287,7 @@ test_answer_and_download (InfClientFixture *fixture, gconstpointer data)
       "{'name': <'sum-1'>, 'program': <'taskadd'>, 'state': <'done'>, 'result': <'/sum-1'>,"
       " 'answer': <'500000500000'>, 'answer-label': <'Sum of 1,000,000 integers'>,"
       " 'submitted-unix': <@x 1700000000000000>, 'finished-unix': <@x 1700000000800000>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "from elm · checksum matches"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "from elm "));
   g_assert_true (inf_gui_test_shows (fixture->root, "500,000,500,000"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Finished in 0.8 s"));
   inf_client_fixture_shoot (fixture, "job-done");
@@ -329,18 +297,13 @@ test_answer_and_download (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_damaged_files_and_preview (InfClientFixture *fixture, gconstpointer data)
+test_incomplete_result_and_preview (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *window;
 
   write_files (fixture);
-  inf_desktop_node_answer (
-      fixture->node, "Results1.Verify",
-      g_variant_new_parsed ("([('product.txt', 'verified'), ('report.txt', 'changed'),"
-                            " ('state.bin', 'missing')],)"));
   open_result (fixture, make_result (fixture, "taskmult-1", "taskmult", 300, FALSE, PRODUCT));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 output files are missing or have been"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "from elm · checksum mismatch"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "from elm"));
   g_assert_true (inf_gui_test_shows (fixture->root, "The job did not finish"));
   inf_client_fixture_shoot (fixture, "result");
 
@@ -446,16 +409,14 @@ main (int argc, char **argv)
   g_setenv ("XDG_DATA_HOME", desktop, TRUE);
   g_setenv ("XDG_CONFIG_HOME", desktop, TRUE);
   inf_client_fixture_init (&argc, &argv);
-  ADD ("verify-progress-and-repeat", test_verify_progress_and_repeat);
   ADD ("save-all", test_save_all);
   ADD ("save-one-file", test_save_one_file);
   ADD ("conflicts-can-be-replaced", test_conflicts_can_be_replaced);
-  ADD ("create-archive", test_create_archive);
   ADD ("save-progress-and-cancel", test_save_progress_and_cancel);
   ADD ("save-error", test_save_error);
   ADD ("open-folder", test_open_folder);
   ADD ("answer-and-download", test_answer_and_download);
-  ADD ("damaged-files-and-preview", test_damaged_files_and_preview);
+  ADD ("incomplete-result-and-preview", test_incomplete_result_and_preview);
   ADD ("gallery", test_gallery);
   ADD ("remove-result", test_remove_result);
   status = g_test_run ();

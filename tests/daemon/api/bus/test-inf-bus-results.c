@@ -45,25 +45,17 @@ some (const char *name, const char *output, const char *directory)
 }
 
 static void
-test_exports_and_archives (NodeFixture *fixture, gconstpointer data)
+test_exports (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *to = g_build_filename (fixture->dir, "to", NULL);
   g_autofree char *a = g_build_filename (to, "a", NULL);
   g_autofree char *b = g_build_filename (to, "b", NULL);
-  g_autofree char *zip = g_build_filename (to, "all.zip", NULL);
-  g_autofree char *rar = g_build_filename (to, "all.rar", NULL);
 
   make_result (fixture, "sum-1");
   node_fixture_must (fixture, "Results1.Export", some ("sum-1", "b", to));
   g_assert_true (g_file_test (b, G_FILE_TEST_EXISTS));
   g_assert_false (g_file_test (a, G_FILE_TEST_EXISTS));
   node_fixture_must_fail (fixture, "Results1.Export", some ("sum-1", "c", to), INF_ERROR_NOT_FOUND);
-  node_fixture_must (fixture, "Results1.Archive", g_variant_new ("(sss)", "sum-1", zip, ""));
-  g_assert_true (g_file_test (zip, G_FILE_TEST_EXISTS));
-  node_fixture_must_fail (fixture, "Results1.Archive", g_variant_new ("(sss)", "sum-1", rar, ""),
-                          INF_ERROR_INVALID);
-  node_fixture_must_fail (fixture, "Results1.Archive", g_variant_new ("(sss)", "sum-2", zip, ""),
-                          INF_ERROR_NOT_FOUND);
 }
 
 static void
@@ -222,8 +214,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add ("/bus/results/exports-and-archives", NodeFixture, NULL, node_fixture_set_up,
-              test_exports_and_archives, node_fixture_tear_down);
+  g_test_add ("/bus/results/exports", NodeFixture, NULL, node_fixture_set_up, test_exports,
+              node_fixture_tear_down);
   g_test_add ("/bus/results/signals-a-new-result", NodeFixture, NULL, node_fixture_set_up,
               test_signals_a_new_result, node_fixture_tear_down);
   g_test_add ("/bus/results/much-progress", NodeFixture, NULL, node_fixture_set_up,

@@ -497,8 +497,6 @@ test_merge_conflicts (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->array->run.notice, "{}"));
   g_assert_cmpstr (f->array->delivery.withheld[0], ==, "run.sh");
   g_assert_true (f->array->delivery.has_lost_outputs);
-  g_autofree char *archive = g_build_filename (f->dir, "sim.zip", NULL);
-  g_assert_true (inf_results_archive (f->results, "sim-1", archive, NULL, NULL));
 }
 
 static void
