@@ -92,11 +92,9 @@ on_part_failed (InfHostLease *self, const char *reason)
 }
 
 static void
-on_sandbox_ended (InfHostLease *self, const char *reason, gboolean is_over_limit)
+on_sandbox_ended (InfHostLease *self, const char *reason, const InfHostFault *fault)
 {
-  const InfHostFault fault = { .is_over_limit = is_over_limit };
-
-  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, reason, .fault = &fault });
+  handle (self, (InfLeaseEvent){ INF_LEASE_ON_END, reason, .fault = fault });
 }
 
 static void
@@ -141,7 +139,8 @@ stop_heartbeat (InfHostLease *self)
   const InfHostFault own
       = { inf_lease_files_get_prepare (self->parts.files)->own_index,
           .reason = self->machine.end_reason, .is_over_limit = self->machine.fault.is_over_limit,
-          .is_reclaimed = self->machine.fault.is_reclaimed };
+          .is_reclaimed = self->machine.fault.is_reclaimed,
+          .exceeded_memory_bytes = self->machine.fault.exceeded_memory_bytes };
 
   inf_lease_heartbeat_stop (self->parts.heartbeat, self->machine.fault.host_index
                                                        ? &self->machine.fault
@@ -279,8 +278,9 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     .storage = INF_LEASE_SAVED,
     .retention = saved->is_over_disk_limit ? INF_LEASE_RETAIN_BRIEFLY : INF_LEASE_RETAIN_FULLY,
     .end_reason = g_strdup (saved->end_reason),
-    .fault = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason),
-               saved->fault.is_over_limit, saved->fault.is_reclaimed },
+    .fault
+    = { saved->fault.host_index, saved->fault.is_lost, g_strdup (saved->fault.reason),
+        saved->fault.is_over_limit, saved->fault.is_reclaimed, saved->fault.exceeded_memory_bytes },
   };
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
   inf_lease_spool_restore (self->parts.spool, path);

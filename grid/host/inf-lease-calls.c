@@ -475,11 +475,13 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer call)
   g_autoptr (GBytes) bill
       = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
 
-  inf_rpc_return (call, &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease),
-                                            inf_host_lease_get_fault (lease)->is_over_limit,
-                                            inf_host_lease_get_network_use (lease),
-                                            inf_host_lease_get_resource_use (lease),
-                                            inf_host_lease_get_fault (lease)->is_reclaimed });
+  inf_rpc_return (call,
+                  &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease),
+                                      inf_host_lease_get_fault (lease)->is_over_limit,
+                                      inf_host_lease_get_network_use (lease),
+                                      inf_host_lease_get_resource_use (lease),
+                                      inf_host_lease_get_fault (lease)->is_reclaimed,
+                                      inf_host_lease_get_fault (lease)->exceeded_memory_bytes });
 }
 
 void

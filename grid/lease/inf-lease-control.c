@@ -53,6 +53,8 @@ static const InfField fault_fields[] = {
   { "reason", INF_STRING (InfHostFault, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "reclaimed", INF_BOOLEAN (InfHostFault, is_reclaimed), .flags = INF_FIELD_OPTIONAL },
+  { "exceeded-memory-bytes", INF_UINT64 (InfHostFault, exceeded_memory_bytes),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_host_fault_type = { "host fault", INF_FIELDS (InfHostFault, fault_fields) };
 
@@ -114,6 +116,8 @@ static const InfField stopped_fields[] = {
   { "resources", INF_RECORD (InfLeaseStopped, resources, inf_resource_use_type),
     .flags = INF_FIELD_OPTIONAL },
   { "reclaimed", INF_BOOLEAN (InfLeaseStopped, is_reclaimed), .flags = INF_FIELD_OPTIONAL },
+  { "exceeded-memory-bytes", INF_UINT64 (InfLeaseStopped, exceeded_memory_bytes),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_stopped_type
     = { "lease stop reply", INF_FIELDS (InfLeaseStopped, stopped_fields) };

@@ -78,6 +78,7 @@ typedef struct
  * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
  * @is_over_limit: see #InfHostFault
  * @is_reclaimed: likewise
+ * @exceeded_memory_bytes: likewise
  * @network: the final value; a short job can end before this host replies to `lease.follow`
  *
  * The reply to `lease.stop`.
@@ -90,6 +91,7 @@ typedef struct
   InfNetworkUse network;
   InfResourceUse resources;
   gboolean is_reclaimed;
+  guint64 exceeded_memory_bytes;
 } InfLeaseStopped;
 
 /**
@@ -167,6 +169,7 @@ typedef struct
  * @is_over_limit: the job used too much memory or disk space there, or too many processes. Without
  *   @host_index, this describes the sender
  * @is_reclaimed: likewise, that the owner has stopped the job or the node
+ * @exceeded_memory_bytes: with @is_over_limit, the limit if it is that for memory; otherwise 0
  *
  * The failure of one of a job's hosts.
  */
@@ -177,6 +180,7 @@ typedef struct
   char *reason;
   gboolean is_over_limit;
   gboolean is_reclaimed;
+  guint64 exceeded_memory_bytes;
 } InfHostFault;
 
 /* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender, and why

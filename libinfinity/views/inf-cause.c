@@ -63,7 +63,8 @@ enum
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
   /* Any code may have these fields. They are omitted if they are unset. */
-  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | REMEDY | VALUE | THEN | ERROR_LINE,
+  OPTIONAL
+  = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | OTHER | REMEDY | VALUE | THEN | ERROR_LINE,
 };
 
 static const InfField fields[] = {
@@ -557,6 +558,30 @@ is_message (InfCauseStyle style)
   return style == INF_CAUSE_STYLE_MESSAGE || style == INF_CAUSE_STYLE_DETAILED;
 }
 
+/* Returns: (transfer full): the advice to retry the job that @cause names with twice its limit */
+static char *
+describe_higher_limit (const InfCause *cause)
+{
+  gboolean is_time = cause->code == INF_CAUSE_TIME_LIMIT;
+  const char *option = is_time ? "time-limit" : "memory";
+  const char *unit = is_time ? "s" : "M";
+  guint64 amount
+      = 2 * MAX (is_time ? cause->limit_us / G_USEC_PER_SEC : cause->memory_bytes >> 20, 1);
+  guint64 factor = is_time ? 60 : 1024;
+  const char *const *larger
+      = is_time ? (const char *const[]){ "m", "h", NULL } : (const char *const[]){ "G", NULL };
+
+  if (!*cause->other)
+    return g_strdup_printf ("raise it with --%s", option);
+  for (; *larger && amount % factor == 0; larger++)
+    {
+      amount /= factor;
+      unit = *larger;
+    }
+  return g_strdup_printf ("run 'infinity job retry --%s %" G_GUINT64_FORMAT "%s %s'", option,
+                          amount, unit, cause->other);
+}
+
 /* Returns: (transfer full) (nullable): what to do on the command line. The apps offer a button */
 static char *
 describe_remedy (const InfCause *cause)
@@ -599,8 +624,8 @@ describe_remedy (const InfCause *cause)
   if (cause->code == INF_CAUSE_ABOVE_MAX_COST)
     return g_strdup_printf ("run 'infinity job retry %s' to accept the current prices",
                             cause->other);
-  if (cause->code == INF_CAUSE_TIME_LIMIT)
-    return g_strdup ("raise it with --time-limit");
+  if (cause->code == INF_CAUSE_TIME_LIMIT || cause->code == INF_CAUSE_OUT_OF_MEMORY)
+    return describe_higher_limit (cause);
   if (cause->code == INF_CAUSE_TOO_MANY_FAILS)
     return g_strdup ("raise it with --max-fails");
   if (cause->code == INF_CAUSE_TOO_FEW_HOSTS)

@@ -161,8 +161,7 @@ test_memory_limit (void)
   g_autoptr (GridResult) run = RUN_BESIDE ("--memory", "200M", payload, "allocate");
 
   g_assert_cmpint (run->status, ==, JOB_FAILED);
-  g_assert_nonnull (strstr (run->err, "elm"));
-  g_assert_nonnull (strstr (run->err, "over its memory limit"));
+  g_assert_nonnull (strstr (run->err, "needed more than 200 MiB"));
 }
 
 /* Without --memory, one slot of four gets a quarter of the memory that elm shares. */
@@ -172,7 +171,7 @@ test_default_memory_limit (void)
   g_autoptr (GridResult) run = RUN_BESIDE (payload, "allocate");
 
   g_assert_cmpint (run->status, ==, JOB_FAILED);
-  g_assert_nonnull (strstr (run->err, "over its memory limit"));
+  g_assert_nonnull (strstr (run->err, "needed more than"));
   g_assert_nonnull (strstr (run->err, " 256 MiB"));
 }
 

@@ -167,7 +167,7 @@ static void
 test_memory_limit_is_final (void)
 {
   submit ("hog", "--memory 200M", COUNT "tail /dev/zero");
-  grid_refused (grid, 125, "over its memory limit", "oak", "job", "wait", "hog-1", NULL);
+  grid_refused (grid, 125, "needed more than", "oak", "job", "wait", "hog-1", NULL);
   g_assert_cmpint (get_number ("hog-1", "attempt"), ==, 1);
 }
 

@@ -95,9 +95,9 @@ def limits(grid):
     write_python(grid, "hog.py", "import time\ndata = b'x' * (40 << 20)\ntime.sleep(3600)\n")
     for options in "", "--array 1":
         printed = grid.type(f"! infinity run {options} --no-software -m 32M ./hog.py 2>&1")
-        assert "32 MiB; raise it with --memory" in printed, printed
+        assert "needed more than 32 MiB" in printed and "job retry --memory 64M hog.py-" in printed, printed
     printed = grid.type("! infinity run -t 1s sleep 1h 2>&1")
-    assert "time limit of 1" in printed and "raise it with --time-limit" in printed, printed
+    assert "time limit of 1" in printed and "job retry --time-limit 2s sleep-" in printed, printed
 
 
 run_cases({"all": [terminals, failures, undetected_mpi, resource_use, live_log_and_killed_attempts, limits, restarts]}, 2)

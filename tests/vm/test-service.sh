@@ -33,7 +33,7 @@ has_control_groups() { ! infinity status 2>&1 | grep 'cgroups is missing'; }
 enforces_memory_limit() {
   local log
   log=$(cd / && infinity run --memory 200M "$build/tests/system/grid-payload" allocate 2>&1)
-  [[ $log == *"over its memory limit"* ]] || {
+  [[ $log == *"needed more than"* ]] || {
     printf '%s\n' "$log" | sed 's/^/# /'
     return 1
   }

@@ -60,7 +60,7 @@ is_hardened() {
 }
 
 enforces_memory_limit() {
-  prints 'over its memory limit' infinity run --host system --memory 100M "$build/tests/grid/runtime/sandbox/hold-memory" shared-raw 300 1 &&
+  prints 'needed more than' infinity run --host system --memory 100M "$build/tests/grid/runtime/sandbox/hold-memory" shared-raw 300 1 &&
     prints 'oom_memcg=/system.slice/infinity.service/infinity-sandbox-' sudo dmesg
 }
 

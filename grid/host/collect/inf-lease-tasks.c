@@ -265,8 +265,9 @@ inf_lease_tasks_get_resumable (InfLeaseTasks *self, gboolean is_over_limit)
 
 /* Passes the limit that the running task has exceeded to the next runner. */
 void
-inf_lease_tasks_set_reason (InfLeaseTasks *self, const char *reason)
+inf_lease_tasks_set_reason (InfLeaseTasks *self, const char *reason, guint64 exceeded_memory_bytes)
 {
+  self->state->exceeded_memory_mib = (guint32)(exceeded_memory_bytes >> 20);
   g_strlcpy (self->state->reason, reason, sizeof self->state->reason);
 }
 

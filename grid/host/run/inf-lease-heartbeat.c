@@ -401,8 +401,9 @@ inf_lease_heartbeat_stop (InfLeaseHeartbeat *self, const InfHostFault *fault)
     return;
   self->own.has_ended = TRUE;
   if (fault)
-    self->own.fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason),
-                                      fault->is_over_limit, fault->is_reclaimed };
+    self->own.fault
+        = (InfHostFault){ fault->host_index,    fault->is_lost,      g_strdup (fault->reason),
+                          fault->is_over_limit, fault->is_reclaimed, fault->exceeded_memory_bytes };
   stop_watching (self);
   if (was_running && !is_first (self))
     call_first_host (self, NULL);
@@ -436,9 +437,12 @@ inf_lease_heartbeat_serve (InfLeaseHeartbeat *self, InfRpcCall *call)
   if (request->has_ended)
     {
       /* A host can speak only for itself. */
-      const InfHostFault fault
-          = { index, request->fault.host_index != index || request->fault.is_lost,
-              request->fault.reason, request->fault.is_over_limit, request->fault.is_reclaimed };
+      const InfHostFault fault = { index,
+                                   request->fault.host_index != index || request->fault.is_lost,
+                                   request->fault.reason,
+                                   request->fault.is_over_limit,
+                                   request->fault.is_reclaimed,
+                                   request->fault.exceeded_memory_bytes };
 
       get_other (self, index)->deadline_us = 0;
       get_other (self, index)->has_finished = self->own.has_ended && !request->fault.host_index;

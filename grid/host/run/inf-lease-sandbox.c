@@ -73,7 +73,7 @@ inf_lease_sandbox_class_init (InfLeaseSandboxClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_sandbox_finalize;
   g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 2, G_TYPE_STRING, G_TYPE_BOOLEAN);
+                G_TYPE_NONE, 2, G_TYPE_STRING, G_TYPE_POINTER);
 }
 
 static void
@@ -244,18 +244,29 @@ get_resumable (InfLeaseSandbox *self)
 }
 
 static void
+emit_ended (InfLeaseSandbox *self, const char *reason)
+{
+  const InfHostFault fault
+      = { .is_over_limit = inf_sandbox_is_over_limit (self->sandbox),
+          .exceeded_memory_bytes = inf_sandbox_get_exceeded_memory_bytes (self->sandbox) };
+
+  g_signal_emit_by_name (self, "ended", reason, &fault);
+}
+
+static void
 on_sandbox_ended (InfSandbox *sandbox, const char *reason, InfLeaseSandbox *self)
 {
   if (reason && get_resumable (self))
-    inf_lease_tasks_set_reason (self->tasks, reason);
+    inf_lease_tasks_set_reason (self->tasks, reason,
+                                inf_sandbox_get_exceeded_memory_bytes (sandbox));
   else if (reason)
-    g_signal_emit_by_name (self, "ended", reason, inf_sandbox_is_over_limit (sandbox));
+    emit_ended (self, reason);
 }
 
 static void
 on_socket_broken (InfDirectSockets *direct, const char *reason, gpointer user_data)
 {
-  g_signal_emit_by_name (user_data, "ended", reason, FALSE);
+  g_signal_emit_by_name (user_data, "ended", reason, NULL);
 }
 
 /**
@@ -332,8 +343,7 @@ end_program (GTask *task, const GError *error)
   if (self->tasks)
     inf_lease_tasks_end (self->tasks);
   if (error && !g_cancellable_is_cancelled (self->cancellable))
-    g_signal_emit_by_name (self, "ended", error->message,
-                           inf_sandbox_is_over_limit (self->sandbox));
+    emit_ended (self, error->message);
   g_task_return_boolean (task, TRUE);
   g_object_unref (task);
 }
@@ -468,7 +478,7 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, InfLeaseSandbox *self)
 
   if (self->holds && self->spool && needs_submitter (self)
       && inf_peer_id_equal (peer_id, &submitter->peer_id))
-    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost", FALSE);
+    g_signal_emit_by_name (self, "ended", "the connection to the submitter was lost", NULL);
 }
 
 /* Holds the links open during outages, because MPI cannot recover from a lost connection. */

@@ -15,7 +15,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, INF, LEASE_SANDBOX, GO
  * spool.
  *
  * Signals:
- * `ended` (char *reason, gboolean is_over_limit): the lease must end, because the sandbox has
+ * `ended` (char *reason, nullable InfHostFault *fault): the lease must end, because the sandbox has
  * failed or a submitter that must renew its voucher is gone
  */
 

@@ -582,7 +582,10 @@ report_killed (size_t place)
   const char *reason = batch.state->reason;
 
   inf_task_report_add ("start %zu", place);
-  inf_task_report_add_data ("killed", reason, strnlen (reason, INF_BATCH_MAX_REASON_BYTES));
+  if (batch.state->exceeded_memory_mib > 0)
+    inf_task_report_add ("oom %u", batch.state->exceeded_memory_mib);
+  else
+    inf_task_report_add_data ("killed", reason, strnlen (reason, INF_BATCH_MAX_REASON_BYTES));
   batch.n_ended++;
   /* Saving at once keeps the next limit from undoing this result. */
   batch.next_save_us = 0;

@@ -12,7 +12,8 @@
  *                             if only failed tasks wrote it; "0 0 0" says that this is no longer so
  *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
- *   killed SIZE               it exceeded a limit of the host; followed by the reason, like output
+ *   killed SIZE               it exceeded a limit other than memory; followed by the reason
+ *   oom MIB                   it exceeded the memory limit of MIB
  *   undone MICROSECONDS       it was interrupted, so the job folder is useless
  *   save                      the host is asked for a checkpoint of the tasks that have ended
  *   reset                     the folder and the report are back at the last `save`, or the start
@@ -70,6 +71,7 @@ typedef struct
   uint32_t can_save;
   _Atomic uint32_t is_slice_ended;         /* whatever the controls say */
   char reason[INF_BATCH_MAX_REASON_BYTES]; /* why it last killed a task */
+  uint32_t exceeded_memory_mib;            /* the limit, if that was for memory; otherwise 0 */
 
   /* Only for the next runner. */
   uint32_t place, saved_place, n_allowed;

@@ -70,6 +70,8 @@ static const InfField failure_fields[] = {
   { "reason", INF_STRING (InfSandboxFailure, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED },
   { "over-limit", INF_BOOLEAN (InfSandboxFailure, is_over_limit) },
+  { "exceeded-memory-bytes", INF_UINT64 (InfSandboxFailure, exceeded_memory_bytes),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_sandbox_failure_type
     = { "sandbox failure", INF_FIELDS (InfSandboxFailure, failure_fields) };

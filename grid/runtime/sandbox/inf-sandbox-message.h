@@ -67,6 +67,7 @@ typedef struct
 {
   const char *reason; /* why the sandbox is ending */
   gboolean is_over_limit;
+  guint64 exceeded_memory_bytes; /* that limit, if it is the one for memory; otherwise 0 */
 } InfSandboxFailure;
 
 typedef struct

@@ -55,6 +55,7 @@ struct _InfSandbox
   GTask *stop;
   char *reason; /* why the sandbox ended by itself */
   gboolean is_over_limit;
+  guint64 exceeded_memory_bytes;
   InfSandboxDiscarded *discarded; /* nullable */
   InfResourceUse use;
 
@@ -165,6 +166,13 @@ gboolean
 inf_sandbox_is_over_limit (InfSandbox *self)
 {
   return self->is_over_limit;
+}
+
+/* Returns the memory limit if the sandbox ended because the job exceeded it, and otherwise 0. */
+guint64
+inf_sandbox_get_exceeded_memory_bytes (InfSandbox *self)
+{
+  return self->exceeded_memory_bytes;
 }
 
 /* Returns: (transfer none): the overlay of the job directory while one is mounted, otherwise -1 */
@@ -353,6 +361,8 @@ handle_message (InfSandbox *self, InfSocketMessage *message)
       const InfSandboxFailure *failure = message->record;
 
       self->is_over_limit |= failure->is_over_limit;
+      self->exceeded_memory_bytes
+          = MAX (self->exceeded_memory_bytes, failure->exceeded_memory_bytes);
       set_reason (self, failure->reason);
     }
   else if (message->type == &inf_sandbox_discarded_type)

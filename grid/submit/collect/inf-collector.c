@@ -226,9 +226,11 @@ report_host_stop (Collector *self)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (self->client),
-    .loss = { INF_JOB_LOSS_STOPPED, inf_lease_client_get_end_reason (self->client),
-              .is_over_limit = inf_lease_client_get_fault (self->client)->is_over_limit,
-              .is_reclaimed = inf_lease_client_get_fault (self->client)->is_reclaimed },
+    .loss
+    = { INF_JOB_LOSS_STOPPED, inf_lease_client_get_end_reason (self->client),
+        .is_over_limit = inf_lease_client_get_fault (self->client)->is_over_limit,
+        .is_reclaimed = inf_lease_client_get_fault (self->client)->is_reclaimed,
+        .exceeded_memory_bytes = inf_lease_client_get_fault (self->client)->exceeded_memory_bytes },
   };
 
   if (event.loss.detail && self->run_number == self->driver->run->number)

@@ -152,6 +152,7 @@ typedef struct
   gboolean is_over_limit; /* see #InfHostFault; a retry would only fail again */
   gboolean has_survivors; /* the program may still be running on the first host */
   gboolean is_reclaimed;  /* see #InfHostFault */
+  guint64 exceeded_memory_bytes; /* likewise */
 } InfJobLoss;
 
 typedef struct

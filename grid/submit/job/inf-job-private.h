@@ -62,6 +62,7 @@ void inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause);
 void inf_state_times_advance (InfStateTimes *state_times, InfJobState from, InfJobState to,
                               gint64 unix_us);
 void inf_job_host_note_loss (InfJobHost *host, InfJobLossKind kind);
+InfCause inf_run_describe_time_limit (const InfRun *run);
 InfCause inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLoss *loss);
 void inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us);
 void inf_run_reset_state (InfRun *run);

@@ -69,6 +69,7 @@ typedef struct
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
  * @seen_unix_us: when the host last reported on the program, or 0
+ * @exceeded_memory_bytes: in an array, the limit that a task has last exceeded there, or 0
  * @served_us: the running time that the host has reported; not saved
  *
  * A host of one run. Only the state machine modifies it.
@@ -94,6 +95,7 @@ typedef struct
   gint64 run_us;
   gint64 seen_unix_us;
   gint64 served_us;
+  guint64 exceeded_memory_bytes;
   InfNetworkUse network;
   InfJobHostStateData in_state;
 } InfJobHost;

@@ -338,7 +338,10 @@ inf_retry_policy_judge_task (const InfRun *run, gboolean was_first_interrupted, 
   gboolean is_alone = g_bytes_get_size (run->batch.positions) == sizeof (guint32);
   gboolean is_too_long = was_first_interrupted && inf_cause_is (run->cause, INF_CAUSE_TIME_LIMIT);
   gboolean has_crashed = run->has_failed_exit && run->outcome < INF_JOB_OUTCOME_RETRY;
-  InfTaskStop stop = run->is_over_limit ? INF_TASK_STOP_RESOURCE_LIMIT
+  InfTaskStop limit = inf_cause_is (run->cause, INF_CAUSE_OUT_OF_MEMORY)
+                          ? INF_TASK_STOP_MEMORY_LIMIT
+                          : INF_TASK_STOP_RESOURCE_LIMIT;
+  InfTaskStop stop = run->is_over_limit ? limit
                      : is_too_long      ? INF_TASK_STOP_TIME_LIMIT
                      : has_crashed      ? INF_TASK_STOP_CRASH
                                         : INF_TASK_STOP_NONE;

@@ -341,7 +341,7 @@ blame (InfJobTransition *transition, InfJobHost *host, InfCause cause, gboolean 
   if (run->outcome == INF_JOB_OUTCOME_FAILED && run->has_failed_exit)
     {
       /* If a host stopped the job, the exit status only shows how Open MPI reacted. */
-      if (cause.code != INF_CAUSE_HOST_STOPPED)
+      if (cause.code != INF_CAUSE_HOST_STOPPED && cause.code != INF_CAUSE_OUT_OF_MEMORY)
         cause.then = run->cause;
       run->has_failed_exit = FALSE;
     }

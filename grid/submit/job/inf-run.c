@@ -151,6 +151,7 @@ time_out_state (InfJobTransition *transition)
 {
   InfRun *run = transition->run;
   InfJobHost *host = first_unready (run);
+  const InfCause time_limit = inf_run_describe_time_limit (run);
   InfCauseCode code
       = run->state == INF_JOB_STAGING ? INF_CAUSE_STAGING_TIMEOUT : INF_CAUSE_CHECKING_TIMEOUT;
 
@@ -158,9 +159,8 @@ time_out_state (InfJobTransition *transition)
   if (inf_run_is_detached (run) && inf_run_is_blocked (run))
     run->deadline_us = transition->now_us + INF_JOB_RESULT_TIMEOUT_US;
   else if (run->state == INF_JOB_RUNNING)
-    inf_run_transition_terminate (
-        transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT,
-        &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = run->job->spec->time_limit_us });
+    inf_run_transition_terminate (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT,
+                                  &time_limit);
   else if (run->state == INF_JOB_LAUNCHING)
     inf_run_transition_fail (transition, NULL, INF_ERROR_TIMED_OUT,
                              &(InfCause){ INF_CAUSE_LAUNCHING_TIMEOUT });
@@ -363,14 +363,13 @@ paid_time_over (InfRun *run, guint64 funded_us)
     return;
   run->outcome = lacks_credits && inf_job_pauses_for_credits (run->job) ? INF_JOB_OUTCOME_RETRY
                                                                         : INF_JOB_OUTCOME_FAILED;
+  const InfCause time_limit = inf_run_describe_time_limit (run);
   if (lacks_credits)
     inf_run_set_cause (run, INF_ERROR_NO_CREDITS,
                        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
                                     .detail = "the credits reserved for the job are used up" });
   else
-    inf_run_set_cause (
-        run, INF_ERROR_TIMED_OUT,
-        &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = run->job->spec->time_limit_us });
+    inf_run_set_cause (run, INF_ERROR_TIMED_OUT, &time_limit);
 }
 
 static void

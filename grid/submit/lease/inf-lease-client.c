@@ -508,6 +508,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_set_string (&self->end_reason, g_steal_pointer (&stopped->reason));
       self->fault.is_over_limit = stopped->is_over_limit;
       self->fault.is_reclaimed = stopped->is_reclaimed;
+      self->fault.exceeded_memory_bytes = stopped->exceeded_memory_bytes;
     }
   g_task_return_boolean (task, TRUE);
 }

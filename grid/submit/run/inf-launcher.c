@@ -177,7 +177,8 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
     .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (follower->client),
     .loss = { INF_JOB_LOSS_UNREACHABLE, .is_over_limit = follower->fault.is_over_limit,
-              .is_reclaimed = follower->fault.is_reclaimed },
+              .is_reclaimed = follower->fault.is_reclaimed,
+              .exceeded_memory_bytes = follower->fault.exceeded_memory_bytes },
   };
   const InfHostFault *fault = &follower->fault;
   guint position = fault->host_index - INF_SANDBOX_FIRST_HOST_INDEX;

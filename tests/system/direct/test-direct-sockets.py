@@ -222,7 +222,7 @@ def unread_data_counts_as_memory(grid):
     finish(grid, submit(grid, f"--memory 64M {RANKS} greet"))
     job = submit(grid, f"--memory 64M {RANKS} flood")
     shown = grid.type(f"! infinity job wait {job}; infinity job show {job}")
-    assert "memory limit" in shown and DIRECT in shown, shown
+    assert "needed more than 64 MiB" in shown and DIRECT in shown, shown
     await_value(lambda: [ends for ends, is_link in list_sockets(grid).items() if not is_link], [])
 
 

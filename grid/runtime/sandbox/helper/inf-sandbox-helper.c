@@ -45,7 +45,6 @@
 #define FOLDER_EXIT_TIMEOUT_MS 1000
 #define MAX_EVENTS 64
 #define DEFAULT_PROCESSES 1024
-#define MEMORY_ADVICE "; raise it with --memory"
 #define MAX_WATCH_MS 500
 /* The poll interval while waiting for the program to exit. */
 #define TERMINATING_WATCH_MS 50
@@ -146,11 +145,13 @@ end_with_reason (Helper *helper, const char *reason)
   helper->ended = TRUE;
 }
 
+/* @exceeded_memory_bytes: the memory limit, or 0 if the job has exceeded another one */
 static void
-end_over_limit (Helper *helper, const char *reason)
+end_over_limit (Helper *helper, const char *reason, guint64 exceeded_memory_bytes)
 {
   send_plain (helper, &inf_sandbox_failure_type,
-              &(InfSandboxFailure){ reason, .is_over_limit = TRUE });
+              &(InfSandboxFailure){ reason, .is_over_limit = TRUE,
+                                    .exceeded_memory_bytes = exceeded_memory_bytes });
   helper->ended = TRUE;
 }
 
@@ -439,11 +440,10 @@ end_if_out_of_memory (Helper *helper)
   if (!inf_cgroup_has_killed (helper->setup->cgroup))
     return FALSE;
   helper->peak_memory_bytes = helper->setup->config->limits.memory_bytes;
-  reason
-      = g_strdup_printf ("over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT
-                         " MiB" MEMORY_ADVICE,
-                         helper->setup->config->limits.memory_bytes >> 20);
-  end_over_limit (helper, reason);
+  reason = g_strdup_printf (
+      "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
+      helper->setup->config->limits.memory_bytes >> 20);
+  end_over_limit (helper, reason, helper->setup->config->limits.memory_bytes);
   return TRUE;
 }
 
@@ -526,18 +526,19 @@ check_usage (Helper *helper)
   /* Below the limit, the memory watch counts only the largest process. */
   guint64 total_bytes = helper->memory_watch ? MAX (used_bytes, usage.memory_bytes) : used_bytes;
   helper->peak_memory_bytes = MAX (helper->peak_memory_bytes, total_bytes);
-  if (used_bytes > limits->memory_bytes)
+  gboolean is_out_of_memory = used_bytes > limits->memory_bytes;
+  if (is_out_of_memory)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-                              " MiB" MEMORY_ADVICE,
+                              " MiB",
                               (used_bytes + (1 << 20) - 1) >> 20, limits->memory_bytes >> 20);
   /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
   else if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
     reason = g_strdup_printf ("over its process limit: %u of %u; the limit is fixed, so use fewer "
-                              "threads or more --nodes",
+                              "threads or more hosts",
                               usage.n_threads, max_threads);
   if (reason)
     {
-      end_over_limit (helper, reason);
+      end_over_limit (helper, reason, is_out_of_memory ? limits->memory_bytes : 0);
       return 0;
     }
   return (int)MIN (wait_ms, max_wait_ms);
