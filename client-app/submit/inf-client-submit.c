@@ -508,7 +508,7 @@ on_guessed (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       if (inf_program_guess_is_workflow (command))
         inf_job_draft_set (self->draft, "run", "workflow");
-      inf_job_draft_set (self->draft, "command", command);
+      inf_job_draft_suggest_command (self->draft, command);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "client-app/submit/inf-size-text.h"
 #include "common/record/inf-field-text.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -265,4 +266,11 @@ inf_job_field_parse_parameter (const InfBuiltinParameter *parameter, const char 
     return g_strdup (text);
   *ret_error = describe_range (parameter);
   return NULL;
+}
+
+/* Returns whether the arguments @text pass a task's number to its program. */
+gboolean
+inf_job_field_uses_number (const char *text)
+{
+  return inf_array_find_placeholder (text) || strstr (text, "SLURM_ARRAY_TASK_ID");
 }

@@ -11,4 +11,5 @@ char *inf_job_field_parse_parameter (const InfBuiltinParameter *parameter, const
 
 char *inf_job_field_split_command (const char *text, const char **ret_args);
 char *inf_job_field_join_command (const char *program, const char *args);
+gboolean inf_job_field_uses_number (const char *text);
 gboolean inf_job_field_needs_shell (const char *text);

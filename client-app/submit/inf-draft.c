@@ -478,6 +478,8 @@ summarize (InfJobDraft *self)
   append_count (text, ngettext ("%u process", "%u processes", ranks), ranks);
   if (inf_job_field_is_on (inf_job_draft_get (self, "internet")))
     g_string_append_printf (text, " · %s", _ ("internet access"));
+  guint n_inputs = self->is_program ? count_inputs (self) : 0;
+  append_count (text, ngettext ("%u input", "%u inputs", n_inputs), n_inputs);
   append_count (text, ngettext ("%u other setting", "%u other settings", n_others), n_others);
   if (hidden->len > 0)
     /* Translators: %s is a list of keys of a job file */
@@ -796,6 +798,46 @@ check_for_script (InfJobDraft *self)
     g_signal_emit (self, script_chosen_signal, 0);
 }
 
+/* Passes the number of a task as its last argument, unless the command uses it already. Unlike a
+ * file, it is not passed by default, because job scripts and other programs read a variable. */
+static void
+add_number (InfJobDraft *self)
+{
+  const char *args = inf_job_draft_get (self, "args");
+  gboolean has_command = !self->is_own || *inf_job_draft_get (self, "program");
+
+  if (!self->is_program || !has_command || is_script (self) || inf_job_field_uses_number (args))
+    return;
+  g_autofree char *with_number = g_strconcat (args, *args ? " " : "", "{}", NULL);
+  set_value (self, "args-without-number", args);
+  set_value (self, "args", with_number);
+}
+
+/* Undoes add_number(), unless the user has edited the arguments since. */
+static void
+remove_number (InfJobDraft *self)
+{
+  const char *before = g_hash_table_lookup (self->form->values, "args-without-number");
+
+  if (!before)
+    return;
+  g_autofree char *with_number = g_strconcat (before, *before ? " " : "", "{}", NULL);
+  if (g_str_equal (inf_job_draft_get (self, "args"), with_number))
+    set_value (self, "args", before);
+  g_hash_table_remove (self->form->values, "args-without-number");
+}
+
+/* Sets a command that the user has not typed. */
+void
+inf_job_draft_suggest_command (InfJobDraft *self, const char *command)
+{
+  set_command (self, command);
+  if (runs_as (self, "array"))
+    add_number (self);
+  update (self);
+  check_for_script (self);
+}
+
 /* Another project folder starts a new job, and so does another program after a job script. */
 void
 inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
@@ -813,6 +855,10 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
     is_program = set_command (self, text);
   else
     set_value (self, field, text);
+  if (g_str_equal (field, "run"))
+    remove_number (self);
+  if (g_str_equal (field, "run") && runs_as (self, "array"))
+    add_number (self);
   /* The counts belong to the earlier choice, but an array repeats a loaded job as it is. */
   if (!runs_as (self, run) && !(is_array (self) && self->form->is_loaded))
     {
@@ -1190,6 +1236,9 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec, const char *notic
 void
 inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec, const char *notice)
 {
+  /* A job script gets its number from a variable. */
+  remove_number (self);
+  update_command (self);
   g_autofree char *program = g_strdup (inf_job_draft_get (self, "program"));
   g_autofree char *command = g_strdup (inf_job_draft_get (self, "command"));
 

@@ -32,7 +32,7 @@ typedef struct
  * "program" and "args" in one line; setting either side updates the other. The value of a task's
  * main input is the name of one of the inputs; other file parameters hold a local path. "run" is
  * "once", "mpi", "workflow", or the field that makes the job an array. Its default for a program is
- * "suggested-run".
+ * "suggested-run". Choosing "array" adds {} to "args", and "args-without-number" remembers that.
  *
  * Emits "edited" after every change, "script-chosen" when "program" is set to a job script, and
  * "folder-chosen" when a project folder is set and there is no program yet.
@@ -76,6 +76,7 @@ const InfBuiltin *inf_job_draft_get_builtin (InfJobDraft *self);
 
 const char *inf_job_draft_get (InfJobDraft *self, const char *field);
 void inf_job_draft_set (InfJobDraft *self, const char *field, const char *text);
+void inf_job_draft_suggest_command (InfJobDraft *self, const char *command);
 char *inf_job_draft_dup_program (InfJobDraft *self);
 const char *inf_job_draft_find_interpreter (const char *path);
 void inf_job_draft_reset_advanced (InfJobDraft *self);

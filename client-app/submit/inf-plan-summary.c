@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-plan-summary.h"
 
 #include "client-app/submit/inf-draft-field.h"
+#include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "widgets/inf-ui-format.h"
 
@@ -111,23 +112,53 @@ describe_cost (const InfPlanView *plan)
   return g_strdup_printf ("%s · %s", price, slots);
 }
 
+/* @value, @number: as for inf_array_expand() */
+static char *
+format_first_command (const InfJobSpec *spec, const char *value, guint number)
+{
+  g_autoptr (InfJobSpec) first = inf_record_copy (&inf_job_spec_type, spec);
+  const InfField *field = inf_record_find_field (&inf_job_spec_type, "args");
+
+  inf_array_complete_args (first);
+  for (char **arg = first->args; *arg; arg++)
+    inf_set_string (arg, inf_array_expand (*arg, value, number));
+  g_autoptr (GVariant) list = inf_field_get (field, first);
+  g_autofree char *args = inf_job_field_format (field, list);
+  return inf_job_field_join_command (basename (spec->program), args);
+}
+
 /* "12 files match. First command: blast data/a.fa" */
 static char *
 describe_matches (const InfPlanView *plan, const InfJobSpec *spec)
 {
-  g_autoptr (InfJobSpec) first = inf_record_copy (&inf_job_spec_type, spec);
-  const InfField *field = inf_record_find_field (&inf_job_spec_type, "args");
   g_autofree char *count = inf_ui_format_count (plan->n_tasks);
+  g_autofree char *command = format_first_command (spec, plan->first_file, 1);
 
-  inf_array_complete_args (first);
-  for (char **arg = first->args; *arg; arg++)
-    inf_set_string (arg, inf_array_expand (*arg, plan->first_file, 1));
-  g_autoptr (GVariant) value = inf_field_get (field, first);
-  g_autofree char *args = inf_job_field_format (field, value);
-  g_autofree char *command = inf_job_field_join_command (basename (spec->program), args);
   return g_strdup_printf (
       ngettext ("%s file matches. Command: %s", "%s files match. First command: %s", plan->n_tasks),
       count, command);
+}
+
+/* "First command: python3 sim.py 1", or %NULL unless @spec runs a command for each number */
+static char *
+describe_numbers (const InfJobSpec *spec)
+{
+  g_auto (InfArrayRange) range = { 0 };
+
+  if (!spec->array || spec->each || spec->each_line || spec->is_script)
+    return NULL;
+  if (!inf_array_range_parse (&range, spec->array, NULL))
+    return NULL;
+  g_autofree char *first = g_strdup_printf ("%u", g_array_index (range.indices, guint32, 0));
+  g_autofree char *command = format_first_command (spec, first, 0);
+  g_autofree char *args = g_strjoinv (" ", spec->args);
+
+  if (range.indices->len == 1 || inf_job_field_uses_number (args))
+    return g_strdup_printf (_ ("First command: %s"), command);
+  /* Translators: %s is a command */
+  return g_strdup_printf (_ ("Every task runs the same command: %s\nAdd {} for the number, unless "
+                             "the program reads SLURM_ARRAY_TASK_ID."),
+                          command);
 }
 
 static char *
@@ -277,7 +308,8 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
 {
   g_autofree char *warning = describe_warnings (plan);
   g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
-  g_autofree char *matches = *plan->first_file ? describe_matches (plan, spec) : NULL;
+  g_autofree char *matches
+      = *plan->first_file ? describe_matches (plan, spec) : describe_numbers (spec);
   InfPlanText text = { .unusable = unusable,
                        .matches = matches,
                        .warning = warning,

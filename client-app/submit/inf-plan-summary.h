@@ -24,7 +24,7 @@ typedef struct
   const char *available;      /* what the grid has free */
   gboolean lists_tasks_later; /* as in #InfPlanView */
   guint64 max_cost_ucredits;  /* the worst case, which binds the job */
-  const char *matches;        /* the number of files of an array and its first command, or empty */
+  const char *matches;        /* an array's first command and number of files, or empty */
 } InfPlanText;
 
 /**

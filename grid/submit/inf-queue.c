@@ -496,6 +496,18 @@ submission_free (gpointer data)
   g_free (submission);
 }
 
+static void
+warn_of_unused_number (InfJobFindings *findings)
+{
+  const char *earlier = findings->script_notice ?: "";
+  char *notice = g_strconcat (earlier, *earlier ? " " : "",
+                              "Warning: the command has no {} for the task's number. Unless the "
+                              "program reads SLURM_ARRAY_TASK_ID, all tasks do the same.",
+                              NULL);
+
+  inf_set_string (&findings->script_notice, notice);
+}
+
 /* @spec: that of @submission, or a version that is adapted to the disk; see inf-held-spec.c */
 static InfJobSnapshot *
 read_project (Submission *submission, const InfJobSpec *spec, GError **error)
@@ -514,6 +526,8 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
     return NULL;
   if (!submission->is_check)
     inf_script_logs_place (submission->spec, findings);
+  if (choice->ignores_number && !submission->job)
+    warn_of_unused_number (findings);
   InfSoftware *software = choice->software;
   guint64 max_copy_bytes
       = submission->is_check ? INF_JOB_SNAPSHOT_NO_INPUTS : INF_JOB_SNAPSHOT_MAX_COPY_BYTES;

@@ -149,7 +149,7 @@ static const InfField job_fields[] = {
     .help = "The same directory once all output files are copied; otherwise empty" },
   { "script-notice", INF_STRING (InfJobView, script_notice),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE,
-    .help = "The directives of a job script that the node has ignored or changed" },
+    .help = "The directives that were ignored or changed, and warnings about the command" },
   { "notice", INF_STRING (InfJobView, notice),
     .help = "Warnings about missing, replaced or unwritable files, one per line" },
   { "delivery", INF_ENUM (InfJobView, delivery, delivery_names),

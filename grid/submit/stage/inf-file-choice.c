@@ -630,6 +630,7 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
   choice->scan = g_steal_pointer (&scan);
   choice->offers = g_steal_pointer (&self.offers);
   choice->approval_file = g_strdup (self.approvals->file);
+  choice->ignores_number = inf_input_names_ignore_number (self.names);
   return choice;
 }
 

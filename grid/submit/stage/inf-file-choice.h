@@ -10,6 +10,7 @@
  * @scan: its inputs
  * @offers: (element-type InfOfferView): the paths that need the user's approval, with or without it
  * @approval_file: as in #InfApprovals
+ * @ignores_number: see inf_input_names_ignore_number()
  *
  * The user's files that a job gets. Nothing else may add a path to a job, except packages.
  */
@@ -19,6 +20,7 @@ typedef struct
   InfInputScan *scan;
   GPtrArray *offers;
   char *approval_file;
+  gboolean ignores_number;
 } InfFileChoice;
 
 InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings,

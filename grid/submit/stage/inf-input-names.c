@@ -14,16 +14,19 @@
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
+/* The variables with which the tasks of an array can find different work. */
+#define TASK_VARIABLE "SLURM_ARRAY_TASK_ID|INFINITY_[A-Z]"
 
 struct _InfInputNames
 {
   const InfJobSpec *spec;
   const InfJobFindings *findings;
-  GHashTable *paths;      /* a path on the command line, or a parent → InfNaming */
-  GPtrArray *mentions;    /* InfMention */
-  GHashTable *mentioned;  /* a path among those, or a parent → its highest InfNaming */
-  GHashTable *scripts;    /* the paths that were read */
-  gboolean ignores_modes; /* the user's files are all owner-only, as with umask 077 */
+  GHashTable *paths;       /* a path on the command line, or a parent → InfNaming */
+  GPtrArray *mentions;     /* InfMention */
+  GHashTable *mentioned;   /* a path among those, or a parent → its highest InfNaming */
+  GHashTable *scripts;     /* the paths that were read */
+  gboolean ignores_modes;  /* the user's files are all owner-only, as with umask 077 */
+  gboolean ignores_number; /* of an array's tasks, as far as the texts read so far show */
 };
 
 static void
@@ -78,6 +81,21 @@ inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *p
   if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), folder))
     return FALSE;
   return naming != INF_NAMED_NOWHERE && strrchr (path, '/')[1] != '.';
+}
+
+/* Returns: whether the job is an array of numbers, but neither its command nor a script that was
+ *   added uses the number. A compiled program or an imported module still may */
+gboolean
+inf_input_names_ignore_number (const InfInputNames *self)
+{
+  return self->ignores_number;
+}
+
+static void
+look_for_number (InfInputNames *self, const char *text)
+{
+  if (self->ignores_number && g_regex_match_simple (TASK_VARIABLE, text, G_REGEX_RAW, 0))
+    self->ignores_number = FALSE;
 }
 
 gboolean
@@ -192,6 +210,9 @@ inf_input_names_add_script (InfInputNames *self, const char *path)
 {
   if (!g_hash_table_add (self->scripts, g_strdup (path)))
     return;
+  g_autofree char *text = self->ignores_number ? inf_script_text_read (path) : NULL;
+  if (text)
+    look_for_number (self, text);
   g_auto (GStrv) words = inf_script_text_read_paths (path);
   for (char **word = words; *word; word++)
     add_name (self, *word, INF_NAMED_IN_SCRIPT, path);
@@ -230,6 +251,9 @@ add_command (InfInputNames *self, guint command)
   for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
       add_argument (self, *arg, INF_NAMED_AS_ARGUMENT, NULL);
+      look_for_number (self, *arg);
+      if (inf_array_find_placeholder (*arg))
+        self->ignores_number = FALSE;
       if (g_str_equal (previous, "-m"))
         add_module (self, *arg);
       previous = *arg;
@@ -305,6 +329,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->ignores_number = task_values && task_values->len > 1 && !spec->each && !spec->each_line;
 
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);

@@ -45,6 +45,7 @@ InfNaming inf_input_names_lookup (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_record (const InfInputNames *self, const char *path,
                                     gboolean is_directory);
+gboolean inf_input_names_ignore_number (const InfInputNames *self);
 gboolean inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputNames, inf_input_names_free)
