@@ -1,5 +1,7 @@
 #include "client-app/inf-client-model.h"
 
+#include "widgets/inf-message-text.h"
+
 /**
  * InfClientModel:
  *
@@ -153,7 +155,7 @@ inf_client_model_show_error (InfClientModel *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   inf_client_model_show_toast (self, error->message);
 }
 

@@ -16,15 +16,15 @@ static const struct
   const char *prefix;
   const char *consequence;
 } kinds[] = {
-  { "identity", N_ ("This node has no identity: restore the file from a backup, or run 'infinity "
+  { "identity", N_ ("This node has no identity: restore the file from a backup; or run 'infinity "
                     "identity import' or 'infinity identity create'") },
-  { "membership", N_ ("This node lost its grid membership: restore the file from a backup, or run "
+  { "membership", N_ ("This node lost its grid membership: restore the file from a backup; or run "
                       "'infinity grid join'") },
   { "ledger-", N_ ("The balance is rebuilt from the records of the grid") },
   { "jobs.db", N_ ("Earlier jobs, including unfinished ones, are lost; their results are kept") },
   { "provenance.db", N_ ("The outputs of earlier jobs now count as your own files, so later jobs "
                          "no longer delete them") },
-  { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them, then run "
+  { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them; then run "
                         "'infinity host start'") },
   { "invites", N_ ("Unused invites no longer work") },
   { "contacts", N_ ("The saved addresses of peers are lost") },

@@ -94,8 +94,9 @@ remove_earlier_results (GObject *proxy, GAsyncResult *result, gpointer user_data
 typedef struct
 {
   InfJobActions *actions;
-  char *retried_id; /* NULL for a new submission */
-  InfJobSpec *spec; /* NULL until a retry needs approval */
+  char *retried_id;    /* NULL for a new submission */
+  InfJobSpec *spec;    /* NULL until a retry needs approval */
+  InfJobLimits limits; /* of a retry */
 } Start;
 
 static void
@@ -206,13 +207,15 @@ call_retry (Start *start)
   InfJobActions *self = start->actions;
 
   g_dbus_proxy_call (G_DBUS_PROXY (inf_service_get_jobs (get_service (self))), "Retry",
-                     g_variant_new ("(sa{sv}s)", start->retried_id, NULL, ""),
+                     g_variant_new ("(s@a{sv}s)", start->retried_id,
+                                    inf_record_to_variant (&inf_job_limits_type, &start->limits),
+                                    ""),
                      G_DBUS_CALL_FLAGS_NONE, G_MAXINT,
                      inf_client_model_get_cancellable (self->model), on_retried, start);
 }
 
 static void
-retry (InfJobActions *self, InfJobItem *job)
+retry (InfJobActions *self, InfJobItem *job, InfJobLimits limits)
 {
   if (!inf_client_model_is_up (self->model))
     return;
@@ -220,6 +223,7 @@ retry (InfJobActions *self, InfJobItem *job)
 
   start->actions = g_object_ref (self);
   start->retried_id = g_strdup (job->view.id);
+  start->limits = limits;
   call_retry (start);
 }
 
@@ -234,7 +238,7 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
   if (g_str_equal (response, "cancel-job"))
     call (self, jobs, "Cancel", job->view.id, on_called);
   if (g_str_equal (response, "retry-job"))
-    retry (self, job);
+    retry (self, job, (InfJobLimits){ 0 });
   if ((removes_all || g_str_equal (response, "remove-job")) && !job->is_removed)
     call (self, jobs, "Remove", job->view.id, on_called);
   if (removes_all && results)
@@ -320,7 +324,15 @@ activate_retry (GSimpleAction *action, GVariant *parameter, gpointer user_data)
     present_dialog (create_dialog (self, heading, body, _ ("_Keep Waiting")), "retry-job",
                     _ ("Re_try"));
   else
-    retry (self, self->job);
+    retry (self, self->job, (InfJobLimits){ 0 });
+}
+
+static void
+activate_retry_with_more (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  InfJobActions *self = user_data;
+
+  retry (self, self->job, inf_job_item_get_higher_limits (self->job));
 }
 
 static void
@@ -423,6 +435,7 @@ update_enabled (InfJobActions *self)
   enable (self, "extend", is_active && job->view.can_extend);
   enable (self, "remove", job && !is_active);
   enable (self, "retry", exists && job->view.can_retry);
+  enable (self, "retry-with-more", exists && !is_active && job->view.can_retry);
   enable (self, "run-again", exists);
   enable (self, "edit", exists);
 }
@@ -448,9 +461,13 @@ static void
 inf_job_actions_init (InfJobActions *self)
 {
   static const GActionEntry entries[] = {
-    { "cancel", activate_cancel }, { "edit", activate_edit },
-    { "remove", activate_remove }, { "run-again", activate_run_again },
-    { "extend", activate_extend }, { "retry", activate_retry },
+    { "cancel", activate_cancel },
+    { "edit", activate_edit },
+    { "remove", activate_remove },
+    { "run-again", activate_run_again },
+    { "extend", activate_extend },
+    { "retry", activate_retry },
+    { "retry-with-more", activate_retry_with_more },
   };
 
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);

@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-client-log.h"
 
 #include "libinfinity/views/inf-report-filter.h"
+#include "widgets/inf-message-text.h"
 
 #include <gio/gunixfdlist.h>
 #include <gio/gunixinputstream.h>
@@ -40,7 +41,7 @@ end_read (InfClientLog *self, GError *error, gboolean has_data)
   self->is_reading = FALSE;
   if (error)
     {
-      g_dbus_error_strip_remote_error (error);
+      inf_message_text_adapt_error (error);
       inf_log_view_set_error (self->view, error->message);
     }
   else if (has_data || self->has_grown)

@@ -2,6 +2,7 @@
 
 #include "client-app/submit/inf-offer-text.h"
 #include "common/inf-error.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -54,6 +55,7 @@ struct _InfJobDetails
   char *action;
   char *action_label;
   char **action_classes;
+  gboolean offers_edit;
   char *delivery;
   gboolean offers_download;
   gboolean offers_folder;
@@ -81,6 +83,7 @@ typedef struct
   InfError failure;
   const char *action;
   const char *advice;
+  gboolean offers_edit; /* besides the action, because the mistake may be in the command */
 } Remedy;
 
 static const Remedy remedies[] = {
@@ -97,11 +100,34 @@ static const Remedy remedies[] = {
   { INF_ERROR_INVALID, "job.edit", N_ ("Correct the job’s settings.") },
 };
 
+/* @cause: the job has exceeded its memory or time limit */
+static Remedy
+find_limit_remedy (InfJobItem *job, const InfCause *cause)
+{
+  InfJobLimits limits = inf_job_item_get_higher_limits (job);
+  gboolean can_raise = limits.memory_bytes > 0 || limits.time_limit_us > 0;
+  Remedy remedy
+      = { .action = can_raise && job->view.can_retry ? "job.retry-with-more" : "job.edit" };
+
+  if (!can_raise && cause->code == INF_CAUSE_OUT_OF_MEMORY)
+    remedy.advice = N_ ("No node offers more memory. Use smaller inputs, or more nodes.");
+  return remedy;
+}
+
+/* Returns whether the job's own code has failed, as after a typo. */
+static gboolean
+is_program_error (const InfCause *cause)
+{
+  return inf_cause_is (cause, INF_CAUSE_EXITED) || inf_cause_is (cause, INF_CAUSE_KILLED)
+         || inf_cause_is (cause, INF_CAUSE_STEP_FAILED);
+}
+
 /* Returns the one action to offer for a job that has ended. */
 static Remedy
 find_remedy (InfJobItem *job)
 {
   InfError failure = INF_ERROR_FAILED;
+  const InfCause *first = inf_job_item_get_first_cause (job);
   const char *again = job->view.can_retry ? "job.retry" : "job.run-again";
 
   if (job->is_removed)
@@ -118,6 +144,11 @@ find_remedy (InfJobItem *job)
       return (Remedy){ failure, again,
                        N_ ("A router or firewall probably blocks the connection. Open or forward "
                            "the port of one node and set its public address, or use a VPN.") };
+  if (inf_cause_is (first, INF_CAUSE_OUT_OF_MEMORY) || inf_cause_is (first, INF_CAUSE_TIME_LIMIT))
+    return find_limit_remedy (job, first);
+  if (is_program_error (first) && job->view.can_retry)
+    return (Remedy){ failure, "job.retry", N_ ("Fix your files and retry, or edit the command."),
+                     .offers_edit = TRUE };
   if (inf_job_item_get_lost_host (job) || (job->view.is_array && job->view.can_retry))
     return (Remedy){ failure, again, NULL };
   if (job->view.state == INF_JOB_FAILED)
@@ -242,13 +273,13 @@ format_warning (const InfJobView *job)
 {
   g_autoptr (GString) idle = g_string_new (NULL);
   /* A running array can be out of hosts or credits for a while. */
-  char *cause = job->is_array && job->state == INF_JOB_RUNNING
-                    ? inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)
-                    : NULL;
+  g_autofree char *cause = job->is_array && job->state == INF_JOB_RUNNING
+                               ? inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)
+                               : NULL;
 
   if (cause)
-    return cause;
-  GString *text = g_string_new (NULL);
+    return inf_message_text_adapt (cause);
+  g_autoptr (GString) text = g_string_new (NULL);
 
   if (inf_cause_is (job->cause, INF_CAUSE_HOST_SILENT))
     /* Translators: %s is a node name */
@@ -274,7 +305,7 @@ format_warning (const InfJobView *job)
                             _ ("Almost no processor time on %s for over a minute. A node may be "
                                "busy, or the program may be waiting."),
                             idle->str);
-  return g_strchug (g_string_free (text, FALSE));
+  return inf_message_text_adapt (g_strchug (text->str));
 }
 
 /* "1 h 31 min, 94 % of 8 cores", or "" if unknown */
@@ -367,32 +398,117 @@ append_missed (GString *text, char **paths)
                           line);
 }
 
-/* The details of a failure that its headline leaves out, and what to do about it. */
-static char *
-format_advice (const InfJobView *job, const InfCause *cause, const char *advice)
+/* Takes @line, which may be %NULL or empty. */
+static void
+append_line (GString *text, char *line)
 {
-  const char *detail = !cause ? "" : *cause->advice ? cause->advice : cause->detail;
-  gboolean has_line = cause && *cause->error_line;
-  g_autofree char *summary = has_line ? inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY) : NULL;
-  GString *text = g_string_new (summary);
+  if (line && *line)
+    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", line);
+  g_free (line);
+}
 
-  if (*detail && !(has_line && g_str_has_suffix (detail, cause->error_line)))
-    /* Translators: %s is the error from a host or program */
-    g_string_append_printf (g_string_append (text, has_line ? "\n" : ""), _ ("Details: %s"),
-                            detail);
-  if (advice)
-    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", _ (advice));
-  g_autofree char *counts = inf_job_view_describe_workflow (job);
+/* @cause: from inf_job_item_get_first_cause() */
+static char *
+format_failure (const InfCause *cause)
+{
+  InfCause alone = *cause;
+
+  if (*cause->error_line)
+    return g_strdup (cause->error_line);
+  alone.then = NULL;
+  /* The detail of a step is its error line. */
+  return inf_cause_explain (&alone, cause->code == INF_CAUSE_STEP_FAILED ? INF_CAUSE_STYLE_SENTENCE
+                                                                         : INF_CAUSE_STYLE_SUMMARY);
+}
+
+/* Says which tasks have the error in the headline, and what became of the others. */
+static void
+append_task_errors (GString *text, InfJobItem *job)
+{
+  const InfArrayView *array = &job->view.array;
+  g_autofree char *count = inf_ui_format_count (array->n_errors);
+
+  if (array->n_errors == 1)
+    append_line (text, g_strdup_printf (_ ("Task %u failed this way."), array->error_index));
+  else
+    append_line (text,
+                 g_strdup_printf (ngettext ("%s task failed this way, starting with task %u.",
+                                            "%s tasks failed this way, starting with task %u.",
+                                            array->n_errors),
+                                  count, array->error_index));
+  append_line (text, inf_job_item_format_reason (job));
+}
+
+/* The parts of the job's cause that the headline for @first leaves out. */
+static void
+append_cause (GString *text, InfJobItem *job, const InfCause *first)
+{
+  const char *detail = *first->advice ? first->advice : first->detail;
+  gboolean has_line = *first->error_line != '\0';
+  gboolean is_in_headline = first->code == INF_CAUSE_STEP_FAILED
+                            || (has_line && g_str_has_suffix (detail, first->error_line));
+
+  if (first == job->view.array.error)
+    append_task_errors (text, job);
+  else if (has_line || first != job->view.cause || first->then)
+    append_line (text, inf_cause_explain (job->view.cause, INF_CAUSE_STYLE_SUMMARY));
+  if (!*detail || is_in_headline)
+    return;
+  g_autofree char *adapted = inf_message_text_adapt (detail);
+  /* Translators: %s is the error from a host or program */
+  append_line (text, g_strdup_printf (_ ("Details: %s"), adapted));
+}
+
+/* Says what Retry with More Memory or More Time requests. */
+static char *
+format_higher_limit (InfJobItem *job)
+{
+  InfJobLimits limits = inf_job_item_get_higher_limits (job);
+  g_autofree char *amount = limits.memory_bytes
+                                ? inf_ui_format_size (limits.memory_bytes)
+                                : inf_ui_format_duration ((gint64)limits.time_limit_us);
+
+  /* Translators: %s is an amount of memory or a duration */
+  return g_strdup_printf (_ ("The retry will get %s."), amount);
+}
+
+/* The details of a failure that its headline leaves out, and what to do about it.
+ * @first: (nullable): the cause in the headline */
+static char *
+format_advice (InfJobItem *item, const InfCause *first, const Remedy *remedy)
+{
+  const InfJobView *job = &item->view;
+  GString *text = g_string_new (NULL);
+
+  if (first)
+    append_cause (text, item, first);
   /* Otherwise, the page's message has the counts. */
-  if (*counts && job->state >= INF_JOB_DONE
-      && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
-    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", counts);
-  if (job->script_notice)
-    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", job->script_notice);
+  if (job->state >= INF_JOB_DONE && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
+    append_line (text, inf_job_view_describe_workflow (job));
+  if (remedy->advice)
+    append_line (text, g_strdup (_ (remedy->advice)));
+  if (g_str_equal (remedy->action, "job.retry-with-more"))
+    append_line (text, format_higher_limit (item));
+  append_line (text, inf_message_text_adapt (job->script_notice));
   append_missed (text, job->missed_paths);
   if (inf_job_view_has_failure (job))
     append_missed (text, job->missed_software);
   return g_string_free (text, FALSE);
+}
+
+static const char *
+get_action_label (InfJobItem *job, const char *action)
+{
+  if (*job->view.save_error)
+    return _ ("Sa_ve Result");
+  if (g_str_equal (action, "job.edit"))
+    return _ ("_Edit Job");
+  if (g_str_equal (action, "job.retry"))
+    return job->view.array.n_failed > 0 ? _ ("Re_try Failed") : _ ("Re_try");
+  if (!g_str_equal (action, "job.retry-with-more"))
+    return _ ("_Run Again");
+  InfJobLimits limits = inf_job_item_get_higher_limits (job);
+  return limits.memory_bytes > 0 ? _ ("Re_try with More Memory") : _ ("Re_try with More Time");
 }
 
 static char *
@@ -419,18 +535,15 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
 {
   gboolean has_failed = job->view.state == INF_JOB_FAILED && !job->is_incomplete;
   gboolean has_answer = job->view.state == INF_JOB_DONE && *job->view.answer;
+  const InfCause *first = has_failed ? inf_job_item_get_first_cause (job) : NULL;
   /* The counts of an array say more than this cause. */
-  const InfCause *cause = has_failed && !inf_cause_is (job->view.cause, INF_CAUSE_TASKS_FAILED)
-                              ? job->view.cause
-                              : NULL;
-  char *failure = cause && *cause->error_line ? g_strdup (cause->error_line)
-                                              : inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY);
+  const InfCause *cause = inf_cause_is (first, INF_CAUSE_TASKS_FAILED) ? NULL : first;
+  char *failure = cause ? format_failure (cause) : NULL;
   Remedy remedy = find_remedy (job);
-  const char *retry = job->view.array.n_failed > 0 ? _ ("Re_try Failed") : _ ("Re_try");
 
-  self->advice = format_advice (&job->view, cause, remedy.advice);
-  self->unusable
-      = inf_cause_list_unusable (job->view.state == INF_JOB_QUEUED ? job->view.cause : cause, "\n");
+  self->advice = format_advice (job, cause, &remedy);
+  self->unusable = inf_cause_list_unusable (
+      cause || job->view.state == INF_JOB_QUEUED ? job->view.cause : NULL, "\n");
   /* An answer takes the place of the summary. */
   self->message = failure ? failure : has_answer ? g_strdup ("") : inf_job_item_format_reason (job);
   self->answer = has_answer ? inf_ui_format_integer (job->view.answer) : g_strdup ("");
@@ -439,10 +552,8 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
       g_utf8_strlen (self->answer, -1) > MAX_LARGE_ANSWER_CHARS ? "long-answer" : "answer", " ",
       -1);
   self->action = g_strdup (remedy.action);
-  self->action_label = g_strdup (*job->view.save_error                      ? _ ("Sa_ve Result")
-                                 : g_str_equal (remedy.action, "job.edit")  ? _ ("_Edit Job")
-                                 : g_str_equal (remedy.action, "job.retry") ? retry
-                                                                            : _ ("_Run Again"));
+  self->action_label = g_strdup (get_action_label (job, remedy.action));
+  self->offers_edit = remedy.offers_edit;
   /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
   gboolean offers_files = job->view.state == INF_JOB_DONE || job->is_removed;
@@ -479,10 +590,10 @@ derive (gpointer item)
   self->next_states = list_states (&job->view, 1, "○");
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
-  self->checkpoint = format_checkpoint (&job->view, self->now_unix);
-  self->network = job->view.uses_mpi
-                      ? inf_network_use_describe (job->view.usage, job->view.is_unencrypted)
-                      : g_strdup ("");
+  g_autofree char *checkpoint = format_checkpoint (&job->view, self->now_unix);
+  self->checkpoint = inf_message_text_adapt (checkpoint);
+  g_autofree char *network = inf_network_use_describe (job->view.usage, job->view.is_unencrypted);
+  self->network = inf_message_text_adapt (job->view.uses_mpi ? network : "");
   self->nodes_heading = job->is_active || !*job->cost
                             ? g_strdup (_ ("Nodes"))
                             /* Translators: %s is a cost, such as “2.4 credits” */
@@ -520,6 +631,7 @@ static const InfField derived[] = {
   { "action", INF_STRING (InfJobDetails, action), .initial_text = "job.run-again" },
   { "action-label", INF_STRING (InfJobDetails, action_label) },
   { "action-classes", INF_STRV (InfJobDetails, action_classes) },
+  { "offers-edit", INF_BOOLEAN (InfJobDetails, offers_edit) },
   { "offers-download", INF_BOOLEAN (InfJobDetails, offers_download) },
   { "offers-folder", INF_BOOLEAN (InfJobDetails, offers_folder) },
   { "delivery", INF_STRING (InfJobDetails, delivery) },

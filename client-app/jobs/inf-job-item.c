@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-job-item.h"
 
 #include "client-app/jobs/inf-node-usage.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -90,7 +91,6 @@ inf_job_item_format_reason (InfJobItem *self)
   gboolean is_queued = job->state == INF_JOB_QUEUED;
   gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host
                        || find_state (self) == &suspended;
-  char *text;
 
   if (job->array.n_tasks > 0 && !is_queued
       && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
@@ -114,27 +114,62 @@ inf_job_item_format_reason (InfJobItem *self)
     }
   if (has_cause)
     {
-      text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE);
+      g_autofree char *text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE);
+
       if (text)
-        return text;
+        return inf_message_text_adapt (text);
     }
-  return g_strdup (self->is_active && !(is_queued && *job->reason) ? job->progress_text
-                                                                   : job->reason);
+  gboolean has_progress = self->is_active && !(is_queued && *job->reason);
+  /* Only a program that runs has a progress text of its own. */
+  if (has_progress && job->state == INF_JOB_RUNNING && !job->is_blocked)
+    return g_strdup (job->progress_text);
+  return inf_message_text_adapt (has_progress ? job->progress_text : job->reason);
+}
+
+/* Returns: (transfer none) (nullable): what has made the job fail. For an array that has ended
+ *   because of its tasks, that is their most common error */
+const InfCause *
+inf_job_item_get_first_cause (InfJobItem *self)
+{
+  const InfCause *cause = self->view.state == INF_JOB_FAILED ? self->view.cause : NULL;
+  gboolean is_about_tasks = inf_cause_is (cause, INF_CAUSE_TASKS_FAILED)
+                            || inf_cause_is (cause, INF_CAUSE_TOO_MANY_FAILS)
+                            || inf_cause_is (cause, INF_CAUSE_FIRST_TASKS_FAILED);
+
+  if (is_about_tasks && self->view.array.error)
+    return self->view.array.error;
+  while (cause && cause->first)
+    cause = cause->first;
+  return cause;
+}
+
+/* Returns: twice the limit that the job has exceeded, or as much as is possible. Both members are 0
+ *   if it has failed for another reason, or if that limit cannot be raised */
+InfJobLimits
+inf_job_item_get_higher_limits (InfJobItem *self)
+{
+  const InfCause *cause = inf_job_item_get_first_cause (self);
+  guint64 max_bytes = self->max_memory_bytes ? self->max_memory_bytes >> 20 << 20 : G_MAXINT64;
+  InfJobLimits limits = { 0 };
+
+  if (inf_cause_is (cause, INF_CAUSE_OUT_OF_MEMORY) && cause->memory_bytes < max_bytes)
+    limits.memory_bytes = MIN (2 * cause->memory_bytes, max_bytes);
+  if (inf_cause_is (cause, INF_CAUSE_TIME_LIMIT) && cause->limit_us < INF_JOB_SPEC_MAX_TIME_US)
+    limits.time_limit_us = MIN (2 * cause->limit_us, INF_JOB_SPEC_MAX_TIME_US);
+  return limits;
 }
 
 /* Returns: (nullable): the name of the host that made the job fail by leaving it */
 const char *
 inf_job_item_get_lost_host (InfJobItem *self)
 {
-  const InfCause *cause = self->view.state == INF_JOB_FAILED ? self->view.cause : NULL;
-
-  while (cause && cause->first)
-    cause = cause->first;
+  const InfCause *cause = inf_job_item_get_first_cause (self);
   gboolean is_lost = inf_cause_is (cause, INF_CAUSE_HOST_DIED)
                      || inf_cause_is (cause, INF_CAUSE_LINK_LOST)
                      || inf_cause_is (cause, INF_CAUSE_HOST_STOPPED)
                      /* The loss was noticed only after it had made the program fail. */
                      || (inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED) && cause->then);
+
   return is_lost ? cause->host : NULL;
 }
 

@@ -4,6 +4,7 @@
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/views/inf-result-view.h"
+#include "widgets/inf-message-text.h"
 
 /* Jobs per call; more would stall the main loop. */
 #define PAGE 200
@@ -192,7 +193,7 @@ fail_loading (InfJobList *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   inf_set_string (&self->error, g_strdup (error->message));
   g_clear_pointer (&self->unseen, g_hash_table_unref);
   g_signal_emit_by_name (self, "loaded");

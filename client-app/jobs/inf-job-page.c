@@ -7,7 +7,10 @@
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-result-download.h"
 #include "client-app/jobs/inf-result-panel.h"
+#include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-closures.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-property.h"
 
 #include <glib/gi18n.h>
@@ -53,7 +56,7 @@ G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
 static char *
 choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
 {
-  return g_strdup (*of_job ? of_job : of_result);
+  return inf_message_text_adapt (*of_job ? of_job : of_result);
 }
 
 /* The results come first, unless a task has an error to read. */
@@ -93,9 +96,36 @@ update_details (gpointer user_data)
 }
 
 static void
-load_result (InfJobPage *self)
+on_peers_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
+  g_autoptr (InfJobItem) job = user_data;
+  g_autoptr (GVariant) reply = NULL;
+
+  /* Without a reply, a retry with too much memory waits and says why. */
+  inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (source), &reply, result, NULL);
+  g_autoptr (GPtrArray) peers = reply ? inf_reply_decode_list (&inf_peer_view_type, reply) : NULL;
+  job->max_memory_bytes = 0;
+  for (guint i = 0; peers && i < peers->len; i++)
+    {
+      const InfPeerView *peer = peers->pdata[i];
+      gboolean was_host = g_strv_contains ((const char *const *)job->view.hosts, peer->name);
+
+      /* A job runs on its submitter's own node only on request. */
+      if (peer->is_hosting && (peer->state != INF_PEER_STATUS_SELF || was_host))
+        job->max_memory_bytes = MAX (job->max_memory_bytes, peer->memory_bytes);
+    }
+  g_signal_emit_by_name (job, "changed");
+}
+
+static void
+load_outcome (InfJobPage *self)
+{
+  InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
+
   inf_job_result_load (self->result, self->model, self->job);
+  if (node && inf_cause_is (inf_job_item_get_first_cause (self->job), INF_CAUSE_OUT_OF_MEMORY))
+    inf_dbus_node1_call_list_peers (node, inf_client_model_get_cancellable (self->model),
+                                    on_peers_listed, g_object_ref (self->job));
 }
 
 static void
@@ -109,7 +139,7 @@ on_service_state (InfJobPage *self)
   if (!self->job->is_removed)
     self->log_reader = inf_client_log_new (service, self->job->view.id, self->job->view.log_bytes,
                                            self->log, self->banners);
-  load_result (self);
+  load_outcome (self);
 }
 
 static void
@@ -280,9 +310,9 @@ inf_job_page_new (InfClientModel *model, InfJobItem *job)
   g_signal_connect_object (nodes, "items-changed", G_CALLBACK (on_nodes_changed), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (job, "changed", G_CALLBACK (update_details), self, G_CONNECT_SWAPPED);
-  g_signal_connect_object (job, "notify::active", G_CALLBACK (load_result), self,
+  g_signal_connect_object (job, "notify::active", G_CALLBACK (load_outcome), self,
                            G_CONNECT_SWAPPED);
-  g_signal_connect_object (job, "notify::result", G_CALLBACK (load_result), self,
+  g_signal_connect_object (job, "notify::result", G_CALLBACK (load_outcome), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (inf_client_model_get_service (model), "notify::state",
                            G_CALLBACK (on_service_state), self, G_CONNECT_SWAPPED);

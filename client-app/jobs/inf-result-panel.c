@@ -2,6 +2,7 @@
 
 #include "client-app/jobs/inf-output-item.h"
 #include "libinfinity/client/inf-reply.h"
+#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -96,7 +97,7 @@ on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   if (error)
-    g_dbus_error_strip_remote_error (error);
+    inf_message_text_adapt_error (error);
   inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
   inf_item_update (self, reply);
   if (!reply)

@@ -11,6 +11,7 @@
 #include "client-app/submit/inf-recent-projects.h"
 #include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
+#include "common/inf-error.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
@@ -18,6 +19,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-file-prompt.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -47,6 +49,9 @@ struct _InfClientSubmit
   GtkListBox *input_list;
   GtkListBox *generator_list;
   GtkWidget *choose_button;
+  GtkWidget *input_area;
+  AdwBin *task_input;    /* the parent of @input_area for a built-in task */
+  AdwBin *program_input; /* and that for a program, under Advanced */
   AdwExpanderRow *advanced;
   InfFormRow *run_row;
   InfFormRow *hosts_row;
@@ -54,6 +59,10 @@ struct _InfClientSubmit
   GtkListBox *option_list;
   GtkLabel *files_label;
   GtkLabel *unsent_label;
+  GtkLabel *software_label;
+  GtkWidget *refusal;
+  GtkLabel *refusal_label;
+  GtkWidget *workflow_button;
   GtkButton *run_button;
 
   InfClientModel *model;
@@ -149,7 +158,7 @@ on_withdraw (InfClientSubmit *self)
       return;
     }
   inf_client_model_show_toast (self->model, _ ("Approvals withdrawn for this project"));
-  gtk_widget_grab_focus (self->choose_button);
+  gtk_widget_grab_focus (GTK_WIDGET (self->advanced));
   reload_preview (self);
 }
 
@@ -203,6 +212,9 @@ on_preview_changed (InfClientSubmit *self)
   g_object_set (self->files_label, "label", is_pending ? _ ("Checking files…") : files, "visible",
                 is_pending || files, NULL);
   g_object_set (self->unsent_label, "label", warning, "visible", unsent || sends_history, NULL);
+  /* The row is under Advanced, where nobody would look. */
+  const char *problem = inf_software_row_get_problem (self->software_row);
+  g_object_set (self->software_label, "label", problem, "visible", problem != NULL, NULL);
   /* The user must see the warning before the job runs. */
   self->runs_when_planned &= !unsent && !sends_history;
   if (preview && !self->draft->form->is_loaded)
@@ -230,6 +242,7 @@ on_draft_edited (InfClientSubmit *self)
 
   if (!self->planner)
     return;
+  gtk_widget_set_visible (self->refusal, FALSE);
   /* Only a job file or an earlier job brings this choice. */
   if (!inf_job_draft_is_excluded (self->draft, "each-line"))
     inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
@@ -282,6 +295,16 @@ create_input_row (gpointer input, gpointer self)
   return row;
 }
 
+/* A built-in task is about its input, but a program usually finds its files in its project. */
+static void
+place_input_area (InfClientSubmit *self, gboolean is_program)
+{
+  g_autoptr (GtkWidget) area = g_object_ref (self->input_area);
+
+  adw_bin_set_child (ADW_BIN (gtk_widget_get_parent (area)), NULL);
+  adw_bin_set_child (is_program ? self->program_input : self->task_input, area);
+}
+
 /* The parameters that a task needs are in view. The others are under Task Options. */
 static void
 create_rows (InfClientSubmit *self)
@@ -309,6 +332,7 @@ create_rows (InfClientSubmit *self)
                           gtk_list_box_get_row_at_index (self->parameter_list, 0) != NULL);
   gtk_widget_set_visible (self->options,
                           gtk_list_box_get_row_at_index (self->option_list, 0) != NULL);
+  place_input_area (self, !builtin);
   gtk_list_box_bind_model (self->input_list, G_LIST_MODEL (self->draft->form->inputs),
                            create_input_row, self, NULL);
 }
@@ -327,7 +351,7 @@ on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
-      g_dbus_error_strip_remote_error (error);
+      inf_message_text_adapt_error (error);
       g_autofree char *markup = g_markup_escape_text (error->message, -1);
       adw_status_page_set_description (self->error_page, markup);
       gtk_stack_set_visible_child_name (self->stack, "error");
@@ -403,6 +427,15 @@ on_plan_button_clicked (InfClientSubmit *self)
 }
 
 static void
+on_workflow_clicked (InfClientSubmit *self)
+{
+  gtk_widget_grab_focus (GTK_WIDGET (self->run_button));
+  inf_job_draft_set (self->draft, "run", "workflow");
+  if (inf_job_draft_get_spec (self->draft))
+    set_runs_when_planned (self, TRUE);
+}
+
+static void
 add_input (gpointer page, GFile *file)
 {
   InfClientSubmit *self = page;
@@ -419,7 +452,11 @@ add_input (gpointer page, GFile *file)
            && !*inf_job_draft_get (self->draft, "folder") && g_file_test (path, G_FILE_TEST_IS_DIR))
     inf_job_draft_set (self->draft, "folder", path);
   else
-    inf_job_draft_add_input (self->draft, path);
+    {
+      inf_job_draft_add_input (self->draft, path);
+      if (self->draft->is_program)
+        adw_expander_row_set_expanded (self->advanced, TRUE);
+    }
 }
 
 static void
@@ -627,6 +664,13 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, files_label);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, unsent_label);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, run_button);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, input_area);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, task_input);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, program_input);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, software_label);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, refusal);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, refusal_label);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, workflow_button);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, inf_job_draft_reset_advanced);
   gtk_widget_class_bind_template_callback (widget_class, on_preview_changed);
@@ -641,6 +685,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_retry_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_script_chosen);
   gtk_widget_class_bind_template_callback (widget_class, on_withdraw);
+  gtk_widget_class_bind_template_callback (widget_class, on_workflow_clicked);
   gtk_widget_class_bind_template_callback (widget_class, update_planner);
   gtk_widget_class_bind_template_callback (widget_class, on_folder_chosen);
   gtk_widget_class_install_action (widget_class, "project.open", "a{ss}", open_project);
@@ -725,6 +770,7 @@ static void
 begin_step (InfClientSubmit *self, InfCopyOp *copy, const char *title)
 {
   self->submitting = copy;
+  gtk_widget_set_visible (self->refusal, FALSE);
   g_signal_connect (copy, "changed", G_CALLBACK (on_copy_progress), self);
   update_planner (self);
   inf_plan_summary_set_message (self->plan, title, "", _ ("Cancel"));
@@ -748,6 +794,37 @@ end_submission (InfClientSubmit *self, const char *id)
   if (id)
     gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
   update_planner (self);
+}
+
+static void
+check_workflow_in_thread (GTask *task, gpointer source, gpointer spec, GCancellable *cancellable)
+{
+  g_task_return_boolean (task, inf_job_script_needs_workflow (spec));
+}
+
+static void
+on_workflow_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientSubmit) self = user_data;
+  gboolean needs_workflow = g_task_propagate_boolean (G_TASK (result), NULL);
+
+  if (self->model && g_task_get_task_data (G_TASK (result)) == self->submitted_spec)
+    gtk_widget_set_visible (self->workflow_button, needs_workflow);
+}
+
+/* Shows why the job was not submitted in place of the plan, until the next edit or attempt. */
+static void
+show_refusal (InfClientSubmit *self, GError *error)
+{
+  inf_message_text_adapt_error (error);
+  gtk_label_set_text (self->refusal_label, error->message);
+  gtk_widget_set_visible (self->workflow_button, FALSE);
+  gtk_widget_set_visible (self->refusal, TRUE);
+  if (inf_job_spec_is_array (self->submitted_spec))
+    return;
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_workflow_checked, g_object_ref (self));
+  g_task_set_task_data (task, inf_record_ref (self->submitted_spec), inf_record_unref);
+  g_task_run_in_thread (task, check_workflow_in_thread);
 }
 
 static void call_submit (InfClientSubmit *self);
@@ -783,6 +860,11 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
           GTK_WIDGET (self), self->model, self->submitted_spec, on_answered, g_object_ref (self));
 
       begin_step (self, question, _ ("Checking files…"));
+    }
+  else if (error && !inf_error_is_cancelled (error))
+    {
+      end_submission (self, NULL);
+      show_refusal (self, error);
     }
   else
     end_submission (self, inf_submit_call_report (self->model, reply, error));

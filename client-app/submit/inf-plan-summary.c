@@ -3,6 +3,7 @@
 #include "client-app/submit/inf-draft-field.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -293,7 +294,8 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   text->n_nodes = MAX (spec->nodes, 1);
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
-  text->detail = translated ? translated : plan->reason;
+  g_autofree char *detail = inf_message_text_adapt (translated ?: plan->reason);
+  text->detail = detail;
   text->button = button.label;
   text->button_field = button.field;
   text->button_value = button.value;

@@ -3,6 +3,7 @@
 #include "libinfinity/client/inf-copy-op.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -28,6 +29,7 @@ struct _InfSoftwareRow
   guint timeout_id;
   InfCopyOp *preview;   /* NULL unless the reply for `request` is pending */
   InfPreviewView *view; /* that reply, or NULL */
+  char *problem;        /* its error or its warnings, or NULL */
   GPtrArray *rows;
 };
 
@@ -112,8 +114,18 @@ show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
   if (*variables)
     add_row (self, _ ("Environment Variables"), variables);
   g_string_append (summary, size);
+  g_autoptr (GString) warnings = g_string_new (NULL);
   for (char **warning = preview->software.warnings; *warning; warning++)
-    g_string_append_printf (summary, "\n%s", *warning);
+    {
+      g_autofree char *line = inf_message_text_adapt (*warning);
+
+      g_string_append_printf (warnings, "%s%s", warnings->len > 0 ? "\n" : "", line);
+    }
+  if (warnings->len > 0)
+    {
+      self->problem = g_strdup (warnings->str);
+      g_string_append_printf (summary, "\n%s", self->problem);
+    }
   show_status (self, summary->str, FALSE);
   adw_expander_row_set_enable_expansion (ADW_EXPANDER_ROW (self), TRUE);
   /* Enabling the expansion also expands the row. */
@@ -142,7 +154,10 @@ on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_
   g_clear_object (&self->preview);
   g_autoptr (GVariant) dict = reply ? g_variant_get_child_value (reply, 0) : NULL;
   if (!reply)
-    show_status (self, error->message, TRUE);
+    {
+      self->problem = inf_message_text_adapt (error->message);
+      show_status (self, self->problem, TRUE);
+    }
   else
     {
       self->view = inf_reply_decode (&inf_preview_view_type, dict);
@@ -176,6 +191,7 @@ cancel_preview (InfSoftwareRow *self)
     inf_copy_op_cancel (self->preview);
   g_clear_object (&self->preview);
   g_clear_pointer (&self->view, inf_record_unref);
+  g_clear_pointer (&self->problem, g_free);
   g_clear_pointer (&self->request, g_variant_unref);
 }
 
@@ -285,4 +301,11 @@ const InfPreviewView *
 inf_software_row_get_preview (InfSoftwareRow *self)
 {
   return self->view;
+}
+
+/* Returns (transfer none) why the software cannot be found or may be incomplete, or %NULL. */
+const char *
+inf_software_row_get_problem (InfSoftwareRow *self)
+{
+  return self->problem;
 }

@@ -13,3 +13,4 @@ void inf_software_row_set_request (InfSoftwareRow *self, InfService *service,
                                    const InfJobSpec *spec);
 gboolean inf_software_row_is_pending (InfSoftwareRow *self);
 const InfPreviewView *inf_software_row_get_preview (InfSoftwareRow *self);
+const char *inf_software_row_get_problem (InfSoftwareRow *self);

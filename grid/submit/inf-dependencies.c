@@ -45,7 +45,8 @@ inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **err
   if (!spec->after[0])
     return TRUE;
   if (spec->no_wait)
-    return inf_error_set (error, INF_ERROR_INVALID, "use either --after or --no-wait");
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a job with dependencies has to wait; use either --after or --no-wait");
   g_auto (GStrv) all = inf_dependency_parse (text, error);
   if (!all)
     return FALSE;
@@ -129,8 +130,8 @@ describe_pending (const InfJob *job, const InfJob *earlier, char **pending)
   else if (names->len > MAX_NAMES_BYTES
            || g_strv_contains ((const char *const *)pending, INF_JOB_ALL_OUTPUTS))
     g_string_assign (names, " FILE…");
-  return g_strdup_printf ("some of its outputs were withheld or not delivered (see 'infinity job "
-                          "show %s'); if you trust them, run \"%s --force%s\", and then "
+  return g_strdup_printf ("some of its outputs were withheld or not delivered; see 'infinity job "
+                          "show %s'; if you trust them, run \"%s --force%s\", and then "
                           "'infinity job retry %s'",
                           earlier->name, export, names->str, job->name);
 }
@@ -456,8 +457,8 @@ inf_job_dependencies_release (InfJobRunner *runner, const GError *error)
     }
   /* The advice comes first, because a long message is truncated. */
   g_autofree char *detail
-      = g_strdup_printf ("cannot start after its dependencies ('infinity job retry %s' tries "
-                         "again): %s",
+      = g_strdup_printf ("cannot start after its dependencies; 'infinity job retry %s' tries "
+                         "again; %s",
                          runner->driver->job->name, error->message);
   report (runner, INF_CAUSE_NODE_FAILED, NULL, detail);
 }

@@ -43,12 +43,13 @@ check_connection (const InfConnectionView *detail)
 {
   if (detail->is_removed)
     return warning_new (TRUE, _ ("This node was removed from the grid"), "",
-                        _ ("Other nodes reject this node. Run 'infinity grid leave' (in the apps: "
-                           "Preferences), then join with a new invite."));
+                        _ ("Other nodes reject this node. Leave the grid, then join with a new "
+                           "invite. In a terminal, run 'infinity grid leave'."));
   if (g_str_equal (detail->reason, "no-response"))
-    return warning_new (TRUE, _ ("No other node responds"), "",
-                        _ ("This node has no contact with its grid. Check the network, or add a "
-                           "node by its address on the Grid page or with 'infinity peers add'."));
+    return warning_new (
+        TRUE, _ ("No other node responds"), "",
+        _ ("This node has no contact with its grid. Check the network, or add a "
+           "node by its address on the Grid page. In a terminal, run 'infinity peers add'."));
   if (g_str_equal (detail->reason, "no-network"))
     return warning_new (TRUE, _ ("No network connection"), "",
                         _ ("This node will reconnect to the grid when a network is available."));

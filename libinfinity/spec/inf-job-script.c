@@ -627,6 +627,17 @@ inf_job_script_list_shell_scripts (const InfJobSpec *spec)
   return g_strv_builder_end (names);
 }
 
+/* Returns: whether inf_job_script_check_job() refuses the job because it is not a workflow. Blocks
+ */
+gboolean
+inf_job_script_needs_workflow (const InfJobSpec *spec)
+{
+  g_auto (Scan) scan = { 0 };
+
+  scan_job (&scan, spec);
+  return scan.sbatch.name && !spec->is_workflow;
+}
+
 /**
  * inf_job_script_check_job:
  * @local_dir: (nullable): where to find a script that the arguments name but the inputs do not

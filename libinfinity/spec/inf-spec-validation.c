@@ -337,8 +337,9 @@ validate_script (const InfJobSpec *spec, GError **error)
   if (spec->is_exclusive && !spec->is_script)
     return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
   if ((spec->script_dir || spec->signal) && !spec->is_script)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "only a job script can have --chdir or --signal");
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "only a job script can have a start folder or a signal; remove --chdir and --signal");
   InfSlurmSignal signal;
   if (spec->signal && !inf_slurm_parse_signal (spec->signal, &signal))
     return inf_error_set (error, INF_ERROR_INVALID, "invalid signal '%s': " INF_SLURM_SIGNAL_ADVICE,
@@ -359,12 +360,14 @@ static const char *
 find_array_conflict (const InfJobSpec *spec)
 {
   if (!inf_job_spec_is_array (spec))
-    return spec->max_fails > 0 ? "--max-fails needs --array, --each or --each-line" : NULL;
+    return spec->max_fails > 0 ? "only an array can limit its failed tasks; --max-fails needs "
+                                 "--array, --each or --each-line"
+                               : NULL;
   if (spec->each && spec->each_line)
-    return "use either --each or --each-line";
+    return "an array runs for files or for lines; use either --each or --each-line";
   /* A path such as /dev/fd/63 would name one of infinityd's own files. */
   if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
-    return "--each-line needs the full path of a regular file; save piped lines to a file first";
+    return "the lines need the full path of a regular file; save piped lines to a file first";
   if (spec->kind == INF_PROGRAM_BUILTIN)
     return "a built-in task cannot run as an array";
   if (spec->checkpoint_files[0])
@@ -376,11 +379,13 @@ static const char *
 find_software_conflict (const InfJobSpec *spec)
 {
   if (spec->no_software && (spec->image || spec->with[0]))
-    return "--no-software cannot be combined with --with or --image, which send software";
+    return "the job cannot both send software and use the hosts'; --no-software cannot be combined "
+           "with --with or --image";
   if (inf_job_spec_uses_host_software (spec) && spec->with[0])
-    return "--with cannot add to a program that is installed on the hosts";
+    return "cannot add software to a program that is installed on the hosts; remove --with";
   if (spec->image && spec->with[0])
-    return "--with cannot add to an image; send the files with --input, or rebuild the image";
+    return "cannot add software to an image; send the files with --input instead of --with, or "
+           "rebuild the image";
   if (spec->image && spec->kind == INF_PROGRAM_BUILTIN)
     return "a built-in task cannot run in an image; remove --image";
   return NULL;
@@ -393,7 +398,7 @@ validate_with (const char *item, GError **error)
     return TRUE;
   if (!is_absolute_path (item))
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "invalid --with value '%s': expected a Debian package or a path", item);
+                          "invalid software '%s'; --with expects a Debian package or a path", item);
 
   g_autofree char *folder = g_canonicalize_filename (item, "/");
   if (inf_path_is_within (g_get_home_dir (), folder))

@@ -558,28 +558,33 @@ is_message (InfCauseStyle style)
   return style == INF_CAUSE_STYLE_MESSAGE || style == INF_CAUSE_STYLE_DETAILED;
 }
 
-/* Returns: (transfer full): the advice to retry the job that @cause names with twice its limit */
+/* Returns: (transfer full): twice the limit that @cause reports, as the value of its option */
 static char *
-describe_higher_limit (const InfCause *cause)
+format_doubled_limit (const InfCause *cause)
 {
-  gboolean is_time = cause->code == INF_CAUSE_TIME_LIMIT;
-  const char *option = is_time ? "time-limit" : "memory";
-  const char *unit = is_time ? "s" : "M";
-  guint64 amount
-      = 2 * MAX (is_time ? cause->limit_us / G_USEC_PER_SEC : cause->memory_bytes >> 20, 1);
-  guint64 factor = is_time ? 60 : 1024;
-  const char *const *larger
-      = is_time ? (const char *const[]){ "m", "h", NULL } : (const char *const[]){ "G", NULL };
+  guint64 mib = 2 * (cause->memory_bytes >> 20);
+  guint64 seconds = MAX (cause->limit_us / (G_USEC_PER_SEC / 2), 1);
+
+  if (cause->code == INF_CAUSE_OUT_OF_MEMORY && mib % 1024 == 0)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "G", mib / 1024);
+  if (cause->code == INF_CAUSE_OUT_OF_MEMORY)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "M", mib);
+  if (seconds % 3600 == 0)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "h", seconds / 3600);
+  if (seconds % 60 == 0)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "m", seconds / 60);
+  return g_strdup_printf ("%" G_GUINT64_FORMAT "s", seconds);
+}
+
+/* @cause names its job only if that can be retried. */
+static char *
+describe_higher_limit (const InfCause *cause, const char *option)
+{
+  g_autofree char *limit = format_doubled_limit (cause);
 
   if (!*cause->other)
-    return g_strdup_printf ("raise it with --%s", option);
-  for (; *larger && amount % factor == 0; larger++)
-    {
-      amount /= factor;
-      unit = *larger;
-    }
-  return g_strdup_printf ("run 'infinity job retry --%s %" G_GUINT64_FORMAT "%s %s'", option,
-                          amount, unit, cause->other);
+    return g_strdup_printf ("raise it with %s", option);
+  return g_strdup_printf ("run 'infinity job retry %s %s %s'", option, limit, cause->other);
 }
 
 /* Returns: (transfer full) (nullable): what to do on the command line. The apps offer a button */
@@ -624,8 +629,10 @@ describe_remedy (const InfCause *cause)
   if (cause->code == INF_CAUSE_ABOVE_MAX_COST)
     return g_strdup_printf ("run 'infinity job retry %s' to accept the current prices",
                             cause->other);
-  if (cause->code == INF_CAUSE_TIME_LIMIT || cause->code == INF_CAUSE_OUT_OF_MEMORY)
-    return describe_higher_limit (cause);
+  if (cause->code == INF_CAUSE_TIME_LIMIT)
+    return describe_higher_limit (cause, "--time-limit");
+  if (cause->code == INF_CAUSE_OUT_OF_MEMORY)
+    return describe_higher_limit (cause, "--memory");
   if (cause->code == INF_CAUSE_TOO_MANY_FAILS)
     return g_strdup ("raise it with --max-fails");
   if (cause->code == INF_CAUSE_TOO_FEW_HOSTS)

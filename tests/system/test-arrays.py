@@ -402,7 +402,7 @@ def time_limit_is_per_task(grid):
 def task_over_its_memory(grid):
     write_task(grid, "hungry", "[ $1 != 6 ] || dd if=/dev/zero of=/dev/null bs=300M || exit")
     grid.type("infinity run --array 1-12 --memory 100M ./hungry {}", status=TASKS_FAILED)
-    check_only_failure(grid, "hungry-1", 6, "memory")
+    check_only_failure(grid, "hungry-1", 6, "needed more than 100 MiB")
     check_outputs(grid, "hungry-1", [i for i in numbers(1, 12) if i != 6])
 
 
@@ -616,7 +616,7 @@ esac""")
     grid.control("boot", "oak")
     grid.type(f"infinity job wait {name}-1", status=TASKS_FAILED)
     grid.set_hosting("ash", True)
-    check_only_failure(grid, f"{name}-1", 13, "over its memory")
+    check_only_failure(grid, f"{name}-1", 13, "needed more than 100 MiB")
     check_outputs(grid, f"{name}-1", numbers(1, 12) + numbers(14, 16))
     assert "of discarded work" in grid.type(f"infinity job show {name}-1")
 

@@ -149,8 +149,8 @@ static void
 test_owner_of_host (void)
 {
   grid_assert_prints_on (grid, "elm", "infinity host set --max-time 40s", "*");
-  assert_prints ("sub short 'sleep 0.1' --array 1-60 --time-limit 30s", "");
-  assert_prints ("end short; sub stopped 'sleep 25' --array 1-9%1 --time-limit 30s", "");
+  assert_prints ("sub short 'sleep 0.1 # {}' --array 1-60 --time-limit 30s", "");
+  assert_prints ("end short; sub stopped 'sleep 25 # {}' --array 1-9%1 --time-limit 30s", "");
   grid_await_state (grid, "oak", "stopped-1", "running");
   grid_assert_prints_on (grid, "elm",
                          "infinity host leases -q | xargs -n1 infinity host stop-lease", "*");

@@ -100,4 +100,14 @@ def limits(grid):
     assert "time limit of 1" in printed and "job retry --time-limit 2s sleep-" in printed, printed
 
 
-run_cases({"all": [terminals, failures, undetected_mpi, resource_use, live_log_and_killed_attempts, limits, restarts]}, 2)
+def unused_number(grid):
+    grid.script("plain", "true")
+    grid.script("inner.sh", "echo $SLURM_ARRAY_TASK_ID")
+    grid.script("outer", "./inner.sh")
+    for command, warns in ("./plain", True), ("./plain {}", False), ("./outer", False):
+        printed = grid.type(f"infinity run -q --no-software --array 1-2 {command} 2>&1")
+        expect("the command has no {}" in printed, warns)
+
+
+run_cases({"all": [terminals, failures, undetected_mpi, resource_use, live_log_and_killed_attempts, limits,
+                   unused_number, restarts]}, 2)

@@ -1,6 +1,6 @@
 # Tests that need no display.
 foreach path : ['../libinfinity/client/inf-item',
-    'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
+    'inf-message-text', 'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'plot/inf-axis', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-preview-kind']
   name = fs.name(path)

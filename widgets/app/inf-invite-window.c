@@ -6,6 +6,7 @@
 #include "widgets/app/inf-sharing-switch.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -55,7 +56,7 @@ show_error (InfInviteWindow *self, GError *error)
   /* After cancellation, the window may already be destroyed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   error->message[0] = g_ascii_toupper (error->message[0]);
   gtk_label_set_text (self->error, error->message);
   gtk_stack_set_visible_child_name (self->stack, "form");

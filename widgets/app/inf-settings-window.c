@@ -7,6 +7,7 @@
 #include "widgets/app/inf-keyring.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 #include "widgets/inf-ui-format.h"
 
@@ -66,7 +67,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (reply || !self->service)
     return;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   show_toast (self, error->message);
 }
 
@@ -200,7 +201,7 @@ on_exported (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (!data)
     {
-      g_dbus_error_strip_remote_error (error);
+      inf_message_text_adapt_error (error);
       show_toast (self, error->message);
       return;
     }
@@ -278,7 +279,7 @@ on_left (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_dbus_node1_call_leave_grid_finish (INF_DBUS_NODE1 (source), result, &error)
       || !self->service)
     return;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
     {
       show_toast (self, error->message);

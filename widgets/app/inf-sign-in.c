@@ -7,6 +7,7 @@
 #include "widgets/app/inf-keyring.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -415,7 +416,7 @@ describe_error (const char *page, const char *method, GError *error)
   if (g_strcmp0 (page, "grid") != 0 && g_strcmp0 (page, "share") != 0
       && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
     return _ ("Incorrect passphrase.");
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   return error->message;
 }
 

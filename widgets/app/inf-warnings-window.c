@@ -1,6 +1,7 @@
 #include "widgets/app/inf-warnings-window.h"
 
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -85,8 +86,11 @@ fill_list (InfWarningsWindow *self)
   for (guint i = 0; i < warnings->len; i++)
     {
       const InfWarning *warning = warnings->pdata[i];
+      g_autofree char *text = inf_message_text_adapt (warning->text);
+      /* The apps do what our own commands do, but they cannot administer the system. */
+      const char *fix = g_str_has_prefix (warning->fix, "infinity ") ? "" : warning->fix;
 
-      gtk_box_append (self->list, make_card (warning->title, warning->text, warning->fix));
+      gtk_box_append (self->list, make_card (warning->title, text, fix));
     }
   gtk_stack_set_visible_child_name (self->stack, warnings->len > 0 ? "list" : "empty");
 }

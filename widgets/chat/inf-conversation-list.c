@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 
 #include "libinfinity/client/inf-reply.h"
+#include "widgets/inf-message-text.h"
 
 /* Each refresh queries every node in the grid, so refresh only while the list is visible. */
 #define REFRESH_S 10
@@ -151,7 +152,7 @@ should_report (GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return FALSE;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   return TRUE;
 }
 

@@ -9,6 +9,7 @@
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-list-view.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -72,7 +73,7 @@ show_message (InfFilesPage *self, const char *text)
 static void
 show_error (InfFilesPage *self, GError *error)
 {
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   show_message (self, error->message);
 }
 

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "widgets/inf-file-prompt.h"
+#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -282,7 +283,7 @@ on_reply (GObject *proxy, GAsyncResult *result, gpointer user_data)
 
   if (reply)
     return;
-  g_dbus_error_strip_remote_error (error);
+  inf_message_text_adapt_error (error);
   g_signal_emit (self, error_signal, 0, error->message);
 }
 

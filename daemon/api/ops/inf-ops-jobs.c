@@ -351,7 +351,7 @@ on_client_closed (GObject *client, gboolean has_vanished, GError *error, const c
 
   if (job && job->spec->is_attached && job->outcome != INF_JOB_OUTCOME_DONE
       && job->outcome != INF_JOB_OUTCOME_FAILED && job->outcome != INF_JOB_OUTCOME_CANCELLED)
-    inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "its 'infinity run' was killed",
+    inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "the command that ran it was killed",
                                 NULL, NULL);
 }
 

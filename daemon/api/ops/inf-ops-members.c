@@ -375,7 +375,7 @@ dismiss_when_current (gpointer user_data)
         return G_SOURCE_CONTINUE;
       if (!may_proceed)
         inf_error_set (&error, INF_ERROR_NEEDS_APPROVAL,
-                       "no other node is reachable, so 'infinity grid members' may be out of date, "
+                       "no other node is reachable, so the list of members may be out of date, "
                        "and unlisted members would have to join again; add --force to continue");
     }
   if (!error && !g_cancellable_set_error_if_cancelled (op->cancellable, &error))

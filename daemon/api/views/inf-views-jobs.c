@@ -184,7 +184,7 @@ join_notices (InfNode *node, const InfJob *job, const GArray *shares)
       g_autofree char *age = inf_quantity_format_duration (bill.age_us);
       g_string_append_printf (text,
                               "%sWarning: %s billed %s for a lease that lasted %s. It gets no more "
-                              "of your jobs unless --host names it.",
+                              "of your jobs unless you name it as a host.",
                               text->len > 0 ? "\n" : "", name, billed, age);
     }
   return g_string_free (text, FALSE);

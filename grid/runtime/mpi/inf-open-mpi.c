@@ -12,7 +12,7 @@
 
 #define WHY                                                                                        \
   N_ ("this node can still host jobs, and needs it only for submitting MPI jobs, for "             \
-      "--no-software "                                                                             \
+      "the hosts' software "                                                                       \
       "and for chat")
 #define JOB_NETWORK "10.77.0.0/16"
 

@@ -23,7 +23,7 @@
       "use")
 #define PURPOSE_FOLDER                                                                             \
   N_ ("used to share /job between hosts; otherwise this host runs only single-host jobs and jobs " \
-      "with --separate-folders")
+      "with separate folders")
 #define PURPOSE_DIRECT                                                                             \
   N_ ("used to connect processes directly; otherwise MPI between hosts is slower")
 #define PURPOSE_TLS N_ ("used to encrypt direct sockets; otherwise MPI between hosts is slower")

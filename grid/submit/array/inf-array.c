@@ -326,6 +326,8 @@ fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTask
 
   if (stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
     inf_task_table_set_reason (self->table, row, batch->run->cause->detail);
+  if (stop == INF_TASK_STOP_MEMORY_LIMIT)
+    inf_task_table_set_memory_limit (self->table, &failed, batch->run->cause->memory_bytes);
   g_array_append_val (rows, failed);
   inf_task_table_commit (self->table, rows, NULL);
 }

@@ -195,6 +195,12 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
       take_data (self, record);
       return TRUE;
     }
+  if (is_kind (record, "oom"))
+    {
+      self->exceeded_memory_bytes = MIN (record->numbers[0], G_MAXUINT32) << 20;
+      end_task (self, INF_TASK_STOP_MEMORY_LIMIT);
+      return TRUE;
+    }
   if (is_kind (record, "undone"))
     {
       row->run_us = (gint64)MIN (record->numbers[0], batch->task_limit_us);

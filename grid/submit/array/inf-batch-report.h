@@ -12,6 +12,7 @@
  * @n_saved: how many of them were ended when the runner last requested a checkpoint
  * @n_discarded: the tasks that were interrupted, or dropped from @ended; they took @discarded_us
  * @reasons: position → why the host killed that task
+ * @exceeded_memory_bytes: the limit in the last `oom` record, or 0
  * @is_invalid: whether the host broke the protocol
  *
  * The untrusted records that a batch's task runner has printed; see inf-batch-protocol.h.
@@ -28,6 +29,7 @@ typedef struct
   guint n_discarded;
   gint64 discarded_us;
   GHashTable *reasons;
+  guint64 exceeded_memory_bytes;
   GPtrArray *written_ranges; /* an InfOutputPart for each `wrote` record */
   gboolean is_invalid;
 

@@ -572,6 +572,8 @@ inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **e
     {
       const InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
 
+      if (row->stop == INF_TASK_STOP_MEMORY_LIMIT)
+        inf_task_table_set_memory_limit (table, row, self->report.exceeded_memory_bytes);
       if (row->stop != INF_TASK_STOP_RESOURCE_LIMIT)
         continue;
       const char *reason

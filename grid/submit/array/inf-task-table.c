@@ -262,6 +262,25 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
   view->n_cancelled = counts[INF_ARRAY_TASK_CANCELLED];
 }
 
+/* Returns: (nullable): the last host that got the task */
+static InfJobHost *
+find_host (const InfJob *job, const InfTaskRow *row)
+{
+  const GPtrArray *hosts = job->run.hosts;
+
+  return row->host > 0 && row->host <= hosts->len ? hosts->pdata[row->host - 1] : NULL;
+}
+
+/* Records the memory limit that a task has exceeded. It is the same for all tasks on its host. */
+void
+inf_task_table_set_memory_limit (InfTaskTable *table, const InfTaskRow *row, guint64 limit_bytes)
+{
+  InfJobHost *host = find_host (table->job, row);
+
+  if (host)
+    host->exceeded_memory_bytes = limit_bytes;
+}
+
 /* Records which limit of its host a task has exceeded, in the host's words. */
 void
 inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const char *reason)

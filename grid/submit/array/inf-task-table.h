@@ -67,6 +67,8 @@ gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **erro
 const InfTaskRow **inf_task_table_list_rows (const InfTaskTable *table);
 void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows,
                                InfArrayView *view);
+void inf_task_table_set_memory_limit (InfTaskTable *table, const InfTaskRow *row,
+                                      guint64 limit_bytes);
 void inf_task_table_set_reason (InfTaskTable *table, const InfTaskRow *row, const char *reason);
 GPtrArray *inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows,
                                     const char *state, guint offset, guint limit, guint *ret_total);

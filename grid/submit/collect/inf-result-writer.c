@@ -1075,7 +1075,7 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
   report_abandoned_outputs (job, writing);
   if (is_array && job->attempt > 1 && job->spec->separate_folders && job->spec->nodes != 1)
     inf_result_notice_add (writing->notice,
-                           "Warning: with --separate-folders, a retry removes only the rows that a "
+                           "Warning: with separate folders, a retry removes only the rows that a "
                            "failed task appended on its first host. Check for repeated rows.");
   if (earlier->len > 0 && !job->spec->requeue)
     inf_result_notice_add (writing->notice,

@@ -18,10 +18,10 @@ static const InfField fields[] = {
   { "seen-unix", INF_INT64 (InfJobHost, seen_unix_us) },
   { "cores", INF_UINT32 (InfJobHost, cores) },
   { "run-us", INF_INT64 (InfJobHost, run_us) },
-  { "exceeded-memory-bytes", INF_UINT64 (InfJobHost, exceeded_memory_bytes),
-    .flags = INF_FIELD_OPTIONAL },
   { "network", INF_RECORD (InfJobHost, network, inf_network_use_type) },
   { "fault", INF_UINT32 (InfJobHost, fault), .max = INF_JOB_FAULT_FAILED,
+    .flags = INF_FIELD_OPTIONAL },
+  { "exceeded-memory-bytes", INF_UINT64 (InfJobHost, exceeded_memory_bytes),
     .flags = INF_FIELD_OPTIONAL },
 };
 

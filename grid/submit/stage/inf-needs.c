@@ -65,8 +65,8 @@ check_script (const char *path, const char *stored, gboolean has_software, GErro
            && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job|etc/alternatives)/|[^/])",
                                      interpreter, 0, 0))
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "'%s' needs the interpreter '%s', but with --no-software, jobs can only use host "
-                 "programs installed under /usr",
+                 "'%s' needs the interpreter '%s', but a job without its own software can only use "
+                 "host programs installed under /usr; omit --no-software",
                  path, interpreter);
   else
     return TRUE;

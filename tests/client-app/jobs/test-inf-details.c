@@ -87,6 +87,54 @@ test_action_depends_on_failure (void)
   check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
 }
 
+#define FAILED "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, "
+#define OUT_OF_MEMORY "{'code': <'out-of-memory'>, 'bytes': <@t 33554432>, 'other': <'a-1'>}"
+#define TYPO "{'code': <'exited'>, 'status': <1>, 'error-line': <'bad value; try --seed'>}"
+#define TASKS(cause, error)                                                                        \
+  FAILED "'cause': <{'code': <'" cause "'>, 'found': <@u 10>}>, 'array': <{'tasks': <@u 48>,"      \
+         " 'failed': <@u 10>, 'error-count': <@u 9>, 'error-index': <@u 7>, 'error': <" error      \
+         ">}>}"
+
+static void
+test_limits_can_be_raised (void)
+{
+  const char *memory = FAILED "'cause': <" OUT_OF_MEMORY ">}";
+  const char *time = FAILED "'cause': <{'code': <'time-limit'>, 'us': <@t 3600000000>}>}";
+
+  check (memory, "message", "Needed more than 32 MiB of memory.");
+  check (memory, "action-label", "Re_try with More Memory");
+  check (memory, "advice", "The retry will get 64.0\u00a0MiB.");
+  check (time, "action-label", "Re_try with More Time");
+  check (time, "advice", "The retry will get 2 hours.");
+  check (TASKS ("tasks-failed", OUT_OF_MEMORY), "action", "job.retry-with-more");
+  check ("{'state': <'failed'>, 'cause': <" OUT_OF_MEMORY ">}", "action", "job.edit");
+}
+
+static void
+test_headline_is_first_cause (void)
+{
+  check (TASKS ("tasks-failed", TYPO), "message", "bad value; try --seed");
+  check (TASKS ("first-tasks-failed", TYPO), "advice",
+         "9 tasks failed this way, starting with task 7.\n"
+         "Stopped because the first 10 tasks all failed.\n"
+         "Fix your files and retry, or edit the command.");
+  check (FAILED "'cause': <{'code': <'step-failed'>, 'other': <'fit'>, 'detail': <'no data'>}>}",
+         "message", "Step fit failed: no data.");
+  check (FAILED "'cause': <{'code': <'no-other-hosts'>, 'then': <{'code': <'hosts-busy'>}>,"
+                " 'first': <{'code': <'host-stopped'>, 'host': <'elm'>}>}>}",
+         "message", "Host elm stopped the job.");
+}
+
+static void
+test_advice_names_no_option (void)
+{
+  const char *job = FAILED "'cause': <{'code': <'missing-software'>, 'missing': <['x']>,"
+                           " 'advice': <'x was not sent; add it with --with'>}>}";
+
+  check (job, "advice", "Details: x was not sent\nCheck the end of the output for error messages.");
+  check (job, "status", "Failed · The program needs software that was not sent; x was not sent.");
+}
+
 static void
 test_usage (void)
 {
@@ -126,6 +174,9 @@ main (int argc, char **argv)
   g_test_add_func ("/job-details/progress-is-bounded", test_progress_is_bounded);
   g_test_add_func ("/job-details/steps", test_steps);
   g_test_add_func ("/job-details/action-depends-on-failure", test_action_depends_on_failure);
+  g_test_add_func ("/job-details/limits-can-be-raised", test_limits_can_be_raised);
+  g_test_add_func ("/job-details/headline-is-first-cause", test_headline_is_first_cause);
+  g_test_add_func ("/job-details/advice-names-no-option", test_advice_names_no_option);
   g_test_add_func ("/job-details/usage", test_usage);
   g_test_add_func ("/job-details/retry-and-silence", test_retry_and_silence);
   return g_test_run ();

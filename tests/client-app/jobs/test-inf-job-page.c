@@ -176,6 +176,57 @@ test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointe
 }
 
 static void
+run_out_of_memory (InfClientFixture *fixture, guint limit_mib)
+{
+  g_autofree char *failure = g_strdup_printf (
+      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, 'can-extend': <false>,"
+      " 'cause': <{'code': <'out-of-memory'>, 'host': <'elm'>, 'bytes': <@t %u>}>}",
+      limit_mib << 20);
+
+  inf_jobs_scenario_tell (fixture->node, RUNNING, failure);
+}
+
+static void
+test_retry_with_more_memory (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_desktop_node_answer (
+      fixture->node, "Node1.ListPeers",
+      g_variant_new_parsed (
+          "([{'name': <'elm'>, 'state': <'alive'>, 'hosting': <true>,"
+          " 'memory-bytes': <@t 50331648>},"
+          " {'name': <'yew'>, 'state': <'alive'>, 'memory-bytes': <@t 900000000>}],)"));
+  run_out_of_memory (fixture, 32);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The retry will get 48"));
+  inf_client_fixture_shoot (fixture, "job-out-of-memory");
+  inf_gui_test_click (fixture->root, "Re_try with More Memory");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry"));
+  g_assert_nonnull (strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Retry"),
+                            "'memory-bytes': <uint64 50331648>"));
+  run_out_of_memory (fixture, 48);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No node offers more memory"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "More Memory"));
+}
+
+static void
+test_typo_in_array (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, 'can-extend': <false>,"
+      " 'cause': <{'code': <'tasks-failed'>}>, 'array': <{'tasks': <@u 8>, 'done': <@u 5>,"
+      " 'failed': <@u 3>, 'map': <'ddfdfdfd'>, 'group-size': <@u 1>, 'error-count': <@u 3>,"
+      " 'error-index': <@u 3>, 'error': <{'code': <'exited'>, 'status': <1>,"
+      " 'error-line': <'ZeroDivisionError: division by zero'>}>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 tasks failed this way"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Retry Failed"));
+  inf_client_fixture_shoot (fixture, "job-typo");
+  inf_gui_test_click (fixture->root, "_Edit Job");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec"));
+}
+
+static void
 test_job_stopped_by_owner (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
@@ -588,6 +639,8 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
   INF_CLIENT_TEST ("/job-page/last-checkpoint", test_last_checkpoint);
   INF_CLIENT_TEST ("/job-page/cancelled-job", test_cancelled_job);
+  INF_CLIENT_TEST ("/job-page/retry-with-more-memory", test_retry_with_more_memory);
+  INF_CLIENT_TEST ("/job-page/typo-in-array", test_typo_in_array);
   INF_CLIENT_TEST ("/job-page/stopped-by-owner", test_job_stopped_by_owner);
   INF_CLIENT_TEST ("/job-page/sidebar-returns-to-list", test_sidebar_returns_to_list);
   INF_CLIENT_TEST ("/job-page/unknown-job", test_unknown_job);

@@ -469,6 +469,51 @@ test_snakefile_selects_workflow (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_refusal_offers_workflow (InfClientFixture *fixture, gconstpointer data)
+{
+  g_free (make_file (fixture, "all.sh", "sbatch step.sh\n"));
+  inf_desktop_node_fail (fixture->node, "Jobs1.Submit",
+                         "'all.sh' calls sbatch, which works only in a workflow; add --workflow");
+  open_ready (fixture);
+  select_task (fixture, "own");
+  drop (fixture, fixture->dir);
+  INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "all.sh"));
+  inf_gui_test_click (fixture->root, "_Run");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Run as a Workflow"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "works only in a workflow"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "--workflow"));
+  inf_client_fixture_shoot (fixture, "submit-refusal");
+
+  inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full");
+  inf_gui_test_click (fixture->root, "Run as a Workflow");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the disk is full"));
+  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Submit"),
+                            "'workflow': <true>"));
+  type (fixture, "Command", "true");
+  g_assert_false (inf_gui_test_shows (fixture->root, "the disk is full"));
+}
+
+static void
+test_number_is_passed (InfClientFixture *fixture, gconstpointer data)
+{
+  g_free (make_file (fixture, "sim.sh", "echo $1\n"));
+  open_ready (fixture);
+  select_task (fixture, "own");
+  drop (fixture, fixture->dir);
+  INF_GUI_WAIT (has_planned (fixture, "['sim.sh']"));
+  type (fixture, "Run", "3");
+  type (fixture, "Numbers", "5-9");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "First command: bash sim.sh 5"));
+  g_assert_true (has_planned (fixture, "['sim.sh', '{}']"));
+  inf_client_fixture_shoot (fixture, "submit-numbers");
+  type (fixture, "Run", "0");
+  INF_GUI_WAIT (has_planned (fixture, "['sim.sh']"));
+  type (fixture, "Run", "3");
+  type (fixture, "Command", "bash sim.sh");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Every task runs the same command"));
+}
+
+static void
 test_recent_project (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *script = make_script (fixture, "--partition=short");
@@ -512,6 +557,7 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
   inf_gui_test_click (fixture->root, "Run a program");
   type (fixture, "Command", "true");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cannot find <libmesh.so>"));
+  expand (fixture, "Advanced");
   INF_GUI_WAIT (has_planned (fixture, "/bin/true'>"));
 
   inf_desktop_node_fail (fixture->node, "Jobs1.Preview", NULL);
@@ -528,6 +574,7 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sim · 2 packages · 1.2\u00a0GiB"));
   expand (fixture, "Software to Send");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "bash, libc6"));
+  gtk_widget_grab_focus (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "bash, libc6"));
   inf_client_fixture_shoot (fixture, "submit-software");
 
   /* Run waits for the software. An edit during that time cancels it. */
@@ -781,6 +828,8 @@ main (int argc, char **argv)
        test_script_in_repository_opens_without_question);
   ADD ("approvals-can-be-withdrawn", test_approvals_can_be_withdrawn);
   ADD ("snakefile-selects-workflow", test_snakefile_selects_workflow);
+  ADD ("refusal-offers-workflow", test_refusal_offers_workflow);
+  ADD ("number-is-passed", test_number_is_passed);
   ADD ("recent-project", test_recent_project);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);

@@ -314,7 +314,7 @@ test_software_options_are_validated (void)
     { "'program': <'a'>, 'with': <['bc']>, 'image': <'/i'>", "cannot add to an image" },
     { "'program': <'taskadd'>, 'image': <'/i'>", "built-in task" },
     { "'program': <'a'>, 'image': <'i.tar'>", "not an absolute path" },
-    { "'program': <'/a'>, 'with': <['../lib']>", "invalid --with value" },
+    { "'program': <'/a'>, 'with': <['../lib']>", "invalid software" },
     { "'program': <'/a'>, 'with': <['/']>", "home directory" },
     { "'program': <'/a'>, 'software-env': <['PATH']>", "NAME=VALUE" },
     { "'program': <'/a'>, 'cpus-per-rank': <@u 1025>", "'cpus-per-rank'" },
