@@ -50,12 +50,14 @@ inf_message_text_adapt (const char *message)
       const char *clause = parts[i + 1];
 
       /* Of the separators around omitted clauses, the strongest stays. */
-      if (!separator || rank_separator (parts[i]) > rank_separator (separator))
+      if (separator && *separator == '.' && *parts[i] == '\n')
+        separator = ".\n";
+      else if (!separator || rank_separator (parts[i]) > rank_separator (separator))
         separator = parts[i];
       if (is_for_terminal (clause))
         continue;
       g_string_append (text, separator);
-      gboolean starts_sentence = *separator == '.' && separator != parts[i];
+      gboolean starts_sentence = *separator == '.' && strchr (";,", *parts[i]);
       g_autofree char *copy = g_strdup (clause);
       if (starts_sentence)
         *copy = g_ascii_toupper (*copy);

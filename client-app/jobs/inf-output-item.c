@@ -14,7 +14,7 @@
 
 G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, G_TYPE_OBJECT)
 
-/* Returns (transfer full) a text such as "13 bytes from elm ". */
+/* Returns (transfer full) a text such as "13 bytes from elm". */
 char *
 inf_output_item_describe (InfOutputItem *self)
 {

@@ -305,6 +305,15 @@ describe_stop (const InfJob *job, const InfTaskRow *row)
   if (row->stop == INF_TASK_STOP_RESOURCE_LIMIT)
     return g_strdup (g_environ_getenv (job->tasks.reasons, key)
                          ?: "too much memory, disk space or processes; try a larger --memory");
+  if (row->stop == INF_TASK_STOP_MEMORY_LIMIT)
+    {
+      const InfJobHost *host = find_host (job, row);
+      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){
+          INF_CAUSE_OUT_OF_MEMORY, .memory_bytes = host ? host->exceeded_memory_bytes : 0,
+          .other = job->name });
+
+      return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+    }
   if (row->stop == INF_TASK_STOP_CRASH)
     return g_strdup ("killed the task runner");
   return NULL;

@@ -574,7 +574,9 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sim · 2 packages · 1.2\u00a0GiB"));
   expand (fixture, "Software to Send");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "bash, libc6"));
-  gtk_widget_grab_focus (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "bash, libc6"));
+  gtk_widget_grab_focus (inf_gui_test_find (
+      inf_gui_test_find (fixture->root, ADW_TYPE_EXPANDER_ROW, "Software to Send"),
+      ADW_TYPE_ACTION_ROW, "2 packages"));
   inf_client_fixture_shoot (fixture, "submit-software");
 
   /* Run waits for the software. An edit during that time cancels it. */
