@@ -1,5 +1,6 @@
 #include "widgets/files/inf-transfer-item.h"
 
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -69,6 +70,7 @@ static char *
 format_status (const InfTransferItem *self)
 {
   g_autofree char *size = inf_ui_format_size (self->view.size_bytes);
+  g_autofree char *message = inf_message_text_adapt (self->view.message);
 
   switch (self->view.state)
     {
@@ -80,7 +82,7 @@ format_status (const InfTransferItem *self)
     case INF_TRANSFER_CANCELLED:
       return g_strdup (_ ("Cancelled"));
     case INF_TRANSFER_FAILED:
-      return g_strdup_printf (_ ("Failed: %s"), self->view.message);
+      return g_strdup_printf (_ ("Failed: %s"), message);
     case INF_TRANSFER_DONE:
       return format_success (self);
     default:

@@ -311,7 +311,7 @@ test_software_options_are_validated (void)
     { "'program': <'a'>, 'image': <'/i'>, 'no-software': <true>", "--no-software" },
     { "'program': <'/a'>, 'with': <['bc']>, 'no-software': <true>", "--no-software" },
     { "'program': <'a'>, 'with': <['bc']>", "installed on the hosts" },
-    { "'program': <'a'>, 'with': <['bc']>, 'image': <'/i'>", "cannot add to an image" },
+    { "'program': <'a'>, 'with': <['bc']>, 'image': <'/i'>", "cannot add software to an image" },
     { "'program': <'taskadd'>, 'image': <'/i'>", "built-in task" },
     { "'program': <'a'>, 'image': <'i.tar'>", "not an absolute path" },
     { "'program': <'/a'>, 'with': <['../lib']>", "invalid software" },
