@@ -90,12 +90,15 @@ inf_array_report_failures (const InfJobView *job)
 
       g_string_append_printf (text, "%s\n", safe);
     }
-  g_string_append_printf (text, "Tasks: %s. See 'infinity job tasks %s%s'.\n", counts, name,
+  g_string_append_printf (text, "Tasks: %s. See 'infinity job tasks %s%s'.", counts, name,
                           job->array.n_failed > 0 ? " --failed" : "");
-  g_string_append_printf (text, "Run the %s tasks with 'infinity job retry %s'.",
-                          job->array.n_failed == 0      ? "cancelled"
-                          : job->array.n_cancelled == 0 ? "failed"
-                                                        : "failed and cancelled",
-                          name);
+  /* These errors end with the command that raises their limit. */
+  if (!inf_cause_is (job->array.error, INF_CAUSE_OUT_OF_MEMORY)
+      && !inf_cause_is (job->array.error, INF_CAUSE_TIME_LIMIT))
+    g_string_append_printf (text, "\nRun the %s tasks with 'infinity job retry %s'.",
+                            job->array.n_failed == 0      ? "cancelled"
+                            : job->array.n_cancelled == 0 ? "failed"
+                                                          : "failed and cancelled",
+                            name);
   inf_terminal_message_wrapped (text->str);
 }

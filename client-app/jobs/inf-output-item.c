@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-picture-name.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <gio/gunixoutputstream.h>
@@ -14,15 +15,14 @@
 
 G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, G_TYPE_OBJECT)
 
-/* Returns (transfer full) a text such as "13 bytes from elm · checksum matches". */
+/* Returns (transfer full) a text such as "13 bytes from elm". */
 char *
 inf_output_item_describe (InfOutputItem *self)
 {
   g_autofree char *size = inf_ui_format_size (self->view->size_bytes);
   const char *host = self->view->host;
-  g_autofree char *text = *host ? g_strdup_printf (_ ("%s from %s"), size, host) : g_strdup (size);
 
-  return g_strjoin (" · ", text, self->check, NULL);
+  return *host ? g_strdup_printf (_ ("%s from %s"), size, host) : g_strdup (size);
 }
 
 static gboolean
@@ -113,7 +113,7 @@ inf_output_item_open (gpointer item, GCancellable *cancellable, GError **error)
   g_autoptr (GOutputStream) stream = g_unix_output_stream_new (fd, FALSE);
   if (copy_parts (self, stream, self->view->size_bytes, cancellable, error))
     return inf_untrusted_file_new_take (g_steal_fd (&fd), self->view->name, error);
-  g_dbus_error_strip_remote_error (*error);
+  inf_message_text_adapt_error (*error);
   return NULL;
 }
 

@@ -8,6 +8,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -338,7 +339,7 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
         spec->kind = INF_PROGRAM_INSTALLED;
       if (!inf_activation_pass_variables (spec, (const char *const *)self->form->environment,
                                           &error))
-        add_error (self, "env", g_strdup (error->message));
+        add_error (self, "env", inf_message_text_adapt (error->message));
       return;
     }
   if (!*prefix)
@@ -347,7 +348,7 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
     return;
   if (!inf_activation_put (spec, (const char *const *)self->form->environment, &error))
     add_error (self, error->code == INF_ERROR_DENIED ? "env" : "activate",
-               g_strdup (error->message));
+               inf_message_text_adapt (error->message));
   else if (*program && !inf_activation_resolve_programs (spec, NULL))
     add_error (self, strchr (spec->program, '/') ? NULL : "program",
                g_strdup (_ ("Program not found. Check its name and the environment.")));
@@ -428,7 +429,7 @@ build_spec (InfJobDraft *self)
   inf_set_strv (&spec->args, g_strv_builder_end (args));
   write_project (self, spec);
   if (!self->problem && !inf_record_validate (&inf_job_spec_type, spec, &error))
-    add_error (self, NULL, g_strdup (error->message));
+    add_error (self, NULL, inf_message_text_adapt (error->message));
   return is_checked && !self->problem ? g_steal_pointer (&spec) : NULL;
 }
 
@@ -478,6 +479,8 @@ summarize (InfJobDraft *self)
   append_count (text, ngettext ("%u process", "%u processes", ranks), ranks);
   if (inf_job_field_is_on (inf_job_draft_get (self, "internet")))
     g_string_append_printf (text, " · %s", _ ("internet access"));
+  guint n_inputs = self->is_program ? count_inputs (self) : 0;
+  append_count (text, ngettext ("%u input", "%u inputs", n_inputs), n_inputs);
   append_count (text, ngettext ("%u other setting", "%u other settings", n_others), n_others);
   if (hidden->len > 0)
     /* Translators: %s is a list of keys of a job file */
@@ -796,6 +799,46 @@ check_for_script (InfJobDraft *self)
     g_signal_emit (self, script_chosen_signal, 0);
 }
 
+/* Passes the number of a task as its last argument, unless the command uses it already. Unlike a
+ * file, it is not passed by default, because job scripts and other programs read a variable. */
+static void
+add_number (InfJobDraft *self)
+{
+  const char *args = inf_job_draft_get (self, "args");
+  gboolean has_command = !self->is_own || *inf_job_draft_get (self, "program");
+
+  if (!self->is_program || !has_command || is_script (self) || inf_job_field_uses_number (args))
+    return;
+  g_autofree char *with_number = g_strconcat (args, *args ? " " : "", "{}", NULL);
+  set_value (self, "args-without-number", args);
+  set_value (self, "args", with_number);
+}
+
+/* Undoes add_number(), unless the user has edited the arguments since. */
+static void
+remove_number (InfJobDraft *self)
+{
+  const char *before = g_hash_table_lookup (self->form->values, "args-without-number");
+
+  if (!before)
+    return;
+  g_autofree char *with_number = g_strconcat (before, *before ? " " : "", "{}", NULL);
+  if (g_str_equal (inf_job_draft_get (self, "args"), with_number))
+    set_value (self, "args", before);
+  g_hash_table_remove (self->form->values, "args-without-number");
+}
+
+/* Sets a command that the user has not typed. */
+void
+inf_job_draft_suggest_command (InfJobDraft *self, const char *command)
+{
+  set_command (self, command);
+  if (runs_as (self, "array"))
+    add_number (self);
+  update (self);
+  check_for_script (self);
+}
+
 /* Another project folder starts a new job, and so does another program after a job script. */
 void
 inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
@@ -813,6 +856,10 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
     is_program = set_command (self, text);
   else
     set_value (self, field, text);
+  if (g_str_equal (field, "run"))
+    remove_number (self);
+  if (g_str_equal (field, "run") && runs_as (self, "array"))
+    add_number (self);
   /* The counts belong to the earlier choice, but an array repeats a loaded job as it is. */
   if (!runs_as (self, run) && !(is_array (self) && self->form->is_loaded))
     {
@@ -853,7 +900,7 @@ inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *prob
   g_autofree char *current = inf_job_draft_dup_program (self);
   if (!g_str_equal (current, path))
     set_program (self, path);
-  inf_set_string (&self->form->script_problem, g_strdup (problem));
+  inf_set_string (&self->form->script_problem, inf_message_text_adapt (problem));
   update (self);
 }
 
@@ -1190,6 +1237,9 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec, const char *notic
 void
 inf_job_draft_load_script (InfJobDraft *self, const InfJobSpec *spec, const char *notice)
 {
+  /* A job script gets its number from a variable. */
+  remove_number (self);
+  update_command (self);
   g_autofree char *program = g_strdup (inf_job_draft_get (self, "program"));
   g_autofree char *command = g_strdup (inf_job_draft_get (self, "command"));
 

@@ -63,7 +63,8 @@ enum
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
   /* Any code may have these fields. They are omitted if they are unset. */
-  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | REMEDY | VALUE | THEN | ERROR_LINE,
+  OPTIONAL
+  = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | OTHER | REMEDY | VALUE | THEN | ERROR_LINE,
 };
 
 static const InfField fields[] = {
@@ -557,6 +558,35 @@ is_message (InfCauseStyle style)
   return style == INF_CAUSE_STYLE_MESSAGE || style == INF_CAUSE_STYLE_DETAILED;
 }
 
+/* Returns: (transfer full): twice the limit that @cause reports, as the value of its option */
+static char *
+format_doubled_limit (const InfCause *cause)
+{
+  guint64 mib = 2 * (cause->memory_bytes >> 20);
+  guint64 seconds = MAX (cause->limit_us / (G_USEC_PER_SEC / 2), 1);
+
+  if (cause->code == INF_CAUSE_OUT_OF_MEMORY && mib % 1024 == 0)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "G", mib / 1024);
+  if (cause->code == INF_CAUSE_OUT_OF_MEMORY)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "M", mib);
+  if (seconds % 3600 == 0)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "h", seconds / 3600);
+  if (seconds % 60 == 0)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT "m", seconds / 60);
+  return g_strdup_printf ("%" G_GUINT64_FORMAT "s", seconds);
+}
+
+/* @cause names its job only if that can be retried. */
+static char *
+describe_higher_limit (const InfCause *cause, const char *option)
+{
+  g_autofree char *limit = format_doubled_limit (cause);
+
+  if (!*cause->other)
+    return g_strdup_printf ("raise it with %s", option);
+  return g_strdup_printf ("run 'infinity job retry %s %s %s'", option, limit, cause->other);
+}
+
 /* Returns: (transfer full) (nullable): what to do on the command line. The apps offer a button */
 static char *
 describe_remedy (const InfCause *cause)
@@ -600,7 +630,9 @@ describe_remedy (const InfCause *cause)
     return g_strdup_printf ("run 'infinity job retry %s' to accept the current prices",
                             cause->other);
   if (cause->code == INF_CAUSE_TIME_LIMIT)
-    return g_strdup ("raise it with --time-limit");
+    return describe_higher_limit (cause, "--time-limit");
+  if (cause->code == INF_CAUSE_OUT_OF_MEMORY)
+    return describe_higher_limit (cause, "--memory");
   if (cause->code == INF_CAUSE_TOO_MANY_FAILS)
     return g_strdup ("raise it with --max-fails");
   if (cause->code == INF_CAUSE_TOO_FEW_HOSTS)

@@ -151,7 +151,7 @@ static const InfField job_fields[] = {
     .help = "The same directory once all output files are copied; otherwise empty" },
   { "script-notice", INF_STRING (InfJobView, script_notice),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE,
-    .help = "The directives of a job script that the node has ignored or changed" },
+    .help = "The directives that were ignored or changed, and warnings about the command" },
   { "notice", INF_STRING (InfJobView, notice),
     .help = "Warnings about missing, replaced or unwritable files, one per line" },
   { "delivery", INF_ENUM (InfJobView, delivery, delivery_names),
@@ -232,23 +232,6 @@ inf_job_view_get_elapsed_us (const InfJobView *job)
   if (run_us == 0)
     run_us = MAX (end_unix - job->started_unix, 1);
   return job->earlier_us + run_us;
-}
-
-/* Returns: the time between the end of the program and the moment when the submitter learned of it,
- *   or 0 if the program has not ended */
-gint64
-inf_job_view_get_absence_us (const InfJobView *job)
-{
-  gint64 run_us = inf_job_view_get_run_us (job);
-
-  for (guint i = 0; run_us > 0 && job->state_times && i < job->state_times->len; i++)
-    {
-      const InfStateTimesView *times = job->state_times->pdata[i];
-
-      if (times->state == INF_JOB_RUNNING && times->end_unix > times->begin_unix)
-        return MAX (times->end_unix - times->begin_unix - run_us - job->suspended_us, 0);
-    }
-  return 0;
 }
 
 /* Returns: (nullable): the tasks of an array or the steps of a workflow; %NULL for other jobs */

@@ -146,6 +146,5 @@ char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
 char *inf_job_view_describe_workflow (const InfJobView *job);
 gint64 inf_job_view_get_run_us (const InfJobView *job);
 gint64 inf_job_view_get_elapsed_us (const InfJobView *job);
-gint64 inf_job_view_get_absence_us (const InfJobView *job);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobView, inf_record_unref)

@@ -321,6 +321,7 @@ static void
 fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTaskStop stop)
 {
   g_autoptr (GArray) rows = g_array_new (FALSE, FALSE, sizeof *row);
+  g_autofree char *limit_mib = NULL;
   InfTaskRow failed = { .position = row->position,
                         .host = batch->host,
                         .exit_status = -1,
@@ -329,6 +330,11 @@ fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTask
 
   if (stop == INF_TASK_STOP_RESOURCE_LIMIT && batch->run->cause)
     failed.line = batch->run->cause->detail;
+  if (stop == INF_TASK_STOP_MEMORY_LIMIT)
+    {
+      limit_mib = g_strdup_printf ("%" G_GUINT64_FORMAT, batch->run->cause->memory_bytes >> 20);
+      failed.line = limit_mib;
+    }
   g_array_append_val (rows, failed);
   inf_task_table_commit (self->table, rows, NULL);
 }

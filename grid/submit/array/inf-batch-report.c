@@ -201,6 +201,13 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
       take_data (self, record);
       return TRUE;
     }
+  if (is_kind (record, "oom"))
+    {
+      g_autofree char *limit_mib = g_strdup_printf ("%" G_GUINT64_FORMAT, record->numbers[0]);
+
+      end_task (self, INF_TASK_STOP_MEMORY_LIMIT, limit_mib);
+      return TRUE;
+    }
   if (is_kind (record, "undone"))
     {
       row->run_us = (gint64)MIN (record->numbers[0], batch->task_limit_us);

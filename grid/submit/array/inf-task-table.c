@@ -269,11 +269,21 @@ explain_failure (const InfJob *job, const InfTaskRow *row)
       cause.error_line = row->line;
     }
   else if (row->stop == INF_TASK_STOP_TIME_LIMIT)
-    cause = (InfCause){ .code = INF_CAUSE_TIME_LIMIT, .limit_us = job->spec->time_limit_us };
+    cause = (InfCause){ .code = INF_CAUSE_TIME_LIMIT,
+                        .limit_us = job->spec->time_limit_us,
+                        .other = job->name };
+  else if (row->stop == INF_TASK_STOP_MEMORY_LIMIT)
+    {
+      guint64 limit_mib = MIN (g_ascii_strtoull (row->line ?: "", NULL, 10), G_MAXUINT32);
+
+      cause = (InfCause){ .code = INF_CAUSE_OUT_OF_MEMORY,
+                          .memory_bytes = limit_mib << 20,
+                          .other = job->name };
+    }
   else if (row->stop == INF_TASK_STOP_CRASH)
     cause.detail = "killed the task runner";
   else if (!row->line)
-    cause.detail = "too much memory, disk space or processes";
+    cause.detail = "it exceeded a limit of its host";
   return inf_cause_copy (&cause);
 }
 

@@ -17,7 +17,7 @@
  * @state: an #InfArrayTaskState
  * @stop: an #InfTaskStop. A queued task with one was running when an earlier batch was killed
  * @line: (nullable): its answer if it is done, or its error if it has failed; see #InfTaskLines.
- *   The table or the batch's report owns it
+ *   For %INF_TASK_STOP_MEMORY_LIMIT, that limit in MiB. The table or the batch's report owns it
  * @error_hash: of @line, if the task has failed
  *
  * One task. The members before @line are stored in this machine's byte order, because they are

@@ -76,20 +76,19 @@ test_changing_reason_is_printed_once_a_minute (void)
   assert_messages (steps, "Waiting: 0 s.\nWaiting: 60 s.\n");
 }
 
+/* The submitter may learn of the end much later. */
 static void
 test_absence_is_not_running_time (void)
 {
-  g_autoptr (GPtrArray) usage = g_ptr_array_new (), steps = g_ptr_array_new ();
-  const InfJobView job = { .usage = usage, .state_times = steps };
+  g_autoptr (GPtrArray) usage = g_ptr_array_new ();
+  InfJobView job = { .usage = usage, .started_unix = 100, .finished_unix = 900 };
   InfUsageView hosts[] = { { .run_us = 18 }, { .run_us = 20 } };
-  InfStateTimesView running = { INF_JOB_RUNNING, .begin_unix = 100 };
 
   g_ptr_array_add (usage, &hosts[0]);
   g_ptr_array_add (usage, &hosts[1]);
-  g_ptr_array_add (steps, &running);
-  g_assert_cmpint (inf_job_view_get_absence_us (&job), ==, 0);
-  running.end_unix = 900;
-  g_assert_cmpint (inf_job_view_get_absence_us (&job), ==, 780);
+  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 20);
+  job.earlier_us = 7;
+  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 27);
 }
 
 static void
