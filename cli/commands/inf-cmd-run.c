@@ -32,7 +32,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LEASES_TIMEOUT_US (2 * G_TIME_SPAN_SECOND)
+#define LEASES_TIMEOUT_US (5 * G_TIME_SPAN_SECOND)
 #define LEASES_POLL_US (10 * G_TIME_SPAN_MILLISECOND)
 #define HOSTS_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
 #define ARRAY_INPUT_REASON "the tasks of an array cannot read it; use --each-line FILE for a list"

@@ -93,13 +93,17 @@ static char *
 explain_exit (const InfCause *cause, const char *printed)
 {
   gboolean has_line = *cause->error_line != '\0';
-  gboolean has_crashed = has_line && !strstr (cause->detail, cause->error_line);
+  gboolean is_quote = has_line && strstr (cause->detail, cause->error_line);
   const char *separator = *cause->advice ? "; " : "";
   InfCause status = *cause;
 
-  if (has_crashed && *cause->detail)
+  /* Without an error line, only the detail can name an abort, or quote the standard output. */
+  if (!has_line)
+    return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+  /* The error line is then the name of a signal, which the detail explains. */
+  if (!is_quote && *cause->detail)
     return g_strconcat (cause->detail, separator, cause->advice, NULL);
-  if (has_line && !was_printed (cause->error_line, printed))
+  if (!was_printed (cause->error_line, printed))
     return g_strconcat (cause->error_line, separator, cause->advice, NULL);
   status.detail = "";
   return inf_cause_explain (&status, INF_CAUSE_STYLE_MESSAGE);
@@ -172,9 +176,8 @@ append_result (GString *text, const InfJobView *job)
   else if (*job->result && has_outputs (job->result))
     {
       g_autofree char *folder = format_folder (*job->copied_to ? job->copied_to : job->result);
-      g_autofree char *sentence = g_strconcat ("Output files are in ", folder, NULL);
 
-      append_part (text, sentence, "");
+      g_string_append_printf (text, "\nOutput files are in %s", folder);
     }
 }
 

@@ -698,7 +698,10 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   g_autofree char *reason = inf_text_make_safe (job->reason);
   g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
   g_autofree char *inputs = format_inputs (plan);
+  InfPlanView without_hosts = *plan;
 
+  without_hosts.is_busy = TRUE;
+  g_autofree char *estimate = format_rate (&without_hosts);
   if (!plan->is_possible)
     inf_terminal_message ("Submitted %s. Waiting for %s: %s.%s", name,
                           inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits"
@@ -713,7 +716,7 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   else if (has_planned_hosts (job, plan))
     inf_terminal_message ("Submitted %s to %s.%s", name, text, inputs);
   else
-    inf_terminal_message ("Submitted %s.%s", name, inputs);
+    inf_terminal_message ("Submitted %s, %s.%s", name, estimate, inputs);
   print_plan_warnings (plan);
   if (plan->is_possible && plan->n_tasks > 0 && !has_dependencies)
     print_unattended (plan, job);

@@ -272,8 +272,7 @@ on_candidates_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
     select_task (self, self->first_candidate, TRUE);
 }
 
-/* Selects the first failed task of the @n_candidates from @position on, or else the first of them.
- */
+/* Selects the first failed task of the @n_candidates from @position on, or else the first one. */
 static void
 search (InfArrayPanel *self, guint position, guint n_candidates)
 {

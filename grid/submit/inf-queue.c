@@ -506,7 +506,7 @@ warn_of_unused_number (InfJobFindings *findings)
   const char *earlier = findings->script_notice ?: "";
   char *notice = g_strconcat (earlier, *earlier ? " " : "",
                               "Warning: the command has no {} for the task's number. Unless the "
-                              "program reads SLURM_ARRAY_TASK_ID, all tasks do the same.",
+                              "program reads SLURM_ARRAY_TASK_ID, all tasks do the same work.",
                               NULL);
 
   inf_set_string (&findings->script_notice, notice);

@@ -627,8 +627,7 @@ inf_job_script_list_shell_scripts (const InfJobSpec *spec)
   return g_strv_builder_end (names);
 }
 
-/* Returns: whether inf_job_script_check_job() refuses the job because it is not a workflow. Blocks
- */
+/* Returns: whether inf_job_script_check_job() refuses the job for not being a workflow. Blocks */
 gboolean
 inf_job_script_needs_workflow (const InfJobSpec *spec)
 {

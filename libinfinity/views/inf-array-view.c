@@ -23,7 +23,7 @@ static const InfField array_fields[] = {
   { "discarded-us", INF_INT64 (InfArrayView, discarded_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The running time of those tasks, as far as it is known" },
   { "error", INF_CAUSE (InfArrayView, error),
-    .help = "The most common cause among the failed tasks; empty if none has failed" },
+    .help = "The most common cause among the failed tasks, or that of the first failed step" },
   { "error-count", INF_UINT32 (InfArrayView, n_errors), .help = "How many tasks have that cause" },
   { "error-index", INF_UINT32 (InfArrayView, error_index), .help = "The index of the first one" },
   { "error-position", INF_UINT32 (InfArrayView, error_position),

@@ -52,7 +52,7 @@ def failures_that_are_not_the_hosts(grid):
 
 
 def tasks_fail_everywhere(grid):
-    job = submit(grid, "echo $1 >>rows; exit 3", "--array 1-24")
+    job = submit(grid, "echo $1 >>rows; exit 3", "--array 1-24 --max-fails 99")
     grid.finish(job, 123)
     expect(sorted(map(int, grid.read("rows").split())), numbers(1, 24))
 

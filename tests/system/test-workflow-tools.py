@@ -54,7 +54,7 @@ def expect(case, command, *patterns):
 
 
 def check_snakemake(case, command):
-    expect(case, f"{command} && cat total.txt", "^30$", r"Job .*\b5 steps")
+    expect(case, f"{command} && cat total.txt", "^30$", r"Workflow: .*\b5 steps")
     expect(case, command, "Nothing to be done")
     # Only the Snakefile names this program.
     case.type("sed -i 's/\"awk/\"xmllint --version; awk/' Snakefile")
@@ -74,7 +74,7 @@ def debian_snakemake(case):
 
 def check_sum(case, heading, first=""):
     command = first + read_recipe(case, heading)[0]
-    expect(case, command, "^30$", r"Job .*\b4 steps")
+    expect(case, command, "^30$", r"Workflow: .*\b4 steps")
     expect(case, command, "^30$")
 
 
@@ -92,7 +92,7 @@ def parsl(case):
 
 def batchtools(case):
     command = read_recipe(case, "batchtools")[0]
-    expect(case, command, "^30$", r"Job .*\b4 steps")
+    expect(case, command, "^30$", r"Workflow: .*\b4 steps")
     expect(case, command, "^30$", r"(?s)\A(?!.*Submitting)")
 
 

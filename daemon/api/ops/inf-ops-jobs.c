@@ -3,6 +3,7 @@
 #include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/inf-picture-name.h"
 #include "common/inf-wire.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
@@ -519,6 +520,19 @@ is_own_file (const char *path)
 }
 
 static gboolean
+has_picture (const InfFileList *list)
+{
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      const InfTreeEntry *file = list->files->pdata[i];
+
+      if (inf_is_picture_name (file->path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
 list_array_files (InfOp *op, GError **error)
 {
   const ArrayFiles *request = op->data;
@@ -528,7 +542,8 @@ list_array_files (InfOp *op, GError **error)
   g_autoptr (GPtrArray) views = inf_record_list_new ();
   g_autoptr (InfArrayResult) result = inf_array_result_new (request->results);
   /* The journal only adds the labels of pictures, so the list does not depend on it. */
-  const InfTree *merged = bytes ? inf_array_result_read (result, request->name, NULL) : NULL;
+  const InfTree *merged
+      = list && has_picture (list) ? inf_array_result_read (result, request->name, NULL) : NULL;
 
   inf_array_result_close (result);
   for (guint i = 0; list && i < list->files->len; i++)

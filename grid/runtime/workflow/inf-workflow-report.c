@@ -23,8 +23,7 @@ inf_workflow_report_keep_errors (InfQueuedStep *step, const char *lines)
   step->error_lines = inf_step_need (strdup (lines));
 }
 
-/* Writes a separator and up to @max_bytes of @text (nullable), with @newline for each line break.
- */
+/* Writes a separator and up to @max_bytes of @text (nullable). @newline replaces line breaks. */
 static void
 write_field (FILE *stream, const char *text, size_t max_bytes, const char *newline)
 {

@@ -13,6 +13,8 @@
  * then, a restarted node gets the attempt's reports again. */
 
 #define MAX_NAME_BYTES 64
+/* Later failures of an attempt keep only their exit status, which bounds the memory. */
+#define MAX_ERROR_LINES 10000
 
 /* The fields of a report; see INF_STEP_REPORT_SEPARATOR. */
 enum
@@ -52,6 +54,7 @@ struct _InfStepTable
   InfJobStore *store;
   InfJob *job;
   GPtrArray *steps; /* of Step, in the order of submission */
+  guint n_error_lines;
   gboolean is_saved;
 };
 
@@ -101,6 +104,7 @@ void
 inf_step_table_begin_attempt (InfStepTable *self)
 {
   g_ptr_array_set_size (self->steps, 0);
+  self->n_error_lines = 0;
   self->is_saved = FALSE;
   inf_step_table_summarize (self);
 }
@@ -146,7 +150,11 @@ inf_step_table_add_report (InfStepTable *self, const char *text)
   step.run_us = (gint64)MIN (run_us, INF_JOB_SPEC_MAX_TIME_US);
   step.hosts = hosts;
   step.name = name;
-  step.error_line = error_line;
+  if (*error_line && self->n_error_lines < MAX_ERROR_LINES)
+    {
+      step.error_line = error_line;
+      self->n_error_lines++;
+    }
   inf_record_list_add (self->steps, &step_type, &step);
   /* This moves the new step into the place of its earlier report. */
   if (position < self->steps->len - 1)
@@ -203,9 +211,10 @@ inf_step_table_summarize (InfStepTable *self)
   for (guint i = 0; i < self->steps->len; i++)
     {
       const Step *step = self->steps->pdata[i];
-      guint error_hash = inf_task_line_hash_error (step->error_line) + step->exit_status;
 
-      inf_task_summary_add (summary, step->state, error_hash);
+      /* Later failures often follow from the first. So each counts as an error of its own, which
+       * makes the first one lead. */
+      inf_task_summary_add (summary, step->state, i);
     }
   inf_task_summary_fill (summary, view);
   if (view->n_errors > 0)
