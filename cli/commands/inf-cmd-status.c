@@ -207,6 +207,19 @@ print_warning (const InfWarning *warning)
                         warning->fix);
 }
 
+/* The status names only what stops a node from doing what it is set up for. */
+static void
+drop_needless_warnings (GPtrArray *warnings, gboolean is_hosting)
+{
+  for (guint i = warnings->len; i > 0; i--)
+    {
+      const InfWarning *warning = warnings->pdata[i - 1];
+
+      if (warning->is_for_hosting && !is_hosting)
+        g_ptr_array_remove_index (warnings, i - 1);
+    }
+}
+
 static void
 explain_wait (gpointer timer)
 {
@@ -215,12 +228,16 @@ explain_wait (gpointer timer)
 }
 
 static void
-print_warnings (InfDBusNode1 *node)
+print_warnings (InfDBusNode1 *node, InfDBusHost1 *host)
 {
   g_autoptr (GPtrArray) warnings = inf_warning_list (node);
   g_autoptr (GAsyncResult) result = NULL;
+  InfSettings policy;
   guint timer;
 
+  inf_reply_decode_policy (&policy, inf_dbus_host1_get_policy (host));
+  drop_needless_warnings (warnings, policy.hosting);
+  inf_record_clear (&inf_settings_type, &policy);
   for (guint i = 0; i < warnings->len; i++)
     print_warning (warnings->pdata[i]);
 
@@ -299,6 +316,7 @@ print_remote_status (GPtrArray *replies)
       const InfRemoteReply *reply = replies->pdata[i];
       g_autoptr (GPtrArray) warnings = inf_warning_list_remote (reply);
 
+      drop_needless_warnings (warnings, reply->status.is_hosting);
       for (guint j = 0; j < MIN (warnings->len, MAX_REMOTE_WARNINGS); j++)
         {
           const InfWarning *warning = warnings->pdata[j];
@@ -333,7 +351,7 @@ run_status (char **arguments, GError **error)
       print_offers (client);
       print_inhibit_warning (host);
       inf_idle_warning_print (host, inf_dbus_host1_get_policy (host));
-      print_warnings (inf_client_get_node (client, NULL));
+      print_warnings (inf_client_get_node (client, NULL), host);
     }
   return INF_EXIT_SUCCESS;
 }
@@ -341,7 +359,9 @@ run_status (char **arguments, GError **error)
 const InfCommand inf_commands_status[] = {
   { .name = "status",
     .summary = "Show the status of this node, its grid, jobs and credits",
-    .details = "This is the default command. The exit status is 3 if infinityd is not running.",
+    .details = "This is the default command. It warns only of what stops this node from doing its "
+               "work; --json also lists the optional features. The exit status is 3 if infinityd "
+               "is not running.",
     .examples = "infinity status\n"
                 "infinity status --on all\n"
                 "infinity status --json",

@@ -87,17 +87,20 @@ add_damaged_files (GPtrArray *warnings, char **texts)
 static void
 add_missing_capabilities (GPtrArray *warnings, GPtrArray *capabilities)
 {
+  /* A node hosts all jobs without these. A job that is slower for it, or that needs Open MPI on its
+   * submitter, says so itself. */
+  static const char *const dispensable[]
+      = { "cgroups", "direct-sockets", "kernel-tls", "open-mpi", NULL };
+
   for (guint i = 0; capabilities && i < capabilities->len; i++)
     {
       const InfCapabilityView *each = capabilities->pdata[i];
       const char *name = each->name;
 
-      if (each->is_available)
+      if (each->is_available || g_strv_contains (dispensable, name))
         continue;
-      gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder")
-                             || g_str_equal (name, "open-mpi")
-                             || g_str_equal (name, "direct-sockets")
-                             || g_str_equal (name, "kernel-tls");
+      /* Only jobs on several hosts need it. */
+      gboolean is_optional = g_str_equal (name, "shared-folder");
       /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
       g_autofree char *title = g_strdup_printf (
           is_optional ? _ ("Missing optional feature: %s") : _ ("Missing requirement: %s"), name);
@@ -106,7 +109,7 @@ add_missing_capabilities (GPtrArray *warnings, GPtrArray *capabilities)
       InfWarning *warning
           = warning_new (!is_optional, title, each->fix, _ ("%s is missing (%s): %s."), name,
                          each->found, *each->reason ? _ (each->reason) : "");
-      warning->is_job_advice = g_str_equal (name, "kernel-tls");
+      warning->is_for_hosting = TRUE;
       g_ptr_array_add (warnings, warning);
     }
 }

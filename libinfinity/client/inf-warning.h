@@ -9,7 +9,7 @@
  * @text: complete sentences that do not depend on @title; plain text
  * @fix: a command or an instruction that solves the problem, or ""
  * @is_serious: whether jobs are likely to fail
- * @is_job_advice: whether the apps mention it only in the details of the jobs that it affects
+ * @is_for_hosting: whether a node that only submits jobs works despite it
  *
  * A problem with this node, as shown by `infinity status` and the apps. The strings are translated
  * if the program has set a text domain.
@@ -20,7 +20,7 @@ typedef struct
   char *text;
   char *fix;
   gboolean is_serious;
-  gboolean is_job_advice;
+  gboolean is_for_hosting;
 } InfWarning;
 
 void inf_warning_free (InfWarning *warning);

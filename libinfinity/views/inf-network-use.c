@@ -32,7 +32,8 @@ static const char *const explanations[] = {
   [INF_FORWARD_OTHER_SUBNET] = N_ ("another host is in a different subnet or behind a relay"),
   [INF_FORWARD_NO_TLS] = N_ ("kernel TLS is not loaded (run 'sudo modprobe tls' there); to do "
                              "without it, use --unencrypted"),
-  [INF_FORWARD_UNSUPPORTED] = N_ ("direct sockets are not supported; see 'infinity status' there"),
+  [INF_FORWARD_UNSUPPORTED]
+  = N_ ("direct sockets are not supported; see 'infinity status --json' there"),
   [INF_FORWARD_REFUSED]
   = N_ ("the owner has turned off direct sockets (ask them, or use other hosts)"),
 };

@@ -39,14 +39,17 @@ def check(infinity, hide, missing, remedy, hosts_nothing):
             hide, home, [infinity, "grid", "create", "alone", "--node-name", "here"],
             [infinity, "status", "--json"], [infinity, "status"], [infinity, "host", "start"],
             [infinity, "host", "set", "--price", "0.5"], [infinity, "host", "show", "--json"],
-            [infinity, "run", "taskadd", "--generate", "10"], [infinity, "daemon", "stop"])
-        assert len(done) == 8, done
-        created, status, printed, start, setting, shown, job, stopped = done
+            [infinity, "run", "taskadd", "--generate", "10"], [infinity, "host", "stop"], [infinity, "status"],
+            [infinity, "daemon", "stop"])
+        assert len(done) == 10, done
+        created, status, printed, start, setting, shown, job, _, without_hosting, stopped = done
         assert created[0] == 0 and stopped[0] == 0, done
         capability = {each["name"]: each for each in json.loads(status[1])["capabilities"]}[missing]
         assert not capability["available"] and capability["reason"] and remedy in capability["fix"], capability
-        assert missing in printed[1] and remedy in printed[1] and capability["reason"] in printed[1], printed
+        assert (missing in printed[1]) == hosts_nothing, printed
+        assert "is missing" not in without_hosting[1].partition("Version:")[2], without_hosting
         if hosts_nothing:
+            assert remedy in printed[1] and capability["reason"] in printed[1], printed
             assert start[0] != 0 and remedy in start[1], start
             assert remedy in json.loads(shown[1])["blocked-reason"], shown
         assert setting[0] == 0, setting

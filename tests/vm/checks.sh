@@ -46,3 +46,11 @@ enter_vm() {
 has_freezer_state() {
   grep -qx "frozen $2" "/sys/fs/cgroup$(cut -d: -f3 "/proc/$(pgrep -x "$1")/cgroup")/cgroup.events"
 }
+
+# Reads the output of `infinity status --json`, and prints the name of each missing capability.
+list_missing() {
+  python3 -c 'import json, sys
+for capability in json.load(sys.stdin)["capabilities"]:
+    if not capability["available"]:
+        print(capability["name"])'
+}

@@ -40,8 +40,8 @@ taps() {
   wait $! && grep -qxE "$1" "/tmp/tap$n" && return "$status"
 }
 
-suggests_module() { prints 'sudo modprobe tls' on oak infinity status; }
-notices_module() { sudo modprobe tls && ! suggests_module; }
+lacks_module() { on oak infinity status --json | list_missing | grep -qx kernel-tls; }
+notices_module() { sudo modprobe tls && ! lacks_module; }
 
 echo 1..6
 cd / || exit
@@ -52,7 +52,7 @@ cd / || exit
   on elm infinity grid join "$(on oak infinity grid invite | head -n 1)" </dev/null
 } >&2
 hello=$build/tests/grid/runtime/sandbox/mpi-hello
-check "status suggests the module" suggests_module
+check "the status has the module as missing" lacks_module
 check "without it, connections are forwarded" runs_on forwarded "$hello"
 check "a running node notices the module" notices_module
 check "MPI uses encrypted direct sockets" runs_on "direct sockets, encrypted" "$hello"

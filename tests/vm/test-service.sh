@@ -27,7 +27,7 @@ restarts() {
   kill -KILL "$pid" && wait_for 60 is_another && wait_for 60 infinity status
 }
 
-has_control_groups() { ! infinity status 2>&1 | grep 'cgroups is missing'; }
+has_control_groups() { ! infinity status --json | list_missing | grep -x cgroups; }
 
 # The kernel must kill the job, not the memory monitor that is used without control groups.
 enforces_memory_limit() {

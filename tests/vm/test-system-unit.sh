@@ -42,8 +42,8 @@ joins() {
 }
 
 notices_kernel_tls() {
-  prints 'sudo modprobe tls' system_node status && sudo insmod /opt/tls.ko* &&
-    ! system_node status 2>&1 | grep kernel-tls >&2
+  prints kernel-tls list_missing < <(system_node status --json) && sudo insmod /opt/tls.ko* &&
+    ! system_node status --json | list_missing | grep kernel-tls >&2
 }
 
 # The node tests control groups, FUSE, direct sockets and overlays when it starts.

@@ -37,9 +37,7 @@ derive_warnings (InfNodeStatus *self, InfDBusNode1 *node)
   g_autoptr (GPtrArray) warnings = inf_warning_list (node);
   g_autoptr (GPtrArray) sorted = g_ptr_array_new ();
 
-  for (guint i = 0; i < warnings->len; i++)
-    if (!((InfWarning *)warnings->pdata[i])->is_job_advice)
-      g_ptr_array_add (sorted, warnings->pdata[i]);
+  g_ptr_array_extend (sorted, warnings, NULL, NULL);
   if (self->port_warning)
     g_ptr_array_add (sorted, self->port_warning);
   if (self->disk_warning)

@@ -181,7 +181,7 @@ test_warnings (Fixture *fixture, gconstpointer data)
   inf_desktop_node_answer (fixture->node, "Node1.CheckPort", g_variant_new ("(sb)", "elm", FALSE));
   inf_desktop_node_set (fixture->node, "Node1.ConfiguredPort", "@q 7000");
   inf_desktop_node_set (fixture->node, "Node1.Capabilities",
-                        "[('cgroups', false, 'not <b>installed', 'used to enforce limits',"
+                        "[('shared-folder', false, 'not <b>installed', 'used to enforce limits',"
                         " 'sudo apt install dbus-user-session'), ('bubblewrap', true, '', '', ''),"
                         " ('kernel-tls', false, '', '', '')]");
   open_window (fixture, 900);
