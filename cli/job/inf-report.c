@@ -749,7 +749,7 @@ inf_job_report_skipped (const InfJobView *job)
     {
       g_autofree char *notice = inf_text_make_safe (job->script_notice);
 
-      inf_terminal_message ("%s", notice);
+      inf_terminal_message_wrapped (notice);
     }
   if (job->divided_bytes > 0)
     inf_terminal_message ("The matching files exceed 100 MiB, so a task can read only its own. To "

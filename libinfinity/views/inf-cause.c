@@ -248,7 +248,9 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_MANY_FAILS]
   = { "too-many-fails", FOUND, N_ ("stopped at the limit for failed tasks ({found})") },
   [INF_CAUSE_FIRST_TASKS_FAILED]
-  = { "first-tasks-failed", FOUND, N_ ("stopped because the first {found} tasks all failed") },
+  = { "first-tasks-failed", FOUND | HOST,
+      N_ ("stopped because the first {found} tasks all failed on {host}"),
+      N_ ("stopped because the first {found} tasks all failed") },
   [INF_CAUSE_TASK_STOPPED] = { "task-stopped", DETAIL, N_ ("the task was stopped") },
   [INF_CAUSE_STEP_FAILED] = { "step-failed", OTHER | STATUS | DETAIL, N_ ("step {other} failed") },
   [INF_CAUSE_OUT_OF_CREDITS] = { "out-of-credits", 0, N_ ("out of credits") },

@@ -792,10 +792,10 @@ esac""")
 
 
 def typo_stops_the_array(grid):
-    grid.write("typo.py", "import time\ntime.sleep(0.2)\nprnt(1)\n")
+    grid.write("typo.py", "import sys, time\ntime.sleep(0.2)\nopen(f'dta/{sys.argv[1]}')\n")
     printed = grid.type("infinity run --array 1-500 /usr/bin/python3 typo.py {} 2>&1", status=TASKS_FAILED)
     expect(printed.count("Traceback"), 1)
-    assert "tasks failed like typo.py-1_1: NameError" in printed, printed
+    assert "tasks failed like typo.py-1_1: FileNotFoundError" in printed, printed
     job = grid.query("job show")
     expect(job["cause"]["code"], "first-tasks-failed")
     assert job["array"]["failed"] >= 10 and job["array"]["cancelled"] > 0, job["array"]

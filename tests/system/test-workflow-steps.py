@@ -134,6 +134,8 @@ def steps_are_tasks(grid):
            [("prepare_1", "done", ""), ("prepare_2", "done", ""), ("fit", "failed", "Error: no data"),
             ("plot", "cancelled", "")])
     expect(grid.query("job show")["workflow-steps"]["map"], "ddfc")
+    run(grid, "sbatch --wait --wrap false || true; exit 4", status=4)
+    expect(grid.query("job show")["cause"]["code"], "exited")
 
 
 def owner_returns(grid):

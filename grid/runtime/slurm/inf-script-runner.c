@@ -32,6 +32,8 @@
 #define DRAIN_MS 500
 /* A full pipe is one read. */
 #define READ_BYTES 65536
+/* How much of the report lines may wait for the end of a line of output. */
+#define MAX_REPORTS_BYTES (16 << 20)
 
 /* The descriptors that the runner waits for. */
 enum
@@ -123,9 +125,9 @@ read_progress (void)
 
 /* A report must be a line of its own, so it waits for the end of the script's current line. */
 static void
-print_progress (bool is_last_chance)
+print_progress (bool must_end_line)
 {
-  if (runner.reports_bytes == 0 || (runner.is_in_line && !is_last_chance))
+  if (runner.reports_bytes == 0 || (runner.is_in_line && !must_end_line))
     return;
   const char *last_end = memrchr (runner.reports, '\n', runner.reports_bytes);
   if (!last_end)
@@ -207,7 +209,7 @@ supervise (void)
       if (is_draining && is_drained ())
         break;
       handle_events (is_draining ? DRAIN_MS : -1);
-      print_progress (false);
+      print_progress (is_in_grace || runner.reports_bytes > MAX_REPORTS_BYTES);
     }
   handle_events (0);
   print_progress (true);

@@ -12,8 +12,6 @@
 /* How long one call may keep the main loop busy. */
 #define MAX_COPY_US (20 * G_TIME_SPAN_MILLISECOND)
 #define MAX_READ_BYTES (1024 * 1024)
-/* Longer output of a failed task is always copied. */
-#define MAX_COMPARED_BYTES (64 * 1024)
 
 static char *
 dup_kept_path (const InfJob *array, guint batch)
@@ -43,39 +41,20 @@ inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTas
   inf_job_log_replay_from (log, job->run.log.start_bytes);
 }
 
-void
-inf_array_log_clear (InfArrayLog *self)
-{
-  g_clear_pointer (&self->last_errors, g_bytes_unref);
-}
-
-static gboolean
-collect_errors (GBytes *data, gboolean is_error, gpointer user_data)
-{
-  GByteArray *errors = user_data;
-
-  if (is_error)
-    g_byte_array_append (errors, g_bytes_get_data (data, NULL), g_bytes_get_size (data));
-  return TRUE;
-}
-
-/* Starts to copy the task in @row, whose records are in the log at @path. A typo gives all tasks
- * the same traceback, so a failed task's standard error is left out if it equals the last one's. */
+/* A typo gives all tasks the same traceback. So the standard error of a task is left out if it has
+ * failed with the same error as the last failed one. The task's own log still has it. */
 static void
-begin_task (InfArrayLog *self, const InfTaskRow *row, const char *path)
+begin_task (InfArrayLog *self, const InfTaskRow *row)
 {
-  guint32 offset = row->log_start_bytes;
+  gboolean has_error = row->state == INF_ARRAY_TASK_FAILED && row->stop == INF_TASK_STOP_NONE;
 
-  self->offset = offset;
+  self->offset = row->log_start_bytes;
   self->skips_errors = FALSE;
-  if (row->state != INF_ARRAY_TASK_FAILED || row->log_end_bytes - offset > MAX_COMPARED_BYTES)
+  if (!has_error || !row->line)
     return;
-
-  GByteArray *collected = g_byte_array_new ();
-  inf_batch_report_read_output (path, &offset, row->log_end_bytes, collect_errors, collected);
-  g_autoptr (GBytes) last_errors = self->last_errors;
-  self->last_errors = g_byte_array_free_to_bytes (collected);
-  self->skips_errors = last_errors && g_bytes_equal (last_errors, self->last_errors);
+  self->skips_errors = self->has_shown_error && row->error_hash == self->last_error_hash;
+  self->has_shown_error = TRUE;
+  self->last_error_hash = row->error_hash;
 }
 
 static gboolean
@@ -110,7 +89,7 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
         continue;
       g_autofree char *path = dup_kept_path (self->job, row->batch);
       if (self->offset == 0)
-        begin_task (self, row, path);
+        begin_task (self, row);
       gboolean is_intact = inf_batch_report_read_output (path, &self->offset, row->log_end_bytes,
                                                          copy_output, self);
       if (!is_intact || inf_job_log_is_truncated (self->log))

@@ -13,12 +13,12 @@ typedef struct
   guint position;
   guint32 offset; /* in that task's records, or 0 */
   gint64 deadline_us;
-  GBytes *last_errors;   /* the standard error of the last failed task, or NULL */
+  gboolean has_shown_error;
+  guint last_error_hash;
   gboolean skips_errors; /* those of the task at @position */
 } InfArrayLog;
 
 void inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTaskTable *table);
-void inf_array_log_clear (InfArrayLog *self);
 gboolean inf_array_log_advance (InfArrayLog *self, gboolean skips_pending);
 
 void inf_array_log_save_async (const InfJob *array, const InfRun *batch,

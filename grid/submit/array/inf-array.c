@@ -59,7 +59,6 @@ inf_array_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   g_ptr_array_unref (self->batches);
   inf_array_placer_clear (&self->placer);
-  inf_array_log_clear (&self->log);
   g_clear_pointer (&self->table, inf_task_table_free);
   g_clear_pointer (&self->inputs, inf_array_inputs_free);
   g_clear_error (&self->delivery_error);
@@ -607,15 +606,6 @@ has_only_fails (InfArray *self)
 }
 
 static gboolean
-are_all_silent (InfArray *self)
-{
-  for (guint i = 0; i < self->batches->len; i++)
-    if (!inf_batch_is_silent (self->batches->pdata[i]))
-      return FALSE;
-  return TRUE;
-}
-
-static gboolean
 is_stopping (const InfJob *job)
 {
   return job->outcome != INF_JOB_OUTCOME_NONE;
@@ -756,14 +746,20 @@ check_max_fails (InfArray *self)
                 &(InfCause){ .code = INF_CAUSE_TOO_MANY_FAILS, .found = max_fails });
 }
 
-/* Fails the array once the tasks that were running have failed too, and are delivered. */
+/* Fails the array once the tasks that were running have failed too, and are delivered. Those on a
+ * silent host may still succeed. */
 static void
 check_first_fails (InfArray *self)
 {
-  if (!are_all_silent (self) || !has_only_fails (self))
+  const GPtrArray *hosts = self->job->run.hosts;
+
+  if (self->batches->len > 0 || !has_only_fails (self))
     return;
-  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
-                &(InfCause){ .code = INF_CAUSE_FIRST_TASKS_FAILED, .found = count_failed (self) });
+  InfCause cause = { .code = INF_CAUSE_FIRST_TASKS_FAILED, .found = count_failed (self) };
+  /* With only one host, that may be at fault. */
+  if (hosts->len == 1)
+    cause.host = ((const InfJobHost *)hosts->pdata[0])->name;
+  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED, &cause);
 }
 
 /* Copies the output of committed tasks to the array's log. Returns whether more is waiting. */
@@ -1076,6 +1072,15 @@ explain_wait (InfArray *self, InfPlan *refusal)
     send_failure (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
   else
     send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, refusal->code, cause);
+}
+
+static gboolean
+are_all_silent (InfArray *self)
+{
+  for (guint i = 0; i < self->batches->len; i++)
+    if (!inf_batch_is_silent (self->batches->pdata[i]))
+      return FALSE;
+  return TRUE;
 }
 
 /* Starts a batch for each of the @plans for which @pool has tasks. */

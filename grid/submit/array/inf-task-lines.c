@@ -98,7 +98,12 @@ inf_task_lines_finish (InfTaskLines *self, guint exit_status)
     return g_strdup (self->answer ?: self->last_output);
 
   const char *error = inf_epilogue_get_error_line (&self->epilogue, exit_status);
-  return error ? inf_task_line_shorten (error) : NULL;
+  if (error)
+    return inf_task_line_shorten (error);
+  /* LAMMPS and many Fortran programs print their errors to standard output. */
+  if (self->last_output && strcasestr (self->last_output, "error"))
+    return g_strdup (self->last_output);
+  return NULL;
 }
 
 /* Returns: (transfer full): @line in at most INF_TASK_LINE_MAX_BYTES. A cut one ends with an
@@ -113,22 +118,36 @@ inf_task_line_shorten (const char *line)
   return g_strconcat (start, ELLIPSIS, NULL);
 }
 
-/* Returns a hash that is the same for errors that differ only in numbers and quoted names, because
- * those usually come from the task's value. @line may be %NULL. */
+/* Returns whether @word, of @length bytes, looks like a number, a path or a quoted name. */
+static gboolean
+is_value (const char *word, gsize length)
+{
+  const char *dot = memchr (word, '.', length);
+
+  if (dot && dot < word + length - 1)
+    return TRUE;
+  if (strchr ("'\"`", *word) || g_str_has_prefix (word, "‘"))
+    return TRUE;
+  return strcspn (word, G_CSET_DIGITS "/") < length;
+}
+
+/* Returns a hash that is the same for errors that differ only in numbers, paths and quoted names,
+ * because those usually come from the task's value. @line may be %NULL. */
 guint
 inf_task_line_hash_error (const char *line)
 {
-  gboolean is_quoted = FALSE;
+  const char *word = line ?: "";
   guint hash = 5381;
 
-  for (const char *c = line ?: ""; *c; c++)
+  while (*word)
     {
-      gboolean is_apostrophe = c > line && g_ascii_isalpha (c[-1]) && g_ascii_isalpha (c[1]);
+      gsize length = strcspn (word, " ");
 
-      if (*c == '\'' && !is_apostrophe)
-        is_quoted = !is_quoted;
-      else if (!is_quoted && !g_ascii_isdigit (*c))
-        hash = hash * 33 + (guchar)*c;
+      if (!is_value (word, length))
+        for (gsize i = 0; i < length; i++)
+          hash = hash * 33 + (guchar)word[i];
+      word += length;
+      word += strspn (word, " ");
     }
   return hash;
 }

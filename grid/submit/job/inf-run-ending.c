@@ -2,6 +2,7 @@
 #include "grid/software/inf-missing.h"
 #include "grid/submit/job/inf-job-private.h"
 
+#include <stdlib.h>
 #include <sys/wait.h>
 
 /* The part of the state machine that ends a run. See the diagram in inf-run.c.
@@ -294,6 +295,10 @@ blame_failed_step (const InfJob *job, InfCause *cause)
   const InfCause *step = job->tasks.steps.error;
 
   if (!step)
+    return;
+  /* A script passes on the step's status, and a tool exits with 1. Another status means that the
+   * command got past that step, and has failed by itself. */
+  if (cause->status != step->status && cause->status != EXIT_FAILURE)
     return;
   cause->code = INF_CAUSE_STEP_FAILED;
   cause->other = step->other;

@@ -15,7 +15,7 @@
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
 /* The variables with which the tasks of an array can find different work. */
-#define TASK_VARIABLE "SLURM_ARRAY_TASK_ID|INFINITY_[A-Z]"
+#define TASK_VARIABLE "SLURM_ARRAY_TASK_ID|INFINITY_VALUE"
 
 struct _InfInputNames
 {
