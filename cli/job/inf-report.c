@@ -698,7 +698,10 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   g_autofree char *reason = inf_text_make_safe (job->reason);
   g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
   g_autofree char *inputs = format_inputs (plan);
+  InfPlanView without_hosts = *plan;
 
+  without_hosts.is_busy = TRUE;
+  g_autofree char *estimate = format_rate (&without_hosts);
   if (!plan->is_possible)
     inf_terminal_message ("Submitted %s. Waiting for %s: %s.%s", name,
                           inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits"
@@ -713,7 +716,7 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   else if (has_planned_hosts (job, plan))
     inf_terminal_message ("Submitted %s to %s.%s", name, text, inputs);
   else
-    inf_terminal_message ("Submitted %s.%s", name, inputs);
+    inf_terminal_message ("Submitted %s, %s.%s", name, estimate, inputs);
   print_plan_warnings (plan);
   if (plan->is_possible && plan->n_tasks > 0 && !has_dependencies)
     print_unattended (plan, job);
@@ -746,7 +749,7 @@ inf_job_report_skipped (const InfJobView *job)
     {
       g_autofree char *notice = inf_text_make_safe (job->script_notice);
 
-      inf_terminal_message ("%s", notice);
+      inf_terminal_message_wrapped (notice);
     }
   if (job->divided_bytes > 0)
     inf_terminal_message ("The matching files exceed 100 MiB, so a task can read only its own. To "
