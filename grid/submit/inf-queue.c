@@ -1358,7 +1358,7 @@ get_steps (InfJobQueue *self, InfJob *job)
 {
   InfJobRunner *runner = g_hash_table_lookup (self->runners, job->id_text);
 
-  if (!job->spec->is_workflow || inf_job_is_array (job))
+  if (!job->spec->is_workflow)
     return NULL;
   if (runner)
     return inf_job_program_get_steps (runner->program);

@@ -280,7 +280,7 @@ test_job_show (Fixture *fixture, gconstpointer data)
                                            "Memory:   1.0 MiB at most, of 8.0 GiB on each host\n");
   inf_cli_assert_contains (text->out->str, "Summary:      sum is 3\n");
   inf_cli_assert_contains (text->out->str, "Exit status:  0\n");
-  inf_cli_assert_contains (text->out->str, "running  2023-11-14 22:13:21     1.5 s\n");
+  g_assert_null (strstr (text->out->str, "DURATION"));
   inf_cli_assert_contains (text->out->str, "Answer:       Sum: 3\n");
   g_assert_true (
       g_regex_match_simple ("\noak +- +2 +1.90 +- +- +1\nelm[ -]+0.5\n", text->out->str, 0, 0));

@@ -270,7 +270,13 @@ inf_job_transition_begin_run (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
-  if (!inf_job_is_array (job))
+  if (inf_job_is_array (job))
+    {
+      /* An array keeps its hosts. */
+      inf_job_take_running_time (job);
+      inf_run_end_sum (&job->run, 0);
+    }
+  else
     inf_job_take_cost (job, &job->run);
   inf_run_begin_next (&job->run);
   job->outcome = INF_JOB_OUTCOME_NONE;

@@ -69,8 +69,6 @@ reopen (InfJobTransition *transition)
     detach (job);
   if (inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT))
     job->kept_us = 0;
-  if (inf_job_is_array (job) && job->state_times[INF_JOB_RUNNING].began_unix_us != 0)
-    inf_job_take_running_time (job);
   if (!job->is_held)
     job->attempt++;
   if (job->state_times[INF_JOB_SAVING].began_unix_us != 0)

@@ -226,7 +226,7 @@ inf_job_program_new (InfJobHosts *hosts, const char *log_path, InfJobStdin *in)
   self->job = hosts->driver->job;
   self->run = hosts->driver->run;
   self->in = in;
-  if (self->job->spec->is_workflow && !inf_job_is_array (self->job))
+  if (self->job->spec->is_workflow)
     self->steps = inf_step_table_load (self->driver->job_store, self->job);
   if (!open_log (self, log_path, &error))
     g_warning ("cannot open the log of job %s: %s", self->job->name, error->message);
