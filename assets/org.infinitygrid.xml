@@ -567,7 +567,8 @@
     </method>
     <!-- Returns the value and the answer of each task that is done, if both are finite numbers,
          sorted by value. The value is the task's line, or else its index. Of more than 2,000
-         points, it returns those with the smallest and largest answers in 1,000 equal groups. -->
+         points, it returns those with the smallest and largest answers in 1,000 equal groups.
+         The first and last of an array's indices surround them, with the answer NaN. -->
     <method name="ListAnswers">
       <arg name="job" type="s" direction="in"/>
       <arg name="points" type="a(dd)" direction="out"/>

@@ -43,10 +43,12 @@ struct _InfArrayPanel
   InfArrayMap *map;
   GtkFlowBox *legend;
   GtkLabel *scale;
+  GtkWidget *figure;
   InfPlot *plot;
   GtkColumnView *table;
   GtkSingleSelection *selection;
   GtkLabel *problem;
+  GtkWidget *output;
   GtkLabel *status;
   GtkWidget *next_failed;
   InfLogView *log;
@@ -140,9 +142,11 @@ describe_task (InfArrayPanel *self)
   g_autofree char *status = g_strdup_printf (_ ("exit status %d"), task->exit_status);
   g_autofree char *reason = inf_task_item_explain (self->task);
   g_autofree char *time = inf_ui_format_run_time (task->run_us);
+  g_autofree char *index = g_strdup_printf ("%u", task->index);
+  gboolean is_step = self->job->view.is_workflow;
   /* The output below has the program's own error. A screen reader would repeat the text every
    * second if it had the time of a running task. */
-  const char *parts[] = { task->value,
+  const char *parts[] = { is_step ? "" : task->value,
                           inf_task_state_get_label (task->state),
                           task->exit_status > 0 ? status : "",
                           inf_cause_is (task->cause, INF_CAUSE_EXITED) ? "" : reason,
@@ -150,7 +154,10 @@ describe_task (InfArrayPanel *self)
                           task->exit_status >= 0 ? time : "" };
   GString *text = g_string_new (NULL);
 
-  g_string_printf (text, self->job->view.is_workflow ? _ ("Step %u") : _ ("Task %u"), task->index);
+  if (is_step)
+    g_string_printf (text, _ ("Step %s"), *task->value ? task->value : index);
+  else
+    g_string_printf (text, _ ("Task %u"), task->index);
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
     if (*parts[i])
       g_string_append_printf (text, " · %s", parts[i]);
@@ -214,18 +221,35 @@ on_selected (InfArrayPanel *self)
   show_selection (self);
 }
 
+static gboolean
+scroll_to_selection (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
+{
+  InfArrayPanel *self = INF_ARRAY_PANEL (widget);
+  /* GTK 4.8 has the action only on the list inside a column view. */
+  GtkWidget *rows = gtk_widget_get_last_child (GTK_WIDGET (self->table));
+
+  if (self->task)
+    gtk_widget_activate_action (rows, "list.scroll-to-item", "u", self->task->position);
+  return G_SOURCE_REMOVE;
+}
+
+/* A table that has no height yet cannot scroll to a row. */
+static void
+on_table_resized (GtkWidget *self)
+{
+  gtk_widget_add_tick_callback (self, scroll_to_selection, NULL, NULL);
+}
+
 /* @position may be %GTK_INVALID_LIST_POSITION. */
 static void
 select_task (InfArrayPanel *self, guint position, gboolean is_user_choice)
 {
-  /* GTK 4.8 has the action only on the list inside a column view. */
-  GtkWidget *rows = gtk_widget_get_last_child (GTK_WIDGET (self->table));
   gboolean is_new = position != gtk_single_selection_get_selected (self->selection);
 
   gtk_single_selection_set_selected (self->selection, position);
   self->is_user_choice = is_user_choice;
-  if (self->task && (is_new || is_user_choice))
-    gtk_widget_activate_action (rows, "list.scroll-to-item", "u", position);
+  if (is_new || is_user_choice)
+    scroll_to_selection (GTK_WIDGET (self), NULL, NULL);
 }
 
 /* Selects the first failed task from @position on, or else from the start. */
@@ -324,8 +348,8 @@ on_answers_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
     }
 
   const InfPlotPoint *points = g_variant_get_fixed_array (reply, &n_points, sizeof *points);
-  inf_plot_set_points (self->plot, points, n_points);
-  gtk_widget_set_visible (GTK_WIDGET (self->plot), n_points > 0);
+  inf_plot_set_points (self->plot, points, n_points, FALSE);
+  gtk_widget_set_visible (self->figure, n_points > 0);
   g_signal_emit_by_name (self, "plotted");
   update_plot (self);
 }
@@ -359,6 +383,10 @@ update (InfArrayPanel *self)
   update_plot (self);
   gtk_label_set_text (self->scale, tasks->group_size > 1 ? scale : "");
   gtk_widget_set_visible (self->next_failed, tasks->n_failed > 0);
+  /* After a failure, its output matters more than the table. */
+  gtk_box_reorder_child_after (GTK_BOX (self), self->output,
+                               tasks->n_failed > 0 ? gtk_widget_get_parent (self->figure)
+                                                   : GTK_WIDGET (self->problem));
   if (!self->is_user_choice)
     select_task (self, tasks->n_errors > 0 ? tasks->error_position : GTK_INVALID_LIST_POSITION,
                  FALSE);
@@ -398,7 +426,9 @@ inf_array_panel_class_init (InfArrayPanelClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, legend);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, scale);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, heading);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, figure);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, plot);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, output);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, table);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, selection);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, problem);
@@ -415,6 +445,9 @@ inf_array_panel_init (InfArrayPanel *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_list_view_skip_on_tab (GTK_WIDGET (self->table));
+  g_signal_connect_object (gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (self->table)),
+                           "notify::page-size", G_CALLBACK (on_table_resized), self,
+                           G_CONNECT_SWAPPED);
   for (guint i = 0; inf_array_task_state_names[i]; i++)
     {
       GtkWidget *entry = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
@@ -456,5 +489,5 @@ inf_array_panel_has_findings (InfArrayPanel *self)
 {
   const InfArrayView *tasks = get_tasks (self);
 
-  return gtk_widget_get_visible (GTK_WIDGET (self->plot)) || (tasks && tasks->n_failed > 0);
+  return gtk_widget_get_visible (self->figure) || (tasks && tasks->n_failed > 0);
 }

@@ -424,6 +424,7 @@ static void
 append_task_errors (GString *text, InfJobItem *job)
 {
   const InfArrayView *array = &job->view.array;
+  const InfCause *cause = job->view.cause;
   g_autofree char *count = inf_ui_format_count (array->n_errors);
 
   if (array->n_errors == 1)
@@ -434,7 +435,14 @@ append_task_errors (GString *text, InfJobItem *job)
                                             "%s tasks failed this way, starting with task %u.",
                                             array->n_errors),
                                   count, array->error_index));
-  append_line (text, inf_job_item_format_reason (job));
+  if (!inf_cause_is (cause, INF_CAUSE_FIRST_TASKS_FAILED))
+    append_line (text, inf_job_item_format_reason (job));
+  else if (*cause->host)
+    /* Translators: %s is a node name */
+    append_line (text,
+                 g_strdup_printf (_ ("Stopped because no task succeeded on %s."), cause->host));
+  else
+    append_line (text, g_strdup (_ ("Stopped because no task succeeded.")));
 }
 
 /* The parts of the job's cause that the headline for @first leaves out. */
@@ -457,14 +465,18 @@ append_cause (GString *text, InfJobItem *job, const InfCause *first)
   append_line (text, g_strdup_printf (_ ("Details: %s"), adapted));
 }
 
-/* Says what Retry with More Memory or More Time requests. */
+/* Says what Retry with More Memory or More Time requests, in the terms of the headline. */
 static char *
 format_higher_limit (InfJobItem *job)
 {
   InfJobLimits limits = inf_job_item_get_higher_limits (job);
-  g_autofree char *amount = limits.memory_bytes
-                                ? inf_ui_format_size (limits.memory_bytes)
-                                : inf_ui_format_duration ((gint64)limits.time_limit_us);
+
+  if (!limits.memory_bytes && limits.time_limit_us < INF_JOB_SPEC_MAX_TIME_US)
+    return g_strdup (_ ("The retry will get twice as long."));
+  g_autofree char *amount
+      = limits.memory_bytes
+            ? g_strdup_printf ("%" G_GUINT64_FORMAT " MiB", limits.memory_bytes >> 20)
+            : inf_ui_format_duration ((gint64)limits.time_limit_us);
 
   /* Translators: %s is an amount of memory or a duration */
   return g_strdup_printf (_ ("The retry will get %s."), amount);
@@ -482,7 +494,7 @@ format_advice (InfJobItem *item, const InfCause *first, const Remedy *remedy)
     append_cause (text, item, first);
   /* Otherwise, the page's message has the counts. */
   if (job->state >= INF_JOB_DONE && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
-    append_line (text, inf_job_view_describe_workflow (job));
+    append_line (text, inf_job_item_format_steps (item));
   if (remedy->advice)
     append_line (text, g_strdup (_ (remedy->advice)));
   if (g_str_equal (remedy->action, "job.retry-with-more"))
@@ -571,8 +583,11 @@ derive (gpointer item)
   self->title = g_strdup (job->title);
   self->subtitle = format_subtitle (&job->view, state);
   self->state_label = g_strdup (state);
-  self->headline
-      = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
+  if (job->is_active && inf_cause_is (job->view.cause, INF_CAUSE_SUSPENDED))
+    self->headline = g_strdup (C_ ("job", "Suspended"));
+  else
+    self->headline
+        = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
   self->warning = job->is_active ? format_warning (&job->view) : g_strdup ("");
   self->command = g_strdup (job->view.command);
   self->folder = job->view.git_head && *job->view.git_head

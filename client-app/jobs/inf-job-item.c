@@ -82,6 +82,21 @@ format_counts (const InfArrayView *array)
   return g_string_free (text, FALSE);
 }
 
+/* Returns (transfer full) "9 of 11 done, 1 failed, 1 restart", or "" unless it is a workflow. */
+char *
+inf_job_item_format_steps (InfJobItem *self)
+{
+  const InfJobView *job = &self->view;
+
+  if (job->steps.n_tasks == 0)
+    return inf_job_view_describe_workflow (job);
+  const InfJobView uncounted
+      = { .is_workflow = TRUE, .state = job->state, .attempt = job->attempt };
+  g_autofree char *counts = format_counts (&job->steps);
+  g_autofree char *restarts = inf_job_view_describe_workflow (&uncounted);
+  return g_strjoin (", ", counts, *restarts ? restarts : NULL, NULL);
+}
+
 /* Returns (transfer full) why the job waits, failed or was cancelled. For any other job, returns
  * its progress message, or its summary once it has finished. An array has its counts instead. */
 char *
@@ -91,7 +106,12 @@ inf_job_item_format_reason (InfJobItem *self)
   gboolean is_queued = job->state == INF_JOB_QUEUED;
   gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host
                        || find_state (self) == &suspended;
+  gboolean is_array_starting
+      = job->is_array && job->state == INF_JOB_RUNNING && !job->is_blocked
+        && job->array.n_running + job->array.n_done + job->array.n_failed == 0;
 
+  if (is_array_starting && !has_cause && *job->progress_text)
+    return inf_message_text_adapt (job->progress_text);
   if (job->array.n_tasks > 0 && !is_queued
       && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
     return format_counts (&job->array);
@@ -99,7 +119,7 @@ inf_job_item_format_reason (InfJobItem *self)
       && (job->state == INF_JOB_DONE
               ? !*job->summary
               : job->state == INF_JOB_RUNNING && !has_cause && !job->is_blocked))
-    return inf_job_view_describe_workflow (job);
+    return inf_job_item_format_steps (self);
   if (job->state == INF_JOB_DONE)
     return g_strdup (job->summary);
   if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)

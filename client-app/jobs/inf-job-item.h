@@ -45,6 +45,7 @@ gboolean inf_job_item_matches (InfJobItem *self, const char *folded);
 GListModel *inf_job_item_get_nodes (InfJobItem *self);
 
 const char *inf_job_item_get_state_label (InfJobItem *self);
+char *inf_job_item_format_steps (InfJobItem *self);
 char *inf_job_item_format_reason (InfJobItem *self);
 const char *inf_job_item_get_lost_host (InfJobItem *self);
 const InfCause *inf_job_item_get_first_cause (InfJobItem *self);

@@ -45,7 +45,7 @@ format_answer (InfTaskItem *task)
 }
 
 static const Column columns[] = {
-  { NULL, 6, TRUE, format_value },
+  { NULL, 6, FALSE, format_value },
   { N_ ("State"), 9, FALSE, format_state },
   { N_ ("Time"), 7, FALSE, format_time },
   { N_ ("Answer"), 8, TRUE, format_answer },
@@ -58,6 +58,9 @@ update_cell (GtkInscription *cell, InfTaskItem *task)
   g_autofree char *text = task->view ? column->format (task) : NULL;
 
   inf_text_column_set_cell (cell, text);
+  /* Numbers fit, but the names of files and steps need room. */
+  if (column->format == format_value && text && g_utf8_strlen (text, -1) > column->n_chars)
+    gtk_column_view_column_set_expand (g_object_get_data (G_OBJECT (cell), "view-column"), TRUE);
   if (task->view && task->view->state == INF_ARRAY_TASK_FAILED)
     gtk_widget_add_css_class (GTK_WIDGET (cell), "error");
   else
@@ -71,6 +74,8 @@ bind_cell (GtkListItemFactory *factory, GtkListItem *item, gpointer column)
   InfTaskItem *task = gtk_list_item_get_item (item);
 
   g_object_set_data (G_OBJECT (cell), "column", column);
+  g_object_set_data (G_OBJECT (cell), "view-column",
+                     g_object_get_data (G_OBJECT (factory), "view-column"));
   g_signal_connect_object (task, "loaded", G_CALLBACK (update_cell), cell, G_CONNECT_SWAPPED);
   update_cell (cell, task);
 }
@@ -93,6 +98,7 @@ inf_task_columns_add (GtkColumnView *table, const char *first_title)
       GtkListItemFactory *factory = gtk_column_view_column_get_factory (column);
 
       gtk_column_view_column_set_expand (column, columns[i].expands);
+      g_object_set_data (G_OBJECT (factory), "view-column", column);
       g_signal_connect (factory, "bind", G_CALLBACK (bind_cell), (gpointer)&columns[i]);
       g_signal_connect (factory, "unbind", G_CALLBACK (unbind_cell), NULL);
       gtk_column_view_append_column (table, column);

@@ -426,6 +426,16 @@ on_plan_button_clicked (InfClientSubmit *self)
     inf_client_model_connect (self->model);
 }
 
+/* While Run as a Workflow is offered, Run would only be refused again. */
+static void
+update_suggestion (InfClientSubmit *self)
+{
+  if (gtk_widget_get_mapped (self->workflow_button))
+    gtk_widget_remove_css_class (GTK_WIDGET (self->run_button), "suggested-action");
+  else
+    gtk_widget_add_css_class (GTK_WIDGET (self->run_button), "suggested-action");
+}
+
 static void
 on_workflow_clicked (InfClientSubmit *self)
 {
@@ -686,6 +696,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_script_chosen);
   gtk_widget_class_bind_template_callback (widget_class, on_withdraw);
   gtk_widget_class_bind_template_callback (widget_class, on_workflow_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, update_suggestion);
   gtk_widget_class_bind_template_callback (widget_class, update_planner);
   gtk_widget_class_bind_template_callback (widget_class, on_folder_chosen);
   gtk_widget_class_install_action (widget_class, "project.open", "a{ss}", open_project);

@@ -74,6 +74,19 @@ format_status (const InfLeaseView *lease)
   return g_string_free (text, FALSE);
 }
 
+/* An array's record spans the pauses between its batches and retries, so a job that has ended shows
+ * the time that it paid for. */
+static gint64
+get_duration_us (const InfLeaseView *lease)
+{
+  gint64 end_unix = lease->ended_unix ? lease->ended_unix : g_get_real_time ();
+  gint64 span_us = end_unix - lease->since_unix;
+
+  if (!lease->ended_unix || lease->price == 0)
+    return span_us;
+  return (gint64)MIN ((double)lease->earned * G_USEC_PER_SEC / lease->price, span_us);
+}
+
 static void
 derive (gpointer item)
 {
@@ -83,7 +96,6 @@ derive (gpointer item)
   const char *name = *lease->job_name ? lease->job_name
                      : *lease->title  ? _ (lease->title)
                                       : lease->program;
-  gint64 end_unix = lease->ended_unix ? lease->ended_unix : g_get_real_time ();
 
   self->is_active = lease->state != INF_HOST_LEASE_CLOSED;
   self->can_stop = lease->state < INF_HOST_LEASE_STOPPED;
@@ -97,7 +109,7 @@ derive (gpointer item)
   self->end_text
       = g_strdup (*lease->end_reason || self->can_stop ? lease->end_reason : _ ("Job ended"));
   self->end_text[0] = g_ascii_toupper (self->end_text[0]);
-  self->duration_text = inf_ui_format_duration (end_unix - lease->since_unix);
+  self->duration_text = inf_ui_format_duration (get_duration_us (lease));
   g_autofree char *cores
       = g_strdup_printf (ngettext ("%u core", "%u cores", lease->slots), lease->slots);
   self->summary = g_strjoin (" · ", self->duration_text, cores,

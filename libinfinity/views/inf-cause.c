@@ -249,8 +249,8 @@ static const Code codes[INF_N_CAUSES] = {
   = { "too-many-fails", FOUND, N_ ("stopped at the limit for failed tasks ({found})") },
   [INF_CAUSE_FIRST_TASKS_FAILED]
   = { "first-tasks-failed", FOUND | HOST,
-      N_ ("stopped because the first {found} tasks all failed on {host}"),
-      N_ ("stopped because the first {found} tasks all failed") },
+      N_ ("stopped after {found} tasks failed on {host} and none succeeded"),
+      N_ ("stopped after {found} tasks failed and none succeeded") },
   [INF_CAUSE_TASK_STOPPED] = { "task-stopped", DETAIL, N_ ("the task was stopped") },
   [INF_CAUSE_STEP_FAILED] = { "step-failed", OTHER | STATUS | DETAIL, N_ ("step {other} failed") },
   [INF_CAUSE_OUT_OF_CREDITS] = { "out-of-credits", 0, N_ ("out of credits") },
@@ -510,13 +510,20 @@ format_field (const InfCause *cause, guint index, InfCauseStyle style)
     }
 }
 
+static const char *
+get_template (const InfCause *cause)
+{
+  const Code *code = &codes[cause->code];
+
+  return _ (wants_alternative (cause) ? code->alternative : code->text);
+}
+
 /* Appends the code's text, with each {name} replaced. Replacements are never scanned again. */
 static void
 append_text (GString *text, const InfCause *cause, InfCauseStyle style)
 {
   const Code *code = &codes[cause->code];
-  g_auto (GStrv) parts
-      = g_strsplit_set (_ (wants_alternative (cause) ? code->alternative : code->text), "{}", -1);
+  g_auto (GStrv) parts = g_strsplit_set (get_template (cause), "{}", -1);
 
   for (guint k = 0; parts[k]; k++)
     {
@@ -678,6 +685,15 @@ describe (const InfCause *cause, InfCauseStyle style)
   return g_string_free (text, FALSE);
 }
 
+/* A field may be the name of a node, which keeps its case. @cause may be %NULL. */
+static gboolean
+starts_with_field (const InfCause *cause)
+{
+  const char *text = cause ? get_template (cause) : "";
+
+  return g_str_has_prefix (text, "{first}") ? starts_with_field (cause->first) : *text == '{';
+}
+
 /**
  * inf_cause_explain:
  * @cause: (nullable): from inf_cause_copy() or inf_cause_from_variant()
@@ -692,7 +708,8 @@ inf_cause_explain (const InfCause *cause, InfCauseStyle style)
 
   if (!text || is_message (style))
     return g_steal_pointer (&text);
-  g_autofree char *initial = g_utf8_strup (text, g_utf8_next_char (text) - text);
+  const char *rest = starts_with_field (cause) ? text : g_utf8_next_char (text);
+  g_autofree char *initial = g_utf8_strup (text, rest - text);
   gboolean has_end = strchr (".!?", text[strlen (text) - 1]) != NULL;
-  return g_strconcat (initial, g_utf8_next_char (text), has_end ? "" : ".", NULL);
+  return g_strconcat (initial, rest, has_end ? "" : ".", NULL);
 }

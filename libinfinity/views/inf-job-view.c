@@ -268,7 +268,10 @@ char *
 inf_job_view_describe_workflow (const InfJobView *job)
 {
   guint n_restarts = job->is_workflow ? job->attempt - 1 : 0;
-  g_autofree char *counts = inf_step_counts_describe (&job->workflow, n_restarts);
+  g_autofree char *ended = inf_step_counts_describe (&job->workflow, n_restarts);
+  g_autofree char *cancelled = g_strdup_printf (_ ("%u cancelled"), job->steps.n_cancelled);
+  g_autofree char *counts
+      = g_strjoin (", ", ended, job->steps.n_cancelled > 0 ? cancelled : NULL, NULL);
 
   if (n_restarts == 0 || job->state < INF_JOB_DONE)
     return g_steal_pointer (&counts);

@@ -316,11 +316,11 @@ inf_plot_init (InfPlot *self)
   gtk_widget_add_css_class (GTK_WIDGET (self), "caption");
 }
 
-/* Draws the finite ones of the untrusted @points, in a plot that has no series. */
+/* Draws the untrusted @points in a plot that has no series. See inf_scatter_new(). */
 void
-inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points)
+inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points, gboolean is_joined)
 {
-  InfScatter *scatter = inf_scatter_new (points, n_points);
+  InfScatter *scatter = inf_scatter_new (points, n_points, is_joined);
   g_autofree char *summary
       /* Translators: describes a plot for screen readers; the ranges of its y and x axes */
       = g_strdup_printf (_ ("Ranges from %g to %g, for values from %g to %g"), scatter->lowest.y,

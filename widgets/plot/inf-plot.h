@@ -11,4 +11,5 @@ G_DECLARE_FINAL_TYPE (InfPlot, inf_plot, INF, PLOT, GtkWidget)
 
 void inf_plot_set_series (InfPlot *self, InfSeries *series);
 void inf_plot_set_part (InfPlot *self, InfSeries *part);
-void inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points);
+void inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points,
+                          gboolean is_joined);

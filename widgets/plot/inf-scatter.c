@@ -3,7 +3,7 @@
 #include <math.h>
 
 /* More points are drawn as small squares without a line, which is much faster. */
-#define MAX_JOINED_POINTS 200
+#define MAX_DOTS 200
 #define DOT_RADIUS 3.0
 #define SQUARE_PX 2
 #define LINE_ALPHA 0.4
@@ -16,12 +16,14 @@ compare_x (gconstpointer a, gconstpointer b)
   return (one->x > other->x) - (one->x < other->x);
 }
 
-/* Copies the finite ones of @points, which may be in any order. */
+/* Copies the finite ones of @points, which may be in any order. A point that only has a finite x
+ * widens the range of x. @is_joined asks for a line through the points. */
 InfScatter *
-inf_scatter_new (const InfPlotPoint *points, gsize n_points)
+inf_scatter_new (const InfPlotPoint *points, gsize n_points, gboolean is_joined)
 {
   InfScatter *self = g_new0 (InfScatter, 1);
 
+  self->is_joined = is_joined;
   self->points = g_array_new (FALSE, FALSE, sizeof (InfPlotPoint));
   for (gsize i = 0; i < n_points; i++)
     {
@@ -34,12 +36,16 @@ inf_scatter_new (const InfPlotPoint *points, gsize n_points)
           self->lowest = point;
           self->highest = point;
         }
-      self->lowest.x = fmin (self->lowest.x, point.x);
       self->lowest.y = fmin (self->lowest.y, point.y);
-      self->highest.x = fmax (self->highest.x, point.x);
       self->highest.y = fmax (self->highest.y, point.y);
       g_array_append_val (self->points, point);
     }
+  for (gsize i = 0; self->points->len > 0 && i < n_points; i++)
+    if (isfinite (points[i].x))
+      {
+        self->lowest.x = fmin (self->lowest.x, points[i].x);
+        self->highest.x = fmax (self->highest.x, points[i].x);
+      }
   g_array_sort (self->points, compare_x);
   return self;
 }
@@ -68,9 +74,9 @@ inf_scatter_draw (const InfScatter *self, cairo_t *cr, const InfAxis *x_axis, co
                   const graphene_rect_t *area, const GdkRGBA *color)
 {
   const InfPlotPoint *points = (const InfPlotPoint *)self->points->data;
-  gboolean is_joined = self->points->len <= MAX_JOINED_POINTS;
+  gboolean is_sparse = self->points->len <= MAX_DOTS;
 
-  for (guint i = 0; is_joined && i < self->points->len; i++)
+  for (guint i = 0; self->is_joined && is_sparse && i < self->points->len; i++)
     {
       InfPlotPoint pixel = project (points[i], x_axis, y_axis, area);
 
@@ -85,7 +91,7 @@ inf_scatter_draw (const InfScatter *self, cairo_t *cr, const InfAxis *x_axis, co
     {
       InfPlotPoint pixel = project (points[i], x_axis, y_axis, area);
 
-      if (is_joined)
+      if (is_sparse)
         cairo_arc (cr, pixel.x, pixel.y, DOT_RADIUS, 0, 2 * G_PI);
       else
         cairo_rectangle (cr, round (pixel.x) - 1, round (pixel.y) - 1, SQUARE_PX, SQUARE_PX);

@@ -22,9 +22,10 @@ typedef struct
   GArray *points;
   InfPlotPoint lowest;
   InfPlotPoint highest;
+  gboolean is_joined;
 } InfScatter;
 
-InfScatter *inf_scatter_new (const InfPlotPoint *points, gsize n_points);
+InfScatter *inf_scatter_new (const InfPlotPoint *points, gsize n_points, gboolean is_joined);
 void inf_scatter_free (InfScatter *self);
 void inf_scatter_draw (const InfScatter *self, cairo_t *cr, const InfAxis *x_axis,
                        const InfAxis *y_axis, const graphene_rect_t *area, const GdkRGBA *color);

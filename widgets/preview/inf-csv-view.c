@@ -68,7 +68,7 @@ update_plot (InfCsvView *self)
       points[row].x = has_x ? inf_csv_get_number (self->csv, row, 0) : row + 1;
       points[row].y = inf_csv_get_number (self->csv, row, column);
     }
-  inf_plot_set_points (self->plot, points, n_rows);
+  inf_plot_set_points (self->plot, points, n_rows, TRUE);
   gtk_label_set_text (self->against, has_x ? against : _ ("against the row number"));
 }
 

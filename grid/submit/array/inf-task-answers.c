@@ -58,7 +58,8 @@ decimate (const GArray *all)
  * @rows: from inf_task_table_list_rows()
  *
  * Returns: (transfer full) (element-type InfTaskPoint): at most %INF_ARRAY_MAX_POINTS of the done
- *   tasks whose value and answer are numbers, sorted by value
+ *   tasks whose value and answer are numbers, sorted by value. Unless there are none, an array of
+ *   indices adds its first and last one with the answer NaN, so that a plot can span them
  */
 GArray *
 inf_task_answers_list_points (const InfTaskTable *table, const InfTaskRow **rows)
@@ -78,5 +79,12 @@ inf_task_answers_list_points (const InfTaskTable *table, const InfTaskRow **rows
   /* Indices are sorted already. */
   if (table->values)
     g_array_sort (points, compare_values);
-  return points->len > INF_ARRAY_MAX_POINTS ? decimate (points) : g_steal_pointer (&points);
+  GArray *listed = points->len > INF_ARRAY_MAX_POINTS ? decimate (points) : g_array_ref (points);
+  if (table->values || listed->len == 0)
+    return listed;
+  InfTaskPoint first = { inf_task_table_get_index (table, 0), NAN };
+  InfTaskPoint last = { inf_task_table_get_index (table, table->n_tasks - 1), NAN };
+  g_array_prepend_val (listed, first);
+  g_array_append_val (listed, last);
+  return listed;
 }

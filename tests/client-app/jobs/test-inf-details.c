@@ -103,11 +103,21 @@ test_limits_can_be_raised (void)
 
   check (memory, "message", "Needed more than 32 MiB of memory.");
   check (memory, "action-label", "Re_try with More Memory");
-  check (memory, "advice", "The retry will get 64.0\u00a0MiB.");
+  check (memory, "advice", "The retry will get 64 MiB.");
   check (time, "action-label", "Re_try with More Time");
-  check (time, "advice", "The retry will get 2 hours.");
+  check (time, "advice", "The retry will get twice as long.");
   check (TASKS ("tasks-failed", OUT_OF_MEMORY), "action", "job.retry-with-more");
   check ("{'state': <'failed'>, 'cause': <" OUT_OF_MEMORY ">}", "action", "job.edit");
+}
+
+static void
+test_suspension (void)
+{
+  const char *job = "{'state': <'running'>, 'cause': <{'code': <'suspended'>,"
+                    " 'first': <{'code': <'host-paused'>, 'host': <'elm'>}>}>}";
+
+  check (job, "headline", "Suspended");
+  check (job, "message", "elm is paused.");
 }
 
 static void
@@ -116,7 +126,7 @@ test_headline_is_first_cause (void)
   check (TASKS ("tasks-failed", TYPO), "message", "bad value; try --seed");
   check (TASKS ("first-tasks-failed", TYPO), "advice",
          "9 tasks failed this way, starting with task 7.\n"
-         "Stopped because the first 10 tasks all failed.\n"
+         "Stopped because no task succeeded.\n"
          "Fix your files and retry, or edit the command.");
   check (FAILED "'cause': <{'code': <'step-failed'>, 'other': <'fit'>, 'detail': <'no data'>}>}",
          "message", "Step fit failed: no data.");
@@ -176,6 +186,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-details/steps", test_steps);
   g_test_add_func ("/job-details/action-depends-on-failure", test_action_depends_on_failure);
   g_test_add_func ("/job-details/limits-can-be-raised", test_limits_can_be_raised);
+  g_test_add_func ("/job-details/suspension", test_suspension);
   g_test_add_func ("/job-details/headline-is-first-cause", test_headline_is_first_cause);
   g_test_add_func ("/job-details/advice-names-no-option", test_advice_names_no_option);
   g_test_add_func ("/job-details/usage", test_usage);

@@ -611,17 +611,17 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
                            g_variant_new_parsed ("(@a(dd) [],)"));
   report_tasks (fixture, 1, -1);
   INF_GUI_WAIT (has_cell (fixture, "3.5") && has_cell (fixture, "NameError: tau"));
-  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, "Answers"));
+  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL));
   g_assert_true (inf_gui_test_shows (fixture->root, "Select a task"));
 
   inf_desktop_node_answer (
       fixture->node, "Jobs1.ListAnswers",
-      g_variant_new_parsed ("([(1.0, -0.5), (2.0, 0.25), (3.0, 0.6), (4.0, 0.7)],)"));
+      g_variant_new_parsed ("([(1.0, -0.5), (2.0, 0.25), (3.0, 0.6), (4.0, 0.7), (9.0, nan)],)"));
   report_tasks (fixture, 4, -1);
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, "Answers"));
-  gtk_test_accessible_assert_property (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, "Answers"),
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL));
+  gtk_test_accessible_assert_property (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL),
                                        GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                       "Ranges from -0.5 to 0.7, for values from 1 to 4");
+                                       "Ranges from -0.5 to 0.7, for values from 1 to 9");
 
   /* The selection follows the most common error, until the user chooses a task. */
   report_tasks (fixture, 4, 4);
@@ -641,9 +641,7 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
   /* Tab does not visit every row. */
   g_assert_true (gtk_widget_child_focus (table, GTK_DIR_TAB_FORWARD));
   press_key (table, GDK_KEY_Tab);
-  g_assert_true (
-      gtk_widget_get_ancestor (gtk_root_get_focus (GTK_ROOT (fixture->root)), INF_TYPE_LOG_VIEW)
-      != NULL);
+  g_assert_null (gtk_widget_get_focus_child (table));
 
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ListArrayTasks", "the list is damaged");
@@ -668,7 +666,7 @@ test_workflow (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_shoot (fixture, "job-workflow");
   inf_jobs_scenario_tell (fixture->node, RUNNING,
                           "{'state': <'failed'>, 'failure': <'JobFailed'>, 'attempt': <@u 3>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12 of 40 steps, 1 failed, 2 restarts"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "0 of 6 done, 2 failed, 2 restarts"));
 }
 
 static void

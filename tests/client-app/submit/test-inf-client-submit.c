@@ -482,6 +482,8 @@ test_refusal_offers_workflow (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Run as a Workflow"));
   g_assert_true (inf_gui_test_shows (fixture->root, "works only in a workflow"));
   g_assert_false (inf_gui_test_shows (fixture->root, "--workflow"));
+  g_assert_false (gtk_widget_has_css_class (
+      inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run"), "suggested-action"));
   inf_client_fixture_shoot (fixture, "submit-refusal");
 
   inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full");

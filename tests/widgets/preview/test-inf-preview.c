@@ -120,7 +120,7 @@ test_table (Fixture *fixture, gconstpointer data)
                                        "Ranges from 0 to 1600, for values from 0 to 40");
   click_cell (table, "speed");
   gtk_test_accessible_assert_property (plot, GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                       "Ranges from -1e+308 to 1e+308, for values from 3 to 4");
+                                       "Ranges from -1e+308 to 1e+308, for values from 0 to 40");
   inf_gui_test_settle (fixture->root);
 
   for (guint i = 41; i < 20000; i++)
