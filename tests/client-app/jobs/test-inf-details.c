@@ -111,6 +111,16 @@ test_limits_can_be_raised (void)
 }
 
 static void
+test_starting_array (void)
+{
+  check ("{'state': <'running'>, 'progress-text': <'Sending'>, 'array': <{'tasks': <@u 9>}>}",
+         "message", "Sending");
+  check ("{'state': <'running'>, 'progress-text': <'Sending'>,"
+         " 'array': <{'tasks': <@u 9>, 'done': <@u 1>}>}",
+         "message", "1 of 9 done");
+}
+
+static void
 test_suspension (void)
 {
   const char *job = "{'state': <'running'>, 'cause': <{'code': <'suspended'>,"
@@ -186,6 +196,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-details/steps", test_steps);
   g_test_add_func ("/job-details/action-depends-on-failure", test_action_depends_on_failure);
   g_test_add_func ("/job-details/limits-can-be-raised", test_limits_can_be_raised);
+  g_test_add_func ("/job-details/starting-array", test_starting_array);
   g_test_add_func ("/job-details/suspension", test_suspension);
   g_test_add_func ("/job-details/headline-is-first-cause", test_headline_is_first_cause);
   g_test_add_func ("/job-details/advice-names-no-option", test_advice_names_no_option);

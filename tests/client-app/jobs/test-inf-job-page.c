@@ -649,6 +649,27 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could not update the table"));
 }
 
+static gboolean
+has_cell_in_view (InfClientFixture *fixture, const char *text)
+{
+  GtkWidget *cell = inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, text);
+  GtkWidget *table = cell ? gtk_widget_get_ancestor (cell, GTK_TYPE_COLUMN_VIEW) : NULL;
+  graphene_rect_t bounds;
+  gboolean has_bounds = table && gtk_widget_compute_bounds (cell, table, &bounds);
+
+  return has_bounds && bounds.size.height > 0 && bounds.origin.y > bounds.size.height
+         && bounds.origin.y + bounds.size.height <= gtk_widget_get_height (table);
+}
+
+static void
+test_table_opens_at_failure (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  report_tasks (fixture, 4, 901);
+  INF_GUI_WAIT (has_cell_in_view (fixture, "902"));
+}
+
 static void
 test_workflow (InfClientFixture *fixture, gconstpointer data)
 {
@@ -724,6 +745,7 @@ main (int argc, char **argv)
                    test_failed_job_shows_reason_and_advice);
   INF_CLIENT_TEST ("/job-page/array", test_array);
   INF_CLIENT_TEST ("/job-page/table-and-plot", test_table_and_plot);
+  INF_CLIENT_TEST ("/job-page/table-opens-at-failure", test_table_opens_at_failure);
   INF_CLIENT_TEST ("/job-page/extend", test_extend);
   INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
   INF_CLIENT_TEST ("/job-page/last-checkpoint", test_last_checkpoint);
