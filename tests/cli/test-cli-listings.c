@@ -378,7 +378,8 @@ test_credits (Fixture *fixture, gconstpointer data)
                    "Available:   1,000.3\n"
                    "Reserved:    0.3\n"
                    "Earned:      3\n"
-                   "Paid:        2.3\n");
+                   "Paid:        2.3\n"
+                   "Allowance:   none; you earn what you spend\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "balance"), ==,
                    1000500000);
 }

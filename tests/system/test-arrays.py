@@ -808,11 +808,11 @@ def typo_stops_the_array(grid):
 
 def slow_success_continues_the_array(grid):
     grid.script("slow", f"[ $1 = 1 ] || exec sh -c 'sleep 0.3; exit 1'\n{HOLD}")
-    grid.type("infinity submit --host elm --array 1-40 ./slow {}")
+    grid.type("infinity submit --name late --host elm --array 1-40 ./slow {}")
     held = grid.await_held(1)
     poll(lambda: grid.count("", "failed") >= 10 and grid.count("", "running") == 1, lambda: grid.query("job show"))
     grid.release(held)
-    grid.finish("slow-1", status=TASKS_FAILED)
+    grid.finish("late-1", status=TASKS_FAILED)
     expect(grid.tasks("", "state"), ["done"] + ["failed"] * 39)
 
 

@@ -135,7 +135,7 @@ test_failures_are_explained (void)
       grid,
       "abort () { infinity run --host $1 \"$mpi\" abort 0 >log 2>&1; echo $?\n"
       "  grep -q -e \"$2 on fir called MPI_Abort\" -e show_help.c log || cat log; }\n"
-      "abort elm,fir ': rank 1' | tr 1-9 x; abort fir 'Warning: rank 0'",
+      "abort elm,fir ' rank 1' | tr 1-9 x; abort fir 'Warning: rank 0'",
       "x\n0\n");
 }
 
