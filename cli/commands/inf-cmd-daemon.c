@@ -8,6 +8,7 @@
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 
+#include <errno.h>
 #include <unistd.h>
 
 /* The variables that choose the state directory. */
@@ -204,6 +205,11 @@ enable_user_unit (GError **error)
   g_autoptr (InfClient) running = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, NULL);
   if (!write_unit (path, error))
     return FALSE;
+  /* With this file, `infinity-deploy --remove` disables the service on only one of the machines
+   * that share a home directory. */
+  g_autofree char *exclusion = g_strdup_printf ("%s.d/not-on-%s.conf", path, g_get_host_name ());
+  if (unlink (exclusion) != 0 && errno != ENOENT)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot delete '%s'", exclusion);
   if (!run_tool ((const char *[]){ "systemctl", "--user", "--quiet", "--force", "enable", path,
                                    running ? NULL : "--now", NULL }))
     return inf_error_set (error, INF_ERROR_FAILED, "cannot enable '%s'; log in as %s and retry",

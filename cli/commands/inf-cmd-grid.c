@@ -18,6 +18,7 @@ static char *opt_allowance;
 static char *opt_lifetime;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
+static gboolean opt_omits_grant;
 static gboolean opt_revoke;
 static gboolean opt_force;
 static InfGridOptions grid_options;
@@ -124,11 +125,12 @@ run_invite (char **arguments, GError **error)
                            "--uses must be at least 1");
       return INF_EXIT_USAGE;
     }
+  gboolean gives_grant = (opt_uses == 1 || opt_gives_grant) && !opt_omits_grant;
   node = inf_client_get_node (inf_daemon_connection_open (error), error);
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
-                                           opt_uses == 1 || opt_gives_grant, &token,
-                                           &expires_unix_us, &is_local, &code, NULL, error))
+                                           gives_grant, &token, &expires_unix_us, &is_local, &code,
+                                           NULL, error))
     return INF_EXIT_FAILURE;
   safe = inf_text_make_safe (token);
   line = g_strconcat (safe, "\n", NULL);
@@ -143,8 +145,8 @@ run_invite (char **arguments, GError **error)
     inf_terminal_message ("Run 'infinity grid join %s' on up to %d nodes, or use the token.\n"
                           "Each node gets %s.",
                           code, opt_uses,
-                          opt_gives_grant ? "the starting credits"
-                                          : "no starting credits; add --grant to include them");
+                          gives_grant ? "the starting credits"
+                                      : "no starting credits; add --grant to include them");
   inf_terminal_message ("The invite expires at %s.", expires);
   if (is_local)
     inf_terminal_message (
@@ -284,6 +286,8 @@ static const GOptionEntry invite_options[] = {
     "Let up to N nodes join with the invite (default: 1)", "N" },
   { "grant", 0, 0, G_OPTION_ARG_NONE, &opt_gives_grant,
     "Give starting credits even if --uses is more than 1", NULL },
+  { "no-grant", 0, 0, G_OPTION_ARG_NONE, &opt_omits_grant,
+    "Give no starting credits, even to a single node", NULL },
   { "revoke", 0, 0, G_OPTION_ARG_NONE, &opt_revoke, "Revoke all open invites of this node instead",
     NULL },
   G_OPTION_ENTRY_NULL,

@@ -4,6 +4,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-paths.h"
 #include "common/inf-quantity.h"
@@ -16,6 +17,10 @@
 
 #define WAIT_MESSAGE_DELAY_MS 1000
 #define MAX_REMOTE_WARNINGS 10
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNodeView, inf_record_unref)
+
+static gboolean opt_porcelain;
 
 static char *
 format_hosting (gconstpointer record)
@@ -312,9 +317,115 @@ print_remote_status (GPtrArray *replies)
     }
 }
 
+static void
+print_fact (const char *key, const char *value)
+{
+  g_autofree char *safe = inf_text_make_safe (value);
+  g_autofree char *line = g_strdup_printf ("%s %s\n", key, safe);
+
+  inf_terminal_print (line);
+}
+
+/* Prints the facts that only a node in a grid has. */
+static gboolean
+print_membership_facts (InfDBusNode1 *node, const InfNodeView *view, GError **error)
+{
+  g_autoptr (GVariant) members = NULL;
+  g_autoptr (GVariant) self = NULL;
+  guint n_cores;
+
+  if (!inf_dbus_node1_call_list_members_sync (node, &members, NULL, error))
+    return FALSE;
+  gsize n_members = g_variant_n_children (members);
+  gboolean is_solo = n_members == 1 && !inf_dbus_node1_get_has_recovery_key (node);
+
+  print_fact ("grid-id", view->grid_id);
+  for (gsize i = 0; i < n_members; i++)
+    {
+      g_autoptr (GVariant) member = g_variant_get_child_value (members, i);
+      const char *id = "", *role = "";
+
+      g_variant_lookup (member, "id", "&s", &id);
+      g_variant_lookup (member, "role", "&s", &role);
+      if (g_str_equal (id, view->id))
+        print_fact ("role", is_solo ? "solo" : role);
+    }
+  /* This fails while the node is disconnected. */
+  inf_dbus_node1_call_get_peer_sync (node, view->id, &self, NULL, NULL);
+  if (self && g_variant_lookup (self, "cores", "u", &n_cores))
+    {
+      g_autofree char *cores = g_strdup_printf ("%u", n_cores);
+      print_fact ("cores", cores);
+    }
+  return TRUE;
+}
+
+static void
+print_problem_facts (InfDBusNode1 *node)
+{
+  g_autoptr (GPtrArray) warnings = inf_warning_list (node);
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_dbus_node1_call_check_port (node, NULL, inf_client_store_result, &result);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  InfWarning *port_warning = inf_warning_check_port_finish (node, result);
+  if (port_warning)
+    g_ptr_array_add (warnings, port_warning);
+
+  for (guint i = 0; i < warnings->len; i++)
+    {
+      const InfWarning *warning = warnings->pdata[i];
+      g_autofree char *text
+          = g_strconcat (warning->text, *warning->fix ? " To fix this: " : "", warning->fix, NULL);
+
+      if (warning->is_serious)
+        print_fact ("problem", text);
+    }
+}
+
+/* Serves shell scripts such as infinity-deploy, which have no JSON parser. */
+static int
+run_porcelain (GError **error)
+{
+  g_autofree char *state_dir = inf_paths_state_dir ();
+
+  if (inf_remote_target || inf_list_options.is_json)
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                           "--porcelain cannot be combined with --json or --on");
+      return INF_EXIT_USAGE;
+    }
+  print_fact ("state-directory", state_dir);
+  g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
+  if (!client)
+    return INF_EXIT_UNREACHABLE;
+  g_autoptr (GVariant) row = collect_status (client, error);
+  g_autoptr (InfNodeView) view
+      = row ? inf_record_from_variant (&inf_node_view_type, row, error) : NULL;
+  if (!view)
+    return INF_EXIT_FAILURE;
+  InfDBusNode1 *node = inf_client_get_node (client, NULL);
+  g_autofree char *n_peers = g_strdup_printf ("%u", view->n_peers_alive);
+  g_autofree char *hosting = format_hosting (view);
+  gboolean has_grid = view->has_account && *view->grid;
+
+  print_fact ("connection", view->connection);
+  if (!has_grid)
+    print_fact ("role", "none");
+  else if (!print_membership_facts (node, view, error))
+    return INF_EXIT_FAILURE;
+  print_fact ("peers-alive", n_peers);
+  print_fact ("hosting", hosting);
+  print_problem_facts (node);
+  return INF_EXIT_SUCCESS;
+}
+
 static int
 run_status (char **arguments, GError **error)
 {
+  if (opt_porcelain)
+    return run_porcelain (error);
   g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
 
   if (!client)
@@ -338,6 +449,13 @@ run_status (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+static const GOptionEntry status_options[] = {
+  INF_JSON_ENTRY,
+  { "porcelain", 0, 0, G_OPTION_ARG_NONE, &opt_porcelain,
+    "Print a key and a value on each line, for shell scripts", NULL },
+  G_OPTION_ENTRY_NULL,
+};
+
 const InfCommand inf_commands_status[] = {
   { .name = "status",
     .summary = "Show the status of this node, its grid, jobs and credits",
@@ -345,7 +463,7 @@ const InfCommand inf_commands_status[] = {
     .examples = "infinity status\n"
                 "infinity status --on all\n"
                 "infinity status --json",
-    .options = inf_json_entries,
+    .options = status_options,
     .shared_options = inf_remote_options,
     .run = run_status },
   { NULL },

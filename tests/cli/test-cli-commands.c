@@ -96,6 +96,7 @@ test_calls (Fixture *fixture, gconstpointer data)
       "CreateGrid ('wood', '', {'allowance': <uint64 0>})" },
     { { "grid", "invite" }, "Invite 0 1 true" },
     { { "grid", "invite", "--lifetime", "1h" }, "Invite 3600 1 true" },
+    { { "grid", "invite", "--no-grant" }, "Invite 0 1 false" },
     { { "grid", "invite", "--uses", "30" }, "Invite 0 30 false" },
     { { "grid", "invite", "--uses", "30", "--grant" }, "Invite 0 30 true" },
     { { "grid", "join", "infinity:abc", "--node-name=elm" },
