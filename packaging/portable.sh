@@ -84,7 +84,8 @@ add_task_image() {
   mkdir -p "$root/etc/ssl/certs"
   awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
   echo /usr/share/ca-certificates/mozilla >>"$work/bundled"
-  tar -c -f "$runtime/tasks.tar" --owner 0 --group 0 -C "$root" .
+  # The same files must give the same build id.
+  tar -c -f "$runtime/tasks.tar" --owner 0 --group 0 --sort name --mtime 2000-01-01Z -C "$root" .
 }
 
 add_licenses() {
@@ -104,15 +105,24 @@ add_licenses() {
   } >"$dir/SOURCES"
 }
 
+# The id changes with any file, unlike the version.
+add_build_id() {
+  (cd "$top" && find . -type f -print0 | sort -z | xargs -0 sha256sum) >"$work/checksums"
+  sha256sum <"$work/checksums" | cut -c -16 >"$top/BUILD-ID"
+}
+
 mkdir -p "$top/bin" "$runtime"
 add_runtime
 add_task_image
 add_licenses
 install -m 644 LICENSE CHANGELOG.md "$top"
 install -D -m 644 -t "$top/share/infinity/tasks" "${forms[@]}"
-install -D -m 644 -t "$top/share/man/man1" {cli,daemon,tasks}/*.1
+install -D -m 644 -t "$top/share/man/man1" {cli,daemon,tasks,packaging/deploy}/*.1
+install packaging/deploy/infinity-deploy "$top/bin"
+install -m 644 packaging/deploy/target.sh "$helpers"
+add_build_id
 
 archive=$out/infinity-$(sed -n "s/^  version: '\(.*\)',$/\1/p" meson.build)-x86_64.tar.gz
 # A node restarts when its daemon is replaced, so bin/ must be unpacked last.
-tar -c -z -f "$archive" --owner 0 --group 0 -C "$work" infinity/{LICENSE,CHANGELOG.md,share,libexec,bin}
+tar -c -z -f "$archive" --owner 0 --group 0 -C "$work" infinity/{LICENSE,CHANGELOG.md,BUILD-ID,share,libexec,bin}
 echo "$archive"

@@ -16,7 +16,12 @@ if [ $# -gt 0 ] || [ -e "$dir/../build.ninja" ]; then
   [ $# -gt 0 ] || dir=${dir%/*}
   pattern="$dir/**" programs="all programs in $dir"
 elif [ -x "$dir/infinity-sandbox" ]; then
-  pattern=$dir/infinity-sandbox programs=$pattern
+  pattern=$dir/infinity-sandbox
+  # An installation in ~/.local has a new folder after each upgrade.
+  if [[ $pattern =~ ^(.*/builds)/[0-9a-f]{16}/(libexec/infinity/infinity-sandbox)$ ]]; then
+    pattern="${BASH_REMATCH[1]}/*/${BASH_REMATCH[2]}"
+  fi
+  programs=$pattern
 else
   fail "usage: $0 SOURCE-TREE"
 fi

@@ -28,7 +28,8 @@ test('cli-help', executable('test-cli-help', 'test-cli-help.c', dependencies: cl
   suite: 'unit', protocol: 'tap', env: cli_env, depends: [infinity_exe, task_programs, task_forms],
   timeout: 60)
 
-manual_arguments = [infinityd, files('../../daemon/infinityd.1')]
+manual_arguments = [infinityd, files('../../daemon/infinityd.1'),
+  files('../../packaging/deploy/infinity-deploy', '../../packaging/deploy/infinity-deploy.1')]
 foreach program : task_programs
   manual_arguments += [program, files('../../tasks/' + program.name() + '.1')]
 endforeach

@@ -25,8 +25,8 @@ AMOUNT = r"\d(?:[\d.]|,\d)*(?: (?:ms|s)\b)?"
 COST = rf"cost (?:nothing|{AMOUNT} credits?)"
 
 # These need root or a display, or run this test again. CI runs the demo, tests/vm installs the
-# packages, and the suite "gui" starts the apps.
-NOT_RUN = re.compile(r"\./dev (demo|test|package)\b|sudo apt install |infinity-(client|host)$")
+# packages, tests/install deploys over SSH, and the suite "gui" starts the apps.
+NOT_RUN = re.compile(r"\./dev (demo|test|package|install)\b|sudo apt install |infinity-(deploy |client$|host$)")
 
 
 def parse(page):

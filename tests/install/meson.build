@@ -13,4 +13,6 @@ if host_machine.cpu_family() == 'x86_64' and not get_option('sanitize')
     test('portable-' + group, find_program('test-portable.py'), args: [meson.project_build_root(), group],
       suite: suite, protocol: 'tap', env: test_env, timeout: 600, depends: demo_programs)
   endforeach
+  test('deploy', find_program('test-deploy.py'), args: meson.project_build_root(),
+    suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: [demo_programs, grid_machine])
 endif
