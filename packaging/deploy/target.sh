@@ -15,6 +15,8 @@ record=$root/machines/$host
 programs='infinity infinityd infinity-deploy'
 wait_s=60
 restart_s=15
+# Half the lifetime of the invite, which a node checks with its own clock.
+max_ahead_s=300
 
 # reply WORD [TEXT]
 reply() {
@@ -251,11 +253,26 @@ step_copy() {
   reply copied
 }
 
-# step_prepare GRID-ID CAN-INVITE: installs the build and starts the node. Replies "ready" if the
-# node needs an invite, with a note for the final line.
+# print_release DIR: prints the version of that build, such as 0.11.0.
+print_release() { "$1/bin/infinity" --version | sed 's/^[^0-9]*//; s/[^0-9.].*//'; }
+
+# A newer release may have converted the node's state, which an older one then refuses.
+check_release() {
+  [ -e "$root/current" ] || return 0
+  ours=$(print_release "$build")
+  theirs=$(print_release "$root/current")
+  newest=$(printf '%s\n' "$ours" "$theirs" | sort -t . -k 1,1n -k 2,2n -k 3,3n | tail -n 1)
+  [ "$newest" = "$ours" ] ||
+    reply failed "left alone, because it has the newer release $theirs; upgrade this machine first"
+}
+
+# step_prepare GRID-ID CAN-INVITE UNIX-TIME: installs the build and starts the node. Replies "ready"
+# if the node needs an invite, with a note for the final line.
 step_prepare() {
   our_grid=$1 note='' outcome="already a member"
+  ahead_s=$(($(date +%s) - $3))
   has_build || reply missing
+  check_release
   infinity=$build/bin/infinity
   await is_not_restarting || true
   check_grid
@@ -277,6 +294,9 @@ step_prepare() {
     start_node
     is_running || await is_running || die "its node does not start; see 'journalctl --user -u infinityd' there"
     check_grid
+  fi
+  if ! is_member && [ "$ahead_s" -gt "$max_ahead_s" ]; then
+    reply failed "its clock is $((ahead_s / 60)) minutes ahead, so it would refuse the invite; set the clock and retry"
   fi
   is_member || reply ready "$note"
   [ ! -e "$record" ] || echo "$grid" >"$record"
