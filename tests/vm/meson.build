@@ -26,3 +26,7 @@ test('image', find_program('test-image.py'), args: meson.project_build_root(),
   suite: 'slow', timeout: 600,
   depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, task_programs,
     task_forms])
+
+# This tests the output of `./dev package --stick`, and is skipped without it.
+test('stick', find_program('test-stick.py'), args: meson.project_build_root(),
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 3600, depends: demo_programs)
