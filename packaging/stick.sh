@@ -47,8 +47,8 @@ make_root() {
     --customize-hook='chroot "$1" env -u APT_CONFIG -u TMPDIR sh /tmp/customize.sh' \
     --customize-hook='sync-out /tmp/boot boot' \
     "$VERSION_CODENAME" root.tar - <sources.list
-  sqfstar -quiet -no-progress -no-xattrs -root-uid 0 -root-gid 0 -root-mode 755 \
-    -comp zstd -Xcompression-level 6 root.squashfs <root.tar
+  mksquashfs - root.squashfs -tar -quiet -no-progress -no-xattrs -root-uid 0 -root-gid 0 -root-mode 755 \
+    -comp zstd -Xcompression-level 6 <root.tar
 }
 
 # Neither boot loader shows a menu or a prompt.

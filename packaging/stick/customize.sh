@@ -14,7 +14,7 @@ systemctl --quiet mask sleep.target swap.target timers.target systemd-pstore.ser
 
 # With an empty file, systemd makes a new machine ID at each boot, so copies don't share one.
 : >/etc/machine-id
-rm -rf /var/lib/dbus/machine-id /var/log/journal
+ln -sf /etc/machine-id /var/lib/dbus/machine-id
 echo infinity >/etc/hostname
 ln -s /run/infinity-stick /etc/infinity
 ln -sf /run/systemd/resolve/resolv.conf /etc/resolv.conf

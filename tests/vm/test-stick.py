@@ -63,9 +63,9 @@ class Machine:
         self.other_disk_changed = other_disk.stat().st_mtime_ns
         self.events = []
         clock = datetime.datetime.now(datetime.timezone.utc) + CLOCK_AHEAD
-        command = ["qemu-system-x86_64", "-machine", "q35,accel=kvm:tcg", "-cpu", "Westmere", "-m", "2G",
+        command = ["qemu-system-x86_64", "-machine", "q35,accel=kvm:tcg", "-m", "2G",
                    "-display", "none", "-no-reboot", "-rtc", f"base={clock:%Y-%m-%dT%H:%M:%S}",
-                   "-device", "qemu-xhci", "-device", "usb-storage,drive=stick,bootindex=0",
+                   "-device", "qemu-xhci", "-device", "usb-storage,drive=stick,bootindex=1",
                    "-drive", f"id=stick,if=none,format=raw,file={stick}",
                    "-drive", f"if=ide,format=raw,file={other_disk}",
                    "-netdev", f"tap,id=net,ifname=tap{number},script=no,downscript=no",
@@ -263,7 +263,7 @@ def copy_joins_with_a_file_from_notepad(room):
 
     pc = Machine(room, 2, copy, room.make_other_disk("other2.img"))
     node = room.await_host("stick-2")
-    assert node["id"] != room.node["id"] and node["slots"] == 3, node
+    assert node["id"] != room.node["id"] and node["slots-total"] == 3, node
     assert room.await_host("stick")["id"] == room.node["id"]
     pc.await_screen("Name: +stick-2")
     pc.switch_off()
