@@ -44,7 +44,9 @@ FULL = {
         "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000_000, "rate": -3_000_000, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
         make_job("sweep-1", "running", array={"tasks": 900, "running": 4, "done": 812, "failed": 3, "cancelled": 0,
-                                              "left-us": -1, "map": "", "group-size": 1, "discarded": 0, "discarded-us": 0}),
+                                              "left-us": -1, "map": "", "group-size": 1, "discarded": 0, "discarded-us": 0,
+                                              "error": {"code": "exited", "status": 1}, "error-count": 3,
+                                              "error-index": 7, "error-position": 6}),
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
         make_job("primes-3", "queued", hosts=[], reason="try --nodes 2",
                  cause={"code": "too-few-hosts", "found": 2, "requested": 3}),
