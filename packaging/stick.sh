@@ -77,7 +77,9 @@ SYSLINUX
 
 make_settings_partition() {
   mkfs.vfat -C -F 16 -n INFINITY settings.fat $((settings_mib * 1024)) >/dev/null
-  mcopy -i settings.fat -t "$here/stick/infinity.txt" ::
+  # Older versions of Notepad need carriage returns.
+  sed 's/$/\r/' "$here/stick/infinity.txt" >infinity.txt
+  mcopy -i settings.fat infinity.txt ::
 }
 
 # write_at MIB FILE: copies FILE to this offset in the image.

@@ -10,7 +10,7 @@ systemctl --quiet enable infinity infinity-screen systemd-networkd systemd-resol
 systemctl --quiet mask getty.target getty@.service serial-getty@.service console-getty.service \
   debug-shell.service emergency.service rescue.service
 # Nothing sleeps, uses swap, maintains disks, or clears the firmware's crash logs.
-systemctl --quiet mask sleep.target swap.target timers.target systemd-pstore.service
+systemctl --quiet mask sleep.target swap.target timers.target e2scrub_reap.service systemd-pstore.service
 
 # With an empty file, systemd makes a new machine ID at each boot, so copies don't share one.
 : >/etc/machine-id

@@ -128,7 +128,9 @@ ask_for_invite() {
 # Ctrl-C and Ctrl-S must not end or freeze the screen.
 stty -isig -ixon -echo
 while true; do
-  if ! status=$(infinity status --json 2>/dev/null); then
+  status=
+  [ ! -S "$INFINITY_HOME/bus" ] || status=$(infinity status --json 2>/dev/null)
+  if [ -z "$status" ]; then
     show "$(describe_startup 2>&1)"
     read_key
     [ "${key,}" != o ] || switch_off
