@@ -17,7 +17,7 @@ kernel_release=trixie
 packages=(
   linux-image-amd64 initramfs-tools zstd shim-signed grub-efi-amd64-signed
   firmware-bnx2 firmware-bnx2x firmware-intel-misc firmware-misc-nonfree firmware-qlogic firmware-realtek
-  systemd-sysv systemd-resolved systemd-timesyncd udev dbus ca-certificates e2fsprogs fdisk jq
+  systemd-sysv systemd-timesyncd udev dbus ca-certificates e2fsprogs fdisk jq
 )
 basic_data_type=EBD0A0A2-B9E5-4433-87C0-68B6B72699C7
 settings_mib=16

@@ -2,7 +2,8 @@
 # Runs in the stick's root while it is built. Leaves the files of the boot partition in /tmp/boot.
 set -eu
 
-apt-get install -y -qq --no-install-recommends /tmp/infinity.deb >/dev/null
+# systemd-resolved comes last, because it replaces the resolv.conf that downloads need.
+apt-get install -y -qq --no-install-recommends /tmp/infinity.deb systemd-resolved >/dev/null
 mkdir -p /var/lib/infinity
 
 systemctl --quiet enable infinity infinity-screen systemd-networkd systemd-resolved systemd-timesyncd
