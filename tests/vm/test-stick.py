@@ -95,7 +95,7 @@ class Machine:
 
     def type(self, text):
         for character in text:
-            key = {"-": "minus", "\n": "ret"}.get(character, character)
+            key = {"-": "minus", "\n": "ret", "\b": "backspace"}.get(character, character)
             self.press(key)
 
     def press(self, *keys):
@@ -214,7 +214,7 @@ def joins_with_a_typed_code(room):
     room.pc.await_screen(r"(?s)Address: +\d.*Invite code:")
     room.pc.type("nonsense\n")
     room.pc.await_screen("infinity: .*invite")
-    room.pc.type(room.invite() + "\n")
+    room.pc.type("x\b" + room.invite() + "\n")
     room.pc.await_screen(r"Name: +stick\nGrid: +physics \(connected\)")
     room.node = room.await_host("stick")
 

@@ -4,6 +4,7 @@
 set -u
 run=/run/infinity-stick
 refresh_s=5
+typing_timeout_s=300
 max_job_lines=10
 # The node's status as JSON, and the error of the last command that failed.
 status='' problem=''
@@ -95,13 +96,18 @@ join() {
   attempt infinity grid join --node-name "${name:-stick}" <<<"$1"
 }
 
-# Reads the rest of the line that starts with `key`.
+# Reads the rest of the line that starts with `key`. It must not use Readline, which has keys that
+# run commands.
 join_with_typed_invite() {
-  local invite
-  printf '\r'
-  stty echo
-  read -r -e -i "$key" -t 300 -p '  Invite code: ' invite || invite=
-  stty -echo
+  local invite=''
+  while [ -n "$key" ]; do
+    case $key in
+      $'\177') invite=${invite%?} ;;
+      [[:graph:]]) invite+=$key ;;
+    esac
+    printf '\r\e[K  Invite code: %s' "${invite:0:60}"
+    IFS= read -r -s -n 1 -t "$typing_timeout_s" key || return
+  done
   case ${invite,,} in
     '') ;;
     off) switch_off ;;
@@ -126,7 +132,8 @@ ask_for_invite() {
 }
 
 # Ctrl-C and Ctrl-S must not end or freeze the screen.
-stty -isig -ixon -echo
+trap '' INT QUIT TSTP
+stty -ixon -echo
 while true; do
   status=
   [ ! -S "$INFINITY_HOME/bus" ] || status=$(infinity status --json 2>/dev/null)
