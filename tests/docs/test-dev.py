@@ -99,6 +99,17 @@ class Dev(unittest.TestCase):
         self.assertIn(f'"{self.dir.resolve()}/**"', self.read("loaded"))
         self.assertEqual([path.read_text() for path in self.dir.glob("infinity-" + "?" * 12)], [self.read("loaded")])
 
+    @unittest.skipUnless(os.uname().machine == "x86_64" and pathlib.Path("/etc/os-release").read_text().startswith(
+        ('PRETTY_NAME="Debian GNU/Linux 12', 'PRETTY_NAME="Debian GNU/Linux 13')), "the stick needs Debian on x86-64")
+    def test_release_sums_exactly_its_products(self):
+        products = {"debian": "infinity_1.deb infinity-desktop_1.deb", "image": "infinity-image.tar",
+                    "stick": "infinity-stick.img", "portable": "infinity-1-x86_64.tar.gz"}
+        for script, names in products.items():
+            self.write(f"packaging/{script}.sh", f"#!/bin/sh\ncd build/package && touch {names}")
+        self.write("build/package/infinity-0-x86_64.tar.gz", "")
+        self.dev("release")
+        self.assertCountEqual(self.read("build/package/SHA256SUMS").split()[1::2], " ".join(products.values()).split())
+
     def test_check_needs_a_known_commit(self):
         self.assertIn("cannot find 'origin/main'", self.dev("check", 2))
         self.assertEqual(self.read("installed"), "")

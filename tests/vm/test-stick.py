@@ -229,7 +229,7 @@ def shows_jobs_and_earnings(room):
 def pauses_and_resumes(room):
     room.pc.press("ctrl", "c")
     room.pc.type("p")
-    room.pc.await_screen(r"(?s)Hosting: +paused.*suspended")
+    room.pc.await_screen(r"(?s)State: +paused.*suspended")
     room.pc.type("r")
     room.pc.await_screen(r"oak +\S*sleep +1 +running")
     room.type("infinity job cancel nap")

@@ -70,7 +70,7 @@ describe_invite() {
 describe_node() {
   field '"Name:          \(.name)",
          "Grid:          \(.grid) (\(.connection))",
-         "Hosting:       \(.sharing | [.state, .reason] - [""] | join(": "))"'
+         "State:         \(.sharing | [.state, .reason] - [""] | join(": "))"'
   describe_address
   infinity credits | sed -n 's/^Earned: *\(.*\)/Earned:        \1 credits/p'
   echo
@@ -133,7 +133,7 @@ ask_for_invite() {
 
 # Ctrl-C and Ctrl-S must not end or freeze the screen.
 trap '' INT QUIT TSTP
-stty -ixon -echo
+stty -ixon -echo -icanon
 while true; do
   status=
   [ ! -S "$INFINITY_HOME/bus" ] || status=$(infinity status --json 2>/dev/null)
