@@ -25,4 +25,4 @@ mv /boot/vmlinuz-* /tmp/boot/vmlinuz
 mv /boot/initrd.img-* /tmp/boot/initrd.img
 cp /usr/lib/shim/shimx64.efi.signed /tmp/boot/EFI/BOOT/BOOTX64.EFI
 cp /usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed /tmp/boot/EFI/BOOT/grubx64.efi
-rm -rf /usr/lib/grub /usr/lib/shim
+rm -rf /usr/lib/grub /usr/lib/shim /var/log/journal

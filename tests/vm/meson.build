@@ -29,4 +29,4 @@ test('image', find_program('test-image.py'), args: meson.project_build_root(),
 
 # This tests the output of `./dev package --stick`, and is skipped without it.
 test('stick', find_program('test-stick.py'), args: meson.project_build_root(),
-  suite: 'slow', protocol: 'tap', env: test_env, timeout: 3600, depends: demo_programs)
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 5400, depends: demo_programs)

@@ -28,7 +28,7 @@ FIRMWARE = pathlib.Path("/usr/share/OVMF/OVMF_CODE_4M.secboot.fd")
 MICROSOFT_KEYS = FIRMWARE.with_name("OVMF_VARS_4M.ms.fd")
 PROGRAMS = ["qemu-system-x86_64", "dnsmasq", "nmap", "mcopy", "sfdisk"]
 # Without KVM, a boot takes minutes.
-TIMEOUT_S = 900
+TIMEOUT_S = 1200
 # Windows keeps the hardware clock in local time.
 CLOCK_AHEAD = datetime.timedelta(hours=9)
 SETTINGS_OFFSET = "@@1M"

@@ -25,7 +25,7 @@ refuse_copies() {
   local uuid n_copies
   # USB disks appear some seconds after internal ones.
   sleep 5
-  udevadm settle
+  udevadm settle --timeout=900 || fail "Timed out while looking for disks. Switch off, and try again."
   uuid=$(lsblk --noheadings --output PARTUUID "$root")
   n_copies=$(lsblk --noheadings --output PARTUUID | grep -c -x "$uuid")
   [ "$n_copies" = 1 ] || fail "Another disk has a copy of this stick. Switch off, and remove one of them."
