@@ -47,7 +47,7 @@ make_root() {
     --customize-hook='chroot "$1" env -u APT_CONFIG -u TMPDIR sh /tmp/customize.sh' \
     --customize-hook='sync-out /tmp/boot boot' \
     "$VERSION_CODENAME" root.tar - <sources.list
-  mksquashfs - root.squashfs -tar -quiet -no-progress -no-xattrs -root-uid 0 -root-gid 0 -root-mode 755 \
+  mksquashfs - root.squashfs -tar -quiet -no-progress -no-xattrs -all-root -root-mode 755 \
     -comp zstd -Xcompression-level 6 <root.tar
 }
 
