@@ -17,7 +17,7 @@ kernel_release=trixie
 packages=(
   linux-image-amd64 initramfs-tools zstd shim-signed grub-efi-amd64-signed
   firmware-bnx2 firmware-bnx2x firmware-intel-misc firmware-misc-nonfree firmware-qlogic firmware-realtek
-  systemd-sysv systemd-resolved systemd-timesyncd udev dbus ca-certificates e2fsprogs fdisk jq
+  systemd-sysv systemd-timesyncd udev dbus ca-certificates e2fsprogs fdisk jq
 )
 basic_data_type=EBD0A0A2-B9E5-4433-87C0-68B6B72699C7
 settings_mib=16
@@ -47,7 +47,7 @@ make_root() {
     --customize-hook='chroot "$1" env -u APT_CONFIG -u TMPDIR sh /tmp/customize.sh' \
     --customize-hook='sync-out /tmp/boot boot' \
     "$VERSION_CODENAME" root.tar - <sources.list
-  mksquashfs - root.squashfs -tar -quiet -no-progress -no-xattrs -root-uid 0 -root-gid 0 -root-mode 755 \
+  mksquashfs - root.squashfs -tar -quiet -no-progress -no-xattrs -all-root -root-mode 755 \
     -comp zstd -Xcompression-level 6 <root.tar
 }
 
@@ -77,7 +77,9 @@ SYSLINUX
 
 make_settings_partition() {
   mkfs.vfat -C -F 16 -n INFINITY settings.fat $((settings_mib * 1024)) >/dev/null
-  mcopy -i settings.fat -t "$here/stick/infinity.txt" ::
+  # Older versions of Notepad need carriage returns.
+  sed 's/$/\r/' "$here/stick/infinity.txt" >infinity.txt
+  mcopy -i settings.fat infinity.txt ::
 }
 
 # write_at MIB FILE: copies FILE to this offset in the image.

@@ -28,7 +28,7 @@ FIRMWARE = pathlib.Path("/usr/share/OVMF/OVMF_CODE_4M.secboot.fd")
 MICROSOFT_KEYS = FIRMWARE.with_name("OVMF_VARS_4M.ms.fd")
 PROGRAMS = ["qemu-system-x86_64", "dnsmasq", "nmap", "mcopy", "sfdisk"]
 # Without KVM, a boot takes minutes.
-TIMEOUT_S = 900
+TIMEOUT_S = 1200
 # Windows keeps the hardware clock in local time.
 CLOCK_AHEAD = datetime.timedelta(hours=9)
 SETTINGS_OFFSET = "@@1M"
@@ -95,7 +95,7 @@ class Machine:
 
     def type(self, text):
         for character in text:
-            key = {"-": "minus", "\n": "ret"}.get(character, character)
+            key = {"-": "minus", "\n": "ret", "\b": "backspace"}.get(character, character)
             self.press(key)
 
     def press(self, *keys):
@@ -214,7 +214,7 @@ def joins_with_a_typed_code(room):
     room.pc.await_screen(r"(?s)Address: +\d.*Invite code:")
     room.pc.type("nonsense\n")
     room.pc.await_screen("infinity: .*invite")
-    room.pc.type(room.invite() + "\n")
+    room.pc.type("x\b" + room.invite() + "\n")
     room.pc.await_screen(r"Name: +stick\nGrid: +physics \(connected\)")
     room.node = room.await_host("stick")
 
@@ -229,7 +229,7 @@ def shows_jobs_and_earnings(room):
 def pauses_and_resumes(room):
     room.pc.press("ctrl", "c")
     room.pc.type("p")
-    room.pc.await_screen(r"(?s)Hosting: +paused.*suspended")
+    room.pc.await_screen(r"(?s)State: +paused.*suspended")
     room.pc.type("r")
     room.pc.await_screen(r"oak +\S*sleep +1 +running")
     room.type("infinity job cancel nap")

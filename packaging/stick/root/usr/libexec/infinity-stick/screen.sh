@@ -4,6 +4,7 @@
 set -u
 run=/run/infinity-stick
 refresh_s=5
+typing_timeout_s=300
 max_job_lines=10
 # The node's status as JSON, and the error of the last command that failed.
 status='' problem=''
@@ -69,7 +70,7 @@ describe_invite() {
 describe_node() {
   field '"Name:          \(.name)",
          "Grid:          \(.grid) (\(.connection))",
-         "Hosting:       \(.sharing | [.state, .reason] - [""] | join(": "))"'
+         "State:         \(.sharing | [.state, .reason] - [""] | join(": "))"'
   describe_address
   infinity credits | sed -n 's/^Earned: *\(.*\)/Earned:        \1 credits/p'
   echo
@@ -95,13 +96,18 @@ join() {
   attempt infinity grid join --node-name "${name:-stick}" <<<"$1"
 }
 
-# Reads the rest of the line that starts with `key`.
+# Reads the rest of the line that starts with `key`. It must not use Readline, which has keys that
+# run commands.
 join_with_typed_invite() {
-  local invite
-  printf '\r'
-  stty echo
-  read -r -e -i "$key" -t 300 -p '  Invite code: ' invite || invite=
-  stty -echo
+  local invite=''
+  while [ -n "$key" ]; do
+    case $key in
+      $'\177') invite=${invite%?} ;;
+      [[:graph:]]) invite+=$key ;;
+    esac
+    printf '\r\e[K  Invite code: %s' "${invite:0:60}"
+    IFS= read -r -s -n 1 -t "$typing_timeout_s" key || return
+  done
   case ${invite,,} in
     '') ;;
     off) switch_off ;;
@@ -126,9 +132,12 @@ ask_for_invite() {
 }
 
 # Ctrl-C and Ctrl-S must not end or freeze the screen.
-stty -isig -ixon -echo
+trap '' INT QUIT TSTP
+stty -ixon -echo -icanon
 while true; do
-  if ! status=$(infinity status --json 2>/dev/null); then
+  status=
+  [ ! -S "$INFINITY_HOME/bus" ] || status=$(infinity status --json 2>/dev/null)
+  if [ -z "$status" ]; then
     show "$(describe_startup 2>&1)"
     read_key
     [ "${key,}" != o ] || switch_off
