@@ -117,7 +117,7 @@ test_existing_files_are_not_overwritten (void)
   run = grid_call (grid, "oak", "run", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
   g_assert_cmpint (run->status, ==, 125);
   g_assert_nonnull (strstr (run->err, "not overwritten in /tmp/out: sum.txt"));
-  g_assert_nonnull (strstr (run->err, "Output files are in /"));
+  g_assert_nonnull (strstr (run->err, "Output files are in ~/"));
   g_assert_null (strstr (run->err, "Output files are in /tmp/out"));
   check (grid, "test $(cat /tmp/out/sum.txt) = mine && test -e /tmp/out/more.txt");
   check (grid, "chmod 600 /tmp/out/sum.txt");

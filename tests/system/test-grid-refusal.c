@@ -62,7 +62,7 @@ start_waiting (const char *option)
 
   grid_await_state (grid, "elm", job, "running");
   grid_assert_prints (grid, script,
-                      "Job true-* cost nothing: " BUSY ".\n125\nWaiting for hosts: " BUSY ".\n");
+                      "Job true-* cost nothing:\n  " BUSY ".\n125\nWaiting for hosts: " BUSY ".\n");
   return job;
 }
 

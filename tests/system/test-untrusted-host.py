@@ -109,7 +109,7 @@ def outputs_name_no_hidden_folder(grid):
 
 def quiet_run_names_its_outputs(grid):
     expect(grid.type(f"cd /; {RUN} --name quiet sh -c 'echo 1 >new' 2>&1"),
-           f"Output files are in {STATE_DIR}/results/quiet-1\n")
+           "Output files are in ~/infinity/results/quiet-1\n")
     expect(grid.type(f"{RUN} true 2>&1; {RUN} touch new 2>&1; test -e new"), "")
 
 

@@ -111,7 +111,11 @@ join_with_typed_invite() {
   case ${invite,,} in
     '') ;;
     off) switch_off ;;
-    *) join "$invite" ;;
+    *)
+      # A node that was removed cannot join before it has left.
+      ! is_removed || attempt infinity grid leave --force
+      join "$invite"
+      ;;
   esac
 }
 
