@@ -69,6 +69,7 @@ const InfCommand inf_commands_cache[] = {
                "  layer    the files that a job needs in addition to this machine's /usr\n"
                "  root     a job's whole root file system\n"
                "  inputs   a job's input files, kept for a day after their last use\n"
+               "  kept     what a job left in its XDG_CACHE_HOME, such as compiled code\n"
                "  partial  an unfinished download\n"
                "  image    an image that you used with --image, unpacked",
     .examples = "infinity cache\n"

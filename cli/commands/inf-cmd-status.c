@@ -382,15 +382,16 @@ static void
 print_problem_facts (InfDBusNode1 *node)
 {
   g_autoptr (GPtrArray) warnings = inf_warning_list (node);
-  g_autoptr (GAsyncResult) result = NULL;
+  g_autofree char *tester = NULL;
+  gboolean is_reached = FALSE;
 
-  inf_dbus_node1_call_check_port (node, NULL, inf_client_store_result, &result);
-  while (!result)
-    g_main_context_iteration (NULL, TRUE);
-  InfWarning *port_warning = inf_warning_check_port_finish (node, result);
-  if (port_warning)
-    g_ptr_array_add (warnings, port_warning);
-
+  inf_dbus_node1_call_check_port_sync (node, &tester, &is_reached, NULL, NULL);
+  if (tester && *tester)
+    {
+      print_fact ("port-tested-by", tester);
+      if (!is_reached)
+        g_ptr_array_add (warnings, inf_warning_new_for_port (node, tester));
+    }
   for (guint i = 0; i < warnings->len; i++)
     {
       const InfWarning *warning = warnings->pdata[i];
@@ -424,7 +425,6 @@ run_porcelain (GError **error)
   if (!view)
     return INF_EXIT_FAILURE;
   InfDBusNode1 *node = inf_client_get_node (client, NULL);
-  g_autofree char *n_peers = g_strdup_printf ("%u", view->n_peers_alive);
   g_autofree char *hosting = format_hosting (view);
   gboolean has_grid = view->has_account && *view->grid;
 
@@ -433,7 +433,6 @@ run_porcelain (GError **error)
     print_fact ("role", "none");
   else if (!print_membership_facts (node, view, error))
     return INF_EXIT_FAILURE;
-  print_fact ("peers-alive", n_peers);
   print_fact ("hosting", hosting);
   print_problem_facts (node);
   return INF_EXIT_SUCCESS;

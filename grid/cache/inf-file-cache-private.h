@@ -37,8 +37,8 @@ typedef enum
 /**
  * InfCacheEntry:
  * @name: a hash of the manifest's id, the submitter and the #InfTreePlan; of the submitter and
- *   its inputs; or of the inode, size and times of an image's archive. A tree of inputs has a
- *   random one
+ *   its inputs or software; or of the inode, size and times of an image's archive. A tree of inputs
+ *   has a random one
  * @contents: (element-type InfContent): the distinct contents of the tree's files
  * @record_bytes: the disk space of the manifest and the record
  * @tree_bytes: the disk space of the finished tree, without the content that it links to
@@ -46,6 +46,7 @@ typedef enum
  * @index: (nullable): the last #InfTreeIndex of a tree of inputs; it is replaced, but never changed
  * @index_bytes: the memory that @index holds
  * @is_claimed: atomic; whether a lease is changing that tree
+ * @n_failures: of a kept cache: how many leases in a row have failed with it
  */
 typedef struct
 {
@@ -68,6 +69,7 @@ typedef struct
   GHashTable *index;
   gsize index_bytes;
   int is_claimed;
+  guint n_failures;
 } InfCacheEntry;
 
 #define inf_cache_entry_is_input_tree(entry)                                                       \

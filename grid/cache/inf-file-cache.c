@@ -2,8 +2,9 @@
  *
  *   entries/NAME            its modification time is the entry's last use
  *   entries/NAME/record     see RecordHeader
- *   entries/NAME/manifest   of software or an image
- *   entries/NAME/tree       of software, built in tmp/; or of inputs, see inf-cached-inputs.c
+ *   entries/NAME/manifest   of software, an image or a kept cache
+ *   entries/NAME/tree       of software, built in tmp/; of inputs, see inf-cached-inputs.c; or of
+ *                           a kept cache, see inf-kept-cache.c
  *   entries/NAME/archive    of an image: its path
  *   entries/NAME/software   of an image: an InfSoftware
  *   tmp/                    emptied when the cache is loaded
@@ -39,7 +40,7 @@
 #define CANCEL_CHECK_US (100 * G_TIME_SPAN_MILLISECOND)
 #define INPUTS_MAX_AGE_US G_TIME_SPAN_DAY
 /* Without this, a parameter sweep would evict everyone's software. */
-#define MAX_INPUTS_PER_SUBMITTER 16
+#define MAX_SIMILAR_PER_SUBMITTER 16
 
 /* A record is this header and an array of InfObject, in this machine's byte order. */
 typedef struct
@@ -417,7 +418,7 @@ load_entry (InfFileCache *cache, const char *name, const char *dir)
       || size_bytes < sizeof *header || stat (dir, &info) != 0)
     return FALSE;
   inf_sha256_of_data ((guint8 *)header + sizeof checksum, size_bytes - sizeof checksum, checksum);
-  if (memcmp (checksum, header->checksum, sizeof checksum) != 0 || header->kind > INF_CACHE_IMAGE
+  if (memcmp (checksum, header->checksum, sizeof checksum) != 0 || header->kind > INF_CACHE_KEPT
       || (header->kind == INF_CACHE_IMAGE
           && !g_file_get_contents (archive_path, &archive, NULL, NULL))
       || (!header->is_complete && !inf_tree_remove (tree, NULL)))
@@ -907,24 +908,25 @@ inf_file_cache_set_limit (InfFileCache *cache, guint64 limit_bytes)
 }
 
 /* Removes the unused entries that the pinned @entry replaces: its trees from before the host's /usr
- * changed, older versions of its archive, or its submitter's oldest inputs of the same form. */
+ * changed, older versions of its archive, or its submitter's oldest inputs of the same form or
+ * kept caches. */
 void
 inf_file_cache_remove_replaced (InfFileCache *cache, const InfCacheEntry *entry)
 {
   Usage usage;
   g_autoptr (GPtrArray) unpinned = measure (cache, &usage);
-  guint n_inputs = 1;
+  guint n_similar = 1;
 
   for (guint i = unpinned->len; i-- > 0;)
     {
       InfCacheEntry *old = unpinned->pdata[i];
       gboolean is_replaced;
 
-      if (entry->kind == INF_CACHE_INPUTS)
+      if (entry->kind == INF_CACHE_INPUTS || entry->kind == INF_CACHE_KEPT)
         is_replaced
             = old->kind == entry->kind && old->owner == entry->owner
               && inf_cache_entry_is_input_tree (old) == inf_cache_entry_is_input_tree (entry)
-              && ++n_inputs > MAX_INPUTS_PER_SUBMITTER;
+              && ++n_similar > MAX_SIMILAR_PER_SUBMITTER;
       else if (entry->kind == INF_CACHE_IMAGE)
         is_replaced = old->archive == entry->archive;
       else

@@ -32,6 +32,7 @@ typedef enum
   INF_CACHE_LAYER,
   INF_CACHE_INPUTS,
   INF_CACHE_IMAGE,
+  INF_CACHE_KEPT, /* see #InfKeptCache */
 } InfCacheKind;
 
 /**

@@ -1,9 +1,8 @@
 #pragma once
 
 #include "grid/detect/inf-file-tree.h"
+#include "grid/software/inf-launch-paths.h"
 #include "libinfinity/spec/inf-job-spec.h"
-
-#define INF_JOB_CACHE_DIR "/tmp/.cache"
 
 /**
  * InfJobPlaces:

@@ -141,11 +141,14 @@ stop_heartbeat (InfHostLease *self)
           .reason = self->machine.end_reason, .is_over_limit = self->machine.fault.is_over_limit,
           .is_reclaimed = self->machine.fault.is_reclaimed,
           .exceeded_memory_bytes = self->machine.fault.exceeded_memory_bytes };
+  const InfHostFault *fault = NULL;
 
-  inf_lease_heartbeat_stop (self->parts.heartbeat, self->machine.fault.host_index
-                                                       ? &self->machine.fault
-                                                   : self->machine.end_reason ? &own
-                                                                              : NULL);
+  if (self->machine.fault.host_index)
+    fault = &self->machine.fault;
+  else if (self->machine.end_reason)
+    fault = &own;
+  inf_lease_heartbeat_stop (self->parts.heartbeat, fault,
+                            inf_lease_sandbox_has_succeeded (self->parts.sandbox));
 }
 
 static void
@@ -1031,6 +1034,13 @@ update_timer (InfHostLease *self)
 static void
 settle (InfHostLease *self)
 {
+  InfLeaseOutcome outcome = INF_LEASE_NOT_STARTED;
+
+  if (inf_lease_heartbeat_has_succeeded (self->parts.heartbeat))
+    outcome = INF_LEASE_SUCCEEDED;
+  else if (inf_meter_host_is_started (self->parts.meter))
+    outcome = INF_LEASE_FAILED;
+  inf_lease_files_end_cache (self->parts.files, outcome);
   inf_lease_files_release_software (self->parts.files);
   inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)

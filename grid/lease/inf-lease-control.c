@@ -64,6 +64,7 @@ static const InfField heartbeat_fields[] = {
   { "ended", INF_BOOLEAN (InfJobHeartbeat, has_ended) },
   { "fault", INF_RECORD (InfJobHeartbeat, fault, inf_host_fault_type) },
   { "suspension", INF_RECORD (InfJobHeartbeat, suspension, inf_suspension_type) },
+  { "succeeded", INF_BOOLEAN (InfJobHeartbeat, has_succeeded) },
 };
 const InfRecordType inf_heartbeat_type
     = { "job heartbeat", INF_FIELDS (InfJobHeartbeat, heartbeat_fields) };

@@ -192,6 +192,7 @@ typedef struct
   gboolean has_ended;
   InfHostFault fault;
   InfSuspension suspension;
+  gboolean has_succeeded; /* only the first host knows that */
 } InfJobHeartbeat;
 
 extern const InfRecordType inf_host_fault_type, inf_heartbeat_type;

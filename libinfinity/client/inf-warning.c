@@ -186,24 +186,17 @@ guess_remedy (guint port)
 }
 
 /**
- * inf_warning_check_port_finish:
- * @result: the result of inf_dbus_node1_call_check_port()
+ * inf_warning_new_for_port:
+ * @member: the node that has failed to reach this one's port, or "" if none could try
  *
- * Returns: (transfer full) (nullable): a warning if the port is closed, or if it may be closed and
- *   no other node could test it. Returns %NULL if the call failed, as it does while disconnected.
+ * Returns: (transfer full) (nullable): a warning if the port is closed, or if it may be
  */
 InfWarning *
-inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result)
+inf_warning_new_for_port (InfDBusNode1 *node, const char *member)
 {
   guint port = inf_dbus_node1_get_port (node);
-  g_autofree char *member = NULL;
-  gboolean is_reached;
-
-  if (!inf_dbus_node1_call_check_port_finish (node, &member, &is_reached, result, NULL)
-      || is_reached)
-    return NULL;
-
   g_autofree char *command = find_firewall_command (port);
+
   if (*member)
     {
       g_autofree char *fix = command ? g_strdup (command) : guess_remedy (port);
@@ -216,6 +209,25 @@ inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result)
     return warning_new (FALSE, _ ("The port may be closed"), command,
                         _ ("A firewall is active, and no other node could test port %u."), port);
   return NULL;
+}
+
+/**
+ * inf_warning_check_port_finish:
+ * @result: the result of inf_dbus_node1_call_check_port()
+ *
+ * Returns: (transfer full) (nullable): as for inf_warning_new_for_port(). Returns %NULL if the port
+ *   is open, or if the call failed, as it does while disconnected
+ */
+InfWarning *
+inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result)
+{
+  g_autofree char *member = NULL;
+  gboolean is_reached;
+
+  if (!inf_dbus_node1_call_check_port_finish (node, &member, &is_reached, result, NULL)
+      || is_reached)
+    return NULL;
+  return inf_warning_new_for_port (node, member);
 }
 
 static InfWarning *

@@ -27,6 +27,7 @@ void inf_warning_free (InfWarning *warning);
 
 GPtrArray *inf_warning_list (InfDBusNode1 *node);
 GPtrArray *inf_warning_list_remote (const InfRemoteReply *reply);
+InfWarning *inf_warning_new_for_port (InfDBusNode1 *node, const char *member);
 InfWarning *inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result);
 InfWarning *inf_warning_check_disk_finish (InfDBusNode1 *node, GAsyncResult *result);
 

@@ -123,7 +123,7 @@ tidy() {
 # read_status: sets a variable for each fact about the node. Only the first problem is kept, because
 # the others often follow from it.
 read_status() {
-  state_dir='' connection='' grid='' role='' cores='' n_peers=0 hosting='' problem=''
+  state_dir='' connection='' grid='' role='' cores='' tester='' hosting='' problem=''
   # A node may be restarting after an upgrade. The status is 3 if it is not running.
   for pause_s in 0 2 5; do
     sleep "$pause_s"
@@ -139,7 +139,7 @@ read_status() {
       grid-id) grid=$value ;;
       role) role=$value ;;
       cores) cores=$value ;;
-      peers-alive) n_peers=$value ;;
+      port-tested-by) tester=$value ;;
       hosting) hosting=$value ;;
       problem) problem=${problem:-$value} ;;
     esac
@@ -169,7 +169,7 @@ await() {
 
 is_not_restarting() { is_running || ! has_daemon; }
 
-has_peers() { [ "$n_peers" != 0 ]; }
+is_port_tested() { [ -n "$tester" ]; }
 
 # check_grid: ends the step unless the node is in our grid, or in none that matters.
 check_grid() {
@@ -213,10 +213,10 @@ start_node() {
 
 # check_member WHAT: ends the step if the node has a problem.
 check_member() {
-  # The port can be tested only once there is a peer.
-  has_peers || await has_peers || true
+  # A peer can test the port only once it has heard of this node.
+  is_port_tested || await is_port_tested || true
   [ -z "$problem" ] || reply failed "$1. $problem"
-  has_peers || reply failed "$1, but it has no contact with the grid; see 'infinity status' there"
+  is_port_tested || reply failed "$1, but it has no contact with the grid; see 'infinity status' there"
 }
 
 # report_member WHAT

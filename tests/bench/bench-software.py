@@ -32,6 +32,18 @@ CLEAR_TIMEOUT_S = 60
 WARM_UPS = 2
 # Short jobs vary by more than the differences that are measured.
 SHORT_JOBS_PER_ROUND = 4
+ANALYSIS = """import matplotlib.pyplot, numba, numpy, pandas
+
+@numba.njit(cache=True)
+def accumulate(steps):
+    positions = numpy.zeros(len(steps))
+    for i in range(1, len(steps)):
+        positions[i] = 0.99 * positions[i - 1] + steps[i]
+    return positions
+
+pandas.Series(accumulate(numpy.random.default_rng().normal(size=1000))).plot()
+matplotlib.pyplot.savefig("walk.png")
+"""
 
 
 def skip(what, reason):
@@ -171,6 +183,27 @@ def measure_repeated_run(options):
             skip("the conda environment", "micromamba is not installed; name an existing environment with --conda")
 
 
+def measure_second_job(options):
+    """The environment has no byte code at first, as after `uv sync`. The job gets its own copy, so
+    that the runs at home compile nothing for it."""
+    with LabGrid(options.build_dir, 2, bare=True) as lab:
+        home, job = pathlib.Path(lab.directory, "home"), pathlib.Path(lab.directory, "job")
+        for folder in home, job:
+            lab_grid.run(["/usr/bin/python3", "-m", "venv", str(folder / "env")])
+            lab_grid.run([str(folder / "env/bin/pip"), "install", "--no-compile", "pandas", "matplotlib", "numba"])
+            (folder / "analyze.py").write_text(ANALYSIS, encoding="utf-8")
+
+        def time_script(folder, *launcher):
+            return time_command([*lab.enter(SUBMITTER), "env", "-C", str(folder), "-u", "PYTHONDONTWRITEBYTECODE",
+                                 *launcher, "env/bin/python", "analyze.py"])
+
+        sides = lambda: time_script(job, lab.infinity, "run", "-n", "1"), lambda: time_script(home)
+        alternate(1, *sides)
+        os.sync()
+        times = alternate(options.rounds, *sides)
+    yield ratio_row("later jobs with pandas, Matplotlib and Numba; later runs at home", *times, "<= 1.5")
+
+
 def measure_short_jobs(options):
     """The baseline's hosts need Open MPI, so they are never bare."""
     if not options.baseline:
@@ -216,7 +249,7 @@ def measure_memory(options):
 
 def main():
     parts = {"repeated-run": measure_repeated_run, "first-run": measure_first_run, "swarm": measure_swarm,
-             "short-jobs": measure_short_jobs, "memory": measure_memory}
+             "second-job": measure_second_job, "short-jobs": measure_short_jobs, "memory": measure_memory}
     parser = rows.parser(__doc__)
     parser.add_argument("--only", choices=parts, help="run only this part")
     parser.add_argument("--baseline", metavar="BUILD-DIR", help="compare short jobs with this earlier build")

@@ -287,6 +287,10 @@ test('grid-job-access', find_program('test-job-access.py'), args: meson.project_
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-mounted-inputs', find_program('test-mounted-inputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'root', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+foreach group, suite : {'basics': ['lab', 'long', 'root', 'sanitized'], 'numba': 'slow'}
+  test('grid-kept-caches-' + group, find_program('test-kept-caches.py'), args: [meson.project_build_root(), group],
+    suite: suite, protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+endforeach
 test('grid-dependent-jobs', find_program('test-dependent-jobs.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-projects', find_program('test-projects.py'), args: meson.project_build_root(),

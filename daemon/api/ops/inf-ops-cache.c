@@ -38,7 +38,7 @@ compare_last_use (gconstpointer a, gconstpointer b)
 static GVariant *
 describe_entries (InfNode *node, GArray *items)
 {
-  static const char *const kinds[] = { "root", "layer", "inputs", "image" };
+  static const char *const kinds[] = { "root", "layer", "inputs", "image", "kept" };
   GVariantBuilder rows = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
   g_array_sort (items, compare_last_use);

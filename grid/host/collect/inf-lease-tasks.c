@@ -299,6 +299,13 @@ inf_lease_tasks_end (InfLeaseTasks *self)
     inf_checkpoint_dir_mark_complete (inf_lease_files_get_dir (self->files), "");
 }
 
+/* Returns whether the runner has ended between tasks, and none has failed. */
+gboolean
+inf_lease_tasks_have_succeeded (InfLeaseTasks *self)
+{
+  return self->state->phase == INF_BATCH_PHASE_DONE && !self->state->has_failed_task;
+}
+
 guint64
 inf_lease_tasks_get_disk_bytes (InfLeaseTasks *self)
 {

@@ -20,6 +20,7 @@ void inf_lease_tasks_set_reason (InfLeaseTasks *tasks, const char *reason,
 void inf_lease_tasks_end_slice (InfLeaseTasks *tasks);
 void inf_lease_tasks_convert_clock (InfLeaseTasks *tasks, gint64 frozen_us);
 void inf_lease_tasks_end (InfLeaseTasks *tasks);
+gboolean inf_lease_tasks_have_succeeded (InfLeaseTasks *self);
 guint64 inf_lease_tasks_get_disk_bytes (InfLeaseTasks *tasks);
 
 /* Limits the time that the host spends on one kind of request of a runner. All zero at first. */

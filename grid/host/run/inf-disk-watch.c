@@ -62,6 +62,7 @@ struct _InfDiskWatch
 typedef struct
 {
   char *path;
+  char *cache_path; /* NULL once the lease has stopped */
   dev_t overlay_device;
   gint64 pid;
   gboolean is_last;
@@ -72,6 +73,7 @@ static void
 scan_free (gpointer scan)
 {
   g_free (((Scan *)scan)->path);
+  g_free (((Scan *)scan)->cache_path);
   g_free (scan);
 }
 
@@ -92,6 +94,13 @@ scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   Scan *scan = task_data;
 
   scan->usage = inf_disk_usage_measure (scan->path, scan->overlay_device, scan->pid, cancellable);
+  if (scan->cache_path)
+    {
+      InfDiskUsage cache = inf_disk_usage_measure (scan->cache_path, 0, 0, cancellable);
+
+      scan->usage.size_bytes += cache.size_bytes;
+      scan->usage.is_incomplete |= cache.is_incomplete;
+    }
   g_task_return_boolean (task, TRUE);
 }
 
@@ -126,9 +135,13 @@ scan_if_due (Watched *watched, gint64 now_us)
     return;
   inf_autofd int folder_fd = inf_host_lease_open_folder (lease);
   struct stat folder;
-  const Scan scan
-      = { inf_host_lease_dup_job_path (lease), fstat (folder_fd, &folder) == 0 ? folder.st_dev : 0,
-          inf_host_lease_get_pid (lease), !inf_host_lease_holds_slots (lease) };
+  InfLeaseDir *dir = inf_lease_files_get_dir (inf_host_lease_get_parts (lease)->files);
+  gboolean is_last = !inf_host_lease_holds_slots (lease);
+  const Scan scan = { .path = inf_host_lease_dup_job_path (lease),
+                      .cache_path = is_last ? NULL : inf_lease_dir_dup_cache_path (dir),
+                      .overlay_device = fstat (folder_fd, &folder) == 0 ? folder.st_dev : 0,
+                      .pid = inf_host_lease_get_pid (lease),
+                      .is_last = is_last };
   watched->scanning = g_cancellable_new ();
   watched->scan_began_us = now_us;
   watched->next_scan_us = now_us;

@@ -279,6 +279,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
                        check_suspension (self, reply->suspension));
       return;
     }
+  self->own.has_succeeded = reply->has_succeeded;
   if (reply->fault.host_index > get_prepare (self)->participants->len)
     reply->fault.host_index = INF_SANDBOX_FIRST_HOST_INDEX;
   self->on_ended (reply->fault.host_index ? &reply->fault : NULL, self->user_data);
@@ -389,17 +390,21 @@ inf_lease_heartbeat_is_overdue (InfLeaseHeartbeat *self)
 /**
  * inf_lease_heartbeat_stop:
  * @fault: (nullable): the host that failed, which may be this one; %NULL for a normal end
+ * @has_succeeded: whether the program has succeeded here
  *
  * Reports to the other hosts that the job has ended here. Only the first call has an effect.
  */
 void
-inf_lease_heartbeat_stop (InfLeaseHeartbeat *self, const InfHostFault *fault)
+inf_lease_heartbeat_stop (InfLeaseHeartbeat *self, const InfHostFault *fault,
+                          gboolean has_succeeded)
 {
   gboolean was_running = self->timer != 0;
 
   if (self->own.has_ended)
     return;
   self->own.has_ended = TRUE;
+  if (is_first (self))
+    self->own.has_succeeded = has_succeeded;
   if (fault)
     self->own.fault
         = (InfHostFault){ fault->host_index,    fault->is_lost,      g_strdup (fault->reason),
@@ -407,6 +412,13 @@ inf_lease_heartbeat_stop (InfLeaseHeartbeat *self, const InfHostFault *fault)
   stop_watching (self);
   if (was_running && !is_first (self))
     call_first_host (self, NULL);
+}
+
+/* Returns whether the job has ended, and its program has succeeded on the first host. */
+gboolean
+inf_lease_heartbeat_has_succeeded (InfLeaseHeartbeat *self)
+{
+  return self->own.has_succeeded && self->own.fault.host_index == 0;
 }
 
 /* Returns whether this is the first host, and every other host has confirmed that it ran the job to

@@ -26,7 +26,9 @@ void inf_lease_heartbeat_set_suspension (InfLeaseHeartbeat *heartbeat, InfSuspen
                                          gint64 until_unix_us);
 InfSuspension inf_lease_heartbeat_get_suspension (InfLeaseHeartbeat *heartbeat, guint except_index);
 void inf_lease_heartbeat_check_links (InfLeaseHeartbeat *heartbeat);
-void inf_lease_heartbeat_stop (InfLeaseHeartbeat *heartbeat, const InfHostFault *fault);
+void inf_lease_heartbeat_stop (InfLeaseHeartbeat *heartbeat, const InfHostFault *fault,
+                               gboolean has_succeeded);
+gboolean inf_lease_heartbeat_has_succeeded (InfLeaseHeartbeat *self);
 gboolean inf_lease_heartbeat_is_overdue (InfLeaseHeartbeat *self);
 gboolean inf_lease_heartbeat_is_end_confirmed (InfLeaseHeartbeat *heartbeat);
 void inf_lease_heartbeat_serve (InfLeaseHeartbeat *heartbeat, InfRpcCall *call);

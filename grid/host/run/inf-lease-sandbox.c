@@ -45,6 +45,7 @@ struct _InfLeaseSandbox
   gint64 counted_us;
   gboolean is_slice_ended;
   gboolean withholds_status;
+  gboolean has_succeeded;
   GCancellable *cancellable;
 };
 
@@ -192,6 +193,8 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
     }
   for (char **path = prepare->shared_paths; *path; path++)
     inf_sandbox_config_add_shared_path (config, *path);
+  inf_set_string (&config->cache_dir, inf_lease_dir_dup_cache_path (dir));
+  add_tool_settings (config, INF_TOOL_CACHE_SETTINGS);
   inf_set_strv (&config->input_layers, inf_lease_files_dup_layers (self->files));
   inf_set_string (&config->home, g_strdup (prepare->home_dir));
   inf_sandbox_config_set_env (config, "USER", prepare->user);
@@ -428,6 +431,8 @@ on_step_ended (GObject *source, GAsyncResult *result, gpointer task)
     }
   if (has_status)
     inf_lease_spool_set_exit_status (self->spool, (guint8)exit_status_of (wait_status));
+  self->has_succeeded = has_status && wait_status == 0
+                        && (!self->tasks || inf_lease_tasks_have_succeeded (self->tasks));
   end_program (task, NULL);
 }
 
@@ -652,6 +657,13 @@ gboolean
 inf_lease_sandbox_is_running_program (InfLeaseSandbox *self)
 {
   return self->spool != NULL;
+}
+
+/* Returns whether the program has exited here with status 0, as have all tasks of a batch. */
+gboolean
+inf_lease_sandbox_has_succeeded (InfLeaseSandbox *self)
+{
+  return self->has_succeeded;
 }
 
 /* Returns what the sandboxes that have ended have used. There must be a sandbox. */

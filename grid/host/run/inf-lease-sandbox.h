@@ -41,6 +41,7 @@ InfSandbox *inf_lease_sandbox_get_sandbox (InfLeaseSandbox *sandbox);
 GCancellable *inf_lease_sandbox_get_cancellable (InfLeaseSandbox *sandbox);
 InfLeaseLog *inf_lease_sandbox_get_log (InfLeaseSandbox *sandbox);
 gboolean inf_lease_sandbox_is_running_program (InfLeaseSandbox *sandbox);
+gboolean inf_lease_sandbox_has_succeeded (InfLeaseSandbox *self);
 InfNetworkUse inf_lease_sandbox_get_network_use (InfLeaseSandbox *sandbox);
 guint64 inf_lease_sandbox_get_traffic_bytes (InfLeaseSandbox *sandbox);
 GBytes *inf_lease_sandbox_dup_lookups (InfLeaseSandbox *self);

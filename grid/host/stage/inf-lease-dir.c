@@ -29,6 +29,7 @@
  *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program.
  *                      If inputs are mounted, this is the overlay's upper directory
  *   PATH/job.work/     the overlay's work directory
+ *   PATH/cache/        the job's XDG_CACHE_HOME, until the lease stops; see inf-kept-cache.h
  *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
  *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
  *   PATH/controls      a FIFO for the task runner of a batch, see inf-batch-protocol.h
@@ -132,6 +133,12 @@ inf_lease_dir_restore (const char *path, const InfLeasePrepare *prepare)
   dir->is_restored = TRUE;
   dir->is_kept = TRUE;
   return dir;
+}
+
+char *
+inf_lease_dir_dup_cache_path (const InfLeaseDir *dir)
+{
+  return g_build_filename (dir->path, "cache", NULL);
 }
 
 /* Sets whether inf_lease_dir_free() leaves the directory on disk. */

@@ -17,6 +17,7 @@ void inf_lease_dir_free (InfLeaseDir *dir);
 const char *inf_lease_dir_get_path (const InfLeaseDir *dir);
 const char *inf_lease_dir_get_job_path (const InfLeaseDir *dir);
 const char *inf_lease_dir_get_program_path (const InfLeaseDir *dir);
+char *inf_lease_dir_dup_cache_path (const InfLeaseDir *dir);
 
 GHashTable *inf_lease_dir_plan (InfLeaseDir *dir, const InfLeasePrepare *prepare,
                                 InfFileList *files, GError **error);

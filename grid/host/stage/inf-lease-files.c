@@ -3,6 +3,7 @@
 #include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-chunk-list.h"
+#include "grid/cache/inf-kept-cache.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
 
@@ -49,6 +50,9 @@ struct _InfLeaseFiles
   InfStorePins *originals; /* (nullable): the copied inputs, for a rollback */
   InfCachedSoftware *software;
   InfManifest *manifest;
+  InfKeptCache *kept_cache;
+  InfLeaseOutcome outcome;
+  gboolean is_cache_ended;   /* from then on, only a thread uses the two fields above */
   GCancellable *cancellable; /* cancelled when the lease stops */
   gint64 staging_us;         /* how long staging took; 0 until it has ended */
   gboolean is_staged;
@@ -80,6 +84,7 @@ inf_lease_files_finalize (GObject *object)
   InfLeaseFiles *self = INF_LEASE_FILES (object);
 
   inf_lease_files_release_software (self);
+  g_clear_pointer (&self->kept_cache, inf_kept_cache_free);
   /* The directory may be large, so remove it in a thread. */
   if (self->dir)
     inf_blocking_run (remove_in_thread, self->dir, NULL, NULL, NULL);
@@ -142,6 +147,7 @@ inf_lease_files_restore (InfLeaseFiles *self, const char *path, InfLeasePrepare 
   self->prepare = inf_record_ref (prepare);
   self->request = inf_message_encode (&inf_lease_prepare_type, prepare);
   self->is_staged = TRUE;
+  inf_lease_files_end_cache (self, INF_LEASE_NOT_STARTED);
 }
 
 /* Extends the time to start the program. Cached files count too, because the job's other hosts may
@@ -265,11 +271,35 @@ make_space (InfLeaseFiles *self, guint64 needed_bytes, GError **error)
 }
 
 static gboolean
+restore_cache (InfLeaseFiles *self, InfCopy *copy, GError **error)
+{
+  const InfLeasePrepare *prepare = self->prepare;
+  InfFileCache *cache = self->context->file_cache;
+  const InfTreeEntry program = { .path = prepare->program_name,
+                                 .mode = 0755,
+                                 .object = prepare->program,
+                                 .mtime_unix_ns = prepare->program_mtime_unix_ns };
+  const InfKeptCacheJob job = { .submitter = &self->submitter,
+                                .software_id = &prepare->manifest.id,
+                                .software = self->manifest,
+                                .inputs = prepare->files->files,
+                                .program = &program };
+  g_autofree char *path = inf_lease_dir_dup_cache_path (self->dir);
+  guint64 taken_bytes = inf_file_cache_get_pinned_bytes (cache) + self->plan.disk_bytes;
+  guint64 space_bytes = self->plan.space_bytes - MIN (taken_bytes, self->plan.space_bytes);
+
+  self->kept_cache = inf_kept_cache_new (cache, &job, path, space_bytes);
+  return inf_kept_cache_restore (self->kept_cache, copy, error);
+}
+
+static gboolean
 fill (gpointer data, InfCopy *copy, GError **error)
 {
   InfLeaseFiles *self = data;
   const Plan *plan = &self->plan;
 
+  if (!restore_cache (self, copy, error))
+    return FALSE;
   inf_file_cache_keep_worthwhile (
       self->context->file_cache, plan->kept, &self->submitter, self->prepare->program_name,
       plan->space_bytes - MIN (get_pack_bytes (self), plan->space_bytes));
@@ -647,7 +677,9 @@ roll_back_in_thread (GTask *task, gpointer source, gpointer outputs, GCancellabl
   InfLeaseFiles *self = source;
   GError *error = NULL;
 
-  if (inf_lease_dir_roll_back (self->dir, self->prepare, self->inputs, outputs, &error))
+  /* A task that was killed may have left a lock or half a file in the cache. */
+  if (inf_kept_cache_restore (self->kept_cache, NULL, &error)
+      && inf_lease_dir_roll_back (self->dir, self->prepare, self->inputs, outputs, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -703,6 +735,42 @@ inf_lease_files_release_packs (InfLeaseFiles *self)
 {
   if (!self->task)
     g_clear_object (&self->download);
+}
+
+static void
+end_cache_in_thread (gpointer data, GError **error)
+{
+  InfLeaseFiles *self = data;
+  g_autofree char *path = inf_lease_dir_dup_cache_path (self->dir);
+
+  if (self->outcome == INF_LEASE_SUCCEEDED)
+    inf_kept_cache_save (self->kept_cache);
+  else if (self->outcome == INF_LEASE_FAILED)
+    inf_kept_cache_note_failure (self->kept_cache);
+  g_clear_pointer (&self->kept_cache, inf_kept_cache_free);
+  inf_kept_cache_remove_folder (path, error);
+}
+
+static void
+on_cache_ended (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfLeaseFiles) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
+    g_message ("%s", error->message);
+}
+
+/* Keeps the job's cache for later leases, or removes it. No process of the lease may be left. Only
+ * the first call has an effect. Doesn't block. */
+void
+inf_lease_files_end_cache (InfLeaseFiles *self, InfLeaseOutcome outcome)
+{
+  if (!self->is_staged || self->is_rolling_back || self->is_cache_ended)
+    return;
+  self->is_cache_ended = TRUE;
+  self->outcome = outcome;
+  inf_blocking_run (end_cache_in_thread, self, NULL, on_cache_ended, g_object_ref (self));
 }
 
 /* Lets the cache evict the software and the inputs. No process of the lease may be left. */

@@ -40,6 +40,13 @@ typedef struct
   gboolean may_roll_back;
 } InfSoftwareLimits;
 
+typedef enum
+{
+  INF_LEASE_NOT_STARTED,
+  INF_LEASE_FAILED,
+  INF_LEASE_SUCCEEDED,
+} InfLeaseOutcome;
+
 InfLeaseFiles *inf_lease_files_new (InfJobContext *context, const InfPeerId *submitter,
                                     InfMeterHost *meter);
 
@@ -56,6 +63,7 @@ gboolean inf_lease_files_roll_back_finish (InfLeaseFiles *files, GAsyncResult *r
 void inf_lease_files_note_progress (InfLeaseFiles *files);
 void inf_lease_files_cancel (InfLeaseFiles *files);
 void inf_lease_files_release_packs (InfLeaseFiles *files);
+void inf_lease_files_end_cache (InfLeaseFiles *self, InfLeaseOutcome outcome);
 void inf_lease_files_release_software (InfLeaseFiles *files);
 
 InfLeasePrepare *inf_lease_files_get_prepare (InfLeaseFiles *files);

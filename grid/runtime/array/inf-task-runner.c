@@ -498,7 +498,9 @@ end_task (Task *task)
       return false;
     }
 
-  inf_task_writes_report (task->is_timed_out || status != 0);
+  bool has_failed = task->is_timed_out || status != 0;
+  batch.state->has_failed_task |= has_failed;
+  inf_task_writes_report (has_failed);
   inf_task_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
   batch.state->phase = INF_BATCH_PHASE_IDLE;
   return true;

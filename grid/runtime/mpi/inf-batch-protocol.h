@@ -67,6 +67,7 @@ typedef struct
   char setup[sizeof (InfStepFrameHeader) + INF_STEP_MAX_FRAME_BYTES];
   _Atomic uint32_t phase;
   uint32_t n_saved; /* the number of ended tasks at the last `save` */
+  uint32_t has_failed_task;
 
   /* Set by the host. */
   uint32_t can_save;

@@ -1,6 +1,6 @@
 /* infinity-opens.so is preloaded into a job's programs. It marks the files that they open for
  * writing, and records the paths that they do not find. A program that bypasses it leaves no trace.
- * It also lets them rename mounted folders.
+ * It also lets them rename mounted folders, and lets Python save byte code for its software.
  *
  * A seccomp listener would see those programs too. But a signal that arrives before the listener
  * has received a call makes open() fail with EINTR, even with WAIT_KILLABLE_RECV.
@@ -9,6 +9,7 @@
 
 #include "grid/runtime/preload/inf-intercept.h"
 
+#include "grid/runtime/preload/inf-byte-code.h"
 #include "grid/runtime/preload/inf-directory-move.h"
 #include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-lookups.h"
@@ -74,6 +75,8 @@ watch_stream (FILE *stream, const char *path, const char *mode)
 #define DEFINE_FUNCTIONS(suffix)                                                                   \
   INF_INTERCEPT (int, open##suffix, (const char *path, int flags, ...))                            \
   {                                                                                                \
+    InfByteCodePath buffer;                                                                        \
+    path = inf_byte_code_redirect (path, flags, &buffer);                                          \
     int fd = INF_NEXT (open##suffix) (path, flags, READ_MODE (flags));                             \
     return watch_open (fd, AT_FDCWD, path, flags);                                                 \
   }                                                                                                \
@@ -128,6 +131,10 @@ watch_rename (int result, int from_dir, const char *from, int to_dir, const char
 
 INF_INTERCEPT (int, rename, (const char *from, const char *to))
 {
+  InfByteCodePath from_buffer, to_buffer;
+
+  from = inf_byte_code_redirect (from, O_RDONLY, &from_buffer);
+  to = inf_byte_code_redirect (to, O_CREAT, &to_buffer);
   inf_write_mark_note_rename (from, to);
   int result = INF_NEXT (rename) (from, to);
   if (result != 0 && errno == EXDEV)

@@ -1,6 +1,7 @@
 write_mark_source = files('inf-first-access.c', 'inf-lookups.c', 'inf-write-mark.c')
 
 opens_sources = write_mark_source + files(
+  'inf-byte-code.c',
   'inf-directory-move.c',
   'inf-intercept.c',
   'inf-job-control.c',

@@ -45,7 +45,7 @@ static void
 add_env (GStrvBuilder *argv, InfSandboxConfig *config)
 {
   const char *scratch_dir = inf_sandbox_config_get_scratch_dir (config);
-  g_autofree char *cache_dir = g_build_filename (scratch_dir, ".cache", NULL);
+  g_autofree char *cache_dir = inf_sandbox_config_dup_cache_path (config);
 
   g_strv_builder_add_many (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin");

@@ -49,6 +49,7 @@ static const InfRecordType variable_type
 
 static const InfField config_fields[] = {
   { "job-dir", INF_FILENAME (InfSandboxConfig, job_dir), .is_valid = g_path_is_absolute },
+  { "cache-dir", INF_FILENAME (InfSandboxConfig, cache_dir) },
   { "input-layers", INF_FILENAMES (InfSandboxConfig, input_layers),
     .is_valid = g_path_is_absolute },
   { "index", INF_UINT32 (InfSandboxConfig, own_index), .min = INF_SANDBOX_SUBMITTER_INDEX,
@@ -149,8 +150,8 @@ add_host (InfSandboxConfig *config, guint index)
 
 /**
  * inf_sandbox_config_new:
- * @job_dir: the absolute path of the only host directory that the job can write to. It is
- *   mounted at /job, unless there are shared paths
+ * @job_dir: the absolute path of the host directory for the job's files. It is mounted at /job,
+ *   unless there are shared paths
  * @own_index: this sandbox's number in the job's virtual network
  *
  * Returns: (transfer full): a configuration with no other sandboxes and 256 MiB of memory
@@ -315,4 +316,11 @@ inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config)
 {
   return g_strv_contains ((const char *const *)config->shared_paths, "/tmp") ? "/infinity/tmp"
                                                                              : "/tmp";
+}
+
+/* Returns: (transfer full): the job's $XDG_CACHE_HOME */
+char *
+inf_sandbox_config_dup_cache_path (InfSandboxConfig *config)
+{
+  return g_build_filename (inf_sandbox_config_get_scratch_dir (config), ".cache", NULL);
 }

@@ -57,6 +57,7 @@ typedef struct
 typedef struct _InfSandboxConfig
 {
   char *job_dir;
+  char *cache_dir;     /* the job's XDG_CACHE_HOME; "" to leave that in its /tmp */
   char **input_layers; /* if there are any, @job_dir is an overlay on them; the highest first */
   guint own_index;
   GPtrArray *hosts; /* of InfSandboxHost: the job's sandboxes, starting with this one */
@@ -98,6 +99,7 @@ void inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char
 void inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path);
 
 const char *inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config);
+char *inf_sandbox_config_dup_cache_path (InfSandboxConfig *config);
 gboolean inf_sandbox_config_mounts_folder (InfSandboxConfig *config);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxConfig, inf_record_unref)

@@ -57,7 +57,7 @@ static const InfField cache_entry_fields[] = {
   { "description", INF_STRING (InfCacheEntryView, description),
     .help = "the first program that used it and its directories, or an image's name" },
   { "kind", INF_STRING (InfCacheEntryView, kind),
-    .help = "layer (over this machine's /usr), root, partial, inputs or image" },
+    .help = "layer (over this machine's /usr), root, partial, inputs, kept or image" },
   { "origin", INF_STRING (InfCacheEntryView, origin),
     .help = "the submitter's name, or the path of an image's archive" },
   { "files", INF_UINT32 (InfCacheEntryView, n_files), .help = "the number of files" },

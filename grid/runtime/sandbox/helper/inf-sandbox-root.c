@@ -9,6 +9,7 @@
 #include "grid/runtime/sandbox/helper/inf-system-tree.h"
 #include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/software/inf-launch-paths.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -89,6 +90,21 @@ add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
 }
 
 static gboolean
+add_scratch_dirs (InfMountTree *tree, InfSandboxConfig *config, GError **error)
+{
+  const char *scratch_dir = inf_sandbox_config_get_scratch_dir (config);
+  g_autofree char *cache_path = inf_sandbox_config_dup_cache_path (config);
+
+  if (!add_path (tree, INF_STAGING_DIR "/tmp", scratch_dir, INF_MOUNT_WRITABLE, error)
+      || !add_path (tree, INF_STAGING_DIR "/shm", "/dev/shm", INF_MOUNT_WRITABLE, error))
+    return FALSE;
+  if (!*config->cache_dir)
+    return TRUE;
+  return add_path (tree, INF_STAGING_CACHE, cache_path, INF_MOUNT_WRITABLE, error)
+         && add_path (tree, INF_STAGING_CACHE, INF_KEPT_CACHE_DIR, INF_MOUNT_WRITABLE, error);
+}
+
+static gboolean
 assemble (InfSandboxConfig *config, GError **error)
 {
   const char *folder
@@ -102,9 +118,7 @@ assemble (InfSandboxConfig *config, GError **error)
   g_autoptr (InfMountTree) tree = inf_mount_tree_new (base_fd);
   for (guint i = 0; i < G_N_ELEMENTS (reserved_dirs); i++)
     inf_mount_tree_add (tree, reserved_dirs[i], INF_MOUNT_READ_ONLY, -1);
-  return add_path (tree, INF_STAGING_DIR "/tmp", inf_sandbox_config_get_scratch_dir (config),
-                   INF_MOUNT_WRITABLE, error)
-         && add_path (tree, INF_STAGING_DIR "/shm", "/dev/shm", INF_MOUNT_WRITABLE, error)
+  return add_scratch_dirs (tree, config, error)
          && (config->shared_paths[0]
              || add_path (tree, folder, INF_SANDBOX_JOB_DIR, INF_MOUNT_WRITABLE, error))
          && inf_shared_paths_add (tree, config, system_fd, folder_fd, error)

@@ -22,6 +22,7 @@
 /* Collects the sandbox's files in the helper's own mount namespace:
  *
  *   /tmp/job         the job directory, or its overlay on the inputs
+ *   /tmp/cache       the job's cache, if it is on the disk
  *   /tmp/folder      infinity-folder, if /job is shared
  *   /tmp/helpers     the portable archive's bubblewrap and libraries, if any
  *   /tmp/shared      the mount point for the first host's job directory
@@ -74,6 +75,7 @@ open_sources (GArray *sources, InfSandboxConfig *config, GError **error)
   g_autofree char *portable = inf_portable_find (".");
 
   if (!add_source (sources, config->job_dir, INF_STAGING_JOB, error)
+      || !add_source (sources, config->cache_dir, INF_STAGING_CACHE, error)
       || !add_source (sources, config->folder_program, INF_STAGING_FOLDER_PROGRAM, error)
       || !add_source (sources, config->software_tree, INF_STAGING_SYSTEM, error))
     return FALSE;

@@ -152,6 +152,15 @@ wait_for_helper (pid_t helper, const sigset_t *signals)
   return WIFEXITED (status) ? WEXITSTATUS (status) : 0;
 }
 
+/* Changes the owner of the folders that the job can write to. It can run without its cache. */
+static gboolean
+chown_folders (const InfSandboxConfig *config, uid_t uid, gid_t gid, GError **error)
+{
+  if (*config->cache_dir)
+    inf_lease_uid_chown_tree (config->cache_dir, uid, gid, NULL);
+  return inf_lease_uid_chown_tree (config->job_dir, uid, gid, error);
+}
+
 static gboolean
 take_user (Supervisor *supervisor, GError **error)
 {
@@ -166,8 +175,8 @@ take_user (Supervisor *supervisor, GError **error)
   supervisor->owner_gid = info.st_gid;
   if (!inf_lease_uid_take (&supervisor->lease_uid, error))
     return FALSE;
-  return inf_lease_uid_chown_tree (supervisor->config->job_dir, supervisor->lease_uid.uid,
-                                   supervisor->lease_uid.uid, error);
+  return chown_folders (supervisor->config, supervisor->lease_uid.uid, supervisor->lease_uid.uid,
+                        error);
 }
 
 static void
@@ -178,8 +187,7 @@ clean_up (Supervisor *supervisor)
   inf_cgroup_remove (g_steal_pointer (&supervisor->cgroup));
   if (!supervisor->drops_user || supervisor->lease_uid.lock_fd < 0)
     return;
-  if (!inf_lease_uid_chown_tree (supervisor->config->job_dir, supervisor->owner_uid,
-                                 supervisor->owner_gid, &error))
+  if (!chown_folders (supervisor->config, supervisor->owner_uid, supervisor->owner_gid, &error))
     g_printerr ("infinity-sandbox: %s\n", error->message);
   inf_lease_uid_release (&supervisor->lease_uid);
 }

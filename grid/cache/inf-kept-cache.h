@@ -1,0 +1,40 @@
+#pragma once
+
+#include "grid/cache/inf-file-cache.h"
+
+/**
+ * InfKeptCache:
+ *
+ * One lease's `XDG_CACHE_HOME`. It starts as a copy of the one that the last successful lease of
+ * the same submitter and software has left, so that a job need not compile its code again. A
+ * cache that cannot be kept or copied is no error, because the job also runs without it.
+ */
+typedef struct _InfKeptCache InfKeptCache;
+
+/**
+ * InfKeptCacheJob:
+ * @software_id: the hash of the job's manifest; all zero if it uses the host's software
+ * @software: (nullable): that manifest
+ * @inputs: the job's input files
+ * @program: the job's own program, whose path may be only a name
+ */
+typedef struct
+{
+  const InfPeerId *submitter;
+  const InfObjectId *software_id;
+  InfManifest *software;
+  const InfTree *inputs;
+  const InfTreeEntry *program;
+} InfKeptCacheJob;
+
+InfKeptCache *inf_kept_cache_new (InfFileCache *cache, const InfKeptCacheJob *job, const char *dir,
+                                  guint64 space_bytes);
+void inf_kept_cache_free (InfKeptCache *self);
+
+/* These block. */
+gboolean inf_kept_cache_restore (InfKeptCache *self, InfCopy *copy, GError **error);
+void inf_kept_cache_save (InfKeptCache *self);
+void inf_kept_cache_note_failure (InfKeptCache *self);
+gboolean inf_kept_cache_remove_folder (const char *dir, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfKeptCache, inf_kept_cache_free)

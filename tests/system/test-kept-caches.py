@@ -1,0 +1,186 @@
+#!/usr/bin/env python3
+"""Checks the XDG_CACHE_HOME that bare hosts keep between the jobs of a submitter.
+
+usage: test-kept-caches.py BUILD-DIR [GROUP|CASE…]"""
+
+import os
+import sys
+from unittest import SkipTest
+
+sys.dont_write_bytecode = True
+from array_grid import STATE_DIR, await_value, expect, run_cases
+from program_cases import create_venv
+
+ENTRY = f"{STATE_DIR}/software/entries/kept-*"
+READ = "cat note 2>/dev/null || echo none"
+
+SIMULATION = """import numba, helper
+@numba.njit(cache=True)
+def simulate():
+    return helper.get_rate()
+print(simulate(), "cached" if simulate.stats.cache_hits else "compiled")
+"""
+HELPER = """import numba
+@numba.njit(cache=True)
+def get_rate():
+    return {}
+"""
+
+
+def run(grid, code, options="--host elm -n 1", submitter="oak", status=0):
+    """Runs shell code in the job's cache, and waits until the hosts have kept or removed that."""
+    printed = grid.type(f"infinity run -q --retries 0 {options} sh -c 'cd $XDG_CACHE_HOME; {code}'", submitter, status)
+    await_ended(grid)
+    return printed.split()
+
+
+def await_ended(grid):
+    for host in grid.hosts[1:]:
+        await_value(lambda: grid.type(f"ls -d {STATE_DIR}/leases/*/cache 2>/dev/null || true", host), "")
+
+
+def list_kept(grid):
+    return [entry for entry in grid.query("cache", "elm") if entry["kind"] == "kept"]
+
+
+def clear(grid):
+    for host in grid.hosts[1:]:
+        grid.type("infinity cache clear", host)
+
+
+def submitters_are_apart(grid):
+    run(grid, "true")
+    expect(list_kept(grid), [])
+    run(grid, "echo secret >note")
+    expect(run(grid, READ), ["secret"])
+    for options in "", "--no-software":
+        expect(run(grid, f"{READ}; echo forged >note", f"--host elm -n 1 {options}", "ash"), ["none"])
+    expect(run(grid, READ), ["secret"])
+    expect(run(grid, READ, "--host elm -n 1 --no-software"), ["none"])
+    expect(sorted(entry["origin"] for entry in list_kept(grid)), ["ash", "ash", "oak"])
+    expect(grid.type(f"grep -rlx secret . {STATE_DIR}/results || true"), "")
+    clear(grid)
+    expect(run(grid, READ), ["none"])
+
+
+def only_success_is_kept(grid):
+    run(grid, "echo good >note")
+    run(grid, "echo bad >note; exit 3", status=3)
+    expect(run(grid, READ), ["good"])
+    run(grid, "echo bad >note; exit 3", "--host elm --array 1", status=1)
+    expect(run(grid, f"{READ}; echo task >note", "--host elm --array 1"), ["good"])
+    # The cache itself may be why jobs keep failing.
+    for _ in range(2):
+        expect(run(grid, f"{READ}; exit 3", status=3), ["task"])
+    expect(run(grid, READ), ["none"])
+
+
+def every_host_keeps_its_own(grid):
+    both = "--host elm,ash -N 2"
+    run(grid, "echo $INFINITY_HOST >note", both)
+    run(grid, "echo bad >note; sleep 1; exit 3", both, status=3)
+    expect(sorted(run(grid, "echo $INFINITY_HOST-$(cat note)", both)), ["ash-ash", "elm-elm"])
+    clear(grid)
+
+
+def damage_costs_only_time(grid):
+    for damage in ("echo evil >tree/note", "truncate -s 2 tree/note", "ln -sf /etc/passwd tree/note", "rm -r tree",
+                   "rm tree/note; mkfifo tree/note", "truncate -s 9 manifest"):
+        run(grid, "echo a >first; echo good >note")
+        grid.type(f"cd {ENTRY}; {damage}", "elm")
+        expect(run(grid, f"ls; {READ}"), ["none"])
+    run(grid, "echo good >note")
+    grid.type("infinity daemon stop; infinity daemon start", "elm")
+    grid.await_agreement()
+    expect(run(grid, READ), ["good"])
+    clear(grid)
+
+
+def hostile_files(grid):
+    """Links reach the next job as they are, and the host does not follow them."""
+    grid.type("echo owner >/tmp/private", "elm")
+    run(grid, "echo good >note; ln -s /tmp/private link; ln -s /tmp up; mkfifo pipe; echo >tool; chmod 6755 tool")
+    expect(run(grid, "ls; readlink link; cat link 2>/dev/null; stat -c %a tool"),
+           ["link", "note", "tool", "up", "/tmp/private", "755"])
+    for code in ("truncate -s 1T sparse", "mkdir -p $(seq -s / 200)", "seq 20001 | xargs touch",
+                 "truncate -s 600M large; chmod 0 ."):
+        run(grid, f"echo bad >note; {code}")
+        expect(run(grid, READ), ["good"])
+    clear(grid)
+
+
+def counts_as_disk_space(grid):
+    run(grid, "head -c 150M /dev/zero >large; sync large; echo good >note", "--host elm -n 1 --memory 96M --no-software")
+    assert list_kept(grid)[0]["size-bytes"] > 150 << 20
+    # The copy would take the space that the job needs.
+    grid.type("infinity host set --disk 200M", "elm")
+    expect(run(grid, READ, "--host elm -n 1 --no-software"), ["none"])
+    printed = grid.type("infinity run --retries 0 --host elm -n 1 --no-software "
+                        "sh -c 'head -c 250M /dev/zero >$XDG_CACHE_HOME/large; sleep 1h' 2>&1 || true")
+    assert "disk limit" in printed, printed
+    await_ended(grid)
+    grid.type("infinity host set --disk 10G", "elm")
+    clear(grid)
+
+
+def python_byte_code(grid):
+    """That of the software is kept. An edit of the project counts, whatever its time and size."""
+    def list_compiled(options, value):
+        grid.write("own.py", f"value = {value}\n")
+        os.utime(grid.folder / "own.py", (1e9, 1e9))
+        printed = grid.type(f"infinity run -q --host elm {options} env/bin/python -v main.py 2>&1")
+        await_ended(grid)
+        assert f"value {value}\n" in printed, printed
+        return sorted(line.rpartition("/")[2] for line in printed.splitlines()
+                      if line.startswith("# code object from /"))
+
+    grid.write("main.py", "import json, library, own\nprint('value', own.value, flush=True)\n")
+    grid.type("python3 -m venv --without-pip env; cd env/lib/*/site-packages; touch library.py")
+    expect(list_compiled("-n 1", 1), ["library.py", "own.py"])
+    expect(list_compiled("-n 1", 2), ["own.py"])
+    clear(grid)
+
+
+def numba_functions(grid):
+    def simulate():
+        printed = grid.type("infinity run -q --host elm -n 1 env/bin/python simulate.py")
+        await_ended(grid)
+        return printed.strip()
+
+    try:
+        create_venv(grid.folder / "env", "numba")
+    except SkipTest as reason:
+        return str(reason)
+    grid.write("simulate.py", SIMULATION)
+    grid.write("helper.py", HELPER.format(1))
+    expect(simulate(), "1 compiled")
+    grid.write("data.txt", "Data is no source.\n")
+    expect(simulate(), "1 cached")
+    # At home, Numba would keep using the old function.
+    grid.write("helper.py", HELPER.format(2))
+    expect(simulate(), "2 compiled")
+    expect(simulate(), "2 cached")
+    return None
+
+
+def edited_sources(grid):
+    """Stands in for Numba, whose files are named after their module."""
+    grid.write("model.py", "rate = 1\n")
+    options = "--host elm -n 1 --input ."
+    run(grid, "mkdir numba other; touch numba/model.f.nbi numba/library.f.nbi other/model.json", options)
+    expect(run(grid, "echo */*", options), ["numba/library.f.nbi", "numba/model.f.nbi", "other/model.json"])
+    times = (grid.folder / "model.py").stat()
+    grid.write("model.py", "rate = 2\n")
+    os.utime(grid.folder / "model.py", ns=(times.st_atime_ns, times.st_mtime_ns))
+    expect(run(grid, "echo */*", options), ["numba/library.f.nbi", "other/model.json"])
+    clear(grid)
+
+
+GROUPS = {
+    "basics": [submitters_are_apart, only_success_is_kept, every_host_keeps_its_own, damage_costs_only_time,
+               hostile_files, counts_as_disk_space, python_byte_code, edited_sources],
+    "numba": [numba_functions],
+}
+
+if __name__ == "__main__":
+    run_cases(GROUPS, 3, bare=True)
