@@ -47,6 +47,7 @@ typedef enum
  * @index_bytes: the memory that @index holds
  * @is_claimed: atomic; whether a lease is changing that tree
  * @n_failures: of a kept cache: how many leases in a row have failed with it
+ * @hashed_unix_ns: of a kept cache: its files with an older ctime are intact; 0 after a restart
  */
 typedef struct
 {
@@ -70,6 +71,7 @@ typedef struct
   gsize index_bytes;
   int is_claimed;
   guint n_failures;
+  _Atomic gint64 hashed_unix_ns;
 } InfCacheEntry;
 
 #define inf_cache_entry_is_input_tree(entry)                                                       \

@@ -19,7 +19,7 @@
 
 /* An entry's tree is the very folder that a job has left, so it is untrusted. Its manifest has the
  * hash of that job's sources, and then the list of its files with their hashes. The entry's id is
- * the hash of that. Nothing is synced, because every lease verifies all of it. */
+ * the hash of that. Nothing is synced, because all files are hashed again after a restart. */
 
 /* Each lease spends a few seconds at most on its copy. */
 #define MAX_BYTES ((guint64)512 << 20)
@@ -30,6 +30,8 @@
  * is more often a mistake in the job. */
 #define MAX_FAILURES 2
 #define SECTOR_BYTES 512
+/* A file's ctime can be up to one tick of the kernel's clock before its change. */
+#define TICK_US 10000
 
 struct _InfKeptCache
 {
@@ -201,19 +203,32 @@ is_made_from_source (InfKeptCache *self, const InfTreeEntry *file)
          && g_hash_table_contains (self->source_stems, stem);
 }
 
-static gboolean
-copy_entry (int from_fd, int to_fd, const InfTreeEntry *file, InfCopy *copy)
+/* Returns: a time before the ctime of any file that changes from now on */
+static gint64
+get_safe_time_unix_ns (void)
 {
-  inf_autofd int fd = -1;
+  return (g_get_real_time () - TICK_US) * 1000;
+}
+
+static gboolean
+is_intact (const InfCacheEntry *entry, int fd, const InfTreeEntry *file, InfCopy *copy)
+{
   InfObject found;
 
-  if (file->kind == INF_ENTRY_FILE)
-    {
-      fd = open_file (from_fd, file->path);
-      if (!hash_file (fd, file->object.size_bytes, copy, &found)
-          || !inf_object_equal (&found, &file->object))
-        return FALSE;
-    }
+  if (fd >= 0 && inf_fd_get_ctime_ns (fd) < entry->hashed_unix_ns)
+    return TRUE;
+  return hash_file (fd, file->object.size_bytes, copy, &found)
+         && inf_object_equal (&found, &file->object);
+}
+
+static gboolean
+copy_file (const InfCacheEntry *entry, int from_fd, int to_fd, const InfTreeEntry *file,
+           InfCopy *copy)
+{
+  inf_autofd int fd = file->kind == INF_ENTRY_FILE ? open_file (from_fd, file->path) : -1;
+
+  if (file->kind == INF_ENTRY_FILE && !is_intact (entry, fd, file, copy))
+    return FALSE;
   /* This use permits any link, as in a venv. The host never follows one. */
   return inf_tree_write (to_fd, INF_TREE_READ_ONLY, file, &(InfTreeSource){ .fd = fd }, NULL);
 }
@@ -238,12 +253,13 @@ read_manifest (const InfCacheEntry *entry, InfTree *files, InfObjectId *ret_sour
 
 /* Returns: whether the pinned @entry was intact, and is now in the lease's folder */
 static gboolean
-copy_tree (InfKeptCache *self, const InfCacheEntry *entry, InfCopy *copy)
+copy_tree (InfKeptCache *self, InfCacheEntry *entry, InfCopy *copy)
 {
   g_autofree char *tree = g_build_filename (entry->dir, "tree", NULL);
   inf_autofd int from_fd = open (tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
   inf_autofd int to_fd = open (self->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
   g_autoptr (InfTree) files = inf_tree_new ();
+  gint64 began_unix_ns = get_safe_time_unix_ns ();
   InfObjectId sources_id;
 
   if (!read_manifest (entry, files, &sources_id))
@@ -255,11 +271,13 @@ copy_tree (InfKeptCache *self, const InfCacheEntry *entry, InfCopy *copy)
 
       if (!has_same_sources && is_made_from_source (self, file))
         continue;
-      if (!copy_entry (from_fd, to_fd, file, copy))
+      if (!copy_file (entry, from_fd, to_fd, file, copy))
         return FALSE;
       inf_tree_add (self->restored, file);
     }
   self->is_exact_copy = has_same_sources;
+  if (self->restored->len == files->len)
+    entry->hashed_unix_ns = began_unix_ns;
   return TRUE;
 }
 
@@ -300,7 +318,7 @@ make_empty (InfKeptCache *self, GError **error)
 
 /**
  * inf_kept_cache_restore:
- * @copy: (nullable): receives the progress; if it is cancelled, the folder is empty
+ * @copy: (nullable): receives the progress of hashing, and can cancel that
  * @error: #INF_ERROR_FAILED
  *
  * Creates or resets the lease's folder. That is empty if the kept cache is damaged or too large.
@@ -481,6 +499,7 @@ add_entry (InfKeptCache *self, const InfTree *files, guint64 disk_bytes)
   inf_sha256_of_data (g_bytes_get_data (manifest, NULL), g_bytes_get_size (manifest),
                       entry->id.bytes);
   entry->state = INF_CACHE_ENTRY_SYNCED;
+  entry->hashed_unix_ns = get_safe_time_unix_ns ();
   entry->n_files = count_files (files);
   entry->tree_bytes = disk_bytes;
   entry->record_bytes = inf_content_file_get_disk_bytes (1)

@@ -19,15 +19,19 @@ skip_string (const char *at)
 {
   char quote = *at;
   gboolean is_triple = at[1] == quote && at[2] == quote;
+  int n_quotes = is_triple ? 3 : 1;
+  const char stops[] = { quote, '\\', is_triple ? '\0' : '\n', '\0' };
 
-  for (at += is_triple ? 3 : 1; *at; at++)
-    if (*at == '\\' && at[1])
-      at++;
-    else if (!is_triple && *at == '\n')
-      return at;
-    else if (*at == quote && (!is_triple || (at[1] == quote && at[2] == quote)))
-      return at + (is_triple ? 3 : 1);
-  return at;
+  for (at += n_quotes;; at++)
+    {
+      at += strcspn (at, stops);
+      if (*at == '\0' || *at == '\n')
+        return at;
+      if (*at == '\\' && at[1])
+        at++;
+      else if (*at == quote && (!is_triple || (at[1] == quote && at[2] == quote)))
+        return at + n_quotes;
+    }
 }
 
 static gboolean
@@ -70,7 +74,10 @@ read_line (const char *at, GString *line)
           depth++;
         else if (depth > 0 && (*at == ')' || *at == ']' || *at == '}'))
           depth--;
-        g_string_append_c (line, *at++);
+        /* A large library has many megabytes of code, so ordinary characters are copied at once. */
+        gsize length = 1 + strcspn (at + 1, "\n#\"'\\()[]{}");
+        g_string_append_len (line, at, (gssize)length);
+        at += length;
       }
   return at + (*at != '\0');
 }

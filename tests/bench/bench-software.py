@@ -184,14 +184,14 @@ def measure_repeated_run(options):
 
 
 def measure_second_job(options):
-    """The environment has no byte code at first, as after `uv sync`. The job gets its own copy, so
-    that the runs at home compile nothing for it."""
+    """The environment has no byte code at first, as after `uv sync`. The runs at home use a copy,
+    so that they compile nothing for the job."""
     with LabGrid(options.build_dir, 2, bare=True) as lab:
         home, job = pathlib.Path(lab.directory, "home"), pathlib.Path(lab.directory, "job")
-        for folder in home, job:
-            lab_grid.run(["/usr/bin/python3", "-m", "venv", str(folder / "env")])
-            lab_grid.run([str(folder / "env/bin/pip"), "install", "--no-compile", "pandas", "matplotlib", "numba"])
-            (folder / "analyze.py").write_text(ANALYSIS, encoding="utf-8")
+        lab_grid.run(["/usr/bin/python3", "-m", "venv", str(job / "env")])
+        lab_grid.run([str(job / "env/bin/pip"), "install", "--no-compile", "pandas", "matplotlib", "numba"])
+        (job / "analyze.py").write_text(ANALYSIS, encoding="utf-8")
+        shutil.copytree(job, home, symlinks=True)
 
         def time_script(folder, *launcher):
             return time_command([*lab.enter(SUBMITTER), "env", "-C", str(folder), "-u", "PYTHONDONTWRITEBYTECODE",

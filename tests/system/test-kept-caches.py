@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the XDG_CACHE_HOME that bare hosts keep between the jobs of a submitter.
+"""Checks the XDG_CACHE_HOME that hosts keep between the jobs of a submitter.
 
 usage: test-kept-caches.py BUILD-DIR [GROUP|CASE…]"""
 
@@ -29,7 +29,7 @@ def get_rate():
 
 def run(grid, code, options="--host elm -n 1", submitter="oak", status=0):
     """Runs shell code in the job's cache, and waits until the hosts have kept or removed that."""
-    printed = grid.type(f"infinity run -q --retries 0 {options} sh -c 'cd $XDG_CACHE_HOME; {code}'", submitter, status)
+    printed = grid.type(f"infinity run -q --retries 0 {options} /bin/sh -c 'cd $XDG_CACHE_HOME; {code}'", submitter, status)
     await_ended(grid)
     return printed.split()
 
@@ -51,23 +51,24 @@ def clear(grid):
 def submitters_are_apart(grid):
     run(grid, "true")
     expect(list_kept(grid), [])
-    run(grid, "echo secret >note")
-    expect(run(grid, READ), ["secret"])
-    for options in "", "--no-software":
-        expect(run(grid, f"{READ}; echo forged >note", f"--host elm -n 1 {options}", "ash"), ["none"])
-    expect(run(grid, READ), ["secret"])
-    expect(run(grid, READ, "--host elm -n 1 --no-software"), ["none"])
-    expect(sorted(entry["origin"] for entry in list_kept(grid)), ["ash", "ash", "oak"])
-    expect(grid.type(f"grep -rlx secret . {STATE_DIR}/results || true"), "")
-    clear(grid)
+    # Both submitters have the same software then.
+    plain = "--host elm -n 1 --no-software"
+    run(grid, "echo secret >note", plain)
+    expect(run(grid, f"{READ}; echo forged >note", plain, "ash"), ["none"])
+    expect(run(grid, READ, plain), ["secret"])
+    expect(run(grid, READ, plain, "ash"), ["forged"])
     expect(run(grid, READ), ["none"])
+    expect(sorted(entry["origin"] for entry in list_kept(grid)), ["ash", "oak"])
+    expect(grid.type(f"find . {STATE_DIR} -name note"), "")
+    clear(grid)
+    expect(run(grid, READ, plain), ["none"])
 
 
 def only_success_is_kept(grid):
     run(grid, "echo good >note")
     run(grid, "echo bad >note; exit 3", status=3)
     expect(run(grid, READ), ["good"])
-    run(grid, "echo bad >note; exit 3", "--host elm --array 1", status=1)
+    run(grid, "echo bad >note; exit 3", "--host elm --array 1", status=123)
     expect(run(grid, f"{READ}; echo task >note", "--host elm --array 1"), ["good"])
     # The cache itself may be why jobs keep failing.
     for _ in range(2):
@@ -93,6 +94,9 @@ def damage_costs_only_time(grid):
     grid.type("infinity daemon stop; infinity daemon start", "elm")
     grid.await_agreement()
     expect(run(grid, READ), ["good"])
+    grid.type(f"infinity daemon stop; echo evil >$(ls {ENTRY}/tree/note); infinity daemon start", "elm")
+    grid.await_agreement()
+    expect(run(grid, READ), ["none"])
     clear(grid)
 
 
@@ -116,7 +120,7 @@ def counts_as_disk_space(grid):
     grid.type("infinity host set --disk 200M", "elm")
     expect(run(grid, READ, "--host elm -n 1 --no-software"), ["none"])
     printed = grid.type("infinity run --retries 0 --host elm -n 1 --no-software "
-                        "sh -c 'head -c 250M /dev/zero >$XDG_CACHE_HOME/large; sleep 1h' 2>&1 || true")
+                        "/bin/sh -c 'head -c 250M /dev/zero >$XDG_CACHE_HOME/large; sleep 1h' 2>&1 || true")
     assert "disk limit" in printed, printed
     await_ended(grid)
     grid.type("infinity host set --disk 10G", "elm")
@@ -125,10 +129,10 @@ def counts_as_disk_space(grid):
 
 def python_byte_code(grid):
     """That of the software is kept. An edit of the project counts, whatever its time and size."""
-    def list_compiled(options, value):
+    def list_compiled(value):
         grid.write("own.py", f"value = {value}\n")
         os.utime(grid.folder / "own.py", (1e9, 1e9))
-        printed = grid.type(f"infinity run -q --host elm {options} env/bin/python -v main.py 2>&1")
+        printed = grid.type("PYTHONDONTWRITEBYTECODE= infinity run -q --host elm -n 1 env/bin/python -v main.py 2>&1")
         await_ended(grid)
         assert f"value {value}\n" in printed, printed
         return sorted(line.rpartition("/")[2] for line in printed.splitlines()
@@ -136,8 +140,8 @@ def python_byte_code(grid):
 
     grid.write("main.py", "import json, library, own\nprint('value', own.value, flush=True)\n")
     grid.type("python3 -m venv --without-pip env; cd env/lib/*/site-packages; touch library.py")
-    expect(list_compiled("-n 1", 1), ["library.py", "own.py"])
-    expect(list_compiled("-n 1", 2), ["own.py"])
+    expect(list_compiled(1), ["library.py", "own.py"])
+    expect(list_compiled(2), ["own.py"])
     clear(grid)
 
 
@@ -183,4 +187,4 @@ GROUPS = {
 }
 
 if __name__ == "__main__":
-    run_cases(GROUPS, 3, bare=True)
+    run_cases(GROUPS, 3)
