@@ -1,25 +1,34 @@
 #!/usr/bin/env python3
-"""Compares MPI between lab hosts with plain mpiexec, over direct sockets and forwarded. Direct
-sockets are unencrypted if the kernel has not loaded its tls module."""
+"""Compares MPI between lab hosts with plain mpiexec: over direct sockets, with and without
+encryption, and forwarded. Encrypted direct sockets need the kernel's tls module, or --vm."""
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import statistics
 import sys
 
+import references
 import rows
 from lab_grid import SUBMITTER, LabGrid, run
 from plain_mpi import remote_shell, write_agent
 
-LOOP_TIME = "Loop time of"
+HERE = pathlib.Path(__file__).resolve().parent
 HAS_TLS = os.path.exists("/proc/net/tls_stat")
-DIRECT = "direct sockets, " + ("encrypted" if HAS_TLS else "unencrypted")
+
+# The paths that messages take. `infinity job show` has the same names for the first three.
+ENCRYPTED = "direct sockets, encrypted"
+UNENCRYPTED = "direct sockets, unencrypted"
+FORWARDED = "forwarded"
+ONE_HOST = "one host"
+PLAIN = "plain mpiexec"
 
 
-def by_infinity(lab, hosts, command):
-    return [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", *([] if HAS_TLS else ["--unencrypted"]),
+def by_infinity(lab, hosts, path, command):
+    return [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--no-software",
+            *(["--unencrypted"] if path == UNENCRYPTED else []),
             "--host", ",".join(dict.fromkeys(hosts)), "-n", str(len(hosts)), *command]
 
 
@@ -33,65 +42,110 @@ def by_mpiexec(lab, hosts, command):
             "-x", "OMP_NUM_THREADS=1", "--wdir", lab.directory, "--host", ",".join(hosts), *command]
 
 
-def in_turn(options, lab, hosts, path, command, text_input=""):
-    """Returns the output of both sides for each round. `hosts` has an entry for each rank."""
-    sides = by_infinity(lab, hosts, command), by_mpiexec(lab, hosts, command)
-    rounds = [[run(side, text_input) for side in sides] for _ in range(options.rounds)]
+def count_tls_sockets(lab, host):
+    """Returns how many sockets the kernel has encrypted in the host's network namespace."""
+    if not HAS_TLS:
+        return 0
+    counters = pathlib.Path(f"/proc/{lab.pids[host]}/net/tls_stat").read_text("ascii")
+    return int(re.search(r"TlsTxSw\s+(\d+)", counters)[1])
+
+
+def run_job(lab, hosts, path, command, text_input):
+    """Returns a job's output. Exits unless both the job and the kernel report that it took `path`."""
+    for host in set(hosts):
+        lab.on(host, lab.infinity, "host", "set", "--direct-sockets", "no" if path == FORWARDED else "yes")
+    n_before = {host: count_tls_sockets(lab, host) for host in hosts}
+    printed = run(by_infinity(lab, hosts, path, command), text_input)
+
+    for host in hosts:
+        n_encrypted = count_tls_sockets(lab, host) - n_before[host]
+        if (n_encrypted > 0) != (path == ENCRYPTED):
+            sys.exit(f"expected {path}, but the kernel encrypted {n_encrypted} sockets on {host}")
     job = max(json.loads(lab.on(SUBMITTER, lab.infinity, "jobs", "--all", "--json")), key=lambda each: each["submitted-unix"])
     job = json.loads(lab.on(SUBMITTER, lab.infinity, "job", "show", "--json", job["id"]))
-    if len(set(hosts)) > 1 and not job["network"].startswith(path):
+    if path != ONE_HOST and job["network"].partition(":")[0] != path:
         sys.exit(f"expected {path}, but the job's network was {job['network']}")
+    return printed
+
+
+def in_turn(options, lab, hosts, paths, command, text_input=""):
+    """Returns, for each round, the output by path. `hosts` has an entry for each rank."""
+    rounds = []
+    for _ in range(options.rounds):
+        printed = {path: run_job(lab, hosts, path, command, text_input) for path in paths if HAS_TLS or path != ENCRYPTED}
+        printed[PLAIN] = run(by_mpiexec(lab, hosts, command), text_input)
+        rounds.append(printed)
     return rounds
 
 
-def row(rounds, what, unit, limit, label, convert=float):
-    """Returns a row from the number that follows the label in each side's output."""
-    ours, reference = ([convert(re.search(label + r" ([\d.]+)", printed[side])[1]) for printed in rounds]
-                       for side in (0, 1))
-    return rows.Row(f"{what}; plain mpiexec", unit, statistics.median(ours), statistics.median(reference),
-                    statistics.median(a / b for a, b in zip(ours, reference)), limit, ours, reference)
+def compare(rounds, what, unit, limits, label, convert=float):
+    """Yields a row for each path that ran, from the number that follows the label in its output."""
+    def list_values(path):
+        return [convert(re.search(label + r" ([\d.]+)", printed[path])[1]) for printed in rounds]
 
-
-def round_trips(options, lab, hosts, path, limit):
-    rounds = in_turn(options, lab, hosts, path, probe(options))
-    yield row(rounds, f"1-byte round trip, {path}", "us", limit, "mpi_us")
-    yield row(rounds, f"1 MiB round trip, {path}", "us", limit, "mpi_mib_s", lambda rate: 2e6 / float(rate))
-
-
-def lammps(options, lab, hosts, path, limit):
-    what = f"LAMMPS melt, {len(hosts)} ranks, {path}"
-    if not shutil.which("lmp"):
-        return rows.Row(what, "s", None, None, None, limit, reference_note="sudo apt install lammps")
-    with open(os.path.join(os.path.dirname(__file__), "in.melt"), encoding="utf-8") as melt:
-        rounds = in_turn(options, lab, hosts, path, [shutil.which("lmp"), "-log", "none"], melt.read())
-    return row(rounds, what, "s", limit, LOOP_TIME)
+    reference = list_values(PLAIN)
+    for path in filter(rounds[0].get, limits):
+        ours = list_values(path)
+        yield rows.Row(f"{what}, {path}; {PLAIN}", unit, statistics.median(ours), statistics.median(reference),
+                       statistics.median(a / b for a, b in zip(ours, reference)), limits[path], ours, reference)
 
 
 def probe(options):
-    return [os.path.join(os.path.abspath(options.build_dir), "tests", "bench", "job-network-probe"), "mpi"]
+    program = os.path.join(os.path.abspath(options.build_dir), "tests", "bench", "job-network-probe")
+    return [program, "mpi-short" if options.short else "mpi"]
+
+
+def round_trips(options, lab, hosts):
+    small = {ENCRYPTED: "<= 2", UNENCRYPTED: "<= 1.5", FORWARDED: "<= 25"}
+    large = {ENCRYPTED: "<= 10", UNENCRYPTED: "<= 1.5", FORWARDED: "<= 25"}
+    rounds = in_turn(options, lab, hosts, small, probe(options))
+    yield from compare(rounds, "1-byte round trip", "us", small, "mpi_us")
+    yield from compare(rounds, "1 MiB round trip", "us", large, "mpi_mib_s", lambda rate: 2e6 / float(rate))
+
+
+def lammps(options, lab, hosts, limits):
+    melt = (HERE / "in.melt").read_text("utf-8")
+    if options.short:
+        melt = melt.replace("run 250", "run 25")
+    rounds = in_turn(options, lab, hosts, limits, [shutil.which("lmp"), "-log", "none"], melt)
+    yield from compare(rounds, f"LAMMPS melt, {len(hosts)} ranks", "s", limits, "Loop time of")
 
 
 def measure(options, lab):
     one, two, four = lab.hosts[1:2] * 2, lab.hosts[1:3], lab.hosts[1:5]
-    yield from round_trips(options, lab, two, DIRECT, "<= 1.5")
-    yield lammps(options, lab, two, DIRECT, "<= 1.25")
-    yield lammps(options, lab, four, DIRECT, "<= 1.25")
-    yield lammps(options, lab, one, "one host", "<= 1.15")
+    direct = {ENCRYPTED: "<= 1.25", UNENCRYPTED: "<= 1.25"}
+    yield from round_trips(options, lab, two)
+    yield from lammps(options, lab, two, {**direct, FORWARDED: "<= 3"})
+    if options.short:
+        return
+    yield from lammps(options, lab, four, {**direct, FORWARDED: "<= 3.5"})
+    yield from lammps(options, lab, one, {ONE_HOST: "<= 1.15"})
 
-    for host in four:
-        lab.on(host, lab.infinity, "host", "set", "--direct-sockets", "no")
-    yield from round_trips(options, lab, two, "forwarded", "<= 25")
-    yield lammps(options, lab, two, "forwarded", "<= 3")
-    yield lammps(options, lab, four, "forwarded", "<= 3.5")
     for host in two:
         lab.control("rate", host, "1000")
-    rounds = in_turn(options, lab, two, "forwarded", probe(options))
-    yield row(rounds, "messages of 1 MiB at 1 Gbit/s, forwarded", "MiB/s", ">= 0.7", "stream_mib_s")
+    limits = {ENCRYPTED: ">= 0.7", FORWARDED: ">= 0.7"}
+    rounds = in_turn(options, lab, two, limits, probe(options))
+    yield from compare(rounds, "messages of 1 MiB at 1 Gbit/s", "MiB/s", limits, "stream_mib_s")
 
 
 def main():
-    options = rows.parser(__doc__, rounds=11).parse_args()
-    with LabGrid(options.build_dir, policy=["--slots", "2"]) as lab:
+    parser = rows.parser(__doc__, rounds=11)
+    parser.add_argument("--install", action="store_true", help="install missing packages (needs root)")
+    parser.add_argument("--short", action="store_true", help="measure only two hosts, with a tenth of the work")
+    parser.add_argument("--vm", action="store_true", help="run --short in an emulated machine that has the tls module")
+    if parser.parse_args().vm:
+        parser.set_defaults(rounds=3)  # Each takes minutes.
+    options = parser.parse_args()
+    references.require(options.install, "lammps")
+    if options.vm:
+        references.require(options.install, "qemu-system-x86", "busybox-static", "kmod")
+        emulate = HERE.parent / "lab" / "vm" / "emulate.sh"
+        os.execv(emulate, [emulate, sys.executable, HERE / "bench-mpi.py", "--short", "--rounds", str(options.rounds),
+                           "--build-dir", options.build_dir, *(["--json"] if options.json else [])])
+    if not HAS_TLS:
+        print("encrypted direct sockets are not measured; run 'sudo modprobe tls', or use --vm", file=sys.stderr)
+
+    with LabGrid(options.build_dir, 3 if options.short else 5, policy=["--slots", "2"]) as lab:
         table = list(measure(options, lab))
     return rows.finish(table, options.json)
 

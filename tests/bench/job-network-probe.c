@@ -3,6 +3,7 @@
  *
  *   job-network-probe                       the job: prints tcp_us and tcp_mib_s
  *   job-network-probe mpi                   any MPI job: mpi_us, mpi_mib_s, stream_mib_s
+ *   job-network-probe mpi-short             the same with a tenth of the messages
  *   job-network-probe serve ADDRESS PORT    serves one connection at a time
  *   job-network-probe ADDRESS PORT          prints tcp_us and tcp_mib_s of that path
  */
@@ -140,20 +141,20 @@ mpi_round_trip_us (int rank, char *data, int size, int n_rounds)
 /* Streams in one direction. A ping-pong would overstate a rate-limited link, whose token bucket
  * refills while the sender waits. */
 static double
-mpi_stream_mib_s (int rank, char *data)
+mpi_stream_mib_s (int rank, char *data, int n_blocks)
 {
   MPI_Barrier (MPI_COMM_WORLD);
   double start_us = stream_measure_now_us ();
-  for (int i = 0; i < BLOCK_ROUND_TRIPS; i++)
+  for (int i = 0; i < n_blocks; i++)
     if (rank == 0)
       MPI_Send (data, BLOCK_BYTES, MPI_CHAR, 1, 0, MPI_COMM_WORLD);
     else
       MPI_Recv (data, BLOCK_BYTES, MPI_CHAR, 0, 0, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
-  return BLOCK_ROUND_TRIPS * 1e6 / (stream_measure_now_us () - start_us);
+  return n_blocks * 1e6 / (stream_measure_now_us () - start_us);
 }
 
 static void
-measure_mpi (void)
+measure_mpi (int divisor)
 {
   static char data[BLOCK_BYTES];
   int rank;
@@ -163,10 +164,10 @@ measure_mpi (void)
   /* Start with a barrier, as most programs do. Both ranks then connect at once, which is a hard
    * case for Open MPI. */
   MPI_Barrier (MPI_COMM_WORLD);
-  mpi_round_trip_us (rank, data, 1, WARM_UP_ROUNDS);
-  double small_us = mpi_round_trip_us (rank, data, 1, ROUND_TRIPS);
-  double large_us = mpi_round_trip_us (rank, data, BLOCK_BYTES, BLOCK_ROUND_TRIPS);
-  double stream_mib_s = mpi_stream_mib_s (rank, data);
+  mpi_round_trip_us (rank, data, 1, WARM_UP_ROUNDS / divisor);
+  double small_us = mpi_round_trip_us (rank, data, 1, ROUND_TRIPS / divisor);
+  double large_us = mpi_round_trip_us (rank, data, BLOCK_BYTES, BLOCK_ROUND_TRIPS / divisor);
+  double stream_mib_s = mpi_stream_mib_s (rank, data, BLOCK_ROUND_TRIPS / divisor);
 
   if (rank == 1)
     printf ("mpi_us %.2f\nmpi_mib_s %.1f\nstream_mib_s %.1f\n", small_us, 2e6 / large_us,
@@ -205,7 +206,9 @@ main (int argc, char **argv)
         serve_next (listener);
     }
   else if (argc == 2 && strcmp (argv[1], "mpi") == 0)
-    measure_mpi ();
+    measure_mpi (1);
+  else if (argc == 2 && strcmp (argv[1], "mpi-short") == 0)
+    measure_mpi (10);
   else if (argc == 3)
     measure_tcp (address_of (ntohl (inet_addr (argv[1])), (unsigned)atoi (argv[2])));
   else

@@ -8,4 +8,5 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "$0")")/kernel.sh"
 
 vm_prepare "$@"
+ln -s /usr/lib/uml/modules "$work/modules"
 vm_run 3072 root=/dev/root rootfstype=hostfs rootflags=/ "init=$work/boot-here"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Functions that boot user-mode Linux, shared by machine.sh and here.sh.
+# Functions that boot a VM, shared by machine.sh, here.sh and emulate.sh.
 
 vm_dir=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
@@ -16,7 +16,7 @@ vm_prepare() {
   if [ -t 0 ] && [ -t 1 ]; then touch "$work/interactive"; fi
 }
 
-# vm_run MEGABYTES ARGUMENT…: boots the VM with extra kernel arguments, waits until it powers off,
+# vm_run MEGABYTES ARGUMENT…: boots user-mode Linux with extra arguments, waits until it powers off,
 # and returns the status in $work/status. In the VM, /dev/ttyS0 is the caller's terminal. Without a
 # terminal, /dev/ttyS0 is stdout and /dev/ttyS1 is stderr.
 vm_run() {
@@ -47,8 +47,13 @@ vm_run() {
     "${kernel[@]}" "ssl0=null,fd:4" "ssl1=null,fd:5" \
       3>"$work/console" 4> >(exec cat) 5> >(exec cat >&2) </dev/null >/dev/null 2>&1 || true
   fi
+  vm_get_status
+}
+
+# Returns the status of the command in a VM that has powered off.
+vm_get_status() {
   if [ ! -s "$work/status" ]; then
-    echo "user-mode Linux exited unexpectedly; last output:" >&2
+    echo "the virtual machine exited unexpectedly; last output:" >&2
     grep -v "\[<" "$work/console" | tail -n 20 >&2
     return 1
   fi
