@@ -33,7 +33,7 @@ write_initrd() {
   mkdir -p "$root/host"
   cp "$(command -v busybox)" "$root"
   echo '#!/busybox sh' >"$root/init"
-  modprobe --dirname "$kernel" --set-version "$(ls "$kernel/lib/modules")" --show-depends --all \
+  modprobe --dirname "$kernel_dir" --set-version "$(ls "$kernel_dir/lib/modules")" --show-depends --all \
     "${modules[@]}" | awk '$1 == "insmod" && !seen[$2]++ {print $2}' |
     while read -r module; do
       cp "$module" "$root"
@@ -49,18 +49,18 @@ SH
 }
 
 package=$(LC_ALL=C apt-cache depends linux-image-amd64 | awk '$1 == "Depends:" {print $2; exit}')
-kernel=${XDG_CACHE_HOME:-$HOME/.cache}/infinity/${package:?apt has no package linux-image-amd64}
-[ -d "$kernel" ] || unpack_kernel "$package" "$kernel"
+kernel_dir=${XDG_CACHE_HOME:-$HOME/.cache}/infinity/${package:?apt has no package linux-image-amd64}
+[ -d "$kernel_dir" ] || unpack_kernel "$package" "$kernel_dir"
 
 vm_prepare "$@"
-ln -s "$kernel/lib/modules" "$work/modules"
+ln -s "$kernel_dir/lib/modules" "$work/modules"
 rm -f "$work/interactive"
 write_initrd
 # QEMU counts the instructions of all CPUs on one clock, so there is only one. With ERMS, the kernel
 # would copy memory with an instruction that counts once for each byte.
 setpriv --pdeathsig TERM qemu-system-x86_64 -nodefaults -display none -no-reboot -m 3G \
   -icount shift=0,sleep=off -cpu Haswell-v4,-erms,check=off \
-  -kernel "$kernel"/boot/vmlinuz-* -initrd "$work/initrd.cpio" -append 'console=ttyS2 quiet panic=-1 cryptomgr.notests' \
+  -kernel "$kernel_dir"/boot/vmlinuz-* -initrd "$work/initrd.cpio" -append 'console=ttyS2 quiet panic=-1 cryptomgr.notests' \
   -virtfs local,path=/,mount_tag=host,security_model=none,multidevs=remap \
   -serial file:>(exec cat) -serial file:>(exec cat >&2) -serial "file:$work/console" </dev/null
 vm_get_status
