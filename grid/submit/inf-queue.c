@@ -12,6 +12,7 @@
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/array/inf-task-answers.h"
 #include "grid/submit/inf-dependencies.h"
+#include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-dispatcher.h"
 #include "grid/submit/plan/inf-plan-maker.h"
 #include "grid/submit/run/inf-log-file.h"
@@ -474,6 +475,7 @@ typedef struct
   InfCopy *copy;
   InfJobContext *context;
   InfStorePins *pins;
+  GBytes *sample; /* of the files in the new snapshot */
   GBytes *snapshot;
   GBytes *task_values;
   InfJob *job;         /* a retry or release starts with this and the previous two */
@@ -493,6 +495,7 @@ submission_free (gpointer data)
   inf_copy_unref (submission->copy);
   inf_job_context_unref (submission->context);
   inf_store_pins_free (submission->pins);
+  g_clear_pointer (&submission->sample, g_bytes_unref);
   g_clear_pointer (&submission->snapshot, g_bytes_unref);
   g_clear_pointer (&submission->task_values, g_bytes_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
@@ -647,6 +650,18 @@ read_job (Submission *submission, GError **error)
   return read_project (submission, submission->spec, error);
 }
 
+static GBytes *
+sample_files (const InfJobSnapshot *snapshot)
+{
+  g_autoptr (InfFileSample) sample = inf_file_sample_new ();
+
+  inf_file_sample_add (sample, snapshot->programs->pdata[0]);
+  inf_file_sample_add_tree (sample, snapshot->files->files);
+  if (snapshot->software)
+    inf_file_sample_add_tree (sample, snapshot->software->manifest->entries);
+  return inf_file_sample_encode (sample);
+}
+
 static gboolean
 take_snapshot (Submission *submission, GError **error)
 {
@@ -656,6 +671,9 @@ take_snapshot (Submission *submission, GError **error)
     return FALSE;
   g_bytes_unref (submission->snapshot);
   submission->snapshot = inf_job_snapshot_encode (snapshot);
+  /* A saved snapshot that is used again comes without its software. */
+  inf_job_snapshot_load_software (snapshot, submission->context->store, NULL);
+  submission->sample = sample_files (snapshot);
   return TRUE;
 }
 
@@ -682,6 +700,15 @@ check_open (InfJobQueue *self, GError **error)
   return !self->is_closing;
 }
 
+static gboolean
+save_inputs (InfJobQueue *self, const Submission *submission, GError **error)
+{
+  const char *id = submission->job->id_text;
+
+  inf_job_store_put_sample (self->job_store, id, submission->sample);
+  return inf_job_store_put_inputs (self->job_store, id, submission->snapshot, error);
+}
+
 /* Names the job and saves it. The list of its input files (the snapshot) is written first, so
  * that a crash cannot leave a job without that list. */
 static gboolean
@@ -706,7 +733,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   inf_job_set_avoids_submitter (
       job, inf_job_planner_should_avoid_submitter (self->context, spec, findings));
   gboolean has_tasks = inf_job_is_array (job) && !inf_array_awaits_tasks (job);
-  if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
+  if (!save_inputs (self, submission, error)
       || (has_tasks && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
@@ -789,7 +816,7 @@ finish_release (InfJobQueue *self, Submission *submission, GError **error)
   const InfJobFindings *findings = submission->findings;
   gboolean gets_tasks = inf_array_awaits_tasks (job);
 
-  if (!inf_job_store_put_inputs (self->job_store, job->id_text, submission->snapshot, error))
+  if (!save_inputs (self, submission, error))
     return FALSE;
   inf_result_writer_set_inputs (self->result_writer, &job->run,
                                 g_steal_pointer (&submission->pins));
@@ -1142,7 +1169,7 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
     return FALSE;
   if (current->ended_unix_us != job->ended_unix_us)
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
-  if (!inf_job_store_put_inputs (self->job_store, job->id_text, retry->snapshot, error))
+  if (!save_inputs (self, retry, error))
     return FALSE;
   /* A late bill may have changed the stored job. */
   retry->job = inf_record_ref (current);

@@ -337,6 +337,9 @@ endforeach
 test('grid-examples', find_program('test-examples.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 
+test('grid-host-choice', find_program('test-host-choice.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+
 test('grid-unequal-hosts', find_program('test-unequal-hosts.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: [grid_programs, grid_machine], priority: 1)
 

@@ -4,6 +4,7 @@
 #include "common/inf-db.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/submit/collect/inf-lookup-reader.h"
+#include "grid/submit/job/inf-sent-files.h"
 
 /* Downloads the output files of one host and records them. The job is stopped on the host first, so
  * that no process is still writing them. */
@@ -164,6 +165,17 @@ collect_failed (Collector *self, const GError *error)
   collector_free (self);
 }
 
+/* The host caches the outputs, which may be the inputs of a later job. */
+static void
+note_cached_outputs (Collector *self, const InfPeerId *host)
+{
+  g_autoptr (InfFileSample) sample = inf_file_sample_new ();
+
+  inf_file_sample_add_tree (sample, self->outputs->files);
+  inf_sent_files_note_data (inf_job_store_get_sent_files (self->driver->job_store), host, sample,
+                            g_get_real_time ());
+}
+
 /* Records the outputs, after which the host may delete them. If the local disk is full, retries
  * instead of blaming the host. Takes ownership of @self. */
 static void
@@ -180,6 +192,8 @@ record_outputs (Collector *self)
       retry_later (self, g_strdup_printf ("this node's disk is full: %s", error->message));
       return;
     }
+  if (is_added)
+    note_cached_outputs (self, id);
   inf_job_driver_reply (self->driver,
                         is_added ? INF_JOB_EVENT_COLLECTED : INF_JOB_EVENT_COLLECT_FAILED,
                         self->run_number, id, error);

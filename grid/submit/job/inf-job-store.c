@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
+#include "grid/submit/job/inf-sent-files.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
@@ -20,6 +21,7 @@ struct _InfJobStore
 {
   gatomicrefcount ref_count;
   InfDb *db;
+  InfSentFiles *sent_files; /* NULL until it is needed */
 };
 
 /* Each kind of job listing has an index, so that no listing reads jobs that it does not show. */
@@ -31,6 +33,7 @@ struct _InfJobStore
 /* The runs that have their own id. A removed one stays, without a record, if a bill is missing. */
 #define RUNS_TABLE                                                                                 \
   "CREATE TABLE runs (id TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL, record BLOB);"
+#define SAMPLES_TABLE "CREATE TABLE samples (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
 #define AND_RUNS " UNION ALL SELECT id FROM runs WHERE record NOT NULL"
 
 static const char tables[]
@@ -41,8 +44,8 @@ static const char tables[]
       /* `save_error` is why the result was not saved. */
       "  save_error TEXT, undelivered INTEGER NOT NULL,"
       "  needs_inputs INTEGER NOT NULL, needs_parts INTEGER NOT NULL,"
-      "  findings BLOB);" JOB_INDEXES RUNS_TABLE
-      "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
+      "  findings BLOB);" JOB_INDEXES RUNS_TABLE INF_SENT_FILES_TABLE
+      "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);" SAMPLES_TABLE
       "CREATE TABLE tasks ("
       "  id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL, lines BLOB);"
       "CREATE INDEX tasks_by_job ON tasks (job);"
@@ -62,7 +65,8 @@ static const InfDbMigration migrations[] = {
     "DROP INDEX jobs_by_state; DROP INDEX jobs_by_delivery;"
     "ALTER TABLE jobs DROP COLUMN is_batch;" JOB_INDEXES },
   /* The findings were keys of the spec. So they start as its message, under their own name. */
-  { "ALTER TABLE tasks ADD lines BLOB; ALTER TABLE jobs ADD findings BLOB;"
+  { SAMPLES_TABLE INF_SENT_FILES_TABLE
+    "ALTER TABLE tasks ADD lines BLOB; ALTER TABLE jobs ADD findings BLOB;"
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { NULL },
@@ -78,6 +82,7 @@ static const char delete_stale_parts[]
     = "DELETE FROM runs WHERE job NOT IN (SELECT id FROM jobs);"
       "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts" AND_RUNS ");"
       "DELETE FROM tasks WHERE job NOT IN (SELECT id FROM jobs);"
+      "DELETE FROM samples WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs);"
       "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs" AND_RUNS ");";
 
 /**
@@ -115,6 +120,7 @@ inf_job_store_unref (InfJobStore *store)
 {
   if (!store || !g_atomic_ref_count_dec (&store->ref_count))
     return;
+  g_clear_pointer (&store->sent_files, inf_sent_files_free);
   inf_db_close (store->db);
   g_free (store);
 }
@@ -163,6 +169,8 @@ delete_parts (InfJobStore *store, InfRun *run, GError **error)
 static gboolean
 delete_inputs (InfJobStore *store, InfRun *run, GError **error)
 {
+  inf_db_execute (store->db, NULL, "DELETE FROM samples WHERE job = ?1",
+                  INF_DB_TEXT (run->id_text));
   return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
                          INF_DB_TEXT (run->id_text));
 }
@@ -599,6 +607,37 @@ inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                          "the list of the job's inputs is missing");
   return files;
+}
+
+/* Stores the result of inf_file_sample_encode() for as long as the job's input list. A job can do
+ * without it, so errors are ignored. */
+void
+inf_job_store_put_sample (InfJobStore *store, const char *job_id, GBytes *sample)
+{
+  if (g_bytes_get_size (sample) > 0)
+    inf_db_execute (store->db, NULL, "INSERT OR REPLACE INTO samples VALUES (?1, ?2)",
+                    INF_DB_TEXT (job_id), INF_DB_BYTES (sample));
+}
+
+/* Returns: (transfer full): the sample of the job's files, which is empty if it has none */
+GBytes *
+inf_job_store_get_sample (InfJobStore *store, const char *job_id)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT files FROM samples WHERE job = ?1", INF_DB_TEXT (job_id));
+  GBytes *sample = NULL;
+
+  inf_db_next (&query, INF_DB_INTO (sample));
+  return sample ?: g_bytes_new (NULL, 0);
+}
+
+/* Returns: (transfer none): the record of the files that hosts have */
+InfSentFiles *
+inf_job_store_get_sent_files (InfJobStore *store)
+{
+  if (!store->sent_files)
+    store->sent_files = inf_sent_files_load (store->db);
+  return store->sent_files;
 }
 
 static char **

@@ -10,6 +10,7 @@
 #define INF_JOB_FILTER_UNDELIVERED "undelivered"
 
 typedef struct _InfJobStore InfJobStore;
+typedef struct _InfSentFiles InfSentFiles;
 
 /* One record in a job's journal of tasks. Their writers define the formats. */
 typedef struct
@@ -83,6 +84,9 @@ gboolean inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error);
 gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
                                    GError **error);
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
+void inf_job_store_put_sample (InfJobStore *store, const char *job_id, GBytes *sample);
+GBytes *inf_job_store_get_sample (InfJobStore *store, const char *job_id);
+InfSentFiles *inf_job_store_get_sent_files (InfJobStore *store);
 char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);

@@ -24,6 +24,7 @@
 #define PAUSE_FACTOR 4
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
 #define N_HISTORY_JOBS 50
+#define MAX_LAST_SAMPLES 64
 #define UNREACHABLE_EXPIRY_US G_TIME_SPAN_HOUR
 /* The delay before asking a host again after it refused a job. It doubles each time. */
 static const InfBackoff refusal_backoff
@@ -63,10 +64,12 @@ typedef struct
 struct _InfDispatcher
 {
   InfJobContext *context;
+  InfJobStore *job_store;
   InfHostOffers *offers;
   InfHostMetrics *metrics;
   GPtrArray *entries;        /* one Entry per job, oldest first */
   GHashTable *durations;     /* program → gint64: its last running time in microseconds */
+  GHashTable *last_samples;  /* dup_sample_key() → GBytes: the sample of the last such job */
   GArray *unreachable_pairs; /* of Pair: hosts that could not reach each other */
   guint timer;
   gint64 due_us;
@@ -121,6 +124,7 @@ entry_free (gpointer data)
   g_signal_handlers_disconnect_by_data (entry->runner->driver, entry->dispatcher);
   g_signal_handlers_disconnect_by_data (entry->runner->driver, entry);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
+  g_bytes_unref (entry->scheduled.sample);
   g_object_unref (entry->runner);
   if (entry->array)
     g_signal_handlers_disconnect_by_data (entry->array, entry);
@@ -161,10 +165,13 @@ inf_dispatcher_new (InfJobContext *context, InfJobStore *job_store)
       = inf_job_store_select (job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
 
   self->context = inf_job_context_ref (context);
+  self->job_store = inf_job_store_ref (job_store);
   self->offers = inf_host_offers_new (context, on_offer_changed, self);
   self->metrics = inf_host_metrics_new ();
   self->entries = g_ptr_array_new_with_free_func (entry_free);
   self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->last_samples
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
   self->unreachable_pairs = g_array_new (FALSE, FALSE, sizeof (Pair));
   for (guint i = done ? inf_job_rows_get_n (done) : 0; i-- > 0;)
     {
@@ -184,9 +191,11 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
   g_clear_handle_id (&dispatcher->timer, g_source_remove);
   g_ptr_array_unref (dispatcher->entries);
   g_hash_table_unref (dispatcher->durations);
+  g_hash_table_unref (dispatcher->last_samples);
   g_array_unref (dispatcher->unreachable_pairs);
   inf_host_metrics_free (dispatcher->metrics);
   inf_host_offers_free (dispatcher->offers);
+  inf_job_store_unref (dispatcher->job_store);
   inf_job_context_unref (dispatcher->context);
   g_free (dispatcher);
 }
@@ -236,6 +245,8 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 
   inf_host_metrics_apply (self->metrics, planner->candidates, planner->n_candidates, now_us);
   InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
+  inf_schedule_set_sent_files (schedule, inf_job_store_get_sent_files (self->job_store),
+                               g_get_real_time ());
   for (guint i = 0; i < planner->n_candidates; i++)
     if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
       inf_schedule_set_share (
@@ -413,15 +424,36 @@ limit_spending (InfPlanRequest *request, const InfJob *job)
     request->min_run_us = (gint64)job->spec->checkpoint_interval_us;
 }
 
+static char *
+dup_sample_key (const InfJobSpec *spec)
+{
+  return g_strconcat (spec->program, "\n", spec->working_dir, NULL);
+}
+
+/* A held job has its files only once it is released, so this waits until the job is first placed.
+ */
+static void
+load_sample (InfDispatcher *self, Entry *entry)
+{
+  if (entry->scheduled.sample)
+    return;
+  entry->scheduled.sample = inf_job_store_get_sample (self->job_store, entry->job->id_text);
+  if (g_hash_table_size (self->last_samples) >= MAX_LAST_SAMPLES)
+    g_hash_table_remove_all (self->last_samples);
+  g_hash_table_insert (self->last_samples, dup_sample_key (entry->job->spec),
+                       g_bytes_ref (entry->scheduled.sample));
+}
+
 static InfPlan *
 place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
            InfScheduleJob *job, const InfJobSpec *spec, const InfJobFindings *findings)
 {
-  const Entry *entry = job->user_data;
+  Entry *entry = job->user_data;
 
   job->request = inf_job_planner_make_request (planner, spec, findings);
   if (entry)
     {
+      load_sample (self, entry);
       job->request.time_limit_us = inf_job_get_time_left_us (entry->job);
       job->request.dropped = (const char *const *)entry->job->retries.dropped;
       job->waits_for_hosts = inf_job_waits_for_hosts (entry->job);
@@ -518,6 +550,7 @@ place_arrays (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sc
 
       if (!entry->array || !inf_array_wants_hosts (entry->array))
         continue;
+      load_sample (self, entry);
       entry->scheduled.request
           = inf_job_planner_make_request (planner, entry->job->spec, entry->job->findings);
       entry->scheduled.request.dropped = (const char *const *)entry->job->retries.dropped;
@@ -697,6 +730,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, const InfJobFindings
 {
   g_auto (InfJobPlanner) planner = { 0 };
   InfScheduleJob job = { .waits_for_hosts = spec->wait_for_hosts };
+  g_autofree char *key = dup_sample_key (spec);
 
   inf_job_planner_init (&planner, self->context);
   g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
@@ -708,6 +742,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, const InfJobFindings
         inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec,
                                    entry->job->findings));
     }
+  job.sample = g_hash_table_lookup (self->last_samples, key);
   return place_job (self, &planner, schedule, &job, spec, findings);
 }
 
@@ -715,7 +750,8 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, const InfJobFindings
  * inf_dispatcher_plan:
  *
  * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
- * unless hosts come or go, or their prices or free slots change.
+ * unless hosts come or go, or their prices or free slots change. The files of @spec have not been
+ * read, so they are taken to be those of the last job with the same program and folder.
  *
  * Returns: (transfer full): the plan. If other jobs are in the way, it is an estimate that
  *   ignores them. It is then possible, but has a cause that says why the job would wait

@@ -23,6 +23,8 @@
 #define MAX_PRICE_FACTOR 10
 /* A host with this share of another's speed counts as equally fast. */
 #define EQUAL_SPEED_PERCENT 80
+/* A host must save this much of a download to be preferred to one that is less busy. */
+#define EQUAL_DOWNLOAD_BYTES (16 * 1024 * 1024)
 
 static void
 host_free (gpointer data)
@@ -246,17 +248,12 @@ count_missing_us (const InfPlanCandidate *candidate, gint64 time_us)
   return candidate->stops_jobs ? (guint64)MAX (time_us - candidate->stops_in_us, 0) : 0;
 }
 
-/* Orders by availability for the expected time, then lowest cost, availability for the time limit,
- * most free slots, lowest load and lowest latency. The id breaks ties, so that the same grid always
- * gives the same plan. */
+/* Orders by availability for the expected time, then lowest cost, then availability for the time
+ * limit. */
 static int
-compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
+compare_terms (const InfPlanRequest *request, const InfPlanCandidate *left,
+               const InfPlanCandidate *right)
 {
-  const InfPlanCandidate *left = *(const InfPlanCandidate *const *)a;
-  const InfPlanCandidate *right = *(const InfPlanCandidate *const *)b;
-  guint64 left_rtt = left->is_self ? 0 : (guint64)left->rtt_us;
-  guint64 right_rtt = right->is_self ? 0 : (guint64)right->rtt_us;
-  const InfPlanRequest *request = user_data;
   int order = compare_numbers (count_missing_us (left, request->expected_us),
                                count_missing_us (right, request->expected_us));
 
@@ -265,6 +262,39 @@ compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
   if (order == 0)
     order = compare_numbers (count_missing_us (left, request->time_limit_us),
                              count_missing_us (right, request->time_limit_us));
+  return order;
+}
+
+typedef struct
+{
+  const InfPlanRequest *request;
+  guint64 most_cached_bytes; /* among the hosts with the best terms */
+} Ranking;
+
+/* Returns how much more @candidate must download than the best host, in whole steps. Comparing
+ * pairs of hosts with a tolerance would not give a consistent order. */
+static guint64
+grade_download (const Ranking *ranking, const InfPlanCandidate *candidate)
+{
+  guint64 cached_bytes = MIN (candidate->cached_bytes, ranking->most_cached_bytes);
+
+  return (ranking->most_cached_bytes - cached_bytes) / EQUAL_DOWNLOAD_BYTES;
+}
+
+/* Orders by the terms, then smallest download, most free slots, lowest load and lowest latency. The
+ * id breaks ties, so that the same grid always gives the same plan. */
+static int
+compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
+{
+  const InfPlanCandidate *left = *(const InfPlanCandidate *const *)a;
+  const InfPlanCandidate *right = *(const InfPlanCandidate *const *)b;
+  guint64 left_rtt = left->is_self ? 0 : (guint64)left->rtt_us;
+  guint64 right_rtt = right->is_self ? 0 : (guint64)right->rtt_us;
+  const Ranking *ranking = user_data;
+  int order = compare_terms (ranking->request, left, right);
+
+  if (order == 0)
+    order = compare_numbers (grade_download (ranking, left), grade_download (ranking, right));
   if (order == 0)
     order = compare_numbers (right->slots_free, left->slots_free);
   if (order == 0)
@@ -272,6 +302,24 @@ compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
   if (order == 0)
     order = compare_numbers (left_rtt, right_rtt);
   return order != 0 ? order : inf_peer_id_compare (&left->id, &right->id);
+}
+
+static void
+sort_candidates (const InfPlanRequest *request, GPtrArray *candidates)
+{
+  if (candidates->len == 0)
+    return;
+  const InfPlanCandidate *best = candidates->pdata[0];
+  for (guint i = 1; i < candidates->len; i++)
+    {
+      const InfPlanCandidate *next = candidates->pdata[i];
+      int order = compare_terms (request, next, best);
+
+      if (order < 0 || (order == 0 && next->cached_bytes > best->cached_bytes))
+        best = next;
+    }
+  g_ptr_array_sort_with_data (candidates, compare_candidates,
+                              &(Ranking){ request, best->cached_bytes });
 }
 
 /* Returns: (transfer container): the usable candidates, in order of preference */
@@ -286,7 +334,7 @@ filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates
       for (guint i = 0; i < n_candidates; i++)
         if (inf_plan_can_use (request, &candidates[i]))
           g_ptr_array_add (usable, (gpointer)&candidates[i]);
-      g_ptr_array_sort_with_data (usable, compare_candidates, (gpointer)request);
+      sort_candidates (request, usable);
       return usable;
     }
   for (const char *const *entry = request->hosts; *entry; entry++)

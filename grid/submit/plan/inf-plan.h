@@ -39,6 +39,7 @@
  * @offers: (nullable) (array zero-terminated=1): the installed programs that jobs may run
  * @internet: how much internet access the node allows jobs
  * @can_share_folder: whether the node can share one job folder with other hosts
+ * @cached_bytes: how much of the job's software and inputs the node should have from earlier jobs
  *
  * A node that may be chosen as a host. All pointers are borrowed.
  */
@@ -70,6 +71,7 @@ typedef struct
   const char *const *offers;
   InfPeerInternet internet;
   gboolean can_share_folder;
+  guint64 cached_bytes;
 } InfPlanCandidate;
 
 /**

@@ -33,6 +33,7 @@ typedef struct
   GPtrArray *unreachable_hosts; /* each Host that this host cannot reach */
   const InfScheduleJob *waiter;
   guint wanted_slots;
+  guint64 cached_bytes; /* of the schedule's @sample */
 } Host;
 
 /* A job that cannot start, with the plan to reuse for identical jobs. */
@@ -50,8 +51,11 @@ struct _InfSchedule
   GArray *cached_plans; /* CachedPlan for each job that cannot start */
   InfPlan *behind_earlier_jobs;
   guint n_waiters;
-  gboolean awaits_offers;  /* whether a job waits for a host that may in fact be free */
-  guint64 escrow_ucredits; /* credits to reserve for the jobs placed so far */
+  gboolean awaits_offers;         /* whether a job waits for a host that may in fact be free */
+  guint64 escrow_ucredits;        /* credits to reserve for the jobs placed so far */
+  const InfSentFiles *sent_files; /* or NULL */
+  gint64 now_unix_us;
+  GBytes *sample; /* of the job that was last placed, or NULL */
 };
 
 /**
@@ -103,6 +107,15 @@ inf_schedule_free (InfSchedule *schedule)
   g_hash_table_unref (schedule->by_id);
   g_free (schedule->hosts);
   g_free (schedule);
+}
+
+/* Lets jobs prefer the hosts that have their files. @sent_files must outlive @schedule. */
+void
+inf_schedule_set_sent_files (InfSchedule *schedule, const InfSentFiles *sent_files,
+                             gint64 now_unix_us)
+{
+  schedule->sent_files = sent_files;
+  schedule->now_unix_us = now_unix_us;
 }
 
 /**
@@ -229,6 +242,7 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
 {
   InfPlanCandidate view = *host->candidate;
 
+  view.cached_bytes = host->cached_bytes;
   view.slots_free = which == SLOTS_ALL
                         ? view.slots_total
                         : count_free_slots (host, job, (Booking){ .time_us = time_us });
@@ -448,9 +462,22 @@ find_first_holder (InfSchedule *self, const InfScheduleJob *job)
   return first;
 }
 
+/* An array is placed once for each slot, so the result is kept for the next call. */
+static void
+count_cached_bytes (InfSchedule *self, GBytes *sample)
+{
+  if (!self->sent_files || sample == self->sample)
+    return;
+  self->sample = sample;
+  for (Host *host = self->hosts; host < self->hosts + self->n_hosts; host++)
+    host->cached_bytes = inf_sent_files_count_bytes (self->sent_files, &host->candidate->id, sample,
+                                                     self->now_unix_us);
+}
+
 static InfPlan *
 place (InfSchedule *self, const InfScheduleJob *job)
 {
+  count_cached_bytes (self, job->sample);
   g_autoptr (InfPlan) plan = plan_with (self, job, SLOTS_UNRESERVED, 0);
   if (inf_plan_is_possible (plan) && !(job->request.all_slots && job->can_defer))
     return assign_hosts (self, job, plan);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-plan.h"
 
 typedef struct _InfSchedule InfSchedule;
@@ -13,6 +14,7 @@ typedef struct _InfSchedule InfSchedule;
  * @is_array: whether the job takes each slot again as soon as it has freed it
  * @refusers: (nullable) (element-type InfPeerId InfError): the hosts that recently refused the job
  *   and are avoided for now, with %INF_ERROR_BUSY or %INF_ERROR_REFUSED
+ * @sample: (nullable): from inf_file_sample_encode()
  */
 typedef struct
 {
@@ -22,12 +24,15 @@ typedef struct
   gboolean can_defer;
   gboolean is_array;
   GHashTable *refusers;
+  GBytes *sample;
   gpointer user_data;
 } InfScheduleJob;
 
 InfSchedule *inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates);
 void inf_schedule_free (InfSchedule *schedule);
 
+void inf_schedule_set_sent_files (InfSchedule *schedule, const InfSentFiles *sent_files,
+                                  gint64 now_unix_us);
 void inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share,
                              InfCause *holder);
 void inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slots,

@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/stage/inf-copy-watch.h"
 #include "grid/submit/stage/inf-stager.h"
 #include "grid/submit/stage/inf-tree-upload.h"
@@ -102,6 +103,22 @@ inf_input_staging_serve_pack (InfInputStaging *self, InfRpcCall *call,
 }
 
 static void
+note_sent_files (InfInputStaging *self, const InfPeerId *host)
+{
+  InfSentFiles *sent = inf_job_store_get_sent_files (self->driver->job_store);
+  g_autoptr (InfFileSample) inputs = inf_file_sample_new ();
+  gint64 now_unix_us = g_get_real_time ();
+
+  if (self->software_upload)
+    inf_sent_files_note_software (sent, host, self->software->manifest->entries,
+                                  inf_tree_upload_get_requested (self->software_upload, host),
+                                  now_unix_us);
+  inf_file_sample_add (inputs, &self->driver->job->findings->program);
+  inf_file_sample_add_tree (inputs, self->staged->files->files);
+  inf_sent_files_note_data (sent, host, inputs, now_unix_us);
+}
+
+static void
 on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfInputStaging) self = user_data;
@@ -109,6 +126,8 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   gboolean is_staged = inf_lease_client_call_finish (client, result, &error);
 
+  if (is_staged)
+    note_sent_files (self, inf_lease_client_get_host_id (client));
   /* Later jobs would reuse a damaged copy in this node's cache, and fail too. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT) && self->staged)
     inf_store_pins_mark_unverified (self->staged->pins);

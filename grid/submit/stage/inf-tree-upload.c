@@ -133,6 +133,16 @@ inf_tree_upload_add_host (InfTreeUpload *upload, const InfPeerId *host)
     g_hash_table_insert (upload->hosts, inf_peer_id_copy (host), g_new0 (Host, 1));
 }
 
+/* Returns: (transfer none) (nullable): for each entry of the tree, whether @host has requested it;
+ *   %NULL if it has requested none */
+const guint8 *
+inf_tree_upload_get_requested (InfTreeUpload *upload, const InfPeerId *host)
+{
+  const Host *known = g_hash_table_lookup (upload->hosts, host);
+
+  return known ? known->is_requested : NULL;
+}
+
 static gboolean
 store_pack (InfTreeUpload *self, Item *item, GError **error)
 {

@@ -22,6 +22,7 @@ G_DECLARE_FINAL_TYPE (InfTreeUpload, inf_tree_upload, INF, TREE_UPLOAD, GObject)
 
 InfTreeUpload *inf_tree_upload_new (const InfPackFiles *files, InfCopy *copy);
 void inf_tree_upload_add_host (InfTreeUpload *upload, const InfPeerId *host);
+const guint8 *inf_tree_upload_get_requested (InfTreeUpload *upload, const InfPeerId *host);
 
 void inf_tree_upload_serve_async (InfTreeUpload *upload, const InfPeerId *host,
                                   const InfPackRequest *request, GAsyncReadyCallback callback,

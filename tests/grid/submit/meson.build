@@ -2,7 +2,7 @@ subdir('job')
 
 foreach path : ['run/inf-log-file', 'stage/inf-snapshot',
     'run/inf-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
-    'array/inf-array']
+    'array/inf-array', 'job/inf-sent-files']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: grid_submit_dep),

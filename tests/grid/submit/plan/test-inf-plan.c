@@ -96,6 +96,53 @@ test_order_is_price_slots_load_distance_id (void)
 }
 
 static void
+assert_order (const InfPlanCandidate peers[3], guint nodes, const char *expected)
+{
+  InfPlanRequest request = request_for (nodes);
+
+  request.default_max_price_ucredits = 100 * 1000;
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 3);
+  g_autofree char *names = names_of (plan);
+  g_assert_cmpstr (names, ==, expected);
+}
+
+static void
+test_smallest_download_is_preferred (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("elm", 2), candidate ("fir", 3) };
+  InfPlanCandidate *ash = &peers[0], *elm = &peers[1], *fir = &peers[2];
+  const guint64 mib = 1 << 20;
+
+  for (guint i = 0; i < G_N_ELEMENTS (peers); i++)
+    peers[i].processor.speed = 100;
+  fir->slots_free = 2;
+  fir->load_milli = 2000;
+  fir->cached_bytes = 15 * mib;
+  assert_order (peers, 3, "ash elm fir");
+  fir->cached_bytes = 16 * mib;
+  assert_order (peers, 3, "fir ash elm");
+  fir->cached_bytes = 640 * mib;
+  elm->cached_bytes = 300 * mib;
+  assert_order (peers, 3, "fir elm ash");
+  elm->cached_bytes = fir->cached_bytes - 4096;
+  assert_order (peers, 3, "elm fir ash");
+
+  /* A host that is out of the question does not change which others count as equal. */
+  ash->cached_bytes = fir->cached_bytes + 16 * mib - 1;
+  ash->price_ucredits *= 2;
+  assert_order (peers, 3, "elm fir ash");
+
+  elm->cached_bytes = 0;
+  fir->processor.speed = 85;
+  assert_order (peers, 1, "fir");
+  fir->processor.speed = 75;
+  assert_order (peers, 1, "elm");
+  fir->processor.speed = 100;
+  fir->slots_free = 1;
+  assert_order (peers, 1, "elm");
+}
+
+static void
 test_better_processors_are_preferred (void)
 {
   /* The hosts' prices rise from a to c. Only d is above the usual price. */
@@ -831,6 +878,7 @@ main (int argc, char **argv)
   g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
   ADD ("prepaid-job-waits-for-other-hosts", test_prepaid_job_waits_for_other_hosts);
   ADD ("better-processors-are-preferred", test_better_processors_are_preferred);
+  ADD ("smallest-download-is-preferred", test_smallest_download_is_preferred);
   ADD ("whole-job-costs-least", test_whole_job_costs_least);
   ADD ("hosts-should-stay-available", test_hosts_should_stay_available);
   ADD ("one-host-cannot-raise-the-usual-price", test_one_host_cannot_raise_the_usual_price);
