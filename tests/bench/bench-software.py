@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what it costs to send a job's software: first runs on bare hosts, repeated runs, short
 jobs against an earlier build, and the memory of infinityd. Each time is that of a whole
-`infinity run`. Needs root and the packages lammps, rsync and openssh-server."""
+`infinity run`. Needs root and the packages lammps, rsync, zstd and openssh-server."""
 
 import contextlib
 import functools
@@ -15,6 +15,7 @@ import sys
 import tempfile
 import time
 
+import job_costs
 import lab_grid
 import openssh
 import rows
@@ -26,6 +27,9 @@ EMPTY_LAMMPS = ["lmp", "-in", "/dev/null", "-log", "none"]
 CONDA_PACKAGES = ["python=3.12", "openmpi>=5", "mpi4py", "numpy", "scipy"]
 CONDA_MIN_FILES = 10_000
 MEMORY_FILES = 30_000
+LARGE_VENV_PACKAGES = ["matplotlib", "numba", "pandas", "scikit-learn"]
+LARGE_VENV_MIN_MIB = 600
+CHOICE_HOSTS = 4
 SWARM_HOSTS = 8
 SWARM_MBIT = 200
 CLEAR_TIMEOUT_S = 60
@@ -117,6 +121,60 @@ def measure_swarm(options):
         times = alternate(options.rounds, lambda: time_first_run(SWARM_HOSTS), lambda: time_first_run(1))
     yield ratio_row(f"first run of LAMMPS on {SWARM_HOSTS} hosts at {SWARM_MBIT} Mbit/s; on one", *times,
                     "<= 2.5")
+
+
+def measure_host_choice(options):
+    """Each round gives the software to another host, so no fixed order of hosts can pass. The bytes
+    are all that the hosts receive, including gossip."""
+    with LabGrid(options.build_dir, 1 + CHOICE_HOSTS, bare=True) as lab:
+        def count_mib():
+            return sum(job_costs.count_received_bytes(lab.pids[host]) for host in lab.hosts[1:]) / job_costs.MIB
+
+        def measure_job(*arguments):
+            before = count_mib()
+            time_job(lab, "-n", "1", *arguments, *EMPTY_LAMMPS)
+            return count_mib() - before
+
+        first, second = [], []
+        for number in range(options.rounds):
+            clear_caches(lab)
+            first.append(measure_job("--host", lab.hosts[1 + number % CHOICE_HOSTS]))
+            second.append(measure_job())
+    yield rows.Row(f"sent for a second job of LAMMPS, one of {CHOICE_HOSTS} hosts has it, worst round; the first job",
+                   "MiB", max(second), min(first), max(second) / min(first), "<= 0.01", second, first)
+
+
+def find_large_venv(options, cleanup):
+    if options.large_venv:
+        return os.path.abspath(options.large_venv)
+    prefix = os.path.join(cleanup.enter_context(tempfile.TemporaryDirectory(dir=options.build_dir)), "venv")
+    lab_grid.run(["/usr/bin/python3", "-m", "venv", prefix])
+    lab_grid.run([f"{prefix}/bin/pip", "install", *LARGE_VENV_PACKAGES])
+    return prefix
+
+
+def measure_first_venv_job(options):
+    """Each job has new nodes, so no hash is cached. The reference is a local pipe, which neither
+    verifies nor encrypts, and it copies only the venv. The job also gets Python and its libraries."""
+    with contextlib.ExitStack() as cleanup:
+        prefix = find_large_venv(options, cleanup)
+        size_mib = int(lab_grid.run(["du", "-sm", prefix]).split()[0])
+        if size_mib < LARGE_VENV_MIN_MIB:
+            sys.exit(f"'{prefix}' has {size_mib} MiB, but this benchmark needs {LARGE_VENV_MIN_MIB}")
+
+        def time_first_job():
+            with LabGrid(options.build_dir, 2, bare=True) as lab:
+                os.sync()
+                return time_job(lab, "-n", "1", f"{prefix}/bin/python3", "-c", "import numpy")
+
+        def time_copy():
+            with tempfile.TemporaryDirectory(prefix="infinity-bench-") as copy:
+                os.sync()
+                return time_command(["bash", "-eo", "pipefail", "-c", 'tar -C "$0" -c . | zstd -1 -T0 | zstd -d | '
+                                     'tar -C "$1" -x; "$1/bin/python3" -c "import numpy"', prefix, copy])
+
+        times = alternate(options.rounds, time_first_job, time_copy)
+    yield ratio_row(f"first job with a venv of {size_mib} MiB; tar and zstd", *times, "<= 1.3")
 
 
 def compare_repeated_runs(what, rounds, sent, installed):
@@ -216,18 +274,21 @@ def measure_memory(options):
 
 def main():
     parts = {"repeated-run": measure_repeated_run, "first-run": measure_first_run, "swarm": measure_swarm,
-             "short-jobs": measure_short_jobs, "memory": measure_memory}
+             "short-jobs": measure_short_jobs, "memory": measure_memory,
+             "host-choice": measure_host_choice, "first-venv-job": measure_first_venv_job}
     parser = rows.parser(__doc__)
     parser.add_argument("--only", choices=parts, help="run only this part")
     parser.add_argument("--baseline", metavar="BUILD-DIR", help="compare short jobs with this earlier build")
     parser.add_argument("--conda", metavar="PREFIX",
                         help="use this conda environment, which needs scipy (default: create one with micromamba)")
+    parser.add_argument("--large-venv", metavar="PREFIX",
+                        help="use this venv of about 700 MiB, which needs numpy (default: create one with pip)")
     parser.add_argument("--install", action="store_true", help="install OpenSSH's server if it is missing")
     options = parser.parse_args()
     options.build_dir = os.path.abspath(options.build_dir)
     openssh.ensure(options.install)
-    if not shutil.which("lmp") or not shutil.which("rsync"):
-        sys.exit("this benchmark needs the packages lammps and rsync")
+    if not shutil.which("lmp") or not shutil.which("rsync") or not shutil.which("zstd"):
+        sys.exit("this benchmark needs the packages lammps, rsync and zstd")
     table = [row for name, measure in parts.items() if options.only in (None, name) for row in measure(options)]
     return rows.finish(table, options.json)
 
