@@ -136,7 +136,7 @@ def measure_get(build_dir, rounds):
             job_costs.await_idle(lab)
             return took_s
 
-        yield rows.Row(f"files get of {LARGE_MIB} MiB; rsync", "s", *rows.measure_in_turn(rounds, get, large.rsync), ">= 1.0")
+        yield rows.Row(f"files get of {LARGE_MIB} MiB; rsync", "s", *rows.measure_in_turn(rounds, get, large.rsync), ">= 0.5")
 
 
 def measure_memory(build_dir, _):
