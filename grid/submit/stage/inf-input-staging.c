@@ -126,7 +126,7 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   gboolean is_staged = inf_lease_client_call_finish (client, result, &error);
 
-  if (is_staged && self->staged)
+  if (is_staged)
     note_sent_files (self, inf_lease_client_get_host_id (client));
   /* Later jobs would reuse a damaged copy in this node's cache, and fail too. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT) && self->staged)
