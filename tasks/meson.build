@@ -2,6 +2,7 @@
 # taskfetch also needs libcurl, and libcurl's own dependency OpenSSL.
 tasks_pure_lib = static_library('inf-tasks-pure',
   'integers/inf-block-reader.c',
+  'integers/inf-decimal.c',
   'integers/inf-integer-options.c',
   'integers/inf-integer-parser.c',
   'inf-input-file.c',
@@ -46,7 +47,6 @@ tasks_lib = static_library('inf-tasks',
   'integers/inf-integer-builtin.c',
   'integers/inf-mpi-integer.c',
   'inf-mpi-wait.c',
-  'integers/inf-rank-decimal.c',
   'inf-builtin-context.c',
   dependencies: [tasks_fetch_dep, mpi_dep])
 

@@ -9,7 +9,6 @@ enum
   INF_MPI_TAG_SIZE = 1,
   INF_MPI_TAG_LIMBS,
   INF_MPI_TAG_BLOCK,
-  INF_MPI_TAG_TEXT,
 };
 
 void inf_mpi_send_integer (const mpz_t value, int to, MPI_Comm comm);

@@ -1,12 +1,15 @@
 #include "tasks/integers/inf-product.h"
 
 #include "tasks/inf-builtin-memory.h"
+#include "tasks/integers/inf-decimal.h"
 
 #include <stdlib.h>
 
 /* The size, in GMP limbs, up to which factors are multiplied one by one. Below this size, that
  * is as fast as a product tree. */
 #define LEAF_LIMBS 40
+/* Up to this size, multiplying in binary and then converting is faster than working in decimal. */
+#define MAX_BINARY_LIMBS 1000
 
 void
 inf_product_init (InfProduct *product)
@@ -75,25 +78,55 @@ add_big (void *data, const mpz_t value)
   mpz_abs (leaf, leaf);
 }
 
-/* Multiplies @n partial products into leaves[0] and clears the others. The array is split by
- * size and not by count, so that the operands of each multiplication are about equally long.
- * This work is the part of @phase between @from and @to. */
-static void
-multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfBuiltinPhase *phase, double from, double to)
+/* Splits @n partial products, of @n_limbs in total, by size and not by count, so that the operands
+ * of each multiplication are about equally long. Returns the number in the left half. */
+static size_t
+split (mpz_t *leaves, size_t n, size_t n_limbs, size_t *ret_left_limbs)
 {
   size_t n_left = 0, left_limbs = 0;
 
-  if (n == 1)
-    return;
   while (n_left == 0 || (n_left < n - 1 && 2 * left_limbs < n_limbs))
     left_limbs += mpz_size (leaves[n_left++]);
+  *ret_left_limbs = left_limbs;
+  return n_left;
+}
+
+/* Multiplies @n partial products into leaves[0] and clears the others. */
+static void
+multiply_in_binary (mpz_t *leaves, size_t n, size_t n_limbs)
+{
+  size_t left_limbs;
+
+  if (n == 1)
+    return;
+  size_t n_left = split (leaves, n, n_limbs, &left_limbs);
+  multiply_in_binary (leaves, n_left, left_limbs);
+  multiply_in_binary (leaves + n_left, n - n_left, n_limbs - left_limbs);
+  mpz_mul (leaves[0], leaves[0], leaves[n_left]);
+  mpz_clear (leaves[n_left]);
+}
+
+/* Like multiply_in_binary(), but leaves[0] becomes a decimal. This work is the part of @phase
+ * between @from and @to. */
+static void
+multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfBuiltinPhase *phase, double from, double to)
+{
+  size_t left_limbs;
+
+  if (n == 1 || n_limbs <= MAX_BINARY_LIMBS)
+    {
+      multiply_in_binary (leaves, n, n_limbs);
+      inf_decimal_from_binary (leaves[0]);
+      return;
+    }
+  size_t n_left = split (leaves, n, n_limbs, &left_limbs);
   /* The time for one level of the tree grows about linearly with its height. */
   int height = 64 - __builtin_clzll (n);
   double halves = (to - from) * (height - 1) / (height + 1);
   double middle = from + halves * (double)left_limbs / (double)n_limbs;
   multiply (leaves, n_left, left_limbs, phase, from, middle);
   multiply (leaves + n_left, n - n_left, n_limbs - left_limbs, phase, middle, from + halves);
-  mpz_mul (leaves[0], leaves[0], leaves[n_left]);
+  inf_decimal_multiply (leaves[0], leaves[n_left]);
   mpz_clear (leaves[n_left]);
   inf_builtin_phase_advance (phase, to);
 }
@@ -102,7 +135,7 @@ multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfBuiltinPhase *phase, doubl
  * inf_product_get:
  * @product: empty afterwards, because its memory moves to @ret_value
  * @phase: (nullable): receives the progress
- * @ret_value: (out): the product, or 1 if there were no factors
+ * @ret_value: (out): the product as a decimal (see inf-decimal.h), or 1 if there were no factors
  */
 void
 inf_product_get (InfProduct *product, InfBuiltinPhase *phase, mpz_t ret_value)

@@ -5,6 +5,7 @@ unit_tests = {
   'fetch/inf-fetch-options': tasks_fetch_dep,
   'fetch/inf-robots': tasks_fetch_dep,
   'integers/inf-block-reader': tasks_pure_dep,
+  'integers/inf-decimal': tasks_pure_dep,
   'integers/inf-integer-options': tasks_pure_dep,
   'integers/inf-integer-parser': tasks_pure_dep,
   'integers/inf-product': tasks_pure_dep,

@@ -86,13 +86,19 @@ class Results(TaskCase):
         self.check(integers, "\n".join(map(str, integers)), (3,))
 
     def test_product_is_a_power_of_ten(self):
-        """Rounding errors would show in the long run of zeros."""
+        """Most groups of digits are zero."""
         self.check([10**50] * 3000, f"{10**50}\n" * 3000, (1, 2, 3, 4), "1" + "0" * 150_000)
 
     def test_product_is_all_nines(self):
         """10^(2^18) - 1 = 9 * 11 * 101 * 10001 * ..."""
         integers = [9] + [10 ** (2**i) + 1 for i in range(18)]
         self.check(integers, " ".join(map(str, integers)), (2, 3), "9" * 2**18)
+
+    def test_negative_product_of_zeros_and_nines(self):
+        """Groups of digits start and end within runs of either digit."""
+        nines, one = 10**30_000 - 1, 10**70_000 + 1
+        product = "-" + "9" * 30_000 + "0" * 40_000 + "9" * 30_000
+        self.check([-nines, one], f"{-nines} {one}", (1, 2, 6, 7), product)
 
     def test_output_and_input_options(self):
         self.write("in", "1 2 3")
@@ -143,8 +149,7 @@ class Protocol(TaskCase):
 
     def test_long_phases_report_progress(self):
         for program, phase, at_least in (("taskadd", "generating integers", 9),
-                                         ("taskmult", "multiplying on each rank", 3),
-                                         ("taskmult", "converting to decimal", 3)):
+                                         ("taskmult", "multiplying on each rank", 3)):
             text = self.succeed(1, program, "--generate", "100000")
             fractions = re.findall(rf"@infinity progress (\S+) {phase}", text)
             self.assertGreaterEqual(len(set(fractions)), at_least, text)

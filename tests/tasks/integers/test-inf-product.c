@@ -1,3 +1,4 @@
+#include "tasks/integers/inf-decimal.h"
 #include "tasks/integers/inf-product.h"
 
 #include <glib.h>
@@ -49,6 +50,7 @@ assert_product (Fixture *fixture)
 
   mpz_init (value);
   inf_product_get (&fixture->product, NULL, value);
+  inf_decimal_from_binary (fixture->expected);
   g_assert_true (mpz_cmp (value, fixture->expected) == 0);
   mpz_clear (value);
 }
