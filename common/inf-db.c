@@ -1,6 +1,7 @@
 #include "common/inf-db.h"
 
 #include "common/inf-damaged-file.h"
+#include "common/inf-db-opener.h"
 #include "common/inf-db-sync.h"
 #include "common/inf-error.h"
 #include "common/inf-state-file.h"
@@ -37,7 +38,8 @@ static struct
   GMutex lock;
   GCond changed;
   GSList *open;
-  GSList *closing; /* those open paths that a background thread is closing */
+  GSList *closing;   /* those open paths that a background thread is closing */
+  guint n_abandoned; /* see inf_db_close_when_opened() */
 } paths;
 
 static gboolean
@@ -669,12 +671,40 @@ inf_db_close_in_background (InfDb *db)
   g_thread_unref (g_thread_new ("db-close", run_close, db));
 }
 
-/* Blocks until all databases passed to inf_db_close_in_background() are closed. */
+static gpointer
+run_close_when_opened (gpointer opener)
+{
+  InfDb *db = g_thread_join (opener);
+
+  inf_db_close (db);
+  g_mutex_lock (&paths.lock);
+  paths.n_abandoned--;
+  g_cond_broadcast (&paths.changed);
+  g_mutex_unlock (&paths.lock);
+  return NULL;
+}
+
+/**
+ * inf_db_close_when_opened:
+ * @opener: (transfer full): a thread that returns an open database, or %NULL
+ *
+ * Like inf_db_close_in_background(), for a database that may still be being opened.
+ */
+void
+inf_db_close_when_opened (GThread *opener)
+{
+  g_mutex_lock (&paths.lock);
+  paths.n_abandoned++;
+  g_mutex_unlock (&paths.lock);
+  g_thread_unref (g_thread_new ("db-close", run_close_when_opened, opener));
+}
+
+/* Blocks until all databases that are being closed in the background are closed. */
 void
 inf_db_wait_closed (void)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&paths.lock);
 
-  while (paths.closing)
+  while (paths.closing || paths.n_abandoned > 0)
     g_cond_wait (&paths.changed, &paths.lock);
 }

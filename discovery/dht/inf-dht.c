@@ -1,6 +1,7 @@
 #include "discovery/dht/inf-dht.h"
 
 #include "common/inf-clock.h"
+#include "common/inf-db-opener.h"
 #include "discovery/dht/inf-dht-core.h"
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
@@ -18,6 +19,8 @@ struct _InfDht
   InfMembership *membership;
   const InfDhtNamespace *namespaces;
   GCancellable *cancellable; /* cancelled by inf_dht_stop() */
+  char *db_path;
+  GThread *opener; /* returns the database; NULL once that is open, and after inf_dht_stop() */
   InfDb *db;
   InfDhtCore *core; /* NULL while the database is being opened, and after inf_dht_stop() */
 
@@ -69,6 +72,7 @@ dht_clear (gpointer data)
 
   inf_membership_unref (self->membership);
   g_object_unref (self->cancellable);
+  g_free (self->db_path);
 }
 
 static void
@@ -519,44 +523,42 @@ start_core (InfDht *self)
     start_handover (self);
 }
 
-static void
-on_database_opened (GObject *source, GAsyncResult *result, gpointer user_data)
+static gboolean
+on_database_opened (gpointer user_data)
 {
   InfDht *self = user_data;
-  g_autoptr (GError) error = NULL;
-  InfDb *db = g_task_propagate_pointer (G_TASK (result), &error);
 
-  if (g_cancellable_is_cancelled (self->cancellable))
-    inf_db_close_in_background (db);
-  else
-    {
-      if (!db)
-        g_warning ("this node cannot store DHT keys: %s", error->message);
-      self->db = db;
-      start_core (self);
-    }
-  dht_unref (self);
+  if (!self->opener)
+    return G_SOURCE_REMOVE;
+  /* The thread has nothing left to do but return. */
+  self->db = g_thread_join (g_steal_pointer (&self->opener));
+  start_core (self);
+  return G_SOURCE_REMOVE;
 }
 
-/* Opening checks the whole file, so after a quick reconnect the previous DHT may still lock it. */
-static void
-open_database (GTask *task, gpointer source, gpointer path, GCancellable *cancellable)
+/* Runs in a thread, and passes its reference to the main loop. */
+static gpointer
+open_database (gpointer user_data)
 {
+  InfDht *self = user_data;
   gint64 deadline_us = g_get_monotonic_time () + REOPEN_TIMEOUT_US;
-  GError *error = NULL;
-  InfDb *db;
+  g_autoptr (GError) error = NULL;
+  InfDb *db = inf_db_open (self->db_path, &inf_dht_store_schema, &error);
 
-  while (!(db = inf_db_open (path, &inf_dht_store_schema, &error))
-         && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
-         && g_get_monotonic_time () < deadline_us && !g_cancellable_is_cancelled (cancellable))
+  /* Opening checks the whole file, so after a quick reconnect the previous DHT may still lock it.
+   */
+  while (g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
+         && g_get_monotonic_time () < deadline_us
+         && !g_cancellable_is_cancelled (self->cancellable))
     {
       g_clear_error (&error);
       g_usleep (REOPEN_INTERVAL_US);
+      db = inf_db_open (self->db_path, &inf_dht_store_schema, &error);
     }
-  if (db)
-    g_task_return_pointer (task, db, (GDestroyNotify)inf_db_close_in_background);
-  else
-    g_task_return_error (task, error);
+  if (!db && !g_cancellable_is_cancelled (self->cancellable))
+    g_warning ("this node cannot store DHT keys: %s", error->message);
+  g_idle_add_full (G_PRIORITY_DEFAULT, on_database_opened, self, dht_unref);
+  return db;
 }
 
 /**
@@ -588,11 +590,8 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
       inf_rpc_add_handler (links, *method, on_call, g_memdup2 (&template, sizeof template),
                            incoming_free);
     }
-  g_autoptr (GTask) task
-      = g_task_new (NULL, self->cancellable, on_database_opened, g_rc_box_acquire (self));
-  g_task_set_check_cancellable (task, FALSE);
-  g_task_set_task_data (task, g_strdup_printf ("%s/dht-%.16s.db", state_dir, grid_id), g_free);
-  g_task_run_in_thread (task, open_database);
+  self->db_path = g_strdup_printf ("%s/dht-%.16s.db", state_dir, grid_id);
+  self->opener = g_thread_new ("dht-open", open_database, g_rc_box_acquire (self));
   return self;
 }
 
@@ -613,6 +612,7 @@ inf_dht_stop (InfDht *dht)
   g_signal_handlers_disconnect_by_data (dht->gossip, dht);
   g_clear_handle_id (&dht->discovery_timer, g_source_remove);
   g_clear_pointer (&dht->core, inf_dht_core_free);
+  g_clear_pointer (&dht->opener, inf_db_close_when_opened);
   g_clear_pointer (&dht->db, inf_db_close_in_background);
   while (!g_queue_is_empty (&dht->early_tasks))
     complete_later (g_queue_pop_head (&dht->early_tasks), NULL, NULL, error);

@@ -203,6 +203,21 @@ stop_with_pending_work (Member *member, guint64 version)
   g_object_unref (take_result (&handover));
 }
 
+/* The state directory may be moved or deleted afterwards, without the main loop running again. */
+static void
+test_stop_while_opening (Fixture *f, gconstpointer unused)
+{
+  const InfGrid *grid = inf_membership_get_grid (f->founder.membership);
+  g_autofree char *grid_id = inf_grid_id_to_text (&grid->id);
+  g_autofree char *path = g_strdup_printf ("%s/dht-%.16s.db", f->founder.dir, grid_id);
+  g_autofree char *wal = g_strconcat (path, "-wal", NULL);
+
+  stop_dht (&f->founder);
+  inf_db_wait_closed ();
+  g_assert_true (g_file_test (path, G_FILE_TEST_EXISTS));
+  g_assert_false (g_file_test (wal, G_FILE_TEST_EXISTS));
+}
+
 static void
 test_stop_before_ready (Fixture *f, gconstpointer unused)
 {
@@ -258,6 +273,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add ("/dht/driver/reopen", Fixture, NULL, set_up, test_reopen, tear_down);
+  g_test_add ("/dht/driver/stop-while-opening", Fixture, NULL, set_up, test_stop_while_opening,
+              tear_down);
   g_test_add ("/dht/driver/stop-before-ready", Fixture, NULL, set_up, test_stop_before_ready,
               tear_down);
   g_test_add ("/dht/driver/stop-with-pending-work", Fixture, NULL, set_up,
