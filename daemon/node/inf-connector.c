@@ -40,11 +40,17 @@ G_DEFINE_FINAL_TYPE (InfConnector, inf_connector, G_TYPE_OBJECT)
 static void update_state (InfConnector *self);
 static void on_cloned (InfConnector *self, const char *address);
 
-static guint
-count_found (InfConnector *self, guint *ret_known)
+/* Returns: (transfer full) (element-type InfPeerInfo): all nodes, or none while disconnected. This
+ * decodes every record, and any peer's update leads here, so callers share one list. */
+static GPtrArray *
+list_peers (InfConnector *self)
 {
-  g_autoptr (GPtrArray) peers
-      = self->session ? inf_gossip_list (self->session->gossip) : g_ptr_array_new ();
+  return self->session ? inf_gossip_list (self->session->gossip) : g_ptr_array_new ();
+}
+
+static guint
+count_found (const GPtrArray *peers, guint *ret_known)
+{
   guint n = 0;
 
   *ret_known = 0;
@@ -59,16 +65,15 @@ count_found (InfConnector *self, guint *ret_known)
 
 /* Returns: (nullable): another architecture in the grid, unless most nodes have this node's */
 static char *
-find_other_arch (InfSession *session)
+find_other_arch (const GPtrArray *peers, const char *own_arch)
 {
-  g_autoptr (GPtrArray) peers = inf_gossip_list (session->gossip);
   const char *other = NULL;
   guint n_same = 0;
 
   for (guint i = 0; i < peers->len; i++)
     {
       const InfPeerInfo *info = peers->pdata[i];
-      if (!*info->arch || g_str_equal (info->arch, session->parts.machine->arch))
+      if (!*info->arch || g_str_equal (info->arch, own_arch))
         n_same++;
       else
         other = info->arch;
@@ -78,10 +83,8 @@ find_other_arch (InfSession *session)
 
 /* Returns: (nullable): the name of a live peer for which inf_protocols_compare() returns @order */
 static char *
-find_incompatible_peer (InfSession *session, int order)
+find_incompatible_peer (const GPtrArray *peers, int order)
 {
-  g_autoptr (GPtrArray) peers = inf_gossip_list (session->gossip);
-
   for (guint i = 0; i < peers->len; i++)
     {
       const InfPeerInfo *info = peers->pdata[i];
@@ -144,9 +147,10 @@ update_state (InfConnector *self)
     .is_alone = inf_account_is_only_member (self->account),
     .disconnecting = self->departure.stage,
   };
+  g_autoptr (GPtrArray) peers = list_peers (self);
   guint known;
 
-  inputs.n_found = count_found (self, &known);
+  inputs.n_found = count_found (peers, &known);
   inputs.has_network = !inputs.is_up || inputs.n_found > 0 || is_reachable (self);
   inf_connection_update (&self->connection, &inputs, g_get_monotonic_time ());
   if (g_str_equal (self->connection.state, "connecting"))
@@ -170,11 +174,13 @@ inf_connector_describe_state (InfConnector *self)
 {
   const InfConnection *connection = &self->connection;
   gboolean is_going = self->departure.stage != INF_DISCONNECTING_NOT;
+  g_autoptr (GPtrArray) peers = list_peers (self);
   guint known;
-  guint found = count_found (self, &known);
-  g_autofree char *newer_peer = self->session ? find_incompatible_peer (self->session, 1) : NULL;
-  g_autofree char *older_peer = self->session ? find_incompatible_peer (self->session, -1) : NULL;
-  g_autofree char *other_arch = self->session ? find_other_arch (self->session) : NULL;
+  guint found = count_found (peers, &known);
+  g_autofree char *newer_peer = find_incompatible_peer (peers, 1);
+  g_autofree char *older_peer = find_incompatible_peer (peers, -1);
+  g_autofree char *other_arch
+      = self->session ? find_other_arch (peers, self->session->parts.machine->arch) : NULL;
   const InfConnectionView view = {
     .reason = connection->reason,
     .message = connection->error,
