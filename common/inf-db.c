@@ -1,7 +1,6 @@
 #include "common/inf-db.h"
 
 #include "common/inf-damaged-file.h"
-#include "common/inf-db-opener.h"
 #include "common/inf-db-sync.h"
 #include "common/inf-error.h"
 #include "common/inf-state-file.h"

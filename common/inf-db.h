@@ -54,6 +54,7 @@ InfDb *inf_db_open (const char *path, const InfDbSchema *schema, GError **error)
 InfDb *inf_db_open_in_memory (const InfDbSchema *schema, GError **error);
 void inf_db_close (InfDb *db);
 void inf_db_close_in_background (InfDb *db);
+void inf_db_close_when_opened (GThread *opener);
 void inf_db_wait_closed (void);
 void inf_db_when_saved (InfDbSavedFunc saved, gpointer user_data);
 gboolean inf_db_wait_saved (void);

@@ -1,7 +1,6 @@
 #include "discovery/dht/inf-dht.h"
 
 #include "common/inf-clock.h"
-#include "common/inf-db-opener.h"
 #include "discovery/dht/inf-dht-core.h"
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
