@@ -87,6 +87,7 @@ struct _InfFileCache
   _Atomic guint64 used_bytes;   /* an upper bound */
   _Atomic guint64 pinned_bytes; /* at the last measurement */
   _Atomic guint64 limit_bytes;
+  _Atomic guint64 copied_bytes; /* the leases' copies of kept caches; grows only under the lock */
 
   GMutex lock; /* guards the fields below, and all entries and contents */
   GCond has_changed;

@@ -24,7 +24,7 @@
 /* Each lease spends a few seconds at most on its copy. */
 #define MAX_BYTES ((guint64)512 << 20)
 #define MAX_ENTRIES 20000
-/* A copy must leave most of the disk limit to the job, and to the host's other leases. */
+/* All copies together must leave most of the disk limit to the jobs. */
 #define SPACE_DIVISOR 8
 /* A job may have left a cache that breaks its tools, and the submitter cannot clear it. One failure
  * is more often a mistake in the job. */
@@ -41,7 +41,10 @@ struct _InfKeptCache
   char *dir;
   InfPeerId submitter;
   InfManifest *software; /* (nullable) */
-  guint64 max_bytes;
+  GRWLock *lock;
+  guint64 space_bytes;          /* for the copies of all leases */
+  _Atomic guint64 copied_bytes; /* this lease's part of that */
+  gint64 submitted_unix_ns;     /* the job's files were read at this time or later */
   InfObjectId sources_id;
   GHashTable *source_stems; /* a set */
   InfTree *restored;        /* the entries that the lease started with */
@@ -56,12 +59,29 @@ typedef struct
   guint64 max_bytes;
 } Listing;
 
-/* Copying needs the read lock, and replacing an entry the write lock. So a job that follows another
- * one at once still gets its cache. */
-static GRWLock entries_lock;
-
 static const InfTreeRules rules
     = { MAX_ENTRIES, inf_manifest_path_is_valid, .lists_parents = TRUE };
+
+/* Copying an entry needs the read lock, and replacing it the write lock. So a job that follows
+ * another one at once still gets its cache. Each submitter has a lock, so that it delays no other.
+ * Returns: (transfer none): the lock, which is never freed */
+static GRWLock *
+get_lock (const InfPeerId *submitter)
+{
+  static GMutex table_lock;
+  static GHashTable *locks;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&table_lock);
+
+  if (!locks)
+    locks = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+  GRWLock *lock = g_hash_table_lookup (locks, submitter);
+  if (lock)
+    return lock;
+  lock = g_new (GRWLock, 1);
+  g_rw_lock_init (lock);
+  g_hash_table_insert (locks, inf_peer_id_copy (submitter), lock);
+  return lock;
+}
 
 static const char *
 get_name (const char *path)
@@ -108,14 +128,35 @@ find_sources (InfKeptCache *self, const InfKeptCacheJob *job)
                       self->sources_id.bytes);
 }
 
+static gint64
+find_newest_time (const InfTree *tree)
+{
+  gint64 newest_unix_ns = 0;
+
+  for (guint i = 0; i < tree->len; i++)
+    newest_unix_ns = MAX (newest_unix_ns, inf_tree_get (tree, i)->mtime_unix_ns);
+  return newest_unix_ns;
+}
+
+static int
+compare_ids (gconstpointer a, gconstpointer b)
+{
+  return inf_peer_id_compare (a, b);
+}
+
+/* Each host of a job can run commands on the others. So it could read their caches, and leave code
+ * in them, which must not concern a job without that host. */
 static char *
 dup_entry_name (const InfKeptCacheJob *job)
 {
+  g_autoptr (GArray) hosts = g_array_copy ((GArray *)job->hosts);
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   guint8 digest[INF_SHA256_SIZE_BYTES];
 
   inf_sha256_update (hash, job->submitter->bytes, sizeof job->submitter->bytes);
   inf_sha256_update (hash, job->software_id->bytes, sizeof job->software_id->bytes);
+  g_array_sort (hosts, compare_ids);
+  inf_sha256_update (hash, hosts->data, hosts->len * sizeof (InfPeerId));
   inf_sha256_finish (hash, digest);
   g_autofree char *hex = inf_sha256_to_hex (digest);
   return g_strconcat ("kept-", hex, NULL);
@@ -140,17 +181,37 @@ inf_kept_cache_new (InfFileCache *cache, const InfKeptCacheJob *job, const char 
   self->dir = g_strdup (dir);
   self->submitter = *job->submitter;
   self->software = job->software ? inf_manifest_ref (job->software) : NULL;
-  self->max_bytes = MIN (MAX_BYTES, space_bytes / SPACE_DIVISOR);
+  self->lock = get_lock (job->submitter);
+  self->space_bytes = space_bytes / SPACE_DIVISOR;
+  self->submitted_unix_ns = MAX (job->program->mtime_unix_ns, find_newest_time (job->inputs));
+  if (job->software)
+    self->submitted_unix_ns
+        = MAX (self->submitted_unix_ns, find_newest_time (job->software->entries));
   self->source_stems = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->restored = inf_tree_new ();
   find_sources (self, job);
   return self;
 }
 
+static void
+release_space (InfKeptCache *self)
+{
+  self->cache->copied_bytes -= self->copied_bytes;
+  self->copied_bytes = 0;
+}
+
+/* Returns: the disk space of the copy that the lease started with. Any thread may call this */
+guint64
+inf_kept_cache_get_copied_bytes (InfKeptCache *self)
+{
+  return self->copied_bytes;
+}
+
 /* Leaves the lease's folder on the disk. */
 void
 inf_kept_cache_free (InfKeptCache *self)
 {
+  release_space (self);
   g_ptr_array_unref (self->restored);
   g_hash_table_unref (self->source_stems);
   g_clear_pointer (&self->software, inf_manifest_unref);
@@ -281,7 +342,8 @@ copy_tree (InfKeptCache *self, InfCacheEntry *entry, InfCopy *copy)
   return TRUE;
 }
 
-/* Returns: (transfer none) (nullable): the entry, with one more pin, if a copy of it fits */
+/* Returns: (transfer none) (nullable): the entry, with one more pin, if there is space for a copy
+ */
 static InfCacheEntry *
 pin_entry (InfKeptCache *self)
 {
@@ -289,9 +351,11 @@ pin_entry (InfKeptCache *self)
   const InfCacheEntry *entry = g_hash_table_lookup (self->cache->entries, self->entry_name);
   InfFreeSpace space = inf_free_space_measure (self->dir);
 
-  if (!entry || entry->tree_bytes > self->max_bytes
+  if (!entry || self->cache->copied_bytes + entry->tree_bytes > self->space_bytes
       || (gint64)entry->tree_bytes > space.n_bytes / SPACE_DIVISOR)
     return NULL;
+  self->copied_bytes = entry->tree_bytes;
+  self->cache->copied_bytes += entry->tree_bytes;
   return inf_file_cache_use_entry (self->cache, self->entry_name, INF_CACHE_KEPT, &self->submitter);
 }
 
@@ -307,6 +371,7 @@ inf_kept_cache_remove_folder (const char *dir, GError **error)
 static gboolean
 make_empty (InfKeptCache *self, GError **error)
 {
+  release_space (self);
   g_ptr_array_set_size (self->restored, 0);
   self->is_exact_copy = FALSE;
   if (!inf_kept_cache_remove_folder (self->dir, error))
@@ -328,7 +393,7 @@ inf_kept_cache_restore (InfKeptCache *self, InfCopy *copy, GError **error)
 {
   if (!make_empty (self, error))
     return FALSE;
-  g_autoptr (GRWLockReaderLocker) locker = g_rw_lock_reader_locker_new (&entries_lock);
+  g_autoptr (GRWLockReaderLocker) locker = g_rw_lock_reader_locker_new (self->lock);
   InfCacheEntry *entry = pin_entry (self);
   if (!entry)
     return TRUE;
@@ -455,6 +520,19 @@ add_hashes (InfKeptCache *self, InfTree *files)
   return TRUE;
 }
 
+/* Tools such as make rebuild a file if its source is newer. The user may have edited that while the
+ * job was waiting or running, so its files count as made when it was submitted. */
+static void
+backdate (InfKeptCache *self, InfTree *files)
+{
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfTreeEntry *file = files->pdata[i];
+
+      file->mtime_unix_ns = MIN (file->mtime_unix_ns, self->submitted_unix_ns);
+    }
+}
+
 static guint
 count_files (const InfTree *files)
 {
@@ -533,9 +611,12 @@ count_outcome (InfKeptCache *self, gboolean has_succeeded)
 void
 inf_kept_cache_save (InfKeptCache *self)
 {
-  g_autoptr (GRWLockWriterLocker) locker = g_rw_lock_writer_locker_new (&entries_lock);
+  /* Most jobs have no cache, and need not wait for the lock. */
+  if (self->restored->len == 0 && rmdir (self->dir) == 0)
+    return;
+  g_autoptr (GRWLockWriterLocker) locker = g_rw_lock_writer_locker_new (self->lock);
   g_autoptr (InfTree) all = inf_tree_new ();
-  Listing listing = { .entries = all, .max_bytes = self->max_bytes };
+  Listing listing = { .entries = all, .max_bytes = MIN (MAX_BYTES, self->space_bytes) };
 
   count_outcome (self, TRUE);
   if (!list_directory (&listing, AT_FDCWD, self->dir, ""))
@@ -544,18 +625,29 @@ inf_kept_cache_save (InfKeptCache *self)
   gboolean is_unused = self->restored->len == 0 && count_files (files) == 0;
   if (is_unused || is_unchanged (self, files) || !add_hashes (self, files))
     return;
+  backdate (self, files);
   remove_entry (self);
   if (count_files (files) > 0)
     add_entry (self, files, listing.disk_bytes);
 }
 
-/* Call this if the lease's program was started and has not succeeded. */
+/* Call this if the lease's program has failed, or was ended by its submitter. */
 void
 inf_kept_cache_note_failure (InfKeptCache *self)
 {
   if (self->restored->len == 0)
     return;
-  g_autoptr (GRWLockWriterLocker) locker = g_rw_lock_writer_locker_new (&entries_lock);
+  g_autoptr (GRWLockWriterLocker) locker = g_rw_lock_writer_locker_new (self->lock);
   if (count_outcome (self, FALSE) >= MAX_FAILURES)
     remove_entry (self);
+}
+
+/* Removes the kept cache, if the lease has started with a copy of it. */
+void
+inf_kept_cache_discard (InfKeptCache *self)
+{
+  if (self->restored->len == 0)
+    return;
+  g_autoptr (GRWLockWriterLocker) locker = g_rw_lock_writer_locker_new (self->lock);
+  remove_entry (self);
 }

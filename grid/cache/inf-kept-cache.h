@@ -6,13 +6,14 @@
  * InfKeptCache:
  *
  * One lease's `XDG_CACHE_HOME`. It starts as a copy of the one that the last successful lease of
- * the same submitter and software has left, so that a job need not compile its code again. A
+ * the same submitter, software and hosts has left, so that a job need not compile its code again. A
  * cache that cannot be kept or copied is no error, because the job also runs without it.
  */
 typedef struct _InfKeptCache InfKeptCache;
 
 /**
  * InfKeptCacheJob:
+ * @hosts: (element-type InfPeerId): all hosts of the job, in any order
  * @software_id: the hash of the job's manifest; all zero if it uses the host's software
  * @software: (nullable): that manifest
  * @inputs: the job's input files
@@ -21,6 +22,7 @@ typedef struct _InfKeptCache InfKeptCache;
 typedef struct
 {
   const InfPeerId *submitter;
+  const GArray *hosts;
   const InfObjectId *software_id;
   InfManifest *software;
   const InfTree *inputs;
@@ -30,11 +32,11 @@ typedef struct
 InfKeptCache *inf_kept_cache_new (InfFileCache *cache, const InfKeptCacheJob *job, const char *dir,
                                   guint64 space_bytes);
 void inf_kept_cache_free (InfKeptCache *self);
+guint64 inf_kept_cache_get_copied_bytes (InfKeptCache *self);
 
 /* These block. */
 gboolean inf_kept_cache_restore (InfKeptCache *self, InfCopy *copy, GError **error);
 void inf_kept_cache_save (InfKeptCache *self);
 void inf_kept_cache_note_failure (InfKeptCache *self);
+void inf_kept_cache_discard (InfKeptCache *self);
 gboolean inf_kept_cache_remove_folder (const char *dir, GError **error);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfKeptCache, inf_kept_cache_free)

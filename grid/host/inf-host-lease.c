@@ -901,9 +901,10 @@ inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
   g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s; its owner can "
                                              "raise it with 'infinity host set --disk'",
                                              limit);
-  /* A job that only lacks the space of other jobs is worth a retry. */
+  guint64 copy_bytes = inf_lease_files_get_cache_copy_bytes (lease->parts.files);
+  /* A job that only lacks the space of other jobs, or of its kept cache, is worth a retry. */
   const InfHostFault fault
-      = { .is_over_limit = inf_host_lease_get_disk_bytes (lease) > limit_bytes };
+      = { .is_over_limit = inf_host_lease_get_disk_bytes (lease) > limit_bytes + copy_bytes };
 
   if (!lease->drops_folder && inf_host_lease_runs_tasks (lease)
       && !inf_lease_collector_needs_folder (lease->parts.collector)
@@ -1031,16 +1032,22 @@ update_timer (InfHostLease *self)
                                     on_timer, self);
 }
 
+static InfLeaseOutcome
+get_outcome (InfHostLease *self)
+{
+  if (inf_host_lease_is_over_disk_limit (self) || self->drops_folder)
+    return INF_LEASE_OUT_OF_SPACE;
+  if (inf_lease_heartbeat_has_succeeded (self->parts.heartbeat))
+    return INF_LEASE_SUCCEEDED;
+  if (self->machine.end_reason || !inf_meter_host_is_started (self->parts.meter))
+    return INF_LEASE_UNDECIDED;
+  return INF_LEASE_FAILED;
+}
+
 static void
 settle (InfHostLease *self)
 {
-  InfLeaseOutcome outcome = INF_LEASE_NOT_STARTED;
-
-  if (inf_lease_heartbeat_has_succeeded (self->parts.heartbeat))
-    outcome = INF_LEASE_SUCCEEDED;
-  else if (inf_meter_host_is_started (self->parts.meter))
-    outcome = INF_LEASE_FAILED;
-  inf_lease_files_end_cache (self->parts.files, outcome);
+  inf_lease_files_end_cache (self->parts.files, get_outcome (self));
   inf_lease_files_release_software (self->parts.files);
   inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)

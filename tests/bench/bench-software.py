@@ -96,7 +96,7 @@ def hash_files(top):
 
 def list_downloaded(host_root):
     """Returns one path for each content that the host has cached and did not have in its /usr."""
-    [tree] = host_root.glob(f"{HOME[1:]}/infinity/software/entries/*/tree")
+    [tree] = host_root.glob(f"{HOME[1:]}/infinity/software/entries/[!k]*/tree")  # not a kept cache
     installed = hash_files(host_root / "usr")
     return sorted(path for content, path in hash_files(tree).items() if content not in installed)
 

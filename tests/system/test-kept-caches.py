@@ -5,6 +5,7 @@ usage: test-kept-caches.py BUILD-DIR [GROUP|CASE…]"""
 
 import os
 import sys
+import time
 from unittest import SkipTest
 
 sys.dont_write_bytecode = True
@@ -77,8 +78,12 @@ def only_success_is_kept(grid):
 
 
 def every_host_keeps_its_own(grid):
-    both = "--host elm,ash -N 2"
-    run(grid, "echo $INFINITY_HOST >note", both)
+    """A job's hosts control each other's sandboxes, so other sets of hosts share nothing with it."""
+    both = "--host elm,ash -N 2 --no-software"
+    alone = "--host elm -n 1 --no-software"
+    run(grid, "echo alone >note", alone)
+    expect(run(grid, f"{READ}; echo $INFINITY_HOST >note", both), ["none", "none"])
+    expect(run(grid, READ, alone), ["alone"])
     run(grid, "echo bad >note; sleep 1; exit 3", both, status=3)
     expect(sorted(run(grid, "echo $INFINITY_HOST-$(cat note)", both)), ["ash-ash", "elm-elm"])
     clear(grid)
@@ -124,6 +129,41 @@ def counts_as_disk_space(grid):
     assert "disk limit" in printed, printed
     await_ended(grid)
     grid.type("infinity host set --disk 10G", "elm")
+    clear(grid)
+
+
+def copies_leave_space(grid):
+    plain = "--host elm -n 1 --no-software"
+    grid.type("infinity host set --disk 100M", "elm")
+    run(grid, "head -c 11M /dev/zero >large; echo good >note", plain)
+    # Only one copy fits.
+    grid.script("hold", f"cd $XDG_CACHE_HOME; {READ}; sleep 1h 1 || true")
+    job = grid.type(f"infinity submit --parsable {plain} /bin/sh ./hold").strip()
+    grid.await_held(1)
+    expect(grid.type(f"infinity run -q {plain} /bin/sh -c 'cd $XDG_CACHE_HOME; {READ}'"), "none\n")
+    grid.finish(job)
+    await_ended(grid)
+    # This job fits only without the copy, and waits to be stopped if it has one.
+    code = "head -c 93M /dev/zero >more; [ ! -e note ] || sleep 1h"
+    printed = grid.type(f"infinity run --retries 1 {plain} /bin/sh -c 'cd $XDG_CACHE_HOME; {code}' 2>&1", status=125)
+    assert "cannot use other hosts" in printed, printed
+    await_ended(grid)
+    expect(run(grid, f"{code}; echo done", plain), ["done"])
+    grid.type("infinity host set --disk 10G", "elm")
+    clear(grid)
+
+
+def edit_before_the_build(grid):
+    """The source is edited after the first job has read it, and before that job builds it."""
+    grid.write("Makefile", "$(XDG_CACHE_HOME)/out: source\n\tcp source $@; echo built\n")
+    for text, age_s, expected in ("old", 20, ["built", "old"]), ("new", 10, ["built", "new"]), (None, 0, ["new"]):
+        if text:
+            grid.write("source", text)
+            for path in grid.folder, *grid.folder.iterdir():
+                os.utime(path, (time.time() - age_s,) * 2)
+        printed = grid.type("infinity run -q --host elm -n 1 --no-software /bin/sh -c 'make -s; cat $XDG_CACHE_HOME/out'")
+        await_ended(grid)
+        expect(printed.split(), expected)
     clear(grid)
 
 
@@ -182,7 +222,8 @@ def edited_sources(grid):
 
 GROUPS = {
     "basics": [submitters_are_apart, only_success_is_kept, every_host_keeps_its_own, damage_costs_only_time,
-               hostile_files, counts_as_disk_space, python_byte_code, edited_sources],
+               hostile_files, counts_as_disk_space, copies_leave_space, edit_before_the_build,
+               python_byte_code, edited_sources],
     "numba": [numba_functions],
 }
 

@@ -147,7 +147,7 @@ inf_lease_files_restore (InfLeaseFiles *self, const char *path, InfLeasePrepare 
   self->prepare = inf_record_ref (prepare);
   self->request = inf_message_encode (&inf_lease_prepare_type, prepare);
   self->is_staged = TRUE;
-  inf_lease_files_end_cache (self, INF_LEASE_NOT_STARTED);
+  inf_lease_files_end_cache (self, INF_LEASE_UNDECIDED);
 }
 
 /* Extends the time to start the program. Cached files count too, because the job's other hosts may
@@ -270,6 +270,18 @@ make_space (InfLeaseFiles *self, guint64 needed_bytes, GError **error)
                         space, missing);
 }
 
+/* Returns: (transfer full) (element-type InfPeerId) */
+static GArray *
+list_hosts (const InfLeasePrepare *prepare)
+{
+  GArray *hosts = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
+
+  /* The first participant is the submitter. */
+  for (guint i = 1; i < prepare->participants->len; i++)
+    g_array_append_val (hosts, ((InfParticipant *)prepare->participants->pdata[i])->peer_id);
+  return hosts;
+}
+
 static gboolean
 restore_cache (InfLeaseFiles *self, InfCopy *copy, GError **error)
 {
@@ -279,7 +291,9 @@ restore_cache (InfLeaseFiles *self, InfCopy *copy, GError **error)
                                  .mode = 0755,
                                  .object = prepare->program,
                                  .mtime_unix_ns = prepare->program_mtime_unix_ns };
+  g_autoptr (GArray) hosts = list_hosts (prepare);
   const InfKeptCacheJob job = { .submitter = &self->submitter,
+                                .hosts = hosts,
                                 .software_id = &prepare->manifest.id,
                                 .software = self->manifest,
                                 .inputs = prepare->files->files,
@@ -747,6 +761,8 @@ end_cache_in_thread (gpointer data, GError **error)
     inf_kept_cache_save (self->kept_cache);
   else if (self->outcome == INF_LEASE_FAILED)
     inf_kept_cache_note_failure (self->kept_cache);
+  else if (self->outcome == INF_LEASE_OUT_OF_SPACE)
+    inf_kept_cache_discard (self->kept_cache);
   g_clear_pointer (&self->kept_cache, inf_kept_cache_free);
   inf_kept_cache_remove_folder (path, error);
 }
@@ -881,6 +897,15 @@ guint64
 inf_lease_files_get_disk_bytes (InfLeaseFiles *self)
 {
   return self->disk_bytes + get_pack_bytes (self);
+}
+
+/* Returns: the part of a running lease's disk usage that is its copy of a kept cache */
+guint64
+inf_lease_files_get_cache_copy_bytes (InfLeaseFiles *self)
+{
+  if (!self->is_staged || self->is_cache_ended)
+    return 0;
+  return inf_kept_cache_get_copied_bytes (self->kept_cache);
 }
 
 /* Returns: the size of the inputs that the lease keeps in the cache */

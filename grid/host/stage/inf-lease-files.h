@@ -42,7 +42,8 @@ typedef struct
 
 typedef enum
 {
-  INF_LEASE_NOT_STARTED,
+  INF_LEASE_UNDECIDED, /* the program has not run, or a host has ended it */
+  INF_LEASE_OUT_OF_SPACE,
   INF_LEASE_FAILED,
   INF_LEASE_SUCCEEDED,
 } InfLeaseOutcome;
@@ -78,5 +79,6 @@ InfCachedSoftware *inf_lease_files_get_software (InfLeaseFiles *files, InfManife
 InfLeaseProgress inf_lease_files_get_progress (InfLeaseFiles *files);
 gint64 inf_lease_files_get_staging_us (InfLeaseFiles *files);
 guint64 inf_lease_files_get_disk_bytes (InfLeaseFiles *files);
+guint64 inf_lease_files_get_cache_copy_bytes (InfLeaseFiles *self);
 guint64 inf_lease_files_get_mounted_bytes (InfLeaseFiles *files);
 void inf_lease_files_set_disk_bytes (InfLeaseFiles *files, guint64 disk_bytes);

@@ -21,20 +21,23 @@
 _Static_assert(sizeof CACHE_FOLDER + HASH_DIGITS + 2 + NAME_MAX <= sizeof (InfByteCodePath),
                "a redirected path must fit");
 
-/* Returns whether the first @length bytes of @path are a folder on a read-only mount. It is not
- * inlined, so that other calls don't need its stack space. */
+/* Returns whether the source of the byte code @name is on a read-only mount. The first
+ * @folder_length bytes of @path are the source's folder. This is not inlined, so that other calls
+ * don't need its stack space. */
 __attribute__ ((noinline)) static bool
-is_read_only (const char *path, size_t length)
+has_read_only_source (const char *path, size_t folder_length, const char *name)
 {
+  size_t stem_length = strcspn (name, ".");
   int saved_errno = errno;
-  char folder[PATH_MAX];
+  char source[PATH_MAX];
   struct statfs info;
 
-  if (*path != '/' || length >= sizeof folder)
+  if (*path != '/' || folder_length + stem_length + sizeof "/.py" > sizeof source)
     return false;
-  memcpy (folder, path, length);
-  folder[length] = '\0';
-  bool is_found = syscall (SYS_statfs, folder, &info) == 0;
+  memcpy (source, path, folder_length + 1);
+  memcpy (source + folder_length + 1, name, stem_length);
+  strcpy (source + folder_length + 1 + stem_length, ".py");
+  bool is_found = syscall (SYS_statfs, source, &info) == 0;
   errno = saved_errno;
   return is_found && (info.f_flags & ST_RDONLY);
 }
@@ -79,7 +82,7 @@ inf_byte_code_redirect (const char *path, int flags, InfByteCodePath *buffer)
   const char *name = folder + strlen (PYTHON_FOLDER "/");
   /* Python first writes to a name with a further suffix. */
   bool is_byte_code = strstr (name, ".pyc") && !strchr (name, '/') && strlen (name) <= NAME_MAX;
-  if (!is_byte_code || !is_read_only (path, (size_t)(folder - path)))
+  if (!is_byte_code || !has_read_only_source (path, (size_t)(folder - path), name))
     return path;
 
   int saved_errno = errno;
