@@ -1,5 +1,6 @@
 #include "tasks/inf-builtin-context.h"
 
+#include "tasks/inf-mpi-wait.h"
 #include "tasks/inf-output-file.h"
 
 #include <stdio.h>
@@ -84,8 +85,10 @@ bool
 inf_builtin_context_agree (const InfBuiltinContext *task, InfBuiltinError *error)
 {
   int failing = error->status != INF_BUILTIN_OK ? task->rank : task->n_ranks;
+  MPI_Request request;
 
-  MPI_Allreduce (MPI_IN_PLACE, &failing, 1, MPI_INT, MPI_MIN, task->comm);
+  MPI_Iallreduce (MPI_IN_PLACE, &failing, 1, MPI_INT, MPI_MIN, task->comm, &request);
+  inf_mpi_wait (&request);
   if (failing == task->n_ranks)
     return true;
   MPI_Bcast (error, sizeof *error, MPI_BYTE, failing, task->comm);

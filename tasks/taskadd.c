@@ -52,7 +52,7 @@ add_integers (const InfBuiltinContext *task, const InfIntegerOptions *options,
     {
       inf_sum_get (&sum, total);
       inf_builtin_context_progress (task, 0.98, "combining partial sums");
-      inf_mpi_reduce_integer (total, mpz_add, task->comm);
+      inf_mpi_sum_integers (total, task->comm);
       write_sum (task, &file, total, options, n_integers, error);
     }
   inf_output_file_discard (&file);

@@ -157,11 +157,10 @@ is_stopped_member() { ! is_running && [ -e "$state_dir/membership" ]; }
 
 # await CONDITION: reads the status until CONDITION succeeds. Fails if that takes too long.
 await() {
-  n_tries=0
+  deadline_s=$(($(date +%s) + wait_s))
   read_status
   until "$1"; do
-    [ "$n_tries" -lt "$wait_s" ] || return 1
-    n_tries=$((n_tries + 1))
+    [ "$(date +%s)" -lt "$deadline_s" ] || return 1
     sleep 1
     read_status
   done
@@ -216,7 +215,7 @@ check_member() {
   # A peer can test the port only once it has heard of this node.
   is_port_tested || await is_port_tested || true
   [ -z "$problem" ] || reply failed "$1. $problem"
-  is_port_tested || reply failed "$1, but it has no contact with the grid; see 'infinity status' there"
+  is_port_tested || reply failed "$1, but no other node could test its port; see 'infinity status' there"
 }
 
 # report_member WHAT

@@ -81,10 +81,9 @@ inf_mpi_receive_integer (mpz_t ret_value, int from, MPI_Comm comm)
   mpz_limbs_finish (ret_value, (mp_size_t)size);
 }
 
-/* Combines @value of all ranks into rank 0's @value, using a binary tree. Collective. */
+/* Adds @value of all ranks into rank 0's @value, using a binary tree. Collective. */
 void
-inf_mpi_reduce_integer (mpz_t value, void (*combine) (mpz_ptr, mpz_srcptr, mpz_srcptr),
-                        MPI_Comm comm)
+inf_mpi_sum_integers (mpz_t value, MPI_Comm comm)
 {
   mpz_t other;
   int rank, n_ranks;
@@ -102,7 +101,7 @@ inf_mpi_reduce_integer (mpz_t value, void (*combine) (mpz_ptr, mpz_srcptr, mpz_s
       if (rank + step < n_ranks)
         {
           inf_mpi_receive_integer (other, rank + step, comm);
-          combine (value, value, other);
+          mpz_add (value, value, other);
         }
     }
   mpz_clear (other);

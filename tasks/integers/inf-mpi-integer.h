@@ -13,5 +13,4 @@ enum
 
 void inf_mpi_send_integer (const mpz_t value, int to, MPI_Comm comm);
 void inf_mpi_receive_integer (mpz_t ret_value, int from, MPI_Comm comm);
-void inf_mpi_reduce_integer (mpz_t value, void (*combine) (mpz_ptr, mpz_srcptr, mpz_srcptr),
-                             MPI_Comm comm);
+void inf_mpi_sum_integers (mpz_t value, MPI_Comm comm);

@@ -614,9 +614,8 @@ inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error
 void
 inf_job_store_put_sample (InfJobStore *store, const char *job_id, GBytes *sample)
 {
-  if (g_bytes_get_size (sample) > 0)
-    inf_db_execute (store->db, NULL, "INSERT OR REPLACE INTO samples VALUES (?1, ?2)",
-                    INF_DB_TEXT (job_id), INF_DB_BYTES (sample));
+  inf_db_execute (store->db, NULL, "INSERT OR REPLACE INTO samples VALUES (?1, ?2)",
+                  INF_DB_TEXT (job_id), INF_DB_BYTES (sample));
 }
 
 /* Returns: (transfer full): the sample of the job's files, which is empty if it has none */

@@ -166,11 +166,16 @@ find_file (GArray *files, guint64 key)
   return &g_array_index (files, SentFile, index);
 }
 
+/* Orders by what is worth remembering. Software comes first, because it is noted again only if the
+ * host downloads it. Then come the files that were used last. */
 static int
-compare_uses (gconstpointer a, gconstpointer b)
+compare_worth (gconstpointer a, gconstpointer b)
 {
   const SentFile *left = a, *right = b;
+  gboolean is_left_software = left->n_downloads > 0, is_right_software = right->n_downloads > 0;
 
+  if (is_left_software != is_right_software)
+    return is_left_software ? -1 : 1;
   return (left->used_unix_hours < right->used_unix_hours)
          - (left->used_unix_hours > right->used_unix_hours);
 }
@@ -206,7 +211,7 @@ update_host (InfSentFiles *self, const InfPeerId *host, GArray *files, guint64 s
       if (file->used_unix_hours >= since_unix_hours && !find_file (files, file->key))
         g_array_append_vals (all, file, 1);
     }
-  g_array_sort (all, compare_uses);
+  g_array_sort (all, compare_worth);
   g_array_set_size (all, MIN (all->len, MAX_HOST_FILES));
   g_array_sort (all, compare_keys);
 
