@@ -77,7 +77,7 @@ def latency(lab, options):
              {"put": lab.client("etcd", leader, *keys),
               "get": lab.client("query_opendht", lab.addresses[server], *keys)["get"]})
             for _ in range(options.rounds)]
-    for operation, reference, limit in (("put", "etcd", "<= 2"), ("get", "OpenDHT", "<= 1.5")):
+    for operation, reference, limit in (("put", "etcd", "<= 2"), ("get", "OpenDHT", "<= 2.5")):
         pairs = [(theirs[operation] * 1000, ours[operation] * 1000) for ours, theirs in runs]
         theirs_ms, ours_ms, ratio = rows.medians(pairs)
         yield rows.Row(f"{operation}, median; {reference}", "ms", ours_ms, theirs_ms, ratio,

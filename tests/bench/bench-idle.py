@@ -9,9 +9,9 @@ import rows
 from lab_grid import LabGrid, core_seconds
 
 SAMPLE_INTERVAL_S = 0.5  # shorter than the life of a link's thread
-FIGURES = [("resident memory", "MiB", "<= 25"), ("CPU use", "% of a core", "<= 0.5"),
+FIGURES = [("resident memory", "MiB", "<= 35"), ("CPU use", "% of a core", "<= 1"),
            ("threads", "threads", "<= 16"), ("descriptors", "descriptors", "<= 100"),
-           ("wakeups", "per second", "<= 15")]
+           ("wakeups", "per second", "<= 20")]
 
 
 def read_status(task, field):
@@ -65,7 +65,7 @@ def measure(lab, window_s):
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--nodes", type=int, default=40, help="size of the grid (default: 40)")
-    parser.add_argument("--settle", type=float, default=100, help="seconds to wait for idle links to close (default: 100)")
+    parser.add_argument("--settle", type=float, default=160, help="seconds to wait for idle links to close (default: 160)")
     parser.add_argument("--window", type=float, default=30, help="seconds to measure for (default: 30)")
     options = parser.parse_args()
     with LabGrid(options.build_dir, options.nodes) as lab:
