@@ -144,6 +144,33 @@ compare_ids (gconstpointer a, gconstpointer b)
   return inf_peer_id_compare (a, b);
 }
 
+/* Returns whether @path is in a folder that tools fill as they run, such as __pycache__. */
+static gboolean
+is_in_tool_cache (const char *path)
+{
+  for (const char *const *name = inf_tools_get (INF_TOOL_CACHES); *name; name++)
+    if (strstr (path, *name))
+      return TRUE;
+  return FALSE;
+}
+
+/* Running a program at home adds byte code to its environment, which is still the same software. */
+static void
+hash_software (InfSha256 *hash, const InfManifest *software)
+{
+  for (guint i = 0; i < software->entries->len; i++)
+    {
+      const InfTreeEntry *file = software->entries->pdata[i];
+      const char *target = file->target ?: "";
+
+      if (is_in_tool_cache (file->path))
+        continue;
+      inf_sha256_update (hash, file->path, strlen (file->path) + 1);
+      inf_sha256_update (hash, target, strlen (target) + 1);
+      inf_sha256_update (hash, file->object.id.bytes, sizeof file->object.id.bytes);
+    }
+}
+
 /* Each host of a job can run commands on the others. So it could read their caches, and leave code
  * in them, which must not concern a job without that host. */
 static char *
@@ -154,9 +181,11 @@ dup_entry_name (const InfKeptCacheJob *job)
   guint8 digest[INF_SHA256_SIZE_BYTES];
 
   inf_sha256_update (hash, job->submitter->bytes, sizeof job->submitter->bytes);
-  inf_sha256_update (hash, job->software_id->bytes, sizeof job->software_id->bytes);
   g_array_sort (hosts, compare_ids);
+  inf_sha256_update (hash, &hosts->len, sizeof hosts->len);
   inf_sha256_update (hash, hosts->data, hosts->len * sizeof (InfPeerId));
+  if (job->software)
+    hash_software (hash, job->software);
   inf_sha256_finish (hash, digest);
   g_autofree char *hex = inf_sha256_to_hex (digest);
   return g_strconcat ("kept-", hex, NULL);

@@ -14,8 +14,7 @@ typedef struct _InfKeptCache InfKeptCache;
 /**
  * InfKeptCacheJob:
  * @hosts: (element-type InfPeerId): all hosts of the job, in any order
- * @software_id: the hash of the job's manifest; all zero if it uses the host's software
- * @software: (nullable): that manifest
+ * @software: (nullable): the job's manifest, unless it uses the host's software
  * @inputs: the job's input files
  * @program: the job's own program, whose path may be only a name
  */
@@ -23,7 +22,6 @@ typedef struct
 {
   const InfPeerId *submitter;
   const GArray *hosts;
-  const InfObjectId *software_id;
   InfManifest *software;
   const InfTree *inputs;
   const InfTreeEntry *program;

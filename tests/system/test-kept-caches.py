@@ -178,10 +178,14 @@ def python_byte_code(grid):
         return sorted(line.rpartition("/")[2] for line in printed.splitlines()
                       if line.startswith("# code object from /"))
 
-    grid.write("main.py", "import json, library, own\nprint('value', own.value, flush=True)\n")
-    grid.type("python3 -m venv --without-pip env; cd env/lib/*/site-packages; touch library.py")
+    grid.write("main.py", "import sys, json, library, own\nprint('value', own.value, file=sys.stderr)\n")
+    grid.type("python3 -m venv --without-pip env; cd env/lib/*/site-packages; touch library.py other.py")
     expect(list_compiled(1), ["library.py", "own.py"])
     expect(list_compiled(2), ["own.py"])
+    grid.type("PYTHONDONTWRITEBYTECODE= env/bin/python -c 'import other'; ls env/lib/*/*/__pycache__")
+    expect(list_compiled(3), ["own.py"])
+    grid.type("cd env/lib/*/site-packages; echo pass >other.py")
+    expect(list_compiled(4), ["library.py", "own.py"])
     clear(grid)
 
 

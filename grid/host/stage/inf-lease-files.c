@@ -294,7 +294,6 @@ restore_cache (InfLeaseFiles *self, InfCopy *copy, GError **error)
   g_autoptr (GArray) hosts = list_hosts (prepare);
   const InfKeptCacheJob job = { .submitter = &self->submitter,
                                 .hosts = hosts,
-                                .software_id = &prepare->manifest.id,
                                 .software = self->manifest,
                                 .inputs = prepare->files->files,
                                 .program = &program };
