@@ -171,8 +171,8 @@ hash_software (InfSha256 *hash, const InfManifest *software)
     }
 }
 
-/* Each host of a job can run commands on the others. So it could read their caches, and leave code
- * in them, which must not concern a job without that host. */
+/* A job can leave code in its cache, and each of its hosts can run commands on the others. Neither
+ * may affect a job of another project, or one without that host. */
 static char *
 dup_entry_name (const InfKeptCacheJob *job)
 {
@@ -181,6 +181,7 @@ dup_entry_name (const InfKeptCacheJob *job)
   guint8 digest[INF_SHA256_SIZE_BYTES];
 
   inf_sha256_update (hash, job->submitter->bytes, sizeof job->submitter->bytes);
+  inf_sha256_update (hash, job->project, strlen (job->project) + 1);
   g_array_sort (hosts, compare_ids);
   inf_sha256_update (hash, &hosts->len, sizeof hosts->len);
   inf_sha256_update (hash, hosts->data, hosts->len * sizeof (InfPeerId));

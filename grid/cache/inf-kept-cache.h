@@ -6,13 +6,14 @@
  * InfKeptCache:
  *
  * One lease's `XDG_CACHE_HOME`. It starts as a copy of the one that the last successful lease of
- * the same submitter, software and hosts has left, so that a job need not compile its code again. A
- * cache that cannot be kept or copied is no error, because the job also runs without it.
+ * the same submitter, project, software and hosts has left, so that a job need not compile its code
+ * again. A cache that cannot be kept or copied is no error, because the job also runs without it.
  */
 typedef struct _InfKeptCache InfKeptCache;
 
 /**
  * InfKeptCacheJob:
+ * @project: the path of the job's project
  * @hosts: (element-type InfPeerId): all hosts of the job, in any order
  * @software: (nullable): the job's manifest, unless it uses the host's software
  * @inputs: the job's input files
@@ -21,6 +22,7 @@ typedef struct _InfKeptCache InfKeptCache;
 typedef struct
 {
   const InfPeerId *submitter;
+  const char *project;
   const GArray *hosts;
   InfManifest *software;
   const InfTree *inputs;

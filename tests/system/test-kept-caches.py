@@ -59,6 +59,8 @@ def submitters_are_apart(grid):
     expect(run(grid, READ, plain), ["secret"])
     expect(run(grid, READ, plain, "ash"), ["forged"])
     expect(run(grid, READ), ["none"])
+    other_project = grid.type(f"mkdir other; cd other; infinity run -q {plain} /bin/sh -c 'ls $XDG_CACHE_HOME'")
+    expect(other_project, "")
     expect(sorted(entry["origin"] for entry in list_kept(grid)), ["ash", "oak"])
     expect(grid.type(f"find . {STATE_DIR} -name note"), "")
     clear(grid)

@@ -293,6 +293,7 @@ restore_cache (InfLeaseFiles *self, InfCopy *copy, GError **error)
                                  .mtime_unix_ns = prepare->program_mtime_unix_ns };
   g_autoptr (GArray) hosts = list_hosts (prepare);
   const InfKeptCacheJob job = { .submitter = &self->submitter,
+                                .project = prepare->working_dir,
                                 .hosts = hosts,
                                 .software = self->manifest,
                                 .inputs = prepare->files->files,
