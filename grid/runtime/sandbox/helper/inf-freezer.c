@@ -308,9 +308,11 @@ count_cpu_us (GHashTable *earlier, GHashTable *processes)
   return used_us;
 }
 
-/* Takes the CPU time since the last check of this freeze from the allowance. */
+/* Takes the CPU time since the last check of this freeze from the allowance.
+ * @is_stopping: whether the job was being stopped meanwhile. It then counts as one core at most, so
+ *   that an honest job on many cores is safe */
 static void
-update_allowance (InfFreezer *self)
+update_allowance (InfFreezer *self, gboolean is_stopping)
 {
   g_autoptr (GHashTable) earlier = g_steal_pointer (&self->listed);
   pid_t newest_pid = inf_process_read_newest_pid ();
@@ -325,6 +327,8 @@ update_allowance (InfFreezer *self)
       /* Processes that have come and gone may have run all the time. */
       if (newest_pid != self->newest_pid)
         used_us = MAX (used_us, MIN (interval_us, MAX_UNSEEN_US));
+      if (is_stopping)
+        used_us = MIN (used_us, interval_us);
       self->allowance_us += interval_us / FROZEN_TIME_PER_ALLOWANCE - used_us;
     }
   else
@@ -347,10 +351,12 @@ inf_freezer_freeze (InfFreezer *self)
   self->is_frozen = TRUE;
   if (self->memory_watch)
     inf_memory_watch_allow_pauses (self->memory_watch, FALSE);
+  /* The meter has stopped already, and a job can resist for as long as hold_all() takes. */
+  update_allowance (self, FALSE);
   self->uses_cgroup = inf_cgroup_set_frozen (self->cgroup, TRUE);
   hold_all (self);
   *self->clock += g_get_monotonic_time ();
-  update_allowance (self);
+  update_allowance (self, TRUE);
 }
 
 void
@@ -358,7 +364,7 @@ inf_freezer_thaw (InfFreezer *self)
 {
   if (!self->is_frozen)
     return;
-  update_allowance (self);
+  update_allowance (self, FALSE);
   self->is_frozen = FALSE;
   *self->clock -= g_get_monotonic_time ();
 
@@ -386,6 +392,6 @@ inf_freezer_enforce (InfFreezer *self)
 {
   g_assert (self->is_frozen);
   hold_some (self, FALSE);
-  update_allowance (self);
+  update_allowance (self, FALSE);
   return self->allowance_us >= 0;
 }

@@ -287,12 +287,25 @@ handle_exec (Helper *helper, InfSocketMessage *message)
 }
 
 static void
+check_suspension (Helper *helper)
+{
+  if (!inf_freezer_is_frozen (helper->freezer))
+    return;
+
+  gboolean is_at_rest = inf_freezer_enforce (helper->freezer);
+  if (!is_at_rest)
+    end_with_reason (helper, "the job kept running while it was suspended");
+}
+
+static void
 handle_freeze (Helper *helper, const InfSandboxFreeze *request)
 {
   if (request->is_frozen)
     inf_freezer_freeze (helper->freezer);
   else
     inf_freezer_thaw (helper->freezer);
+  /* A job that is suspended and resumed in quick turns could miss every periodic check. */
+  check_suspension (helper);
 }
 
 static void
@@ -542,17 +555,6 @@ check_usage (Helper *helper)
       return 0;
     }
   return (int)MIN (wait_ms, max_wait_ms);
-}
-
-static void
-check_suspension (Helper *helper)
-{
-  if (!inf_freezer_is_frozen (helper->freezer))
-    return;
-
-  gboolean is_at_rest = inf_freezer_enforce (helper->freezer);
-  if (!is_at_rest)
-    end_with_reason (helper, "the job kept running while it was suspended");
 }
 
 static void

@@ -123,8 +123,9 @@ join_with_typed_invite() {
 # later.
 ask_for_invite() {
   local saved=''
-  # The stick's invite must not undo a removal.
-  is_removed || saved=$(cat "$run/join-invite")
+  # The stick's invite must not undo a removal, also after a mistyped code has made the node leave.
+  ! is_removed || was_removed=yes
+  [ -n "${was_removed:-}" ] || saved=$(cat "$run/join-invite")
   show "$(describe_invite "$saved")"
   printf '  Invite code: '
   read_key
