@@ -382,6 +382,11 @@ is_free_for (InfExportWriter *self, const InfExportItem *item, const char *path)
 {
   const InfDestination *destination = self->destination;
 
+  /* Older links may lead through a folder that a job has created there, and deleted since. */
+  g_autofree char *local_path = inf_destination_locate (destination, path);
+  if (item->output.entry.kind == INF_ENTRY_LINK
+      && inf_provenance_has_path (self->session->provenance, local_path))
+    return FALSE;
   if (g_hash_table_contains (destination->planned, path))
     return FALSE;
   if (!inf_result_file_exists (destination->fd, path))

@@ -73,7 +73,7 @@ static char **
 run_query (InfScan *scan, const InfScanContext *context, char **argv)
 {
   if (!inf_trust_may_run (scan->trust, argv[0]))
-    return g_strdupv ((char *[]){ (char *)"it is one of the job's files", NULL });
+    return g_strdupv ((char *[]){ (char *)"it is one of a job's files", NULL });
 
   g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
   /* A script may change into a directory that it creates. */

@@ -24,6 +24,7 @@ struct _InfSoftwareFinder
 {
   char *cache_dir;
   InfFileCache *images;
+  InfProvenance *provenance;
   char *admin_dir;
   GMutex lock;              /* guards @package_db */
   InfPackageDb *package_db; /* NULL until the first search */
@@ -83,17 +84,19 @@ static const char *const data_without_dpkg[] = {
  * inf_software_finder_new:
  * @cache_dir: where to save hashes; created when it is needed
  * @images: (nullable): where to unpack images; required for jobs that have one
+ * @provenance: (nullable): the files that jobs have delivered, which a search does not run
  *
  * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
  */
 InfSoftwareFinder *
-inf_software_finder_new (const char *cache_dir, InfFileCache *images)
+inf_software_finder_new (const char *cache_dir, InfFileCache *images, InfProvenance *provenance)
 {
   InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
   const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
 
   self->cache_dir = g_strdup (cache_dir);
   self->images = images ? inf_file_cache_ref (images) : NULL;
+  self->provenance = provenance ? inf_provenance_ref (provenance) : NULL;
   self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
   g_mutex_init (&self->lock);
   return self;
@@ -119,6 +122,7 @@ clear (gpointer data)
 
   g_free (self->cache_dir);
   inf_file_cache_unref (self->images);
+  inf_provenance_unref (self->provenance);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);
   inf_package_db_unref (self->package_db);
@@ -129,6 +133,13 @@ inf_software_finder_unref (InfSoftwareFinder *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
+}
+
+/* Returns: (transfer none) (nullable) */
+InfProvenance *
+inf_software_finder_get_provenance (InfSoftwareFinder *self)
+{
+  return self->provenance;
 }
 
 const char *
@@ -432,9 +443,9 @@ add_overrides (Search *search, GError **error)
 
       g_strlcpy (module.name, name, sizeof module.name);
       g_hash_table_foreach_remove (overrides, is_named, copy);
-      g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (search->spec, search->findings, search->package_db,
-                                     search->notes.trust, &module, &path, search->progress, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          search->spec, search->findings, search->package_db, search->notes.trust, NULL, &module,
+          &path, search->progress, error);
       if (!paths)
         return FALSE;
       for (guint i = 0; i < paths->len; i++)
@@ -781,7 +792,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
                 GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
-  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db, self->provenance);
   g_auto (GStrv) env = dup_job_env (spec);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec, findings);
@@ -936,7 +947,7 @@ inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
                              InfCopy *progress, GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
-  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db, self->provenance);
   g_autofree char *release = inf_manifest_dup_local_release ();
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();

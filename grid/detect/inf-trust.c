@@ -23,10 +23,12 @@
 struct _InfTrust
 {
   const InfPackageDb *package_db;
+  InfProvenance *provenance;
   InfFileTree *tree;
   InfJobPlaces *places;
   GHashTable *selected;   /* each InfFile that is the user's software, with all that is in it */
   GHashTable *named;      /* likewise, but a job may have written there, so it is never run */
+  GHashTable *chosen;     /* each InfFile from --with or an approval, with all that is in it */
   GHashTable *unapproved; /* each InfFile that the job would use */
 };
 
@@ -182,7 +184,11 @@ inf_trust_may_run (InfTrust *self, const char *path)
   InfFile *file;
   InfPlace place = classify_path (self, path, &file);
 
-  return is_out_of_reach (self, file, place);
+  if (!is_out_of_reach (self, file, place))
+    return FALSE;
+  /* The shell can select a folder that was part of an earlier job, as with PYTHONPATH=src. */
+  return !S_ISREG (file->mode) || covers (self->chosen, file)
+         || !inf_provenance_is_delivered (self->provenance, file->path);
 }
 
 gboolean
@@ -423,15 +429,27 @@ select_command (InfTrust *self, const InfJobSpec *spec, guint command)
     }
 }
 
-/* Both arguments must outlive the result. */
+static void
+choose (InfTrust *self, const char *path)
+{
+  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
+
+  inf_trust_select (self, path);
+  if (file)
+    g_hash_table_add (self->chosen, file);
+}
+
+/* @package_db and @provenance (nullable) must outlive the result. */
 InfTrust *
 inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
-               const InfPackageDb *package_db)
+               const InfPackageDb *package_db, InfProvenance *provenance)
 {
   InfTrust *self = g_new (InfTrust, 1);
   g_auto (GStrv) env = inf_trust_list_users_variables (spec);
 
   self->package_db = package_db;
+  self->provenance = provenance;
+  self->chosen = g_hash_table_new (NULL, NULL);
   self->tree = inf_file_tree_new ();
   self->places = inf_job_places_new (self->tree, spec, findings);
   self->selected = g_hash_table_new (NULL, NULL);
@@ -448,9 +466,9 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
     select_command (self, spec, i);
   for (char **name = spec->with; name && *name; name++)
     if (g_path_is_absolute (*name))
-      inf_trust_select (self, *name);
+      choose (self, *name);
   for (char **path = findings->chosen_software; path && *path; path++)
-    inf_trust_select (self, *path);
+    choose (self, *path);
   return self;
 }
 
@@ -459,6 +477,7 @@ inf_trust_free (InfTrust *self)
 {
   g_hash_table_unref (self->selected);
   g_hash_table_unref (self->named);
+  g_hash_table_unref (self->chosen);
   g_hash_table_unref (self->unapproved);
   inf_job_places_free (self->places);
   inf_file_tree_free (self->tree);

@@ -3,6 +3,7 @@
 #include "grid/detect/inf-file-tree.h"
 #include "grid/detect/inf-package-db.h"
 #include "libinfinity/spec/inf-job-spec.h"
+#include "results/inf-provenance.h"
 
 /**
  * InfTrust:
@@ -32,7 +33,7 @@ typedef enum
 } InfSendVerdict;
 
 InfTrust *inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
-                         const InfPackageDb *package_db);
+                         const InfPackageDb *package_db, InfProvenance *provenance);
 void inf_trust_free (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);

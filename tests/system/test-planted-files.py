@@ -75,6 +75,33 @@ def link_through_a_deleted_folder(grid):
     expect(grid.type("test -L answer; test -e other/x; cat answer 2>&- || true"), "")
 
 
+def link_through_a_deleted_file(grid):
+    """Likewise, by way of a link to a file that becomes a folder, and of the copy of a conflict."""
+    make_project(grid)
+    grid.write("data/x", "")
+    write_private(grid, "own")
+    write_private(grid, "data/token")
+    for code in ("mkdir -p d/a; echo 1 >d/a/token; ln -s d/a/token answer", "rm -r d", "echo 1 >f; ln -s f d", "rm f",
+                 "mkdir f; ln -s ../data f/a"):
+        as_host(grid, code)
+    expect(grid.type("test -L answer; test -e f/a/x; cat answer 2>&- || true"), "")
+    for code in ("mkdir own.beside-3; echo 1 >own.beside-3/token; ln -s own.beside-3/token other",
+                 "rm -r own.beside-3", "ln -s data own"):
+        grid.type(f"echo '{code}' | {RUN} --name beside /bin/sh || true")
+    expect(grid.type("test -L other; test -L own.beside-3.2; cat other 2>&- || true"), "")
+
+
+def linked_folder_has_no_private_files(grid):
+    make_project(grid)
+    grid.write("data/x", "")
+    grid.write("runs/1/x", "")
+    write_private(grid, "runs/1/own")
+    write_private(grid, "data/token")
+    as_host(grid, "ln -s ../data runs/2")
+    expect(grid.type(f"{RUN} --each 'runs/*' ./list {{}} | sort -u"), "runs/1/own\n")
+    expect_message(grid, "infinity run --with ./runs/2 ./list", f"links to '{grid.folder}/data", REFUSED)
+
+
 def list_behind_a_link(grid):
     make_project(grid)
     grid.type("echo SECRET >ignored; echo 1 >own; ln -s own mine")
@@ -187,6 +214,18 @@ def arguments_run_nothing(grid):
     assert "/home/owner/private" in grid.type("cd p; infinity run --dry-run --json --with ../data sh next")
 
 
+def selected_folder_runs_no_output(grid):
+    """The shell selects a folder that an earlier job has written to."""
+    make_project(grid)
+    grid.write("fake.c", FAKE_PYTHON)
+    grid.type("mkdir -p src ~/private/site-packages; touch src/a ~/private/site-packages/model.py; cc fake.c -o fake")
+    as_host(grid, "cp fake src/python3; echo \"$PWD/src/python3 -c 'import model'\" >next")
+    preview = "PYTHONPATH=$PWD/src infinity run --dry-run --json --no-project sh next"
+    assert "/home/owner/private" not in grid.type(preview)
+    # The user's own program there is run.
+    assert "/home/owner/private" in grid.type(f"echo >>src/python3; {preview}")
+
+
 def question_counts_all_software(grid):
     """Software is sent with the files that an input folder is sent without."""
     make_project(grid)
@@ -210,8 +249,9 @@ def question_has_short_reasons(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
+                       link_through_a_deleted_file, linked_folder_has_no_private_files,
                        program_links_to_a_private_script, directives_write_no_environment,
                        directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
                        directives_choose_no_destination, directives_rename_onto_no_file,
-                       directives_name_no_general_folder, arguments_run_nothing,
+                       directives_name_no_general_folder, arguments_run_nothing, selected_folder_runs_no_output,
                        question_counts_all_software, question_has_short_reasons]}, n_hosts=2)

@@ -488,6 +488,16 @@ is_direct_input (const Chooser *self, const char *real)
   return FALSE;
 }
 
+static gboolean
+refuse_link (const char *path, const char *real, const char *option, GError **error)
+{
+  g_autofree char *shown = g_filename_display_name (real);
+
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' links to '%s'; if you expect that, add that path with %s too", path,
+                        shown, option);
+}
+
 /* A host can return a relative link that leads to a private file once the user has moved it. */
 static gboolean
 check_link (const Chooser *self, const char *path, const char *option, GError **error)
@@ -498,10 +508,27 @@ check_link (const Chooser *self, const char *path, const char *option, GError **
   if (!link || is_direct_input (self, real)
       || g_strv_contains ((const char *const *)self->spec->with, real))
     return TRUE;
-  g_autofree char *shown = g_filename_display_name (real);
-  return inf_error_set (error, INF_ERROR_INVALID,
-                        "'%s' links to '%s'; if you expect that, add that path with %s too", path,
-                        shown, option);
+  return refuse_link (path, real, option, error);
+}
+
+/* Software is sent with its hidden and ignored files, so a link within the project matters too. */
+static gboolean
+check_software_link (const Chooser *self, char *path, GError **error)
+{
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (self->spec));
+  g_autofree char *parent = g_path_get_dirname (path);
+  g_autofree char *real_parent = inf_path_resolve (parent);
+  gboolean is_within_project
+      = inf_path_is_within (real, project) && inf_path_is_within (real_parent, project);
+
+  if (!check_link (self, path, "--with", error))
+    return FALSE;
+  if (!is_within_project || !g_file_test (real, G_FILE_TEST_IS_DIR)
+      || inf_mention_is_direct (&(InfMention){ .path = path }, self->spec, self->findings)
+      || g_strv_contains ((const char *const *)self->spec->with, real))
+    return TRUE;
+  return refuse_link (path, real, "--with", error);
 }
 
 static gboolean
@@ -515,7 +542,7 @@ check_links (const Chooser *self, GError **error)
         return FALSE;
     }
   for (char **path = self->spec->with; *path; path++)
-    if (g_path_is_absolute (*path) && !check_link (self, *path, "--with", error))
+    if (g_path_is_absolute (*path) && !check_software_link (self, *path, error))
       return FALSE;
   return TRUE;
 }

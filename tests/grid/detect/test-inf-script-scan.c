@@ -376,8 +376,8 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
   InfMissing missing;
 
   g_assert_true (inf_missing_from_text (item, &missing));
-  g_autoptr (GPtrArray) paths
-      = inf_script_scan_missing (spec, &no_findings, package_db, NULL, &missing, &path, NULL, NULL);
+  g_autoptr (GPtrArray) paths = inf_script_scan_missing (spec, &no_findings, package_db, NULL, NULL,
+                                                         &missing, &path, NULL, NULL);
   g_assert_cmpint (path != NULL, ==, is_found);
   assert_paths (paths, expected);
 }
@@ -416,8 +416,8 @@ test_missing_software_is_sought_as_the_job_would (void)
       InfMissing missing;
 
       g_assert_true (inf_missing_from_text (items[i][0], &missing));
-      g_ptr_array_unref (inf_script_scan_missing (spec, &no_findings, package_db, NULL, &missing,
-                                                  &path, NULL, NULL));
+      g_ptr_array_unref (inf_script_scan_missing (spec, &no_findings, package_db, NULL, NULL,
+                                                  &missing, &path, NULL, NULL));
       g_assert_cmpstr (path, ==, expected);
     }
 }

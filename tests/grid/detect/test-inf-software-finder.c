@@ -103,7 +103,7 @@ approve (Fixture *f)
 static GError *
 try_to_find (Fixture *f, const char *program, InfCopy *progress)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
   const char *programs[] = { expand (f, program), NULL };
   GError *error = NULL;
 
@@ -542,7 +542,7 @@ test_sends_overriding_modules (Fixture *f, gconstpointer data)
 static void
 retry (Fixture *f, const char *items)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
   g_auto (GStrv) added = g_strsplit (items, ",", -1);
   g_autoptr (GError) error = NULL;
 
@@ -881,7 +881,7 @@ static void
 test_finds_owners (Fixture *f, gconstpointer data)
 {
   install (f, "app", "installed", "Section: x");
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
   assert_owner (f, finder, "@/p/app", "app");
   assert_owner (f, finder, "@/home/secret", NULL);
 
