@@ -62,7 +62,7 @@ struct _InfDiskWatch
 typedef struct
 {
   char *path;
-  char *cache_path; /* NULL once the lease has stopped */
+  char *cache_path; /* NULL before staging has ended, and once the lease has stopped */
   dev_t overlay_device;
   gint64 pid;
   gboolean is_last;
@@ -135,10 +135,13 @@ scan_if_due (Watched *watched, gint64 now_us)
     return;
   inf_autofd int folder_fd = inf_host_lease_open_folder (lease);
   struct stat folder;
-  InfLeaseDir *dir = inf_lease_files_get_dir (inf_host_lease_get_parts (lease)->files);
+  InfLeaseFiles *files = inf_host_lease_get_parts (lease)->files;
+  InfLeaseDir *dir = inf_lease_files_get_dir (files);
   gboolean is_last = !inf_host_lease_holds_slots (lease);
+  /* A missing folder would make the scan incomplete, and the lease suspect. */
+  gboolean has_cache = inf_lease_files_is_staged (files) && !is_last;
   const Scan scan = { .path = inf_host_lease_dup_job_path (lease),
-                      .cache_path = is_last ? NULL : inf_lease_dir_dup_cache_path (dir),
+                      .cache_path = has_cache ? inf_lease_dir_dup_cache_path (dir) : NULL,
                       .overlay_device = fstat (folder_fd, &folder) == 0 ? folder.st_dev : 0,
                       .pid = inf_host_lease_get_pid (lease),
                       .is_last = is_last };
