@@ -205,10 +205,15 @@ def retried_dependent(grid):
 def edited_between_jobs(grid):
     """The user writes secrets to a file that the first job has created, and to one that it has not."""
     user = Submitter(grid)
-    first, second, third = user.submit_chain("afterany", 3)
+    # This job never runs. Without it, the second one could get the file before the user has edited it.
+    gate = user.type("infinity submit --parsable --no-software --host oak /bin/true")
+    first = user.submit()
+    second = user.submit(after=first, condition=f"afterany:{gate}")
+    third = user.submit(after=second)
     user.run(first, "touch credentials .token")
     for name in "credentials", ".token":
         user.markers.plant(f"{user.folder}/{name}", 0o600)
+    user.type(f"infinity job cancel {gate}")
     user.run_task(second, "echo >>credentials; echo >>.token")
     user.run(third)
 
