@@ -21,7 +21,7 @@ def cpu_rows(build_dir, host_node):
     changes = f"{N_CHANGES} changes per second"
                        str(N_CHANGES)) as environment,
           app_probe.shown(build_dir, "Host", environment) as app):
-        yield app.cpu_row("showing plots", "<= 2", "show-page", "earnings")
+        yield app.cpu_row("showing the History page", "<= 2", "show-page", "history")
         yield app.cpu_row(f"{N_PEERS} peers listed, {changes}", "<= 10", "show-page", "grid")
         yield from app.hidden_rows(changes, "<= 0.1")
     with app_probe.node(host_node) as environment, app_probe.shown(build_dir, "Host", environment) as app:
