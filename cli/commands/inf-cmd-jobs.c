@@ -211,7 +211,7 @@ run_tasks (char **arguments, GError **error)
   g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
   g_autoptr (GVariant) rows
       = name ? list_rows (jobs, name, opt_failed ? "failed" : "", error) : NULL;
-  const char *if_empty = opt_failed ? "No task has failed." : "The job has no tasks yet.";
+  const char *if_empty = opt_failed ? "No task has failed." : "No tasks are recorded for this job.";
 
   return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
               : INF_EXIT_FAILURE;

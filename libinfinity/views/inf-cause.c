@@ -213,7 +213,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_HOST_DIED] = { "host-died", LOSS, N_ ("host {host} died {phase}") },
   [INF_CAUSE_LINK_LOST] = { "link-lost", LOSS, N_ ("lost the connection to host {host} {phase}") },
   [INF_CAUSE_HOST_SILENT]
-  = { "host-silent", HOST | TIME, N_ ("waiting for {host}, not seen since {time}") },
+  = { "host-silent", HOST | TIME, N_ ("waiting for {host}, not seen since {time}"),
+      N_ ("waiting for {host}") },
   [INF_CAUSE_HOST_STOPPED] = { "host-stopped", LOSS, N_ ("host {host} stopped the job {phase}"),
                                N_ ("host {host} stopped the job") },
   [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get cores from {host}") },
@@ -418,6 +419,8 @@ wants_alternative (const InfCause *cause)
       return cause->missing[0] != NULL;
     case INF_CAUSE_HOST_STOPPED: /* such a host still provides its output files */
       return !describe_phase (cause);
+    case INF_CAUSE_HOST_SILENT: /* such a host is online */
+      return cause->then != NULL;
     case INF_CAUSE_CANCELLED:
       return *cause->phase != '\0';
     default:

@@ -384,6 +384,10 @@ test_newer_peer (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
+  grid_assert_prints_on (grid, "elm",
+                         "infinity submit --name long --host oak --no-software /bin/sh -c "
+                         "'echo began; sleep 1h' && await 'infinity job log long | grep began'",
+                         "*began*");
   grid_must (grid, "elm", "daemon", "stop", NULL);
   grid_await_peer_state (grid, "oak", "elm", "left");
   grid_assert_prints_on (grid, "elm",
@@ -396,6 +400,8 @@ test_newer_peer (void)
   grid_assert_prints_on (grid, "elm", "await 'infinity peers 2>&1 | grep cannot'",
                          "*oak until that node*");
   grid_assert_prints_on (grid, "elm", "infinity status", "*cannot work with oak*");
+  grid_assert_prints_on (grid, "elm", "await 'infinity jobs | grep waiting'",
+                         "*waiting for oak; runs an older release*");
   grid_refused (grid, 125, "update this node", "oak", "run", "--host", "elm", "--no-software",
                 "/bin/true", NULL);
   /* Either side may be the first to notice. */

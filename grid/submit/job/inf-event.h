@@ -95,7 +95,7 @@ typedef enum
   INF_JOB_EVENT_REPORTED,          /* report: the program printed report lines */
   INF_JOB_EVENT_USAGE,             /* host, usage */
   INF_JOB_EVENT_SPENT,             /* host, spent */
-  INF_JOB_EVENT_HOST_SILENT,       /* host: blocks the job until the next BLOCKED or progress */
+  INF_JOB_EVENT_HOST_SILENT,       /* host, release_order: blocks until BLOCKED or progress */
   INF_JOB_EVENT_HOST_OVERDUE,      /* the silent host has probably failed, but may still return */
   INF_JOB_EVENT_SUSPENSION,        /* suspension: also sent while the job is not suspended */
   INF_JOB_EVENT_WAIT_EXPIRED,      /* other hosts should replace the silent or suspended one */
@@ -193,6 +193,7 @@ typedef struct
     const char *reason;
     guint64 limit_us;
     guint64 paid_ucredits;
+    int release_order;
     InfJobLoss loss;
     InfJobExit exit;
     InfSuspensionReport suspension;

@@ -50,6 +50,7 @@ typedef struct
   gint64 network_bytes_s;   /* likewise */
   gint64 busy_us;           /* the time of the last report of processor use, or of the first one */
   gboolean is_idle;         /* the job has had almost no processor time for a minute */
+  int release_order;        /* of a silent host that is online; see inf_protocols_compare() */
 } InfJobHostStateData;
 
 /**

@@ -283,8 +283,11 @@ inf_run_describe_silence (const InfRun *run, const InfJobHost *host)
 {
   if (!host)
     return NULL;
+
+  int order = host->in_state.release_order;
+  InfCause release = { order < 0 ? INF_CAUSE_OLDER_RELEASE : INF_CAUSE_NEWER_RELEASE };
   return inf_cause_copy (&(InfCause){
-      INF_CAUSE_HOST_SILENT, .host = host->name,
+      INF_CAUSE_HOST_SILENT, .host = host->name, .then = order != 0 ? &release : NULL,
       .time_unix_us = host->seen_unix_us ?: run->state_times[INF_JOB_RUNNING].began_unix_us });
 }
 

@@ -401,10 +401,11 @@ record_answer (InfRun *run, const char *text)
 }
 
 static void
-record_silence (InfRun *run, InfJobHost *host)
+record_silence (InfRun *run, InfJobHost *host, int release_order)
 {
-  g_autoptr (InfCause) cause = inf_run_describe_silence (run, host);
+  host->in_state.release_order = release_order;
 
+  g_autoptr (InfCause) cause = inf_run_describe_silence (run, host);
   inf_set_string (&run->in_state.status, inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE));
   run->in_state.is_blocked = TRUE;
   run->in_state.silent_host = host;
@@ -458,7 +459,7 @@ record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
       host->served_us = MAX (host->served_us, event->spent.served_us);
     }
   else if (event->type == INF_JOB_EVENT_HOST_SILENT && host)
-    record_silence (run, host);
+    record_silence (run, host, event->release_order);
   else if (event->type == INF_JOB_EVENT_HOST_OVERDUE)
     run->in_state.is_overdue = run->in_state.silent_host != NULL;
   else if (event->type == INF_JOB_EVENT_USAGE && host && run->state == INF_JOB_RUNNING)

@@ -252,11 +252,16 @@ inf_job_hosts_check_outages (InfJobHosts *self)
         continue;
       g_autoptr (InfPeerInfo) info
           = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
-      if (!inf_job_driver_tolerates_outage (self->driver)
-          && (!info || info->state > INF_PEER_SUSPECT))
+      gboolean is_online = info && info->state <= INF_PEER_SUSPECT;
+      /* After an upgrade of either node, the host's replies may be unreadable. */
+      int order = is_online ? inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS) : 0;
+
+      if (!inf_job_driver_tolerates_outage (self->driver) && !is_online)
         inf_job_hosts_report_loss (self, &host->peer_id, TRUE, NULL);
       else if (!event.host)
-        event = (InfJobEvent){ .type = INF_JOB_EVENT_HOST_SILENT, .host = &host->peer_id };
+        event = (InfJobEvent){ .type = INF_JOB_EVENT_HOST_SILENT,
+                               .host = &host->peer_id,
+                               .release_order = order };
     }
   if (self->driver->run->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
     inf_job_driver_handle (self->driver, &event);
