@@ -220,6 +220,20 @@ inf_job_view_get_run_us (const InfJobView *job)
   return run_us;
 }
 
+/* Returns whether the job has been prepared again since its program last started. */
+static gboolean
+is_between_attempts (const InfJobView *job)
+{
+  for (guint i = 0; !job->is_array && job->state_times && i < job->state_times->len; i++)
+    {
+      const InfStateTimesView *times = job->state_times->pdata[i];
+
+      if (times->state < INF_JOB_RUNNING && times->begin_unix > job->started_unix)
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Returns: the job's duration, which is its running time in all attempts; 0 if it has never run */
 gint64
 inf_job_view_get_elapsed_us (const InfJobView *job)
@@ -227,7 +241,7 @@ inf_job_view_get_elapsed_us (const InfJobView *job)
   gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
   gint64 run_us = job->is_array ? 0 : inf_job_view_get_run_us (job);
 
-  if (job->started_unix == 0)
+  if (job->started_unix == 0 || is_between_attempts (job))
     return job->earlier_us;
   if (run_us == 0)
     run_us = MAX (end_unix - job->started_unix, 1);

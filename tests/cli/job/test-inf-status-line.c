@@ -91,6 +91,24 @@ test_absence_is_not_running_time (void)
   g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 27);
 }
 
+/* Until the next attempt runs, a job still has the start time and the hosts of the last one. */
+static void
+test_lost_attempt_counts_once (void)
+{
+  g_autoptr (GPtrArray) usage = g_ptr_array_new ();
+  g_autoptr (GPtrArray) states = g_ptr_array_new ();
+  InfJobView job = { .usage = usage, .state_times = states, .started_unix = 100, .earlier_us = 20 };
+  InfUsageView host = { .run_us = 20 };
+  InfStateTimesView queued = { INF_JOB_QUEUED, .begin_unix = 130 };
+
+  g_ptr_array_add (usage, &host);
+  g_ptr_array_add (states, &queued);
+  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 20);
+  job.started_unix = 140;
+  host.run_us = 5;
+  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 25);
+}
+
 static void
 test_only_long_transfers_are_reported (void)
 {
@@ -132,6 +150,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-status/queue-reason-once", test_queue_reason_is_printed_once);
   g_test_add_func ("/job-status/changing-reason", test_changing_reason_is_printed_once_a_minute);
   g_test_add_func ("/job-status/absence", test_absence_is_not_running_time);
+  g_test_add_func ("/job-status/lost-attempt-counts-once", test_lost_attempt_counts_once);
   g_test_add_func ("/job-status/long-transfers", test_only_long_transfers_are_reported);
   return g_test_run ();
 }
