@@ -126,9 +126,11 @@ test_slow_inputs_are_sent_once (void)
   g_autoptr (Grid) grid = start (2);
   const char *rates[] = { "1M", "10K" };
 
-  write_random (grid, "oak", "input", 6);
+  write_random (grid, "oak", "original", 6);
   for (guint i = 0; i < G_N_ELEMENTS (rates); i++)
     {
+      g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "cp /tmp/original /tmp/input", NULL), ==,
+                       0);
       grid_must (grid, "elm", "host", "set", "--download-rate", rates[i], NULL);
       grid_must (grid, "oak", "run", "--input", "/tmp/input", "--", "/bin/sh", "-c",
                  "test -s /tmp/input && : >/tmp/input", NULL);
