@@ -15,6 +15,8 @@
 #include <fcntl.h>
 #include <gio/gio.h>
 #include <locale.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -109,12 +111,27 @@ on_invalid_reply (const char *message)
   has_invalid_reply = TRUE;
 }
 
+/* Dies from SIGPIPE, like any program in a pipeline, if a write has failed because the reader has
+ * gone. GLib ignores that signal once it has opened a socket. */
+static void
+die_if_pipe_is_broken (void)
+{
+  struct pollfd output = { .fd = STDOUT_FILENO };
+
+  poll (&output, 1, 0);
+  if (!ferror (stdout) || !(output.revents & POLLERR))
+    return;
+  signal (SIGPIPE, SIG_DFL);
+  raise (SIGPIPE);
+}
+
 /* Flushes standard output. A full disk or a closed pipe may only be detected at this point. */
 static int
 close_output (int status)
 {
   if (inf_terminal_flush ())
     return status;
+  die_if_pipe_is_broken ();
   inf_terminal_message ("infinity: cannot write to standard output");
   return status == INF_EXIT_SUCCESS ? INF_EXIT_FAILURE : status;
 }
@@ -176,6 +193,7 @@ inf_cli_run_command (const InfCommand *command, int argc, char **argv)
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);
   inf_daemon_connection_close ();
+  die_if_pipe_is_broken ();
   if (error)
     status = report_error (error, command->name);
   gboolean is_incomplete = has_invalid_reply && status == INF_EXIT_SUCCESS;

@@ -498,6 +498,18 @@ test_full_output_is_a_failure (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (err, "cannot write");
 }
 
+/* As in `infinity status --json | head -1`. */
+static void
+test_closed_pipe_is_silent (Fixture *fixture, gconstpointer data)
+{
+  const char *const arguments[] = { "status", "--json", NULL };
+  g_autoptr (InfCliRun) run = inf_cli_run_start_unread (fixture->dir, arguments);
+
+  inf_cli_run_wait (run);
+  g_assert_cmpstr (run->err->str, ==, "");
+  g_assert_cmpint (run->status, ==, -SIGPIPE);
+}
+
 static void
 hang_up (InfFakeNode *fake)
 {
@@ -562,6 +574,7 @@ main (int argc, char **argv)
   ADD ("completes-tasks", test_completes_tasks);
   ADD ("bash-completion-script", test_bash_completion_script);
   ADD ("full-output-is-a-failure", test_full_output_is_a_failure);
+  ADD ("closed-pipe-is-silent", test_closed_pipe_is_silent);
   ADD ("daemon-stop", test_daemon_stop);
   ADD ("daemon-stop-lists-jobs", test_daemon_stop_lists_jobs);
   return g_test_run ();
