@@ -19,7 +19,7 @@ N_CHANGES = 50
 def cpu_rows(build_dir, host_node):
     """Measures CPU use in a simulated grid, first large and busy, then quiet."""
     changes = f"{N_CHANGES} changes per second"
-                       str(N_CHANGES)) as environment,
+    with (app_probe.node(host_node, "--peers", str(N_PEERS), "--changes", str(N_CHANGES)) as environment,
           app_probe.shown(build_dir, "Host", environment) as app):
         yield app.cpu_row("showing the History page", "<= 2", "show-page", "history")
         yield app.cpu_row(f"{N_PEERS} peers listed, {changes}", "<= 10", "show-page", "grid")

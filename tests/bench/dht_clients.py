@@ -101,7 +101,7 @@ def start_opendht():
 
 
 def serve_opendht():
-    _running = start_opendht()
+    _, _node = start_opendht()  # the node runs while it has a reference
     print("ready", flush=True)
     signal.pause()
 

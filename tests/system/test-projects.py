@@ -98,7 +98,7 @@ def inputs_always_add(grid):
     expect(list_sent(grid, "--no-project --input a cat b", "p"), ["a", "b"])
     expect([os.path.basename(path) for path in list_sent(grid, "--input ../outside cat ../other", "p")],
            ["a", "b", "c", "other", "outside"])
-    expect(grid.type(f"cd p; infinity run --no-project sh -c 'ls >new'; cat new"), "new\n")
+    expect(grid.type("cd p; infinity run --no-project sh -c 'ls >new'; cat new"), "new\n")
 
 
 def markers(grid):
