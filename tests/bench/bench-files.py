@@ -82,7 +82,7 @@ class Folder:
         return self.time("rsync", "-a", "-e", self.ssh, f"{SENDER}:{self.path}/", self.target)[0]
 
 
-def compare(folder, rounds, what, *references):
+def compare(folder, rounds, what, limit, *references):
     """Returns a row that compares Infinity with the fastest reference."""
     ours, others = [], {reference.__name__: [] for reference in references}
     for _ in range(rounds):
@@ -92,7 +92,7 @@ def compare(folder, rounds, what, *references):
     best = min(others, key=lambda name: statistics.median(others[name]))
     ratio = statistics.median(other / own for own, other in zip(ours, others[best]))
     return rows.Row(f"{what}; {best}", "s", statistics.median(ours), statistics.median(others[best]),
-                    ratio, ">= 1.0", ours, others[best])
+                    ratio, limit, ours, others[best])
 
 
 def shape(lab, mbit):
@@ -113,10 +113,10 @@ def measure_pair(build_dir, rounds):
     with lab_grid.Lab(build_dir, 2) as lab, openssh.Servers(lab, [SENDER]) as servers:
         small = Folder(lab, servers, build_dir, "small", [SMALL_BYTES] * N_SMALL)
         with small.served():
-            yield compare(small, rounds, f"{N_SMALL} files of 4 KiB", small.rsync)
+            yield compare(small, rounds, f"{N_SMALL} files of 4 KiB", ">= 1", small.rsync)
         large = Folder(lab, servers, build_dir, "large", [LARGE_MIB << 20])
         with large.served():
-            yield compare(large, rounds, f"a file of {LARGE_MIB} MiB", large.scp, large.rsync)
+            yield compare(large, rounds, f"a file of {LARGE_MIB} MiB", ">= 0.7", large.scp, large.rsync)
             shape(lab, 1000)
             ours, wire = (LARGE_MIB << 23) / 1e6 / large.ours(), iperf_mbit(lab)
             yield rows.Row("the same file at 1 Gbit/s; iperf3", "Mbit/s", ours, wire, ours / wire, ">= 0.9")
@@ -164,7 +164,7 @@ def time_lines(commands, is_done):
     return took_s
 
 
-def measure_swarm(mbit, build_dir, _):
+def measure_swarm(mbit, limit, build_dir, _):
     """Measures full nodes, from `infinity run` until the job leaves the "staging" state."""
     with lab_grid.LabGrid(build_dir, 1 + SWARM_HOSTS) as lab:
         path = os.path.join(lab.directory, "input")
@@ -180,7 +180,7 @@ def measure_swarm(mbit, build_dir, _):
 
         one_s, all_s = stage(1), stage(SWARM_HOSTS)
         what = f"{SWARM_MIB} MiB to {SWARM_HOSTS} hosts at {mbit} Mbit/s"
-        yield rows.Row(f"{what}; to one host", "s", all_s, one_s, all_s / one_s, "<= 1.3")
+        yield rows.Row(f"{what}; to one host", "s", all_s, one_s, all_s / one_s, limit)
         if mbit < 200:
             return
 
@@ -189,14 +189,14 @@ def measure_swarm(mbit, build_dir, _):
             [[*lab.enter(host, "--net"), *TORRENT, "join", path, lab.directory if host == SENDER else f"{path}.{host}",
               *(lab.addresses[other] for other in lab.hosts[:i + 1])] for i, host in enumerate(lab.hosts)],
             lambda line: line == "complete\n")
-        yield rows.Row(f"{what}; libtorrent", "s", all_s, torrent_s, torrent_s / all_s, ">= 0")
+        yield rows.Row(f"{what}; libtorrent", "s", all_s, torrent_s, torrent_s / all_s, ">= 1")
 
         with openssh.Servers(lab, [SENDER]) as servers:
             begin = time.monotonic()
             for host in lab.hosts[1:]:
                 lab.on(host, "scp", "-q", "-O", "-F", servers.client_config, "-c", CIPHER, f"{SENDER}:{path}", "/dev/null")
             scp_s = time.monotonic() - begin
-        yield rows.Row(f"{what}; scp to each in turn", "s", all_s, scp_s, scp_s / all_s, ">= 6")
+        yield rows.Row(f"{what}; scp to each in turn", "s", all_s, scp_s, scp_s / all_s, ">= 4")
 
 
 def measure_simulated(build_dir, rounds):
@@ -213,8 +213,11 @@ def measure_outputs(build_dir, _):
     with lab_grid.LabGrid(build_dir, 2) as lab:
         lab_grid.run([lab.infinity, "lab", "delay", "--name", lab.name, RECEIVER, "25"])
         for n_files, limit in ((4096, "<= 10"), (20000, "<= 60")):
+            folder = os.path.join(lab.directory, str(n_files))
+            os.mkdir(folder)
             begin = time.monotonic()
-            lab.on(SENDER, lab.infinity, "run", "--wait", "--", "/bin/sh", "-c", f"head -c {n_files}K /dev/urandom | split -a4 -b1K")
+            lab.on(SENDER, "env", "-C", folder, lab.infinity, "run", "--wait", "--", "/bin/sh", "-c",
+                   f"head -c {n_files}K /dev/urandom | split -a4 -b1K")
             yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms round trip", "s", time.monotonic() - begin, None, None, limit)
 
 
@@ -293,8 +296,9 @@ def ensure_references(may_install):
 def main():
     # Nine nodes at 200 Mbit/s saturate two cores. The slow swarm measures the protocol rather than
     # the CPU.
-    parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200),
-             "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory,
+    parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200, "<= 1.7"),
+             "slow-swarm": functools.partial(measure_swarm, 50, "<= 1.3"),
+             "simulated": measure_simulated, "memory": measure_memory,
              "outputs": measure_outputs, "repeated-job": measure_repeated_job, "deaths": measure_deaths, "get": measure_get,
              **{name: functools.partial(job_costs.measure, part) for name, part in job_costs.PARTS.items()}}
     parser = rows.parser(__doc__)

@@ -112,16 +112,16 @@ def make_table(times, divisor):
         return rows.Row(what, "s", *rows.medians(list(zip(times[side, work], times[reference, work]))), f">= {limit}")
 
     table = [row(f"{size} written by rank 0 to its local disk; sshfs", "rank 0", "sshfs", "write", 0.9)]
-    for side, reference, where, (write, read, make) in (
-            ("job", "sshfs", "in a job; sshfs on a bare socket", (0.25, 0.45, 0.55)),
-            ("job", "sshfs-job", "in a job; sshfs over the job network", (0.7, 0.8, 1.3)),
-            ("bare", "sshfs", "on a bare socket; sshfs too", (0.35, 0.6, 0.7))):
+    for side, reference, where, (write, read, make, ls) in (
+            ("job", "sshfs", "in a job; sshfs on a bare socket", (0.25, 0.35, 0.55, 0.6)),
+            ("job", "sshfs-job", "in a job; sshfs over the job network", (0.7, 0.8, 1.3, 1.5)),
+            ("bare", "sshfs", "on a bare socket; sshfs too", (0.35, 0.6, 0.7, 5))):
         table += [row(f"{size} written on another host, {where}", side, reference, "write", write),
                   row(f"{size} read on another host, {where}", side, reference, "read", read),
                   row(f"{n_files} small files created, {where}", side, reference, "make", make),
-                  row(f"ls -l of those files, {where}", side, reference, "ls", 5)]
+                  row(f"ls -l of those files, {where}", side, reference, "ls", ls)]
     table.append(row(f"{DISTANT_MIB} MiB read with a round trip of 10 ms, in a job; sshfs over the job network", "job", "sshfs-job", "distant", 0.8))
-    for work, how, limit in (("cold", "from the disk", 0.25), ("warm", "from the host's memory", 0.1),
+    for work, how, limit in (("cold", "from the disk", 0.15), ("warm", "from the host's memory", 0.1),
                              ("again", "a second time", 0.25)):
         table.append(row(f"{size} of staged input read {how}; the host's local copy", "job", "disk", work, limit))
     return table

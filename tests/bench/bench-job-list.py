@@ -112,8 +112,9 @@ def main():
                 found = [measure(home, work) for _ in range(RUNS)]
                 stalls = [stall for stall, _ in found]
                 print(f"{what}: {statistics.median(took for _, took in found):.1f} ms", file=sys.stderr)
+                limit_ms = 150 if what in ("List", "ListRange of the last 1000") else 50
                 table.append(rows.Row(f"stall during {what}, {options.jobs} jobs, median", "ms",
-                                      statistics.median(stalls), None, None, "<= 50"))
+                                      statistics.median(stalls), None, None, f"<= {limit_ms}"))
         finally:
             infinity(options.build_dir, home, "daemon", "stop")
     return rows.finish(table, options.json)

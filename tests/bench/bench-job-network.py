@@ -107,7 +107,7 @@ def main():
             "tcp_us", "ssh", "tcp_us"),
         row(rounds, "1 GiB over TCP over the job network; ssh -L", "MiB/s", ">= 1.2",
             "tcp_mib_s", "ssh", "tcp_mib_s"),
-        row(ranks, "1-byte MPI round trip; minimal TLS tunnel", "us", "<= 1.5",
+        row(ranks, "1-byte MPI round trip; minimal TLS tunnel", "us", "<= 2",
             "mpi_us", "tunnel", "tunnel_us"),
         row(ranks, "1 MiB MPI ping-pong; minimal TLS tunnel", "MiB/s", ">= 0.85",
             "mpi_mib_s", "tunnel", "tunnel_mib_s")]

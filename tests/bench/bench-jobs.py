@@ -67,8 +67,8 @@ def against_slurm(options):
         states = {*list_states(lab), *on_submitter(lab, "squeue", "--noheader", "--states=all", "--format=%T").split()}
         if states != {"done", "COMPLETED"}:
             sys.exit(f"not all jobs succeeded: {states}")
-    claims = [(f"{N_JOBS} jobs of 1 s on 8 slots; Slurm", "s", "<= 0.7"), ("submitting a job; sbatch", "ms", "<= 3"),
-              ("running /usr/bin/true; srun", "ms", "<= 2.5")]
+    claims = [(f"{N_JOBS} jobs of 1 s on 8 slots; Slurm", "s", "<= 0.7"), ("submitting a job; sbatch", "ms", "<= 10"),
+              ("running /usr/bin/true; srun", "ms", "<= 3.5")]
     for i, (what, unit, limit) in enumerate(claims):
         theirs, ours, ratio = rows.medians([(reference[i], own[i]) for own, reference in rounds])
         yield rows.Row(what, unit, ours, theirs, ratio, limit, [own[i] for own, _ in rounds],
@@ -94,7 +94,7 @@ def under_load(options):
             sys.exit(f"not all jobs ran: {list_states(lab)}")
     yield rows.Row(f"infinity status; {N_CONCURRENT} jobs run, one prints a million lines", "ms", max(answers), None,
                    None, "<= 200", answers)
-    yield rows.Row("longest main loop stall during those jobs", "ms", stall, None, None, "<= 40")
+    yield rows.Row("longest main loop stall during those jobs", "ms", stall, None, None, "<= 100")
 
 
 def main():

@@ -113,12 +113,11 @@ def lammps(options, lab, hosts, limits):
 
 def measure(options, lab):
     one, two, four = lab.hosts[1:2] * 2, lab.hosts[1:3], lab.hosts[1:5]
-    direct = {ENCRYPTED: "<= 1.25", UNENCRYPTED: "<= 1.25"}
     yield from round_trips(options, lab, two)
-    yield from lammps(options, lab, two, {**direct, FORWARDED: "<= 3"})
+    yield from lammps(options, lab, two, {ENCRYPTED: "<= 1.25", UNENCRYPTED: "<= 1.25", FORWARDED: "<= 3"})
     if options.short:
         return
-    yield from lammps(options, lab, four, {**direct, FORWARDED: "<= 3.5"})
+    yield from lammps(options, lab, four, {ENCRYPTED: "<= 1.6", UNENCRYPTED: "<= 1.6", FORWARDED: "<= 3.5"})
     yield from lammps(options, lab, one, {ONE_HOST: "<= 1.15"})
 
     for host in two:

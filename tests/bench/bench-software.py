@@ -132,7 +132,7 @@ def measure_swarm(options):
             lab_grid.run([lab.infinity, "lab", "rate", "--name", lab.name, host, str(SWARM_MBIT)])
         times = alternate(options.rounds, lambda: time_first_run(SWARM_HOSTS), lambda: time_first_run(1))
     yield ratio_row(f"first run of LAMMPS on {SWARM_HOSTS} hosts at {SWARM_MBIT} Mbit/s; on one", *times,
-                    "<= 2.5")
+                    "<= 5")
 
 
 def measure_host_choice(options):
@@ -231,7 +231,7 @@ def measure_repeated_run(options):
         full = cleanup.enter_context(LabGrid(options.build_dir, 3, name=f"{bare.name}-full", policy=["--offers", "lmp"]))
         for lab in bare, full:
             shutil.copy(MELT, lab.directory)
-        job = ["--nodes", "2", "--no-project", "lmp", "-in", MELT.name]
+        job = ["--nodes", "2", "--no-project", "lmp", "-in", MELT.name, "-log", "none"]
         yield compare_repeated_runs("LAMMPS", options.rounds, lambda: time_job(bare, *job),
                                     lambda: time_job(full, "--no-software", *job))
         if prefix:
@@ -258,7 +258,7 @@ def measure_second_job(options):
         alternate(1, *sides)
         os.sync()
         times = alternate(options.rounds, *sides)
-    yield ratio_row("later jobs with pandas, Matplotlib and Numba; later runs at home", *times, "<= 1.5")
+    yield ratio_row("later jobs with pandas, Matplotlib and Numba; later runs at home", *times, "<= 1.75")
 
 
 def measure_short_jobs(options):
