@@ -180,7 +180,8 @@ def files_are_in_one_place(trial):
     live = trial.infinity("job", "get", trial.job, "log")
     server = Path(f"/proc/{trial.find('elm', 'infinity-folder')[0]}")
     assert "Seccomp:\t2" in (server / "status").read_text()
-    assert [line.split()[1] for line in (server / "mounts").read_text().splitlines() if " rw," in line] == ["/job"]
+    writable = [line.split()[1] for line in (server / "mounts").read_text().splitlines() if " rw," in line]
+    assert writable == ["/job", "/infinity/lookups"], writable
     trial.infinity("job", "cancel", trial.job)
     eventually((trial.folder / "log").exists)
     assert sorted((trial.folder / "log").read_text().split()) == ["0", "1", "2"]
@@ -411,7 +412,7 @@ def host_without_fuse(trial):
     with trial.mounted("ash", "--bind /dev/null", "/dev/fuse"):
         trial.restart("ash")
         status = trial.lab.on("ash", "sh", "-c", '"$0" status 2>&1', trial.lab.infinity)
-        assert re.search(r"shared-folder is missing .* with --separate-folders\b", status), status
+        assert re.search(r"shared-folder is missing .* with separate folders\b", status), status
         trial.infinity("run", "--wait", "--host", "ash", trial.script("true"))
         trial.run(2, "--separate-folders", "./script")
         trial.infinity("run", "--wait", "--host", "elm,ash", "taskadd", "--generate", "10")
