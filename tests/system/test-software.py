@@ -67,10 +67,10 @@ catch {close [open $env(HOME)/written w]}
 """
 
 
-def run_script(case, text, first="true", shell="bash"):
+def run_script(case, text, first="true", shell="bash", options=""):
     """Returns the output and errors of a job script, and its status if that is not 0."""
     case.write("job.sh", f"#!/bin/{shell}\n#SBATCH -n 1\n{text}\n")
-    return case.type(f"{first}; infinity run -q job.sh 2>&1 || echo status $?")
+    return case.type(f"{first}; infinity run -q {options} job.sh 2>&1 || echo status $?")
 
 
 def run_direct(case, arguments, first="true"):
@@ -267,10 +267,15 @@ def modules(case):
               echo 'int scale (int a) { return 7 * a; }' | cc -xc -shared -fPIC -o ~/sw/1.0/lib/libscale.so -
               cc -o ~/sw/1.0/bin/solver solver.c -L ~/sw/1.0/lib -lscale""")
     show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN"'
-    printed = run_script(case, f"""source /etc/profile.d/lmod.sh; module use ~/modulefiles; {show}
-                         module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}""")
+    script = f"""source /etc/profile.d/lmod.sh; module use ~/modulefiles; {show}
+             module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}"""
+    # Only the script selects these module files, so they are not run without the user's consent.
+    printed = run_script(case, script)
+    assert re.search(r"submit with: --with \S+/modulefiles\n.*status 125\n", printed, re.S), printed
+    printed = run_script(case, script, options="--with ~/modulefiles")
     assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n/\n.*'module load cluster/2 solver' fails.*\n7\n--a .* --flags/\n/\n", printed), printed
-    printed = run_script(case, f"module use ~/modulefiles; for m in cluster solver; do module load $m; done; solver; echo $?; {show}")
+    printed = run_script(case, f"for m in cluster solver; do module load $m; done; solver; echo $?; {show}",
+                         "export MODULEPATH=~/modulefiles")
     assert "\n7\n--a --long --list --of --flags/\n" in printed, printed
     # A module file of the job's own could be someone else's.
     for line, first in (("module use mods; module load solver", "true"), ("ml solver", "export MODULEPATH=$PWD/mods")):

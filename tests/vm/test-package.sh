@@ -34,7 +34,7 @@ installs() { apt_get install "$package" && no_node_runs && [ -e /proc/net/tls_st
 
 computes_sum() {
   seq 1000 >numbers
-  infinity grid create lab && infinity run taskadd numbers >&2 && grep -qx 500500 .local/state/infinity/results/*/sum.txt
+  infinity grid create lab >&2 && infinity run taskadd numbers >&2 && grep -qx 500500 .local/state/infinity/results/*/sum.txt
 }
 
 # has_failed SYSTEMCTL…: waits until the unit has failed and is not being restarted.
