@@ -382,7 +382,7 @@ is_free_for (InfExportWriter *self, const InfExportItem *item, const char *path)
 {
   const InfDestination *destination = self->destination;
 
-  /* Older links may lead through a folder that a job has created there, and deleted since. */
+  /* Older links may lead through a deleted folder that a job wrote to there. */
   g_autofree char *local_path = inf_destination_locate (destination, path);
   if (item->output.entry.kind == INF_ENTRY_LINK
       && inf_provenance_has_path (self->session->provenance, local_path))

@@ -150,25 +150,46 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
   return inf_db_next (&query, INF_DB_INTO_ID (*ret_id));
 }
 
-/* Returns: whether an export ever wrote a file or folder at the real path @path */
+/* Returns: whether an export ever wrote a file or folder at or below the real path @path */
 gboolean
 inf_provenance_has_path (InfProvenance *self, const char *path)
 {
-  InfObjectId delivered;
-
   if (!self)
     return FALSE;
-  return find_delivered (self, path, &delivered);
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  /* "0" follows "/". Unlike a pattern, a range needs no escaping and uses the index. */
+  g_auto (InfDbQuery) query = inf_db_query (
+      self->db, NULL,
+      "SELECT 1 FROM delivered WHERE path = ?1 OR (path > ?1 || '/' AND path < ?1 || '0')",
+      INF_DB_TEXT (path));
+  return inf_db_next (&query);
+}
+
+/* Returns: whether the file @path has the content that an export last wrote to any path. Reads the
+ *   whole record */
+gboolean
+inf_provenance_has_content (InfProvenance *self, const char *path)
+{
+  InfObject found;
+
+  if (!self || !identify (path, &found))
+    return FALSE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  g_auto (InfDbQuery) query = inf_db_query (
+      self->db, NULL, "SELECT 1 FROM delivered WHERE hash = ?", INF_DB_ID (found.id));
+  return inf_db_next (&query);
 }
 
 /* Returns: whether an export wrote what @path resolves to, even if it has changed since */
 gboolean
 inf_provenance_was_delivered (InfProvenance *self, const char *path)
 {
+  InfObjectId delivered;
+
   if (!self)
     return FALSE;
   g_autofree char *real = realpath (path, NULL);
-  return real && inf_provenance_has_path (self, real);
+  return real && find_delivered (self, real, &delivered);
 }
 
 /* Returns: whether @path resolves to a folder that an export created, or to a file that an export

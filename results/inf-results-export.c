@@ -140,8 +140,8 @@ has_known_target (Export *export, const InfExportItem *link)
   g_autofree char *real = realpath (target, NULL);
   if (!real)
     return FALSE;
-  /* Older links may lead through a folder that a job has created at the link's path, and deleted
-   * since. They would now lead to any file in the target, which can become a folder later. */
+  /* Older links may lead through a deleted folder that a job wrote to at the link's path. They
+   * would now lead to any file in the target, which can become a folder later. */
   if (inf_provenance_has_path (session->provenance, local_path))
     return FALSE;
   if (g_hash_table_contains (session->link_targets, real))

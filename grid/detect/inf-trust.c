@@ -186,9 +186,14 @@ inf_trust_may_run (InfTrust *self, const char *path)
 
   if (!is_out_of_reach (self, file, place))
     return FALSE;
-  /* The shell can select a folder that was part of an earlier job, as with PYTHONPATH=src. */
-  return !S_ISREG (file->mode) || covers (self->chosen, file)
-         || !inf_provenance_is_delivered (self->provenance, file->path);
+  if (!S_ISREG (file->mode) || covers (self->chosen, file))
+    return TRUE;
+  /* A job that returns a copy of installed software must not block the original. */
+  if (is_system_file (self, file) || is_in_environment (self, file))
+    return !inf_provenance_is_delivered (self->provenance, file->path);
+  /* The shell can select a folder that was part of an earlier job, as with PYTHONPATH=src. The user
+   * may have renamed it since. */
+  return !inf_provenance_has_content (self->provenance, file->path);
 }
 
 gboolean

@@ -73,6 +73,12 @@ def link_through_a_deleted_folder(grid):
     as_host(grid, "rm -r d")
     as_host(grid, "ln -s data d; ln -s data other")
     expect(grid.type("test -L answer; test -e other/x; cat answer 2>&- || true"), "")
+    # Likewise if the user has created the folder.
+    grid.type("mkdir out")
+    as_host(grid, "echo 1 >out/token; ln -s out/token second")
+    grid.type("rm -r out")
+    as_host(grid, "ln -s data out")
+    expect(grid.type("test -L second; cat second 2>&- || true"), "")
 
 
 def link_through_a_deleted_file(grid):
@@ -99,7 +105,18 @@ def linked_folder_has_no_private_files(grid):
     write_private(grid, "data/token")
     as_host(grid, "ln -s ../data runs/2")
     expect(grid.type(f"{RUN} --each 'runs/*' ./list {{}} | sort -u"), "runs/1/own\n")
+    expect(grid.type(f"{RUN} --each 'runs/*' ./list {{}} runs/* | sort -u"), "runs/1/own\n")
+    expect(grid.type(f"{RUN} --input . --input runs/2 ./list runs/2"), "")
     expect_message(grid, "infinity run --with ./runs/2 ./list", f"links to '{grid.folder}/data", REFUSED)
+
+
+def linked_input_is_no_software(grid):
+    """Software is sent with the hidden files that an input is sent without."""
+    grid.type("mkdir -p p data/conf data/runs; touch p/.infinityignore data/conf/x data/conf/.npmrc data/runs/x")
+    as_host(grid, "ln -s ../data/conf best; ln -s ../conf ../data/runs/best", "--input ../data", folder="p")
+    for link in "./best", "../data/runs/best":
+        expect_message(grid, f"cd p; infinity run --input ../data --with {link} /bin/true",
+                       f"links to '{grid.folder}/data/conf", REFUSED)
 
 
 def list_behind_a_link(grid):
@@ -222,8 +239,10 @@ def selected_folder_runs_no_output(grid):
     as_host(grid, "cp fake src/python3; echo \"$PWD/src/python3 -c 'import model'\" >next")
     preview = "PYTHONPATH=$PWD/src infinity run --dry-run --json --no-project sh next"
     assert "/home/owner/private" not in grid.type(preview)
+    preview = preview.replace("/src", "/lib")
+    assert "/home/owner/private" not in grid.type(f"mv src lib; sed -i s,/src/,/lib/, next; {preview}")
     # The user's own program there is run.
-    assert "/home/owner/private" in grid.type(f"echo >>src/python3; {preview}")
+    assert "/home/owner/private" in grid.type(f"echo mine >>lib/python3; {preview}")
 
 
 def question_counts_all_software(grid):
@@ -249,7 +268,7 @@ def question_has_short_reasons(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
-                       link_through_a_deleted_file, linked_folder_has_no_private_files,
+                       link_through_a_deleted_file, linked_folder_has_no_private_files, linked_input_is_no_software,
                        program_links_to_a_private_script, directives_write_no_environment,
                        directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
                        directives_choose_no_destination, directives_rename_onto_no_file,

@@ -511,20 +511,29 @@ check_link (const Chooser *self, const char *path, const char *option, GError **
   return refuse_link (path, real, option, error);
 }
 
-/* Software is sent with its hidden and ignored files, so a link within the project matters too. */
+static gboolean
+is_in_job_folders (const Chooser *self, const char *real)
+{
+  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (self->spec));
+
+  for (guint i = 0; i < self->real_inputs->len; i++)
+    if (inf_path_is_within (real, self->real_inputs->pdata[i]))
+      return TRUE;
+  return inf_path_is_within (real, project);
+}
+
+/* Software is sent with its hidden and ignored files, so a link among the inputs matters too. */
 static gboolean
 check_software_link (const Chooser *self, char *path, GError **error)
 {
   g_autofree char *real = inf_path_resolve (path);
-  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (self->spec));
   g_autofree char *parent = g_path_get_dirname (path);
   g_autofree char *real_parent = inf_path_resolve (parent);
-  gboolean is_within_project
-      = inf_path_is_within (real, project) && inf_path_is_within (real_parent, project);
+  gboolean may_be_output = is_in_job_folders (self, real) && is_in_job_folders (self, real_parent);
 
   if (!check_link (self, path, "--with", error))
     return FALSE;
-  if (!is_within_project || !g_file_test (real, G_FILE_TEST_IS_DIR)
+  if (!may_be_output || !g_file_test (real, G_FILE_TEST_IS_DIR)
       || inf_mention_is_direct (&(InfMention){ .path = path }, self->spec, self->findings)
       || g_strv_contains ((const char *const *)self->spec->with, real))
     return TRUE;

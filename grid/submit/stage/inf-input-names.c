@@ -161,12 +161,16 @@ locate (const InfInputNames *self, const char *name)
   return g_canonicalize_filename (name, spec->working_dir);
 }
 
-/* Naming "." or ".." makes no exception for the private files there. */
+/* A folder that is an argument is sent with its private files, unless it is "." or "..", or a host
+ * may have linked to it. */
 static void
 add_exception (InfInputNames *self, const char *path, InfNaming naming)
 {
   g_autofree char *top = locate (self, ".");
 
+  if (naming == INF_NAMED_AS_ARGUMENT && g_file_test (path, G_FILE_TEST_IS_DIR)
+      && !inf_mention_is_direct (&(InfMention){ (char *)path }, self->spec, self->findings))
+    naming = INF_NAMED_IN_TEXT;
   if (g_file_test (path, G_FILE_TEST_EXISTS) && !(top && inf_path_is_within (top, path)))
     raise_naming (self->paths, path, naming, INF_NAMED_AS_PARENT);
 }
@@ -316,18 +320,6 @@ add_task (InfInputNames *self, const char *value, guint number)
       }
 }
 
-/* A folder among the matches is sent with its private files, unless a host may have linked to it.
- */
-static void
-add_match (InfInputNames *self, char *path)
-{
-  gboolean is_linked_folder
-      = g_file_test (path, G_FILE_TEST_IS_DIR)
-        && !inf_mention_is_direct (&(InfMention){ .path = path }, self->spec, self->findings);
-
-  add_exception (self, path, is_linked_folder ? INF_NAMED_IN_TEXT : INF_NAMED_AS_ARGUMENT);
-}
-
 /* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
 inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
@@ -357,7 +349,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
       g_autofree char *match = spec->each ? locate (self, task_values->pdata[i]) : NULL;
 
       if (match)
-        add_match (self, match);
+        add_exception (self, match, INF_NAMED_AS_ARGUMENT);
       if (i < MAX_READ_TASKS)
         add_task (self, task_values->pdata[i], i + 1);
     }
