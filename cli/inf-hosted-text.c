@@ -58,6 +58,9 @@ inf_hosted_text_print_jobs (InfDBusHost1 *host, gboolean is_suspended_only)
 
       if (!lease || lease->state >= INF_HOST_LEASE_STOPPED)
         continue;
+      /* An array is listed for a while after a batch, in case another one follows. */
+      if (lease->is_array && !(lease->hosts && lease->hosts[0]))
+        continue;
       if (lease->suspended_slots > 0 || !is_suspended_only)
         print_job (lease);
     }

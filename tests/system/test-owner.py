@@ -70,6 +70,14 @@ def a_pause_can_become_a_stop(grid):
     grid.type("infinity host resume", "elm")
 
 
+def a_pause_names_no_finished_array(grid):
+    grid.type("infinity run --name finished --host elm --array 1-2 echo {}")
+    await_value(lambda: any(lease["hosts"] for lease in grid.query("host leases", "elm") if lease["job-name"] == "finished-1"), False)
+    printed = grid.type("infinity host pause 2>&1; infinity host resume", "elm")
+    assert "finished" not in printed, printed
+    await_value(lambda: list_jobs(grid), {})
+
+
 def disconnecting_stops_frozen_jobs(grid):
     start(grid, "frozen")
     grid.type("infinity host pause; infinity disconnect --finish", "elm")
@@ -131,5 +139,5 @@ def leaving_clears_the_cache(grid):
 if __name__ == "__main__":
     os.environ.setdefault("INFINITY_TIMEOUT_SCALE", "0.1")
     run_cases({"owner": [load_suspends_others, low_memory_stops_frozen_jobs, a_pause_can_become_a_stop,
-                         disconnecting_stops_frozen_jobs, sharing_less_ends_slots, a_refused_node_waits,
-                         leaving_clears_the_cache]}, n_hosts=2)
+                         a_pause_names_no_finished_array, disconnecting_stops_frozen_jobs, sharing_less_ends_slots,
+                         a_refused_node_waits, leaving_clears_the_cache]}, n_hosts=2)
