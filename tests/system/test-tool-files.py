@@ -5,7 +5,6 @@ usage: test-tool-files.py BUILD-DIR [CASE…]"""
 
 import json
 import os
-import shutil
 import sys
 
 sys.dont_write_bytecode = True
@@ -119,7 +118,6 @@ def the_code_may_change_meanwhile(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    GIT_CASES = [the_commit_is_known, inputs_may_be_mounted, nested_repositories_have_their_own, other_queries_fail,
-                 nothing_else_leaves_or_returns, a_retry_sees_no_change]
-    run_cases({"git": GIT_CASES if shutil.which("git") else [],
+    run_cases({"git": [the_commit_is_known, inputs_may_be_mounted, nested_repositories_have_their_own, other_queries_fail,
+                       nothing_else_leaves_or_returns, a_retry_sees_no_change],
                "caches": [a_cache_needs_its_stamp, the_code_may_change_meanwhile]}, n_hosts=3, bare=True)
