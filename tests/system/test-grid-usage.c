@@ -130,13 +130,15 @@ test_failures_are_explained (void)
                       "infinity run -n 1 --slots 2 /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' "
                       ">errors 2>&1 || echo failed",
                       "failed\n");
-  /* Open MPI 4.1 sometimes loses its report of the abort, and logs an error in show_help.c. */
+  /* Open MPI 4.1 sometimes loses its report of the abort, and logs an error in show_help.c. A job's
+   * only rank either exits or is stopped first, so it ends with a warning or a failure. */
   grid_assert_prints (
       grid,
-      "abort () { infinity run --host $1 \"$mpi\" abort 0 >log 2>&1; echo $?\n"
-      "  grep -q -e \"$2 on fir called MPI_Abort\" -e show_help.c log || cat log; }\n"
-      "abort elm,fir ' rank 1' | tr 1-9 x; abort fir 'Warning: rank 0'",
-      "x\n0\n");
+      "abort () { infinity run --host $1 \"$mpi\" abort 0 >log 2>&1; }\n"
+      "says () { grep -q -e \"$1 on fir called MPI_Abort\" -e show_help.c log || cat log; }\n"
+      "abort elm,fir || echo failed; says ' rank 1'\n"
+      "if abort fir; then says 'Warning: rank 0'; else says ' rank 0'; fi",
+      "failed\n");
 }
 
 static void
