@@ -27,6 +27,8 @@ test('image', find_program('test-image.py'), args: meson.project_build_root(),
   depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, task_programs,
     task_forms])
 
-# This tests the output of `./dev package --stick`, and is skipped without it.
+# This tests the output of `./dev package --stick`, and is skipped without it. It runs alone, because
+# an emulated machine without a core of its own misses the deadlines of its leases.
 test('stick', find_program('test-stick.py'), args: meson.project_build_root(),
-  suite: 'slow', protocol: 'tap', env: test_env, timeout: 5400, depends: demo_programs)
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 5400, depends: demo_programs,
+  is_parallel: false, priority: -1)
