@@ -107,6 +107,7 @@ def linked_folder_has_no_private_files(grid):
     expect(grid.type(f"{RUN} --each 'runs/*' ./list {{}} | sort -u"), "runs/1/own\n")
     expect(grid.type(f"{RUN} --each 'runs/*' ./list {{}} runs/* | sort -u"), "runs/1/own\n")
     expect(grid.type(f"{RUN} --input . --input runs/2 ./list runs/2"), "")
+    expect_message(grid, "infinity run --no-software ./list runs/2", "Skipped data/token, which the job names")
     expect_message(grid, "infinity run --with ./runs/2 ./list", f"links to '{grid.folder}/data", REFUSED)
 
 

@@ -24,6 +24,7 @@ struct _InfInputNames
   GHashTable *paths;       /* a path on the command line, or a parent → InfNaming */
   GPtrArray *mentions;     /* InfMention */
   GHashTable *mentioned;   /* a path among those, or a parent → its highest InfNaming */
+  GHashTable *linked;      /* the real paths of the folders that arguments name through links */
   GHashTable *scripts;     /* the paths that were read */
   gboolean ignores_modes;  /* the user's files are all owner-only, as with umask 077 */
   gboolean ignores_number; /* of an array's tasks, as far as the texts read so far show */
@@ -45,6 +46,7 @@ inf_input_names_free (InfInputNames *self)
   g_hash_table_unref (self->paths);
   g_ptr_array_unref (self->mentions);
   g_hash_table_unref (self->mentioned);
+  g_hash_table_unref (self->linked);
   g_hash_table_unref (self->scripts);
   g_free (self);
 }
@@ -80,7 +82,9 @@ inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *p
   /* Scripts say "." and ".." for many reasons. */
   if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), folder))
     return FALSE;
-  return naming != INF_NAMED_NOWHERE && strrchr (path, '/')[1] != '.';
+  g_autofree char *real = inf_path_resolve (folder);
+  gboolean is_named = naming != INF_NAMED_NOWHERE || g_hash_table_contains (self->linked, real);
+  return is_named && strrchr (path, '/')[1] != '.';
 }
 
 /* Returns: whether the job is an array of numbers, but neither its command nor a script that was
@@ -170,7 +174,10 @@ add_exception (InfInputNames *self, const char *path, InfNaming naming)
 
   if (naming == INF_NAMED_AS_ARGUMENT && g_file_test (path, G_FILE_TEST_IS_DIR)
       && !inf_mention_is_direct (&(InfMention){ (char *)path }, self->spec, self->findings))
-    naming = INF_NAMED_IN_TEXT;
+    {
+      naming = INF_NAMED_IN_TEXT;
+      g_hash_table_add (self->linked, inf_path_resolve (path));
+    }
   if (g_file_test (path, G_FILE_TEST_EXISTS) && !(top && inf_path_is_within (top, path)))
     raise_naming (self->paths, path, naming, INF_NAMED_AS_PARENT);
 }
@@ -332,6 +339,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->linked = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->ignores_number = task_values && task_values->len > 1 && !spec->each && !spec->each_line;
 
