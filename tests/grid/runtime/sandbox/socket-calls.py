@@ -165,11 +165,12 @@ def test_peek_returns_a_part_after_a_timeout():
         assert connection.recv(1) == b"a"
 
 
-def test_frequent_signals_repeat_no_call():
+def test_signals_repeat_no_call():
     signal.signal(signal.SIGALRM, lambda *_: None)
     signal.siginterrupt(signal.SIGALRM, False)
-    signal.setitimer(signal.ITIMER_REAL, 0.002, 0.002)
-    for _ in range(50):
+    # With a periodic timer, a slow machine could restart the same call forever.
+    for delay_us in range(20, 2000, 40):
+        signal.setitimer(signal.ITIMER_REAL, delay_us / 1e6)
         with socket.create_server(("127.0.0.1", 0)) as local, connect(local.getsockname()):
             local.accept()
     signal.setitimer(signal.ITIMER_REAL, 0)
@@ -208,10 +209,10 @@ def test_unix_paths_and_interfaces_are_the_jobs():
     assert (socket.if_nametoindex("job0"), "job0") in socket.if_nameindex()
 
 
-faulthandler.dump_traceback_later(120, exit=True)
 listener = socket.create_server(TARGET) if IS_SERVER else None
 for name, test in list(globals().items()):
     if name.startswith("test_"):
+        faulthandler.dump_traceback_later(120, exit=True)
         test()
         exchange(pair(), name)
 print("passed")
