@@ -103,7 +103,7 @@ test_file_isolation (void)
                     "/home/owner/secret", "read", "/home/owner/infinity", "read",
                     "/home/owner/infinity/identity", "read", "/home/owner/infinity/settings.ini",
                     "read", source, "read", "/etc/shadow", "read", "/tmp/of-the-owner", "read",
-                    "/run", "read", "/var", "read", "/proc/1/root/home/owner/infinity", "write",
+                    "/run", "read", "/var/log", "read", "/proc/1/root/home/owner/infinity", "write",
                     "/x", "write", "/usr/x", "write", "/etc/x", "write", "/app/x", "write",
                     "/dev/x", "write", "/proc/sys/kernel/hostname", "write", "/sys/x", "read",
                     "/dev/mem", "read", "/dev/kmsg", "write", "../x", "write", "mine", "read",
