@@ -71,8 +71,9 @@ def a_pause_can_become_a_stop(grid):
 
 
 def a_pause_names_no_finished_array(grid):
-    grid.type("infinity run --name finished --host elm --array 1-2 echo {}")
-    await_value(lambda: any(lease["hosts"] for lease in grid.query("host leases", "elm") if lease["job-name"] == "finished-1"), False)
+    grid.type("infinity run --wait --name finished --host elm --array 1-2 echo {}")
+    await_value(lambda: any(lease["hosts"] for lease in grid.query("host leases", "elm")
+                            if lease["job-name"] == "finished-1"), False)
     printed = grid.type("infinity host pause 2>&1; infinity host resume", "elm")
     assert "finished" not in printed, printed
     await_value(lambda: list_jobs(grid), {})
