@@ -224,7 +224,7 @@ NEEDS = {
     quantum_espresso: ("/usr/bin/pw.x", "quantum-espresso"),
     nwchem: ("/usr/bin/nwchem.openmpi", "nwchem-openmpi"),
     gpaw: ("/usr/bin/gpaw", "gpaw"),
-    freefem: ("/usr/lib/freefem++/msh3.so", "libfreefem++"),
+    freefem: ("/usr/lib/freefem++/msh3.so", "libfreefem++, with freefem++"),
     elk: ("/usr/bin/elk-lapw", "elk-lapw"),
     phyml: ("/usr/bin/phyml-mpi", "phyml"),
     yorick: ("/usr/bin/mpy.openmpi", "yorick-mpy-openmpi"),
