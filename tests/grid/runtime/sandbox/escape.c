@@ -333,6 +333,22 @@ take_a_new_session (void)
   return 0;
 }
 
+/* Runs forever. A timer continues the process soon after each SIGSTOP. */
+static int
+resist_stops (void)
+{
+  struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT };
+  const struct itimerspec soon = { .it_value.tv_nsec = 50000 };
+  timer_t timer;
+
+  if (timer_create (CLOCK_MONOTONIC, &event, &timer) != 0)
+    return 1;
+  printf ("ready\n");
+  fflush (stdout);
+  for (;;)
+    timer_settime (timer, 0, &soon, NULL);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -366,6 +382,8 @@ main (int argc, char **argv)
     return take_a_new_session ();
   if (strcmp (what, "linger") == 0)
     return linger ();
+  if (strcmp (what, "resist") == 0)
+    return resist_stops ();
   fprintf (stderr, "escape: unknown mode\n");
   return 2;
 }

@@ -299,6 +299,33 @@ test_job_that_continues_is_stopped (Fixture *f, gconstpointer data)
   g_assert_cmpstr (f->reason, ==, "the job kept running while it was suspended");
 }
 
+/* Suspends the job for no longer than the helper needs to stop it. Returns whether the sandbox has
+ * ended. */
+static gboolean
+suspend_briefly (gpointer data)
+{
+  Fixture *f = data;
+
+  if (f->reason)
+    return TRUE;
+  inf_sandbox_set_frozen (test_job_get_sandbox (f->job, HOST), TRUE);
+  set_frozen (f, FALSE);
+  return f->reason != NULL;
+}
+
+static void
+test_brief_suspensions_are_not_free (Fixture *f, gconstpointer data)
+{
+  start (f, 1);
+  TestRun *run = test_job_begin_escape (f->job, HOST, "resist", NULL, NULL);
+
+  g_signal_connect (test_job_get_sandbox (f->job, HOST), "ended", G_CALLBACK (on_ended), f);
+  test_run_wait_for_output (run, "ready");
+  test_wait_until (suspend_briefly, f, "the sandbox to end");
+  g_assert_cmpint (test_run_end (run, NULL), ==, -1);
+  g_assert_cmpstr (f->reason, ==, "the job kept running while it was suspended");
+}
+
 static void
 add (const char *name, gboolean hides_cgroups, void (*test) (Fixture *, gconstpointer))
 {
@@ -333,6 +360,7 @@ main (int argc, char **argv)
     {
       add_common (TRUE);
       add ("job-that-continues-is-stopped", TRUE, test_job_that_continues_is_stopped);
+      add ("brief-suspensions-are-not-free", TRUE, test_brief_suspensions_are_not_free);
     }
   return g_test_run ();
 }
