@@ -25,6 +25,7 @@ typedef struct
  * @superseded_journals: (element-type InfAppendJournal): theirs, in the same order
  * @link_targets: the set of real paths that a new link may lead to, because the job got or wrote
  *   them
+ * @missing_folders: the set of real paths that dangling links in the job's folders lead through
  * @writable: the set of job paths that were sent, or that are folders known to be from a job
  *
  * One export of one result. It has the state that all destination directories share.
@@ -42,6 +43,7 @@ typedef struct
   GPtrArray *superseded_journals;
   InfProvenance *provenance;
   GHashTable *link_targets;
+  GHashTable *missing_folders;
   GHashTable *writable;
   InfExportReport *report;
 } InfExportSession;
@@ -49,6 +51,9 @@ typedef struct
 InfExportSession *inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
                                            const InfExportRequest *request, GError **error);
 void inf_export_session_free (InfExportSession *self);
+
+void inf_export_session_scan_links (InfExportSession *self, const char *top);
+gboolean inf_export_session_could_redirect_links (const InfExportSession *self, const char *path);
 
 InfExportReport *inf_results_new_report (InfResults *results, const char *name, const char *to_dir);
 

@@ -333,7 +333,7 @@ create_folders (InfExportWriter *self, const InfExportItem *item, InfTree *deliv
     }
 }
 
-/* Creates the folders for @items, and records them and the files before any file appears. An
+/* Creates the folders for @items, and records them and the outputs before any appears. An
  * export that is repeated after a crash then finds its own folders. */
 static gboolean
 record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
@@ -345,6 +345,7 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
     {
       const InfExportItem *item = items->pdata[i];
       gboolean is_file = item->facts.kind == INF_ENTRY_FILE;
+      gboolean is_link = item->facts.kind == INF_ENTRY_LINK;
       gboolean is_written = item->decision.action == INF_EXPORT_ACTION_WRITE;
       gboolean is_appended = item->decision.action == INF_EXPORT_ACTION_APPEND;
 
@@ -352,7 +353,7 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
         list_created (self, item, created);
       if (is_written)
         create_folders (self, item, delivered);
-      if (is_file && is_written)
+      if ((is_file && is_written) || (is_link && inf_export_item_is_to_be_written (item)))
         inf_tree_add (delivered, &item->output.entry);
     }
   if (!inf_provenance_add_delivered (self->session->provenance, self->destination->real_directory,
@@ -381,11 +382,10 @@ static gboolean
 is_free_for (InfExportWriter *self, const InfExportItem *item, const char *path)
 {
   const InfDestination *destination = self->destination;
-
-  /* Older links may lead through a deleted folder that a job wrote to there. */
   g_autofree char *local_path = inf_destination_locate (destination, path);
+
   if (item->output.entry.kind == INF_ENTRY_LINK
-      && inf_provenance_has_path (self->session->provenance, local_path))
+      && inf_export_session_could_redirect_links (self->session, local_path))
     return FALSE;
   if (g_hash_table_contains (destination->planned, path))
     return FALSE;

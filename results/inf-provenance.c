@@ -14,19 +14,28 @@ struct _InfProvenance
   InfDb *db;
 };
 
-/* Each table has real paths, and the hashes of what was there:
+/* These tables have real paths, and the hashes of what was there:
  *
  *   delivered  the last file or folder that an export wrote
  *   created    the last version of a file that a job created, and that only jobs have changed
- *   appended   each version that consists only of what jobs appended */
+ *   appended   each version that consists only of what jobs appended
+ *
+ * These have no paths, because they must recognize outputs that the user has moved or copied:
+ *
+ *   replaced   the hashes that have left "delivered"
+ *   links      the targets of the links that exports wrote */
 static const char tables[]
     = "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
-      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;";
+      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
+      "CREATE TABLE replaced (hash BLOB PRIMARY KEY) WITHOUT ROWID;"
+      "CREATE TABLE links (target TEXT PRIMARY KEY) WITHOUT ROWID;";
 
 static const InfDbMigration migrations[] = {
   { "DROP TABLE outputs; DROP TABLE complete; DROP TABLE lists; DROP TABLE software;"
-    "DROP TABLE scratch;" },
+    "DROP TABLE scratch;"
+    "CREATE TABLE replaced (hash BLOB PRIMARY KEY) WITHOUT ROWID;"
+    "CREATE TABLE links (target TEXT PRIMARY KEY) WITHOUT ROWID;" },
   { NULL },
 };
 
@@ -90,21 +99,31 @@ identify (const char *path, InfObject *ret_object)
 }
 
 static gboolean
+insert_entry (InfProvenance *self, const char *directory, const InfTreeEntry *entry, GError **error)
+{
+  g_autofree char *path = g_build_filename (directory, entry->path, NULL);
+  InfObject object = entry->object;
+
+  if (entry->kind == INF_ENTRY_LINK)
+    return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO links VALUES (?)",
+                           INF_DB_TEXT (entry->target));
+  if (entry->kind == INF_ENTRY_DIRECTORY && !identify (path, &object))
+    return TRUE;
+  if (!inf_db_execute (self->db, error,
+                       "INSERT OR IGNORE INTO replaced SELECT hash FROM delivered WHERE path = ?",
+                       INF_DB_TEXT (path)))
+    return FALSE;
+  return inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
+                         INF_DB_TEXT (path), INF_DB_ID (object.id));
+}
+
+static gboolean
 insert_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
                   GError **error)
 {
   for (guint i = 0; i < entries->len; i++)
-    {
-      const InfTreeEntry *entry = entries->pdata[i];
-      g_autofree char *path = g_build_filename (directory, entry->path, NULL);
-      InfObject object = entry->object;
-
-      if (entry->kind != INF_ENTRY_FILE && !identify (path, &object))
-        continue;
-      if (!inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
-                           INF_DB_TEXT (path), INF_DB_ID (object.id)))
-        return FALSE;
-    }
+    if (!insert_entry (self, directory, entries->pdata[i], error))
+      return FALSE;
   return TRUE;
 }
 
@@ -123,8 +142,8 @@ insert_created (InfProvenance *self, const char *directory, const InfTree *files
   return TRUE;
 }
 
-/* Records that an export has written the files and created the folders @entries in @directory,
- * which has no symbolic links. @created (nullable) is for inf_provenance_is_created(). */
+/* Records that an export has written the files and links, and created the folders, @entries in the
+ * real path @directory. @created (nullable) is for inf_provenance_is_created(). */
 gboolean
 inf_provenance_add_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
                               const InfTree *created, GError **error)
@@ -165,7 +184,7 @@ inf_provenance_has_path (InfProvenance *self, const char *path)
   return inf_db_next (&query);
 }
 
-/* Returns: whether the file @path has the content that an export last wrote to any path. Reads the
+/* Returns: whether the file @path has content that an export ever wrote to any path. Reads the
  *   whole record */
 gboolean
 inf_provenance_has_content (InfProvenance *self, const char *path)
@@ -176,7 +195,23 @@ inf_provenance_has_content (InfProvenance *self, const char *path)
     return FALSE;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   g_auto (InfDbQuery) query = inf_db_query (
-      self->db, NULL, "SELECT 1 FROM delivered WHERE hash = ?", INF_DB_ID (found.id));
+      self->db, NULL,
+      "SELECT 1 FROM replaced WHERE hash = ?1 UNION ALL SELECT 1 FROM delivered WHERE hash = ?1",
+      INF_DB_ID (found.id));
+  return inf_db_next (&query);
+}
+
+/* Returns: whether @path is a link with the same target as one that an export ever wrote */
+gboolean
+inf_provenance_has_link (InfProvenance *self, const char *path)
+{
+  g_autofree char *target = g_file_read_link (path, NULL);
+
+  if (!self || !target)
+    return FALSE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  g_auto (InfDbQuery) query
+      = inf_db_query (self->db, NULL, "SELECT 1 FROM links WHERE target = ?", INF_DB_TEXT (target));
   return inf_db_next (&query);
 }
 

@@ -140,9 +140,7 @@ has_known_target (Export *export, const InfExportItem *link)
   g_autofree char *real = realpath (target, NULL);
   if (!real)
     return FALSE;
-  /* Older links may lead through a deleted folder that a job wrote to at the link's path. They
-   * would now lead to any file in the target, which can become a folder later. */
-  if (inf_provenance_has_path (session->provenance, local_path))
+  if (inf_export_session_could_redirect_links (session, local_path))
     return FALSE;
   if (g_hash_table_contains (session->link_targets, real))
     return TRUE;
@@ -187,6 +185,47 @@ allow_links_to_inputs (InfExportSession *session, InfExportPlan *plan)
 
       if (path)
         g_hash_table_add (session->link_targets, path);
+    }
+}
+
+static gboolean
+has_links (const InfTree *outputs)
+{
+  for (guint i = 0; i < outputs->len; i++)
+    if (inf_tree_get (outputs, i)->kind == INF_ENTRY_LINK)
+      return TRUE;
+  return FALSE;
+}
+
+static gboolean
+links_to_sent_folder (InfExportSession *session, InfExportPlan *plan)
+{
+  for (char **input = session->manifest.linked_inputs; *input; input++)
+    {
+      g_autofree char *path = inf_export_plan_locate (plan, *input);
+
+      if (path && g_file_test (path, G_FILE_TEST_IS_DIR))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Scans the job's folders for dangling links. That can be slow, and only a new link to a sent
+ * folder can make them lead to an unsent file. */
+static void
+scan_older_links (InfExportSession *session, InfExportPlan *plan)
+{
+  const GPtrArray *folders = session->manifest.folders;
+
+  if (!session->report->is_project || !links_to_sent_folder (session, plan))
+    return;
+  for (guint i = 0; i < folders->len; i++)
+    {
+      const InfResultFolder *folder = folders->pdata[i];
+      g_autofree char *top = inf_export_plan_locate (plan, folder->job_path);
+
+      if (top)
+        inf_export_session_scan_links (session, top);
     }
 }
 
@@ -314,8 +353,12 @@ run_exports (InfExportSession *session, InfExportPlan *plan, GError **error)
         fail_export (export);
     }
 
-  allow_links_to_inputs (session, plan);
-  export_all_links (exports);
+  if (has_links (session->manifest.outputs))
+    {
+      allow_links_to_inputs (session, plan);
+      scan_older_links (session, plan);
+      export_all_links (exports);
+    }
   for (guint i = 0; i < exports->len; i++)
     finish_export (exports->pdata[i]);
   return TRUE;

@@ -97,6 +97,42 @@ def link_through_a_deleted_file(grid):
     expect(grid.type("test -L other; test -L own.beside-3.2; cat other 2>&- || true"), "")
 
 
+def link_in_a_renamed_project(grid):
+    """Likewise if no job has written to the folder under its present name, or if it was a link."""
+    grid.type("mkdir -p old/data; touch old/data/x; echo out >old/.infinityignore")
+    write_private(grid, "old/data/token")
+    as_host(grid, "mkdir -p d/a e out; touch d/a/token e/token; ln -s ../d/a/token out/first\n"
+                  "ln -s e latest; ln -s latest/token second", folder="old")
+    grid.type("rm -r old/d old/latest; mv old new")
+    as_host(grid, "mkdir d; ln -s ../data d/a; ln -s data latest; ln -s data other", folder="new")
+    expect(grid.type("cd new; test -L out/first; test -L second; test -e other/x; cat out/first second 2>&- || true"), "")
+
+
+def second_run_restores_its_links(grid):
+    make_project(grid)
+    code = "mkdir -p out/run; echo 1 >out/run/r; ln -sfn run out/latest; ln -sfn out/latest/r top"
+    as_host(grid, code)
+    grid.type("rm -r out")
+    as_host(grid, code)
+    expect(grid.type("cat top"), "1\n")
+
+
+def absolute_link_as_input(grid):
+    """A link into another folder arrives with an absolute target. A job without that folder redirects it."""
+    grid.type("mkdir -p p/conf data; touch p/.infinityignore p/conf/x data/x")
+    write_private(grid, "p/conf/token")
+    as_host(grid, "mkdir e; echo 1 >e/token; ln -s e latest; ln -s ../p/latest/token ../data/answer", "-i ../data", "p")
+    expect(grid.type(f"cd p; {RUN} -i ../data/answer /bin/cat ../data/answer"), "1\n")
+    grid.type("rm p/latest")
+    as_host(grid, "ln -s conf latest", folder="p")
+    for options in "", "--no-project":
+        expect_message(grid, f"cd p; {RUN} {options} -i ../data/answer /bin/true",
+                       f"links to '{grid.folder}/p/conf/token", REFUSED)
+    # The user's own link is followed.
+    expect(grid.type(f"cd p; ln -s $PWD/conf/token ../data/own; {RUN} -i ../data/own /bin/sh -c 'cat ../data/o*'"),
+           "SECRET\n")
+
+
 def linked_folder_has_no_private_files(grid):
     make_project(grid)
     grid.write("data/x", "")
@@ -118,6 +154,13 @@ def linked_input_is_no_software(grid):
     for link in "./best", "../data/runs/best":
         expect_message(grid, f"cd p; infinity run --input ../data --with {link} /bin/true",
                        f"links to '{grid.folder}/data/conf", REFUSED)
+    # Likewise in a folder that only an earlier job got, unless the link is the user's own.
+    grid.type("mkdir data/conf/lib; ln -s runs data/own")
+    as_host(grid, "ln -s conf ../data/best", "--input ../data", folder="p")
+    preview = "cd p; infinity run --dry-run"
+    for link in "../data/best", "../data/best/lib":
+        expect_message(grid, f"{preview} --with {link} /bin/true", f"links to '{grid.folder}/data/conf", REFUSED)
+    grid.type(f"{preview} --with ../data/own --with ../data/best --with ../data/conf /bin/true")
 
 
 def list_behind_a_link(grid):
@@ -242,6 +285,10 @@ def selected_folder_runs_no_output(grid):
     assert "/home/owner/private" not in grid.type(preview)
     preview = preview.replace("/src", "/lib")
     assert "/home/owner/private" not in grid.type(f"mv src lib; sed -i s,/src/,/lib/, next; {preview}")
+    # The old path gets another program, so only the moved copy has the first one.
+    as_host(grid, "mkdir src; cp /bin/true src/python3")
+    grid.type("cmp /bin/true src/python3")
+    assert "/home/owner/private" not in grid.type(preview)
     # The user's own program there is run.
     assert "/home/owner/private" in grid.type(f"echo mine >>lib/python3; {preview}")
 
@@ -269,7 +316,8 @@ def question_has_short_reasons(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
-                       link_through_a_deleted_file, linked_folder_has_no_private_files, linked_input_is_no_software,
+                       link_through_a_deleted_file, link_in_a_renamed_project, second_run_restores_its_links,
+                       absolute_link_as_input, linked_folder_has_no_private_files, linked_input_is_no_software,
                        program_links_to_a_private_script, directives_write_no_environment,
                        directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
                        directives_choose_no_destination, directives_rename_onto_no_file,

@@ -23,7 +23,8 @@
  *   3. the other named paths, unless the software has them;
  *   4. the files in all those inputs, and the targets of their links.
  *
- * A path that needs approval and lacks it is only listed. Who wrote a name never matters. */
+ * A path that needs approval and lacks it is only listed. Who wrote a name never matters, except
+ * that --input and --with refuse more links if a job has returned them. */
 
 #define MAX_DETECTIONS 8
 #define MAX_SCRIPTS 256
@@ -40,10 +41,11 @@ typedef struct
   InfJobFindings *findings;
   InfInputNames *names;
   InfApprovals *approvals;
-  InfSoftware *software;  /* NULL before detection, or if the job has none */
-  GPtrArray *real_inputs; /* of the spec's own inputs */
-  GPtrArray *chosen;      /* ends with NULL; findings->chosen_inputs borrows its items */
-  GPtrArray *aliases;     /* the named paths that lead to inputs through links */
+  InfProvenance *provenance; /* nullable */
+  InfSoftware *software;     /* NULL before detection, or if the job has none */
+  GPtrArray *real_inputs;    /* of the spec's own inputs */
+  GPtrArray *chosen;         /* ends with NULL; findings->chosen_inputs borrows its items */
+  GPtrArray *aliases;        /* the named paths that lead to inputs through links */
   GPtrArray *offers;
   GHashTable *offered; /* the set of their paths */
   guint n_scripts;
@@ -432,14 +434,16 @@ check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
   return TRUE;
 }
 
-/* Returns: whether @link is a relative link, and leads to something that its own folder would be
- *   sent without */
+/* Returns: whether a job may have returned @link, and it leads to something that its own folder
+ *   would be sent without */
 static gboolean
 leaves_its_folder (const Chooser *self, const char *link)
 {
   g_autofree char *target = g_file_read_link (link, NULL);
 
-  if (!target || g_path_is_absolute (target))
+  if (!target)
+    return FALSE;
+  if (g_path_is_absolute (target) && !inf_provenance_has_link (self->provenance, link))
     return FALSE;
   g_autofree char *folder = g_path_get_dirname (link);
   g_autofree char *real_folder = inf_path_resolve (folder);
@@ -498,7 +502,8 @@ refuse_link (const char *path, const char *real, const char *option, GError **er
                         shown, option);
 }
 
-/* A host can return a relative link that leads to a private file once the user has moved it. */
+/* A host can return a link that leads to a private file once the user has moved it, or once
+ * something on its way has been replaced. */
 static gboolean
 check_link (const Chooser *self, const char *path, const char *option, GError **error)
 {
@@ -522,19 +527,38 @@ is_in_job_folders (const Chooser *self, const char *real)
   return inf_path_is_within (real, project);
 }
 
-/* Software is sent with its hidden and ignored files, so a link among the inputs matters too. */
+/* Returns: whether @path or a parent of it is a link that a job has returned */
+static gboolean
+has_returned_link (const Chooser *self, const char *path)
+{
+  g_autofree char *link = g_strdup (path);
+
+  while (!leads_to_own_folder (self->spec, link))
+    {
+      if (inf_provenance_has_link (self->provenance, link))
+        return TRUE;
+      inf_set_string (&link, g_path_get_dirname (link));
+    }
+  return FALSE;
+}
+
+/* Software is sent with its hidden and ignored files, so a link that stays in its folder matters
+ * too. Among the inputs, it may also be from another node's job. */
 static gboolean
 check_software_link (const Chooser *self, char *path, GError **error)
 {
   g_autofree char *real = inf_path_resolve (path);
   g_autofree char *parent = g_path_get_dirname (path);
   g_autofree char *real_parent = inf_path_resolve (parent);
-  gboolean may_be_output = is_in_job_folders (self, real) && is_in_job_folders (self, real_parent);
+  gboolean is_among_inputs
+      = is_in_job_folders (self, real) && is_in_job_folders (self, real_parent);
+  gboolean is_direct
+      = inf_mention_is_direct (&(InfMention){ .path = path }, self->spec, self->findings);
+  gboolean may_be_output = (is_among_inputs && !is_direct) || has_returned_link (self, path);
 
   if (!check_link (self, path, "--with", error))
     return FALSE;
   if (!may_be_output || !g_file_test (real, G_FILE_TEST_IS_DIR)
-      || inf_mention_is_direct (&(InfMention){ .path = path }, self->spec, self->findings)
       || g_strv_contains ((const char *const *)self->spec->with, real))
     return TRUE;
   return refuse_link (path, real, "--with", error);
@@ -558,11 +582,13 @@ check_links (const Chooser *self, GError **error)
 
 static void
 chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
-              const char *state_dir, const GPtrArray *task_values)
+              const InfJobContext *context, const GPtrArray *task_values)
 {
   self->spec = spec;
   self->findings = findings;
-  self->approvals = inf_approvals_load (state_dir, inf_job_spec_get_project_dir (spec));
+  self->approvals = inf_approvals_load (context->state_dir, inf_job_spec_get_project_dir (spec));
+  if (context->software_finder)
+    self->provenance = inf_software_finder_get_provenance (context->software_finder);
   self->real_inputs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->chosen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->aliases = g_ptr_array_new_with_free_func (g_free);
@@ -634,7 +660,7 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
     task_values = g_ptr_array_ref (old_matches);
   else if (!list_task_values (spec, &task_values, error))
     return NULL;
-  chooser_init (&self, spec, findings, context->state_dir, task_values);
+  chooser_init (&self, spec, findings, context, task_values);
   if (!check_links (&self, error))
     return NULL;
   offer_project (&self);
@@ -783,7 +809,7 @@ inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
 
   if (!list_task_values (spec, &task_values, error))
     return FALSE;
-  chooser_init (&self, spec, findings, context->state_dir, task_values);
+  chooser_init (&self, spec, findings, context, task_values);
   consider_mentions (&self, TRUE);
 
   const InfScanRequest request = describe_scan (&self, task_values);
