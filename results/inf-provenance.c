@@ -201,13 +201,11 @@ inf_provenance_has_content (InfProvenance *self, const char *path)
   return inf_db_next (&query);
 }
 
-/* Returns: whether @path is a link with the same target as one that an export ever wrote */
+/* Returns: whether an export ever wrote a link with this @target */
 gboolean
-inf_provenance_has_link (InfProvenance *self, const char *path)
+inf_provenance_has_link (InfProvenance *self, const char *target)
 {
-  g_autofree char *target = g_file_read_link (path, NULL);
-
-  if (!self || !target)
+  if (!self)
     return FALSE;
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   g_auto (InfDbQuery) query

@@ -133,6 +133,21 @@ def absolute_link_as_input(grid):
            "SECRET\n")
 
 
+def path_through_a_returned_link(grid):
+    """The link is in a folder that only the earlier job got."""
+    grid.type("mkdir -p p data/conf; touch p/.infinityignore data/conf/x")
+    write_private(grid, "data/conf/token")
+    grid.script("data/conf/tool", "echo SECRET")
+    grid.type("chmod 700 data/conf/tool; ln -s $PWD/data/best/token own; ln -s $PWD/data/conf mine")
+    as_host(grid, "ln -s conf ../data/best", "-i ../data", "p")
+    token = "../data/best/token"
+    for arguments in (f"/bin/cat {token}", "--each '../data/best/t*' /bin/cat", f"--each-line {token} /bin/echo",
+                      f"-i {token}=n /bin/cat n", "-i ../own=n /bin/cat n", "../data/best/tool"):
+        expect_message(grid, f"cd p; {RUN} {arguments}", "data/", REFUSED)
+    expect_message(grid, f"cd p; infinity run --with {token} /bin/true", "links to", REFUSED)
+    expect(grid.type(f"cd p; {RUN} -i ../data/best/x /bin/true; {RUN} /bin/cat ../mine/token"), "SECRET\n")
+
+
 def linked_folder_has_no_private_files(grid):
     make_project(grid)
     grid.write("data/x", "")
@@ -317,8 +332,8 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [deleted_argument, argument_with_a_placeholder, link_through_a_deleted_folder, list_behind_a_link,
                        link_through_a_deleted_file, link_in_a_renamed_project, second_run_restores_its_links,
-                       absolute_link_as_input, linked_folder_has_no_private_files, linked_input_is_no_software,
-                       program_links_to_a_private_script, directives_write_no_environment,
+                       absolute_link_as_input, path_through_a_returned_link, linked_folder_has_no_private_files,
+                       linked_input_is_no_software, program_links_to_a_private_script, directives_write_no_environment,
                        directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
                        directives_choose_no_destination, directives_rename_onto_no_file,
                        directives_name_no_general_folder, arguments_run_nothing, selected_folder_runs_no_output,

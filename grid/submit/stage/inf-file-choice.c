@@ -23,8 +23,8 @@
  *   3. the other named paths, unless the software has them;
  *   4. the files in all those inputs, and the targets of their links.
  *
- * A path that needs approval and lacks it is only listed. Who wrote a name never matters, except
- * that --input and --with refuse more links if a job has returned them. */
+ * A path that needs approval and lacks it is only listed. Who wrote a name never matters, but a
+ * path through a link that a job has returned is no consent to send its target. */
 
 #define MAX_DETECTIONS 8
 #define MAX_SCRIPTS 256
@@ -209,7 +209,7 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
       || !inf_mention_may_be_offered (mention, real, spec, self->findings))
     return FALSE;
   gboolean is_nearby = inf_path_is_within (real, inf_job_spec_get_working_dir (spec));
-  if (inf_mention_is_sent_unasked (mention, real, spec, self->findings, self->names))
+  if (inf_mention_is_sent_unasked (mention, real, spec, self->names))
     {
       if (is_final || is_nearby)
         choose (self, real);
@@ -302,8 +302,7 @@ decide_link (const char *link, const char *real, InfLinkUse use, gpointer user_d
   Chooser *self = user_data;
   const InfMention mention = { (char *)real, INF_NAMED_BY_LINK, (char *)link };
 
-  if (use == INF_LINK_COPIED
-      && inf_mention_is_direct (&(InfMention){ (char *)link }, self->spec, self->findings))
+  if (use == INF_LINK_COPIED && inf_input_names_is_direct (self->names, link))
     return TRUE;
   if (is_input (self, real) || is_program (self, real) || is_software (self, &mention, real))
     return TRUE;
@@ -434,44 +433,54 @@ check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
   return TRUE;
 }
 
-/* Returns: whether a job may have returned @link, and it leads to something that its own folder
- *   would be sent without */
+/* Returns: whether @real is outside the folder of @link, or that folder would be sent without it */
 static gboolean
-leaves_its_folder (const Chooser *self, const char *link)
+leaves_its_folder (const Chooser *self, const char *link, const char *real)
 {
-  g_autofree char *target = g_file_read_link (link, NULL);
-
-  if (!target)
-    return FALSE;
-  if (g_path_is_absolute (target) && !inf_provenance_has_link (self->provenance, link))
-    return FALSE;
   g_autofree char *folder = g_path_get_dirname (link);
   g_autofree char *real_folder = inf_path_resolve (folder);
-  g_autofree char *real = inf_path_resolve (link);
+
   return !find_root (self, (char *[]){ real_folder, NULL }, real) && !inf_path_is_in_system (real);
 }
 
-/* The user's shell reaches the job's folder and the home directory, whatever links lead there. */
+/* Any relative link counts, because the job of another node may have returned it.
+ *
+ * Returns: whether @path or a parent of it is a relative link that leaves_its_folder() */
 static gboolean
-leads_to_own_folder (const InfJobSpec *spec, const char *path)
-{
-  return inf_path_is_within (inf_job_spec_get_working_dir (spec), path)
-         || inf_path_is_within (spec->home_dir ?: g_get_home_dir (), path);
-}
-
-/* Returns: (transfer full) (nullable): @path or the parent of it that leaves_its_folder() */
-static char *
-find_leaving_link (const Chooser *self, const char *path)
+leaves_by_relative_link (const Chooser *self, const char *path)
 {
   g_autofree char *link = g_strdup (path);
 
-  while (!leads_to_own_folder (self->spec, link))
+  while (!inf_input_names_leads_to_own_folder (self->names, link))
     {
-      if (leaves_its_folder (self, link))
-        return g_steal_pointer (&link);
+      g_autofree char *target = g_file_read_link (link, NULL);
+      g_autofree char *real = inf_path_resolve (link);
+
+      if (target && !g_path_is_absolute (target) && leaves_its_folder (self, link, real))
+        return TRUE;
       inf_set_string (&link, g_path_get_dirname (link));
     }
-  return NULL;
+  return FALSE;
+}
+
+/* Returns: whether @path leads through a returned link, and then leaves_its_folder() to something
+ *   other than an output file */
+static gboolean
+leaves_by_returned_link (const Chooser *self, const char *path)
+{
+  g_autofree char *link = inf_input_names_find_returned_link (self->names, path);
+  g_autofree char *real = inf_path_resolve (path);
+
+  if (!link || !leaves_its_folder (self, link, real))
+    return FALSE;
+  return g_file_test (real, G_FILE_TEST_IS_DIR)
+         || !inf_provenance_is_delivered (self->provenance, real);
+}
+
+static gboolean
+has_leaving_link (const Chooser *self, const char *path)
+{
+  return leaves_by_relative_link (self, path) || leaves_by_returned_link (self, path);
 }
 
 /* Returns: whether an input without such a link has @real */
@@ -483,10 +492,7 @@ is_direct_input (const Chooser *self, const char *real)
       const InfJobInput *input = self->spec->inputs->pdata[i];
       char *roots[] = { self->real_inputs->pdata[i], NULL };
 
-      if (!find_root (self, roots, real))
-        continue;
-      g_autofree char *link = find_leaving_link (self, input->path);
-      if (!link)
+      if (find_root (self, roots, real) && !has_leaving_link (self, input->path))
         return TRUE;
     }
   return FALSE;
@@ -502,18 +508,31 @@ refuse_link (const char *path, const char *real, const char *option, GError **er
                         shown, option);
 }
 
-/* A host can return a link that leads to a private file once the user has moved it, or once
- * something on its way has been replaced. */
+/* A host can return a link through which @path leads to a private file, at once or after the user
+ * has moved something. A missing path is reported when it is read. */
 static gboolean
 check_link (const Chooser *self, const char *path, const char *option, GError **error)
 {
-  g_autofree char *link = find_leaving_link (self, path);
-  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *real = realpath (path, NULL);
 
-  if (!link || is_direct_input (self, real)
+  if (!real || !has_leaving_link (self, path) || is_direct_input (self, real)
       || g_strv_contains ((const char *const *)self->spec->with, real))
     return TRUE;
   return refuse_link (path, real, option, error);
+}
+
+/* Installed programs are often links to other folders, so only a private file is refused. */
+static gboolean
+check_program_link (const Chooser *self, const char *program, GError **error)
+{
+  struct stat info;
+
+  if (!inf_job_spec_is_local_program (self->spec, program) || stat (program, &info) != 0)
+    return TRUE;
+  if (!inf_input_names_has_secret_mode (self->names, &info)
+      || !leaves_by_returned_link (self, program))
+    return TRUE;
+  return check_link (self, program, "--input", error);
 }
 
 static gboolean
@@ -527,21 +546,6 @@ is_in_job_folders (const Chooser *self, const char *real)
   return inf_path_is_within (real, project);
 }
 
-/* Returns: whether @path or a parent of it is a link that a job has returned */
-static gboolean
-has_returned_link (const Chooser *self, const char *path)
-{
-  g_autofree char *link = g_strdup (path);
-
-  while (!leads_to_own_folder (self->spec, link))
-    {
-      if (inf_provenance_has_link (self->provenance, link))
-        return TRUE;
-      inf_set_string (&link, g_path_get_dirname (link));
-    }
-  return FALSE;
-}
-
 /* Software is sent with its hidden and ignored files, so a link that stays in its folder matters
  * too. Among the inputs, it may also be from another node's job. */
 static gboolean
@@ -552,9 +556,9 @@ check_software_link (const Chooser *self, char *path, GError **error)
   g_autofree char *real_parent = inf_path_resolve (parent);
   gboolean is_among_inputs
       = is_in_job_folders (self, real) && is_in_job_folders (self, real_parent);
-  gboolean is_direct
-      = inf_mention_is_direct (&(InfMention){ .path = path }, self->spec, self->findings);
-  gboolean may_be_output = (is_among_inputs && !is_direct) || has_returned_link (self, path);
+  g_autofree char *returned = inf_input_names_find_returned_link (self->names, path);
+  gboolean may_be_output
+      = returned || (is_among_inputs && !inf_input_names_is_direct (self->names, path));
 
   if (!check_link (self, path, "--with", error))
     return FALSE;
@@ -574,6 +578,9 @@ check_links (const Chooser *self, GError **error)
       if (!check_link (self, input->path, "--input", error))
         return FALSE;
     }
+  for (guint i = 0; i <= self->spec->commands->len; i++)
+    if (!check_program_link (self, inf_job_spec_get_program (self->spec, i), error))
+      return FALSE;
   for (char **path = self->spec->with; *path; path++)
     if (g_path_is_absolute (*path) && !check_software_link (self, *path, error))
       return FALSE;
@@ -603,7 +610,7 @@ chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
   inf_set_strv (&findings->chosen_software, inf_job_spec_may_ask (spec)
                                                 ? g_strdupv (self->approvals->software)
                                                 : g_new0 (char *, 1));
-  self->names = inf_input_names_new (spec, findings, task_values);
+  self->names = inf_input_names_new (spec, findings, self->provenance, task_values);
 }
 
 static gboolean

@@ -1,7 +1,7 @@
 #include "grid/submit/stage/inf-input-names.h"
 
+#include "common/inf-symlink.h"
 #include "grid/detect/inf-script-scan.h"
-#include "grid/submit/stage/inf-offer-rules.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -21,13 +21,14 @@ struct _InfInputNames
 {
   const InfJobSpec *spec;
   const InfJobFindings *findings;
-  GHashTable *paths;       /* a path on the command line, or a parent → InfNaming */
-  GPtrArray *mentions;     /* InfMention */
-  GHashTable *mentioned;   /* a path among those, or a parent → its highest InfNaming */
-  GHashTable *linked;      /* the real paths of the folders that arguments name through links */
-  GHashTable *scripts;     /* the paths that were read */
-  gboolean ignores_modes;  /* the user's files are all owner-only, as with umask 077 */
-  gboolean ignores_number; /* of an array's tasks, as far as the texts read so far show */
+  InfProvenance *provenance; /* nullable */
+  GHashTable *paths;         /* a path on the command line, or a parent → InfNaming */
+  GPtrArray *mentions;       /* InfMention */
+  GHashTable *mentioned;     /* a path among those, or a parent → its highest InfNaming */
+  GHashTable *linked;        /* the real paths of the folders that arguments name through links */
+  GHashTable *scripts;       /* the paths that were read */
+  gboolean ignores_modes;    /* the user's files are all owner-only, as with umask 077 */
+  gboolean ignores_number;   /* of an array's tasks, as far as the texts read so far show */
 };
 
 static void
@@ -120,6 +121,73 @@ inf_input_names_is_record (const InfInputNames *self, const char *path, gboolean
   return inf_workflow_file_classify (job_path, FALSE) == kind;
 }
 
+/* The user's shell reaches the job's folder and the home directory, whatever links lead there. */
+gboolean
+inf_input_names_leads_to_own_folder (const InfInputNames *self, const char *path)
+{
+  return inf_path_is_within (inf_job_spec_get_working_dir (self->spec), path)
+         || inf_path_is_within (self->spec->home_dir ?: g_get_home_dir (), path);
+}
+
+typedef struct
+{
+  const InfInputNames *names;
+  char *target;   /* of the last link that was read */
+  char *returned; /* the first link from a job, or NULL */
+} LinkSearch;
+
+/* See #InfReadLinkFunc. */
+static const char *
+read_link (const char *path, gboolean is_parent, gpointer user_data)
+{
+  LinkSearch *search = user_data;
+  const InfInputNames *names = search->names;
+
+  inf_set_string (&search->target, g_file_read_link (path, NULL));
+  if (search->target && !search->returned && !inf_input_names_leads_to_own_folder (names, path)
+      && inf_provenance_has_link (names->provenance, search->target))
+    search->returned = g_strdup (path);
+  return search->target;
+}
+
+/* Returns: (transfer full) (nullable): the first link on the way to the absolute @path that a job
+ *   has returned. Its parents are no links */
+char *
+inf_input_names_find_returned_link (const InfInputNames *self, const char *path)
+{
+  LinkSearch search = { .names = self };
+
+  g_free (inf_symlink_resolve (path, read_link, &search, NULL));
+  g_free (search.target);
+  return search.returned;
+}
+
+/* Returns: whether @path leads through no link that a host could have made or matched */
+gboolean
+inf_input_names_is_direct (const InfInputNames *self, const char *path)
+{
+  g_autofree char *returned = inf_input_names_find_returned_link (self, path);
+  g_autofree char *part = g_strdup (path);
+
+  if (returned || g_file_test (path, G_FILE_TEST_IS_SYMLINK))
+    return FALSE;
+  while (!g_str_equal (part, "/"))
+    {
+      g_autofree char *parent = g_path_get_dirname (part);
+
+      if (g_file_test (part, G_FILE_TEST_IS_SYMLINK))
+        {
+          g_autofree char *real_parent = inf_path_resolve (parent);
+
+          if (inf_path_is_within (real_parent, inf_job_spec_get_project_dir (self->spec))
+              || inf_job_spec_sends_path (self->spec, self->findings, real_parent))
+            return FALSE;
+        }
+      inf_set_string (&part, g_steal_pointer (&parent));
+    }
+  return TRUE;
+}
+
 /* Raises the entry of @path in @table to @naming, and those of its parents to @parent_naming. */
 static void
 raise_naming (GHashTable *table, const char *path, InfNaming naming, InfNaming parent_naming)
@@ -173,7 +241,7 @@ add_exception (InfInputNames *self, const char *path, InfNaming naming)
   g_autofree char *top = locate (self, ".");
 
   if (naming == INF_NAMED_AS_ARGUMENT && g_file_test (path, G_FILE_TEST_IS_DIR)
-      && !inf_mention_is_direct (&(InfMention){ (char *)path }, self->spec, self->findings))
+      && !inf_input_names_is_direct (self, path))
     {
       naming = INF_NAMED_IN_TEXT;
       g_hash_table_add (self->linked, inf_path_resolve (path));
@@ -276,8 +344,7 @@ add_command (InfInputNames *self, guint command)
         inf_input_names_add_script (self, program);
     }
   /* A host could otherwise return a link to some file that only the user can read. */
-  if (*script == '/' && inf_mention_is_direct (&(InfMention){ script }, spec, self->findings)
-      && stat (script, &info) == 0)
+  if (*script == '/' && inf_input_names_is_direct (self, script) && stat (script, &info) == 0)
     self->ignores_modes |= !(info.st_mode & (S_IRGRP | S_IROTH));
 }
 
@@ -327,15 +394,17 @@ add_task (InfInputNames *self, const char *value, guint number)
       }
 }
 
-/* @task_values: (nullable): from inf_array_list_values() */
+/* @provenance: (nullable): must outlive the result
+ * @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
 inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
-                     const GPtrArray *task_values)
+                     InfProvenance *provenance, const GPtrArray *task_values)
 {
   InfInputNames *self = g_new0 (InfInputNames, 1);
 
   self->spec = spec;
   self->findings = findings;
+  self->provenance = provenance;
   self->paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "libinfinity/spec/inf-job-spec.h"
+#include "results/inf-provenance.h"
 
 #include <sys/stat.h>
 
@@ -32,7 +33,7 @@ typedef struct
 } InfMention;
 
 InfInputNames *inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
-                                    const GPtrArray *task_values);
+                                    InfProvenance *provenance, const GPtrArray *task_values);
 void inf_input_names_free (InfInputNames *self);
 
 void inf_input_names_add_script (InfInputNames *self, const char *path);
@@ -40,6 +41,10 @@ void inf_input_names_mention (InfInputNames *self, const char *path, InfNaming n
                               const char *source);
 const GPtrArray *inf_input_names_get_mentions (const InfInputNames *self);
 gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *path);
+
+gboolean inf_input_names_leads_to_own_folder (const InfInputNames *self, const char *path);
+char *inf_input_names_find_returned_link (const InfInputNames *self, const char *path);
+gboolean inf_input_names_is_direct (const InfInputNames *self, const char *path);
 
 InfNaming inf_input_names_lookup (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *path);

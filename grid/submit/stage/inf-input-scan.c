@@ -1027,7 +1027,7 @@ void
 inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings, const char *path,
                         guint *ret_n_files, guint64 *ret_size_bytes)
 {
-  g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL);
+  g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL, NULL);
   g_autoptr (GPtrArray) values = spec->each ? inf_array_list_values (spec, NULL) : NULL;
   const InfScanRequest request = { .spec = spec,
                                    .findings = findings,

@@ -15,32 +15,6 @@
 static const char *const scratch_dirs[]
     = { "/tmp", "/var/tmp", "/dev/shm", INF_JOB_FOLDER_SCRATCH, NULL };
 
-/* Returns: whether the path leads through no link that a host could have made or matched */
-gboolean
-inf_mention_is_direct (const InfMention *mention, const InfJobSpec *spec,
-                       const InfJobFindings *findings)
-{
-  g_autofree char *path = g_strdup (mention->path);
-
-  if (g_file_test (path, G_FILE_TEST_IS_SYMLINK))
-    return FALSE;
-  while (!g_str_equal (path, "/"))
-    {
-      g_autofree char *parent = g_path_get_dirname (path);
-
-      if (g_file_test (path, G_FILE_TEST_IS_SYMLINK))
-        {
-          g_autofree char *real_parent = inf_path_resolve (parent);
-
-          if (inf_path_is_within (real_parent, inf_job_spec_get_project_dir (spec))
-              || inf_job_spec_sends_path (spec, findings, real_parent))
-            return FALSE;
-        }
-      inf_set_string (&path, g_steal_pointer (&parent));
-    }
-  return TRUE;
-}
-
 static char *
 dup_real_home (const InfJobSpec *spec)
 {
@@ -159,7 +133,7 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
 /* Returns: whether the job gets @real without a question, if it may be offered at all */
 gboolean
 inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const InfJobSpec *spec,
-                             const InfJobFindings *findings, const InfInputNames *names)
+                             const InfInputNames *names)
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   const char *below = inf_path_get_below (real, working_dir);
@@ -167,7 +141,7 @@ inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const 
   struct stat info;
 
   if (!spec->gets_named_files || stat (real, &info) != 0 || !S_ISREG (info.st_mode)
-      || !inf_mention_is_direct (mention, spec, findings))
+      || !inf_input_names_is_direct (names, mention->path))
     return FALSE;
   if (!below)
     return mention->naming == INF_NAMED_AS_ARGUMENT && !is_hidden && !spec->never_asks;

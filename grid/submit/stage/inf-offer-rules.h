@@ -6,10 +6,7 @@
  * gets" in docs/concepts/jobs.md. A @real is the path of the mention without symbolic links. All
  * functions block. */
 
-gboolean inf_mention_is_direct (const InfMention *mention, const InfJobSpec *spec,
-                                const InfJobFindings *findings);
 gboolean inf_mention_is_sent_unasked (const InfMention *mention, const char *real,
-                                      const InfJobSpec *spec, const InfJobFindings *findings,
-                                      const InfInputNames *names);
+                                      const InfJobSpec *spec, const InfInputNames *names);
 gboolean inf_mention_may_be_offered (const InfMention *mention, const char *real,
                                      const InfJobSpec *spec, const InfJobFindings *findings);
