@@ -333,7 +333,7 @@ create_folders (InfExportWriter *self, const InfExportItem *item, InfTree *deliv
     }
 }
 
-/* Creates the folders for @items, and records them and the outputs before any appears. An
+/* Creates the folders for @items, and records them and the outputs before any output appears. An
  * export that is repeated after a crash then finds its own folders. */
 static gboolean
 record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)

@@ -142,8 +142,8 @@ insert_created (InfProvenance *self, const char *directory, const InfTree *files
   return TRUE;
 }
 
-/* Records that an export has written the files and links, and created the folders, @entries in the
- * real path @directory. @created (nullable) is for inf_provenance_is_created(). */
+/* Records @entries: the files, links and new folders that an export has written in the real path
+ * @directory. @created (nullable) is for inf_provenance_is_created(). */
 gboolean
 inf_provenance_add_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
                               const InfTree *created, GError **error)

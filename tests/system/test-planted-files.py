@@ -122,7 +122,7 @@ def absolute_link_as_input(grid):
     grid.type("mkdir -p p/conf data; touch p/.infinityignore p/conf/x data/x")
     write_private(grid, "p/conf/token")
     as_host(grid, "mkdir e; echo 1 >e/token; ln -s e latest; ln -s ../p/latest/token ../data/answer", "-i ../data", "p")
-    expect(grid.type(f"cd p; {RUN} -i ../data/answer /bin/cat ../data/answer"), "1\n")
+    expect(grid.type(f"cd p; {RUN} --no-project -i ../data/answer=n /bin/cat n"), "1\n")
     grid.type("rm p/latest")
     as_host(grid, "ln -s conf latest", folder="p")
     for options in "", "--no-project":

@@ -24,7 +24,7 @@
  *   4. the files in all those inputs, and the targets of their links.
  *
  * A path that needs approval and lacks it is only listed. Who wrote a name never matters, but a
- * path through a link that a job has returned is no consent to send its target. */
+ * path through a link that a job has returned does not count as naming its target. */
 
 #define MAX_DETECTIONS 8
 #define MAX_SCRIPTS 256
@@ -463,8 +463,8 @@ leaves_by_relative_link (const Chooser *self, const char *path)
   return FALSE;
 }
 
-/* Returns: whether @path leads through a returned link, and then leaves_its_folder() to something
- *   other than an output file */
+/* Returns: whether @path leads through a returned link, and leaves that link's folder. An unedited
+ *   output file is no secret, so it does not count */
 static gboolean
 leaves_by_returned_link (const Chooser *self, const char *path)
 {
