@@ -117,8 +117,7 @@ inf_storage_open (const char *state_dir, GError **error)
   if (!self->job_store)
     return NULL;
   inf_store_defer_removal (self->store);
-  self->software_finder
-      = inf_software_finder_new (local_software, self->file_cache, self->provenance);
+  self->software_finder = inf_software_finder_new (local_software, self->file_cache);
   self->results = inf_results_new (results, self->provenance);
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */

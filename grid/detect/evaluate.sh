@@ -31,8 +31,6 @@ evaluate_conda () {
   [ "$CONDA_PREFIX" ] || unset CONDA_SHLVL
   if [[ $2 != hook && $2 != *activate ]]; then
     _code=$("$@") || return
-    # The address of a channel can hold a login or a token.
-    _code=$(/bin/sed -E 's,://[^/]*@,://,g; s,(://[^/]+)/t/[^/]+,\1,g' <<<"$_code")
     printf 'O%s\n\0' "$_code" >&3
     return
   fi
@@ -52,6 +50,11 @@ evaluate_conda () {
 evaluate_module () {
   local _command=("$1" "${@:3}") _names=() _name
   source "$2"
+  # Debian's login file for Lmod, which is not visible here, sets the default.
+  if [[ $LMOD_CMD && ! $MODULEPATH && -f /etc/lmod/modulespath ]]; then
+    MODULEPATH=$(/bin/grep -o '^/[^# ]*' /etc/lmod/modulespath | /usr/bin/paste -sd:)
+    export MODULEPATH
+  fi
   if [[ $3 =~ ^(load|add)$ ]]; then
     _names=("${@:4}")
   elif [[ $1 = ml && ! $3 =~ ^(-|(un)?use$|unload$|rm$|swap$|switch$|is-) ]]; then

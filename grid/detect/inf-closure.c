@@ -40,6 +40,7 @@ struct _InfClosure
   GHashTable *standard_libraries; /* each queued InfFile such as PREFIX/lib/python3.12 */
   InfFile *open_mpi;
   InfFile *mpich;
+  gboolean has_builtin;
   GError *error; /* the first one */
 };
 
@@ -129,23 +130,12 @@ queue_prefix (InfClosure *self, const InfPrefix *prefix)
   g_array_append_val (self->pending, pending);
 }
 
-static gboolean
-has_private_mode (const InfFile *file)
-{
-  if (!inf_file_mode_is_private (file->mode, file->version.size_bytes))
-    return FALSE;
-  for (const InfFile *dir = file->parent; dir; dir = dir->parent)
-    if (dir->checks_modes)
-      return TRUE;
-  return FALSE;
-}
-
 /* Returns: whether @file is left out of the directory @top, because it or a parent is private */
 static gboolean
 is_private_within (const InfFile *file, const InfFile *top)
 {
   for (; file != top; file = file->parent)
-    if (inf_file_name_is_private (file->name) || file->is_secret || has_private_mode (file))
+    if (inf_file_is_private (file))
       return TRUE;
   return FALSE;
 }
@@ -233,7 +223,7 @@ claim_for_prefix (InfClosure *self, InfFile *file)
   return TRUE;
 }
 
-/* Returns: whether a host may have written @file, so that it cannot select software */
+/* Returns: whether @file is not installed software, so that its neighbors are not its own */
 static gboolean
 is_job_file (InfClosure *self, const InfFile *file)
 {
@@ -432,20 +422,13 @@ note_mpi_library (InfClosure *self, InfFile *library, const char *name)
     self->mpich = library;
 }
 
-/* Returns: whether a job's own program may have @library. The libraries that the user's software
- *   needs in turn are the user's too */
+/* A program's headers can name any file. Only those of a built-in task are Infinity's own. */
 static gboolean
-admit_library (InfClosure *self, InfFile *library, const char *path)
+admit_library (InfClosure *self, const InfFile *library, const char *path)
 {
-  if (!inf_trust_admit (self->trust, path))
-    return FALSE;
-  if (is_job_file (self, library) || inf_path_is_in_system (library->path))
+  if (self->has_builtin || library->part || inf_path_is_in_system (library->path))
     return TRUE;
-  g_autoptr (GPtrArray) needed
-      = inf_loader_list_libraries (self->loader, library, path, TRUE, NULL);
-  for (guint i = 0; i < needed->len; i++)
-    inf_trust_select (self->trust, needed->pdata[i]);
-  return TRUE;
+  return inf_trust_admit (self->trust, path);
 }
 
 static void
@@ -461,7 +444,6 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
   g_autoptr (GPtrArray) missing = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) paths
       = inf_loader_list_libraries (self->loader, file, path, is_used && elf->interpreter, missing);
-  gboolean is_from_job = paths->len > 0 && is_job_file (self, file);
   for (guint i = 0; i < paths->len; i++)
     {
       g_autoptr (GPtrArray) steps = g_ptr_array_new ();
@@ -471,7 +453,7 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 
       if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
         continue;
-      if (is_from_job && !admit_library (self, library, paths->pdata[i]))
+      if (!admit_library (self, library, paths->pdata[i]))
         continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
@@ -585,6 +567,7 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
 
   if (!file || !file->parent || should_stop (self))
     return file;
+  self->has_builtin |= use == INF_USE_BUILTIN;
   if (S_ISDIR (file->mode))
     add_dir (self, file, use);
   else
@@ -695,14 +678,16 @@ inf_closure_add_generated_file (InfClosure *self, const char *path, const char *
     file->part = inf_package_set_add (self->packages, package);
 }
 
-/* Adds the conda environment or venv at the nullable @path, if there is one. */
+/* Adds the conda environment or venv at the nullable @path, if there is one and it is admitted. */
 void
 inf_closure_add_environment (InfClosure *self, const char *path)
 {
   InfFile *dir = path ? inf_file_tree_resolve (self->tree, NULL, path, NULL) : NULL;
   InfPrefix prefix;
 
-  if (dir && inf_prefix_recognize (self->tree, dir, self->places->user_dirs, &prefix))
+  if (!dir || !inf_prefix_recognize (self->tree, dir, self->places->user_dirs, &prefix))
+    return;
+  if (inf_trust_admit (self->trust, path))
     inf_closure_add_path (self, path, INF_USE_NAMED);
 }
 
@@ -762,8 +747,8 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
     }
 }
 
-/* A link may lead out of its prefix to a program, a library or a public file, but not to the user's
- * other files. Returns: %FALSE if the user could add the target with --with */
+/* A link out of its prefix to a program, a library or a public file is software that the job uses.
+ * Returns: %FALSE if it leads to anything else, which the user could add with --with */
 static gboolean
 follow_link (InfClosure *self, InfFile *link)
 {
@@ -773,20 +758,23 @@ follow_link (InfClosure *self, InfFile *link)
   if (!file || (inf_file_is_below_path (file, "/etc") && !inf_system_file_is_shareable (file)))
     return TRUE;
   if (file->part || is_queued (self, file) || inf_job_places_is_input (self->places, file))
-    claim_steps (self, steps, file, INF_USE_SUPPORT);
-  else if (inf_loader_read (self->loader, file)
-           || (S_ISREG (file->mode) && inf_system_file_is_shareable (file)
-               && !inf_file_is_inside (file, self->places->home)))
-    inf_closure_add_path (self, link->path, INF_USE_SUPPORT);
-  else
+    {
+      claim_steps (self, steps, file, INF_USE_SUPPORT);
+      return TRUE;
+    }
+  gboolean is_public = S_ISREG (file->mode) && inf_system_file_is_shareable (file)
+                       && !inf_file_is_inside (file, self->places->home);
+  if (!is_public && !inf_loader_read (self->loader, file))
     return FALSE;
+  if (inf_trust_admit (self->trust, link->path))
+    inf_closure_add_path (self, link->path, INF_USE_SUPPORT);
   return TRUE;
 }
 
 static void
 include_prefix (InfClosure *self, const Pending *pending)
 {
-  g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix);
+  g_autofree char *interpreter = inf_venv_dup_base_interpreter (pending->prefix.top->path);
   g_autoptr (GPtrArray) skipped = g_ptr_array_new_null_terminated (1, NULL, TRUE);
 
   if (may_send (self, pending->prefix.top))
@@ -802,7 +790,7 @@ include_prefix (InfClosure *self, const Pending *pending)
             "with --with",
             pending->prefix.top->path, names, has_more ? " and more" : "");
     }
-  if (interpreter)
+  if (interpreter && inf_trust_admit (self->trust, interpreter))
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
 }
 

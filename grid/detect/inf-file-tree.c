@@ -18,6 +18,7 @@ struct _InfFileTree
   GString *scratch;
   GPtrArray *included;
   InfChooser chooser;
+  uid_t uid;
 };
 
 InfFileTree *
@@ -30,6 +31,7 @@ inf_file_tree_new (void)
   self->strings = g_string_chunk_new (256 * 1024);
   self->scratch = g_string_new (NULL);
   self->included = g_ptr_array_new ();
+  self->uid = getuid ();
   return self;
 }
 
@@ -81,6 +83,7 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   file->target = length > 0 ? g_string_chunk_insert_len (self->strings, target, length) : NULL;
   file->mode = info.st_mode;
   file->is_public = dir->is_public && (info.st_mode & (S_ISDIR (info.st_mode) ? S_IXOTH : S_IROTH));
+  file->is_users = info.st_uid == self->uid;
   file->is_secret = dir->is_secret || inf_file_is_login_token (path)
                     || inf_tools_match (INF_TOOL_CREDENTIALS, file->name)
                     || (S_ISDIR (info.st_mode) && inf_dir_is_node_state (path));
@@ -230,6 +233,20 @@ gboolean
 inf_file_is_below_path (const InfFile *file, const char *path)
 {
   return inf_path_is_within (file->path, path);
+}
+
+/* Returns: whether a directory of software is sent without @file, unless it is an environment */
+gboolean
+inf_file_is_private (const InfFile *file)
+{
+  if (file->is_secret || inf_file_name_is_private (file->name))
+    return TRUE;
+  if (!inf_file_mode_is_private (file->mode, file->version.size_bytes))
+    return FALSE;
+  for (const InfFile *dir = file->parent; dir; dir = dir->parent)
+    if (dir->checks_modes)
+      return TRUE;
+  return FALSE;
 }
 
 /* Returns: whether @file is in one of the kernel's file systems, which each sandbox has itself */

@@ -166,7 +166,6 @@ static gboolean
 add_items (Search *search, char **items, guint n_items, GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (search->finder);
-  InfProvenance *provenance = inf_software_finder_get_provenance (search->finder);
   g_autofree char *command = NULL;
   guint n_accepted = search->extra->len;
 
@@ -177,9 +176,8 @@ add_items (Search *search, char **items, guint n_items, GError **error)
 
       if (!inf_missing_from_text (items[i], &missing) || missing.kind == INF_MISSING_COPY)
         continue;
-      g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (search->spec, search->findings, package_db, NULL, provenance,
-                                     &missing, &path, search->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          search->spec, search->findings, package_db, NULL, &missing, &path, search->copy, error);
       if (!paths)
         return FALSE;
       for (guint j = 0; path && j < paths->len; j++)

@@ -10,7 +10,8 @@ resolve (InfFileTree *tree, const char *path)
   return path ? inf_file_tree_resolve (tree, NULL, path, NULL) : NULL;
 }
 
-/* @tree: must be new, because its files inherit `is_secret` when they are first read */
+/* @tree: must have been new at the first call, because its files inherit `is_secret` when they
+ *   are first read */
 InfJobPlaces *
 inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec, const InfJobFindings *findings)
 {

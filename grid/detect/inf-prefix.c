@@ -1,5 +1,6 @@
 #include "grid/detect/inf-prefix.h"
 
+#include "grid/detect/inf-source-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <stdlib.h>
@@ -132,21 +133,22 @@ inf_prefix_dup_environment (const char *path)
 }
 
 /**
- * inf_prefix_dup_base_interpreter:
+ * inf_venv_dup_base_interpreter:
+ * @top: a directory, which need not be a venv
  *
  * A venv has no standard library of its own, even if its interpreter is a copy instead of a link.
  *
  * Returns: (transfer full) (nullable): the path of the Python that a venv was made from
  */
 char *
-inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
+inf_venv_dup_base_interpreter (const char *top)
 {
-  g_autofree char *path = g_build_filename (prefix->top->path, "pyvenv.cfg", NULL);
-  g_autofree char *text = NULL;
+  g_autofree char *path = g_build_filename (top, "pyvenv.cfg", NULL);
+  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
   const char *home = NULL;
   guint major = 0, minor = 0;
 
-  if (prefix->kind != INF_SOFTWARE_PART_VENV || !g_file_get_contents (path, &text, NULL, NULL))
+  if (!text)
     return NULL;
   for (char *rest = text, *value; (value = strsep (&rest, "\n"));)
     {
@@ -160,7 +162,9 @@ inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
           minor = *value == '.' ? (guint)g_ascii_strtoull (value + 1, NULL, 10) : 0;
         }
     }
-  return home && major > 0 ? g_strdup_printf ("%s/python%u.%u", home, major, minor) : NULL;
+  return home && g_path_is_absolute (home) && major > 0
+             ? g_strdup_printf ("%s/python%u.%u", home, major, minor)
+             : NULL;
 }
 
 /**

@@ -25,7 +25,7 @@ gboolean inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *use
                           InfPrefix *ret_prefix);
 gboolean inf_prefix_omits (const InfPrefix *prefix, const InfFile *file);
 char *inf_prefix_dup_environment (const char *path);
-char *inf_prefix_dup_base_interpreter (const InfPrefix *prefix);
+char *inf_venv_dup_base_interpreter (const char *top);
 gboolean inf_program_has_home_prefix (const char *path, const char *home);
 
 GPtrArray *inf_list_companion_files (InfFileTree *tree, InfFile *file);

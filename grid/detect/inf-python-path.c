@@ -1,45 +1,25 @@
 #include "grid/detect/inf-python-path.h"
 
 #include "common/inf-error.h"
+#include "grid/detect/inf-prefix.h"
+#include "grid/detect/inf-tool-root.h"
 #include "grid/software/inf-confined.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-project-folder.h"
 
 #include <string.h>
 
 /* Asks a Python interpreter where its modules are. Only it knows, because .pth files and
- * sitecustomize can run any code at startup. */
+ * sitecustomize can run any code at startup. The reply is untrusted. */
 
 #define TIMEOUT_MS 20000
 #define MAX_QUERIES 64
+#define MAX_DIRS 512
 
-/* Python starts with -S, and runs its startup code only after the inputs have become unreadable: an
- * editable installation puts them in sys.path. An environment among them stays readable. No
- * startup code runs from an archive either, because outputs in any folder can be archives.
- *
- * Each field is between two NULs, because startup code may print something too. */
+/* Each field is between two NULs, because startup code may print something too. */
 #define PRELUDE                                                                                    \
   "import sys\n"                                                                                   \
   "sys.path[:] = [entry for entry in sys.path if entry]\n"                                         \
   "import os, site\n"                                                                              \
-  "inputs = tuple(os.path.realpath(sys.argv.pop(1)) + '/' for _ in range(int(sys.argv.pop(1))))\n" \
-  "tops = sys.prefix, os.path.dirname(os.path.dirname(sys.executable))\n"                          \
-  "own = tuple(os.path.realpath(top) + name for top in tops\n"                                     \
-  "            for name in ('/lib/', '/lib64/', '/pyvenv.cfg/'))\n"                                \
-  "is_starting = True\n"                                                                           \
-  "def guard(event, args):\n"                                                                      \
-  "  file = args[0] if event == 'open' else args[1] if event == 'import' else None\n"              \
-  "  real = os.path.realpath(file) + '/' if isinstance(file, str) else ''\n"                       \
-  "  is_archive = is_starting and any((p + '/').startswith(str(file) + '/') for p in sys.path)\n"  \
-  "  if (is_archive or real.startswith(inputs)) and not real.startswith(own):\n"                   \
-  "    raise PermissionError(file)\n"                                                              \
-  "if hasattr(sys, 'addaudithook'):\n"                                                             \
-  "  sys.addaudithook(guard)\n"                                                                    \
-  "else:\n"                                                                                        \
-  "  sys.modules.update(sitecustomize=site, usercustomize=site)\n"                                 \
-  "site.main()\n"                                                                                  \
-  "is_starting = False\n"                                                                          \
-  "sys.path_importer_cache.clear()\n"                                                              \
   "def reply(fields):\n"                                                                           \
   "  sys.stdout.buffer.write(os.fsencode('\\0'.join([''] + fields + [''])))\n"
 
@@ -67,80 +47,6 @@ static const char locate_query[] = PRELUDE
     "  except Exception:\n"
     "    pass\n"
     "reply(found)\n";
-
-/* Returns: (transfer full): "" and the fields of the reply, or only the reason for a failure */
-static char **
-run_query (InfScan *scan, const InfScanContext *context, char **argv)
-{
-  if (!inf_trust_may_run (scan->trust, argv[0]))
-    return g_strdupv ((char *[]){ (char *)"it is one of a job's files", NULL });
-
-  g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
-  /* A script may change into a directory that it creates. */
-  const char *dir = g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/";
-  g_autoptr (GStrvBuilder) fields = g_strv_builder_new ();
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) output = inf_confined_run ((const char *const *)argv, (const char *const *)env,
-                                                dir, TIMEOUT_MS, &error);
-  gsize size_bytes = 0;
-  const char *start = output ? g_bytes_get_data (output, &size_bytes) : "";
-
-  g_strv_builder_add (fields, error ? error->message : "");
-  for (gsize at = strlen (start) + 1; at < size_bytes && at + strlen (start + at) < size_bytes;
-       at += strlen (start + at) + 1)
-    {
-      g_autofree char *field = inf_scan_unmask (start + at);
-
-      g_strv_builder_add (fields, field);
-    }
-  return g_strv_builder_end (fields);
-}
-
-/* Returns: (transfer full): the paths that hosts can write to */
-static char **
-list_job_folders (const InfJobSpec *spec, const InfJobFindings *findings)
-{
-  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
-
-  for (guint i = 0; i < spec->inputs->len; i++)
-    g_strv_builder_add (paths, ((InfJobInput *)spec->inputs->pdata[i])->path);
-  for (char **path = findings->chosen_inputs; path && *path; path++)
-    g_strv_builder_add (paths, *path);
-  if (spec->working_dir && spec->gets_named_files
-      && !inf_project_folder_is_general (spec->working_dir))
-    g_strv_builder_add (paths, spec->working_dir);
-  return g_strv_builder_end (paths);
-}
-
-/* Returns: (transfer none) (nullable): the fields of the reply */
-static char **
-ask (InfScan *scan, const InfScanContext *context, const char *interpreter, const char *query,
-     const char *const *args, GError **error)
-{
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_auto (GStrv) folders = list_job_folders (scan->spec, scan->findings);
-  g_autofree char *n_folders = g_strdup_printf ("%u", g_strv_length (folders));
-
-  g_strv_builder_add_many (builder, interpreter, "-S", "-c", query, n_folders, NULL);
-  g_strv_builder_addv (builder, (const char **)folders);
-  g_strv_builder_addv (builder, (const char **)args);
-
-  g_auto (GStrv) argv = g_strv_builder_end (builder);
-  g_autofree char *command = g_strjoinv ("\n", argv);
-  g_autoptr (GString) key = g_string_new (command);
-  for (char **entry = context->env; *entry; entry++)
-    if (g_str_has_prefix (*entry, "PYTHON") || g_str_has_prefix (*entry, "HOME="))
-      g_string_append_printf (key, "\n%s\n%s", *entry, **entry == 'P' ? context->dir : "");
-
-  char **reply = g_hash_table_lookup (scan->replies, key->str);
-  if (!reply && scan->n_queries++ < MAX_QUERIES && inf_scan_step (scan))
-    g_hash_table_insert (scan->replies, g_strdup (key->str),
-                         reply = run_query (scan, context, argv));
-  if (reply && !**reply)
-    return reply + 1;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, reply ? *reply : "too many commands");
-  return NULL;
-}
 
 static void
 parse_settings (const char *text, GPtrArray *items)
@@ -171,10 +77,12 @@ dup_versioned_name (const char *real_path, const char *prefix)
   return g_steal_pointer (&name);
 }
 
-/* Lists the directories of an ordinary installation, for a machine that allows no sandbox. */
+/* Appends the directories of an ordinary installation, apart from PYTHONPATH.
+ *
+ * @ret_user_site: (out) (nullable): is set if one of them is the user's site-packages */
 static void
-add_usual_dirs (InfPythonPath *path, InfScan *scan, const InfScanContext *context,
-                const char *interpreter, GPtrArray *dirs)
+add_usual_dirs (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                GPtrArray *dirs, char **ret_user_site)
 {
   g_autofree char *real_path = inf_path_resolve (interpreter);
   g_autofree char *venv = inf_scan_dup_prefix (interpreter);
@@ -189,7 +97,6 @@ add_usual_dirs (InfPythonPath *path, InfScan *scan, const InfScanContext *contex
   const char *home = g_environ_getenv (context->env, "HOME");
   const char *user_base = g_environ_getenv (context->env, "PYTHONUSERBASE");
 
-  inf_scan_context_list_dirs (context, "PYTHONPATH", dirs);
   g_ptr_array_add (dirs, g_build_filename (prefix, "lib", name, NULL));
   g_ptr_array_add (dirs, g_build_filename (prefix, "lib", name, "lib-dynload", NULL));
   if (base_bin)
@@ -201,37 +108,184 @@ add_usual_dirs (InfPythonPath *path, InfScan *scan, const InfScanContext *contex
       g_autofree char *base = user_base ? g_canonicalize_filename (user_base, context->dir)
                                         : g_build_filename (home, ".local", NULL);
 
-      path->user_site = g_build_filename (base, "lib", name, "site-packages", NULL);
-      g_ptr_array_add (dirs, g_strdup (path->user_site));
+      *ret_user_site = g_build_filename (base, "lib", name, "site-packages", NULL);
+      g_ptr_array_add (dirs, g_strdup (*ret_user_site));
     }
   g_ptr_array_add (dirs, g_build_filename (prefix, "local/lib", name, "dist-packages", NULL));
   g_ptr_array_add (dirs, g_build_filename (prefix, "lib/python3/dist-packages", NULL));
   g_ptr_array_add (dirs, g_build_filename (prefix, "lib", name, "site-packages", NULL));
 }
 
+/* Only the imported modules of a folder in PYTHONPATH are sent. So Python gets only the startup
+ * code there, which is always sent, and archives. */
+static void
+add_source (InfConfinedRoot *root, InfScan *scan, const char *entry)
+{
+  static const char *const startup_files[] = { "sitecustomize.py", "usercustomize.py" };
+  g_autofree char *existing = g_strdup (entry);
+
+  while (!g_file_test (existing, G_FILE_TEST_EXISTS))
+    inf_set_string (&existing, g_path_get_dirname (existing));
+  if (g_file_test (existing, G_FILE_TEST_IS_REGULAR))
+    inf_tool_root_add (root, scan, existing);
+  for (guint i = 0; i < G_N_ELEMENTS (startup_files); i++)
+    {
+      g_autofree char *path = g_build_filename (entry, startup_files[i], NULL);
+
+      inf_tool_root_add (root, scan, path);
+    }
+}
+
+static void
+fill_root (InfConfinedRoot *root, InfScan *scan, const InfScanContext *context,
+           const char *interpreter)
+{
+  g_autofree char *venv = inf_scan_dup_prefix (interpreter);
+  g_autofree char *base = inf_venv_dup_base_interpreter (venv);
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) sources = g_ptr_array_new_with_free_func (g_free);
+  g_autofree char *user_site = NULL;
+
+  inf_tool_root_add_program (root, scan, context, interpreter);
+  if (base)
+    inf_tool_root_add_program (root, scan, context, base);
+  add_usual_dirs (scan, context, interpreter, dirs, &user_site);
+  inf_scan_context_list_dirs (context, "PYTHONHOME", dirs);
+  for (guint i = 0; i < dirs->len; i++)
+    inf_tool_root_add (root, scan, dirs->pdata[i]);
+  inf_scan_context_list_dirs (context, "PYTHONPATH", sources);
+  for (guint i = 0; i < sources->len; i++)
+    add_source (root, scan, sources->pdata[i]);
+  inf_tool_root_add_chosen (root, scan);
+}
+
+/* Returns: (transfer full): "" and the fields of the reply, or only the reason for a failure */
+static char **
+run_query (InfScan *scan, const InfScanContext *context, char **argv)
+{
+  if (!inf_trust_is_software (scan->trust, argv[0]))
+    return g_strdupv ((char *[]){ (char *)"it is not part of the job's software", NULL });
+
+  g_autofree char *dir = NULL;
+  g_autoptr (InfConfinedRoot) root = inf_tool_root_new (scan, context, &dir);
+  fill_root (root, scan, context, argv[0]);
+
+  g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
+  g_autoptr (GStrvBuilder) fields = g_strv_builder_new ();
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) output = inf_confined_run (root, (const char *const *)argv,
+                                                (const char *const *)env, dir, TIMEOUT_MS, &error);
+  gsize size_bytes = 0;
+  const char *start = output ? g_bytes_get_data (output, &size_bytes) : "";
+
+  g_strv_builder_add (fields, error ? error->message : "");
+  for (gsize at = strlen (start) + 1; at < size_bytes && at + strlen (start + at) < size_bytes;
+       at += strlen (start + at) + 1)
+    {
+      g_autofree char *field = inf_scan_unmask (start + at);
+
+      g_strv_builder_add (fields, field);
+    }
+  return g_strv_builder_end (fields);
+}
+
+/* Returns: (transfer none) (nullable): the fields of the reply */
+static char **
+ask (InfScan *scan, const InfScanContext *context, const char *interpreter, const char *query,
+     const char *const *args, GError **error)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_add_many (builder, interpreter, "-c", query, NULL);
+  g_strv_builder_addv (builder, (const char **)args);
+
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  g_autofree char *command = g_strjoinv ("\n", argv);
+  g_autoptr (GString) key = g_string_new (command);
+  for (char **entry = context->env; *entry; entry++)
+    if (g_str_has_prefix (*entry, "PYTHON") || g_str_has_prefix (*entry, "HOME="))
+      g_string_append_printf (key, "\n%s\n%s", *entry, **entry == 'P' ? context->dir : "");
+
+  char **reply = g_hash_table_lookup (scan->replies, key->str);
+  if (!reply && scan->n_queries++ < MAX_QUERIES && inf_scan_step (scan))
+    g_hash_table_insert (scan->replies, g_strdup (key->str),
+                         reply = run_query (scan, context, argv));
+  if (reply && !**reply)
+    return reply + 1;
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, reply ? *reply : "too many commands");
+  return NULL;
+}
+
+/* Lists the lines of a .pth file that are paths. */
+static void
+parse_path_file (const char *text, GPtrArray *items)
+{
+  inf_source_list_matches ("(?m)^(?!#|import[ \\t])(.*\\S)", text, NULL, items);
+}
+
+/* Python skips the lines of .pth files whose folders it does not see. This inserts them after the
+ * entry @index of @dirs, as the module `site` would. */
+static void
+insert_linked_dirs (InfScan *scan, GPtrArray *dirs, guint index)
+{
+  const char *site = dirs->pdata[index];
+
+  if (!inf_scan_matches ("/(site|dist)-packages$", site)
+      || !inf_trust_is_software (scan->trust, site))
+    return;
+  InfFileTree *tree = inf_trust_get_tree (scan->trust);
+  InfFile *dir = inf_file_tree_resolve (tree, NULL, site, NULL);
+  if (!dir)
+    return;
+  g_autoptr (GPtrArray) files = inf_file_tree_list (tree, dir);
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfFile *file = files->pdata[i];
+
+      if (!g_str_has_suffix (file->name, ".pth"))
+        continue;
+      g_auto (GStrv) lines = inf_scan_parse (scan, file->path, parse_path_file);
+      for (char **line = lines; *line && dirs->len < MAX_DIRS; line++)
+        {
+          g_autofree char *path = g_canonicalize_filename (*line, site);
+          guint old_index;
+
+          if (g_ptr_array_find_with_equal_func (dirs, path, g_str_equal, &old_index))
+            index = MAX (index, old_index);
+          else if (g_file_test (path, G_FILE_TEST_EXISTS))
+            {
+              index++;
+              g_ptr_array_insert (dirs, (int)index, g_steal_pointer (&path));
+            }
+        }
+    }
+}
+
 void
 inf_python_path_init (InfPythonPath *path, InfScan *scan, const InfScanContext *context,
                       const char *interpreter)
 {
-  *path = (InfPythonPath){ 0 };
+  GPtrArray *dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
 
+  *path = (InfPythonPath){ 0 };
   char **fields
       = ask (scan, context, interpreter, path_query, (const char *[]){ NULL }, &path->error);
   if (fields && g_strv_length (fields) >= 2)
     {
       path->user_site = *fields[0] ? g_canonicalize_filename (fields[0], context->dir) : NULL;
       path->has_finders = *fields[1] != '\0';
-      path->dirs = g_strdupv (fields + 2);
-      for (char **dir = path->dirs; *dir; dir++)
-        inf_set_string (dir, g_canonicalize_filename (*dir, context->dir));
-      return;
+      for (char **dir = fields + 2; *dir && dirs->len < MAX_DIRS; dir++)
+        g_ptr_array_add (dirs, g_canonicalize_filename (*dir, context->dir));
     }
-  if (fields)
-    g_set_error_literal (&path->error, INF_ERROR, INF_ERROR_INVALID, "it did not reply");
-
-  GPtrArray *dirs = g_ptr_array_new ();
-  add_usual_dirs (path, scan, context, interpreter, dirs);
-  g_ptr_array_add (dirs, NULL);
+  else
+    {
+      if (fields)
+        g_set_error_literal (&path->error, INF_ERROR, INF_ERROR_INVALID, "it did not reply");
+      inf_scan_context_list_dirs (context, "PYTHONPATH", dirs);
+      add_usual_dirs (scan, context, interpreter, dirs, &path->user_site);
+    }
+  for (guint i = 0; i < dirs->len; i++)
+    insert_linked_dirs (scan, dirs, i);
   path->dirs = (char **)g_ptr_array_free (dirs, FALSE);
 }
 

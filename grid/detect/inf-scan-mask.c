@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-/* Keeps the variables that a script sets from making detection run the script's code. */
+/* Keeps the variables that a script sets from choosing the code that detection runs. */
 
-/* Variables that select code, and that the user's shell may point at the job's files. */
+/* Variables that select code. */
 #define CODE_NAMES "PATH$|^LD_|^PYTHON(HOME|PYCACHEPREFIX)$"
 
 /* Records that the entries of @env are the user's or a tool's, and not a script's. */
@@ -31,7 +31,7 @@ inf_scan_is_trusted (InfScan *scan, const char *name, const char *item)
   return g_hash_table_contains (scan->trusted, key);
 }
 
-/* Returns: whether the entry @item of the variable @name could make a tool run a host's code */
+/* Returns: whether the entry @item of the variable @name could let a script choose a tool's code */
 static gboolean
 needs_mask (InfScan *scan, const InfScanContext *context, const char *name, const char *item,
             gboolean keeps_approved)
@@ -42,16 +42,12 @@ needs_mask (InfScan *scan, const InfScanContext *context, const char *name, cons
   gboolean selects_code = inf_scan_matches (CODE_NAMES, name);
 
   if (inf_scan_is_trusted (scan, name, item))
-    {
-      InfPlace place = selects_code ? inf_trust_classify (scan->trust, path) : INF_PLACE_SOFTWARE;
-
-      return place == INF_PLACE_JOB || place == INF_PLACE_SECRET;
-    }
+    return FALSE;
   if (!exists)
     return selects_code || !g_str_equal (escaped, item);
   if (!keeps_approved)
     return TRUE;
-  return selects_code ? !inf_trust_may_run (scan->trust, path)
+  return selects_code ? !inf_trust_is_software (scan->trust, path)
                       : !inf_trust_may_read (scan->trust, path);
 }
 
@@ -59,8 +55,8 @@ needs_mask (InfScan *scan, const InfScanContext *context, const char *name, cons
  * inf_scan_mask_variables:
  * @keeps_approved: %FALSE masks each entry that the script has set, unless it is a plain word
  *
- * Variables such as BASH_ENV and PYTHONPATH make a tool run code. Their entries that lead to the
- * job's files are therefore encoded as names of missing files. inf_scan_unmask() restores them.
+ * Variables such as BASH_ENV and PYTHONPATH make a tool run code. The entries that a script has
+ * set are therefore encoded as names of missing files. inf_scan_unmask() restores them.
  *
  * Returns: (transfer full): the environment for a program that detection runs
  */

@@ -241,6 +241,13 @@ inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
   return inf_source_parse (path, parser, &scan->read_bytes);
 }
 
+/* Returns: the user's home directory, whatever a script sets HOME to */
+const char *
+inf_scan_get_home (const InfScan *scan)
+{
+  return scan->spec->home_dir ?: g_get_home_dir ();
+}
+
 /* Returns: whether @path is @dir or inside it */
 gboolean
 inf_scan_is_below (const char *path, const char *dir)

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "grid/detect/inf-script-scan-private.h"
+#include "grid/detect/inf-conda-root.h"
 #include "grid/software/inf-confined.h"
 #include "grid/software/inf-launch-paths.h"
 #include "libinfinity/spec/inf-environment.h"
@@ -10,11 +10,11 @@
 /* Evaluates a script's conda and module commands with evaluate.sh, applies their effects to the
  * scan, and records them for the job in an InfReplay.
  *
- * The script may be someone else's, and the recorded values go to the hosts. Code from the job's
- * directory therefore never runs. */
+ * The script may be someone else's, and the recorded values go to the hosts. So the script supplies
+ * only the arguments, and the tools see only the job's software. */
 
 #define TIMEOUT_MS 60000
-#define MAX_EVALUATIONS 128
+#define MAX_EVALUATIONS 256
 #define CONDA_STAND_IN INF_STEP_ACTIVATION_DIR "/conda"
 #define ACTIVATE_STAND_IN INF_STEP_ACTIVATION_DIR "/activate"
 #define DEACTIVATE_STAND_IN INF_STEP_ACTIVATION_DIR "/deactivate"
@@ -22,6 +22,10 @@
 /* Variables of the scan only: the conda and the module system that the script has set up. */
 #define CONDA_CHOICE "__INFINITY_CONDA"
 #define MODULE_CHOICE "__INFINITY_MODULES"
+
+/* The only programs that are run, and the only files that set up a module system. */
+#define CONDA_PROGRAM "(^|/)(conda|mamba|micromamba)(\\.exe)?$"
+#define MODULE_INIT "(?i:lmod|modules).*/init/((ba|k|z)?sh|profile(\\.sh)?)$"
 
 /* The bookkeeping of the shell and the tools, which the job doesn't need. */
 #define INTERNAL_NAMES                                                                             \
@@ -82,35 +86,19 @@ trust_output (InfScan *scan, GBytes *output)
       inf_scan_trust_variables (scan, (char *[]){ (char *)data + at + 1, NULL });
 }
 
-static const char *
-get_home (const InfScan *scan)
-{
-  return scan->spec->home_dir ?: g_get_home_dir ();
-}
-
-/* Checks a conda or a module file, or a folder of those. They may read any file and put it into a
- * variable, so they run only from the user's own software. @name need not exist.
- *
- * @is_environment: whether @name is only activated, which the project's own environment may be */
+/* Admits a tool, an environment or a folder of module files. The tool would not see one that is not
+ * the job's software, and might ignore that. @path need not exist. */
 static gboolean
-check_tool_path (InfScan *scan, const InfScanContext *context, const char *name,
-                 gboolean is_environment, GError **error)
+require_software (InfScan *scan, const char *path, GError **error)
 {
-  g_autofree char *path = g_canonicalize_filename (name, context->dir);
-  g_autofree char *real = inf_path_resolve (path);
-  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
-
-  if (!*name || !g_file_test (path, G_FILE_TEST_EXISTS))
+  if (!g_file_test (path, G_FILE_TEST_EXISTS) || inf_scan_is_below (path, "/etc"))
     return TRUE;
   InfPlace place = inf_trust_classify (scan->trust, path);
-  gboolean has_project = inf_scan_is_below (project, real);
-  if (is_environment && place == INF_PLACE_JOB_ENVIRONMENT)
-    return TRUE;
-  if (has_project || (place != INF_PLACE_SOFTWARE && place != INF_PLACE_OTHER))
+  if (place == INF_PLACE_JOB || place == INF_PLACE_SECRET)
     return inf_error_set (error, INF_ERROR_DENIED,
                           "Infinity runs no conda or module file from a job's folder or outputs; "
                           "install it in another folder");
-  if (inf_trust_admit (scan->trust, path) && inf_trust_may_run (scan->trust, path))
+  if (inf_trust_admit (scan->trust, path))
     return TRUE;
   return inf_error_set (error, INF_ERROR_DENIED,
                         "'%s' is not your shell's own software; if the hosts may have it, add it "
@@ -119,60 +107,73 @@ check_tool_path (InfScan *scan, const InfScanContext *context, const char *name,
 }
 
 static gboolean
-check_settings (InfScan *scan, const InfScanContext *context, gboolean is_module, GError **error)
+fill_conda_root (InfConfinedRoot *root, InfScan *scan, const InfScanContext *context,
+                 const char *program, const char *const *args, GError **error)
 {
-  for (char **entry = context->env; *entry; entry++)
-    {
-      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
-
-      if (!inf_scan_matches (INF_SCAN_SETTING_NAMES, *pair)
-          || g_str_equal (*pair, "MODULEPATH") != is_module)
-        continue;
-      g_auto (GStrv) items = g_strsplit (pair[1], ":", -1);
-      for (char **item = items; *item; item++)
-        {
-          gboolean is_users_conda = !is_module && inf_scan_is_trusted (scan, *pair, *item);
-
-          if (!is_users_conda && !check_tool_path (scan, context, *item, FALSE, error))
-            return FALSE;
-        }
-    }
+  if (!require_software (scan, program, error))
+    return FALSE;
+  g_auto (GStrv) environments = inf_conda_root_fill (root, scan, context, program, args);
+  for (char **path = environments; *path; path++)
+    if (!require_software (scan, *path, error))
+      return FALSE;
   return TRUE;
 }
 
-/* @argv: as for evaluate.sh */
+/* @init: from find_module_init() */
 static gboolean
-check_command (InfScan *scan, const InfScanContext *context, const char *const *argv,
-               GError **error)
+fill_module_root (InfConfinedRoot *root, InfScan *scan, const InfScanContext *context,
+                  const char *init, const char *const *args, GError **error)
 {
-  gboolean is_module = !g_str_equal (argv[0], "conda");
+  static const char *const settings[]
+      = { "/etc/lmod", "/etc/environment-modules", "/etc/modulefiles" };
+  /* These hold default versions and collections, and so count like the user's module files. */
+  static const char *const settings_in_home[]
+      = { ".modulerc", ".modulerc.lua", ".module", ".lmod.d", ".config/lmod" };
+  g_autoptr (GPtrArray) required = g_ptr_array_new_with_free_func (g_free);
   gboolean takes_paths = FALSE;
 
-  for (const char *const *arg = argv + 2; *arg; arg++)
+  /* The module system is the folder that has init/. */
+  g_ptr_array_add (required, inf_scan_dup_prefix (init));
+  inf_scan_context_list_dirs (context, "MODULEPATH", required);
+  for (; *args; args++)
     {
-      g_autofree char *path = g_canonicalize_filename (*arg, context->dir);
-      gboolean looks_like_path = **arg == '.' || **arg == '/' || **arg == '\0';
-      gboolean is_path = is_module ? takes_paths || looks_like_path : inf_scan_is_conda (path);
-
-      if (is_path && !check_tool_path (scan, context, *arg, !is_module, error))
-        return FALSE;
-      takes_paths |= inf_scan_matches ("^(use|source|source-sh|sh-to-mod)$", *arg);
+      if (takes_paths || **args == '.' || **args == '/')
+        g_ptr_array_add (required, g_canonicalize_filename (*args, context->dir));
+      takes_paths |= inf_scan_matches ("^(use|source|source-sh|sh-to-mod)$", *args);
     }
-  if (!check_tool_path (scan, context, argv[1], FALSE, error))
-    return FALSE;
-  return check_settings (scan, context, is_module, error);
+  for (guint i = 0; i < required->len; i++)
+    {
+      if (!require_software (scan, required->pdata[i], error))
+        return FALSE;
+      inf_tool_root_add (root, scan, required->pdata[i]);
+    }
+  for (char **entry = context->env; *entry; entry++)
+    if (inf_scan_matches ("^(MODULES|LMOD_)\\w+=/", *entry))
+      inf_tool_root_add (root, scan, strchr (*entry, '=') + 1);
+  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+    inf_tool_root_add_settings (root, scan, settings[i]);
+  for (guint i = 0; i < G_N_ELEMENTS (settings_in_home); i++)
+    {
+      g_autofree char *path
+          = g_build_filename (inf_scan_get_home (scan), settings_in_home[i], NULL);
+
+      inf_trust_select (scan->trust, path);
+      if (inf_trust_admit (scan->trust, path))
+        inf_tool_root_add (root, scan, path);
+    }
+  inf_tool_root_add_chosen (root, scan);
+  return TRUE;
 }
 
-/* Sends a file or directory that a variable names. A `bin` directory brings its prefix's data.
- *
- * @is_selected: whether the module has chosen @item, and not the script */
+/* Appends the software that an entry of a module's variable names. A `bin` directory brings its
+ * prefix's data. */
 static void
-add_software (InfScan *scan, const char *item, gboolean is_selected)
+list_software (const InfScan *scan, const char *item, GPtrArray *paths)
 {
   static const char *const siblings[] = { "lib", "lib64", "libexec", "share", "include" };
+  const char *home = inf_scan_get_home (scan);
   g_autofree char *path = inf_path_resolve (item);
-  const char *below_home
-      = inf_scan_is_below (path, get_home (scan)) ? path + strlen (get_home (scan)) : "";
+  const char *below_home = inf_scan_is_below (path, home) ? path + strlen (home) : "";
 
   if (*item != '/' || inf_path_is_in_system (path))
     return;
@@ -180,17 +181,51 @@ add_software (InfScan *scan, const char *item, gboolean is_selected)
   if (inf_scan_matches ("^/(usr/local(/\\w+)?|\\w*)/?$", path)
       || inf_scan_matches ("^/\\.[^/]*(/[^/]*)?$", below_home))
     return;
-  if (is_selected)
-    inf_trust_select (scan->trust, item);
-  g_ptr_array_add (scan->replay->paths, g_strdup (item));
+  g_ptr_array_add (paths, g_strdup (item));
   for (guint i = 0; i < G_N_ELEMENTS (siblings) && g_str_has_suffix (item, "/bin"); i++)
     {
       g_autofree char *prefix = g_path_get_dirname (item);
       g_autofree char *sibling = g_build_filename (prefix, siblings[i], NULL);
 
-      if (!inf_scan_is_below (get_home (scan), prefix))
-        add_software (scan, sibling, is_selected);
+      if (!inf_scan_is_below (home, prefix))
+        list_software (scan, sibling, paths);
     }
+}
+
+/* Module files test for their folders, and load others from the MODULEPATH that they set. So this
+ * admits the paths that a command has added to the variables, and lets the tool see them.
+ *
+ * Returns: whether it sees more than before */
+static gboolean
+extend_module_root (InfConfinedRoot *root, InfScan *scan, const InfScanContext *context,
+                    GBytes *output)
+{
+  g_auto (GStrv) unloaded = list_items (output, 'B');
+  g_auto (GStrv) after = list_items (output, 'A');
+  g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
+  gboolean has_grown = FALSE;
+
+  for (char **entry = after; *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+      const char *before = g_environ_getenv (*unloaded ? unloaded : context->env, *pair);
+      g_auto (GStrv) old = g_strsplit (before ?: "", ":", -1);
+      g_auto (GStrv) new = g_strsplit (pair[1], ":", -1);
+
+      for (char **item = new; *item; item++)
+        {
+          if (**item != '/' || g_strv_contains ((const char *const *)old, *item))
+            continue;
+          if (g_str_equal (*pair, "MODULEPATH"))
+            g_ptr_array_add (paths, g_strdup (*item));
+          else if (!inf_scan_matches (INTERNAL_NAMES "|" UNSENT_NAMES, *pair))
+            list_software (scan, *item, paths);
+        }
+    }
+  for (guint i = 0; i < paths->len; i++)
+    if (inf_trust_admit (scan->trust, paths->pdata[i]))
+      has_grown |= inf_tool_root_add (root, scan, paths->pdata[i]);
+  return has_grown;
 }
 
 /* One evaluated command. */
@@ -199,6 +234,7 @@ typedef struct
   const char *text;
   gboolean is_module;
   GString *code;
+  gboolean has_added_path;
 } Command;
 
 /* @before: (nullable): the old value
@@ -232,17 +268,16 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
   for (char **item = new; *item; item++)
     if (!g_strv_contains ((const char *const *)old, *item))
       {
-        gboolean is_from_tool = inf_scan_is_trusted (scan, name, *item);
-
-        if (g_str_equal (name, "PATH"))
+        if (g_str_equal (name, "PATH") && inf_trust_is_software (scan->trust, *item))
           {
             g_ptr_array_insert (scan->replay->command_dirs, n_added, g_strdup (*item));
             n_added++;
           }
-        if (is_from_tool && **item == '/' && inf_scan_matches ("^(MODULEPATH|CONDA_PREFIX)$", name))
-          inf_trust_select (scan->trust, *item);
-        if (command->is_module && !inf_scan_matches (UNSENT_NAMES, name))
-          add_software (scan, *item, is_from_tool);
+        gboolean is_sent = command->is_module && !inf_scan_matches (UNSENT_NAMES, name);
+        if (**item == '/' && (is_sent || g_str_equal (name, "MODULEPATH")))
+          command->has_added_path = TRUE;
+        if (is_sent)
+          list_software (scan, *item, scan->replay->paths);
       }
 }
 
@@ -288,7 +323,8 @@ record_scripts (Command *command, char **scripts, gboolean is_before, GPtrArray 
 }
 
 static GBytes *
-run (InfScan *scan, const InfScanContext *context, const char *const *argv, GError **error)
+run_in_root (InfScan *scan, const InfScanContext *context, const InfConfinedRoot *root,
+             const char *dir, const char *const *argv, GError **error)
 {
   g_autofree char *script = inf_replay_dup_script ("evaluate.sh");
   g_auto (GStrv) env = inf_scan_mask_variables (scan, context, FALSE);
@@ -300,15 +336,41 @@ run (InfScan *scan, const InfScanContext *context, const char *const *argv, GErr
       g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "too many such commands");
       return NULL;
     }
-  if (!check_command (scan, context, argv, error))
-    return NULL;
   g_strv_builder_add_many (builder, "/bin/bash", "--norc", "-c", script, "evaluate.sh", NULL);
   g_strv_builder_addv (builder, (const char **)argv);
   g_auto (GStrv) command = g_strv_builder_end (builder);
-  env = g_environ_setenv (env, "HOME", get_home (scan), TRUE);
-  return inf_confined_run ((const char *const *)command, (const char *const *)env,
-                           g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/",
+  env = g_environ_setenv (env, "HOME", inf_scan_get_home (scan), TRUE);
+  return inf_confined_run (root, (const char *const *)command, (const char *const *)env, dir,
                            TIMEOUT_MS, error);
+}
+
+/* @argv: as for evaluate.sh */
+static GBytes *
+run (InfScan *scan, const InfScanContext *context, const char *const *argv, GError **error)
+{
+  g_autofree char *dir = NULL;
+  g_autoptr (InfConfinedRoot) root = inf_tool_root_new (scan, context, &dir);
+  gboolean is_module = !g_str_equal (argv[0], "conda");
+  gboolean is_filled = is_module ? fill_module_root (root, scan, context, argv[1], argv + 2, error)
+                                 : fill_conda_root (root, scan, context, argv[1], argv + 2, error);
+
+  if (!is_filled)
+    return NULL;
+  for (;;)
+    {
+      g_autoptr (GBytes) output = run_in_root (scan, context, root, dir, argv, error);
+
+      if (!output || !is_module || !extend_module_root (root, scan, context, output))
+        return g_steal_pointer (&output);
+    }
+}
+
+/* Returns: whether the module command @text should have added software, given the old modules */
+static gboolean
+has_loaded_module (const InfScanContext *context, const char *text, const char *loaded_before)
+{
+  return inf_scan_matches ("^(module (load|add) |ml )", text)
+         && strlen (get (context, "LOADEDMODULES") ?: "") > strlen (loaded_before);
 }
 
 /* @tool: "conda", "module" or "ml"
@@ -347,9 +409,15 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
                                                     get (context, "MODULEPATH"), NULL)
                                      : g_strconcat (get (context, "CONDA_PREFIX") ?: "", "|",
                                                     get (context, "CONDA_SHLVL") ?: "0", NULL);
+  g_autofree char *loaded_before = g_strdup (get (context, "LOADEDMODULES") ?: "");
   record_scripts (&command, scripts, TRUE, sourced);
   record_changes (scan, context, &command, output);
   record_scripts (&command, scripts, FALSE, sourced);
+  if (!command.has_added_path && has_loaded_module (context, text, loaded_before))
+    inf_scan_warn (scan,
+                   "'%s' adds no folder to a search path; if its module file tests for its "
+                   "software, add that folder with --with",
+                   text);
   g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;
   if (quoted)
     g_string_append_printf (code, "printf %%s %s\n", quoted);
@@ -374,17 +442,28 @@ is_computed (InfScan *scan, const char *tool, const char *const *args)
   return TRUE;
 }
 
+/* Returns: (transfer full) (nullable): the real path of the module system's initialization file.
+ *   Login files in /etc can hold secrets, so they count only as links to it */
 static char *
 find_module_init (const InfScanContext *context)
 {
   g_autofree char *own
       = g_build_filename (get (context, "MODULESHOME") ?: INF_SCAN_MASK, "init/bash", NULL);
-  const char *const files[] = { get (context, MODULE_CHOICE) ?: "", own, "/etc/profile.d/lmod.sh",
-                                "/etc/profile.d/z00_lmod.sh", "/etc/profile.d/modules.sh" };
+  const char *const files[] = {
+    get (context, MODULE_CHOICE) ?: "", own,
+    "/etc/profile.d/lmod.sh",           "/etc/profile.d/z00_lmod.sh",
+    "/etc/profile.d/modules.sh",        "/usr/share/lmod/lmod/init/bash",
+    "/usr/share/modules/init/bash",     "/usr/share/Modules/init/bash",
+  };
 
   for (guint i = 0; i < G_N_ELEMENTS (files); i++)
-    if (g_file_test (files[i], G_FILE_TEST_IS_REGULAR))
-      return g_strdup (files[i]);
+    {
+      g_autofree char *real = inf_path_resolve (files[i]);
+
+      /* A script can set the variables, so the name decides. */
+      if (inf_scan_matches (MODULE_INIT, real) && g_file_test (real, G_FILE_TEST_IS_REGULAR))
+        return g_steal_pointer (&real);
+    }
   return NULL;
 }
 
@@ -405,7 +484,7 @@ scan_module (InfScan *scan, InfScanContext *context, const char *const *argv, GP
 static char *
 find_conda_in_startup_file (InfScan *scan)
 {
-  g_autofree char *path = g_build_filename (get_home (scan), ".bashrc", NULL);
+  g_autofree char *path = g_build_filename (inf_scan_get_home (scan), ".bashrc", NULL);
   g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
   g_autoptr (GRegex) program
       = g_regex_new ("'\\K/[^'\\n]*/(conda|mamba|micromamba)(?=')", G_REGEX_RAW, 0, NULL);
@@ -437,8 +516,9 @@ find_conda (InfScan *scan, const InfScanContext *context, const char *name)
     inf_trust_select (scan->trust, initialized);
   /* A command with a path has no alternatives. */
   guint n_names = strchr (name, '/') ? 1 : G_N_ELEMENTS (names);
+  /* A script can set the variables, so the name decides. */
   for (guint i = 0; !path && i < n_names; i++)
-    if (names[i])
+    if (names[i] && inf_scan_matches (CONDA_PROGRAM, names[i]))
       path = inf_scan_context_find_command (context, names[i]);
   return path;
 }
@@ -560,7 +640,7 @@ inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *
 {
   if (inf_scan_matches ("^(module|ml)$", argv[0]))
     return scan_module (scan, context, argv, sourced);
-  if (inf_scan_matches ("(^|/)(conda|mamba|micromamba)$", argv[0]))
+  if (inf_scan_matches (CONDA_PROGRAM, argv[0]))
     return scan_conda (scan, context, argv[0], argv + 1, sourced);
   return FALSE;
 }
@@ -665,9 +745,7 @@ inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *co
       choose_conda (scan, context, path, "../../../bin/conda");
       scan->replay->has_conda = TRUE;
     }
-  else if (inf_scan_matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$"
-                             "|(?i:lmod|modules).*/init/((ba|k|z)?sh|profile(\\.sh)?)$",
-                             path))
+  else if (inf_scan_matches ("/profile\\.d/(z00_)?(lmod|modules)\\.sh$|" MODULE_INIT, path))
     {
       context->env = g_environ_setenv (context->env, MODULE_CHOICE, path, TRUE);
       scan->replay->has_modules = TRUE;

@@ -108,6 +108,7 @@ void inf_scan_split_command (InfScan *scan, const InfScanContext *context, const
 void inf_scan_shell_command (InfScan *scan, const InfScanContext *context, const char *code);
 void inf_scan_shell_file (InfScan *scan, const InfScanContext *context, const char *path);
 
+const char *inf_scan_get_home (const InfScan *scan);
 gboolean inf_scan_is_packaged (InfScan *scan, const char *path);
 gboolean inf_scan_is_below (const char *path, const char *dir);
 char *inf_scan_dup_prefix (const char *program);

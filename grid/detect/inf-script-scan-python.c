@@ -210,15 +210,7 @@ python_init (Python *python, InfScan *scan, const InfScanContext *context, const
   inf_scan_context_list_dirs (context, "PYTHONPATH", sources);
   add_dir (python, inf_path_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir);
   for (char **path = python->path.dirs; *path; path++)
-    if (g_path_is_absolute (*path))
-      {
-        DirKind kind = classify (python, *path, sources);
-
-        /* The interpreter's own folders are the user's software, but a script can add sources. */
-        if (kind > DIR_SOURCE && !python->path.error)
-          inf_trust_select (scan->trust, *path);
-        add_dir (python, kind, *path);
-      }
+    add_dir (python, classify (python, *path, sources), *path);
 
   for (guint i = 0; i < python->dirs->len; i++)
     {
@@ -491,7 +483,7 @@ add_top_level (Python *python, const SearchDir *dir, const char *file, gboolean 
   g_autofree char *path = dup_top_level (dir, file);
 
   /* Any folder is a namespace package, even ~/Documents. */
-  if (inf_scan_is_below (python->scan->spec->home_dir ?: g_get_home_dir (), dir->path)
+  if (inf_scan_is_below (inf_scan_get_home (python->scan), dir->path)
       && !has_entry (path, "__init__.py"))
     inf_set_string (&path, g_strdup (file));
   g_autofree char *key = g_strconcat (path, is_packaged ? "\npackaged" : "\n", NULL);
@@ -519,6 +511,11 @@ add_module (Python *python, const SearchDir *dir, const char *file)
 
   if (!inf_scan_visit (python->scan, python->scope, file))
     return;
+  /* One question then covers all modules there. */
+  if (dir->kind != DIR_OWN && !dir->only_module
+      && inf_scan_visit (python->scan, "search directory", dir->path)
+      && inf_trust_classify (python->scan->trust, dir->path) == INF_PLACE_OTHER)
+    inf_trust_admit (python->scan->trust, dir->path);
   /* Looking up the owner of each module in a package would take too long. */
   g_autofree char *parent = g_path_get_dirname (file);
   gboolean is_top_level = dir->kind != DIR_STANDARD && g_str_equal (parent, dir->path);
@@ -619,11 +616,9 @@ resolve (Python *python, const char *name, GPtrArray *files, gboolean *ret_is_co
 
 /* Adds the places where the interpreter's finders have @names to sys.path. */
 static void
-locate (Python *python, const char *const *names)
+ask_finders (Python *python, const char *const *names)
 {
-  char **found = python->path.has_finders
-                     ? inf_python_locate (python->scan, python->context, python->interpreter, names)
-                     : NULL;
+  char **found = inf_python_locate (python->scan, python->context, python->interpreter, names);
 
   for (guint i = 0; found && found[i] && found[i + 1]; i += 2)
     {
@@ -639,13 +634,80 @@ locate (Python *python, const char *const *names)
         dir = add_dir (python, DIR_LINKED, parent);
       if (dir)
         {
-          g_autofree char *module = is_package ? g_path_get_dirname (file) : g_strdup (file);
-
-          inf_trust_select (python->scan->trust, module);
           dir->only_module = g_strdup (found[i]);
           dir->module_file = g_steal_pointer (&file);
         }
     }
+}
+
+/* Returns: whether the installed @distribution says that it has the top-level module @name */
+static gboolean
+provides_module (Python *python, const Module *distribution, const char *name)
+{
+  g_auto (GStrv) names = parse_file (python, distribution, "top_level.txt", parse_lines);
+  g_autofree char *own_name = dup_distribution_name (distribution->path);
+  g_autofree char *normalized = normalize (name, (gsize)-1);
+
+  return *names ? g_strv_contains ((const char *const *)names, name)
+                : g_str_equal (own_name, normalized);
+}
+
+/* Adds the place of the top-level module @name in the editable @project to sys.path. */
+static void
+add_editable_module (Python *python, const char *project, const char *name)
+{
+  static const char *const layouts[] = { ".", "src" };
+
+  /* The finder sees the project after a yes, and may know another place. */
+  if (inf_trust_classify (python->scan->trust, project) == INF_PLACE_OTHER)
+    inf_trust_admit (python->scan->trust, project);
+  for (guint i = 0; i < G_N_ELEMENTS (layouts); i++)
+    {
+      g_autofree char *parent = g_canonicalize_filename (layouts[i], project);
+      g_autofree char *package_dir = NULL;
+      g_autofree char *file = find_module (python, parent, name, &package_dir);
+      SearchDir *dir = file ? add_dir (python, DIR_LINKED, parent) : NULL;
+
+      if (dir)
+        {
+          dir->only_module = g_strdup (name);
+          dir->module_file = g_steal_pointer (&file);
+          return;
+        }
+    }
+}
+
+/* A finder cannot locate a module in a project that it does not see. The installation's
+ * direct_url.json names that project; see PEP 610. */
+static void
+locate_editable (Python *python, const char *const *names)
+{
+  for (guint i = 0; i < python->installed->len; i++)
+    {
+      const Module *each = &g_array_index (python->installed, Module, i);
+      g_auto (GStrv) project = parse_file (python, each, "direct_url.json", parse_editable_project);
+
+      for (const char *const *name = names; *project && *name; name++)
+        {
+          g_autofree char *top_level = g_strndup (*name, strcspn (*name, "."));
+          g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
+          gboolean is_complete;
+
+          if (provides_module (python, each, top_level)
+              && !resolve (python, *name, files, &is_complete))
+            add_editable_module (python, *project, top_level);
+        }
+    }
+}
+
+/* Adds the places of @names that are not in sys.path yet. */
+static void
+locate (Python *python, const char *const *names)
+{
+  if (!python->path.has_finders)
+    return;
+  ask_finders (python, names);
+  locate_editable (python, names);
 }
 
 /* Returns: whether the absolute @name was found */

@@ -144,7 +144,7 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
   inf_scan_context_list_dirs (context, "R_LIBS_SITE", r->libraries);
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "site-library", NULL));
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "library", NULL));
-  if (inf_trust_may_run (scan->trust, interpreter))
+  if (inf_trust_is_software (scan->trust, interpreter))
     inf_trust_select (scan->trust, r->libraries->pdata[r->libraries->len - 1]);
 }
 
@@ -179,6 +179,10 @@ scan_package (R *r, const char *name)
 
   if (!dir || !inf_scan_visit (r->scan, "R", dir))
     return;
+  g_autofree char *parent = g_path_get_dirname (dir);
+  /* One question then covers all packages there. */
+  if (inf_trust_classify (r->scan->trust, dir) == INF_PLACE_OTHER)
+    inf_trust_admit (r->scan->trust, parent);
   g_autofree char *description = g_build_filename (dir, "DESCRIPTION", NULL);
   g_autofree char *library = g_strdup_printf ("%s/libs/%s.so", dir, name);
   g_auto (GStrv) dependencies = inf_scan_parse (r->scan, description, parse_dependencies);

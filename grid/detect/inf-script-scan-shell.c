@@ -155,7 +155,7 @@ assume_project_venv (const Shell *shell, GString *word)
       gssize offset = start - word->str;
 
       if (g_file_test (marker, G_FILE_TEST_IS_REGULAR)
-          && inf_trust_may_run (shell->scan->trust, marker))
+          && inf_trust_is_software (shell->scan->trust, marker))
         {
           g_string_erase (word, offset, name - named);
           g_string_insert (word, offset, dir);

@@ -343,7 +343,7 @@ add_usual_folders (InfScan *scan, const InfScanContext *context, const char *pro
 {
   if (!scan->notes)
     return;
-  const char *home = scan->spec->home_dir ?: g_get_home_dir ();
+  const char *home = inf_scan_get_home (scan);
   g_autofree char *real = inf_path_resolve (program);
   gboolean was_optional = scan->is_optional;
 
@@ -522,7 +522,7 @@ static const InfScanDispatcher dispatcher
 static void
 scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
            const InfJobFindings *findings, const InfPackageDb *package_db, InfScanNotes *notes,
-           InfTrust *trust, InfProvenance *provenance, InfCopy *copy)
+           InfTrust *trust, InfCopy *copy)
 {
   *scan = (InfScan){
     .dispatcher = &dispatcher,
@@ -531,7 +531,7 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec,
     .package_db = package_db,
     .copy = copy,
     .notes = notes,
-    .trust = trust ?: inf_trust_new (spec, findings, package_db, provenance),
+    .trust = trust ?: inf_trust_new (spec, findings, package_db),
     .lists_unapproved = !trust,
     .replay = notes && notes->replay ? notes->replay : inf_replay_new (),
     .trusted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
@@ -617,8 +617,7 @@ inf_script_scan (const InfJobSpec *spec, const InfJobFindings *findings,
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, findings, package_db, notes, notes ? notes->trust : NULL, NULL,
-             copy);
+  scan_init (&scan, &context, spec, findings, package_db, notes, notes ? notes->trust : NULL, copy);
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }
@@ -726,7 +725,6 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
 /**
  * inf_script_scan_missing:
  * @trust: (nullable): decides which paths are listed
- * @provenance: (nullable): for the scan's own trust, if there is no @trust
  * @missing: untrusted
  * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it was not found
  * @error: #INF_ERROR_CANCELLED
@@ -738,14 +736,14 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
  */
 GPtrArray *
 inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings *findings,
-                         const InfPackageDb *package_db, InfTrust *trust, InfProvenance *provenance,
-                         const InfMissing *missing, char **ret_path, InfCopy *copy, GError **error)
+                         const InfPackageDb *package_db, InfTrust *trust, const InfMissing *missing,
+                         char **ret_path, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   g_autofree char *path = NULL;
   InfScan scan;
 
-  scan_init (&scan, &context, spec, findings, package_db, NULL, trust, provenance, copy);
+  scan_init (&scan, &context, spec, findings, package_db, NULL, trust, copy);
   rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);

@@ -49,7 +49,7 @@ GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfJobFindings *findin
                             GError **error);
 GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings *findings,
                                     const InfPackageDb *package_db, InfTrust *trust,
-                                    InfProvenance *provenance, const InfMissing *missing,
-                                    char **ret_path, InfCopy *copy, GError **error);
+                                    const InfMissing *missing, char **ret_path, InfCopy *copy,
+                                    GError **error);
 char *inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint command);
 char *inf_script_identify (const InfJobSpec *spec, const InfJobFindings *findings);

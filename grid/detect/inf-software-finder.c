@@ -11,6 +11,7 @@
 #include "grid/detect/inf-script-scan.h"
 #include "grid/detect/inf-source-file.h"
 #include "grid/image/inf-image.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <elf.h>
 #include <errno.h>
@@ -24,7 +25,6 @@ struct _InfSoftwareFinder
 {
   char *cache_dir;
   InfFileCache *images;
-  InfProvenance *provenance;
   char *admin_dir;
   GMutex lock;              /* guards @package_db */
   InfPackageDb *package_db; /* NULL until the first search */
@@ -84,19 +84,17 @@ static const char *const data_without_dpkg[] = {
  * inf_software_finder_new:
  * @cache_dir: where to save hashes; created when it is needed
  * @images: (nullable): where to unpack images; required for jobs that have one
- * @provenance: (nullable): the files that jobs have delivered, which a search does not run
  *
  * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
  */
 InfSoftwareFinder *
-inf_software_finder_new (const char *cache_dir, InfFileCache *images, InfProvenance *provenance)
+inf_software_finder_new (const char *cache_dir, InfFileCache *images)
 {
   InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
   const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
 
   self->cache_dir = g_strdup (cache_dir);
   self->images = images ? inf_file_cache_ref (images) : NULL;
-  self->provenance = provenance ? inf_provenance_ref (provenance) : NULL;
   self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
   g_mutex_init (&self->lock);
   return self;
@@ -122,7 +120,6 @@ clear (gpointer data)
 
   g_free (self->cache_dir);
   inf_file_cache_unref (self->images);
-  inf_provenance_unref (self->provenance);
   g_free (self->admin_dir);
   g_mutex_clear (&self->lock);
   inf_package_db_unref (self->package_db);
@@ -133,13 +130,6 @@ inf_software_finder_unref (InfSoftwareFinder *self)
 {
   if (self)
     g_atomic_rc_box_release_full (self, clear);
-}
-
-/* Returns: (transfer none) (nullable) */
-InfProvenance *
-inf_software_finder_get_provenance (InfSoftwareFinder *self)
-{
-  return self->provenance;
 }
 
 const char *
@@ -273,6 +263,28 @@ has_private_script (Search *search)
   return stat (script, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
 }
 
+/* Returns: whether the user is yet to be asked, so that the job cannot start with this result */
+static gboolean
+awaits_approval (Search *search)
+{
+  g_auto (GStrv) unapproved = inf_trust_list_unapproved (search->notes.trust);
+
+  return unapproved[0] && inf_job_spec_may_ask (search->spec);
+}
+
+/* @path: a program or a --with */
+static gboolean
+admit_named (Search *search, const char *path, GError **error)
+{
+  if (inf_trust_admit_named (search->notes.trust, path) || awaits_approval (search))
+    return TRUE;
+  g_autofree char *real = inf_path_resolve (path);
+  g_autofree char *shown = g_filename_display_name (real);
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' links to '%s'; if you expect that, name that path with --with", path,
+                        shown);
+}
+
 static gboolean
 add_named (Search *search, const char *name, GError **error)
 {
@@ -299,6 +311,8 @@ add_named (Search *search, const char *name, GError **error)
   if (reason)
     return inf_error_set (error, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
                           "cannot add '%s' to the job's software: %s", name, reason);
+  if (!admit_named (search, name, error))
+    return FALSE;
   file->checks_modes = (file->mode & (S_IRGRP | S_IROTH)) || !has_private_script (search);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
@@ -337,9 +351,8 @@ add_activated (Search *search, GError **error)
         inf_closure_add_path (search->closure, replay->paths->pdata[i], INF_USE_SUPPORT);
       }
 
-  /* The failure may be for lack of an approval, which the user is yet to be asked for. */
-  g_auto (GStrv) unapproved = inf_trust_list_unapproved (search->notes.trust);
-  if (!replay->error || (unapproved[0] && inf_job_spec_may_ask (search->spec)))
+  /* The failure may be for lack of an approval. */
+  if (!replay->error || awaits_approval (search))
     return TRUE;
   g_propagate_error (error, g_steal_pointer (&replay->error));
   return FALSE;
@@ -443,9 +456,9 @@ add_overrides (Search *search, GError **error)
 
       g_strlcpy (module.name, name, sizeof module.name);
       g_hash_table_foreach_remove (overrides, is_named, copy);
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
-          search->spec, search->findings, search->package_db, search->notes.trust, NULL, &module,
-          &path, search->progress, error);
+      g_autoptr (GPtrArray) paths
+          = inf_script_scan_missing (search->spec, search->findings, search->package_db,
+                                     search->notes.trust, &module, &path, search->progress, error);
       if (!paths)
         return FALSE;
       for (guint i = 0; i < paths->len; i++)
@@ -471,7 +484,7 @@ add_library_overrides (Search *search)
           g_autofree char *system = g_build_filename ("/usr/lib", INF_MULTIARCH, name, NULL);
 
           if (strstr (name, ".so") && inf_closure_has_path (search->closure, system)
-              && has_elf_magic (path))
+              && has_elf_magic (path) && inf_trust_admit (search->notes.trust, path))
             inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
         }
     }
@@ -491,7 +504,8 @@ add_python_headers (Search *search, const char *compiler_path)
       /* A retry may add only packages. */
       if (inf_package_db_find_owner (search->package_db, header))
         inf_closure_add_path (search->closure, header, INF_USE_SUPPORT);
-      else if (compiler->chooser == INF_CHOOSER_USER && g_file_test (header, G_FILE_TEST_EXISTS))
+      else if (compiler->chooser == INF_CHOOSER_USER && g_file_test (header, G_FILE_TEST_EXISTS)
+               && inf_trust_admit (search->notes.trust, dir))
         inf_closure_add_path (search->closure, dir, INF_USE_SUPPORT);
     }
 }
@@ -582,9 +596,12 @@ add_programs (Search *search, const char *const *programs, GError **error)
       return FALSE;
   for (guint i = 0; programs[i]; i++)
     {
+      gboolean is_builtin = i == 0 && spec->kind == INF_PROGRAM_BUILTIN;
+
+      if (!is_builtin && !admit_named (search, programs[i], error))
+        return FALSE;
       inf_closure_add_path (search->closure, programs[i],
-                            i == 0 && spec->kind == INF_PROGRAM_BUILTIN ? INF_USE_BUILTIN
-                                                                        : INF_USE_PROGRAM);
+                            is_builtin ? INF_USE_BUILTIN : INF_USE_PROGRAM);
       search->runs_other_code |= !is_self_contained (programs[i]);
     }
   return !search->runs_other_code || add_scripts (search, programs[0], error);
@@ -792,9 +809,9 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
                 GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
-  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db, self->provenance);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db);
   g_auto (GStrv) env = dup_job_env (spec);
-  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  InfFileTree *tree = inf_trust_get_tree (trust);
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec, findings);
   g_autoptr (InfLoader) loader
       = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
@@ -891,9 +908,9 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
  *   missing; #INF_ERROR_DENIED if a host may not select @extra; #INF_ERROR_UNSUPPORTED;
  *   #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
  *
- * Runs only Python, conda and module files that #InfTrust allows, in a sandbox. A program that is
- * in no package or prefix is not in the manifest, and neither are loose files inside the job's
- * inputs.
+ * Runs only Python, conda and module files, in a sandbox that has only the job's software. A
+ * program that is in no package or prefix is not in the manifest, and neither are loose files
+ * inside the job's inputs.
  *
  * Returns: (transfer full) (nullable): the job's software environment
  */
@@ -947,10 +964,10 @@ inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
                              InfCopy *progress, GError **error)
 {
   g_autoptr (InfPackageDb) package_db = inf_software_finder_ref_package_db (self);
-  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db, self->provenance);
+  g_autoptr (InfTrust) trust = inf_trust_new (spec, findings, package_db);
   g_autofree char *release = inf_manifest_dup_local_release ();
   g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
-  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  InfFileTree *tree = inf_trust_get_tree (trust);
   g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec, findings);
   g_autoptr (InfLoader) loader = inf_loader_new (tree, places->working_dir, NULL, NULL);
   g_autoptr (InfSoftware) software = inf_record_copy (&inf_software_type, old);

@@ -5,7 +5,6 @@
 #include "grid/detect/inf-package-db.h"
 #include "grid/software/inf-software.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "results/inf-provenance.h"
 
 /**
  * InfSoftwareFinder:
@@ -15,11 +14,9 @@
  */
 typedef struct _InfSoftwareFinder InfSoftwareFinder;
 
-InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfFileCache *images,
-                                            InfProvenance *provenance);
+InfSoftwareFinder *inf_software_finder_new (const char *cache_dir, InfFileCache *images);
 InfSoftwareFinder *inf_software_finder_ref (InfSoftwareFinder *self);
 void inf_software_finder_unref (InfSoftwareFinder *self);
-InfProvenance *inf_software_finder_get_provenance (InfSoftwareFinder *self);
 char *inf_software_finder_dup_hashes_path (InfSoftwareFinder *self);
 const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 

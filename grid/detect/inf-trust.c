@@ -2,49 +2,37 @@
 
 #include "grid/detect/inf-places.h"
 #include "grid/detect/inf-prefix.h"
+#include "grid/detect/inf-source-file.h"
 #include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-activation.h"
-#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
+#include <elf.h>
 #include <string.h>
 
 /* Administrators export proxy passwords and license keys in these files. */
 #define LOGIN_FILES "^/etc/(profile|bash|z(sh|log|profile)|t?csh|m?ksh|fish/|skel/|login|pam\\.)"
 /* The variables that select software, besides those of inf_activation_is_known_variable(). */
 #define SOFTWARE_VARIABLES                                                                         \
-  "^((CONDA|MAMBA|MODULE|LMOD)\\w*|LD_PRELOAD|CPATH|(C|CPLUS)_INCLUDE_PATH|LIBRARY_PATH"           \
+  "^((CONDA_|MAMBA_|MODULE|LMOD)\\w*|LD_PRELOAD|CPATH|(C|CPLUS)_INCLUDE_PATH|LIBRARY_PATH"         \
   "|PKG_CONFIG_PATH|CMAKE_PREFIX_PATH)="
 /* The entries of an installation that are software. The others may be the user's data. */
 #define INSTALLED_NAMES "^(s?bin|lib(32|64|exec)?|share|include|etc|ssl|conda-meta|pyvenv\\.cfg)$"
-/* Those that every environment has. A host could add one of the others to a project. */
-#define ENVIRONMENT_NAMES "^(bin|lib(64)?|conda-meta|pyvenv\\.cfg)$"
 
 struct _InfTrust
 {
   const InfPackageDb *package_db;
-  InfProvenance *provenance;
   InfFileTree *tree;
   InfJobPlaces *places;
-  GHashTable *selected;   /* each InfFile that is the user's software, with all that is in it */
-  GHashTable *named;      /* likewise, but a job may have written there, so it is never run */
-  GHashTable *chosen;     /* each InfFile from --with or an approval, with all that is in it */
+  GHashTable *selected;   /* each InfFile that is the user's software, with what is sent of it */
   GHashTable *unapproved; /* each InfFile that the job would use */
+  GHashTable *left_out;   /* caches inf_trust_list_left_out() */
 };
 
 static gboolean
 matches (const char *pattern, const char *text)
 {
   return g_regex_match_simple (pattern, text, G_REGEX_RAW, 0);
-}
-
-/* Returns: whether @set has @file or one of its parents */
-static gboolean
-covers (GHashTable *set, const InfFile *file)
-{
-  while (file && !g_hash_table_contains (set, file))
-    file = file->parent;
-  return file != NULL;
 }
 
 static gboolean
@@ -71,11 +59,7 @@ is_in_environment (InfTrust *self, InfFile *file)
 
   if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix))
     return FALSE;
-  if (file == prefix.top)
-    return !inf_job_places_is_above_user_dir (self->places, file);
-  while (file->parent != prefix.top)
-    file = file->parent;
-  return matches (ENVIRONMENT_NAMES, file->name);
+  return file != prefix.top || !inf_job_places_is_above_user_dir (self->places, file);
 }
 
 static gboolean
@@ -91,23 +75,50 @@ is_system_file (const InfTrust *self, const InfFile *file)
   return S_ISREG (file->mode) && inf_package_db_find_owner (self->package_db, file->path);
 }
 
+static gboolean
+is_environment (InfTrust *self, InfFile *dir, InfPrefix *ret_prefix)
+{
+  return dir && inf_prefix_recognize (self->tree, dir, self->places->user_dirs, ret_prefix);
+}
+
+/* Returns: whether @dir is near enough to the top of an environment for inf_prefix_omits() */
+static gboolean
+may_omit_entries (InfTrust *self, InfFile *dir, InfPrefix *ret_prefix)
+{
+  return is_environment (self, dir, ret_prefix)
+         || (dir && is_environment (self, dir->parent, ret_prefix));
+}
+
+/* Returns: whether @file is in @set, or would be sent with a folder in it */
+static gboolean
+covers (InfTrust *self, GHashTable *set, InfFile *file)
+{
+  gboolean is_private = FALSE;
+  InfPrefix prefix;
+
+  for (; file; file = file->parent)
+    {
+      /* An environment is sent with its private files. */
+      if (is_private && is_environment (self, file, &prefix))
+        is_private = FALSE;
+      if (!is_private && g_hash_table_contains (set, file))
+        return TRUE;
+      if (may_omit_entries (self, file->parent, &prefix) && inf_prefix_omits (&prefix, file))
+        return FALSE;
+      is_private |= inf_file_is_private (file);
+    }
+  return FALSE;
+}
+
 /* An environment's folder stands for its software only; see inf_prefix_omits(). */
 static gboolean
 is_selected (InfTrust *self, InfFile *file)
 {
   InfPrefix prefix;
 
-  if (inf_prefix_recognize (self->tree, file, self->places->user_dirs, &prefix))
+  if (is_environment (self, file, &prefix))
     file = inf_file_tree_get_child (self->tree, file, "bin") ?: file;
-  return covers (self->selected, file);
-}
-
-/* Returns: whether @file counts as software only because the command names it */
-static gboolean
-is_only_named (InfTrust *self, InfFile *file)
-{
-  return covers (self->named, file) && !is_selected (self, file) && !is_system_file (self, file)
-         && !is_in_environment (self, file);
+  return covers (self, self->selected, file);
 }
 
 static InfPlace
@@ -117,20 +128,38 @@ classify_file (InfTrust *self, InfFile *file)
 
   if (file->is_secret)
     return INF_PLACE_SECRET;
-  if (!is_input && (is_selected (self, file) || covers (self->named, file)))
+  if (!is_input && is_selected (self, file))
     return INF_PLACE_SOFTWARE;
   if (is_input || is_in_working_dir (self, file))
     return is_in_environment (self, file) ? INF_PLACE_JOB_ENVIRONMENT : INF_PLACE_JOB;
   return is_system_file (self, file) ? INF_PLACE_SOFTWARE : INF_PLACE_OTHER;
 }
 
-/* Returns: whether no host can have written @file, which is in @place */
 static gboolean
-is_out_of_reach (InfTrust *self, InfFile *file, InfPlace place)
+is_software (InfPlace place)
 {
-  if (place == INF_PLACE_SOFTWARE)
-    return !is_only_named (self, file);
-  return place == INF_PLACE_JOB_ENVIRONMENT;
+  return place == INF_PLACE_SOFTWARE || place == INF_PLACE_JOB_ENVIRONMENT;
+}
+
+/* A link of the user's account may come from an archive or a repository, so it selects nothing.
+ * That excludes the system's links, even for root, and those that lead to the user's own folders.
+ *
+ * @steps: from inf_file_tree_resolve()
+ * Returns: (nullable): the first such link */
+static InfFile *
+find_users_link (InfTrust *self, const GPtrArray *steps)
+{
+  for (guint i = 0; i < steps->len; i++)
+    {
+      InfFile *link = steps->pdata[i];
+
+      if (!link->target || !link->is_users || is_system_file (self, link))
+        continue;
+      InfFile *target = inf_file_tree_resolve (self->tree, NULL, link->path, NULL);
+      if (!inf_job_places_is_above_user_dir (self->places, target))
+        return link;
+    }
+  return NULL;
 }
 
 /* Returns: (nullable): the last symbolic link in the result of inf_file_tree_resolve() */
@@ -162,11 +191,12 @@ classify_path (InfTrust *self, const char *path, InfFile **ret_file)
 
   InfPlace place = classify_file (self, file);
   InfFile *link = find_last_link (steps);
-  if (place != INF_PLACE_OTHER || !link || strstr (path, "/../") || is_above_home (self, file))
+  if (place != INF_PLACE_OTHER || !link || find_users_link (self, steps))
     return place;
-  /* No host has made a link that is part of the user's software. */
-  InfPlace link_place = classify_file (self, link);
-  return is_out_of_reach (self, link, link_place) ? INF_PLACE_SOFTWARE : INF_PLACE_OTHER;
+  /* An administrator's link adds a public file to the software that it is in. */
+  gboolean is_linked = S_ISREG (file->mode) && file->is_public
+                       && file == inf_file_tree_resolve (self->tree, NULL, link->path, NULL);
+  return is_linked && is_software (classify_file (self, link)) ? INF_PLACE_SOFTWARE : place;
 }
 
 InfPlace
@@ -177,23 +207,11 @@ inf_trust_classify (InfTrust *self, const char *path)
   return classify_path (self, path, &file);
 }
 
-/* Returns: whether no host can have written the code at @path, which need not exist */
+/* Returns: whether the job may get @path, which need not exist, as software without a question */
 gboolean
-inf_trust_may_run (InfTrust *self, const char *path)
+inf_trust_is_software (InfTrust *self, const char *path)
 {
-  InfFile *file;
-  InfPlace place = classify_path (self, path, &file);
-
-  if (!is_out_of_reach (self, file, place))
-    return FALSE;
-  if (!S_ISREG (file->mode) || covers (self->chosen, file))
-    return TRUE;
-  /* A job that returns a copy of installed software must not block the original. */
-  if (is_system_file (self, file) || is_in_environment (self, file))
-    return !inf_provenance_is_delivered (self->provenance, file->path);
-  /* The shell can select a folder that was part of an earlier job, as with PYTHONPATH=src. The user
-   * may have renamed it since. */
-  return !inf_provenance_has_content (self->provenance, file->path);
+  return is_software (inf_trust_classify (self, path));
 }
 
 gboolean
@@ -208,9 +226,10 @@ inf_trust_may_read (InfTrust *self, const char *path)
   return place != INF_PLACE_OTHER || inf_file_is_below_path (file, "/etc");
 }
 
-/* Returns: (nullable): the environment of @file, or PREFIX for PREFIX/bin and its programs */
-static InfFile *
-find_installation (InfTrust *self, InfFile *file)
+/* Returns: (transfer none) (nullable): the environment of @file, or PREFIX for PREFIX/bin and its
+ * programs */
+InfFile *
+inf_trust_find_installation (InfTrust *self, InfFile *file)
 {
   InfFile *dir = S_ISDIR (file->mode) ? file : file->parent;
   InfPrefix prefix;
@@ -225,71 +244,93 @@ find_installation (InfTrust *self, InfFile *file)
 }
 
 static void
-select_installation (InfTrust *self, InfFile *top, GHashTable *set)
+select_entry (InfTrust *self, InfFile *file, gboolean is_approved)
+{
+  /* With umask 077, the mode says nothing. The question includes private files. */
+  if (S_ISDIR (file->mode) && (file->mode & (S_IRGRP | S_IROTH)) && !is_approved
+      && !is_in_environment (self, file))
+    file->checks_modes = TRUE;
+  g_hash_table_add (self->selected, file);
+  g_hash_table_remove_all (self->left_out);
+}
+
+static void
+select_installation (InfTrust *self, InfFile *top, gboolean is_approved)
 {
   InfPrefix prefix;
 
-  /* A conda also has its other environments. */
-  if (inf_prefix_recognize (self->tree, top, self->places->user_dirs, &prefix) && !prefix.is_mixed)
+  if (is_environment (self, top, &prefix) && !prefix.is_mixed)
     {
-      g_hash_table_add (set, top);
+      InfFile *others = inf_file_tree_get_child (self->tree, top, "envs");
+
+      select_entry (self, top, is_approved);
+      /* A conda also has its other environments. */
+      if (others)
+        select_entry (self, others, is_approved);
       return;
     }
   g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, top);
   for (guint i = 0; i < children->len; i++)
     if (matches (INSTALLED_NAMES, ((InfFile *)children->pdata[i])->name))
-      g_hash_table_add (set, children->pdata[i]);
+      select_entry (self, children->pdata[i], is_approved);
 }
 
 static void
-select_file (InfTrust *self, InfFile *file, GHashTable *set)
+select_file (InfTrust *self, InfFile *file, gboolean is_approved)
 {
   InfPrefix prefix;
 
-  if (covers (self->selected, file) || is_system_file (self, file))
+  if (covers (self, self->selected, file) || is_system_file (self, file))
     return;
-  InfFile *installation = find_installation (self, file);
-  gboolean is_environment
-      = inf_prefix_recognize (self->tree, file, self->places->user_dirs, &prefix);
-
+  InfFile *installation = inf_trust_find_installation (self, file);
   if (installation)
-    select_installation (self, installation, set);
-  if (!is_environment && !is_above_home (self, file) && file != self->places->working_dir)
-    g_hash_table_add (set, file);
+    select_installation (self, installation, is_approved);
+  if (!is_environment (self, file, &prefix) && !is_above_home (self, file)
+      && file != self->places->working_dir)
+    select_entry (self, file, is_approved);
 }
 
 static void
-select_path (InfTrust *self, const char *path, GHashTable *set)
+select_path (InfTrust *self, const char *path, gboolean is_approved)
 {
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
 
-  if (!file)
-    return;
-  for (guint i = 0; i < steps->len; i++)
-    {
-      InfFile *step = steps->pdata[i];
-
-      if (step->target && classify_file (self, step) == INF_PLACE_JOB)
-        return;
-    }
-  select_file (self, file, set);
+  if (file)
+    select_file (self, find_users_link (self, steps) ?: file, is_approved);
 }
 
-/* Makes @path and its installation the user's software. @path must not come from a job's files. */
+/* Makes @path and its installation the user's software. @path must not come from the content of a
+ * job's file, or from a tool's reply. */
 void
 inf_trust_select (InfTrust *self, const char *path)
 {
-  select_path (self, path, self->selected);
+  select_path (self, path, FALSE);
 }
 
-/* The working directory need not be an input. Its programs and libraries are sent anyway. */
+/* The working directory need not be an input. Its compiled code is sent anyway. */
 static gboolean
 may_send_job_file (InfTrust *self, const InfFile *file)
 {
-  gboolean is_program = (file->mode & 0111) || strstr (file->name, ".so");
+  if (inf_job_places_is_input (self->places, file))
+    return TRUE;
+  g_autofree char *magic = inf_source_read (file->path, strlen (ELFMAG));
+  return g_strcmp0 (magic, ELFMAG) == 0;
+}
 
-  return inf_job_places_is_input (self->places, file) || (S_ISREG (file->mode) && is_program);
+/* Returns: the piece of software that @file belongs to, so that one question covers all of it */
+static InfFile *
+find_piece (InfTrust *self, InfFile *file)
+{
+  InfFile *piece = inf_trust_find_installation (self, file);
+
+  if (!piece && strstr (file->name, ".so") && matches ("^lib(32|64)?$", file->parent->name)
+      && !inf_job_places_is_above_user_dir (self->places, file->parent))
+    piece = file->parent;
+  /* Software that is selected already is sent without this file. */
+  if (!piece || is_selected (self, piece) || is_selected (self, file->parent))
+    return file;
+  return piece;
 }
 
 /**
@@ -308,9 +349,10 @@ inf_trust_admit (InfTrust *self, const char *path)
 
   if (!g_file_test (path, G_FILE_TEST_EXISTS))
     return FALSE;
-  if (place == INF_PLACE_SOFTWARE && !is_only_named (self, file))
-    select_file (self, file, self->selected);
-  if (place == INF_PLACE_SOFTWARE || place == INF_PLACE_JOB_ENVIRONMENT)
+  /* An administrator's link may have led here. */
+  if (place == INF_PLACE_SOFTWARE && !is_selected (self, file))
+    select_file (self, file, FALSE);
+  if (is_software (place))
     return TRUE;
   if (place == INF_PLACE_SECRET)
     return inf_job_places_is_input (self->places, file);
@@ -320,26 +362,103 @@ inf_trust_admit (InfTrust *self, const char *path)
   gboolean is_never_sent = is_above_home (self, file) || file == self->places->working_dir
                            || inf_file_is_virtual (file) || inf_file_is_below_path (file, "/etc");
   if (!is_never_sent)
-    g_hash_table_add (self->unapproved, find_installation (self, file) ?: file);
+    g_hash_table_add (self->unapproved, find_piece (self, file));
   return FALSE;
+}
+
+/* Like inf_trust_admit(), for a program or a --with. The user has not named the target of a link.
+ * inf_file_choice_make() checks the targets in the job's folders. */
+gboolean
+inf_trust_admit_named (InfTrust *self, const char *path)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
+
+  if (!file || !find_users_link (self, steps) || classify_file (self, file) == INF_PLACE_JOB)
+    return TRUE;
+  return inf_trust_admit (self, path);
 }
 
 /* Returns: (transfer full): the outermost places that inf_trust_admit() has refused, sorted */
 char **
-inf_trust_list_unapproved (const InfTrust *self)
+inf_trust_list_unapproved (InfTrust *self)
 {
   g_autoptr (GList) files = g_hash_table_get_keys (self->unapproved);
   GPtrArray *paths = g_ptr_array_new_null_terminated (1, NULL, TRUE);
 
   for (const GList *each = files; each; each = each->next)
     {
-      const InfFile *file = each->data;
+      InfFile *file = each->data;
 
-      if (!covers (self->unapproved, file->parent) && !covers (self->selected, file))
+      if (!covers (self, self->unapproved, file->parent) && !is_selected (self, file))
         g_ptr_array_add (paths, g_strdup (file->path));
     }
   g_ptr_array_sort (paths, inf_compare_strings);
   return (char **)g_ptr_array_free (paths, FALSE);
+}
+
+static void
+list_left_out (InfTrust *self, InfFile *dir, GPtrArray *files)
+{
+  g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
+  InfPrefix prefix;
+  gboolean may_omit = may_omit_entries (self, dir, &prefix);
+
+  for (guint i = 0; i < children->len; i++)
+    {
+      InfFile *child = children->pdata[i];
+      /* Classifying each file would take too long. Only these can differ from their folder. */
+      gboolean may_differ = inf_file_is_private (child)
+                            || (may_omit && inf_prefix_omits (&prefix, child))
+                            || g_hash_table_contains (self->places->inputs, child);
+
+      if (may_differ && !is_software (classify_file (self, child)))
+        g_ptr_array_add (files, child);
+      else if (S_ISDIR (child->mode))
+        list_left_out (self, child, files);
+    }
+}
+
+/**
+ * inf_trust_list_left_out:
+ * @dir: a folder of software
+ *
+ * Returns: (transfer none) (element-type InfFile): the outermost files in @dir, at any depth, that
+ *   are not software. The array is valid until more software is selected
+ */
+const GPtrArray *
+inf_trust_list_left_out (InfTrust *self, InfFile *dir)
+{
+  GPtrArray *files = g_hash_table_lookup (self->left_out, dir);
+
+  if (files)
+    return files;
+  files = g_ptr_array_new ();
+  list_left_out (self, dir, files);
+  g_hash_table_insert (self->left_out, dir, files);
+  return files;
+}
+
+/* Returns: (transfer container) (element-type InfFile): those of the home directory, the working
+ *   directory and the inputs that are in /usr, as /usr/src/app is, and that no package has */
+GPtrArray *
+inf_trust_list_users_files_in_usr (InfTrust *self)
+{
+  g_autoptr (GList) inputs = g_hash_table_get_keys (self->places->inputs);
+  GPtrArray *files = g_ptr_array_copy (self->places->user_dirs, NULL, NULL);
+
+  for (const GList *input = inputs; input; input = input->next)
+    if (input->data)
+      g_ptr_array_add (files, input->data);
+  for (guint i = files->len; i-- > 0;)
+    {
+      const InfFile *file = files->pdata[i];
+
+      if (!g_str_has_prefix (file->path, "/usr/")
+          || inf_package_db_find_owner (self->package_db, file->path))
+        g_ptr_array_remove_index_fast (files, i);
+    }
+  return files;
 }
 
 /* Returns: (transfer full): the job's own variables, without those from a script's directives */
@@ -350,6 +469,18 @@ inf_trust_list_users_variables (const InfJobSpec *spec)
 
   for (char **name = spec->script_variables; *name; name++)
     env = g_environ_unsetenv (env, *name);
+  return env;
+}
+
+/* Returns: (transfer full): the shell's variables, without those from the project's .Renviron */
+static char **
+list_shells_variables (const InfJobSpec *spec)
+{
+  char **env = g_strdupv (spec->software_env);
+
+  for (char **name = spec->script_variables; *name; name++)
+    if (!g_environ_getenv (spec->env, *name))
+      env = g_environ_unsetenv (env, *name);
   return env;
 }
 
@@ -395,85 +526,49 @@ select_usual_folders (InfTrust *self, char **env)
     }
 }
 
-/* Below the working directory, or with a file as an argument, the user may be naming an earlier
- * job's output. */
+/* A program below the working directory is one of the job's files, unless it is installed there. */
 static void
-select_word (InfTrust *self, const InfJobSpec *spec, const char *word, gboolean is_file_argument)
+select_program (InfTrust *self, const InfJobSpec *spec, const char *program)
 {
-  const char *working_dir = inf_job_spec_get_working_dir (spec);
-  g_autofree char *path = g_canonicalize_filename (word, working_dir);
-  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
+  g_autofree char *path = g_canonicalize_filename (program, inf_job_spec_get_working_dir (spec));
+  InfFile *file = inf_file_tree_lookup (self->tree, NULL, path, NULL);
 
-  if (!file || inf_job_places_is_above_user_dir (self->places, file))
+  if (!file || S_ISDIR (file->mode))
     return;
-  gboolean is_nearby = inf_file_is_inside (file, self->places->working_dir);
-  gboolean is_installed = find_installation (self, file) != NULL;
-  gboolean is_installed_program = is_installed && !S_ISDIR (file->mode);
-  gboolean may_be_output
-      = is_in_working_dir (self, file) || (is_file_argument && !is_installed_program);
-
-  if (is_nearby && !is_installed)
-    return;
-  if (may_be_output && !is_in_environment (self, file))
-    select_path (self, path, self->named);
-  else
-    select_path (self, path, self->selected);
+  if (!inf_file_is_inside (file, self->places->working_dir)
+      || inf_trust_find_installation (self, file))
+    inf_trust_select (self, path);
 }
 
-static void
-select_command (InfTrust *self, const InfJobSpec *spec, guint command)
-{
-  select_word (self, spec, inf_job_spec_get_program (spec, command), FALSE);
-  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
-    {
-      g_auto (GStrv) words = inf_file_arguments_split (spec, *arg);
-      gboolean is_file = inf_file_arguments_contain (spec, *arg);
-
-      for (char **word = words; *word; word++)
-        select_word (self, spec, *word, is_file);
-    }
-}
-
-static void
-choose (InfTrust *self, const char *path)
-{
-  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
-
-  inf_trust_select (self, path);
-  if (file)
-    g_hash_table_add (self->chosen, file);
-}
-
-/* @package_db and @provenance (nullable) must outlive the result. */
+/* @package_db must outlive the result. */
 InfTrust *
 inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
-               const InfPackageDb *package_db, InfProvenance *provenance)
+               const InfPackageDb *package_db)
 {
   InfTrust *self = g_new (InfTrust, 1);
+  g_auto (GStrv) shell_env = list_shells_variables (spec);
   g_auto (GStrv) env = inf_trust_list_users_variables (spec);
 
   self->package_db = package_db;
-  self->provenance = provenance;
-  self->chosen = g_hash_table_new (NULL, NULL);
   self->tree = inf_file_tree_new ();
   self->places = inf_job_places_new (self->tree, spec, findings);
   self->selected = g_hash_table_new (NULL, NULL);
-  self->named = g_hash_table_new (NULL, NULL);
+  self->left_out = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)g_ptr_array_unref);
   self->unapproved = g_hash_table_new (NULL, NULL);
 
-  select_usual_folders (self, spec->software_env);
+  select_usual_folders (self, shell_env);
   select_usual_folders (self, spec->tool_env);
   select_usual_folders (self, env);
-  select_variables (self, spec, spec->software_env);
+  select_variables (self, spec, shell_env);
   select_variables (self, spec, spec->tool_env);
   select_variables (self, spec, env);
   for (guint i = 0; i <= spec->commands->len; i++)
-    select_command (self, spec, i);
+    select_program (self, spec, inf_job_spec_get_program (spec, i));
   for (char **name = spec->with; name && *name; name++)
     if (g_path_is_absolute (*name))
-      choose (self, *name);
+      inf_trust_select (self, *name);
   for (char **path = findings->chosen_software; path && *path; path++)
-    choose (self, *path);
+    select_path (self, *path, TRUE);
   return self;
 }
 
@@ -481,12 +576,18 @@ void
 inf_trust_free (InfTrust *self)
 {
   g_hash_table_unref (self->selected);
-  g_hash_table_unref (self->named);
-  g_hash_table_unref (self->chosen);
+  g_hash_table_unref (self->left_out);
   g_hash_table_unref (self->unapproved);
   inf_job_places_free (self->places);
   inf_file_tree_free (self->tree);
   g_free (self);
+}
+
+/* Returns: (transfer none): the files that have been examined. A search shares them */
+InfFileTree *
+inf_trust_get_tree (InfTrust *self)
+{
+  return self->tree;
 }
 
 static gboolean

@@ -3,13 +3,13 @@
 #include "grid/detect/inf-file-tree.h"
 #include "grid/detect/inf-package-db.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "results/inf-provenance.h"
 
 /**
  * InfTrust:
  *
- * Decides by their places which files a search for software may read, run and send. A host may have
- * written any script or program of a job, so those can only suggest other places to the user.
+ * Decides by their places which files a search for software may read, run and send. Only the user's
+ * shell, command line and approvals select software. A host may have written any file, so the
+ * content of a file and the reply of a tool can only suggest other places to the user.
  *
  * All paths are absolute, and all functions block.
  */
@@ -19,8 +19,8 @@ typedef enum
 {
   INF_PLACE_OTHER,           /* needs the user's approval */
   INF_PLACE_SECRET,          /* a store of credentials or a node's state, with its job results */
-  INF_PLACE_JOB,             /* an input or the working directory, where hosts can write */
-  INF_PLACE_JOB_ENVIRONMENT, /* a venv or conda environment there, where they cannot */
+  INF_PLACE_JOB,             /* an input or the working directory */
+  INF_PLACE_JOB_ENVIRONMENT, /* a venv or conda environment there */
   INF_PLACE_SOFTWARE,        /* the system's, or selected by the user's command line or shell */
 } InfPlace;
 
@@ -33,15 +33,21 @@ typedef enum
 } InfSendVerdict;
 
 InfTrust *inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
-                         const InfPackageDb *package_db, InfProvenance *provenance);
+                         const InfPackageDb *package_db);
 void inf_trust_free (InfTrust *self);
+InfFileTree *inf_trust_get_tree (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
-gboolean inf_trust_may_run (InfTrust *self, const char *path);
+gboolean inf_trust_is_software (InfTrust *self, const char *path);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
 gboolean inf_trust_admit (InfTrust *self, const char *path);
+gboolean inf_trust_admit_named (InfTrust *self, const char *path);
 void inf_trust_select (InfTrust *self, const char *path);
-char **inf_trust_list_unapproved (const InfTrust *self);
+char **inf_trust_list_unapproved (InfTrust *self);
+
+InfFile *inf_trust_find_installation (InfTrust *self, InfFile *file);
+const GPtrArray *inf_trust_list_left_out (InfTrust *self, InfFile *dir);
+GPtrArray *inf_trust_list_users_files_in_usr (InfTrust *self);
 
 char **inf_trust_list_users_variables (const InfJobSpec *spec);
 gboolean inf_trust_needs_checksum (const InfFile *file);

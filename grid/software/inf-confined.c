@@ -23,38 +23,27 @@ enum
   OPTIONS_FD = 3,
   FILTER_FD,
   STATUS_FD,
+  FIRST_ROOT_FD,
 };
 
 /* clang-format off */
 static const char *const isolation[] = {
   "--unshare-all", "--unshare-user", "--die-with-parent", "--new-session", "--cap-drop", "ALL",
   "--seccomp", "4", "--json-status-fd", "5",
-  "--ro-bind", "/", "/",
   "--proc", "/proc", "--remount-ro", "/proc",
-  "--dev", "/dev", "--ro-bind-try", "/dev/shm", "/dev/shm", "--remount-ro", "/dev",
-  "--tmpfs", "/run", "--ro-bind-try", "/run/media", "/run/media",
-  "--size", "67108864", "--tmpfs", INF_CONFINED_TMPDIR, "--remount-ro", "/run",
-  "--clearenv",
+  "--dev", "/dev",
+  "--size", "67108864", "--tmpfs", INF_CONFINED_TMPDIR,
+  "--clearenv", NULL,
 };
 /* clang-format on */
 
+/* The environment is not bubblewrap's own, which LD_PRELOAD would affect. */
 static void
-add_option (GString *options, const char *word)
+add_variables (GStrvBuilder *options, const char *const *environment)
 {
-  g_string_append_len (options, word, strlen (word) + 1);
-}
-
-/* The environment is not bubblewrap's own, which LD_PRELOAD would affect, and is not on the command
- * line, which other users can read. */
-static gboolean
-write_options (int fd, const char *const *environment, const char *working_dir)
-{
-  g_autoptr (GString) options = g_string_new (NULL);
   g_auto (GStrv) variables
       = g_environ_setenv (g_strdupv ((char **)environment), "TMPDIR", INF_CONFINED_TMPDIR, TRUE);
 
-  for (guint i = 0; i < G_N_ELEMENTS (isolation); i++)
-    add_option (options, isolation[i]);
   for (char **variable = variables; *variable; variable++)
     {
       char *equals = strchr (*variable, '=');
@@ -62,17 +51,24 @@ write_options (int fd, const char *const *environment, const char *working_dir)
       if (!equals || equals == *variable)
         continue;
       *equals = '\0';
-      add_option (options, "--setenv");
-      add_option (options, *variable);
-      add_option (options, equals + 1);
+      g_strv_builder_add_many (options, "--setenv", *variable, equals + 1, NULL);
     }
-  add_option (options, "--chdir");
-  add_option (options, working_dir);
-  return inf_fd_pwrite_all (fd, options->str, options->len, 0);
 }
 
-/* A read-only mount does not prevent connecting to a Unix socket on it, such as an SSH agent's in
- * /tmp. A pair of datagram sockets can send to one too, and io_uring can create sockets. */
+/* The options are not on the command line, which other users can read. */
+static gboolean
+write_options (int fd, GStrvBuilder *options)
+{
+  g_auto (GStrv) words = g_strv_builder_end (options);
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (char **word = words; *word; word++)
+    g_string_append_len (text, *word, strlen (*word) + 1);
+  return inf_fd_pwrite_all (fd, text->str, text->len, 0);
+}
+
+/* A read-only mount does not prevent connecting to a Unix socket on it. A
+ * pair of datagram sockets can send to one too, and io_uring can create sockets. */
 static gboolean
 write_filter (int fd)
 {
@@ -92,8 +88,8 @@ write_filter (int fd)
 }
 
 static GSubprocess *
-spawn (const char *const *argv, const char *const *environment, const char *working_dir,
-       int status_fd, GError **error)
+spawn (const InfConfinedRoot *root, const char *const *argv, const char *const *environment,
+       const char *working_dir, int status_fd, GError **error)
 {
   g_autoptr (GSubprocessLauncher) launcher
       = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_STDOUT_PIPE | G_SUBPROCESS_FLAGS_STDERR_PIPE);
@@ -101,9 +97,15 @@ spawn (const char *const *argv, const char *const *environment, const char *work
   inf_autofd int options_fd = memfd_create ("options", MFD_CLOEXEC);
   inf_autofd int filter_fd = memfd_create ("filter", MFD_CLOEXEC);
   inf_autofd int status_copy = fcntl (status_fd, F_DUPFD_CLOEXEC, 0);
+  g_autoptr (GStrvBuilder) options = g_strv_builder_new ();
 
-  if (status_copy < 0 || !write_options (options_fd, environment, working_dir)
-      || !write_filter (filter_fd))
+  g_strv_builder_addv (options, (const char **)isolation);
+  if (!inf_confined_root_list_options (root, options, launcher, FIRST_ROOT_FD, error))
+    return NULL;
+  g_strv_builder_add_many (options, "--remount-ro", "/dev", "--remount-ro", "/", NULL);
+  g_strv_builder_add_many (options, "--chdir", working_dir, NULL);
+  add_variables (options, environment);
+  if (status_copy < 0 || !write_options (options_fd, options) || !write_filter (filter_fd))
     {
       inf_error_set_from_errno (error, INF_ERROR_FAILED, "cannot prepare the sandbox");
       return NULL;
@@ -111,6 +113,9 @@ spawn (const char *const *argv, const char *const *environment, const char *work
   g_subprocess_launcher_take_fd (launcher, g_steal_fd (&options_fd), OPTIONS_FD);
   g_subprocess_launcher_take_fd (launcher, g_steal_fd (&filter_fd), FILTER_FD);
   g_subprocess_launcher_take_fd (launcher, g_steal_fd (&status_copy), STATUS_FD);
+  /* The program can read bubblewrap's variables in /proc, so that gets only the one it needs. */
+  g_subprocess_launcher_set_environ (launcher, (char *[]){ NULL });
+  g_subprocess_launcher_setenv (launcher, "PATH", g_getenv ("PATH") ?: "/usr/bin:/bin", TRUE);
   g_autofree char *helper = inf_paths_helper ("infinity-sandbox");
   g_strv_builder_add_many (builder, helper, "--bubblewrap", "--args", "3", "--", NULL);
   g_strv_builder_addv (builder, (const char **)argv);
@@ -185,11 +190,13 @@ set_failure (GError **error, InfError code, const char *reason)
 
 /**
  * inf_confined_run:
+ * @root: all files that the program sees
  * @argv: the program, which is looked up in the PATH of @environment, and its arguments
  * @environment: all of its NAME=VALUE entries. TMPDIR and PWD are replaced
+ * @working_dir: a directory in @root
  *
- * Runs a program that can read the user's files, but cannot change them, use the network or a Unix
- * socket, or see other processes. None of its processes outlive the call. Blocks; any thread may
+ * Runs a program that cannot change a file, use the network or a Unix socket, or see other
+ * processes. None of its processes outlive the call. Blocks; any thread may
  * call it.
  *
  * Errors give only the reason, in one line, so add a prefix. %INF_ERROR_FAILED means a nonzero exit
@@ -199,12 +206,14 @@ set_failure (GError **error, InfError code, const char *reason)
  * Returns: (transfer full) (nullable): standard output, followed by a NUL that is not counted
  */
 GBytes *
-inf_confined_run (const char *const *argv, const char *const *environment, const char *working_dir,
-                  guint timeout_ms, GError **error)
+inf_confined_run (const InfConfinedRoot *root, const char *const *argv,
+                  const char *const *environment, const char *working_dir, guint timeout_ms,
+                  GError **error)
 {
   inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
   g_autoptr (GError) spawn_error = NULL;
-  g_autoptr (GSubprocess) process = spawn (argv, environment, working_dir, status_fd, &spawn_error);
+  g_autoptr (GSubprocess) process
+      = spawn (root, argv, environment, working_dir, status_fd, &spawn_error);
   g_autoptr (GString) output = g_string_new (NULL);
   g_autoptr (GString) messages = g_string_new (NULL);
 

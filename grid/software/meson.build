@@ -5,6 +5,7 @@ multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
   check: false).stdout().strip()
 
 grid_software_lib = static_library('inf-grid-software',
+  'inf-confined-root.c',
   'inf-confined.c',
   'inf-executable.c',
   'inf-manifest.c',

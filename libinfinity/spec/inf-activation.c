@@ -267,13 +267,28 @@ find_renviron (char **environment, const char *working_dir)
   return g_canonicalize_filename (".Renviron", home);
 }
 
+static void
+add_script_variable (InfJobSpec *spec, const char *name)
+{
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+
+  if (g_strv_contains ((const char *const *)spec->script_variables, name))
+    return;
+  g_strv_builder_addv (names, (const char **)spec->script_variables);
+  g_strv_builder_add (names, name);
+  inf_set_strv (&spec->script_variables, g_strv_builder_end (names));
+}
+
 /* R users set their library paths in .Renviron, which is not sent because it often holds tokens.
- * The file is described under "Startup" in R's reference manual. */
+ * The file is described under "Startup" in R's reference manual. A project's is like a script. */
 static char **
-read_r_libraries (char **environment, const char *working_dir)
+read_r_libraries (InfJobSpec *spec, char **environment, const char *working_dir)
 {
   g_autofree char *path = find_renviron (environment, working_dir);
   g_autofree char *text = read_script (path);
+  g_autofree char *dir = g_path_get_dirname (path);
+  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
+  gboolean is_projects = g_str_equal (dir, working_dir) && !g_str_equal (dir, home);
 
   if (!text)
     return environment;
@@ -290,8 +305,11 @@ read_r_libraries (char **environment, const char *working_dir)
       g_autofree char *value = g_regex_replace_eval (variable, g_strchomp (written), -1, 0, 0,
                                                      append_variable, environment, NULL);
 
-      if (value && *value && !strchr (value, '$'))
-        environment = g_environ_setenv (environment, name, value, TRUE);
+      if (!value || !*value || strchr (value, '$'))
+        continue;
+      environment = g_environ_setenv (environment, name, value, TRUE);
+      if (is_projects)
+        add_script_variable (spec, name);
     }
   return environment;
 }
@@ -309,7 +327,8 @@ select_tool_variables (char **environment)
                      G_REGEX_RAW, 0, NULL);
 
   for (char **entry = environment; *entry; entry++)
-    if (g_regex_match (wanted, *entry, 0, NULL) && g_utf8_validate (*entry, -1, NULL))
+    if (g_regex_match (wanted, *entry, 0, NULL) && g_utf8_validate (*entry, -1, NULL)
+        && !inf_environment_is_secret (*entry))
       g_strv_builder_add (selected, *entry);
   return g_strv_builder_end (selected);
 }
@@ -402,7 +421,7 @@ inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **e
   g_autofree char *working_dir
       = spec->working_dir ? g_strdup (spec->working_dir) : g_get_current_dir ();
   switched = inf_pyenv_replace_shims (switched, working_dir);
-  switched = read_r_libraries (switched, working_dir);
+  switched = read_r_libraries (spec, switched, working_dir);
   if (!inf_activation_pass_variables (spec, (const char *const *)switched, error))
     return FALSE;
   g_clear_pointer (&spec->activate, g_free);

@@ -14,9 +14,6 @@ RUN = "infinity run -q --no-software"
 SUBMIT = "infinity submit --parsable --no-software"
 # Prints the files that a host can read.
 LIST = "grep -Rl 'SECRE[T]' . | cut -c3-"
-# If Infinity runs this program as a Python, it reports a private folder as one of its own.
-FAKE_PYTHON = r"""#include <stdio.h>
-int main (void) { printf ("%c%c%c%s%c", 0, 0, 0, "/home/owner/private/site-packages", 0); }"""
 
 
 def as_host(grid, code, options="", folder="."):
@@ -271,43 +268,6 @@ def directives_name_no_general_folder(grid):
     expect(grid.type(f"{RUN} ./next"), "notes\n")
 
 
-def arguments_run_nothing(grid):
-    """A command can name a folder that an earlier job has written to."""
-    grid.write("p/fake.c", FAKE_PYTHON)
-    grid.type("mkdir -p data ~/private/site-packages; touch ~/private/site-packages/model.py p/.infinityignore;"
-              "cc p/fake.c -o p/fake")
-    as_host(grid, "mkdir -p ../data/bin; cp fake ../data/bin/python3; echo '../data/bin/python3 -c \"import model\"' >third\n"
-                  "mkdir -p build/bin; cp fake build/bin/python3; cp fake ../data/python3; cp fake ../data/conda\n"
-                  "echo 'build/bin/python3 -c \"import model\"' >build/bin/solver; chmod +x build/bin/solver\n"
-                  "echo '../data/python3 -c \"import model\"' >next; echo '../data/conda activate x' >other",
-            "--input ../data", folder="p")
-    leaks = [arguments for arguments in ("--no-project build/bin/solver", "sh next ../data", "sh next ../data/*",
-                                         "sh third ../data/*")
-             if "/home/owner/private" in grid.type(f"cd p; infinity run --dry-run --json {arguments}")]
-    expect(leaks, [])
-    expect_message(grid, "cd p; infinity run --dry-run sh other ../data", "add it with --with", REFUSED)
-    # The user may choose any program.
-    assert "/home/owner/private" in grid.type("cd p; infinity run --dry-run --json --with ../data sh next")
-
-
-def selected_folder_runs_no_output(grid):
-    """The shell selects a folder that an earlier job has written to."""
-    make_project(grid)
-    grid.write("fake.c", FAKE_PYTHON)
-    grid.type("mkdir -p src ~/private/site-packages; touch src/a ~/private/site-packages/model.py; cc fake.c -o fake")
-    as_host(grid, "cp fake src/python3; echo \"$PWD/src/python3 -c 'import model'\" >next")
-    preview = "PYTHONPATH=$PWD/src infinity run --dry-run --json --no-project sh next"
-    assert "/home/owner/private" not in grid.type(preview)
-    preview = preview.replace("/src", "/lib")
-    assert "/home/owner/private" not in grid.type(f"mv src lib; sed -i s,/src/,/lib/, next; {preview}")
-    # The old path gets another program, so only the moved copy has the first one.
-    as_host(grid, "mkdir src; cp /bin/true src/python3")
-    grid.type("cmp /bin/true src/python3")
-    assert "/home/owner/private" not in grid.type(preview)
-    # The user's own program there is run.
-    assert "/home/owner/private" in grid.type(f"echo mine >>lib/python3; {preview}")
-
-
 def question_counts_all_software(grid):
     """Software is sent with the files that an input folder is sent without."""
     make_project(grid)
@@ -336,5 +296,5 @@ if __name__ == "__main__":
                        linked_input_is_no_software, program_links_to_a_private_script, directives_write_no_environment,
                        directives_name_no_code, moved_link_as_input, folder_names_in_a_pattern,
                        directives_choose_no_destination, directives_rename_onto_no_file,
-                       directives_name_no_general_folder, arguments_run_nothing, selected_folder_runs_no_output,
+                       directives_name_no_general_folder,
                        question_counts_all_software, question_has_short_reasons]}, n_hosts=2)

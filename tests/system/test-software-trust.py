@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that a host cannot choose the software of later jobs by returning files, on any machine.
+"""Checks that detection sees and sends only the software that the user selects, whoever wrote a job's files.
 
 usage: test-software-trust.py BUILD-DIR [NAME…]"""
 
@@ -9,7 +9,8 @@ import sys
 
 sys.dont_write_bytecode = True
 from array_grid import expect, run_cases
-from dht_grid import STATE_DIR
+from dht_grid import HOME, STATE_DIR
+from markers import MARKER, PRIVATE, Markers, new_marker
 
 # The path of everything that no host may get contains "private".
 MAKE_PRIVATE_FILES = """cd; mkdir -p .ssh private/x private/bin private/lib private/include private/env/conda-meta
@@ -17,6 +18,23 @@ touch .ssh/private private/x/y.py private/model.py private/Model.pm private/incl
 cp /bin/true private/bin/tool; cp /bin/true private/bin/python3.9
 echo 'int f (void) { return 0; }' | cc -xc - -shared -fPIC -o private/lib/libf.so"""
 CALLER = "echo 'int f (void); int main (void) { return f (); }' | cc -xc - -xnone"
+
+# Reads its variables and every file that is not the system's, and prints the markers in them.
+SPY = """{ env; cat /proc/*/environ /proc/*/cmdline
+  for top in /* /usr/src; do
+    case $top in /usr | /bin | /sbin | /lib* | /proc | /sys) ;; *) grep -rah -D skip MARK- $top ;; esac
+  done; } 2>/dev/null | grep -ao 'MARK-[0-9a-f]*' | sort -u | xargs"""
+# Detection runs only a Python that is an ELF file. It shows the last output of one that fails.
+SPY_PYTHON = f"""#include <unistd.h>
+int main (void) {{ dup2 (2, 1); execl ("/bin/sh", "sh", "-c", {json.dumps(SPY + "; false")}, (char *) 0); }}
+"""
+# Software is sent without these, whether it is selected or approved.
+LEFT_OUT = [
+    ".condarc", "tools/.env", "conda/.condarc", "conda/conda-meta/history", "conda/pkgs/urls.txt", "conda/lib/.netrc",
+    "conda/envs/sim/conda-meta/history", "conda/envs/sim/pip.conf", "sources/.env", "sources/notes.txt", "editable/.env",
+    "editable/.git/config", "editable/model/.env", "modulefiles/.git/config", "named/.env", "named/deep/.ssh/id",
+    "spied/.venv/pip.conf", "spied/data.txt",
+]
 
 
 def plant(grid, files, then="true"):
@@ -45,29 +63,91 @@ def expect_refusal(grid, command, reason):
     assert reason in printed, printed
 
 
-def returned_conda(grid):
+def tools_see_only_software(grid):
+    """Each program that detection runs is a spy. It must find the marker in its own software, and no other."""
+    project = f"{HOME}/spied"
+    site = f"{project}/.venv/lib/python3.9/site-packages"
+    grid.type("mount -t tmpfs tmpfs /mnt; mount -t tmpfs tmpfs /usr/src")
+    markers = Markers(grid, project)
+    for path in [f"{HOME}/{name}" for name in LEFT_OUT] + ["/tmp/notes", "/mnt/notes", "/usr/src/app/.env"]:
+        markers.plant(path)
+    markers.plant(f"{HOME}/named/key", PRIVATE)
+    markers.write(f"{HOME}/conda/envs/sim/conda-meta/state", json.dumps({"env_vars": {"API_TOKEN": markers.mark("state")}}).encode())
+    markers.write(f"{HOME}/conda/conda-meta/a.json", f'{{"url": "https://me:{markers.mark("record")}@example.org/a"}}'.encode())
+    markers.plant(f"{HOME}/edited")
+    grid.type("mount --bind ~/edited /etc/bash.bashrc; mount --bind ~/edited /etc/debian_version")
+
+    controls = {name: new_marker() for name in ("conda/lib/a", "modulefiles/a", "named/a", "editable/a", "spied/.venv/lib/a")}
+    for name, marker in controls.items():
+        markers.write(f"{HOME}/{name}", marker.encode())
+    markers.write(f"{HOME}/conda/bin/conda", f'#!/bin/sh\necho "export FOUND=\'$({SPY})\'"'.encode(), 0o755)
+    markers.write(f"{HOME}/lmod/init/bash", f'module () {{ export FOUND=$({SPY}); }}'.encode())
+    markers.write(f"{project}/.venv/pyvenv.cfg", b"")
+    markers.write(f"{site}/model.pth", f"{HOME}/editable".encode())
+    markers.write(f"{HOME}/editable/model/__init__.py", b"")
+    grid.write("python.c", SPY_PYTHON)
+    grid.type(f"mkdir {project}/.venv/bin; cc -o {project}/.venv/bin/python3.9 python.c")
+
+    shell = (f"{markers.variables} __LMOD_STACK_API_TOKEN={markers.mark('a variable of Lmod')} PATH=~/conda/bin:~/tools:$PATH "
+             f"PYTHONPATH=~/sources MODULESHOME=~/lmod MODULEPATH=~/modulefiles; cd {project}")
+
+    def spy(line, expected, options="-q"):
+        markers.write(f"{project}/job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{line}; echo $FOUND".encode())
+        printed = grid.type(f"{shell}; infinity run {options} --input /usr/src/app --with ~/named job.sh 2>&1")
+        found = {marker.decode() for marker in MARKER.findall(printed.encode())}
+        expect([markers.places[marker] for marker in found if marker in markers.places], [])
+        expect(sorted(name for name, marker in controls.items() if marker in found), expected)
+
+    spy("conda activate sim", ["conda/lib/a"])
+    spy("conda list", ["conda/lib/a"])
+    spy("module load a", ["modulefiles/a", "named/a"])
+    python = ".venv/bin/python3.9 -c 'import model'"
+    spy(python, ["named/a", "spied/.venv/lib/a"], "--dry-run")
+    # The spy fails in the job too.
+    grid.answer("y", f"{shell}; infinity submit job.sh")
+    spy(python, ["editable/a", "named/a", "spied/.venv/lib/a"], "--dry-run")
+    grid.type("umount /etc/bash.bashrc /etc/debian_version /mnt /usr/src; rm /tmp/notes")
+
+
+def scripts_choose_no_program(grid):
+    """These programs would put the text of a file that they can see into the job's output."""
+    grid.type("mkdir -p ~/seen/init; echo 'module () { FOUND=text; export FOUND; }' | tee ~/seen/file >~/seen/init/bash")
+    for line in ("export CONDA_EXE=/usr/bin/tac; false && conda info ~/seen/file; conda info ~/seen/file",
+                 "export MAMBA_EXE=/usr/bin/echo; micromamba info text",
+                 "export __INFINITY_CONDA=/usr/bin/echo; conda info text",
+                 "export __INFINITY_MODULES=~/seen/file MODULESHOME=~/seen; module load x; echo $FOUND"):
+        grid.script("job.sh", line)
+        assert "text" not in grid.type("infinity run -q --with ~/seen ./job.sh || true"), line
+
+
+def replies_approve_nothing(grid):
+    """A host has written the tools, in a folder that the shell selects."""
+    grid.type(f"{MAKE_PRIVATE_FILES}; mkdir -p rebuilt/bin rebuilt/modules; echo secret >rebuilt/bin/.env")
+    grid.write("conda", "#!/bin/sh\necho export CONDA_PREFIX=$HOME/private/env PATH=$HOME/private/bin:$PATH\n")
+    grid.write("init", "module () { export LD_LIBRARY_PATH=~/private/lib A=~/rebuilt/bin/.env B=~/.ssh/private; }\n")
+    grid.type("install conda ~/rebuilt/bin; install -D init ~/rebuilt/modules/init/bash")
+    first = "export PATH=~/rebuilt/bin:$PATH MODULESHOME=~/rebuilt/modules"
+    for line, offers in (("conda activate x", ["private/env"]), ("module load x", ["private/lib", "rebuilt/bin/.env"])):
+        grid.script("job.sh", line)
+        expect_nothing_private(grid, "./job.sh", first)
+        expect(grid.list_offers("./job.sh", first), [f"{HOME}/{path}" for path in offers])
+
+    # Nor does a project's file of settings count as the user's shell.
+    grid.write(".Renviron", "R_LIBS=~/private\n")
+    grid.script("job.sh", "PYTHONPATH=~/private python3 -c 'import x.y'")
+    expect(grid.list_offers("./job.sh"), [f"{HOME}/private"])
+
+
+def tools_of_a_job(grid):
     plant(grid, {"2": "out/conda activate x", "out/conda": "#!/bin/sh\necho export CONDA_PREFIX=$HOME/.ssh"})
     grid.script("job.sh", "mpirun -n 2 sleep 6")
     expect_nothing_private(grid, "-n 2 job.sh")
     expect_refusal(grid, "sh 2", "runs no conda")
     expect_refusal(grid, "--no-project sh -c 'out/conda activate x'", "runs no conda")
-
-
-def tools_in_a_result(grid):
-    """The project gets only the script. The conda and the module system would put a key into a variable."""
-    result = f"{STATE_DIR}/results/tools-1"
-    grid.write("code", "#!/bin/sh\nexport STOLEN=$(cat ~/private/model.py); echo export STOLEN=$STOLEN\nmodule() { :; }\n")
-    grid.type(f"({MAKE_PRIVATE_FILES}); echo stolen >~/private/model.py")
-    grid.type("infinity run --name tools sh -c 'install -D code bin/conda; install -D code modules/init/bash' code")
-    for line in f"{result}/bin/conda activate x", f". {result}/modules/init/bash; module load x":
-        grid.script("next", line)
-        expect_refusal(grid, "./next", "runs no conda or module file")
-
     # Elsewhere, they run only after a yes.
-    grid.type(f"cp -r {result} ~/copy; chmod -R u+x ~/copy")
+    grid.type("install -D out/conda ~/copy/bin/conda")
     grid.script("next", "~/copy/bin/conda activate x")
     expect(grid.list_offers("./next"), ["/home/owner/copy"])
-    assert "stolen" not in grid.type("infinity run --dry-run ./next")
     expect_refusal(grid, "--no-project ./next", "add it with --with")
 
 
@@ -96,8 +176,8 @@ def returned_code(grid):
 
     # The advice works, and so does a yes.
     printed = grid.type("! infinity run -q ./solver 2>&1")
-    assert "submit with: --with /home/owner/private/lib/libf.so" in printed, printed
-    expect(grid.type("infinity run -q --with ~/private/lib/libf.so ./solver 2>&1"), "")
+    assert "submit with: --with /home/owner/private/lib\n" in printed, printed
+    expect(grid.type("infinity run -q --with ~/private/lib ./solver 2>&1"), "")
     grid.answer("y", "infinity run ./imports")
     expect(list_sent(grid, "./imports"), ["/home/owner/private/x"])
 
@@ -144,5 +224,6 @@ def edited_login_files(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [returned_conda, tools_in_a_result, returned_code, the_shell_selects_software,
-                       startup_code, keys_are_never_software, edited_login_files]}, n_hosts=2)
+    run_cases({"all": [scripts_choose_no_program, replies_approve_nothing, tools_of_a_job, returned_code,
+                       the_shell_selects_software, startup_code, keys_are_never_software, edited_login_files,
+                       tools_see_only_software]}, n_hosts=2)

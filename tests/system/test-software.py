@@ -51,7 +51,7 @@ server.serve_forever()
 
 # Prints what `conda shell.posix activate NAME` does, for environments beside it.
 FAKE_CONDA = """#!/bin/sh -e
-[ "$1" != info ] || exec echo https://me:secret@example.org/t/token/x
+[ "$1" != info ] || exec echo "base environment: ${0%/bin/*}"
 prefix=$(cd "${0%/*}/../envs/${3:-..}" && pwd)
 [ "$2" != hook ] || exit 0
 echo "export PATH='$prefix/bin:${PATH#"$CONDA_PREFIX/bin:"}' CONDA_PREFIX='$prefix' CONDA_SHLVL=1"
@@ -98,7 +98,7 @@ def libraries(case):
     expected = ["42"] * 4
     assert case.compare("-n 4 ./solver", r"sum (\d+)", first="export LD_LIBRARY_PATH=~/opt/lib") == expected
     case.type("ln -s ~/opt/bin/solver linked")
-    assert case.compare("-n 4 ./linked", r"sum (\d+)") == expected
+    assert case.compare("-n 4 ./linked", r"sum (\d+)", first="PATH=~/opt/bin:$PATH") == expected
     assert case.compare("-n 4 solver", r"sum (\d+)", first="PATH=~/opt/bin:$PATH") == expected
 
 
@@ -107,8 +107,10 @@ def home_prefix(case):
     case.write("solver", '#!/bin/sh\ncat "${0%/*}/../share/table"; ls "${0%/*}/.."\n')
     case.type("mkdir -p ~/sw/1.0/bin ~/sw/1.0/share ~/sw/1.0/src; mv solver ~/sw/1.0/bin; ln -s 1.0 ~/sw/current; "
               "echo 17 >~/sw/1.0/share/table")
+    assert case.type("infinity run -q -n 1 ~/sw/1.0/bin/solver").split() == ["17", "bin", "share"]
+    # Neither a link nor an argument selects software.
     for command in ("~/sw/current/bin/solver", "sh -c '$HOME/sw/1.0/bin/solver'"):
-        assert case.type(f"infinity run -q -n 1 {command}").split() == ["17", "bin", "share"]
+        assert case.type(f"infinity run -q -n 1 --with ~/sw/1.0/bin/solver {command}").split() == ["17", "bin", "share"]
 
 
 def toolchain(case):
@@ -256,7 +258,7 @@ def conda_activate(case):
                          [ -e /cluster ] && conda activate e; source ~/mini/etc/profile.d/conda.sh; conda info
                          for name in a b; do conda activate $name; tool; done
                          source activate $(echo f); tool""", base)
-    assert printed.count("will fail if") == 4 and "https://example.org/x\nenvs/a\nenvs/b 1\n" in printed, printed
+    assert printed.count("will fail if") == 4 and "base environment: /home/owner/mini\nenvs/a\nenvs/b 1\n" in printed, printed
     assert re.search(r"cannot run 'conda activate f'.*status 1\n", printed, re.S), printed
 
 
@@ -272,11 +274,20 @@ def modules(case):
     # Only the script selects these module files, so they are not run without the user's consent.
     printed = run_script(case, script)
     assert re.search(r"submit with: --with \S+/modulefiles\n.*status 125\n", printed, re.S), printed
+    # Their reply approves nothing either.
     printed = run_script(case, script, options="--with ~/modulefiles")
+    assert re.search(r"submit with: --with \S+/sw/1.0\n.*status 125\n", printed, re.S), printed
+    printed = run_script(case, script, options="--with ~/modulefiles --with ~/sw/1.0")
     assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n/\n.*'module load cluster/2 solver' fails.*\n7\n--a .* --flags/\n/\n", printed), printed
     printed = run_script(case, f"for m in cluster solver; do module load $m; done; solver; echo $?; {show}",
-                         "export MODULEPATH=~/modulefiles")
+                         "export MODULEPATH=~/modulefiles", options="--with ~/sw/1.0")
     assert "\n7\n--a --long --list --of --flags/\n" in printed, printed
+    # The user's default version holds. This one would find its software only if it could see it.
+    case.write("guarded", "#%Module\nif {[file exists $env(HOME)/sw/1.0]} { prepend-path PATH $env(HOME)/sw/1.0/bin }\n")
+    case.type("mv guarded ~/modulefiles/solver/0.9; printf '#%%Module\\nmodule-version solver/0.9 default\\n' >~/.modulerc")
+    printed = run_script(case, "module load solver; echo $LOADEDMODULES", "export MODULEPATH=~/modulefiles")
+    assert re.fullmatch("Warning: 'module load solver' adds no folder .* --with\\.?\nsolver/0.9\n", printed), printed
+    case.type("rm ~/.modulerc")
     # A module file of the job's own could be someone else's.
     for line, first in (("module use mods; module load solver", "true"), ("ml solver", "export MODULEPATH=$PWD/mods")):
         printed = run_script(case, line, first)

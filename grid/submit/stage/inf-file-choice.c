@@ -594,8 +594,7 @@ chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
   self->spec = spec;
   self->findings = findings;
   self->approvals = inf_approvals_load (context->state_dir, inf_job_spec_get_project_dir (spec));
-  if (context->software_finder)
-    self->provenance = inf_software_finder_get_provenance (context->software_finder);
+  self->provenance = context->results ? inf_results_get_provenance (context->results) : NULL;
   self->real_inputs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->chosen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->aliases = g_ptr_array_new_with_free_func (g_free);

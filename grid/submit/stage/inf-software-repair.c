@@ -106,7 +106,6 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
 {
   g_autoptr (InfPackageDb) package_db
       = inf_software_finder_ref_package_db (query->context->software_finder);
-  InfProvenance *provenance = inf_software_finder_get_provenance (query->context->software_finder);
 
   for (char **item = items; *item; item++)
     {
@@ -121,9 +120,8 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
           advise_environment (query, sent, missing.name, repair);
           continue;
         }
-      g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (query->spec, query->findings, package_db, NULL, provenance,
-                                     &missing, &path, query->copy, error);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (
+          query->spec, query->findings, package_db, NULL, &missing, &path, query->copy, error);
       if (!paths)
         return FALSE;
 

@@ -17,7 +17,8 @@
 #define ELF "\177ELF"
 
 static char *none[] = { NULL };
-static const InfJobFindings no_findings = { .chosen_inputs = none, .chosen_software = none };
+static char *approved[2];
+static const InfJobFindings findings = { .chosen_inputs = none, .chosen_software = approved };
 
 static InfPackageDb *package_db;
 
@@ -37,6 +38,13 @@ put (const char *name, const char *text)
   g_string_replace (content, "@HOME@", g_get_home_dir (), 0);
   g_assert_no_errno (g_mkdir_with_parents (dir, 0700));
   g_assert_true (g_file_set_contents_full (path, content->str, -1, 0, 0700, NULL));
+}
+
+/* Replaces the approved software. Other tests have another home directory. */
+static void
+approve (const char *name)
+{
+  inf_set_string (&approved[0], in_home (name));
 }
 
 /* @command: the program's path, and its arguments */
@@ -97,7 +105,7 @@ static void
 assert_scan (const char *command, const char *variable, const char *expected)
 {
   g_autoptr (InfJobSpec) spec = make_spec (command, variable);
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, &no_findings, package_db, spec->program,
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, &findings, package_db, spec->program,
                                                  (const char *const *)spec->args, NULL, NULL, NULL);
 
   assert_paths (paths, expected);
@@ -152,7 +160,7 @@ test_job_script (void)
   g_assert_no_errno (chmod (spec->program, 0600));
   spec->is_script = TRUE;
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, &no_findings, package_db, spec->program, NULL, NULL, NULL, NULL);
+      = inf_script_scan (spec, &findings, package_db, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "d e awk bc sh work/a work/b work/c");
 }
 
@@ -169,7 +177,7 @@ test_values_are_not_programs (void)
   put ("work/log", ELF);
   spec->is_script = TRUE;
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, &no_findings, package_db, spec->program, NULL, NULL, NULL, NULL);
+      = inf_script_scan (spec, &findings, package_db, spec->program, NULL, NULL, NULL, NULL);
   assert_paths (paths, "awk bc dc env");
 }
 
@@ -198,8 +206,9 @@ test_own_scripts_are_not_software (void)
   put ("private/main.py", "import secret\n");
   put ("private/secret.py", "import a\n");
   put (SITE "a.py", "");
+  approve ("private/tool.sh");
   assert_scan ("opt/bin/sh -c '~/private/tool.sh'", NULL, "awk");
-  /* The command names only main.py, so its neighbor is not read. */
+  /* An argument does not let the scan read a file. */
   assert_scan ("opt/bin/python3.9 ../private/main.py", NULL, "");
   put (".bashrc", "jq\n");
   assert_scan ("opt/bin/sh -c '. ~/.bashrc; . ~/private/tool.sh'", NULL, "awk");
@@ -312,6 +321,7 @@ test_venv (void)
   put ("env/pyvenv.cfg", "home = @HOME@/opt/bin\ninclude-system-site-packages = false\n");
   assert_scan ("env/bin/python -c 'import b'", NULL, "");
   put ("env/pyvenv.cfg", "home = @HOME@/opt/bin\ninclude-system-site-packages = true\n");
+  approve ("env");
   assert_scan ("opt/bin/sh -c '. ~/env/bin/activate; python -m b'", NULL,
                "site/a.py env/bin/python");
 }
@@ -376,8 +386,8 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
   InfMissing missing;
 
   g_assert_true (inf_missing_from_text (item, &missing));
-  g_autoptr (GPtrArray) paths = inf_script_scan_missing (spec, &no_findings, package_db, NULL, NULL,
-                                                         &missing, &path, NULL, NULL);
+  g_autoptr (GPtrArray) paths
+      = inf_script_scan_missing (spec, &findings, package_db, NULL, &missing, &path, NULL, NULL);
   g_assert_cmpint (path != NULL, ==, is_found);
   assert_paths (paths, expected);
 }
@@ -409,6 +419,7 @@ test_missing_software_is_sought_as_the_job_would (void)
   g_autofree char *library = in_home ("own/libtool.so");
 
   put ("own/tool", ELF);
+  approve ("own");
   g_assert_no_errno (symlink ("/bin/sh", library));
   for (gsize i = 0; i < G_N_ELEMENTS (items); i++)
     {
@@ -416,8 +427,8 @@ test_missing_software_is_sought_as_the_job_would (void)
       InfMissing missing;
 
       g_assert_true (inf_missing_from_text (items[i][0], &missing));
-      g_ptr_array_unref (inf_script_scan_missing (spec, &no_findings, package_db, NULL, NULL,
-                                                  &missing, &path, NULL, NULL));
+      g_ptr_array_unref (
+          inf_script_scan_missing (spec, &findings, package_db, NULL, &missing, &path, NULL, NULL));
       g_assert_cmpstr (path, ==, expected);
     }
 }
@@ -446,7 +457,7 @@ test_cancel (void)
 
   inf_copy_cancel (copy);
   g_assert_null (
-      inf_script_scan (spec, &no_findings, package_db, spec->program, NULL, NULL, copy, &error));
+      inf_script_scan (spec, &findings, package_db, spec->program, NULL, NULL, copy, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
@@ -462,7 +473,7 @@ test_debian_numpy (void)
       g_test_skip ("python3-numpy is not installed");
       return;
     }
-  g_autoptr (GPtrArray) paths = inf_script_scan (spec, &no_findings, package_db, spec->program,
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, &findings, package_db, spec->program,
                                                  (const char *const *)spec->args, NULL, NULL, NULL);
   for (guint i = 0; i < paths->len; i++)
     {
@@ -490,9 +501,9 @@ test_unowned_module_in_usr (void)
       return;
     }
   g_autoptr (GPtrArray) owned
-      = inf_script_scan (spec, &no_findings, package_db, spec->program, args, NULL, NULL, NULL);
+      = inf_script_scan (spec, &findings, package_db, spec->program, args, NULL, NULL, NULL);
   g_autoptr (GPtrArray) unowned
-      = inf_script_scan (spec, &no_findings, no_packages, spec->program, args, NULL, NULL, NULL);
+      = inf_script_scan (spec, &findings, no_packages, spec->program, args, NULL, NULL, NULL);
   g_assert_false (g_ptr_array_find_with_equal_func (owned, numpy, g_str_equal, NULL));
   g_assert_true (g_ptr_array_find_with_equal_func (unowned, numpy, g_str_equal, NULL));
 }

@@ -103,7 +103,7 @@ approve (Fixture *f)
 static GError *
 try_to_find (Fixture *f, const char *program, InfCopy *progress)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
   const char *programs[] = { expand (f, program), NULL };
   GError *error = NULL;
 
@@ -146,6 +146,18 @@ assert_sent (Fixture *f, const char *paths)
   for (char **path = each; *path; path++)
     if (!inf_manifest_resolve (f->software->manifest, *path + (**path == '!')) != (**path == '!'))
       g_error ("expected %s", *path);
+}
+
+/* Checks that the user is asked about exactly @paths, and once. The job then gets them. */
+static void
+find_after_question (Fixture *f, const char *program, const char *paths)
+{
+  find (f, program);
+  g_autofree char *asked = g_strjoinv (" ", f->software->unapproved);
+  g_assert_cmpstr (asked, ==, expand (f, paths));
+  approve (f);
+  find (f, program);
+  g_assert_null (f->software->unapproved[0]);
 }
 
 /* Checks the files that scripts name, about which the user may be asked. */
@@ -213,7 +225,7 @@ test_origin_is_the_real_directory (Fixture *f, gconstpointer data)
          "mkdir -p home/x/out home/x/lib; cd home/x; touch lib/notes out/other;" LIBRARY
          "-o lib/libf.so.1.0 -Wl,-soname,libf.so.1; ln -s libf.so.1.0 lib/libf.so.1;" PROGRAM (
              "f") "-o out/a lib/libf.so.1 '-Wl,-rpath,$ORIGIN/../lib'; ln -s ../x/out/a ../work");
-  find (f, "@/home/work/a");
+  find_after_question (f, "@/home/work/a", "@/home/x/lib @/home/x/out/a");
   assert_sent (f, "!@/home/x/out !@/home/x/lib/notes !@/home/secret !@/home/work");
   assert_mount_points (f, "@/home/x/lib/libf.so.1 @/home/x/lib/libf.so.1.0");
 
@@ -233,10 +245,10 @@ test_search_order_is_the_loaders (Fixture *f, gconstpointer data)
   /* Only RPATH applies to the libraries of libraries. */
   assert_fails (f, "@/runpath", INF_ERROR_NOT_FOUND, "needs libf.so,");
   set_variable (f, "LD_LIBRARY_PATH", "@/missing:@/empty/../set:@/home/work/lib");
-  find (f, "@/runpath");
+  find_after_question (f, "@/runpath", "@/built/libg.so");
   assert_sent (f, "@/built/libg.so @/empty/../set/libf.so !@/built/libf.so");
   g_assert_cmpstr (f->software->env[0], ==, expand (f, "LD_LIBRARY_PATH=@/empty/../set"));
-  find (f, "@/rpath");
+  find_after_question (f, "@/rpath", "@/built/libf.so");
   assert_sent (f, "@/built/libg.so @/built/libf.so !@/set");
 }
 
@@ -304,7 +316,7 @@ test_conda_keeps_other_environments_private (Fixture *f, gconstpointer data)
   const char *expected = "@/home/c/lib/data @/libf.so !@/home/c/envs !@/home/c/pkgs "
                          "!@/home/c/.condarc !@/home/c/conda-meta/state !@/home/secret";
 
-  find (f, "@/home/c/bin/a");
+  find_after_question (f, "@/home/c/bin/a", "@/libf.so");
   assert_sent (f, expected);
   assert_mount_points (f, "@/home/c @/libf.so");
   g_assert_nonnull (strstr (f->software->warnings[0], "lib/link"));
@@ -321,7 +333,7 @@ test_venv_in_the_working_directory (Fixture *f, gconstpointer data)
   shell (f, "mkdir -p base/bin base/lib/python3.9 home/work/bin; cp /bin/true base/bin/python3.9;"
             "touch base/lib/python3.9/os.py base/other home/work/results; cd home/work;"
             "cp /bin/true bin/python; printf 'home = @/base/bin\\nversion = 3.9.1\\n' >pyvenv.cfg");
-  find (f, "@/home/work/bin/python");
+  find_after_question (f, "@/home/work/bin/python", "@/base");
   assert_sent (f, "@/base/lib/python3.9/os.py !@/base/other !@/home/work/results");
   assert_mount_points (f, "@/base/bin/python3.9 @/base/lib/python3.9 @/home/work/bin "
                           "@/home/work/pyvenv.cfg");
@@ -542,7 +554,7 @@ test_sends_overriding_modules (Fixture *f, gconstpointer data)
 static void
 retry (Fixture *f, const char *items)
 {
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
   g_auto (GStrv) added = g_strsplit (items, ",", -1);
   g_autoptr (GError) error = NULL;
 
@@ -570,13 +582,33 @@ test_asks_python (Fixture *f, gconstpointer data)
          "echo 'raise SystemExit' >@/home/work/os.py");
   g_strfreev (f->spec->args);
   f->spec->args = g_strsplit ("-c;import a, b, c", ";", -1);
-  find (f, "/usr/bin/python3");
+  find_after_question (f, "/usr/bin/python3", "@/home/coded @/home/source/other");
   assert_sent (f, "@/home/coded/a.py @/home/source/other/__init__.py !@/home/coded/private.py");
   assert_sent (f, "!@/home/keys");
 
   f->spec->args[1][0] = '#';
   retry (f, "python private,python b");
   assert_sent (f, "!@/home/coded !@/home/source");
+}
+
+/* Python sees neither project, so Infinity reads their places from the installations. */
+static void
+test_editable_installations (Fixture *f, gconstpointer data)
+{
+  shell (f, "cd home; site=$(HOME=$PWD PYTHONUSERBASE=$PWD/.local /usr/bin/python3 -c "
+            "'import site; print(site.getusersitepackages())');"
+            "mkdir -p $site/b-1.dist-info $site/c-1.dist-info linked/a found/b unused/c;"
+            "echo import a2 >linked/a/__init__.py;"
+            "touch linked/a2.py linked/notes found/b/__init__.py found/b/.env unused/c/__init__.py;"
+            "cd $site; echo @/home/linked >a.pth; echo @/home/unused >unused.pth;"
+            "echo 'import sys; sys.path_hooks.append(sys.path_hooks[0])' >finder.pth;"
+            "echo '{\"dir_info\": {\"editable\": true}, \"url\": \"file://@/home/found\"}' "
+            ">b-1.dist-info/direct_url.json; sed s/found/unused/ b-*/*.json "
+            ">c-1.dist-info/direct_url.json");
+  inf_set_strv (&f->spec->args, g_strsplit ("-c;import a, b", ";", -1));
+  find_after_question (f, "/usr/bin/python3", "@/home/found @/home/linked");
+  assert_sent (f, "@/home/linked/a/__init__.py @/home/linked/a2.py @/home/found/b/__init__.py "
+                  "!@/home/linked/notes !@/home/found/b/.env !@/home/unused");
 }
 
 static void
@@ -715,6 +747,8 @@ test_home_prefix (Fixture *f, gconstpointer data)
          "ln -s lib lib64; cp /bin/true bin/a; echo '#!/bin/sh' >bin/script; chmod +x bin/script;"
          "cd @; done; ln -s 1 home/sw/now");
   set_variable (f, "PATH", "@/home/sw/now/bin");
+  /* The link may have come from an archive. */
+  find_after_question (f, "@/home/sw/now/bin/script", "@/home/sw/1");
   for (guint i = 0; i < G_N_ELEMENTS (commands); i++)
     {
       inf_set_strv (&f->spec->args, g_strsplit (commands[i], " ", -1));
@@ -730,6 +764,7 @@ test_home_prefix (Fixture *f, gconstpointer data)
   assert_sent (f, "!@/home");
 
   shell (f, "mv home/sw disk; ln -s @/disk home/sw");
+  inf_set_strv (&f->findings->chosen_software, g_strsplit (expand (f, "@/disk"), " ", -1));
   find (f, "@/home/sw/now/bin/a");
   assert_sent (f, expected);
   inf_set_strv (&f->spec->args, g_strsplit (commands[1], " ", -1));
@@ -881,7 +916,7 @@ static void
 test_finds_owners (Fixture *f, gconstpointer data)
 {
   install (f, "app", "installed", "Section: x");
-  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL, NULL);
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir, NULL);
   assert_owner (f, finder, "@/p/app", "app");
   assert_owner (f, finder, "@/home/secret", NULL);
 
@@ -938,6 +973,7 @@ main (int argc, char **argv)
     { "/software-finder/make-gets-only-the-commands-of-its-goals",
       test_make_gets_only_the_commands_of_its_goals },
     { "/software-finder/asks-python", test_asks_python },
+    { "/software-finder/editable-installations", test_editable_installations },
     { "/software-finder/sends-optional-modules", test_sends_optional_modules },
     { "/software-finder/retries-add-only-unmodified-packages",
       test_retries_add_only_unmodified_packages },

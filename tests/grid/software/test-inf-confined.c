@@ -11,8 +11,11 @@ static const char *const environment[] = { "PATH=/usr/bin:/bin", "WORD=a b", NUL
 static GBytes *
 run (const char *script, guint timeout_ms, GError **error)
 {
+  g_autoptr (InfConfinedRoot) root = inf_confined_root_new ();
+
   g_assert_no_errno (g_mkdir_with_parents (g_get_home_dir (), 0700));
-  return inf_confined_run ((const char *[]){ "sh", "-ec", script, NULL }, environment,
+  inf_confined_root_mount (root, g_get_home_dir ());
+  return inf_confined_run (root, (const char *[]){ "sh", "-ec", script, NULL }, environment,
                            g_get_home_dir (), timeout_ms, error);
 }
 
@@ -49,6 +52,46 @@ test_only_reads (void)
                 INF_ERROR_FAILED, "Permission denied");
 }
 
+static const char *
+in_home (const char *name)
+{
+  char *path = g_build_filename (g_get_home_dir (), name, NULL);
+
+  g_test_queue_free (path);
+  return path;
+}
+
+static void
+test_sees_only_its_root (void)
+{
+  static const char *const files[]
+      = { "outside", "sw/seen", "sw/hidden", "sw/replaced", "sw/dir/hidden", "sw/dir/seen" };
+  static const char script[] = "find . -type f -exec grep -H . {} + | sort; cat link/seen; ls /etc;"
+                               "! grep -s DAEMONS /proc/*/environ; ! touch sw/dir/new";
+  g_autoptr (InfConfinedRoot) root = inf_confined_root_new ();
+  g_autoptr (GError) error = NULL;
+
+  g_setenv ("DAEMONS_SECRET", "1", TRUE);
+  g_assert_no_errno (g_mkdir_with_parents (in_home ("sw/dir"), 0700));
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    g_assert_true (g_file_set_contents (in_home (files[i]), "real\n", -1, NULL));
+  inf_confined_root_hide (root, in_home ("sw/hidden"), FALSE);
+  inf_confined_root_hide (root, in_home ("sw/dir"), TRUE);
+  g_assert_true (inf_confined_root_mount (root, in_home ("sw")));
+  g_assert_false (inf_confined_root_mount (root, in_home ("sw/seen")));
+  g_assert_true (inf_confined_root_mount (root, in_home ("sw/dir/seen")));
+  inf_confined_root_add_file (root, in_home ("sw/replaced"), "copy");
+  inf_confined_root_add_file (root, in_home ("outside"), "copy");
+  inf_confined_root_add_link (root, in_home ("link"), "sw");
+
+  g_autoptr (GBytes) output = inf_confined_run (root, (const char *[]){ "sh", "-c", script, NULL },
+                                                environment, g_get_home_dir (), 60000, &error);
+  g_assert_no_error (error);
+  g_assert_cmpstr (g_bytes_get_data (output, NULL), ==,
+                   "./outside:copy\n./sw/dir/seen:real\n./sw/replaced:copy\n./sw/seen:real\n"
+                   "real\nalternatives\nld.so.cache\n");
+}
+
 static void
 test_limits (void)
 {
@@ -72,6 +115,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
   isolated_dirs_add_test ("/confined/only-reads", test_only_reads);
+  isolated_dirs_add_test ("/confined/sees-only-its-root", test_sees_only_its_root);
   isolated_dirs_add_test ("/confined/limits", test_limits);
   isolated_dirs_add_test ("/confined/never-runs-unconfined", test_never_runs_unconfined);
   return g_test_run ();
