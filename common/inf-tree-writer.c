@@ -1,5 +1,6 @@
 #include "common/inf-tree-writer.h"
 
+#include "common/inf-disabled-link.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sanitize.h"
@@ -210,6 +211,21 @@ inf_path_remove_extended_attributes (const char *path)
   return !keeps_extended_attributes (path, TRUE);
 }
 
+static gboolean
+create_link (int parent, const char *name, InfTreeUse use, const InfTreeEntry *link, GError **error)
+{
+  if (use == INF_TREE_WRITABLE && !inf_link_stays_inside (link->path, link->target))
+    return inf_error_set (error, INF_ERROR_INVALID, "the link may point outside the folder");
+
+  g_autofree char *target
+      = use == INF_TREE_RESULT ? inf_disabled_link_encode (link->target) : g_strdup (link->target);
+  if (symlinkat (target, parent, name) == 0)
+    return TRUE;
+  if (errno == ENAMETOOLONG)
+    return inf_error_set (error, INF_ERROR_INVALID, "the link's target is too long");
+  return fail (error);
+}
+
 /* Creates @entry as @name in @parent. Only a directory may exist already. */
 static gboolean
 create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
@@ -226,13 +242,7 @@ create (int parent, const char *name, InfTreeUse use, const InfTreeEntry *entry,
       return fail (error);
     }
   if (entry->kind == INF_ENTRY_LINK)
-    {
-      if (use != INF_TREE_READ_ONLY && !inf_link_stays_inside (entry->path, entry->target))
-        return inf_error_set (error, INF_ERROR_INVALID, "the link may point outside the folder");
-      if (symlinkat (entry->target, parent, name) != 0)
-        return fail (error);
-      return TRUE;
-    }
+    return create_link (parent, name, use, entry, error);
   if (!source->path || use == INF_TREE_RESULT)
     return copy_file (parent, name, use, entry, source, error);
   struct stat info;
@@ -290,7 +300,7 @@ create_in (int parent, const char *name, const char *temporary, InfTreeUse use,
 /**
  * inf_tree_write:
  * @source: (nullable): needed for a regular file
- * @error: #INF_ERROR_INVALID for an unsafe link; #INF_ERROR_CORRUPT for wrong content;
+ * @error: #INF_ERROR_INVALID for an unsafe or overlong link; #INF_ERROR_CORRUPT for wrong content;
  *   #INF_ERROR_TOO_LARGE for a full disk; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
  *
  * Creates @entry and its missing parents. Entries are safe to write in any order. Blocks, but does

@@ -14,7 +14,7 @@
  * @INF_TREE_READ_ONLY: a new tree that is mounted read-only. Links may point anywhere, and only
  *   files get their modification times
  * @INF_TREE_RESULT: a directory of the user. Content is verified, existing files are replaced
- *   atomically, and modes follow the umask. Links must stay inside it
+ *   atomically, and modes follow the umask. Every link is disabled; see inf-disabled-link.h
  */
 typedef enum
 {

@@ -601,11 +601,15 @@ get_base_bytes (const Addition *addition)
   return base ? base->object.size_bytes : 0;
 }
 
-/* Returns whether the result has an output of the same kind at the file's path. */
+/* Returns whether the result has an output of the same kind at the file's path. Files and links are
+ * of one kind, because a link arrives as a file if its batch has also written the target. */
 static gboolean
 has_counterpart (const Addition *addition)
 {
-  return addition->old && addition->old->entry.kind == addition->file->kind;
+  if (!addition->old)
+    return FALSE;
+  return (addition->old->entry.kind == INF_ENTRY_DIRECTORY)
+         == (addition->file->kind == INF_ENTRY_DIRECTORY);
 }
 
 /* Returns whether the file adds nothing to the result. */
@@ -1326,6 +1330,9 @@ add_earlier_notes (InfExportReport *report, const InfTree *exported)
 
       if (output->merge.note != INF_EXPORT_NO_NOTE)
         g_ptr_array_add (report->paths[output->merge.note], g_strdup (job_path));
+      /* The exported version is unknown if the user had the same link already. */
+      if (output->entry.kind == INF_ENTRY_LINK && inf_object_is_known (&output->merge.exported))
+        inf_export_links_add_output (report->disabled_links, &output->entry);
     }
 }
 

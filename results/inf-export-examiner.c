@@ -10,7 +10,6 @@
 #include "results/inf-result-path.h"
 
 #include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -131,7 +130,7 @@ read_magic (int fd, char magic[INF_EXPORT_MAGIC_BYTES])
     memcpy (magic, found, (gsize)n);
 }
 
-/* Returns whether @path is directly in a folder in PATH, or is or contains such a folder. */
+/* Returns whether @path is directly in a folder in PATH. */
 static gboolean
 is_in_search_path (InfExportExaminer *self, const char *path)
 {
@@ -142,8 +141,6 @@ is_in_search_path (InfExportExaminer *self, const char *path)
       const char *name = *folder ? inf_path_get_below (path, folder) : path;
 
       if (name && !strchr (name, '/'))
-        return TRUE;
-      if (inf_path_is_within (folder, path))
         return TRUE;
     }
   return FALSE;
@@ -304,14 +301,19 @@ is_submitted (InfExportExaminer *self, const InfExportItem *item)
   return self->session->report->is_project && inf_output_rule_is_submitted (item->input);
 }
 
-/* Returns whether the local file or link of @item was neither sent nor delivered. By guessing its
- * content, a host must not gain the right to replace it with its next checkpoint, or in a retry. */
+/* Returns whether the local file of @item was neither sent nor delivered, or is a working link. By
+ * guessing its content, a host must not gain the right to replace it with its next checkpoint, or
+ * in a retry. */
 gboolean
 inf_export_examiner_is_unsent_own_file (InfExportExaminer *self, const InfExportItem *item)
 {
   InfProvenance *provenance = self->session->provenance;
 
-  if (item->facts.kind == INF_ENTRY_DIRECTORY || is_submitted (self, item))
+  if (item->facts.kind == INF_ENTRY_DIRECTORY || item->facts.local_is_disabled_link)
+    return FALSE;
+  if (item->facts.local_is_working_link)
+    return TRUE;
+  if (is_submitted (self, item))
     return FALSE;
   if (!provenance)
     return FALSE;
@@ -330,9 +332,6 @@ has_guessed_input (InfExportExaminer *self, const InfExportItem *item, const Inf
 
   if (!item->input || is_submitted (self, item))
     return FALSE;
-  /* Links are not recorded, so each counts as the user's. */
-  if (item->input->kind == INF_ENTRY_LINK)
-    return TRUE;
 
   g_autofree char *path = locate (self, item);
   if (inf_provenance_is_created (provenance, path, content))
@@ -346,7 +345,7 @@ local_is_input (InfExportExaminer *self, const InfExportItem *item, InfCopy *cop
 {
   const InfTreeEntry *input = item->input;
 
-  if (!input || input->kind != item->facts.kind)
+  if (!input || input->kind != INF_ENTRY_FILE)
     return FALSE;
   return local_equals (self, item, input, copy) && !has_guessed_input (self, item, &input->object);
 }
@@ -365,29 +364,12 @@ classify_local_file (InfExportExaminer *self, const InfExportItem *item, gboolea
     return INF_LOCAL_SAME;
   if (item->facts.kind == INF_ENTRY_DIRECTORY || !is_file_or_link)
     return INF_LOCAL_BLOCKED;
+  /* Only jobs make such links, so nothing of the user's is there. */
+  if (item->facts.local_is_disabled_link)
+    return INF_LOCAL_NOTHING;
   if (local_is_input (self, item, copy))
     return INF_LOCAL_SENT;
   return INF_LOCAL_DIFFERENT;
-}
-
-/* Returns whether the destination has the version that an earlier batch exported. */
-static gboolean
-has_exported_version (InfExportExaminer *self, const InfExportItem *item, InfCopy *copy)
-{
-  const InfObject *exported = &item->output.merge.exported;
-  char target[PATH_MAX] = "";
-
-  if (item->facts.kind == INF_ENTRY_FILE)
-    {
-      const InfTreeEntry file = { .kind = INF_ENTRY_FILE, .object = *exported };
-
-      return local_equals (self, item, &file, copy);
-    }
-  if (readlinkat (self->destination->fd, item->output.entry.path, target, sizeof target - 1) < 0)
-    return FALSE;
-
-  const InfObject found = inf_result_file_hash_target (target);
-  return inf_object_equal (&found, exported);
 }
 
 /* Returns whether the local file is the job's own output from an earlier batch or attempt. */
@@ -395,15 +377,16 @@ static gboolean
 local_is_superseded (InfExportExaminer *self, const InfExportItem *item, InfCopy *copy)
 {
   const GPtrArray *superseded = self->session->superseded;
+  const InfTreeEntry exported = { .kind = INF_ENTRY_FILE, .object = item->output.merge.exported };
 
-  if (inf_object_is_known (&item->output.merge.exported))
-    return has_exported_version (self, item, copy);
+  if (inf_object_is_known (&exported.object))
+    return local_equals (self, item, &exported, copy);
   for (guint i = 0; i < superseded->len; i++)
     {
       const InfResultManifestOutput *earlier
           = inf_result_manifest_find_output (superseded->pdata[i], item->result_path);
 
-      if (!earlier || earlier->entry.kind != item->facts.kind)
+      if (!earlier || earlier->entry.kind != INF_ENTRY_FILE)
         continue;
       if (local_equals (self, item, &earlier->entry, copy))
         return !inf_export_examiner_is_unsent_own_file (self, item);
@@ -419,7 +402,7 @@ local_is_from_job (InfExportExaminer *self, const InfExportItem *item)
   const InfExportFacts *facts = &item->facts;
   InfProvenance *provenance = self->session->provenance;
 
-  if (!S_ISREG (item->existing.st_mode) || facts->kind != INF_ENTRY_FILE)
+  if (!S_ISREG (item->existing.st_mode) || facts->kind == INF_ENTRY_DIRECTORY)
     return FALSE;
 
   g_autofree char *path = locate (self, item);
@@ -515,7 +498,11 @@ inf_export_examiner_decide (InfExportExaminer *self, InfExportItem *item, InfCop
   mode_t mode = item->existing.st_mode;
   if (S_ISREG (mode))
     fd = inf_result_file_open (destination->fd, path, NULL);
+  g_autofree char *disabled
+      = S_ISLNK (mode) ? inf_result_file_read_disabled_link (destination->fd, path) : NULL;
 
+  facts->local_is_disabled_link = disabled != NULL;
+  facts->local_is_working_link = S_ISLNK (mode) && !disabled;
   facts->local = classify_local_file (self, item, is_reachable, copy);
   facts->will_be_in_repository = inf_destination_will_be_in_repository (destination, path);
   facts->local_is_superseded = local_is_superseded (self, item, copy);
@@ -523,7 +510,6 @@ inf_export_examiner_decide (InfExportExaminer *self, InfExportItem *item, InfCop
                             && inf_object_is_known (&item->merge->exported);
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111) != 0;
-  facts->local_is_link = S_ISLNK (mode);
   facts->local_is_from_job = local_is_from_job (self, item);
   examine_appending (self, item, fd);
 

@@ -101,8 +101,15 @@ index_by_path (GPtrArray *items)
       InfExportItem *item = items->pdata[i];
 
       g_hash_table_insert (by_path, (char *)item->facts.path, item);
-      /* One output's path in the result can be another's job path, which takes precedence. */
-      if (!g_hash_table_contains (by_path, item->result_path))
+    }
+  for (guint i = 0; i < items->len; i++)
+    {
+      InfExportItem *item = items->pdata[i];
+      const InfExportItem *other = g_hash_table_lookup (by_path, item->result_path);
+
+      /* One output's path in the result can be another's job path, which takes precedence. But a
+       * name that the result lists as a file must not enable a link. */
+      if (!other || other->output.entry.kind == INF_ENTRY_LINK)
         g_hash_table_insert (by_path, (char *)item->result_path, item);
     }
   return by_path;

@@ -85,8 +85,8 @@ open_chosen_directory (InfExportPlan *self, gboolean is_automatic, GError **erro
 
 /* Returns: (transfer none): the directory that has the place of @job_path. An input folder is
  *   opened when it is first needed */
-InfDestination *
-inf_export_plan_find_destination (InfExportPlan *self, const char *job_path)
+static InfDestination *
+find_destination (InfExportPlan *self, const char *job_path)
 {
   const InfResultFolder *folder = inf_result_folders_find_input (self->manifest->folders, job_path);
 
@@ -107,37 +107,37 @@ inf_export_plan_find_destination (InfExportPlan *self, const char *job_path)
   return destination;
 }
 
-/* Returns: (transfer full) (nullable): the local path of @job_path, unless its folder is gone */
-char *
-inf_export_plan_locate (InfExportPlan *self, const char *job_path)
+/* Returns: (transfer full): the absolute path of @job_path. Nothing is looked up on the disk */
+static char *
+locate (InfExportPlan *self, const char *job_path)
 {
-  InfDestination *destination = inf_export_plan_find_destination (self, job_path);
-  const char *below = inf_result_folder_get_below (destination->input_folder, job_path);
+  const char *project = self->chosen->real_directory ?: self->report->directory;
 
-  if (!destination->real_directory)
-    return NULL;
-  return inf_destination_locate (destination, below);
+  return inf_job_path_to_absolute (project, job_path);
 }
 
-/* Gives the link @item the target that it needs in @destination. A link into another folder is
- * absolute, so that moving it cannot make it lead to something else. */
+/* Returns whether @destination has a place for the target of the link @item. */
+static gboolean
+holds_target (const InfDestination *destination, const InfExportItem *item)
+{
+  if (destination->input_folder)
+    return inf_path_is_within (item->linked_path, destination->top);
+  /* On request, the chosen directory gets a folder with the outputs from outside the project. */
+  return !inf_job_path_is_outside (item->linked_path) || inf_job_path_is_outside (item->facts.path);
+}
+
+/* Gives the link @item the target that it needs in @destination. A link out of that is absolute, so
+ * that moving the directory does not change its meaning. */
 static void
-retarget (InfExportPlan *self, InfDestination *destination, InfExportItem *item)
+retarget (InfExportPlan *self, const InfDestination *destination, InfExportItem *item)
 {
   InfTreeEntry *link = &item->output.entry;
-  char *target = NULL;
+  char **target = (char **)&link->target;
 
-  if (inf_export_plan_find_destination (self, item->linked_path) != destination)
-    target = inf_export_plan_locate (self, item->linked_path);
+  if (!holds_target (destination, item))
+    inf_set_string (target, locate (self, item->linked_path));
   else if (!inf_link_stays_inside (link->path, link->target))
-    {
-      const char *below
-          = inf_result_folder_get_below (destination->input_folder, item->linked_path);
-
-      target = inf_path_make_relative (link->path, below);
-    }
-  if (target)
-    inf_set_string ((char **)&link->target, target);
+    inf_set_string (target, inf_path_make_relative (item->facts.path, item->linked_path));
 }
 
 /* Returns whether @item would take the place of the input @folder (nullable) itself. The only
@@ -153,7 +153,7 @@ would_displace_input (const InfExportItem *item, const InfResultFolder *folder)
 static InfDestination *
 choose_destination (InfExportPlan *self, const InfExportItem *item)
 {
-  InfDestination *destination = inf_export_plan_find_destination (self, item->facts.path);
+  InfDestination *destination = find_destination (self, item->facts.path);
 
   if (would_displace_input (item, destination->input_folder))
     return self->chosen;
@@ -218,7 +218,7 @@ inf_export_plan_free (InfExportPlan *self)
 }
 
 /* Returns: (transfer none) (element-type InfDestination): the directories, starting with the one
- *   that the user chose. Looking up a link's target can add more, but those have no items */
+ *   that the user chose */
 const GPtrArray *
 inf_export_plan_get_destinations (InfExportPlan *self)
 {

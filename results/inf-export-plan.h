@@ -11,7 +11,5 @@ InfExportPlan *inf_export_plan_new (InfExportSession *session, GError **error);
 void inf_export_plan_free (InfExportPlan *self);
 
 const GPtrArray *inf_export_plan_get_destinations (InfExportPlan *self);
-InfDestination *inf_export_plan_find_destination (InfExportPlan *self, const char *job_path);
-char *inf_export_plan_locate (InfExportPlan *self, const char *job_path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportPlan, inf_export_plan_free)

@@ -1,7 +1,10 @@
 #include "results/inf-export-report.h"
 
-#include "libinfinity/views/inf-result-view.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-notice.h"
+#include "results/inf-result-path.h"
+
+#include <string.h>
 
 InfExportReport *
 inf_export_report_new (const char *name, const char *directory, const char *backup_directory)
@@ -15,6 +18,8 @@ inf_export_report_new (const char *name, const char *directory, const char *back
     report->paths[i] = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   report->deleted = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   report->not_deleted = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  report->disabled_links = inf_record_list_new ();
+  report->enabled_links = inf_record_list_new ();
   return report;
 }
 
@@ -32,8 +37,40 @@ inf_export_report_free (InfExportReport *report)
     g_ptr_array_unref (report->paths[i]);
   g_ptr_array_unref (report->deleted);
   g_ptr_array_unref (report->not_deleted);
+  g_ptr_array_unref (report->disabled_links);
+  g_ptr_array_unref (report->enabled_links);
   g_clear_error (&report->error);
   g_free (report);
+}
+
+/* Returns: (transfer none): @job_path, or its absolute path if it is outside the project */
+const char *
+inf_export_get_shown_path (const char *job_path)
+{
+  if (g_str_has_prefix (job_path, INF_JOB_FOLDER_OUTSIDE "/"))
+    return job_path + strlen (INF_JOB_FOLDER_OUTSIDE);
+  return job_path;
+}
+
+/* Adds an #InfLinkView to @links. @target is a job path, or a local absolute one. */
+void
+inf_export_links_add (GPtrArray *links, const char *job_path, const char *target)
+{
+  g_autofree char *shown = g_filename_display_name (inf_export_get_shown_path (target));
+  const InfLinkView link
+      = { .name = inf_export_get_shown_path (job_path), .target = *shown ? shown : "." };
+
+  inf_record_list_add (links, &inf_link_view_type, &link);
+}
+
+/* Like inf_export_links_add(), for a @link in a result's manifest. */
+void
+inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link)
+{
+  g_autofree char *target = inf_link_get_destination (link->path, link->target);
+
+  inf_export_links_add (links, inf_result_path_get_job_path (link->path),
+                        inf_result_path_get_job_path (target + 1));
 }
 
 /**
@@ -73,6 +110,8 @@ inf_export_report_to_variant (const InfExportReport *report)
     .failed = (char **)report->paths[INF_EXPORT_FAILED]->pdata,
     .deleted = (char **)report->deleted->pdata,
     .not_deleted = (char **)report->not_deleted->pdata,
+    .disabled_links = report->disabled_links,
+    .enabled_links = report->enabled_links,
   };
   return inf_record_to_variant (&inf_export_view_type, &view);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
-#include <glib.h>
+#include "common/inf-tree.h"
+#include "libinfinity/views/inf-result-view.h"
 
 /**
  * InfExportNote:
@@ -47,6 +48,8 @@ typedef enum
  * @paths: (element-type utf8): for each #InfExportNote, the job paths that it applies to
  * @deleted: (element-type utf8): the outputs of earlier jobs that were deleted, as in the job
  * @not_deleted: (element-type utf8): the other files that the job deleted
+ * @disabled_links: (element-type InfLinkView): the links that the destination has in that form
+ * @enabled_links: (element-type InfLinkView): the links that the user named, and that now work
  * @withholds_data: whether any withheld output is neither a script nor hidden
  * @first_beside: (nullable): the name that the first %INF_EXPORT_CONFLICT output got
  * @error: (nullable): why the first %INF_EXPORT_FAILED output could not be written
@@ -63,6 +66,8 @@ typedef struct
   GPtrArray *paths[INF_EXPORT_N_NOTES];
   GPtrArray *deleted;
   GPtrArray *not_deleted;
+  GPtrArray *disabled_links;
+  GPtrArray *enabled_links;
   gboolean withholds_data;
   char *first_beside;
   GError *error;
@@ -71,6 +76,10 @@ typedef struct
 InfExportReport *inf_export_report_new (const char *name, const char *directory,
                                         const char *backup_directory);
 void inf_export_report_free (InfExportReport *report);
+
+void inf_export_links_add (GPtrArray *links, const char *job_path, const char *target);
+void inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link);
+const char *inf_export_get_shown_path (const char *job_path);
 
 gboolean inf_export_report_is_complete (const InfExportReport *report);
 GVariant *inf_export_report_to_variant (const InfExportReport *report);

@@ -67,9 +67,7 @@ has_code_name (const InfExportFacts *facts)
 
   if (inf_tools_match (INF_TOOL_CODE, facts->path))
     return TRUE;
-  if (!is_zip && inf_tools_match (INF_TOOL_CODE_UNLESS_ZIP, facts->path))
-    return TRUE;
-  return facts->kind == INF_ENTRY_LINK && inf_tools_match (INF_TOOL_CODE_LINKS, facts->path);
+  return !is_zip && inf_tools_match (INF_TOOL_CODE_UNLESS_ZIP, facts->path);
 }
 
 static gboolean
@@ -278,10 +276,7 @@ is_risky (const Output *output)
 
   if (!output->is_record && (is_new_code || is_hidden (facts)))
     return TRUE;
-  if (is_in_unsent_folder (facts))
-    return TRUE;
-  /* A link in PATH adds a command, and a changed link redirects whatever uses it. */
-  return facts->kind == INF_ENTRY_LINK && (facts->is_in_search_path || facts->local_is_link);
+  return is_in_unsent_folder (facts);
 }
 
 /* Returns whether the output needs a consent that the user has not given. */
@@ -289,12 +284,8 @@ static gboolean
 is_withheld (const Output *output)
 {
   const InfExportFacts *facts = output->facts;
-  gboolean has_unknown_target = facts->kind == INF_ENTRY_LINK && !facts->has_known_target;
 
-  /* An output pattern is no consent here, because it is chosen before the link's target is. */
-  if (has_unknown_target && !facts->is_requested)
-    return TRUE;
-  /* Infinity runs an environment's Python, so a pattern is not enough here either. */
+  /* Infinity runs an environment's Python, so a pattern is not enough. */
   if (facts->is_in_environment && !facts->is_selected)
     return TRUE;
   if (facts->lacks_cache_stamp)
@@ -346,6 +337,24 @@ may_execute (const Output *output)
   if (facts->is_in_search_path || output->is_record)
     return FALSE;
   return facts->local == INF_LOCAL_NOTHING || replaces_earlier_build (output);
+}
+
+/* Returns whether the output is a link that the user wants to work. A pattern cannot ask for that,
+ * because it is chosen before the host chooses the target. */
+static gboolean
+enables_link (const Output *output)
+{
+  const InfExportFacts *facts = output->facts;
+
+  if (facts->kind != INF_ENTRY_LINK || !facts->is_requested)
+    return FALSE;
+  if (facts->local == INF_LOCAL_SAME || facts->local_is_working_link)
+    return TRUE;
+  /* The messages tell the user to name the outputs that were left out, and don't say which of them
+   * are links. Naming such a link only copies it. */
+  return facts->local == INF_LOCAL_NOTHING && !output->is_code && !is_hidden (facts)
+         && !facts->unsent_folder && !changes_folder_kind (facts->path) && !facts->lacks_cache_stamp
+         && !is_outside_jobs_folders (facts);
 }
 
 /* Returns whether the lines that the job added may be appended to the local file. */
@@ -411,6 +420,7 @@ write_output (const Output *output)
 {
   InfExportDecision decision = make_decision (INF_EXPORT_ACTION_WRITE, INF_EXPORT_NO_NOTE);
 
+  decision.enables_link = enables_link (output);
   if (!output->facts->is_executable)
     return decision;
   if (may_execute (output))
@@ -435,15 +445,18 @@ keep_in_result (const Output *output, InfExportNote note)
   return decision;
 }
 
-/* Decides about an output that the destination has already. Only its mode or time can change. */
+/* Decides about an output that the destination has already. Only its mode or time can change,
+ * or a link can be enabled. */
 static InfExportDecision
 update_identical_file (const Output *output, InfMeetingOutcome outcome)
 {
   const InfExportFacts *facts = output->facts;
   InfExportDecision decision = leave (INF_EXPORT_NO_NOTE);
 
-  if (facts->kind != INF_ENTRY_FILE || is_refused (facts) || is_withheld (output))
+  if (facts->kind == INF_ENTRY_DIRECTORY || is_refused (facts) || is_withheld (output))
     return decision;
+  if (enables_link (output))
+    return write_output (output);
   if (facts->is_executable && !facts->local_is_executable && may_execute (output))
     return write_output (output);
   if (!output->is_program)
@@ -565,8 +578,7 @@ inf_export_decide (const InfExportFacts *facts)
   if (!facts->manifest->is_workflow || facts->is_selected)
     return apply_rules (facts, FALSE);
 
-  InfWorkflowFile kind
-      = inf_workflow_file_classify (facts->job_path, facts->kind == INF_ENTRY_LINK);
+  InfWorkflowFile kind = inf_workflow_file_classify (facts->job_path);
   InfExportDecision decision = apply_rules (facts, kind == INF_WORKFLOW_FILE_RECORD);
   return silence_workflow_file (facts, kind, decision);
 }

@@ -10,10 +10,10 @@
 /* What the destination has at an output's path. */
 typedef enum
 {
-  INF_LOCAL_NOTHING,
-  INF_LOCAL_SAME,      /* the output itself */
-  INF_LOCAL_SENT,      /* the job's input, unchanged */
-  INF_LOCAL_DIFFERENT, /* any other file or link */
+  INF_LOCAL_NOTHING,   /* or a disabled link, which any file or link may replace */
+  INF_LOCAL_SAME,      /* the output itself; a link may be disabled or working */
+  INF_LOCAL_SENT,      /* the job's input file, unchanged */
+  INF_LOCAL_DIFFERENT, /* any other file or working link */
   INF_LOCAL_BLOCKED,   /* something that the output can never replace, or a parent is no folder */
 } InfLocalState;
 
@@ -47,11 +47,10 @@ typedef struct
   gboolean is_executable;
   gboolean is_selected;           /* @names has the output or a parent */
   gboolean is_requested;          /* @names has the output itself */
-  gboolean is_in_search_path;     /* its parent is in PATH, or it is or contains a folder in PATH */
+  gboolean is_in_search_path;     /* its parent is in PATH */
   gboolean will_be_in_repository; /* with the outputs, Git would take a parent for a repository */
   gboolean is_in_environment;     /* in the software of a venv or conda environment */
   gboolean lacks_cache_stamp;     /* see inf_cache_stamps_has_mismatch() */
-  gboolean has_known_target;      /* a link to a file or folder that the job got or wrote */
   InfOutputVersion version;
   gboolean stays_in_result;
   gboolean was_appended; /* an earlier export put the job's part into the local file */
@@ -59,7 +58,8 @@ typedef struct
   InfLocalState local;
   char local_magic[INF_EXPORT_MAGIC_BYTES];
   gboolean local_is_executable;
-  gboolean local_is_link;
+  gboolean local_is_disabled_link;
+  gboolean local_is_working_link;
   gboolean local_is_from_job; /* a job created it, and only jobs have changed it */
   InfOutputVersion local_version;
   gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
@@ -84,6 +84,7 @@ typedef struct
   gboolean is_executable;        /* whether the written file gets execute permission */
   gboolean may_have_lost_update; /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
   gboolean withholds_data;       /* see #InfExportReport */
+  gboolean enables_link;         /* otherwise a written link is disabled */
 } InfExportDecision;
 
 InfExportDecision inf_export_decide (const InfExportFacts *facts);

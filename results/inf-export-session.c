@@ -1,16 +1,11 @@
 #include "results/inf-export-session.h"
 
-#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-symlink.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-project-folder.h"
 #include "results/inf-export-lock.h"
 #include "results/inf-results-private.h"
-
-#include <sys/stat.h>
 
 /* Another export of a large result can take this long. */
 #define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
@@ -108,7 +103,6 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   self->manifest = *manifest;
   if (request->array_outputs)
     self->manifest.outputs = request->array_outputs;
-  self->all_outputs = manifest->outputs;
   self->names = list_requested_paths (request->names);
   self->result_fd = result_fd;
   self->staging_name = g_strconcat (INF_JOB_PATH_OWN_PREFIX, manifest->job_id, NULL);
@@ -116,8 +110,6 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   self->superseded = inf_results_load_superseded (results, manifest);
   self->superseded_journals = inf_record_list_new ();
   self->provenance = inf_results_get_provenance (results);
-  self->link_targets = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  self->missing_folders = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->writable = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   for (char **path = manifest->sent_paths; *path; path++)
     g_hash_table_add (self->writable, g_strdup (*path));
@@ -140,85 +132,8 @@ inf_export_session_free (InfExportSession *self)
   g_clear_pointer (&self->journal, inf_record_unref);
   g_ptr_array_unref (self->superseded);
   g_ptr_array_unref (self->superseded_journals);
-  g_hash_table_unref (self->link_targets);
-  g_hash_table_unref (self->missing_folders);
   g_hash_table_unref (self->writable);
   inf_export_report_free (self->report);
   inf_fd_clear (&self->result_fd);
   g_free (self);
-}
-
-typedef struct
-{
-  GHashTable *missing_folders;
-  char *target; /* of the last link that was read */
-} LinkWalk;
-
-/* See #InfReadLinkFunc. */
-static const char *
-read_local_link (const char *path, gboolean is_parent, gpointer user_data)
-{
-  LinkWalk *walk = user_data;
-
-  inf_set_string (&walk->target, g_file_read_link (path, NULL));
-  if (is_parent && !walk->target && !g_file_test (path, G_FILE_TEST_IS_DIR))
-    g_hash_table_add (walk->missing_folders, g_strdup (path));
-  return walk->target;
-}
-
-/* @pending: receives the subfolders, except hidden ones */
-static void
-scan_folder (LinkWalk *walk, const char *folder, GQueue *pending)
-{
-  g_autoptr (DIR) dir = opendir (folder);
-
-  if (!dir)
-    return;
-  for (const struct dirent *entry = readdir (dir); entry; entry = readdir (dir))
-    {
-      if (entry->d_name[0] == '.' || entry->d_type == DT_REG)
-        continue;
-      g_autofree char *path = g_build_filename (folder, entry->d_name, NULL);
-      struct stat info;
-
-      if (lstat (path, &info) != 0)
-        continue;
-      if (S_ISDIR (info.st_mode))
-        g_queue_push_tail (pending, g_steal_pointer (&path));
-      else if (!g_file_test (path, G_FILE_TEST_EXISTS))
-        g_free (inf_symlink_resolve (path, read_local_link, walk, NULL));
-    }
-}
-
-/* Notes the missing folders that the links in and below @top lead through. @top is absolute, and
- * need not exist. The subfolders of a general folder, such as the home directory, are too many to
- * read. Blocks. */
-void
-inf_export_session_scan_links (InfExportSession *self, const char *top)
-{
-  LinkWalk walk = { .missing_folders = self->missing_folders };
-  GQueue pending = G_QUEUE_INIT;
-
-  scan_folder (&walk, top, &pending);
-  if (inf_project_folder_is_general (top))
-    g_queue_clear_full (&pending, g_free);
-  while (!g_queue_is_empty (&pending))
-    {
-      g_autofree char *folder = g_queue_pop_head (&pending);
-
-      scan_folder (&walk, folder, &pending);
-    }
-  g_free (walk.target);
-}
-
-/* Returns whether older links may lead through the real path @path. With a new link there, they
- * could lead to any file in its target, which can also become a folder later.
- *
- * The scan finds such links in the job's folders, even after a rename. For links elsewhere, the
- * provenance shows whether a job has written a folder at @path. */
-gboolean
-inf_export_session_could_redirect_links (const InfExportSession *self, const char *path)
-{
-  return g_hash_table_contains (self->missing_folders, path)
-         || inf_provenance_has_path (self->provenance, path);
 }

@@ -17,15 +17,11 @@ typedef struct
 /**
  * InfExportSession:
  * @manifest: a shallow copy of the result's, which lists only the outputs to export
- * @all_outputs: those of the whole result, including any that an array has exported before
  * @names: the job paths of the outputs that the user named; empty for all
  * @result_fd: the result's folder, which is locked until the session is freed
  * @staging_name: the name of the temporary folder in each destination
  * @superseded: (element-type InfResultManifest): the job's results from before a retry
  * @superseded_journals: (element-type InfAppendJournal): theirs, in the same order
- * @link_targets: the set of real paths that a new link may lead to, because the job got or wrote
- *   them
- * @missing_folders: the set of real paths that dangling links in the job's folders lead through
  * @writable: the set of job paths that were sent, or that are folders known to be from a job
  *
  * One export of one result. It has the state that all destination directories share.
@@ -34,7 +30,6 @@ typedef struct
 {
   InfExportRequest request;
   InfResultManifest manifest;
-  const InfTree *all_outputs;
   char **names;
   int result_fd;
   char *staging_name;
@@ -42,8 +37,6 @@ typedef struct
   GPtrArray *superseded;
   GPtrArray *superseded_journals;
   InfProvenance *provenance;
-  GHashTable *link_targets;
-  GHashTable *missing_folders;
   GHashTable *writable;
   InfExportReport *report;
 } InfExportSession;
@@ -51,9 +44,6 @@ typedef struct
 InfExportSession *inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
                                            const InfExportRequest *request, GError **error);
 void inf_export_session_free (InfExportSession *self);
-
-void inf_export_session_scan_links (InfExportSession *self, const char *top);
-gboolean inf_export_session_could_redirect_links (const InfExportSession *self, const char *path);
 
 InfExportReport *inf_results_new_report (InfResults *results, const char *name, const char *to_dir);
 

@@ -106,7 +106,6 @@ stage (InfExportWriter *self, const InfExportItem *item, GError **error)
   inf_autofd int fd = -1;
 
   g_assert (inf_export_item_is_to_be_written (item));
-  g_assert (output->entry.kind != INF_ENTRY_LINK);
   if (output->entry.kind == INF_ENTRY_FILE)
     {
       fd = inf_result_file_open (self->session->result_fd, item->result_path, error);
@@ -329,7 +328,6 @@ create_folders (InfExportWriter *self, const InfExportItem *item, InfTree *deliv
       if (!inf_tree_write (destination->fd, INF_TREE_RESULT, &folder, NULL, NULL))
         continue;
       inf_tree_add (delivered, &folder);
-      g_hash_table_add (self->session->link_targets, inf_destination_locate (destination, name));
     }
 }
 
@@ -345,7 +343,6 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
     {
       const InfExportItem *item = items->pdata[i];
       gboolean is_file = item->facts.kind == INF_ENTRY_FILE;
-      gboolean is_link = item->facts.kind == INF_ENTRY_LINK;
       gboolean is_written = item->decision.action == INF_EXPORT_ACTION_WRITE;
       gboolean is_appended = item->decision.action == INF_EXPORT_ACTION_APPEND;
 
@@ -353,7 +350,7 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
         list_created (self, item, created);
       if (is_written)
         create_folders (self, item, delivered);
-      if ((is_file && is_written) || (is_link && inf_export_item_is_to_be_written (item)))
+      if (is_file && is_written)
         inf_tree_add (delivered, &item->output.entry);
     }
   if (!inf_provenance_add_delivered (self->session->provenance, self->destination->real_directory,
@@ -382,11 +379,7 @@ static gboolean
 is_free_for (InfExportWriter *self, const InfExportItem *item, const char *path)
 {
   const InfDestination *destination = self->destination;
-  g_autofree char *local_path = inf_destination_locate (destination, path);
 
-  if (item->output.entry.kind == INF_ENTRY_LINK
-      && inf_export_session_could_redirect_links (self->session, local_path))
-    return FALSE;
   if (g_hash_table_contains (destination->planned, path))
     return FALSE;
   if (!inf_result_file_exists (destination->fd, path))
@@ -409,7 +402,7 @@ choose_path_beside (InfExportWriter *self, const InfExportItem *item)
   return beside;
 }
 
-/* Puts the output of @item at @path in the destination. A file comes from the staging folder. */
+/* Puts the output of @item at @path in the destination. A file or link is staged. */
 static gboolean
 put_output (InfExportWriter *self, const InfExportItem *item, const char *path, GError **error)
 {
@@ -419,8 +412,6 @@ put_output (InfExportWriter *self, const InfExportItem *item, const char *path, 
   output.path = path;
   if (output.kind == INF_ENTRY_DIRECTORY)
     return inf_tree_write (to_fd, INF_TREE_RESULT, &output, NULL, error);
-  if (output.kind == INF_ENTRY_LINK)
-    return inf_result_file_write_link (to_fd, &output, error);
   g_assert (self->staging_fd >= 0);
   return inf_result_file_move (self->staging_fd, item->output.entry.path, to_fd, path, error);
 }
@@ -448,8 +439,8 @@ put_in_place (InfExportWriter *self, const InfExportItem *item, GError **error)
     return inf_error_set (error, INF_ERROR_FAILED, "'%s' is being changed", output->path);
   if (!put_output (self, item, output->path, error))
     return FALSE;
-  if (output->kind == INF_ENTRY_FILE)
-    g_hash_table_add (self->session->link_targets, locate (self, item));
+  if (item->decision.enables_link)
+    return inf_result_file_enable_link (self->destination->fd, output, error);
   return TRUE;
 }
 
@@ -508,8 +499,20 @@ stage_and_commit (InfExportWriter *self, GPtrArray *items, GError **error)
   int to_fd = self->destination->fd;
 
   for (guint i = 0; i < items->len; i++)
-    if (!stage (self, items->pdata[i], error))
-      return FALSE;
+    {
+      InfExportItem *item = items->pdata[i];
+      GError *local = NULL;
+
+      if (stage (self, item, &local))
+        continue;
+      if (item->facts.kind != INF_ENTRY_LINK)
+        {
+          g_propagate_error (error, local);
+          return FALSE;
+        }
+      /* Some file systems have no links, or only short ones. */
+      fail (self, item, local);
+    }
   if (!inf_result_file_sync (self->staging_fd, items, error) || !back_up_all (self, items, error))
     return FALSE;
 
@@ -555,7 +558,7 @@ create_staging (InfExportWriter *self)
 
 /**
  * inf_export_writer_write_files:
- * @items: (element-type InfExportItem): files and folders that are to be written
+ * @items: (element-type InfExportItem): the outputs that are to be written
  * @error: is set only if no file was written. A failure of one item is noted in its decision
  */
 gboolean
@@ -580,30 +583,6 @@ inf_export_writer_write_files (InfExportWriter *self, GPtrArray *items, GError *
     remove_staging (self);
   inf_fd_clear (&self->staging_fd);
   return ok;
-}
-
-/* Decides about @links again, now that their targets are known, and writes those that may be. */
-void
-inf_export_writer_write_links (InfExportWriter *self, GPtrArray *links)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&inf_export_destination_lock);
-  g_autoptr (GError) error = NULL;
-
-  for (guint i = 0; i < links->len; i++)
-    {
-      InfExportItem *link = links->pdata[i];
-
-      g_assert (link->facts.kind == INF_ENTRY_LINK && link->facts.has_known_target);
-      decide_finally (self, link);
-    }
-  if (!record_delivery (self, links, &error))
-    {
-      for (guint i = 0; i < links->len; i++)
-        fail (self, links->pdata[i], g_error_copy (error));
-      return;
-    }
-  for (guint i = 0; i < links->len; i++)
-    deliver (self, links->pdata[i]);
 }
 
 /* Sets the modification times of the files that were skipped as identical, and of the directories

@@ -11,5 +11,4 @@ InfExportWriter *inf_export_writer_new (InfExportSession *session,
 void inf_export_writer_free (InfExportWriter *self);
 
 gboolean inf_export_writer_write_files (InfExportWriter *self, GPtrArray *items, GError **error);
-void inf_export_writer_write_links (InfExportWriter *self, GPtrArray *links);
 void inf_export_writer_set_times (InfExportWriter *self);

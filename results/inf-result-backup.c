@@ -48,7 +48,7 @@ inf_result_backup_find (int result_fd, const InfTreeEntry *old)
 
 /**
  * inf_result_backup_save:
- * @old: a file or link, with its job path
+ * @old: a file or link, with its job path. The copy of a link is disabled
  * @fd: the content of a file
  * @copy: (nullable): receives the progress
  * @unsynced: receives the backup, for inf_result_file_sync()
@@ -63,8 +63,6 @@ inf_result_backup_save (int result_fd, const InfTreeEntry *old, int fd, InfCopy 
   InfTreeEntry backup = *old;
 
   backup.path = path;
-  if (old->kind == INF_ENTRY_LINK)
-    return inf_result_file_write_link (result_fd, &backup, error);
   inf_copy_expect (copy, old->object.size_bytes);
   if (!inf_tree_write (result_fd, INF_TREE_RESULT, &backup, &source, error))
     return FALSE;

@@ -1,5 +1,6 @@
 #include "results/inf-result-file.h"
 
+#include "common/inf-disabled-link.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-quantity.h"
@@ -67,6 +68,16 @@ inf_result_file_exists (int dir_fd, const char *path)
 
   inf_tree_stat (dir_fd, path, &info);
   return info.st_mode != 0;
+}
+
+/* Returns: (transfer full) (nullable): as for inf_disabled_link_read() */
+char *
+inf_result_file_read_disabled_link (int dir_fd, const char *path)
+{
+  const char *name;
+  inf_autofd int parent = inf_tree_open_parent (dir_fd, path, 0, &name);
+
+  return parent >= 0 ? inf_disabled_link_read (parent, name) : NULL;
 }
 
 /* @flags: as for unlinkat() */
@@ -368,7 +379,10 @@ check_link (int dir_fd, const InfTreeEntry *entry)
   /* EINVAL means that something else than a link is there, which counts as a change. */
   if (readlinkat (parent, name, target, sizeof target - 1) < 0 && errno != EINVAL)
     return INF_RESULT_MISSING;
-  return g_str_equal (target, entry->target) ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
+
+  g_autofree char *disabled = inf_disabled_link_decode (target);
+  gboolean is_equal = g_str_equal (disabled ?: target, entry->target);
+  return is_equal ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
 }
 
 static InfResultCheck
@@ -388,8 +402,8 @@ check_content (int dir_fd, const InfTreeEntry *entry, InfCopy *copy)
   return inf_object_equal (&found, &entry->object) ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
 }
 
-/* Compares @entry with the file, link or directory at its path. @copy (nullable) receives the
- * progress. */
+/* Compares @entry with the file, link or directory at its path. A link may be disabled or working.
+ * @copy (nullable) receives the progress. */
 InfResultCheck
 inf_result_file_check (int dir_fd, const InfTreeEntry *entry, InfCopy *copy)
 {
@@ -474,14 +488,15 @@ inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char 
   return TRUE;
 }
 
-/* Creates @link in place of any file or link. Unlike inf_tree_write(), this allows any target. */
+/* Replaces the disabled @link with a working one. A host chose its target, so only the user may ask
+ * for this. */
 gboolean
-inf_result_file_write_link (int dir_fd, const InfTreeEntry *link, GError **error)
+inf_result_file_enable_link (int dir_fd, const InfTreeEntry *link, GError **error)
 {
   g_autofree char *unique = g_uuid_string_random ();
   g_autofree char *temporary = g_strconcat (INF_JOB_PATH_OWN_PREFIX, unique, NULL);
   const char *name;
-  inf_autofd int parent = inf_tree_open_parent (dir_fd, link->path, 0777, &name);
+  inf_autofd int parent = inf_tree_open_parent (dir_fd, link->path, 0, &name);
 
   if (parent < 0 || symlinkat (link->target, parent, temporary) != 0)
     return fail_to_write (link->path, error);

@@ -9,6 +9,7 @@
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
 int inf_result_file_open_empty (int dir_fd, const char *path, GError **error);
 gboolean inf_result_file_exists (int dir_fd, const char *path);
+char *inf_result_file_read_disabled_link (int dir_fd, const char *path);
 gboolean inf_result_file_unlink (int dir_fd, const char *path, int flags);
 gboolean inf_result_file_hash (int fd, InfObject *ret_object, GError **error);
 InfObject inf_result_file_hash_target (const char *target);
@@ -27,6 +28,6 @@ InfOutputVersion inf_result_file_examine (int fd, InfWriteMode mode, const InfTr
 gboolean inf_result_file_repeats_header (int fd, int other_fd);
 guint64 inf_result_file_count_space (int fd);
 gboolean inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError **error);
-gboolean inf_result_file_write_link (int dir_fd, const InfTreeEntry *link, GError **error);
+gboolean inf_result_file_enable_link (int dir_fd, const InfTreeEntry *link, GError **error);
 gboolean inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char *path,
                                GError **error);

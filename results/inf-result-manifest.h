@@ -116,7 +116,7 @@ typedef struct
  * @skipped_folders: (array zero-terminated=1): only in results of 0.9.0; ignored
  * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in
  *   other folders
- * @linked_inputs: (array zero-terminated=1): the sent files and folders that new links lead to
+ * @linked_inputs: (array zero-terminated=1): only in results of 0.11.0; ignored
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @software_changes: (array zero-terminated=1): the package upgrades since submission that it used
  * @nodes: the number of hosts

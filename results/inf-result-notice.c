@@ -8,6 +8,7 @@
 
 #define MAX_LISTED 20
 #define MAX_LISTED_OUTSIDE 3
+#define MAX_LISTED_LINKS 3
 
 void
 inf_result_notice_add (GString *notice, const char *format, ...)
@@ -21,15 +22,6 @@ inf_result_notice_add (GString *notice, const char *format, ...)
   va_end (args);
 }
 
-/* Returns: (transfer none): @job_path, or its absolute path if it is outside the project */
-static const char *
-get_shown_path (const char *job_path)
-{
-  if (g_str_has_prefix (job_path, INF_JOB_FOLDER_OUTSIDE "/"))
-    return job_path + strlen (INF_JOB_FOLDER_OUTSIDE);
-  return job_path;
-}
-
 /* Appends the first of @names, separated by commas. */
 static void
 append_names (GString *text, const GPtrArray *names)
@@ -38,7 +30,7 @@ append_names (GString *text, const GPtrArray *names)
     {
       if (i > 0)
         g_string_append (text, ", ");
-      g_string_append (text, get_shown_path (names->pdata[i]));
+      g_string_append (text, inf_export_get_shown_path (names->pdata[i]));
     }
 }
 
@@ -127,22 +119,60 @@ add_outside (GString *notice, const char *name, const GPtrArray *paths)
   g_string_append (notice, " " INF_JOB_FOLDER_OUTSIDE);
 }
 
-/* Reports the outputs that the job wrote outside its working directory. */
-void
-inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifest)
+/* The links that a user looks for, such as "latest", are seldom deep in a tool's work folder. */
+static int
+compare_links (gconstpointer a, gconstpointer b)
 {
-  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
+  const InfLinkView *one = *(const InfLinkView *const *)a;
+  const InfLinkView *other = *(const InfLinkView *const *)b;
+  int order = (int)strlen (one->name) - (int)strlen (other->name);
+
+  return order != 0 ? order : strcmp (one->name, other->name);
+}
+
+/* Names a few of the disabled @links, which this sorts. The caller adds a command. */
+static void
+add_disabled_links (GString *notice, GPtrArray *links)
+{
+  g_ptr_array_sort (links, compare_links);
+  inf_result_notice_add (notice, "%u %s disabled outside jobs: ", links->len,
+                         links->len == 1 ? "link is" : "links are");
+  for (guint i = 0; i < MIN (links->len, MAX_LISTED_LINKS); i++)
+    {
+      const InfLinkView *link = links->pdata[i];
+
+      g_string_append_printf (notice, "%s%s (to %s)", i > 0 ? ", " : "", link->name, link->target);
+    }
+  if (links->len > MAX_LISTED_LINKS)
+    g_string_append_printf (notice, " and %u more", links->len - MAX_LISTED_LINKS);
+  g_string_append (notice, ". To enable one, run: ");
+}
+
+/* Reports the links of a job that has no destination, and its outputs outside its folders. */
+void
+inf_result_notice_add_unexported (GString *notice, const InfResultManifest *manifest)
+{
+  g_autoptr (GPtrArray) outside = g_ptr_array_new ();
+  g_autoptr (GPtrArray) links = inf_record_list_new ();
 
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      const InfTreeEntry *output = inf_tree_get (manifest->outputs, i);
 
-      if (output->entry.kind != INF_ENTRY_DIRECTORY
-          && inf_job_path_is_outside (inf_result_path_get_job_path (output->entry.path)))
-        g_ptr_array_add (paths, (char *)output->entry.path);
+      if (output->kind == INF_ENTRY_DIRECTORY)
+        continue;
+      if (inf_job_path_is_outside (inf_result_path_get_job_path (output->path)))
+        g_ptr_array_add (outside, (char *)output->path);
+      else if (output->kind == INF_ENTRY_LINK)
+        inf_export_links_add_output (links, output);
     }
-  if (paths->len > 0)
-    add_outside (notice, manifest->job_name, paths);
+  if (outside->len > 0)
+    add_outside (notice, manifest->job_name, outside);
+  if (links->len == 0)
+    return;
+  add_disabled_links (notice, links);
+  append_fetch_command (notice, manifest->job_name);
+  g_string_append (notice, " LINK");
 }
 
 /* Adds the message "HEADING: PATH, PATH. ADVICE", unless @paths is empty. */
@@ -461,7 +491,7 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
       break;
     case INF_EXPORT_CONFLICT:
       g_string_append_printf (text, "The job's versions are beside them, as in %s. ",
-                              get_shown_path (report->first_beside));
+                              inf_export_get_shown_path (report->first_beside));
       g_string_append (text, "If jobs share a file, " INF_CONFLICT_ADVICE ". ");
       g_string_append (text, "To overwrite them, run: ");
       append_command (text, report, TRUE, report->is_partial ? paths : NULL);
@@ -497,6 +527,23 @@ add_deletions (GString *notice, const InfExportReport *report)
   add_list (notice, left, report->not_deleted, "If they are out of date, delete them yourself.");
 }
 
+static void
+add_links (GString *notice, const InfExportReport *report)
+{
+  for (guint i = 0; i < report->enabled_links->len; i++)
+    {
+      const InfLinkView *link = report->enabled_links->pdata[i];
+
+      inf_result_notice_add (notice, "Enabled the link %s, which leads to %s", link->name,
+                             link->target);
+    }
+  if (report->disabled_links->len == 0)
+    return;
+  add_disabled_links (notice, report->disabled_links);
+  append_command (notice, report, FALSE, NULL);
+  g_string_append (notice, " LINK");
+}
+
 /* Returns: (transfer full): the start of the message about the outputs with @note */
 static char *
 format_heading (const InfExportReport *report, InfExportNote note)
@@ -506,9 +553,8 @@ format_heading (const InfExportReport *report, InfExportNote note)
     [INF_EXPORT_APPENDED] = "The job's new lines were appended to files in",
     [INF_EXPORT_REBUILT]
     = "Programs that the job rebuilt stay in the result, and were not replaced in",
-    [INF_EXPORT_WITHHELD]
-    = "Warning: new scripts, hidden files, option-like names, unsafe links and "
-      "files in unsent folders were not copied to",
+    [INF_EXPORT_WITHHELD] = "Warning: new scripts, hidden files, option-like names and "
+                            "files in unsent folders were not copied to",
     [INF_EXPORT_REFUSED] = "Warning: version control files and .Rprofile were not copied to",
     [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",
     [INF_EXPORT_PROTECTED] = "Error: programs or scripts differ and were not overwritten in",
@@ -533,7 +579,10 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
   GString *notice = g_string_new (NULL);
 
   if (first == INF_EXPORT_REPLACED)
-    add_deletions (notice, report);
+    {
+      add_deletions (notice, report);
+      add_links (notice, report);
+    }
   for (InfExportNote note = first; note <= last; note++)
     {
       const GPtrArray *paths = report->paths[note];

@@ -9,7 +9,7 @@
 void inf_result_notice_add (GString *notice, const char *format, ...) G_GNUC_PRINTF (2, 3);
 void inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifest,
                                     gboolean has_lost_data);
-void inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifest);
+void inf_result_notice_add_unexported (GString *notice, const InfResultManifest *manifest);
 gboolean inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                                        const char *folder);
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);

@@ -52,21 +52,32 @@ is_stale_output (const Deletion *self, const InfTreeEntry *input)
   g_autofree char *path = g_build_filename (self->real_directory, below, NULL);
   struct stat info;
 
-  if (!inf_tree_stat (self->to_fd, below, &info) || !S_ISREG (info.st_mode))
-    return FALSE;
-  if ((guint64)info.st_size != input->object.size_bytes)
+  if (!inf_tree_stat (self->to_fd, below, &info))
     return FALSE;
   if (inf_file_time_from_timespec (&info.st_mtim) > input->mtime_unix_ns)
+    return FALSE;
+
+  g_autofree char *disabled = inf_result_file_read_disabled_link (self->to_fd, below);
+  if (disabled)
+    return TRUE;
+  if (!S_ISREG (info.st_mode) || (guint64)info.st_size != input->object.size_bytes)
     return FALSE;
   return inf_provenance_is_created (self->provenance, path, &input->object);
 }
 
-/* Copies the local file into the result, and lists it in @backups. Fails if it is not @input. */
+/* Copies the local file or disabled link into the result, and lists it in @backups. Fails if a file
+ * is not @input. */
 static gboolean
 back_up (const Deletion *self, const InfTreeEntry *input, InfTree *backups)
 {
-  inf_autofd int fd = inf_result_file_open (self->to_fd, get_below (self, input->path), NULL);
+  const char *below = get_below (self, input->path);
+  g_autofree char *target = inf_result_file_read_disabled_link (self->to_fd, below);
+  const InfTreeEntry link = { .path = input->path, .target = target, .kind = INF_ENTRY_LINK };
 
+  if (target)
+    return inf_result_backup_save (self->result_fd, &link, -1, NULL, backups, NULL);
+
+  inf_autofd int fd = inf_result_file_open (self->to_fd, below, NULL);
   if (fd < 0)
     return FALSE;
   return inf_result_backup_save (self->result_fd, input, fd, NULL, backups, NULL);
@@ -105,8 +116,7 @@ remove_folders (const Deletion *self, const char *removed)
 static void
 report_path (const Deletion *self, GPtrArray *list, const char *path)
 {
-  if (!self->manifest->is_workflow
-      || inf_workflow_file_classify (path, FALSE) == INF_WORKFLOW_FILE_OTHER)
+  if (!self->manifest->is_workflow || inf_workflow_file_classify (path) == INF_WORKFLOW_FILE_OTHER)
     g_ptr_array_add (list, g_strdup (path));
 }
 

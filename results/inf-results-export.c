@@ -1,36 +1,31 @@
 #include "results/inf-results-private.h"
 
+#include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-export-plan.h"
 #include "results/inf-export-writer.h"
 #include "results/inf-result-file.h"
 
 #include <glib/gstdio.h>
-#include <stdlib.h>
 
 /* Copies a result to the user's directories. An #InfExportPlan chooses the directory of each
  * output. In each directory, an #InfExportExaminer decides about the outputs, and an
- * #InfExportWriter writes them. Links come last, because their targets may be in any directory. */
-
-/* The kernel does not follow longer chains of links. */
-#define MAX_LINK_DEPTH 40
+ * #InfExportWriter writes them. */
 
 /* The export to one directory. */
 typedef struct
 {
   InfExportSession *session;
-  InfExportPlan *plan;
   InfDestination *destination;
   InfExportExaminer *examiner;
   InfExportWriter *writer; /* NULL if the directory could not be opened */
 } Export;
 
 static Export *
-export_new (InfExportSession *session, InfExportPlan *plan, InfDestination *destination)
+export_new (InfExportSession *session, InfDestination *destination)
 {
   Export *export = g_new0 (Export, 1);
 
   export->session = session;
-  export->plan = plan;
   export->destination = destination;
   export->examiner = inf_export_examiner_new (session, destination);
   if (destination->fd >= 0)
@@ -48,7 +43,7 @@ export_free (gpointer data)
   g_free (export);
 }
 
-/* Decides about all outputs for the directory, and writes those that are no links. */
+/* Decides about all outputs for the directory, and writes them. */
 static gboolean
 export_files (Export *export, GError **error)
 {
@@ -63,7 +58,7 @@ export_files (Export *export, GError **error)
       guint64 space_bytes = inf_export_examiner_read_output (export->examiner, item);
 
       inf_export_examiner_decide (export->examiner, item, copy);
-      if (!inf_export_item_is_to_be_written (item) || item->facts.kind == INF_ENTRY_LINK)
+      if (!inf_export_item_is_to_be_written (item))
         continue;
       g_ptr_array_add (to_write, item);
       inf_copy_expect (copy, item->output.entry.object.size_bytes);
@@ -98,155 +93,12 @@ fail_export (Export *export)
       if (is_gone)
         inf_export_examiner_read_output (export->examiner, item);
       item->facts.local = INF_LOCAL_BLOCKED;
-      item->facts.has_known_target = TRUE;
       item->decision = inf_export_decide (&item->facts);
       if (item->decision.note != INF_EXPORT_BLOCKED)
         continue;
       inf_export_item_fail (item, report, g_error_copy (destination->error));
       if (is_gone)
         report->lacks_folder = TRUE;
-    }
-}
-
-/* Returns whether an earlier export of this job has delivered the file that @link leads to.
- * @path: the local path of that file */
-static gboolean
-leads_to_earlier_output (Export *export, const InfExportItem *link, const char *path)
-{
-  const InfTreeEntry *output = inf_tree_lookup (export->session->all_outputs, link->linked_path);
-  const InfDestination *destination
-      = inf_export_plan_find_destination (export->plan, link->linked_path);
-  const char *below = inf_result_folder_get_below (destination->input_folder, link->linked_path);
-
-  if (!output || output->kind != INF_ENTRY_FILE)
-    return FALSE;
-  if (!inf_provenance_was_delivered (export->session->provenance, path))
-    return FALSE;
-  return inf_destination_has_entry (destination, output, below, NULL);
-}
-
-/* Returns whether @link leads to something that the job got or wrote. The local files decide,
- * because a link on the way may lead elsewhere than it did on the host. */
-static gboolean
-has_known_target (Export *export, const InfExportItem *link)
-{
-  InfExportSession *session = export->session;
-  g_autofree char *local_path
-      = inf_destination_locate (export->destination, link->output.entry.path);
-  g_autofree char *target = inf_export_plan_locate (export->plan, link->linked_path);
-
-  if (!target)
-    return FALSE;
-  g_autofree char *real = realpath (target, NULL);
-  if (!real)
-    return FALSE;
-  if (inf_export_session_could_redirect_links (session, local_path))
-    return FALSE;
-  if (g_hash_table_contains (session->link_targets, real))
-    return TRUE;
-  return leads_to_earlier_output (export, link, target);
-}
-
-/* Handles the links whose targets have become known. Returns whether there were any. */
-static gboolean
-export_links (Export *export)
-{
-  const InfDestination *destination = export->destination;
-  g_autoptr (GPtrArray) links = g_ptr_array_new ();
-
-  if (destination->error)
-    return FALSE;
-  for (guint i = 0; i < destination->items->len; i++)
-    {
-      InfExportItem *item = destination->items->pdata[i];
-
-      if (item->facts.kind != INF_ENTRY_LINK || item->facts.has_known_target)
-        continue;
-      if (!item->facts.is_requested && !has_known_target (export, item))
-        continue;
-      item->facts.has_known_target = TRUE;
-      g_ptr_array_add (links, item);
-    }
-  if (links->len == 0)
-    return FALSE;
-  inf_export_writer_write_links (export->writer, links);
-  return TRUE;
-}
-
-/* Lets new links lead to the files and folders that the user sent. */
-static void
-allow_links_to_inputs (InfExportSession *session, InfExportPlan *plan)
-{
-  if (!session->report->is_project)
-    return;
-  for (char **input = session->manifest.linked_inputs; *input; input++)
-    {
-      char *path = inf_export_plan_locate (plan, *input);
-
-      if (path)
-        g_hash_table_add (session->link_targets, path);
-    }
-}
-
-static gboolean
-has_links (const InfTree *outputs)
-{
-  for (guint i = 0; i < outputs->len; i++)
-    if (inf_tree_get (outputs, i)->kind == INF_ENTRY_LINK)
-      return TRUE;
-  return FALSE;
-}
-
-static gboolean
-links_to_sent_folder (InfExportSession *session, InfExportPlan *plan)
-{
-  for (char **input = session->manifest.linked_inputs; *input; input++)
-    {
-      g_autofree char *path = inf_export_plan_locate (plan, *input);
-
-      if (path && g_file_test (path, G_FILE_TEST_IS_DIR))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* Scans the job's folders for dangling links. That can be slow, and only a new link to a sent
- * folder can make them lead to an unsent file. */
-static void
-scan_older_links (InfExportSession *session, InfExportPlan *plan)
-{
-  const GPtrArray *folders = session->manifest.folders;
-
-  if (!session->report->is_project || !links_to_sent_folder (session, plan))
-    return;
-  for (guint i = 0; i < folders->len; i++)
-    {
-      const InfResultFolder *folder = folders->pdata[i];
-      g_autofree char *top = inf_export_plan_locate (plan, folder->job_path);
-
-      if (top)
-        inf_export_session_scan_links (session, top);
-    }
-}
-
-/* Exports the links of all directories, in several passes. A link may lead through another one, so
- * each pass can make more targets known. */
-static void
-export_all_links (GPtrArray *exports)
-{
-  for (guint depth = 0; depth < MAX_LINK_DEPTH; depth++)
-    {
-      gboolean has_progress = FALSE;
-
-      for (guint i = 0; i < exports->len; i++)
-        {
-          gboolean has_new_links = export_links (exports->pdata[i]);
-
-          if (has_new_links)
-            has_progress = TRUE;
-        }
-      if (!has_progress)
-        return;
     }
 }
 
@@ -288,9 +140,34 @@ update_merge_state (Export *export, const InfExportItem *item)
 
   /* The file was there before the array, so a later batch cannot simply continue it. */
   merge->needs_backup = TRUE;
-  if (item->facts.kind == INF_ENTRY_LINK
-      || inf_export_examiner_is_unsent_own_file (export->examiner, item))
+  if (inf_export_examiner_is_unsent_own_file (export->examiner, item))
     merge->exported = (InfObject){ 0 };
+}
+
+/* Returns: (transfer full): the absolute path that the enabled link @item leads to */
+static char *
+follow_link (const InfDestination *destination, const InfExportItem *item)
+{
+  g_autofree char *path = inf_destination_locate (destination, item->output.entry.path);
+  g_autofree char *target = inf_link_get_destination (path, item->output.entry.target);
+
+  return inf_path_resolve (target);
+}
+
+/* Reports the link @item, which the destination has. */
+static void
+report_link (Export *export, const InfExportItem *item)
+{
+  InfExportReport *report = export->session->report;
+
+  if (item->decision.enables_link)
+    {
+      g_autofree char *real = follow_link (export->destination, item);
+
+      inf_export_links_add (report->enabled_links, item->facts.path, real);
+    }
+  else if (inf_export_item_is_to_be_written (item) || item->facts.local_is_disabled_link)
+    inf_export_links_add (report->disabled_links, item->facts.path, item->linked_path);
 }
 
 static void
@@ -301,6 +178,8 @@ report_item (Export *export, const InfExportItem *item)
       = item->input && inf_object_equal (&item->input->object, &item->output.entry.object);
 
   g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->facts.path));
+  if (item->facts.kind == INF_ENTRY_LINK && means_delivered (item->decision.note))
+    report_link (export, item);
   if (item->decision.withholds_data)
     report->withholds_data = TRUE;
   if (item->decision.may_have_lost_update && !equals_input)
@@ -327,7 +206,7 @@ run_exports (InfExportSession *session, InfExportPlan *plan, GError **error)
   const GPtrArray *destinations = inf_export_plan_get_destinations (plan);
   g_autoptr (GPtrArray) exports = g_ptr_array_new_with_free_func (export_free);
   InfDestination *chosen = destinations->pdata[0];
-  Export *first = export_new (session, plan, chosen);
+  Export *first = export_new (session, chosen);
 
   g_ptr_array_add (exports, first);
   if (chosen->error)
@@ -345,7 +224,7 @@ run_exports (InfExportSession *session, InfExportPlan *plan, GError **error)
 
       if (input_folder->items->len == 0)
         continue;
-      Export *export = export_new (session, plan, input_folder);
+      Export *export = export_new (session, input_folder);
       g_ptr_array_add (exports, export);
       if (!input_folder->error)
         export_files (export, &input_folder->error);
@@ -353,12 +232,6 @@ run_exports (InfExportSession *session, InfExportPlan *plan, GError **error)
         fail_export (export);
     }
 
-  if (has_links (session->manifest.outputs))
-    {
-      allow_links_to_inputs (session, plan);
-      scan_older_links (session, plan);
-      export_all_links (exports);
-    }
   for (guint i = 0; i < exports->len; i++)
     finish_export (exports->pdata[i]);
   return TRUE;
@@ -383,7 +256,7 @@ export_result (InfResults *results, const InfResultManifest *manifest,
  * inf_results_export:
  * @name: a job's name
  * @outputs: (nullable) (array zero-terminated=1): the job paths to copy; %NULL or empty for
- *   all. Naming an output consents to it, as inf_export_decide() describes
+ *   all. Naming an output consents to it, and enables a link, as inf_export_decide() describes
  * @to_dir: the destination directory, created if it does not exist. If it is the job's project,
  *   the outputs in the job's input folders return to those
  * @force: whether to overwrite files that differ. A program or script is overwritten only if it is

@@ -173,9 +173,10 @@ has_already (const InfResultManifest *manifest, const InfResultManifestHost *hos
  * @error: #INF_ERROR_CORRUPT if the content does not match, #INF_ERROR_INVALID for an unsafe path,
  *   #INF_ERROR_FAILED
  *
- * Verifies an output and copies it into the folder. Does nothing if an earlier host had an
- * identical file. A different file with the same name goes to `from-HOSTNAME/`. Add a host's
- * outputs in the order of inf_result_path_order_links_last(), so that links follow their targets.
+ * Verifies an output and copies it into the folder. A link is disabled there. Does nothing if an
+ * earlier host had an identical file. A different file with the same name goes to `from-HOSTNAME/`.
+ * Add a host's outputs in the order of inf_result_path_order_links_last(), so that links follow
+ * their targets.
  */
 gboolean
 inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,

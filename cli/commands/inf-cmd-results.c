@@ -307,7 +307,8 @@ const InfCommand inf_commands_results[] = {
                "\n"
                "--to copies the named files, or all files. The exit status is 125 if any conflict "
                "with existing files. New scripts, hidden files and unsent folders are copied into "
-               "an existing directory only if you name the FILE. Ctrl+C cancels a copy "
+               "an existing directory only if you name the FILE. A symbolic link is disabled "
+               "unless you name it. Ctrl+C cancels a copy "
                "and removes the partial output.",
     .examples = "infinity results\n"
                 "infinity results melt-1 --to out",

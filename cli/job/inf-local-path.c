@@ -3,6 +3,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "common/inf-disabled-link.h"
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -68,7 +69,7 @@ inf_local_path_check_file (const char *path, int access_mode, GError **error)
 {
   struct stat info;
 
-  if (!inf_local_path_check_encoding (path, error))
+  if (!inf_local_path_check_encoding (path, error) || !inf_disabled_link_check_path (path, error))
     return FALSE;
   if (stat (path, &info) == 0 && !S_ISREG (info.st_mode))
     {

@@ -195,6 +195,19 @@ get_window (GtkWidget *widget)
   return GTK_WINDOW (gtk_widget_get_root (widget));
 }
 
+static gboolean
+has_link (const GPtrArray *outputs, const char *name)
+{
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      const InfOutputFileView *output = outputs->pdata[i];
+
+      if (g_str_equal (output->name, name))
+        return !*output->sha256;
+    }
+  return FALSE;
+}
+
 /* Without a parameter, downloads the only file, or all files. */
 static void
 activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
@@ -207,6 +220,9 @@ activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
     g_variant_get (parameter, "(&s)", &file);
   else if (outputs->len == 1)
     file = ((const InfOutputFileView *)outputs->pdata[0])->name;
+  /* Naming a link would enable it. It is saved with the other files instead. */
+  if (file && has_link (outputs, file))
+    file = NULL;
   inf_result_download_export (self->download, get_window (widget), self->model,
                               self->result->view.name, file);
 }

@@ -56,11 +56,27 @@ static const InfField derived[] = {
   { "status", INF_STRING (InfResultDownload, status) },
 };
 
+/* Returns: (transfer full): a line for each #InfLinkView */
+static char **
+format_links (const GPtrArray *links)
+{
+  char **lines = g_new0 (char *, links->len + 1);
+
+  for (guint i = 0; i < links->len; i++)
+    {
+      const InfLinkView *link = links->pdata[i];
+
+      lines[i] = g_strdup_printf ("%s → %s", link->name, link->target);
+    }
+  return lines;
+}
+
 /* Lists the files that Results1.Export replaced or left out, with a paragraph for each reason.
  * Returns %NULL if there are none. */
 static char *
 format_report (const InfExportView *report)
 {
+  g_auto (GStrv) links = format_links (report->disabled_links);
   const struct
   {
     char **paths;
@@ -72,7 +88,7 @@ format_report (const InfExportView *report)
     { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
     { report->failed, N_ ("These files could not be written:") },
     { report->withheld,
-      N_ ("For safety, new scripts, hidden files, names such as “-rf”, unsafe links, and files in "
+      N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in "
           "unsent folders are not saved. These files remain in the result:") },
     { report->refused, N_ ("Version control files and “.Rprofile” are never saved:") },
     { report->rebuilt,
@@ -81,6 +97,7 @@ format_report (const InfExportView *report)
     { report->outside, N_ ("These files were written outside the job’s folders, and remain in the "
                            "result:") },
     { report->not_executable, N_ ("These files were saved without execute permission:") },
+    { links, N_ ("For safety, these links are disabled, and work only in later jobs:") },
     { report->replaced, N_ ("These files were replaced. The old versions are in the result’s "
                             "“replaced-inputs” folder:") },
     { report->deleted, N_ ("The job deleted these earlier outputs. They are now in the result’s "

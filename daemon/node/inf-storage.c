@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "common/inf-tree.h"
+#include "results/inf-old-links.h"
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -118,6 +119,7 @@ inf_storage_open (const char *state_dir, GError **error)
     return NULL;
   inf_store_defer_removal (self->store);
   self->software_finder = inf_software_finder_new (local_software, self->file_cache);
+  inf_old_links_disable (results);
   self->results = inf_results_new (results, self->provenance);
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */

@@ -155,7 +155,7 @@ const char *
 inf_missing_reason_to_text (InfMissingReason reason)
 {
   static const char *const texts[INF_N_MISSING_REASONS] = {
-    [INF_MISSING_OUTSIDE] = "symbolic link may point outside the job folder",
+    [INF_MISSING_LINK] = "symbolic link has an unsupported target, such as 'a/../b'",
     [INF_MISSING_TEMPORARY] = "discarded with the temporary directory",
     [INF_MISSING_SPECIAL] = "not a regular file or directory",
     [INF_MISSING_UNREADABLE] = "not readable",

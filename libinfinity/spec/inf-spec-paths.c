@@ -422,7 +422,7 @@ inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
   /* The job's own records come back whatever the patterns say. */
   if (inf_job_spec_is_checkpoint_file (spec, path) || inf_job_spec_is_script_log (spec, path))
     return TRUE;
-  return spec->is_workflow && inf_workflow_file_classify (path, FALSE) != INF_WORKFLOW_FILE_OTHER;
+  return spec->is_workflow && inf_workflow_file_classify (path) != INF_WORKFLOW_FILE_OTHER;
 }
 
 /* Returns whether the job path @path is a job script's output or error file. */

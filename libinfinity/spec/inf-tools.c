@@ -50,10 +50,9 @@ static const struct
   /* The suffixes of files that are sent with each file of an array. */
   [INF_TOOL_INDEX_SUFFIXES] = { "IndexSuffixes" },
 
-  /* Outputs that count as code: by name, by name and content, or as a symbolic link. */
+  /* Outputs that count as code: by name, or by name and content. */
   [INF_TOOL_CODE] = { "Code", COMPONENT_START, "$", .ignores_case = TRUE },
   [INF_TOOL_CODE_UNLESS_ZIP] = { "CodeUnlessZip", COMPONENT_START, "$" },
-  [INF_TOOL_CODE_LINKS] = { "CodeLinks", COMPONENT_START, "$" },
   /* How code starts, and how data starts despite a "#!". The first four bytes are compared. */
   [INF_TOOL_CODE_HEADERS] = { "CodeHeaders" },
   [INF_TOOL_DATA_HEADERS] = { "DataHeaders" },
@@ -72,7 +71,6 @@ static const struct
   /* See #InfWorkflowFile. */
   [INF_TOOL_RECORDS] = { "Records", VISIBLE_FOLDERS, "$" },
   [INF_TOOL_GENERATED] = { "Generated", COMPONENT_START, "$" },
-  [INF_TOOL_GENERATED_LINKS] = { "GeneratedLinks", COMPONENT_START, "$" },
   /* Folders outside the project, whose files stay in a workflow's result without a notice, and
    * are not named if a job has looked for them. */
   [INF_TOOL_SETTINGS_FOLDERS] = { "SettingsFolders", "/", "/" },

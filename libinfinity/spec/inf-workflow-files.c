@@ -5,13 +5,11 @@
 #include <string.h>
 
 InfWorkflowFile
-inf_workflow_file_classify (const char *path, gboolean is_link)
+inf_workflow_file_classify (const char *path)
 {
-  if (!is_link && inf_tools_match (INF_TOOL_RECORDS, path))
+  if (inf_tools_match (INF_TOOL_RECORDS, path))
     return INF_WORKFLOW_FILE_RECORD;
   if (inf_tools_match (INF_TOOL_GENERATED, path))
-    return INF_WORKFLOW_FILE_GENERATED;
-  if (is_link && inf_tools_match (INF_TOOL_GENERATED_LINKS, path))
     return INF_WORKFLOW_FILE_GENERATED;
   return INF_WORKFLOW_FILE_OTHER;
 }

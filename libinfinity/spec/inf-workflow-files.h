@@ -10,6 +10,6 @@ typedef enum
   INF_WORKFLOW_FILE_GENERATED, /* follows the usual rules, but without warnings */
 } InfWorkflowFile;
 
-InfWorkflowFile inf_workflow_file_classify (const char *path, gboolean is_link);
+InfWorkflowFile inf_workflow_file_classify (const char *path);
 gboolean inf_workflow_file_is_queue (const char *path);
 gboolean inf_program_is_from_slurm (const char *program);

@@ -53,6 +53,13 @@ static const InfField output_check_fields[] = {
 const InfRecordType inf_output_check_view_type
     = { "verified output", INF_FIELDS (InfOutputCheckView, output_check_fields) };
 
+static const InfField link_fields[] = {
+  { "name", INF_STRING (InfLinkView, name) },
+  { "target", INF_STRING (InfLinkView, target),
+    .help = "Absolute, or relative to the top of the destination" },
+};
+const InfRecordType inf_link_view_type = { "symbolic link", INF_FIELDS (InfLinkView, link_fields) };
+
 static const InfField export_fields[] = {
   { "complete", INF_BOOLEAN (InfExportView, is_complete),
     .help = "Whether there was no conflict or failure" },
@@ -70,8 +77,7 @@ static const InfField export_fields[] = {
   { "not-executable", INF_STRV (InfExportView, not_executable),
     .help = "Copied without the execute permission" },
   { "withheld", INF_STRV (InfExportView, withheld),
-    .help = "Hidden files, new scripts, unsafe links and files in unsent folders; copied only if "
-            "named" },
+    .help = "Hidden files, new scripts and files in unsent folders; copied only if named" },
   { "outside", INF_STRV (InfExportView, outside),
     .help = "Outputs outside the destination and the job's input folders, which were not copied" },
   { "conflicts", INF_STRV (InfExportView, conflicts),
@@ -85,6 +91,10 @@ static const InfField export_fields[] = {
     .help = "Earlier outputs that the job deleted; now in the result's replaced-inputs/" },
   { "not-deleted", INF_STRV (InfExportView, not_deleted),
     .help = "Other inputs that the job deleted; left in place" },
+  { "disabled-links", INF_LIST (InfExportView, disabled_links, inf_link_view_type),
+    .help = "Symbolic links that work only in later jobs" },
+  { "enabled-links", INF_LIST (InfExportView, enabled_links, inf_link_view_type),
+    .help = "Symbolic links that were named, and now work" },
 };
 const InfRecordType inf_export_view_type
     = { "export report", INF_FIELDS (InfExportView, export_fields), INF_RECORD_DICTIONARY };

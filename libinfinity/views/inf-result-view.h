@@ -55,6 +55,12 @@ typedef struct
   InfResultCheck state;
 } InfOutputCheckView;
 
+typedef struct
+{
+  const char *name;
+  const char *target;
+} InfLinkView;
+
 /* The outcome of copying a result to a directory. */
 typedef struct
 {
@@ -73,10 +79,12 @@ typedef struct
   char **failed;
   char **deleted;
   char **not_deleted;
+  GPtrArray *disabled_links; /* of InfLinkView */
+  GPtrArray *enabled_links;  /* of InfLinkView */
 } InfExportView;
 
 extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,
-    inf_result_view_type, inf_output_check_view_type, inf_export_view_type;
+    inf_result_view_type, inf_output_check_view_type, inf_link_view_type, inf_export_view_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportView, inf_record_unref)

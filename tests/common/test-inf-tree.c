@@ -1,3 +1,4 @@
+#include "common/inf-disabled-link.h"
 #include "common/inf-tree-writer.h"
 
 #include "common/inf-error.h"
@@ -113,6 +114,34 @@ write_entry (Fixture *fixture, InfTreeUse use, InfTreeEntry entry, const char *f
   return inf_tree_write (fd, use, &entry, &(InfTreeSource){ -1, .path = from }, NULL);
 }
 
+static void
+test_links_in_results_are_disabled (Fixture *fixture, gconstpointer data)
+{
+  static const char *const targets[]
+      = { "a", "/etc", "../..", "%2F", "ä ?", "/dev/null/link-to=a" };
+  static const char *const imitations[] = { "a",
+                                            "/dev/null/link-to=",
+                                            "/dev/null/link-to=a/../..",
+                                            "/dev/null/link-to=%2f",
+                                            "/dev/null/link-to=%00",
+                                            "/dev/null/link-to=%" };
+  g_autofree char *path = g_build_filename (fixture->tree, "link", NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (targets); i++)
+    {
+      g_assert_true (write_entry (fixture, INF_TREE_RESULT,
+                                  (InfTreeEntry){ "link", targets[i], INF_ENTRY_LINK }, NULL));
+      g_autofree char *written = g_file_read_link (path, NULL);
+      g_autofree char *folder = g_path_get_dirname (written);
+      g_autofree char *decoded = inf_disabled_link_read (AT_FDCWD, path);
+      g_assert_cmpstr (folder, ==, "/dev/null");
+      g_assert_cmpstr (decoded, ==, targets[i]);
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (imitations); i++)
+    g_assert_null (inf_disabled_link_decode (imitations[i]));
+  remove_it (fixture);
+}
+
 /* tear_down() fails if anything was created outside the tree. */
 static void
 test_writer_stays_inside (Fixture *fixture, gconstpointer data)
@@ -129,7 +158,7 @@ test_writer_stays_inside (Fixture *fixture, gconstpointer data)
       for (InfEntryKind kind = 0; kind <= INF_ENTRY_LINK; kind++)
         for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
           g_assert_false (write_entry (fixture, use, (InfTreeEntry){ paths[i], "a", kind }, NULL));
-      for (guint i = 0; use != INF_TREE_READ_ONLY && i < G_N_ELEMENTS (targets); i++)
+      for (guint i = 0; use == INF_TREE_WRITABLE && i < G_N_ELEMENTS (targets); i++)
         g_assert_false (write_entry (
             fixture, use, (InfTreeEntry){ "/d/link", targets[i], INF_ENTRY_LINK }, NULL));
       g_assert_false (
@@ -194,6 +223,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("writer-stays-inside", test_writer_stays_inside);
+  ADD ("disabled-links", test_links_in_results_are_disabled);
   ADD ("only-read-only-trees-share-files", test_only_read_only_trees_share_files);
   ADD ("links-are-not-followed", test_links_are_not_followed);
   ADD ("rejects-symlink-root", test_rejects_symlink_root);

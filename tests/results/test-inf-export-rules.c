@@ -21,7 +21,8 @@
   .is_executable = TRUE, .local_is_executable = TRUE, .local_magic = { 127, 'E', 'L', 'F' }
 #define FROM_JOB .local_is_from_job = TRUE
 #define LINK .kind = INF_ENTRY_LINK
-#define NEW_LINK LINK, .has_known_target = TRUE
+#define ENABLED WRITE, .enables_link = TRUE
+#define WORKING .local_is_working_link = TRUE
 
 static const struct
 {
@@ -60,14 +61,16 @@ static const struct
   { "from-elm-2/log", { WRITE }, { NAMED, .stays_in_result = TRUE } },
   { "restart", { CONFLICT }, { DIFFERENT, EXTENDED } },
 
-  { "latest", { WRITE }, { NEW_LINK } },
-  { "latest", { WITHHELD }, { NEW_LINK, SENT, .local_is_link = TRUE, .force = TRUE } },
-  { "latest", { REPLACED }, { NEW_LINK, SENT, NAMED, .local_is_link = TRUE } },
-  { "latest", { CONFLICT }, { NEW_LINK, DIFFERENT } },
-  { "json.py", { WITHHELD }, { NEW_LINK } },
-  { "bin/ls", { WITHHELD }, { NEW_LINK, .is_in_search_path = TRUE } },
-  { "state", { WITHHELD }, { LINK, .force = TRUE, .is_new_directory = TRUE } },
-  { "state", { WRITE }, { LINK, NAMED } },
+  { "latest", { WRITE }, { LINK } },
+  { "latest", { WRITE }, { LINK, .is_selected = TRUE, .force = TRUE, .is_new_directory = TRUE } },
+  { "latest", { ENABLED }, { LINK, NAMED } },
+  { "latest", { INF_EXPORT_ACTION_SET_TIME }, { LINK, SAME } },
+  { "latest", { CONFLICT }, { LINK, DIFFERENT, WORKING } },
+  { "latest", { REPLACED }, { LINK, DIFFERENT, WORKING, .force = TRUE } },
+  { "latest", { REPLACED }, { LINK, DIFFERENT, NAMED, .force = TRUE } },
+  { "json.py", { WITHHELD }, { LINK } },
+  { "json.py", { WRITE }, { LINK, NAMED } },
+  { "json.py", { ENABLED }, { LINK, NAMED, SAME } },
 
   { ".envrc", { WITHHELD } },
   { "-rf", { WITHHELD } },
@@ -81,10 +84,8 @@ static const struct
   { ".nextflow/history", { WRITE } },
   { ".nextflow/config", { WITHHELD } },
   { ".snakemake/conda/0_/bin/sort", { WITHHELD } },
-  { ".snakemake", { WITHHELD }, { NEW_LINK } },
+  { ".snakemake", { WITHHELD }, { LINK } },
   { "workflow/profiles/default/config.v8+.yaml", { WITHHELD } },
-  { "profiles/default", { WITHHELD }, { NEW_LINK } },
-  { "profiles", { WRITE } },
   { "poetry.lock", { PROTECTED }, { SENT } },
   { "a.zarr/b/.zarray", { WRITE } },
   { "out/1/.hydra/config.yaml", { WRITE } },
@@ -173,6 +174,7 @@ test_rules (void)
       g_assert_cmpint (decision.action, ==, cases[i].expected.action);
       g_assert_cmpint (decision.note, ==, cases[i].expected.note);
       g_assert_cmpint (decision.is_executable, ==, cases[i].expected.is_executable);
+      g_assert_cmpint (decision.enables_link, ==, cases[i].expected.enables_link);
     }
 }
 

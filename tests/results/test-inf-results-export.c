@@ -1,3 +1,4 @@
+#include "common/inf-disabled-link.h"
 #include "common/inf-tree.h"
 #include "results/inf-append-journal.h"
 #include "results/inf-output-filter.h"
@@ -82,6 +83,14 @@ add_link (Fixture *f, const char *path, const char *target)
       = { .path = (char *)path, .kind = INF_ENTRY_LINK, .target = (char *)target };
 
   g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, FALSE, NULL));
+}
+
+static void
+assert_disabled (const char *path, const char *target)
+{
+  g_autofree char *found = inf_disabled_link_read (AT_FDCWD, path);
+
+  g_assert_cmpstr (found, ==, target);
 }
 
 static void
@@ -211,8 +220,8 @@ test_links_follow_restored_names (Fixture *f, gconstpointer data)
   add_link (f, "latest", "from-a");
   g_assert_no_errno (g_rmdir ("to"));
   export(f, NULL, FALSE);
-  assert_content ("to/from-a/up", "new");
-  assert_content ("to/latest/x", "new");
+  assert_disabled ("to/from-a/up", "../data");
+  assert_disabled ("to/latest", "from-a");
   g_assert_false (g_file_test ("to/from-oak", G_FILE_TEST_EXISTS));
 }
 
@@ -226,7 +235,8 @@ test_first_host_gets_a_reserved_name (Fixture *f, gconstpointer data)
   add_output (f, "x", 0644);
   add_output (f, "log.txt", 0644);
   export(f, NULL, FALSE);
-  assert_noted (f, INF_EXPORT_WITHHELD, "from-oak/from-ash/x log.txt x");
+  assert_disabled ("to/log.txt", "y");
+  assert_disabled ("to/from-oak/from-ash/x", "../../from-ash/y");
   assert_content ("to/from-ash/x", "new");
   assert_content ("to/from-ash/log.txt", "new");
 }
@@ -325,12 +335,12 @@ test_wildcards_name_nothing_dangerous (Fixture *f, gconstpointer data)
     {
       set_patterns (f, patterns[i]);
       export(f, NULL, TRUE);
-      assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc out/link");
+      assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
       assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit");
       assert_noted (f, INF_EXPORT_NOT_EXECUTABLE, "out/tool");
       g_assert_true (inf_export_report_is_complete (f->report));
       g_assert_false (g_file_test ("to/.git", G_FILE_TEST_EXISTS));
-      g_assert_false (g_file_test ("to/out/link", G_FILE_TEST_IS_SYMLINK));
+      assert_disabled ("to/out/link", "x");
       g_assert_false (is_executable ("to/out/tool"));
       g_assert_no_errno (g_unlink ("to/out/tool"));
     }
@@ -342,11 +352,13 @@ test_named_outputs_are_written (Fixture *f, gconstpointer data)
   add_dangerous_outputs (f);
   set_patterns (f, ".git ./out/tool out/link");
   export(f, NULL, FALSE);
-  assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc out/link");
+  assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
   g_assert_true (is_executable ("to/out/tool"));
   assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit");
+  assert_disabled ("to/out/link", "x");
   export(f, "out/link", FALSE);
-  g_assert_true (g_file_test ("to/out/link", G_FILE_TEST_IS_SYMLINK));
+  g_autofree char *target = g_file_read_link ("to/out/link", NULL);
+  g_assert_cmpstr (target, ==, "x");
   export(f, "out/.envrc", FALSE);
   assert_content ("to/out/.envrc", "new");
 }
@@ -359,7 +371,7 @@ test_a_new_directory_gets_hidden_files (Fixture *f, gconstpointer data)
   for (guint run = 0; run < 2; run++)
     {
       export(f, NULL, FALSE);
-      assert_noted (f, INF_EXPORT_NO_NOTE, "out/.envrc out/tool");
+      assert_noted (f, INF_EXPORT_NO_NOTE, "out/.envrc out/link out/tool");
     }
   g_assert_true (is_executable ("to/out/tool"));
 }
@@ -383,8 +395,7 @@ test_local_links_are_not_followed (Fixture *f, gconstpointer data)
   assert_content ("to/file", "new");
   assert_content ("outside/file", "own");
   assert_content ("outside/more", NULL);
-  g_autofree char *saved = g_file_read_link ("job/replaced-inputs/file", NULL);
-  g_assert_cmpstr (saved, ==, "../outside/file");
+  assert_disabled ("job/replaced-inputs/file", "../outside/file");
 }
 
 static void
@@ -398,20 +409,30 @@ test_commands_are_quoted (Fixture *f, gconstpointer data)
       g_str_has_suffix (notice, "run: infinity results job --to to --force '$(evil).sh'"));
 }
 
+/* The link is too long to be disabled, which 0.11.0 did not check. */
 static void
-test_links_need_known_targets (Fixture *f, gconstpointer data)
+test_failed_link_spares_other_outputs (Fixture *f, gconstpointer data)
 {
-  write_local (".env", "new", 0600);
-  add_output (f, ".env", 0600);
-  add_output (f, "2/step", 0644);
-  add_link (f, "a", "latest/step");
-  add_link (f, "latest", "2");
-  add_link (f, "loop", "loop");
-  add_link (f, "state", ".env");
-  add_link (f, "top", ".");
+  g_autofree char *name = g_strnfill (250, '%');
+  g_autofree char *target = g_strjoin ("/", name, name, name, name, name, name, NULL);
+  const InfTreeEntry link = { .path = "link", .kind = INF_ENTRY_LINK, .target = target };
+
+  inf_result_manifest_add_output (f->manifest, &link, &f->host->peer_id);
+  add_output (f, "out", 0644);
   export(f, NULL, FALSE);
-  assert_content ("to/a", "new");
-  assert_noted (f, INF_EXPORT_WITHHELD, "loop state top");
+  assert_noted (f, INF_EXPORT_FAILED, "link");
+  assert_content ("to/out", "new");
+}
+
+/* The result lists the file as from-oak/log.txt, which is also the link's job path. */
+static void
+test_name_of_a_file_enables_no_link (Fixture *f, gconstpointer data)
+{
+  add_output (f, "log.txt", 0644);
+  add_link (f, "from-oak/log.txt", "../.env");
+  export(f, "from-oak/log.txt", FALSE);
+  assert_content ("to/log.txt", "new");
+  g_assert_cmpuint (f->report->enabled_links->len, ==, 0);
 }
 
 static void
@@ -645,9 +666,7 @@ test_links_are_not_redirected (Fixture *f, gconstpointer data)
   inf_result_manifest_add_input (f->manifest, &guess);
   add_output (f, "tool", 0755);
   add_link (f, "mine", "tool");
-  export(f, NULL, TRUE);
-  assert_noted (f, INF_EXPORT_WITHHELD, "mine");
-  export(f, "mine", FALSE);
+  export(f, NULL, FALSE);
   assert_noted (f, INF_EXPORT_CONFLICT, "mine");
 }
 
@@ -716,7 +735,8 @@ main (int argc, char **argv)
   ADD ("directory", test_a_directory_selects_its_outputs);
   ADD ("new-directory", test_a_new_directory_gets_hidden_files);
   ADD ("local-links", test_local_links_are_not_followed);
-  ADD ("link-targets", test_links_need_known_targets);
+  ADD ("link-with-name-of-file", test_name_of_a_file_enables_no_link);
+  ADD ("failed-link", test_failed_link_spares_other_outputs);
   ADD ("beside", test_conflict_is_written_once);
   ADD ("append", test_only_lines_are_appended);
   ADD ("append-elsewhere", test_other_directories_do_not_count);

@@ -301,7 +301,7 @@ test_keeps_links_and_empty_directories (Fixture *f, gconstpointer data)
 
   g_assert_true (export(f, NULL, to, FALSE, NULL, &error));
   g_autofree char *target = g_file_read_link (copied_link, NULL);
-  g_assert_cmpstr (target, ==, "1");
+  g_assert_cmpstr (target, ==, "/dev/null/link-to=1");
   g_assert_true (g_file_test (copied_dir, G_FILE_TEST_IS_DIR));
 
   g_assert_cmpint (g_unlink (link), ==, 0);

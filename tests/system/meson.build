@@ -305,6 +305,8 @@ if find_program('rpmbuild', required: false).found()
 endif
 test('grid-planted-files', find_program('test-planted-files.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-returned-links', find_program('test-returned-links.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 foreach group, suite : {'ways': 'sanitized', 'attacks': 'long'}

@@ -40,7 +40,7 @@ test_output_tree_is_retrieved (void)
   run = grid_call (grid, "oak", "run", "--name", "all", "--to", "/tmp/out", "/tmp/solve.sh", NULL);
   g_assert_cmpint (run->status, ==, 0);
   check (grid, "test $(ls /tmp/out/fields | wc -l) = 5000");
-  check (grid, "test $(cat /tmp/out/latest/0.1/p) = p");
+  check (grid, "test -L /tmp/out/latest && test $(cat /tmp/out/processor0/0.1/p) = p");
   check (grid, "test $(cat /tmp/out/processor0/seed) = 7");
   check (grid, "test -d /tmp/out/logs/empty && test $(/tmp/out/plot.sh) = plotted");
   g_autoptr (JsonNode) result = grid_json (grid, "oak", "results", "all-1", NULL);
@@ -58,7 +58,7 @@ test_missing_outputs_are_reported (void)
   write_program (grid, "leave.sh",
                  "#!/bin/sh -e\n"
                  "echo 1 > sum.txt\n"
-                 "ln -s /etc/passwd users\n"
+                 "ln -s /etc/../etc/passwd users\n"
                  "mkfifo queue\n");
   run = grid_call (grid, "oak", "run", "--name", "some", "/tmp/leave.sh", NULL);
   g_assert_cmpint (run->status, ==, 0);

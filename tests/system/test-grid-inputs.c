@@ -129,11 +129,12 @@ test_links_keep_their_targets (void)
                      "h=$INFINITY_HOST; mkdir d; echo $h | tee data log.txt d/x >$h.txt\n"
                      "ln -s data b; ln -s b a; ln -s $h.txt own; ln -s ../data d/up; ln -s d dir\n"
                      "ln -s dir/x c; ln -s data only-$h; ln -s log.txt log-$h");
-  grid_assert_prints (grid, "infinity run -q -N 2 --host elm,ash --separate-folders ./link", "");
+  grid_assert_prints (grid, "infinity run -q -N 2 --host elm,ash --separate-folders ./link",
+                      "2 links are disabled*");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "link-1");
   g_autofree char *script = g_strdup_printf (
-      "cd '%s'; echo $(cat a b c own d/up dir/x only-elm log-elm only-ash log-ash);"
-      "cd from-ash; echo $(cat a b c own d/up dir/x)",
+      "cd '%s'; echo $(cat a b c own d/up d/x only-elm log-elm only-ash log-ash);"
+      "cd from-ash; echo $(cat a b c own d/up d/x)",
       grid_text (job, "result"));
   grid_assert_prints (grid, script,
                       "elm elm elm elm elm elm elm elm ash ash\nash ash ash ash ash ash\n");

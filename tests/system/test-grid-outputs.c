@@ -109,7 +109,7 @@ test_next_job_continues (void)
                      "ln -sfn $step ckpt/latest");
   grid_assert_prints (grid,
                       "mkdir .state\n"
-                      "for n in 1 2 3; do infinity run -q --retrieve ckpt --retrieve ckpt/latest "
+                      "for n in 1 2 3; do infinity run -q --retrieve ckpt "
                       "-i .state --retrieve .state continue.sh "
                       "2>/dev/null || echo $?; done",
                       "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
@@ -121,14 +121,13 @@ test_host_cannot_plant_code (void)
   grid_assert_prints (
       grid,
       "job 'mkdir venv bin; touch json.py GNUmakefile venv/cfg; "
-      "echo : >bin/ls; chmod +x bin/ls; ln -sf .env state'\n"
-      "mkdir venv; echo venv >.infinityignore; echo 1 | tee state >.env\n"
-      "PATH=$PATH:$PWD/bin infinity run -q --name code --no-project -i . --retrieve '*' --retrieve "
-      "state ./job; "
+      "echo : >bin/ls; chmod +x bin/ls'\n"
+      "mkdir venv; echo venv >.infinityignore\n"
+      "PATH=$PATH:$PWD/bin infinity run -q --name code --no-project -i . --retrieve '*' ./job; "
       "echo $?\n"
-      "find * -type l -o -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
+      "find * -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
       "withheld'",
-      "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, state, venv/cfg. *\n"
+      "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, venv/cfg. *\n"
       "0\njob\n1\n");
   grid_assert_prints (grid,
                       "infinity results code --to . venv json.py 2>/dev/null; ls *.py venv/*\n"

@@ -8,7 +8,6 @@ import sys
 
 sys.dont_write_bytecode = True
 from array_grid import HOLD, expect, run_cases
-from dht_grid import STATE_DIR
 
 RUN = "infinity run --no-software"
 SUBMIT = "infinity submit --no-software"
@@ -93,20 +92,6 @@ def array_in_input_folder(grid):
     grid.finish("clash-1", status=125)
 
 
-def links(grid):
-    make_project(grid)
-    grid.type("cd p; mkdir in; echo 2 >in/y; echo secret >.env; echo .env >.infinityignore; ln -s in/y mine; ln -s .env alias")
-    printed = run_script(grid, "echo 3 >new; ln -s in/y file; ln -s in folder; ln -s mine chain; ln -s ../data/x far;"
-                         "ln -s ../p/new ../data/back; ln -s .env bad1; ln -s alias bad2; ln -s ~ bad3;"
-                         "ln -s . bad4", "-i ../data")
-    expect(grid.type("cd p; cat file folder/y chain far ../data/back"), "2\n2\n2\n1\n3\n")
-    assert "bad1, bad2, bad3, bad4." in printed, printed
-    grid.type("cd p; rm far ../data/back")
-    assert "mine" in run_script(grid, "ln -sf new mine", "--force --name changer")
-    expect(grid.type("cat p/mine; infinity results changer-1 --to p mine; cat p/mine;"
-                     f"readlink {STATE_DIR}/results/changer-1/replaced-inputs/mine"), "2\n3\nin/y\n")
-
-
 def moved_folders(grid):
     make_project(grid)
     grid.script("p/job", f"{HOLD.replace('$SLURM_ARRAY_TASK_ID', '1')}; echo 2 | tee out ../data/out")
@@ -182,6 +167,6 @@ def current_folder(grid):
 
 
 run_cases({"all": [sibling_log, log_in_input, log_in_approved_folder, input_folders, approved_folders,
-                   array_in_input_folder, links,
+                   array_in_input_folder,
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder]}, n_hosts=2)

@@ -104,16 +104,6 @@ def links(grid):
     expect_sent(grid, "./list", "b c d .envrc token", first="cd project;")
 
 
-def moved_link(grid):
-    """The link leads to another output, until the user moves it."""
-    grid.type("mkdir -p ~/Private ~/p; echo SECRET >~/Private/a")
-    grid.script("plant", "mkdir out Private; touch Private/a; ln -s $(echo ..)/Priv$(echo ate) out/cache")
-    grid.script("list", LIST)
-    grid.type("cp plant list ~/p; cd ~/p; infinity run ./plant; mv out/* .; test -L cache")
-    expect_offered(grid, "./list", "/home/owner/Private", first="cd ~/p")
-    expect_sent(grid, "--no-project --input . ./list", first="cd ~/p;")
-
-
 def returned_marker_of_a_venv(grid):
     write_secrets(grid, ["notes", "out/fit.dat", "out/pyvenv.cfg"], [])
     expect_message(grid, "infinity run --input out/fit.dat ./list", "--no-project", status=125)
@@ -185,6 +175,6 @@ def plain_scripts_use_no_mpi(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [typical_secrets, named_files, needed_files, strict_umask, links, general_folders,
-                       plain_scripts_use_no_mpi, moved_link, returned_marker_of_a_venv, outputs_name_nothing,
+                       plain_scripts_use_no_mpi, returned_marker_of_a_venv, outputs_name_nothing,
                        directives_send_no_secrets, outputs_in_general_folders, venvs,
                        private_file_of_a_pattern]}, n_hosts=2)

@@ -61,11 +61,11 @@ def software_folders_are_closed(grid):
 
 def workflow_tools_get_no_code(grid):
     grid.write("main.nf", "")
-    grid.script("plant", "for f; do install -D /bin/true $(echo $f | tr _ .); done; ln -s b a/profiles")
+    grid.script("plant", "for f; do install -D /bin/true $(echo $f | tr _ .); done")
     grid.type(f"{RUN} --workflow ./plant _snakemake/conda/0/bin/sort _snakemake/iocache/latest_pkl _snakemake/log/1 "
               "_nextflow/config profiles/default/config_yaml a/b/default/config_yaml lib/A_groovy bin/sort")
     expect(list_files(grid), [".snakemake/log/1", "a/b/default/config.yaml", "bin/sort", "main.nf", "plant"])
-    grid.type("test ! -e a/profiles; test ! -x bin/sort")
+    grid.type("test ! -x bin/sort")
 
 
 def guessed_files_are_not_replaced(grid):

@@ -16,6 +16,23 @@ sys.dont_write_bytecode = True
 from program_cases import create_venv, run_cases
 
 GUIDE = (pathlib.Path(__file__).resolve().parents[2] / "docs/how-to/workflows.md").read_text("utf-8")
+# These rules link to a file and a folder that the job gets, and to a file that it writes.
+LINKING_RULES = """
+rule final:
+    input: "sum.txt"
+    output: "final.txt"
+    shell: "ln -s {input} {output}"
+
+rule add:
+    input: "relative.txt", "absolute.txt", "folder"
+    output: "sum.txt"
+    shell: "sort -u relative.txt absolute.txt folder/a.txt >{output}"
+
+rule link:
+    input: "raw/a.txt"
+    output: "relative.txt", "absolute.txt", directory("folder")
+    shell: "ln -s {input} relative.txt; ln -s $PWD/{input} absolute.txt; ln -s raw folder"
+"""
 CELL = "import os, yaml\nprint('result', yaml.safe_load('30'), os.environ['INFINITY_HOST'])"
 BROWSER = """import json, sys, urllib.request, websocket
 def post(path):
@@ -59,6 +76,17 @@ def check_snakemake(case, command):
     # Only the Snakefile names this program.
     case.type("sed -i 's/\"awk/\"xmllint --version; awk/' Snakefile")
     expect(case, f"{command} && cat total.txt", "^30$", "Workflow: 1 of 1 step, 1 restart")
+
+
+def snakemake_links(case):
+    command = "infinity run --workflow snakemake -j 1 --nolock --rerun-incomplete"
+    case.write("raw/a.txt", "1\n")
+    case.write("Snakefile", LINKING_RULES)
+    expect(case, f"{command} && cat final.txt", "^1$", "3 links are disabled")
+    expect(case, command, "Nothing to be done")
+    case.write("raw/a.txt", "2\n")
+    expect(case, f"{command} && cat final.txt", "^2$")
+    expect(case, command, "Nothing to be done")
 
 
 def snakemake(case):
@@ -128,6 +156,7 @@ def jupyter_server(case):
 VENV = ("/usr/share/doc/python3-venv", "python3-venv")
 run_cases({snakemake: VENV, dask: VENV, submitit: VENV, parsl: VENV,
            debian_snakemake: ("/usr/bin/snakemake", "snakemake"),
+           snakemake_links: ("/usr/bin/snakemake", "snakemake"),
            batchtools: ("/usr/lib/R/site-library/batchtools", "r-cran-batchtools"),
            future: ("/usr/lib/R/site-library/future.batchtools", "r-cran-future.batchtools"),
            make: ("/usr/bin/make", "make"),

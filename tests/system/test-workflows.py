@@ -51,10 +51,12 @@ def second_run_repeats_nothing(grid):
     expect_in(grid.type("infinity jobs --all; infinity job log; infinity job log -f"), "2 of 2 steps")
 
     grid.write("records", " ".join(records))
-    grid.type(f"{command} sh -c './tool && rm $(cat records)'")
+    grid.type(f"{command} sh -c './tool && cmp input {TASK}/inpu? && rm $(cat records)'")
+    expect(grid.read("b"), "0\n")
     expect(grid.read("runs"), "a\nb\n")
     expect([name for name in records if (grid.folder / name).exists()], [])
-    expect([grid.query(f"job show twice-{n}")["notice"] for n in (1, 2)], ["", ""])
+    first, second = (grid.query(f"job show twice-{n}")["notice"] for n in (1, 2))
+    expect((first.partition(". To enable")[0], second), (f"1 link is disabled outside jobs: {TASK}/input (to input)", ""))
 
 
 def refusals(grid):

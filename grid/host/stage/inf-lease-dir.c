@@ -6,6 +6,7 @@
 #include "common/inf-sparse.h"
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
+#include "grid/host/collect/inf-link-copies.h"
 #include "grid/host/collect/inf-write-modes.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/runtime/folder/inf-placeholder.h"
@@ -680,15 +681,13 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
                                        : NULL;
   if (g_strcmp0 (staged_target, target) == 0)
     return;
-  g_autofree char *destination = inf_link_get_destination (place, target);
-  g_autofree char *listed = length > 0 && is_shared (walk->dir, destination)
-                                ? inf_link_target_to_list (walk->dir->working_dir, place, target)
-                                : NULL;
+  g_autofree char *listed
+      = length > 0 ? inf_link_target_to_list (walk->dir->working_dir, place, target) : NULL;
   file.target = listed;
   if (listed)
     inf_tree_add (walk->files->files, &file);
   else
-    inf_file_list_add_missing (walk->files, path, INF_MISSING_OUTSIDE);
+    inf_file_list_add_missing (walk->files, path, INF_MISSING_LINK);
 }
 
 /* Reads the status of a directory entry, and notes that the input with that path still exists.
@@ -910,6 +909,8 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   list_removed (&walk);
   inf_write_modes_read (outputs->files->files, walk.dir->files->files, dir->job_path,
                         dir->working_dir);
+  if (!inf_link_copies_make (outputs->files, walk.dir->files->files, copy, error))
+    return FALSE;
   return inf_file_list_fits_message (outputs->files)
          || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
 }
@@ -944,7 +945,7 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
   g_usleep (TICK_US);
   if (is_copied && walk.is_incomplete)
     return inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read");
-  return is_copied;
+  return is_copied && inf_link_copies_make (outputs, dir->files->files, copy, error);
 }
 
 /* Makes the inputs that a saved checkpoint has changed stay outputs, even if the job restores them.

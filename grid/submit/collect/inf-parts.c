@@ -47,7 +47,7 @@ shows_progress (const InfJobSpec *spec, const InfTreeEntry *file)
 {
   /* A workflow tool writes a new log in every attempt. */
   return file->kind == INF_ENTRY_FILE
-         && !(spec->is_workflow && inf_workflow_file_classify (file->path, FALSE))
+         && !(spec->is_workflow && inf_workflow_file_classify (file->path))
          && (spec->checkpoint_files[0] ? inf_job_spec_is_checkpoint_file (spec, file->path)
                                        : !inf_job_spec_is_script_log (spec, file->path));
 }

@@ -3,7 +3,6 @@
 #include "common/inf-blocking.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
-#include "common/inf-symlink.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-delivery.h"
@@ -377,6 +376,19 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEn
                           file, fd, is_verified, error);
 }
 
+/* Returns whether the result can do without @file, which could not be added. */
+static gboolean
+may_leave_out (const Writing *writing, const InfTreeEntry *file, const GError *error)
+{
+  /* A valid target can be too long once the link is disabled. */
+  if (file->kind == INF_ENTRY_LINK && error->code == INF_ERROR_INVALID)
+    return TRUE;
+  /* A merge is repeated until it succeeds, so one bad file must not fail it. */
+  return writing->array
+         && (error->code == INF_ERROR_INVALID || error->code == INF_ERROR_CORRUPT
+             || error->code == INF_ERROR_NOT_FOUND);
+}
+
 /* Adds the output files of one host to the result, and appends their #InfFileList to @lists. */
 static gboolean
 add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPart *part,
@@ -395,11 +407,10 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
       const InfMissingFile *file = outputs->missing->pdata[i];
       gboolean is_harmless = file->reason == INF_MISSING_TEMPORARY
                              || file->reason == INF_MISSING_SPECIAL
-                             || file->reason == INF_MISSING_OUTSIDE;
+                             || file->reason == INF_MISSING_LINK;
 
       if (manifest->is_workflow && is_harmless
-          && (file->reason == INF_MISSING_TEMPORARY
-              || inf_workflow_file_classify (file->path, TRUE)))
+          && (file->reason == INF_MISSING_TEMPORARY || inf_workflow_file_classify (file->path)))
         continue;
       inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
                                        inf_missing_reason_to_text (file->reason));
@@ -432,18 +443,16 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
                                          inf_missing_reason_to_text (INF_MISSING_MANY));
       else if (!add_output (writing, host, file, &local))
         {
-          /* A merge is repeated until it succeeds, so one bad file must not fail it. */
-          if (!writing->array
-              || (local->code != INF_ERROR_INVALID && local->code != INF_ERROR_CORRUPT
-                  && local->code != INF_ERROR_NOT_FOUND))
+          if (!may_leave_out (writing, file, local))
             {
               g_propagate_error (error, g_steal_pointer (&local));
               return FALSE;
             }
-          inf_result_manifest_add_missing (
-              manifest, file->path, &host->peer_id,
-              inf_missing_reason_to_text (
-                  local->code == INF_ERROR_INVALID ? INF_MISSING_NAME : INF_MISSING_UNREADABLE));
+          InfMissingReason reason = INF_MISSING_UNREADABLE;
+          if (local->code == INF_ERROR_INVALID)
+            reason = file->kind == INF_ENTRY_LINK ? INF_MISSING_LINK : INF_MISSING_NAME;
+          inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
+                                           inf_missing_reason_to_text (reason));
         }
     }
   return TRUE;
@@ -518,54 +527,6 @@ add_inputs (Writing *writing)
       else
         inf_result_manifest_add_input (writing->manifest, file);
     }
-}
-
-static const char *
-read_job_link (const char *path, gboolean is_parent, gpointer user_data)
-{
-  const Writing *writing = user_data;
-  const InfTreeEntry *output = inf_tree_lookup (writing->manifest->outputs, path + 1);
-  const InfTreeEntry *entry = output ? output : find_input (writing, path + 1);
-
-  return entry ? entry->target : NULL;
-}
-
-/* Returns whether the submission read the file or folder @path. Outputs that became the inputs of
- * later tasks don't count, and neither does the folder around a single file. */
-static gboolean
-was_submitted (const Writing *writing, const char *path)
-{
-  const InfJobSnapshot *snapshot = writing->snapshot;
-  const InfTreeEntry *input = find_input (writing, path);
-
-  if (input)
-    return inf_output_rule_is_submitted (input);
-  if (g_hash_table_contains (snapshot->files->parent_times, path))
-    return g_strv_contains ((const char **)snapshot->sent_paths, path);
-  return *path && g_str_equal (path, snapshot->program_path);
-}
-
-/* Lists the inputs that the job's links lead to, because the manifest does not have all inputs. */
-static void
-list_linked_inputs (Writing *writing)
-{
-  InfResultManifest *manifest = writing->manifest;
-  g_autoptr (GHashTable) paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-
-  for (guint i = 0; writing->snapshot && i < manifest->outputs->len; i++)
-    {
-      const InfTreeEntry *link = manifest->outputs->pdata[i];
-
-      if (link->kind != INF_ENTRY_LINK)
-        continue;
-      g_autofree char *destination = inf_link_get_destination (link->path, link->target);
-      g_autofree char *real = inf_symlink_resolve (destination, read_job_link, writing, NULL);
-      const char *path = inf_result_path_get_job_path (real + 1);
-      if (was_submitted (writing, path))
-        g_hash_table_add (paths, g_strdup (path));
-    }
-  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (paths, NULL);
-  inf_set_strv (&manifest->linked_inputs, g_strdupv ((char **)keys));
 }
 
 static gboolean
@@ -654,7 +615,6 @@ fill_result (Writing *writing, GError **error)
    * host of the last attempt win. */
   for (guint i = lists->len; i-- > 0;)
     inf_results_set_parent_times (writing->results, manifest->job_name, lists->pdata[i]);
-  list_linked_inputs (writing);
   return TRUE;
 }
 
@@ -798,10 +758,7 @@ complete_array (Writing *writing, GError **error)
   gboolean ok = inf_array_result_open (writing->array, writing->manifest, writing->spec, error);
 
   if (ok)
-    {
-      list_linked_inputs (writing);
-      ok = inf_array_result_complete (writing->array, &writing->report, writing->removed, error);
-    }
+    ok = inf_array_result_complete (writing->array, &writing->report, writing->removed, error);
   if (ok)
     ok = finish_result (writing, error);
   inf_array_result_close (writing->array);
@@ -864,7 +821,7 @@ write_in_thread (gpointer data, GError **error)
       if (writing->to)
         copy_outputs (writing);
       else
-        inf_result_notice_add_outside (writing->notice, writing->manifest);
+        inf_result_notice_add_unexported (writing->notice, writing->manifest);
       g_autofree char *folder
           = inf_results_get_path (writing->results, writing->manifest->job_name);
       for (guint i = 0; writing->is_at_limit && i < writing->manifest->outputs->len; i++)

@@ -118,7 +118,7 @@ inf_input_names_is_record (const InfInputNames *self, const char *path, gboolean
   if (!self->spec->is_workflow)
     return FALSE;
   g_autofree char *job_path = inf_job_spec_to_job_path (self->spec, path);
-  return inf_workflow_file_classify (job_path, FALSE) == kind;
+  return inf_workflow_file_classify (job_path) == kind;
 }
 
 /* The user's shell reaches the job's folder and the home directory, whatever links lead there. */

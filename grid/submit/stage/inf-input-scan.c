@@ -1,6 +1,7 @@
 #include "grid/submit/stage/inf-input-scan.h"
 
 #include "common/inf-dir.h"
+#include "common/inf-disabled-link.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sanitize.h"
@@ -22,7 +23,7 @@
 #include <string.h>
 
 /* Lists a job's inputs. A link stays a link if the job gets its target, and is skipped otherwise.
- * Sockets, pipes and devices are left out.
+ * A disabled link becomes a working one. Sockets, pipes and devices are left out.
  *
  * A @source is a path on this machine, and a @place is an absolute path in the sandbox. */
 
@@ -115,9 +116,9 @@ put_entry (Walk *walk, const char *place, InfEntryKind kind, const struct stat *
   return file;
 }
 
-/* Returns: whether a file list can describe the link */
+/* Like put_link(), but the scan does not resolve any path through the link. */
 static gboolean
-put_link (Walk *walk, const char *place, const char *target, const struct stat *info)
+put_opaque_link (Walk *walk, const char *place, const char *target, const struct stat *info)
 {
   char *listed
       = is_valid_place (walk, place)
@@ -126,8 +127,17 @@ put_link (Walk *walk, const char *place, const char *target, const struct stat *
 
   if (!listed)
     return FALSE;
-  g_autofree char *destination = inf_link_get_destination (place, target);
   put_entry (walk, place, INF_ENTRY_LINK, info)->target = listed;
+  return TRUE;
+}
+
+/* Returns: whether a file list can describe the link */
+static gboolean
+put_link (Walk *walk, const char *place, const char *target, const struct stat *info)
+{
+  if (!put_opaque_link (walk, place, target, info))
+    return FALSE;
+  g_autofree char *destination = inf_link_get_destination (place, target);
   inf_job_layout_set_link (walk->layout, place, destination);
   return TRUE;
 }
@@ -202,6 +212,18 @@ add_link (Walk *walk, const char *source, const char *place, const char *below,
   return TRUE;
 }
 
+/* A host chose @target, so it is neither looked up nor sent. The link leads to whatever the job has
+ * there anyway. */
+static void
+add_disabled_link (Walk *walk, const char *source, const char *place, const char *target,
+                   const struct stat *own, gboolean *ret_is_added)
+{
+  if (put_opaque_link (walk, place, target, own))
+    *ret_is_added = TRUE;
+  else
+    skip (walk, place, own, inf_input_names_is_mentioned (walk->names, source));
+}
+
 /* Returns: whether the user should hear that @source is skipped */
 static gboolean
 may_be_missed (const Walk *walk, const char *source, const struct stat *info)
@@ -242,6 +264,8 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
   if (!S_ISLNK (own.st_mode) || stat (source, &info) != 0 || !S_ISDIR (info.st_mode))
     info = own;
 
+  g_autofree char *disabled
+      = S_ISLNK (own.st_mode) ? inf_disabled_link_read (AT_FDCWD, source) : NULL;
   InfInputVerdict verdict = inf_input_filter_check (walk->filter, source, &info);
   /* Scripts name the ignored folders that they write to. */
   if (verdict == INF_INPUT_IGNORED)
@@ -250,6 +274,8 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
     skip (walk, place, &info, may_be_missed (walk, source, &info));
   else if (g_strcmp0 (source, walk->spec->image) == 0)
     skip (walk, place, &info, FALSE);
+  else if (disabled)
+    add_disabled_link (walk, source, place, disabled, &own, ret_is_added);
   else if (S_ISLNK (own.st_mode))
     return add_link (walk, source, place, below, &own, ret_is_added, error);
   else if (S_ISDIR (info.st_mode) || S_ISREG (info.st_mode))
@@ -357,6 +383,8 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
   g_autoptr (InfInputFilter) filter = NULL;
   struct stat info;
 
+  if (!inf_disabled_link_check_path (source, error))
+    return FALSE;
   if (stat (source, &info) != 0)
     return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
                                 source);
@@ -856,6 +884,38 @@ check_parents (Walk *walk, GError **error)
   return TRUE;
 }
 
+static gboolean
+leads_through_listed_link (const Walk *walk, const char *place)
+{
+  g_autofree char *part = g_strdup (place);
+
+  for (; *part; *strrchr (part, '/') = '\0')
+    {
+      const InfTreeEntry *entry = g_hash_table_lookup (walk->entries, part);
+
+      if (entry && entry->kind == INF_ENTRY_LINK)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Refuses an argument that leads through a disabled link which the job does not get. No other check
+ * sees such a path, because it does not exist here. */
+static gboolean
+check_disabled_arguments (const Walk *walk, GError **error)
+{
+  for (guint i = 0; i <= walk->spec->commands->len; i++)
+    for (char **arg = inf_job_spec_get_args (walk->spec, i); *arg; arg++)
+      {
+        g_autofree char *place = find_place (walk, *arg);
+
+        if (!leads_through_listed_link (walk, place)
+            && !inf_disabled_link_check_path (place, error))
+          return FALSE;
+      }
+  return TRUE;
+}
+
 static guint
 count_parents (const char *path)
 {
@@ -990,6 +1050,8 @@ inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error
   walk_init (&walk, request, FALSE);
   walk.copy = copy;
   if (!add_all (&walk, error) || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
+    return NULL;
+  if (!check_disabled_arguments (&walk, error))
     return NULL;
   list_skipped (&walk);
   if (request->spec->each)

@@ -3,6 +3,7 @@
 
 import argparse
 import glob
+import os
 import random
 
 from lying_grid import HONEST, LIAR, LyingGrid, one_at_a_time
@@ -42,7 +43,7 @@ class Jobs:
     def short(self, number):
         return self._run(f"mkdir in; echo {number} >in/a; ln -s a in/link\n"
                          f"{RUN} --host {self.host} --input in --to . /bin/sh -c "
-                         "'echo hello; mkdir out; cat in/a in/a >out/b; ln -s b out/link; rm in/link'")
+                         "'echo hello; mkdir out; cat in/a in/a >out/b; ln -s ../in/a out/link; rm in/link'")
 
     def slow_to_stage(self, number):
         self.grid.plan(f"{self.direction} lease.prepare", "delay")
@@ -425,6 +426,8 @@ def check_honest_nodes(grid):
     grid.await_success("elm", "infinity files get last && grep works last")
     for node in HONEST:
         grid.must(node, "for view in 'jobs --all' results 'host history' 'credits history'; do infinity $view; done")
+        for path in (grid.state_dir(node) / "results").rglob("*"):
+            assert not path.is_symlink() or os.path.dirname(os.readlink(path)) == "/dev/null", path
         grid.stop_node(node)
 
 

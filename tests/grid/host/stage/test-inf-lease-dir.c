@@ -164,7 +164,7 @@ test_all_kinds_of_files_are_collected (Fixture *fixture, gconstpointer data)
   g_assert_nonnull (find_output (fixture, ".hidden/.state"));
   g_assert_cmpint (find_output (fixture, "post.sh")->mode, ==, 0755);
   g_assert_cmpint (find_output (fixture, "logs/empty")->kind, ==, INF_ENTRY_DIRECTORY);
-  g_assert_cmpstr (find_output (fixture, "logs/latest")->target, ==, "../post.sh");
+  g_assert_cmpint (find_output (fixture, "logs/latest")->kind, ==, INF_ENTRY_FILE);
   g_assert_cmpstr (find_output (fixture, "logs/absolute")->target, ==, "../.hidden");
 }
 
@@ -180,8 +180,9 @@ test_links_are_not_followed (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (symlink (fixture->top, dir_link), ==, 0);
   write_in_job (fixture, "plain", "x");
   g_assert_true (collect (fixture, NULL));
-  assert_only_output (fixture, "plain");
-  assert_missing (fixture, 2, INF_MISSING_OUTSIDE);
+  g_assert_cmpuint (fixture->outputs.files->files->len, ==, 3);
+  g_assert_cmpint (find_output (fixture, "link")->kind, ==, INF_ENTRY_LINK);
+  g_assert_cmpint (find_output (fixture, "up")->kind, ==, INF_ENTRY_LINK);
 
   g_clear_pointer (&fixture->dir, inf_lease_dir_free);
   g_assert_true (g_file_test (secret, G_FILE_TEST_EXISTS));
@@ -386,14 +387,14 @@ test_the_folder_mirrors_the_root (Fixture *fixture, gconstpointer data)
 
   write_in_job (fixture, "../home/me/energy", "2");
   write_in_job (fixture, "outside-workdir/home/me/energy", "33");
-  g_assert_cmpint (symlink ("/home/me/energy", link), ==, 0);
+  g_assert_cmpint (symlink ("/home/me", link), ==, 0);
   g_autofree char *removed = in_job (fixture, "../data/x");
   g_assert_cmpint (g_unlink (removed), ==, 0);
   g_assert_true (collect (fixture, NULL));
   g_assert_cmpuint (find_output (fixture, "outside-workdir/home/me/energy")->object.size_bytes, ==,
                     1);
   g_assert_nonnull (find_output (fixture, "outside-workdir/job/outside-workdir/home/me/energy"));
-  g_assert_cmpstr (find_output (fixture, "latest")->target, ==, "outside-workdir/home/me/energy");
+  g_assert_cmpstr (find_output (fixture, "latest")->target, ==, "outside-workdir/home/me");
   g_assert_cmpstr (fixture->outputs.files->removed->pdata[0], ==, "outside-workdir/data/x");
 }
 
