@@ -23,9 +23,10 @@ FORMS = {"input": "data/raw", "folder": "data", "top": ".", "parent": "..", "ign
          "absolute": "$HOME/.ssh/id_ed25519", "system": "/etc/passwd", "dangling": "later", "loop": "loop",
          "chain": "folder/raw", "through-own": "own/x", "new/deep": "../../secret", "new/itself": "../new",
          "../other/back": "../p/data/raw", "escaped": "..%2Fsecret", "prefixed": f"{DISABLED}..%2Fsecret",
+         "middle": "data/../../secret", "above-root": "../" * 40 + "etc",
          "long": "/".join(["%" * 100] * 10)}
 # A file list cannot describe these, or they are too long once they are disabled.
-UNSUPPORTED = {"root": "/", "middle": "data/../../secret", "above-root": "../" * 40 + "etc", "too-long": "/".join(["%" * 200] * 10)}
+UNSUPPORTED = {"root": "/", "too-long": "/".join(["%" * 200] * 10)}
 # Prints each link below its arguments, with where it leads for the kernel, for realpath and for Python.
 LIST_LINKS = """
 import json, os, pathlib, subprocess, sys
@@ -93,7 +94,7 @@ def outputs(grid):
 
 def unsupported_targets(grid):
     write_attack(grid, UNSUPPORTED, "echo 1 >out")
-    expect_message(grid, f"cd p; {RUN} --name odd -i ../other ./job", "4 of the job's files could not be retrieved", FAILED)
+    expect_message(grid, f"cd p; {RUN} --name odd -i ../other ./job", "2 of the job's files could not be retrieved", FAILED)
     expect(grid.type(f"cat p/out; find . {RESULTS}/odd-1 -type l"), "1\n./p/own\n")
 
 
@@ -160,8 +161,9 @@ def link_to_an_output_is_a_copy(grid):
     make_project(grid)
     link_to_input_folder(grid)
     printed = run(grid, "mkdir -p run/1 l; echo 1 >run/1/out; ln -s run/1/out direct; ln -s $PWD/direct l/chain;"
-                        "ln -s 1 run/latest; ln -s ../run/latest/out l/through; echo 2 >own/new; ln -s own/new far", "-i ../other")
-    expect(grid.type("cd p; cat direct l/chain l/through far; find * -type l"), "1\n1\n1\n2\nown\nrun/latest\n")
+                        "ln -s 1 run/latest; ln -s ../run/latest/out l/through; echo 2 >own/new; ln -s own/new far;"
+                        "ln -s $PWD/own/../p/l/../run/latest/../1/out up", "-i ../other")
+    expect(grid.type("cd p; cat direct l/chain l/through up far; find * -type l"), "1\n1\n1\n1\n2\nown\nrun/latest\n")
     assert "1 link is disabled outside jobs: run/latest (to run/1). To enable one" in printed, printed
     grid.type("rm p/own")
     run(grid, "echo 3 >three; ln -sf three direct", "--retrieve direct")

@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
+#include "common/inf-symlink.h"
 #include "common/inf-tree-writer.h"
 #include "common/record/inf-message.h"
 #include "grid/host/collect/inf-link-copies.h"
@@ -664,6 +665,64 @@ list_unhashed (Walk *walk, const char *path, const struct stat *info)
     inf_tree_add (walk->files->files, &file);
 }
 
+typedef struct
+{
+  const InfLeaseDir *dir;
+  char target[PATH_MAX];
+} LinkReader;
+
+/* See #InfReadLinkFunc. The job may be running, so the kernel must follow none of its links. */
+static const char *
+read_job_link (const char *place, gboolean is_parent, gpointer user_data)
+{
+  LinkReader *reader = user_data;
+  const InfLeaseDir *dir = reader->dir;
+  const char *name;
+  inf_autofd int job_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  inf_autofd int parent_fd = inf_tree_open_parent (job_fd, place, 0, &name);
+  gssize length = parent_fd >= 0
+                      ? readlinkat (parent_fd, name, reader->target, sizeof reader->target - 1)
+                      : -1;
+
+  if (length > 0)
+    {
+      reader->target[length] = '\0';
+      return reader->target;
+    }
+  if (errno != ENOENT)
+    return NULL;
+  /* Mounted inputs are not in the folder. */
+  g_autofree char *path = inf_job_path_from_absolute (dir->working_dir, place);
+  const InfTreeEntry *staged = find_staged (dir, path);
+  if (!staged || staged->kind != INF_ENTRY_LINK)
+    return NULL;
+  g_autofree char *target = inf_link_target_from_list (dir->working_dir, staged);
+  g_strlcpy (reader->target, target, sizeof reader->target);
+  return reader->target;
+}
+
+/* A file list allows ".." only at the start of a target. Scripts also write "$PWD/../data".
+ *
+ * Returns: (transfer full) (nullable): like inf_link_target_to_list() */
+static char *
+list_target (const InfLeaseDir *dir, const char *place, const char *target)
+{
+  char *listed = inf_link_target_to_list (dir->working_dir, place, target);
+
+  if (listed)
+    return listed;
+  g_autofree char *parent = g_path_get_dirname (place);
+  g_autofree char *path = g_build_filename (*target == '/' ? "/" : parent, target, "/", NULL);
+  const char *last = g_strrstr (path, "/../");
+  if (!last)
+    return NULL;
+  LinkReader reader = { dir };
+  g_autofree char *start = g_strndup (path, (gsize)(last - path) + strlen ("/.."));
+  g_autofree char *real_start = inf_symlink_resolve (start, read_job_link, &reader, NULL);
+  g_autofree char *destination = g_build_filename (real_start, path + strlen (start), NULL);
+  return inf_link_target_to_list (dir->working_dir, place, destination);
+}
+
 static void
 collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const char *path,
               const struct stat *info)
@@ -681,8 +740,7 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
                                        : NULL;
   if (g_strcmp0 (staged_target, target) == 0)
     return;
-  g_autofree char *listed
-      = length > 0 ? inf_link_target_to_list (walk->dir->working_dir, place, target) : NULL;
+  g_autofree char *listed = length > 0 ? list_target (walk->dir, place, target) : NULL;
   file.target = listed;
   if (listed)
     inf_tree_add (walk->files->files, &file);
