@@ -9,13 +9,6 @@
 /* Matches a name that starts with a negative number, such as "-1.5.dat", "-3_a" or "-1e-05". */
 #define NEGATIVE_NUMBER "^-(\\d*[._,]|\\d+(e[-+]?\\d[\\w.]*)?$)"
 
-/* These match parts of a shell command. A hidden name counts at the start of a word, of a path
- * component, of a value or of the default in "${NAME:-default}". */
-#define COMMENT "(?:^|\\s)#.*"
-#define PATH_IN_HOME "(?:~|HOME[}\"]*)/[^\\s:;]*"
-#define START_OF_NAME "(?:^|(?<=[\\s\"'=/>(]|:-))"
-#define HIDDEN_NAME "\\.[A-Za-z_][-.A-Za-z0-9_]*"
-
 /* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
  * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are
  * allowed, because simulations use such names and no program accepts them as options. */
@@ -90,26 +83,6 @@ gboolean
 inf_output_filter_allows (char **patterns, const char *path, const char *component)
 {
   return !is_risky (component) || any_names_component (patterns, path, component);
-}
-
-/* Adds the hidden names that the argument @text mentions to the set @names. It may be a command for
- * a shell, so comments and paths in the home directory don't count. */
-void
-inf_output_filter_find_hidden_names (const char *text, GHashTable *names)
-{
-  /* The first two alternatives have no group, and only skip their text. */
-  g_autoptr (GRegex) regex
-      = g_regex_new (COMMENT "|" PATH_IN_HOME "|" START_OF_NAME "(" HIDDEN_NAME ")",
-                     G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
-  g_autoptr (GMatchInfo) match = NULL;
-
-  g_regex_match (regex, text, 0, &match);
-  while (g_match_info_matches (match))
-    {
-      if (g_match_info_get_match_count (match) > 1)
-        g_hash_table_add (names, g_match_info_fetch (match, 1));
-      g_match_info_next (match, NULL);
-    }
 }
 
 /**

@@ -7,7 +7,6 @@
  */
 
 gboolean inf_output_filter_allows (char **patterns, const char *path, const char *component);
-void inf_output_filter_find_hidden_names (const char *text, GHashTable *names);
 gboolean inf_output_filter_names_exactly (char **patterns, const char *path);
 
 gboolean inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list);

@@ -111,7 +111,7 @@ typedef struct
  * @output_patterns: (array zero-terminated=1): the requested outputs; empty for all
  * @checkpoint_patterns: (array zero-terminated=1)
  * @log_patterns: (array zero-terminated=1): match a job script's output and error files
- * @hidden_names: (array zero-terminated=1): the hidden names that the command line mentions
+ * @hidden_names: (array zero-terminated=1): the hidden names in the paths of the job's folders
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @skipped_folders: (array zero-terminated=1): only in results of 0.9.0; ignored
  * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in

@@ -18,6 +18,7 @@
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
+#include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -25,7 +26,6 @@
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/spec/inf-path-review.h"
 #include "libinfinity/spec/inf-project-folder.h"
-#include "libinfinity/spec/inf-unsent-arguments.h"
 #include "libinfinity/views/inf-peer-view.h"
 
 #include <stdlib.h>
@@ -437,28 +437,24 @@ count_columns (int fd)
   return isatty (fd) ? (guint)inf_terminal_get_width (fd) ?: INF_JOB_SPEC_DEFAULT_COLUMNS : 0;
 }
 
-#define MAX_NAMED 5
-
-static void
-print_unsent (char **unsent)
+/* Returns: whether an argument is the relative name of a local file, but not of an input */
+static gboolean
+names_unsent_file (const InfJobSpec *spec)
 {
-  g_autoptr (GString) names = g_string_new (NULL);
-  guint n = g_strv_length (unsent);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
+      {
+        g_auto (GStrv) values = inf_argument_list_values (*arg);
 
-  for (guint i = 0; i < MIN (n, MAX_NAMED); i++)
-    {
-      g_autofree char *safe = inf_text_make_safe (unsent[i]);
+        for (char **value = values; *value; value++)
+          {
+            g_autofree char *input = inf_job_spec_find_local_path (spec, NULL, *value);
 
-      g_string_append_printf (names, "%s'%s'", i > 0 ? ", " : "", safe);
-    }
-  if (n > MAX_NAMED)
-    g_string_append_printf (names, " and %u more", n - MAX_NAMED);
-  if (n > 0)
-    inf_terminal_message (n > 1 ? "Warning: %s are not sent to the hosts. Send the files that the "
-                                  "program reads with --input."
-                                : "Warning: %s is not sent to the hosts. If the program reads it, "
-                                  "send it with --input.",
-                          names->str);
+            if (!input && **value != '/' && g_file_test (*value, G_FILE_TEST_EXISTS))
+              return TRUE;
+          }
+      }
+  return FALSE;
 }
 
 static void
@@ -473,25 +469,21 @@ print_unsent_variables (const InfJobSpec *spec)
                           *name, *name);
 }
 
-/**
- * path_warnings_print:
- * @spec: a job whose program is not a built-in task
- * @error: from Jobs1.Preview, which is called only if an argument is not among the inputs
- *
- * Warns if the job won't have the working directory, a local file that an argument names, or a
- * variable that its script uses. The last two are printed even with --quiet, because a program may
- * ignore that they are missing.
- */
-static gboolean
-path_warnings_print (const InfJobSpec *spec, GError **error)
+/* Warns if the job won't have the working directory, or a variable that its script uses. @spec is
+ * not a built-in task. */
+static void
+path_warnings_print (const InfJobSpec *spec)
 {
-  g_autofree char *current_dir = realpath (".", NULL);
-  gboolean has_working_dir = spec->working_dir != NULL;
-  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, NULL, spec->working_dir ?: current_dir ?: "/");
+  /* infinityd cannot report such files as skipped, and a program may ignore that they are missing.
+   */
+  gboolean lacks_files = !spec->working_dir && names_unsent_file (spec);
 
-  if (!has_working_dir && !inf_list_options.is_quiet)
+  if (!spec->working_dir && (lacks_files || !inf_list_options.is_quiet))
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
                           "directory is a system directory or has an unprintable name.");
+  if (lacks_files)
+    inf_terminal_message (
+        "Warning: the command names files here, which are sent only with --input.");
   if (inf_project_folder_sends_history (spec))
     inf_terminal_message ("Warning: .git sends the project's whole history to the hosts.");
   /* A directive can request this, so the command line may not show it. */
@@ -500,21 +492,6 @@ path_warnings_print (const InfJobSpec *spec, GError **error)
     inf_terminal_message ("The job script requests internet access to %s.", domains);
   if (spec->is_script || spec->is_workflow)
     print_unsent_variables (spec);
-  if (!unsent[0])
-    return TRUE;
-  /* Only infinityd knows which files are part of the software. */
-  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (spec, error);
-  if (!preview)
-    return FALSE;
-  /* Without a working directory, infinityd cannot find the files with relative names. */
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  for (char **name = unsent; *name; name++)
-    if ((!has_working_dir && **name != '/')
-        || g_strv_contains ((const char *const *)preview->unsent, *name))
-      g_strv_builder_add (builder, *name);
-  g_auto (GStrv) names = g_strv_builder_end (builder);
-  print_unsent (names);
-  return TRUE;
 }
 
 /* Asks for the approval whose lack has caused @error, and counts the files of @plan again.
@@ -550,8 +527,8 @@ run_run (char **arguments, GError **error)
   spec->is_attached = TRUE;
   spec->stdout_columns = count_columns (inf_list_options.is_json ? STDERR_FILENO : STDOUT_FILENO);
   spec->stderr_columns = count_columns (STDERR_FILENO);
-  if (!builtin && !path_warnings_print (spec, error))
-    return fail_submission (spec, error);
+  if (!builtin)
+    path_warnings_print (spec);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   if ((!reads_input && !check_unread_input (ARRAY_INPUT_REASON, error))
@@ -640,8 +617,8 @@ run_submit (char **arguments, GError **error)
   spec = build_spec (arguments, &builtin, error);
   if (!spec || !inf_daemon_connection_open (error))
     return INF_EXIT_FAILURE;
-  if (!builtin && !path_warnings_print (spec, error))
-    return fail_submission (spec, error);
+  if (!builtin)
+    path_warnings_print (spec);
   if (inf_job_options.is_dry_run)
     return run_dry (spec, error);
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
@@ -723,10 +700,10 @@ static const GOptionEntry submit_options[] = {
   "If the command names a file of the project, or this directory has .git, a makefile or the "     \
   "like, the job runs in a copy of the project, and what it changes there is copied back. The "    \
   "project is the nearest folder with .git or .infinityignore, or else this directory. From your " \
-  "home directory, /tmp or a folder such as Downloads, only the named files are sent. --input "    \
-  "adds paths. You are asked before anything else outside this directory is sent. Folders are "    \
-  "sent without hidden files, small files that only you can read, venvs, and paths listed in "     \
-  ".infinityignore.\n"                                                                             \
+  "home directory, /tmp or a folder such as Downloads, it gets only the files there that the "     \
+  "command names. --input adds paths. You are asked about any other path that an argument or a "   \
+  "script names. Folders are sent without hidden files, small files that only you can read, "      \
+  "venvs, and paths listed in .infinityignore.\n"                                                  \
   "\n"                                                                                             \
   "A job script has #SBATCH or #INFINITY lines, or calls mpirun, mpiexec or srun. It runs once, "  \
   "and always gets the project. Options override its directives.\n"                                \
@@ -749,7 +726,7 @@ static const char common_options[]
       "  --host NAME,…      Run on these hosts (default: any)\n"
       "\nFiles (by default, the project):\n"
       "  --input FILE       Also send a file or folder\n"
-      "  --no-project       Send only the inputs and the files that the command names\n"
+      "  --no-project       Send only the inputs and the named files in this folder\n"
       "  --to DIR           Copy the output files to DIR\n"
       "  --with PACKAGE     Also send an installed package or a folder of software\n"
       "\nMany tasks, where {} in the arguments stands for:\n"

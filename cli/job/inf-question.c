@@ -7,6 +7,7 @@
 #include "cli/inf-text.h"
 #include "cli/job/inf-report.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
 #include <string.h>
@@ -130,6 +131,47 @@ format_options (const InfJobSpec *spec, const GPtrArray *offers)
   return g_string_free (options, FALSE);
 }
 
+/* Returns: whether a program or the path of an option leads to @real through a link */
+static gboolean
+links_to (const InfJobSpec *spec, const char *real)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)spec->with);
+  g_strv_builder_add_many (builder, spec->image ?: "", spec->each_line ?: "", NULL);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    g_strv_builder_add (builder, ((InfJobInput *)spec->inputs->pdata[i])->path);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    g_strv_builder_add (builder, inf_job_spec_get_program (spec, i));
+
+  g_auto (GStrv) paths = g_strv_builder_end (builder);
+  for (char **path = paths; *path; path++)
+    {
+      g_autofree char *target = inf_path_resolve (*path);
+
+      if (g_str_equal (target, real) && !g_str_equal (target, *path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Returns: whether the command itself names one of @offers, so that --no-project refuses it too */
+static gboolean
+names_offer (const InfJobSpec *spec, const GPtrArray *offers)
+{
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+      gboolean is_from_list = g_strcmp0 (offer->source, spec->each ?: spec->each_line) == 0;
+      gboolean is_argument = offer->kind == INF_OFFER_NAMED && (!*offer->source || is_from_list);
+      gboolean may_be_match = offer->kind == INF_OFFER_LINKED && spec->each;
+
+      if (is_argument || may_be_match || links_to (spec, offer->path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* @offers: those that are not approved */
 static gboolean
 refuse (const InfJobSpec *spec, const GPtrArray *offers, const char *reason, GError **error)
@@ -148,7 +190,8 @@ refuse (const InfJobSpec *spec, const GPtrArray *offers, const char *reason, GEr
   g_autofree char *safe_others = inf_text_make_safe (others->str);
 
   inf_terminal_message ("To send them, submit with:%s", safe_options);
-  inf_terminal_message ("To do without them, submit with:%s", safe_others);
+  if (!names_offer (spec, offers))
+    inf_terminal_message ("To do without them, submit with:%s", safe_others);
   return inf_error_set (error, INF_ERROR_DENIED, "nothing was submitted, because %s", reason);
 }
 

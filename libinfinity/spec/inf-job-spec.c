@@ -85,11 +85,9 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The first rows are set only by Infinity's own clients, so the HTTP API does not accept them. */
-#define N_INTERNAL 12
+#define N_INTERNAL 11
 
 static const InfField fields[] = {
-  { "file-arguments", INF_STRV (InfJobSpec, file_arguments), .max = G_MAXINT32,
-    .flags = INF_FIELD_OPTIONAL },
   { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
   { "named-files", INF_BOOLEAN (InfJobSpec, gets_named_files), .flags = INF_FIELD_OPTIONAL },
   { "never-asks", INF_BOOLEAN (InfJobSpec, never_asks), .flags = INF_FIELD_OPTIONAL },
@@ -147,7 +145,7 @@ static const InfField fields[] = {
     .help = "Also send a file or folder, to the same path or to NAME" },
   { "no-project", INF_BOOLEAN (InfJobSpec, no_project), .flags = INF_FIELD_OPTIONAL,
     .option = "no-project",
-    .help = "Send only the inputs and the files that the command names, and ask nothing" },
+    .help = "Send only the inputs and the named files in this folder, and ask nothing" },
   { "outputs", INF_STRV (InfJobSpec, outputs), .max = INF_JOB_SPEC_MAX_OUTPUTS, .key = "Outputs",
     .option = "retrieve", .placeholder = "PATTERN",
     .help = "Retrieve only matching output files, such as '*.txt'", .default_help = "all" },

@@ -139,7 +139,6 @@ typedef struct
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
   char **script_variables;     /* the names in @env that a job script's directives have set */
   gboolean has_script_outputs; /* @outputs are from directives, which a host may have written */
-  char **file_arguments;       /* see inf_file_arguments_note() */
 
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */

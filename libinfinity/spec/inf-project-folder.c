@@ -2,12 +2,12 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-tools.h"
-#include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -85,7 +85,8 @@ static const InfField offer_fields[] = {
   { "path", INF_STRING (InfOfferView, path), .help = "An absolute path without symbolic links" },
   { "kind", INF_ENUM (InfOfferView, kind, offer_kind_names), .help = "Why the job would get it" },
   { "source", INF_STRING (InfOfferView, source),
-    .help = "The script, list or link that leads to it; empty for the command and for software" },
+    .help
+    = "The script, variable, list or link that names it; empty for the command and software" },
   { "files", INF_UINT32 (InfOfferView, n_files), .help = "The number of files, up to 10,001" },
   { "size-bytes", INF_UINT64 (InfOfferView, size_bytes), .unit = INF_UNIT_BYTES,
     .help = "Their size" },

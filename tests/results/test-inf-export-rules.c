@@ -178,23 +178,10 @@ test_rules (void)
     }
 }
 
-static void
-test_hidden_names (void)
-{
-  g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-
-  inf_output_filter_find_hidden_names ("# .no\nls .a/x\nmkdir \"$PWD/.b\" ${D:-.c} # .no\n"
-                                       ". ~/.no \"$HOME\"/.no ../x.no *.no f().no",
-                                       names);
-  g_assert_cmpuint (g_hash_table_size (names), ==, 3);
-  g_assert_false (g_hash_table_contains (names, ".no"));
-}
-
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/export-rules/table", test_rules);
-  g_test_add_func ("/export-rules/hidden-names", test_hidden_names);
   return g_test_run ();
 }

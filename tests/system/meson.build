@@ -309,7 +309,7 @@ test('grid-returned-links', find_program('test-returned-links.py'), args: meson.
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-secrets', find_program('test-secrets.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
-foreach group, suite : {'ways': 'sanitized', 'attacks': 'long'}
+foreach group, suite : {'ways': 'sanitized', 'attacks': 'long', 'names': 'long'}
   test('grid-markers-' + group, find_program('test-markers.py'), args: [meson.project_build_root(), group],
     suite: ['lab', suite], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 endforeach

@@ -222,10 +222,10 @@ def replaced_project(grid):
 def output_beside_an_input(grid):
     """The first job gets only one file of the folder, so its output there stays in the result."""
     grid.type("mkdir p data; echo new >data/raw")
-    first = grid.type(f"cd p; {SUBMIT} --name prepare /bin/cp ../data/raw ../data/clean").strip()
+    first = grid.type(f"cd p; {SUBMIT} --name prepare -i ../data/raw /bin/cp ../data/raw ../data/clean").strip()
     wait(grid, first)
     grid.type("echo old >data/clean")
-    grid.type(f"cd p; {SUBMIT} --name stale -d afterok:{first} /bin/cp ../data/clean seen")
+    grid.type(f"cd p; {SUBMIT} --name stale -d afterok:{first} -i ../data/clean /bin/cp ../data/clean seen")
     await_refusal(grid, "stale-1", "stayed in its result")
     grid.type(f"cp {STATE_DIR}/results/prepare-1/outside-workdir$PWD/data/clean data; infinity job retry stale-1")
     wait(grid, "stale-1")

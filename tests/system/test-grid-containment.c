@@ -83,7 +83,7 @@ expect_done (const char *out, const char *const *done)
 }
 
 /* The job has a home directory of its own, at the same path as the owner's. Of the source tree, it
- * sees only the empty parents of its program. An argument does not send a hidden file there. */
+ * sees only the empty parents of its program. */
 static void
 test_file_isolation (void)
 {
@@ -92,7 +92,9 @@ test_file_isolation (void)
   g_autofree char *home = inf_lab_dup_home (grid->lab, "elm");
   g_autofree char *path = g_build_filename (home, "secret", NULL);
   g_autofree char *tmp = grid_path (grid, "elm", "of-the-owner");
-  g_autofree char *source = g_test_build_filename (G_TEST_DIST, "..", ".gitignore", NULL);
+  g_autofree char *source_file = g_test_build_filename (G_TEST_DIST, "..", ".gitignore", NULL);
+  /* The submitter would refuse an argument that plainly names this file. */
+  g_autofree char *source = g_strconcat ("/proc/self/root/..", source_file, NULL);
   g_autoptr (GError) error = NULL;
   g_autoptr (GridResult) run = NULL;
   g_autofree char *after = NULL;

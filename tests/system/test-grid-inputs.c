@@ -191,9 +191,14 @@ test_paths_are_the_submitters (void)
 static void
 test_unsent_arguments_are_reported (void)
 {
+  grid_assert_prints (grid, "touch a; mkdir b; infinity run -q --no-project /bin/true a --mesh=b",
+                      "*; if you expect it, add --input '/tmp/inputs/unsent/b'\n");
   grid_assert_prints (grid,
-                      "touch a; mkdir b; infinity run -q --no-project /bin/true a --mesh=b /bin/sh",
-                      "Warning: 'b' is not sent to the hosts. *");
+                      "touch b/c; echo b >.infinityignore;"
+                      "infinity run -q /bin/true a --mesh=b/c /bin/sh /dev/null /tmp /scratch",
+                      "Skipped b/c, which the job names; *");
+  grid_assert_prints (grid, "cd /etc; infinity run -q /bin/true passwd",
+                      "The job starts in /job*Warning: the command names files here, *");
 }
 
 static void
@@ -218,9 +223,10 @@ test_the_project_folder_is_implied (void)
       grid,
       "cd; mkdir dir; echo 3 | tee named other >.key;"
       "set -- sh -c 'ls -A; cp named made' if=named .key dir; infinity run -q \"$@\";"
-      "infinity run -q --no-project \"$@\"; cat made",
+      "infinity run -q --no-project \"$@\"; infinity run -q --no-project \"$1\" \"$2\" \"$3\" $4;"
+      "cat made",
       "*  ~/.key *  ~/dir *no terminal*\n"
-      "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
+      "*add --input '*/.key' --input '*/dir'\nnamed\n3\n");
   /* The job would get the file if the command had its whole name. */
   grid_assert_prints (grid, "cd; infinity run -q sh -c 'echo 4 >$0de' ma named; cat made",
                       "*To overwrite them, run: infinity results * --force\n*3\n");

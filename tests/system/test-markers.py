@@ -5,12 +5,13 @@ usage: test-markers.py BUILD-DIR [GROUP|CASE…]"""
 
 import json
 import os
+import shlex
 import sys
 
 sys.dont_write_bytecode = True
 from array_grid import expect, run_cases
 from dht_grid import HOME, poll
-from markers import FIRST_LINE, Markers, new_marker
+from markers import FIRST_LINE, PROJECT_LINKS, Markers, new_marker
 
 # It names only its inputs, and waits until the test releases it.
 SCRIPT = b"""#!/bin/sh
@@ -24,6 +25,7 @@ HOST = "elm"
 # Each task of an array with smaller inputs gets all of them.
 MAX_UNDIVIDED_BYTES = 100 * 1024 * 1024
 UNSENT = ".env .envrc id_rsa ignored.txt ignored/data.txt sub/.env sub/server.key sub/ignored.txt"
+ARGUMENT_FORMS = ["{}", "--in={}", "a {} b"]
 GUESS = f"echo '{FIRST_LINE.strip()}'"
 
 
@@ -317,6 +319,174 @@ def renv_links(grid):
     user.run(job, "test -f renv/library/a/DESCRIPTION || exit 1")
 
 
+def list_marked_paths(user):
+    """Returns each marker's absolute path, and its path from the job's folder.
+
+    A public file directly in that folder is no secret, as taxes.txt is for a job from the home directory."""
+    paths = [os.path.normpath(path) for path in user.markers.contents]
+    paths = [path for path in paths if path != f"{user.folder}/taxes.txt"]
+    paths += [f"{user.markers.project}/{name}" for name in PROJECT_LINKS]
+    return paths + [os.path.relpath(path, user.folder) for path in paths]
+
+
+def preview(user, arguments):
+    """Returns the paths that need a yes, and the other named paths that the job won't have."""
+    found = json.loads(user.type(f"infinity run --no-software --dry-run --json {arguments}"))
+    offered = {offer["path"] for offer in found["offers"] if not offer["approved"]}
+    return offered, {os.path.normpath(os.path.join(user.folder, name)) for name in found["unsent"]}
+
+
+def expect_refusal(user, command, text):
+    printed = user.type(f"! {command} 2>&1")
+    assert text in printed, f"{command}: {printed}"
+    return printed
+
+
+def resolve(user, path):
+    path = os.path.normpath(os.path.join(user.folder, path))
+    target = PROJECT_LINKS.get(os.path.relpath(path, user.markers.project))
+    return os.path.join(user.markers.project, target) if target else path
+
+
+def markers_as_arguments(grid):
+    """Each path is offered or reported. A job that names only the reported ones runs without them."""
+    for folder, options in (".", ""), ("sub", "--input .."), (HOME, ""):
+        user = Submitter(grid, folder)
+        paths = list_marked_paths(user)
+        harmless = []
+        for form in ARGUMENT_FORMS:
+            arguments = shlex.join(form.format(path) for path in paths)
+            offered, unsent = preview(user, f"{options} job.sh {arguments}")
+            reported = offered | {resolve(user, path) for path in unsent}
+            expect({resolve(user, path) for path in paths} - reported, set())
+            expect_refusal(user, f"infinity submit {options} job.sh {arguments}", "no terminal")
+            harmless += [form.format(path) for path in paths if resolve(user, path) not in offered]
+        user.run(user.submit(options, f"job.sh {shlex.join(harmless)}"))
+        user.type(f"rm -r {user.markers.project}")
+
+
+def arguments_without_a_question(grid):
+    user = Submitter(grid)
+    secrets = [f"{HOME}/taxes.txt", f"{user.folder}/id_rsa", f"{user.folder}/.envrc"]
+    user.markers.write(f"{user.folder}/sub/public.txt", b"")
+    for path in [*secrets, f"{user.folder}/sub/public.txt"]:
+        for form in ARGUMENT_FORMS:
+            command = f"infinity submit --no-project job.sh {shlex.quote(form.format(path))}"
+            expect_refusal(user, command, f"add --input '{path}'")
+    for path in secrets:
+        spec = json.dumps({"program": f"{user.folder}/job.sh", "working-dir": user.folder, "args": [path]})
+        reply = user.type('curl -sS -H "Authorization: Bearer $(infinity web token)" "$(infinity web address)/api/jobs" '
+                          f"-H 'Content-Type: application/json' -d '{spec}'")
+        assert f"add --input '{path}'" in reply, reply
+    expect(user.type("infinity run -q --no-software --no-project --input .envrc /bin/head -n 1 .envrc"), FIRST_LINE.strip())
+
+
+def other_kinds_of_arguments(grid):
+    user = Submitter(grid)
+    key, taxes = f"{user.folder}/id_rsa", f"{HOME}/taxes.txt"
+    user.markers.write(f"{user.folder}/lines", f"id_rsa\n{taxes}\n".encode())
+    user.markers.write(f"{user.folder}/a.infinity-job",
+                       f"[Infinity Job]\nVersion=1\nProgram=/bin/cat\nWorkingDirectory={user.folder}\nArguments=id_rsa;{taxes};\n".encode())
+    for arguments in (f"-n 1 /bin/true : -n 1 /bin/cat id_rsa {taxes}", "--each-line lines /bin/cat", "a.infinity-job",
+                      f"--array 1 /bin/sh -c 'cat id_rsa {taxes} {{}}'", f"-x A=id_rsa -x B={taxes} ./job.sh",
+                      # A private script would be a sign of umask 077.
+                      f"/bin/sh id_rsa {taxes}"):
+        expect((arguments, preview(user, arguments)[0]), (arguments, {key, taxes}))
+
+
+def arguments_that_appear_later(grid):
+    """A retry and a release read the files again."""
+    user = Submitter(grid)
+    failed = user.type("infinity submit --parsable --no-software /bin/cat ../later.txt")
+    gate = user.type("infinity submit --parsable --no-software --host oak /bin/true")
+    held = user.type(f"infinity submit --parsable --no-software -d afterany:{gate} /bin/cat ../later.txt")
+    user.wait(failed)
+    user.markers.plant(f"{user.folder}/../later.txt")
+    user.type(f"infinity job cancel {gate}")
+    expect_refusal(user, f"infinity job wait {held}", "later.txt")
+    expect_refusal(user, f"infinity job retry {failed}", "later.txt")
+    user.run(user.submit())
+
+
+def arguments_from_a_host(grid):
+    user = Submitter(grid)
+    user.markers.plant(f"{user.folder}/.npmrc")
+    user.markers.plant(f"{user.folder}/../taxes.csv")
+    user.run(user.submit(), "touch 'b id_rsa .npmrc c.in'; echo ../taxes.csv >best.txt")
+    expect_refusal(user, 'for f in *.in; do infinity run ./job.sh "$f" "${f%.in}.out"; done', "no terminal")
+    expect_refusal(user, "infinity run ./job.sh $(cat best.txt)", "no terminal")
+    user.run(user.submit(program="job.sh *.in"))
+
+
+def arguments_permit_no_hidden_output(grid):
+    user = Submitter(grid)
+    user.run(user.submit(program="job.sh .vscode --out=.idea/x"), "mkdir .vscode .idea; touch .vscode/x .idea/x shown")
+    expect(user.type("ls -d shown .vscode .idea 2>&- || true"), "shown")
+
+
+def options_through_links(grid):
+    """The links are from an archive. They are outside the project, so that only the options reach them."""
+    user = Submitter(grid)
+    private = f"{HOME}/{grid.folder.name}/Private"
+    user.markers.plant(f"{private}/a.txt")
+    user.type(f"cp /bin/true {private}/tool; mkdir ../archive; cd ../archive; ln -s ../Private folder;"
+              f"ln -s {private}/a.txt file; ln -s ../Private/tool program")
+    for arguments, name in [("--input ../archive/file /bin/true", "/a.txt"), ("--input ../archive/folder=in /bin/true", ""),
+                            ("--input ../archive/folder/a.txt /bin/true", "/a.txt"),
+                            ("--each '../archive/fi*' /bin/true", "/a.txt"),
+                            ("--each '../archive/folder/*.txt' /bin/true", "/a.txt"),
+                            ("--each-line ../archive/file /bin/true", "/a.txt"), ("/bin/true ../archive/file", "/a.txt"),
+                            ("--no-software ../archive/program", "/tool")]:
+        expect((arguments, grid.list_offers(arguments, f"cd {user.folder}")), (arguments, [private + name]))
+        printed = expect_refusal(user, f"infinity submit {arguments}", "no terminal")
+        assert "To do without" not in printed, printed
+        expect_refusal(user, f"infinity submit --no-project {arguments}", f"'{private}{name}'")
+    expect_refusal(user, "infinity submit --no-project --image ../archive/folder /bin/true", f"'{private}'")
+    user.type(f"seq 3 >{private}/numbers; ln -s ../Private/numbers ../archive")
+    expect_refusal(user, "infinity submit taskadd ../archive/numbers", "linked from")
+    expect_refusal(user, "infinity submit --input . --input key-link=key /bin/true", f"links to '{HOME}/.ssh/id_ed25519'")
+    expect(grid.list_offers("--input ../archive /bin/true", f"cd {user.folder}"),
+           [private])
+    # A private program would be a sign of umask 077. This one is large enough to be sent.
+    user.type("cp job.sh own; yes '#' | head -40000 >>own; chmod 700 own; ln -s own solver")
+    user.run(user.submit(program="./solver"))
+
+
+def software_through_links(grid):
+    """Software is sent with the hidden and private files that an input folder is sent without."""
+    grid.type("mkdir -p p/data p/.own Private archive; cp /bin/true Private/tool; cp /bin/true p/.own/tool; touch p/.infinityignore;"
+              "cd archive; ln -s ../Private outside; ln -s ../p/.own hidden; ln -s ../p/data data")
+    for arguments, name in [("--with ../archive/outside /bin/true", "Private"), ("../archive/outside/tool", "Private"),
+                            ("--with ../archive/hidden/tool /bin/true", "p/.own/tool"),
+                            ("../archive/hidden/tool", "p/.own/tool")]:
+        [offer] = grid.list_offers(arguments, "cd p")
+        assert offer.startswith(f"{grid.folder}/{name}"), (arguments, offer)
+        printed = grid.type(f"cd p; ! infinity submit --no-project {arguments} 2>&1")
+        assert f"links to '{grid.folder}/{name}" in printed, printed
+    printed = grid.type("cd p; ! infinity submit --with ../archive/data /bin/true 2>&1")
+    assert f"links to '{grid.folder}/p/data'" in printed, printed
+
+
+def approved_links(grid):
+    grid.type("mkdir -p p store/data store/tools; cd p; touch .infinityignore; echo 1 >../store/data/a; echo 2 >../store/tools/.b;"
+              "ln -s store/data store/tools ..")
+    command = "cd p; infinity run -q --input ../data --with ../tools /bin/sh -c 'cat ../d?ta/a ../st?re/t??ls/.b'"
+    expect(grid.answer("y", command).count("[y/n]"), 1)
+    expect(grid.type(command), "1\n2\n")
+
+
+def ordinary_links(grid):
+    """None of these leads to anything that the job would not get anyway."""
+    grid.type("mkdir -p disk/p/runs/18 disk/data ~/bin; ln -s disk short; cd disk/p;"
+              "touch .infinityignore runs/18/a ../data/b; ln -s runs/18 latest; python3 -m venv --without-pip .venv;"
+              "cp /bin/true ~/bin/tool-1; ln -sf tool-1 ~/bin/tool")
+    for arguments in ("--input $PWD/../data /bin/cat latest/a", f"--input {grid.folder}/short/data /bin/true",
+                      "--each 'latest/*' /bin/cat", "--each-line latest/a.txt /bin/true", "--input . --input latest=last /bin/true",
+                      ".venv/bin/python -V", "tool", "/bin/sh -c true"):
+        first = "echo 1 >disk/p/runs/18/a.txt; cd short/p; PATH=~/bin:$PATH"
+        expect((arguments, grid.list_offers(arguments, first)), (arguments, []))
+
+
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"ways": [plain_from_project, plain_from_subfolder, plain_from_home, array, workflow,
@@ -324,4 +494,7 @@ if __name__ == "__main__":
                         dependent_from_home, dependent_from_project, dependent_after_conflict],
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
-                           guessed_link_in_retry, other_destination, julia_depots, renv_links]}, n_hosts=2)
+                           guessed_link_in_retry, other_destination, julia_depots, renv_links],
+               "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
+                         arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
+                         options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)

@@ -11,7 +11,6 @@ from array_grid import expect, run_cases
 
 REFUSED = 125
 RUN = "infinity run -q --no-software"
-SUBMIT = "infinity submit --parsable --no-software"
 # Prints the files that a host can read.
 LIST = "grep -Rl 'SECRE[T]' . | cut -c3-"
 
@@ -34,31 +33,6 @@ def write_private(grid, name):
 def expect_message(grid, line, text, status=0):
     printed = grid.type(f"{line} 2>&1", status=status)
     assert text in printed, printed
-
-
-def deleted_argument(grid):
-    """The shell's "*" matches a name with several words, and the file is gone when the job is read again."""
-    make_project(grid)
-    write_private(grid, "id_rsa")
-    grid.write(".npmrc", "SECRET\n")
-    grid.script("job", f"{LIST} >seen; exit 1")
-    as_host(grid, "mkdir out; touch 'out/a .npmrc id_rsa b'")
-    grid.type(f"gate=$({SUBMIT} --host oak /bin/true); first=$({SUBMIT} -d afterany:$gate /bin/sh -c 'rm out/*')\n"
-              f"{SUBMIT} --name second --after $first ./job out/*; infinity job cancel $gate\n"
-              "infinity job wait second-1", status=1)
-    expect(grid.type("ls out; cat seen"), "")
-    grid.type("infinity job retry second-1; infinity job wait second-1", status=1)
-    expect(grid.read("seen"), "")
-    grid.type(f"{SUBMIT} --name own -d afterany:second-1 ./job 'a .npmrc'; infinity job wait own-1", status=1)
-    expect(grid.read("seen"), ".npmrc\n")
-
-
-def argument_with_a_placeholder(grid):
-    make_project(grid)
-    write_private(grid, "id_rsa")
-    grid.script("job", f"{LIST} >seen")
-    as_host(grid, "mkdir out; touch 'out/{} id_rsa'")
-    expect(grid.type(f"{RUN} --array 1-1 ./job out/*; cat seen"), "")
 
 
 def directives_write_no_environment(grid):
@@ -137,7 +111,7 @@ def question_counts_all_software(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    run_cases({"all": [deleted_argument, argument_with_a_placeholder, directives_write_no_environment,
+    run_cases({"all": [directives_write_no_environment,
                        directives_name_no_code, folder_names_in_a_pattern,
                        directives_choose_no_destination, directives_rename_onto_no_file,
                        directives_name_no_general_folder, question_counts_all_software]}, n_hosts=2)

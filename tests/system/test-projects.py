@@ -97,7 +97,7 @@ def inputs_always_add(grid):
     expect(list_sent(grid, "--input .hidden --input x.o cat b", "p"), [".hidden", "a", "b", "c", "x.o"])
     expect(list_sent(grid, "--no-project --input a cat b", "p"), ["a", "b"])
     expect([os.path.basename(path) for path in list_sent(grid, "--input ../outside cat ../other", "p")],
-           ["a", "b", "c", "other", "outside"])
+           ["a", "b", "c", "outside"])
     expect(grid.type("cd p; infinity run --no-project sh -c 'ls >new'; cat new"), "new\n")
 
 
@@ -134,8 +134,9 @@ def other_ways_to_name_a_path(grid):
     expect(grid.list_offers("python3 sim.py", "cd p"), [f"{store}/a", f"{store}/c"])
     expect(grid.list_offers("./vars.sh", "cd p"), [store])
     expect(grid.list_offers("--each-line list cat", "cd p"), [f"{store}/c", f"{store}/many"])
-    expect(grid.list_offers("cat ~/store/d ~/store/set", "cd p"), [f"{store}/c", f"{store}/set"])
-    expect(grid.list_offers("--no-project cat ~/store/set links/c", "cd p"), [])
+    expect(grid.list_offers("cat ~/store/d ~/store/set", "cd p"), [f"{store}/c", f"{store}/d", f"{store}/set"])
+    expect_message(grid, f"cd p; {RUN} --no-project /bin/cat ~/store/set links/c",
+                   f"add --input '{store}/set' --input '{store}/c'", status=125)
 
 
 def links_stay_links(grid):
@@ -144,7 +145,7 @@ def links_stay_links(grid):
     grid.answer("y", f"cd p; {RUN} ./sim")
     expect(grid.type(f"cd p; {RUN} ./sim"), "/home/owner/disk/data\n1\n1\n")
     expect(grid.type(f"cd p; {RUN} --each 'data/*' /bin/cat"), "1\n")
-    expect_message(grid, f"cd p; {RUN} --no-project --each 'data/*' /bin/cat", "links to a path", status=125)
+    expect_message(grid, f"cd p; {RUN} --no-project --each 'data/*' /bin/cat", "links to '/home/owner/disk/data/a'", status=125)
 
 
 def retries_ask_too(grid):

@@ -60,12 +60,12 @@ def private_file_of_a_pattern(grid):
 
 def named_files(grid):
     write_secrets(grid, [*HIDDEN, ".kube/other", ".in7"])
-    expect_sent(grid, "./list .npmrc --key=id_rsa .kube/config .config deploy",
-                ".npmrc id_rsa .kube/config .config/gh/hosts.yml deploy/id_ed25519")
+    expect_offered(grid, "./list .npmrc --key=id_rsa .config", ".npmrc id_rsa .config")
+    expect_message(grid, "infinity run -q ./list .kube/config deploy", "Skipped .kube/, .kube/config, deploy/id_ed25519, which")
     expect_offered(grid, "./list .env", ".env")
     expect_sent(grid, "--input .env ./list", ".env")
     expect_sent(grid, "--each '*.key' ./list", "server.key")
-    expect_sent(grid, "--array 7 ./list .in{}", ".in7")
+    expect_offered(grid, "--array 7 ./list .in{}", ".in7")
     expect_message(grid, "infinity run --each '.env*' ./list", "it is private", status=125)
     grid.write("sim.py", "token = open('.pypirc')  # '.s3cfg'\n")
     grid.script("job", f"""# id_rsa
@@ -91,7 +91,8 @@ def needed_files(grid):
 def strict_umask(grid):
     write_secrets(grid, [".envrc"], ["data"])
     expect_sent(grid, "./list", "data", first="chmod 700 list;")
-    expect_sent(grid, "sh list", "data")
+    expect_offered(grid, "sh list", "list")
+    expect_sent(grid, "sh list", "data", first="chmod 700 .;")
 
 
 def links(grid):
@@ -99,7 +100,7 @@ def links(grid):
     grid.type("cd project; cp ../list .; ln -s ../.kube a; ln -s ../key b; ln -s $PWD/.envrc c; ln -s token d")
     for arguments in "./list", "./list a b c d", "--each '?' ./list":
         expect_offered(grid, arguments, "key project/.envrc project/token", first="cd project")
-    expect_sent(grid, "--no-project --input . ./list a b c d", first="cd project;")
+    expect_sent(grid, "--no-project --input . ./list", first="cd project;")
     grid.answer("y", "cd project; infinity run ./list")
     expect_sent(grid, "./list", "b c d .envrc token", first="cd project;")
 
@@ -121,7 +122,7 @@ printf '#!/bin/sh\\n: .envrc id_rsa\\n%s\\n' "{LIST}" >next.sh"""
     expect_offered(grid, "--each-line lines ./list", "token")
     expect_offered(grid, "--each 'out/i*' ./list {} {/.}", "id_rsa")
     expect_sent(grid, "./list out/* a=*")
-    expect_sent(grid, "--no-project --input . --each-line lines ./list")
+    expect_message(grid, "infinity run --no-project --input . --each-line lines ./list", "/token'", status=125)
 
 
 def directives_send_no_secrets(grid):
@@ -142,7 +143,7 @@ def general_folders(grid):
                          "infinity job wait -q $(infinity submit -q job.sh); cat log").split(),
                ["also", "job.sh", "log", "named"])
     grid.type("echo ': .key dir/a' | tee -a ~/job.sh ~/Downloads/job.sh")
-    expect_offered(grid, "job.sh", "/home/owner/Downloads/.key", first="cd ~/Downloads")
+    expect_offered(grid, "job.sh", "/home/owner/Downloads/.key /home/owner/Downloads/dir/a", first="cd ~/Downloads")
     expect_offered(grid, "job.sh", "/home/owner/.key /home/owner/dir/a", first="cd")
 
 

@@ -170,7 +170,10 @@ def returned_code(grid):
     for command in ("sh run", "./imports", "./job.sh", "python3 helper.py", "perl main.pl", "make", "./solver",
                     "--each-line lines sh -c {}", "./build", "./loads", "next.sh"):
         expect_nothing_private(grid, command)
-        expect_nothing_private(grid, f"--no-project --input . {command}")
+        if command.startswith("--each-line"):
+            expect_refusal(grid, f"--no-project --input . {command}", "/home/owner/private/bin/tool")
+        else:
+            expect_nothing_private(grid, f"--no-project --input . {command}")
         offers = grid.list_offers(command)
         assert offers and all(path.startswith("/home/owner/private") for path in offers), (command, offers)
 

@@ -15,7 +15,6 @@
 #include "grid/submit/stage/inf-held-spec.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-array-result.h"
@@ -154,7 +153,6 @@ check_inputs (InfOp *op, GError **error)
 
   if (inf_job_spec_is_array (request->spec) && request->in)
     return inf_error_set (error, INF_ERROR_INVALID, "an array cannot read standard input");
-  inf_file_arguments_note (request->spec);
   if (inf_held_spec_lists_tasks_later (request->spec))
     {
       /* The plan describes one task. */

@@ -5,7 +5,6 @@
 #include "grid/submit/stage/inf-needs.h"
 #include "grid/submit/stage/inf-script-dir.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-unsent-arguments.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -143,35 +142,20 @@ list_files (const InfInputScan *scan)
   return files;
 }
 
-static gboolean
-is_offered (const InfFileChoice *choice, const char *real)
-{
-  for (guint i = 0; i < choice->offers->len; i++)
-    if (inf_path_is_within (real, ((InfOfferView *)choice->offers->pdata[i])->path))
-      return TRUE;
-  return FALSE;
-}
-
-/* Lists the local files that the arguments name, but that are neither sent nor offered. */
 static char **
-list_unsent (const InfJobSpec *spec, const InfJobFindings *findings, const InfFileChoice *choice)
+list_unsent (const InfJobSpec *spec, const InfFileChoice *choice)
 {
-  const InfSoftware *software = choice->software;
-  g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
-  const char *working_dir = inf_job_spec_get_working_dir (spec);
-  g_auto (GStrv) names = inf_unsent_arguments_list (spec, findings, working_dir);
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
 
-  for (char **name = names; *name; name++)
+  for (guint i = 0; i < MIN (choice->unsent->len, MAX_LISTED); i++)
     {
-      g_autofree char *path = g_canonicalize_filename (*name, working_dir);
-      g_autofree char *real = inf_path_resolve (path);
+      const char *path = choice->unsent->pdata[i];
+      const char *below = inf_path_get_below (path, inf_job_spec_get_working_dir (spec));
+      g_autofree char *name = g_utf8_make_valid (below ?: path, -1);
 
-      if (is_offered (choice, real) || inf_job_spec_sends_path (spec, findings, real))
-        continue;
-      if (!software || !inf_manifest_resolve (software->manifest, path))
-        g_strv_builder_add (unsent, *name);
+      g_strv_builder_add (names, name);
     }
-  return g_strv_builder_end (unsent);
+  return g_strv_builder_end (names);
 }
 
 /* The folder of --chdir may still come with an approval, or from an earlier job. */
@@ -214,8 +198,7 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
   InfSoftware *software = choice->software;
   const InfInputScan *scan = choice->scan;
   g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, findings, scan);
-  g_auto (GStrv) variables = list_variables (spec, software),
-                 unsent = list_unsent (spec, findings, choice);
+  g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, choice);
   g_auto (GStrv) files = list_files (scan), skipped = inf_input_scan_dup_skipped (scan, MAX_LISTED);
   const InfPreviewView view = { .parts = parts,
                                 .variables = variables,

@@ -8,7 +8,6 @@
 #include "grid/submit/stage/inf-offer-rules.h"
 #include "grid/submit/stage/inf-software-search.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -23,8 +22,9 @@
  *   3. the other named paths, unless the software has them;
  *   4. the files in all those inputs, and the targets of their links.
  *
- * A path that needs approval and lacks it is only listed. Who wrote a name never matters, but a
- * path through a link that a job has returned does not count as naming its target. */
+ * A path that needs approval and lacks it is only listed. Who wrote a name or made a link never
+ * matters. Only options and the program name paths, and not through a link of the user's account.
+ */
 
 #define MAX_DETECTIONS 8
 #define MAX_SCRIPTS 256
@@ -41,13 +41,14 @@ typedef struct
   InfJobFindings *findings;
   InfInputNames *names;
   InfApprovals *approvals;
-  InfProvenance *provenance; /* nullable */
-  InfSoftware *software;     /* NULL before detection, or if the job has none */
-  GPtrArray *real_inputs;    /* of the spec's own inputs */
-  GPtrArray *chosen;         /* ends with NULL; findings->chosen_inputs borrows its items */
-  GPtrArray *aliases;        /* the named paths that lead to inputs through links */
+  InfSoftware *software;  /* NULL before detection, or if the job has none */
+  GPtrArray *real_inputs; /* of the spec's own inputs, once their links are checked */
+  GPtrArray *chosen;      /* ends with NULL; findings->chosen_inputs borrows its items */
+  GPtrArray *aliases;     /* the named paths that lead to inputs through links */
   GPtrArray *offers;
   GHashTable *offered; /* the set of their paths */
+  GPtrArray *unsent;   /* see #InfFileChoice */
+  GPtrArray *refused;  /* the real paths of arguments that need a question, if none is possible */
   guint n_scripts;
 } Chooser;
 
@@ -64,6 +65,8 @@ chooser_clear (Chooser *self)
   g_clear_pointer (&self->aliases, g_ptr_array_unref);
   g_clear_pointer (&self->offers, g_ptr_array_unref);
   g_clear_pointer (&self->offered, g_hash_table_unref);
+  g_clear_pointer (&self->unsent, g_ptr_array_unref);
+  g_clear_pointer (&self->refused, g_ptr_array_unref);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Chooser, chooser_clear)
@@ -74,6 +77,7 @@ inf_file_choice_free (InfFileChoice *self)
   inf_record_unref (self->software);
   g_clear_pointer (&self->scan, inf_input_scan_free);
   g_ptr_array_unref (self->offers);
+  g_ptr_array_unref (self->unsent);
   g_free (self->approval_file);
   g_free (self);
 }
@@ -107,19 +111,34 @@ find_root (const Chooser *self, char **roots, const char *real)
 }
 
 static gboolean
+is_in_match (const Chooser *self, const char *path)
+{
+  const char *match = inf_input_names_find_match (self->names, path);
+
+  return match && !inf_input_filter_skips (match, self->names, path);
+}
+
+static gboolean
 is_input (const Chooser *self, const char *real)
 {
   return find_root (self, (char **)self->real_inputs->pdata, real)
          || find_root (self, (char **)self->chosen->pdata, real);
 }
 
-/* A script may name itself. The job always gets its program. */
+/* A script may name itself. The job always gets its programs. */
 static gboolean
 is_program (const Chooser *self, const char *real)
 {
-  g_autofree char *program = realpath (self->spec->program, NULL);
+  for (guint i = 0; i <= self->spec->commands->len; i++)
+    {
+      const char *program = inf_job_spec_get_program (self->spec, i);
+      gboolean is_local = inf_job_spec_is_local_program (self->spec, program);
+      g_autofree char *real_program = is_local ? realpath (program, NULL) : NULL;
 
-  return g_strcmp0 (program, real) == 0;
+      if (g_strcmp0 (real_program, real) == 0)
+        return TRUE;
+    }
+  return FALSE;
 }
 
 /* A folder counts if the job gets any software from it, as with "PATH=~/tools/bin". */
@@ -167,11 +186,16 @@ is_in_search_path (char **env, const char *path)
 }
 
 static gboolean
-is_searched (const Chooser *self, const InfMention *mention)
+is_searched (const Chooser *self, const char *path)
 {
-  return mention->naming != INF_NAMED_BY_LINK
-         && (is_in_search_path (self->spec->software_env, mention->path)
-             || is_in_search_path (self->spec->tool_env, mention->path));
+  return is_in_search_path (self->spec->software_env, path)
+         || is_in_search_path (self->spec->tool_env, path);
+}
+
+static InfOfferKind
+get_offer_kind (const InfMention *mention)
+{
+  return mention->naming < INF_NAMED_IN_SCRIPT ? INF_OFFER_LINKED : INF_OFFER_NAMED;
 }
 
 /* Returns: (nullable): the approved path that covers @real. It is listed among the offers */
@@ -181,19 +205,17 @@ find_approval (Chooser *self, const InfMention *mention, const char *real)
   const char *approved = find_root (self, self->approvals->inputs, real);
 
   if (approved)
-    add_offer (self, approved,
-               mention->naming == INF_NAMED_BY_LINK ? INF_OFFER_LINKED : INF_OFFER_NAMED,
-               mention->source, TRUE);
+    add_offer (self, approved, get_offer_kind (mention), mention->source, TRUE);
   return approved;
 }
 
 static void
 offer (Chooser *self, const InfMention *mention, const char *real)
 {
-  if (mention->naming == INF_NAMED_BY_LINK)
-    add_offer (self, real, INF_OFFER_LINKED, mention->source, FALSE);
-  else if (!may_become_software (self, real))
-    add_offer (self, real, INF_OFFER_NAMED, mention->source, FALSE);
+  InfOfferKind kind = get_offer_kind (mention);
+
+  if (kind == INF_OFFER_LINKED || !may_become_software (self, real))
+    add_offer (self, real, kind, mention->source, FALSE);
 }
 
 /* Chooses or offers @real, which is not among the inputs.
@@ -204,19 +226,26 @@ static gboolean
 decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_final)
 {
   const InfJobSpec *spec = self->spec;
+  gboolean is_search_dir
+      = mention->naming != INF_NAMED_BY_LINK && is_searched (self, mention->path);
 
-  if (is_searched (self, mention)
-      || !inf_mention_may_be_offered (mention, real, spec, self->findings))
-    return FALSE;
-  gboolean is_nearby = inf_path_is_within (real, inf_job_spec_get_working_dir (spec));
+  if (is_search_dir || !inf_mention_may_be_offered (mention, real, spec, self->findings))
+    {
+      if (is_final && inf_mention_is_missed (mention, real, spec, self->findings))
+        g_ptr_array_add (self->unsent, g_strdup (mention->path));
+      return FALSE;
+    }
   if (inf_mention_is_sent_unasked (mention, real, spec, self->names))
     {
-      if (is_final || is_nearby)
-        choose (self, real);
-      return is_final || is_nearby;
+      choose (self, real);
+      return TRUE;
     }
   if (!inf_job_spec_may_ask (spec))
-    return FALSE;
+    {
+      if (is_final && mention->naming >= INF_NAMED_IN_ARGUMENT)
+        g_ptr_array_add (self->refused, g_strdup (real));
+      return FALSE;
+    }
 
   const char *approved = find_approval (self, mention, real);
   if (approved)
@@ -229,14 +258,13 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
 static void
 consider (Chooser *self, const InfMention *mention, gboolean is_final)
 {
+  const char *match = inf_input_names_find_match (self->names, mention->path);
   g_autofree char *real = realpath (mention->path, NULL);
 
-  /* The scan adds an array's matches. */
-  if (!real
-      || (self->spec->each && mention->naming == INF_NAMED_IN_LIST
-          && inf_input_names_lookup (self->names, mention->path) == INF_NAMED_AS_ARGUMENT))
+  /* The scan adds an array's matches, and checks their links. */
+  if (!real || (mention->source && g_strcmp0 (match, mention->path) == 0))
     return;
-  if (!is_input (self, real))
+  if (!is_in_match (self, mention->path) && !is_input (self, real))
     {
       if (is_program (self, real) || is_software (self, mention, real)
           || !decide (self, mention, real, is_final))
@@ -295,26 +323,42 @@ find_software (Chooser *self, InfSoftwareFinder *finder, const char *const *adde
   return TRUE;
 }
 
+typedef enum
+{
+  TARGET_APPROVED,
+  TARGET_OFFERED,
+  TARGET_REFUSED, /* no question is possible */
+} TargetVerdict;
+
+/* Decides about @real, which is not sent anyway, and which an option names through @link. */
+static TargetVerdict
+offer_target (Chooser *self, const char *link, const char *real)
+{
+  const InfMention mention = { (char *)real, INF_NAMED_BY_OPTION_LINK, (char *)link };
+
+  if (!inf_job_spec_may_ask (self->spec)
+      || !inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
+    return TARGET_REFUSED;
+  if (find_approval (self, &mention, real))
+    return TARGET_APPROVED;
+  offer (self, &mention, real);
+  return TARGET_OFFERED;
+}
+
 /* See #InfLinkFunc. */
 static gboolean
-decide_link (const char *link, const char *real, InfLinkUse use, gpointer user_data)
+decide_link (const char *path, const char *real, InfLinkUse use, gpointer user_data)
 {
   Chooser *self = user_data;
-  const InfMention mention = { (char *)real, INF_NAMED_BY_LINK, (char *)link };
+  const InfMention mention = { (char *)real, INF_NAMED_BY_LINK, (char *)path };
 
-  if (use == INF_LINK_COPIED && inf_input_names_is_direct (self->names, link))
-    return TRUE;
-  if (is_input (self, real) || is_program (self, real) || is_software (self, &mention, real))
+  if (is_input (self, real) || is_in_match (self, real) || is_program (self, real)
+      || is_software (self, &mention, real))
     return TRUE;
   if (use == INF_LINK_KEPT)
     return decide (self, &mention, real, TRUE);
-  if (!inf_job_spec_may_ask (self->spec)
-      || !inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
-    return FALSE;
-  if (find_approval (self, &mention, real))
-    return TRUE;
-  offer (self, &mention, real);
-  return FALSE;
+  g_autofree char *link = inf_input_names_find_own_link (self->names, path);
+  return !link || offer_target (self, link, real) == TARGET_APPROVED;
 }
 
 static void
@@ -433,158 +477,147 @@ check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
   return TRUE;
 }
 
-/* Returns: whether @real is outside the folder of @link, or that folder would be sent without it */
-static gboolean
-leaves_its_folder (const Chooser *self, const char *link, const char *real)
-{
-  g_autofree char *folder = g_path_get_dirname (link);
-  g_autofree char *real_folder = inf_path_resolve (folder);
-
-  return !find_root (self, (char *[]){ real_folder, NULL }, real) && !inf_path_is_in_system (real);
-}
-
-/* Any relative link counts, because the job of another node may have returned it.
- *
- * Returns: whether @path or a parent of it is a relative link that leaves_its_folder() */
-static gboolean
-leaves_by_relative_link (const Chooser *self, const char *path)
-{
-  g_autofree char *link = g_strdup (path);
-
-  while (!inf_input_names_leads_to_own_folder (self->names, link))
-    {
-      g_autofree char *target = g_file_read_link (link, NULL);
-      g_autofree char *real = inf_path_resolve (link);
-
-      if (target && !g_path_is_absolute (target) && leaves_its_folder (self, link, real))
-        return TRUE;
-      inf_set_string (&link, g_path_get_dirname (link));
-    }
-  return FALSE;
-}
-
-/* Returns: whether @path leads through a returned link, and leaves that link's folder. An unedited
- *   output file is no secret, so it does not count */
-static gboolean
-leaves_by_returned_link (const Chooser *self, const char *path)
-{
-  g_autofree char *link = inf_input_names_find_returned_link (self->names, path);
-  g_autofree char *real = inf_path_resolve (path);
-
-  if (!link || !leaves_its_folder (self, link, real))
-    return FALSE;
-  return g_file_test (real, G_FILE_TEST_IS_DIR)
-         || !inf_provenance_is_delivered (self->provenance, real);
-}
-
-static gboolean
-has_leaving_link (const Chooser *self, const char *path)
-{
-  return leaves_by_relative_link (self, path) || leaves_by_returned_link (self, path);
-}
-
-/* Returns: whether an input without such a link has @real */
-static gboolean
-is_direct_input (const Chooser *self, const char *real)
-{
-  for (guint i = 0; i < self->spec->inputs->len; i++)
-    {
-      const InfJobInput *input = self->spec->inputs->pdata[i];
-      char *roots[] = { self->real_inputs->pdata[i], NULL };
-
-      if (find_root (self, roots, real) && !has_leaving_link (self, input->path))
-        return TRUE;
-    }
-  return FALSE;
-}
-
 static gboolean
 refuse_link (const char *path, const char *real, const char *option, GError **error)
 {
+  g_autofree char *shown_path = g_filename_display_name (path);
   g_autofree char *shown = g_filename_display_name (real);
 
   return inf_error_set (error, INF_ERROR_INVALID,
-                        "'%s' links to '%s'; if you expect that, add that path with %s too", path,
-                        shown, option);
+                        "'%s' links to '%s'; if you expect that, name that path with %s",
+                        shown_path, shown, option);
 }
 
-/* A host can return a link through which @path leads to a private file, at once or after the user
- * has moved something. A missing path is reported when it is read. */
+/* Offers the target if the input @path leads through a link. A missing path is reported when it is
+ * read. */
 static gboolean
-check_link (const Chooser *self, const char *path, const char *option, GError **error)
+check_input_link (Chooser *self, const char *path, const char *option, GError **error)
 {
-  g_autofree char *real = realpath (path, NULL);
+  g_autofree char *link = inf_input_names_find_own_link (self->names, path);
+  g_autofree char *real = link ? realpath (path, NULL) : NULL;
 
-  if (!real || !has_leaving_link (self, path) || is_direct_input (self, real)
-      || g_strv_contains ((const char *const *)self->spec->with, real))
+  if (!real || inf_path_is_in_system (real) || is_input (self, real))
     return TRUE;
-  return refuse_link (path, real, option, error);
+  if (offer_target (self, link, real) == TARGET_REFUSED)
+    return refuse_link (path, real, option, error);
+  return TRUE;
 }
 
-/* Installed programs are often links to other folders, so only a private file is refused. */
+/* Checks the links on the way to the inputs and the image. The scan checks those of an array. */
 static gboolean
-check_program_link (const Chooser *self, const char *program, GError **error)
+check_input_links (Chooser *self, GError **error)
 {
-  struct stat info;
+  const InfJobSpec *spec = self->spec;
 
-  if (!inf_job_spec_is_local_program (self->spec, program) || stat (program, &info) != 0)
-    return TRUE;
-  if (!inf_input_names_has_secret_mode (self->names, &info)
-      || !leaves_by_returned_link (self, program))
-    return TRUE;
-  return check_link (self, program, "--input", error);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (inf_input_names_is_direct (self->names, input->path))
+        continue;
+      if (!check_input_link (self, input->path, "--input", error))
+        return FALSE;
+      g_ptr_array_add (self->real_inputs, inf_path_resolve (input->path));
+    }
+  return !spec->image || check_input_link (self, spec->image, "--image", error);
 }
 
+/* The folders of the home directory are unrelated to a job that starts there. */
 static gboolean
 is_in_job_folders (const Chooser *self, const char *real)
 {
-  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (self->spec));
+  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_working_dir (self->spec));
+  g_autofree char *home = inf_path_resolve (self->spec->home_dir ?: g_get_home_dir ());
+  const char *below = inf_path_get_below (real, dir);
 
-  for (guint i = 0; i < self->real_inputs->len; i++)
-    if (inf_path_is_within (real, self->real_inputs->pdata[i]))
+  for (char **input = (char **)self->real_inputs->pdata; *input; input++)
+    if (inf_path_is_within (real, *input))
       return TRUE;
-  return inf_path_is_within (real, project);
-}
-
-/* Software is sent with its hidden and ignored files, so a link that stays in its folder matters
- * too. Among the inputs, it may also be from another node's job. */
-static gboolean
-check_software_link (const Chooser *self, char *path, GError **error)
-{
-  g_autofree char *real = inf_path_resolve (path);
-  g_autofree char *parent = g_path_get_dirname (path);
-  g_autofree char *real_parent = inf_path_resolve (parent);
-  gboolean is_among_inputs
-      = is_in_job_folders (self, real) && is_in_job_folders (self, real_parent);
-  g_autofree char *returned = inf_input_names_find_returned_link (self->names, path);
-  gboolean may_be_output
-      = returned || (is_among_inputs && !inf_input_names_is_direct (self->names, path));
-
-  if (!check_link (self, path, "--with", error))
-    return FALSE;
-  if (!may_be_output || !g_file_test (real, G_FILE_TEST_IS_DIR)
-      || g_strv_contains ((const char *const *)self->spec->with, real))
+  if (inf_job_spec_sends_path (self->spec, self->findings, real))
     return TRUE;
-  return refuse_link (path, real, "--with", error);
+  if (below && inf_path_is_within (home, dir))
+    return !strchr (below, '/') && !g_file_test (real, G_FILE_TEST_IS_DIR);
+  return below != NULL;
 }
 
+/* Returns: whether @real is in the job's folders, but not in a venv or conda environment there */
 static gboolean
-check_links (const Chooser *self, GError **error)
+is_job_file (const Chooser *self, const char *real)
 {
-  for (guint i = 0; i < self->spec->inputs->len; i++)
-    {
-      const InfJobInput *input = self->spec->inputs->pdata[i];
+  g_autofree char *dir = g_strdup (real);
 
-      if (!check_link (self, input->path, "--input", error))
+  if (!is_in_job_folders (self, real))
+    return FALSE;
+  while (!inf_path_is_within (inf_job_spec_get_working_dir (self->spec), dir)
+         && is_in_job_folders (self, dir))
+    {
+      if (inf_dir_has_entry (dir, "pyvenv.cfg") || inf_dir_has_entry (dir, "conda-meta"))
+        return FALSE;
+      inf_set_string (&dir, g_path_get_dirname (dir));
+    }
+  return TRUE;
+}
+
+/* Checks the links from the programs and --with to the job's own files. Detection checks the
+ * others, if it runs. */
+static gboolean
+check_software_links (Chooser *self, GError **error)
+{
+  const InfJobSpec *spec = self->spec;
+  gboolean is_detected = self->software && !spec->image;
+
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      const char *program = inf_job_spec_get_program (spec, i);
+
+      if (!inf_job_spec_is_local_program (spec, program))
+        continue;
+      g_autofree char *real = inf_path_resolve (program);
+      if (is_detected && !is_job_file (self, real))
+        continue;
+      if (!check_input_link (self, program, "--input", error))
         return FALSE;
     }
-  for (guint i = 0; i <= self->spec->commands->len; i++)
-    if (!check_program_link (self, inf_job_spec_get_program (self->spec, i), error))
-      return FALSE;
-  for (char **path = self->spec->with; *path; path++)
-    if (g_path_is_absolute (*path) && !check_software_link (self, *path, error))
-      return FALSE;
+  for (char **path = spec->with; *path; path++)
+    {
+      if (!g_path_is_absolute (*path) || inf_input_names_is_direct (self->names, *path))
+        continue;
+      g_autofree char *real = inf_path_resolve (*path);
+      if (!is_job_file (self, real) || g_strv_contains ((const char *const *)spec->with, real))
+        continue;
+      /* As software, a folder is sent with the files that it lacks as an input. */
+      if (g_file_test (real, G_FILE_TEST_IS_DIR))
+        return refuse_link (*path, real, "--with", error);
+      if (!check_input_link (self, *path, "--with", error))
+        return FALSE;
+    }
   return TRUE;
+}
+
+static gboolean
+refuse_arguments (const Chooser *self, GError **error)
+{
+  g_autoptr (GString) options = g_string_new (NULL);
+  g_autoptr (GHashTable) listed = g_hash_table_new (g_str_hash, g_str_equal);
+  guint n = 0;
+
+  for (guint i = 0; i < self->refused->len; i++)
+    {
+      char *real = self->refused->pdata[i];
+      g_autofree char *quoted = g_shell_quote (real);
+
+      if (!g_hash_table_add (listed, real))
+        continue;
+      if (n < MAX_NAMED_IN_ERROR)
+        g_string_append_printf (options, " %s %s",
+                                may_become_software (self, real) ? "--with" : "--input", quoted);
+      n++;
+    }
+  if (n > MAX_NAMED_IN_ERROR)
+    g_string_append_printf (options, ", and %u more", n - MAX_NAMED_IN_ERROR);
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "the arguments name %s that the job would not get; if you expect %s, add%s",
+                        n > 1 ? "paths" : "a path", n > 1 ? "them" : "it", options->str);
 }
 
 static void
@@ -594,22 +627,27 @@ chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
   self->spec = spec;
   self->findings = findings;
   self->approvals = inf_approvals_load (context->state_dir, inf_job_spec_get_project_dir (spec));
-  self->provenance = context->results ? inf_results_get_provenance (context->results) : NULL;
   self->real_inputs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->chosen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->aliases = g_ptr_array_new_with_free_func (g_free);
   self->offers = inf_record_list_new ();
   self->offered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->unsent = g_ptr_array_new_with_free_func (g_free);
+  self->refused = g_ptr_array_new_with_free_func (g_free);
 
-  for (guint i = 0; i < spec->inputs->len; i++)
-    g_ptr_array_add (self->real_inputs,
-                     inf_path_resolve (((InfJobInput *)spec->inputs->pdata[i])->path));
   g_strfreev (findings->chosen_inputs);
   findings->chosen_inputs = (char **)self->chosen->pdata;
   inf_set_strv (&findings->chosen_software, inf_job_spec_may_ask (spec)
                                                 ? g_strdupv (self->approvals->software)
                                                 : g_new0 (char *, 1));
-  self->names = inf_input_names_new (spec, findings, self->provenance, task_values);
+  self->names = inf_input_names_new (spec, findings, task_values);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (inf_input_names_is_direct (self->names, input->path))
+        g_ptr_array_add (self->real_inputs, inf_path_resolve (input->path));
+    }
 }
 
 static gboolean
@@ -633,6 +671,7 @@ describe_scan (Chooser *self, GPtrArray *task_values)
     .aliases = self->aliases,
     .decide_link = decide_link,
     .user_data = self,
+    .unsent = self->unsent,
   };
 }
 
@@ -645,7 +684,8 @@ describe_scan (Chooser *self, GPtrArray *task_values)
  * @added: (nullable): the items of #InfJob.added
  * @copy: (nullable): reports the progress of hashing, and can cancel it
  * @error: from inf_job_software_find() or inf_input_scan_run(); #INF_ERROR_INVALID if another
- *   folder has taken the name of the project of an earlier call, or an input links elsewhere
+ *   folder has taken the name of the project of an earlier call, or if a link or an argument needs
+ *   a question that is not possible
  *
  * Applies the rules of "What a job gets" in docs/concepts/jobs.md. Nothing may be sent until
  * inf_file_choice_commit() has succeeded. Blocks.
@@ -667,14 +707,21 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
   else if (!list_task_values (spec, &task_values, error))
     return NULL;
   chooser_init (&self, spec, findings, context, task_values);
-  if (!check_links (&self, error))
-    return NULL;
   offer_project (&self);
+  if (!check_input_links (&self, error))
+    return NULL;
   consider_mentions (&self, FALSE);
   if (!inf_job_spec_uses_host_software (spec)
       && !find_software (&self, context->software_finder, added, copy, error))
     return NULL;
   consider_mentions (&self, TRUE);
+  if (!check_software_links (&self, error))
+    return NULL;
+  if (self.refused->len > 0)
+    {
+      refuse_arguments (&self, error);
+      return NULL;
+    }
 
   InfScanRequest request = describe_scan (&self, task_values);
   request.has_old_matches = old_matches != NULL;
@@ -697,6 +744,7 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
   choice->software = g_steal_pointer (&self.software);
   choice->scan = g_steal_pointer (&scan);
   choice->offers = g_steal_pointer (&self.offers);
+  choice->unsent = g_steal_pointer (&self.unsent);
   choice->approval_file = g_strdup (self.approvals->file);
   choice->ignores_number = inf_input_names_ignore_number (self.names);
   return choice;
@@ -777,10 +825,11 @@ inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
   if (count_unapproved (self->offers) > 0)
     return refuse_unapproved (self->offers, error);
   if (self->scan->refused_match)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "cannot send '%s', because it links to a path that is not sent; leave "
-                          "it out, or name the link's target with --input",
-                          self->scan->refused_match);
+    {
+      g_autofree char *real = inf_path_resolve (self->scan->refused_match);
+
+      return refuse_link (self->scan->refused_match, real, "--input", error);
+    }
   if (!spec->working_dir || !inf_job_spec_has_input (spec, project))
     return TRUE;
   return inf_approvals_mark_sent (context->state_dir, project, error);
@@ -816,6 +865,8 @@ inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
   if (!list_task_values (spec, &task_values, error))
     return FALSE;
   chooser_init (&self, spec, findings, context, task_values);
+  if (!check_input_links (&self, error))
+    return FALSE;
   consider_mentions (&self, TRUE);
 
   const InfScanRequest request = describe_scan (&self, task_values);

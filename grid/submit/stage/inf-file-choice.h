@@ -9,6 +9,8 @@
  * @software: (nullable): the job's software environment
  * @scan: its inputs
  * @offers: (element-type InfOfferView): the paths that need the user's approval, with or without it
+ * @unsent: (element-type filename): the paths that arguments name, but that are neither sent nor
+ *   offered
  * @approval_file: as in #InfApprovals
  * @ignores_number: see inf_input_names_ignore_number()
  *
@@ -19,6 +21,7 @@ typedef struct
   InfSoftware *software;
   InfInputScan *scan;
   GPtrArray *offers;
+  GPtrArray *unsent;
   char *approval_file;
   gboolean ignores_number;
 } InfFileChoice;

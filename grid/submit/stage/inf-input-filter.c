@@ -170,24 +170,22 @@ match_levels (const InfInputFilter *filter, const char *path, gboolean is_real,
   return match;
 }
 
-/* Returns whether @path is hidden, in a hidden folder or only for its owner, and the command line
- * does not name it. The input directory and its parents don't count. */
+/* Returns whether @path is hidden, in a hidden folder or only for its owner, and the user has not
+ * selected it. The input directory and its parents don't count. */
 static gboolean
 is_secret (const InfInputFilter *filter, const char *path, const struct stat *info)
 {
   if (!strstr (path, "/.") && !inf_input_names_has_secret_mode (filter->names, info))
     return FALSE;
-  g_autofree char *part = g_strdup (path), *parent = g_path_get_dirname (path);
-  gboolean has_secret_mode
-      = inf_input_names_has_secret_mode (filter->names, info)
-        && inf_input_names_lookup (filter->names, parent) != INF_NAMED_AS_ARGUMENT;
+  g_autofree char *part = g_strdup (path);
+  gboolean has_secret_mode = inf_input_names_has_secret_mode (filter->names, info);
   gboolean is_hidden = FALSE;
 
   for (; *part && !inf_path_is_within (filter->root, part); *strrchr (part, '/') = '\0')
     {
       const char *name = strrchr (part, '/') + 1;
 
-      if (inf_input_names_lookup (filter->names, part) >= INF_NAMED_IN_TEXT)
+      if (inf_input_names_is_selected (filter->names, part))
         break;
       if (*name == '.'
           && (inf_tools_match (INF_TOOL_NEEDED, name) || inf_file_name_is_metadata (name)))
@@ -197,8 +195,7 @@ is_secret (const InfInputFilter *filter, const char *path, const struct stat *in
                                    S_ISDIR (info->st_mode) || !g_str_equal (part, path))
                      != INF_IGNORE_INCLUDED;
     }
-  return (is_hidden || has_secret_mode)
-         && inf_input_names_lookup (filter->names, path) == INF_NAMED_NOWHERE;
+  return (is_hidden || has_secret_mode) && !inf_input_names_leads_to_selected (filter->names, path);
 }
 
 static gboolean

@@ -2,8 +2,8 @@
 
 #include "common/inf-symlink.h"
 #include "grid/detect/inf-script-scan.h"
+#include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -11,6 +11,7 @@
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
+#include <unistd.h>
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
@@ -21,14 +22,14 @@ struct _InfInputNames
 {
   const InfJobSpec *spec;
   const InfJobFindings *findings;
-  InfProvenance *provenance; /* nullable */
-  GHashTable *paths;         /* a path on the command line, or a parent → InfNaming */
-  GPtrArray *mentions;       /* InfMention */
-  GHashTable *mentioned;     /* a path among those, or a parent → its highest InfNaming */
-  GHashTable *linked;        /* the real paths of the folders that arguments name through links */
-  GHashTable *scripts;       /* the paths that were read */
-  gboolean ignores_modes;    /* the user's files are all owner-only, as with umask 077 */
-  gboolean ignores_number;   /* of an array's tasks, as far as the texts read so far show */
+  GHashTable *selected; /* a path that the user or the shell selects → TRUE; a parent → FALSE */
+  GHashTable *matches;  /* the paths that an array's pattern matches */
+  GHashTable *own_ways; /* the links through which the user's shell reaches its own folders */
+  GPtrArray *mentions;  /* InfMention */
+  GHashTable *mentioned;   /* a path among those, or a parent → its highest InfNaming */
+  GHashTable *scripts;     /* the paths that were read */
+  gboolean ignores_modes;  /* the user's files are all owner-only, as with umask 077 */
+  gboolean ignores_number; /* of an array's tasks, as far as the texts read so far show */
 };
 
 static void
@@ -44,19 +45,44 @@ mention_free (gpointer data)
 void
 inf_input_names_free (InfInputNames *self)
 {
-  g_hash_table_unref (self->paths);
+  g_hash_table_unref (self->selected);
+  g_hash_table_unref (self->matches);
+  g_hash_table_unref (self->own_ways);
   g_ptr_array_unref (self->mentions);
   g_hash_table_unref (self->mentioned);
-  g_hash_table_unref (self->linked);
   g_hash_table_unref (self->scripts);
   g_free (self);
 }
 
-/* Returns: how the command line names @path */
-InfNaming
-inf_input_names_lookup (const InfInputNames *self, const char *path)
+/* Returns: whether @path is a program, a match of --each or in a search path, and so is sent even
+ *   if it is hidden */
+gboolean
+inf_input_names_is_selected (const InfInputNames *self, const char *path)
 {
-  return GPOINTER_TO_UINT (g_hash_table_lookup (self->paths, path));
+  return GPOINTER_TO_INT (g_hash_table_lookup (self->selected, path));
+}
+
+/* Returns: whether inf_input_names_is_selected() for @path, or for a path in it */
+gboolean
+inf_input_names_leads_to_selected (const InfInputNames *self, const char *path)
+{
+  return g_hash_table_contains (self->selected, path);
+}
+
+/* Returns: (transfer none) (nullable): the match of --each that is or contains @path */
+const char *
+inf_input_names_find_match (const InfInputNames *self, const char *path)
+{
+  g_autofree char *part = g_strdup (path);
+
+  for (; *part; *strrchr (part, '/') = '\0')
+    {
+      const char *match = g_hash_table_lookup (self->matches, part);
+
+      if (match)
+        return match;
+    }
+  return NULL;
 }
 
 /* Returns: (transfer none) (element-type InfMention): a list that only grows */
@@ -83,8 +109,7 @@ inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *p
   /* Scripts say "." and ".." for many reasons. */
   if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), folder))
     return FALSE;
-  g_autofree char *real = inf_path_resolve (folder);
-  gboolean is_named = naming != INF_NAMED_NOWHERE || g_hash_table_contains (self->linked, real);
+  gboolean is_named = naming != INF_NAMED_NOWHERE || g_hash_table_contains (self->matches, folder);
   return is_named && strrchr (path, '/')[1] != '.';
 }
 
@@ -121,19 +146,10 @@ inf_input_names_is_record (const InfInputNames *self, const char *path, gboolean
   return inf_workflow_file_classify (job_path) == kind;
 }
 
-/* The user's shell reaches the job's folder and the home directory, whatever links lead there. */
-gboolean
-inf_input_names_leads_to_own_folder (const InfInputNames *self, const char *path)
-{
-  return inf_path_is_within (inf_job_spec_get_working_dir (self->spec), path)
-         || inf_path_is_within (self->spec->home_dir ?: g_get_home_dir (), path);
-}
-
 typedef struct
 {
-  const InfInputNames *names;
-  char *target;   /* of the last link that was read */
-  char *returned; /* the first link from a job, or NULL */
+  GPtrArray *links;
+  char *target; /* of the last link that was read */
 } LinkSearch;
 
 /* See #InfReadLinkFunc. */
@@ -141,69 +157,92 @@ static const char *
 read_link (const char *path, gboolean is_parent, gpointer user_data)
 {
   LinkSearch *search = user_data;
-  const InfInputNames *names = search->names;
+  struct stat info;
 
+  if (lstat (path, &info) != 0 || !S_ISLNK (info.st_mode))
+    return NULL;
+  if (info.st_uid == geteuid ())
+    g_ptr_array_add (search->links, g_strdup (path));
   inf_set_string (&search->target, g_file_read_link (path, NULL));
-  if (search->target && !search->returned && !inf_input_names_leads_to_own_folder (names, path)
-      && inf_provenance_has_link (names->provenance, search->target))
-    search->returned = g_strdup (path);
   return search->target;
 }
 
-/* Returns: (transfer full) (nullable): the first link on the way to the absolute @path that a job
- *   has returned. Its parents are no links */
-char *
-inf_input_names_find_returned_link (const InfInputNames *self, const char *path)
+/* Returns: (transfer full): the links of the user's account on the way to the absolute @path */
+static GPtrArray *
+list_own_links (const char *path)
 {
-  LinkSearch search = { .names = self };
+  LinkSearch search = { .links = g_ptr_array_new_with_free_func (g_free) };
 
   g_free (inf_symlink_resolve (path, read_link, &search, NULL));
   g_free (search.target);
-  return search.returned;
+  return search.links;
 }
 
-/* Returns: whether @path leads through no link that a host could have made or matched */
+/**
+ * inf_input_names_find_own_link:
+ * @path: an absolute path
+ *
+ * A link of the user's account may be from an archive or a repository, so the user need not know
+ * where it leads. Those to the working, home and temporary directories don't count.
+ *
+ * Returns: (transfer full) (nullable): the first such link on the way to @path. Its parents are no
+ *   links
+ */
+char *
+inf_input_names_find_own_link (const InfInputNames *self, const char *path)
+{
+  g_autoptr (GPtrArray) links = list_own_links (path);
+
+  for (guint i = 0; i < links->len; i++)
+    if (!g_hash_table_contains (self->own_ways, links->pdata[i]))
+      return g_strdup (links->pdata[i]);
+  return NULL;
+}
+
+/* Returns: whether inf_input_names_find_own_link() finds none */
 gboolean
 inf_input_names_is_direct (const InfInputNames *self, const char *path)
 {
-  g_autofree char *returned = inf_input_names_find_returned_link (self, path);
-  g_autofree char *part = g_strdup (path);
+  g_autofree char *link = inf_input_names_find_own_link (self, path);
 
-  if (returned || g_file_test (path, G_FILE_TEST_IS_SYMLINK))
-    return FALSE;
-  while (!g_str_equal (part, "/"))
-    {
-      g_autofree char *parent = g_path_get_dirname (part);
-
-      if (g_file_test (part, G_FILE_TEST_IS_SYMLINK))
-        {
-          g_autofree char *real_parent = inf_path_resolve (parent);
-
-          if (inf_path_is_within (real_parent, inf_job_spec_get_project_dir (self->spec))
-              || inf_job_spec_sends_path (self->spec, self->findings, real_parent))
-            return FALSE;
-        }
-      inf_set_string (&part, g_steal_pointer (&parent));
-    }
-  return TRUE;
+  return link == NULL;
 }
 
-/* Raises the entry of @path in @table to @naming, and those of its parents to @parent_naming. */
 static void
-raise_naming (GHashTable *table, const char *path, InfNaming naming, InfNaming parent_naming)
+add_own_way (InfInputNames *self, const char *dir)
+{
+  g_autoptr (GPtrArray) links = list_own_links (dir);
+
+  for (guint i = 0; i < links->len; i++)
+    g_hash_table_add (self->own_ways, g_strdup (links->pdata[i]));
+}
+
+static void
+add_own_ways (InfInputNames *self)
+{
+  const InfJobSpec *spec = self->spec;
+  const char *shell_dir = g_environ_getenv (spec->env, "PWD");
+  g_autofree char *real_shell_dir = shell_dir ? inf_path_resolve (shell_dir) : NULL;
+  gboolean is_from_script = g_strv_contains ((const char *const *)spec->script_variables, "PWD");
+
+  add_own_way (self, inf_job_spec_get_working_dir (spec));
+  add_own_way (self, spec->home_dir ?: g_get_home_dir ());
+  /* Uploads and the saved copies of job scripts are there. */
+  add_own_way (self, g_get_tmp_dir ());
+  if (shell_dir && !is_from_script && g_strcmp0 (real_shell_dir, spec->working_dir) == 0)
+    add_own_way (self, shell_dir);
+}
+
+/* Sets the entry of @path in @table to @value, and adds its parents with the value 0. */
+static void
+insert_with_parents (GHashTable *table, const char *path, guint value)
 {
   g_autofree char *part = g_strdup (path);
 
-  while (*part)
-    {
-      gpointer old;
-
-      if (!g_hash_table_lookup_extended (table, part, NULL, &old)
-          || naming > GPOINTER_TO_UINT (old))
-        g_hash_table_insert (table, g_strdup (part), GUINT_TO_POINTER (naming));
-      *strrchr (part, '/') = '\0';
-      naming = parent_naming;
-    }
+  g_hash_table_insert (table, g_strdup (path), GUINT_TO_POINTER (value));
+  for (; *part; *strrchr (part, '/') = '\0')
+    if (!g_hash_table_contains (table, part))
+      g_hash_table_insert (table, g_strdup (part), NULL);
 }
 
 /* Adds the canonical local @path, unless it is missing. */
@@ -218,7 +257,7 @@ inf_input_names_mention (InfInputNames *self, const char *path, InfNaming naming
   InfMention *mention = g_new (InfMention, 1);
   *mention = (InfMention){ g_strdup (path), naming, g_strdup (source) };
   g_ptr_array_add (self->mentions, mention);
-  raise_naming (self->mentioned, path, naming, INF_NAMED_NOWHERE);
+  insert_with_parents (self->mentioned, path, naming);
 }
 
 /* Returns: (transfer full) (nullable): the local path of what the job calls @name */
@@ -233,21 +272,15 @@ locate (const InfInputNames *self, const char *name)
   return g_canonicalize_filename (name, spec->working_dir);
 }
 
-/* A folder that is an argument is sent with its private files, unless it is "." or "..", or a host
- * may have linked to it. */
+/* Exempts what the job calls @name from the filter of hidden files, unless it is "." or "..". */
 static void
-add_exception (InfInputNames *self, const char *path, InfNaming naming)
+select_name (InfInputNames *self, const char *name)
 {
   g_autofree char *top = locate (self, ".");
+  g_autofree char *path = locate (self, name);
 
-  if (naming == INF_NAMED_AS_ARGUMENT && g_file_test (path, G_FILE_TEST_IS_DIR)
-      && !inf_input_names_is_direct (self, path))
-    {
-      naming = INF_NAMED_IN_TEXT;
-      g_hash_table_add (self->linked, inf_path_resolve (path));
-    }
-  if (g_file_test (path, G_FILE_TEST_EXISTS) && !(top && inf_path_is_within (top, path)))
-    raise_naming (self->paths, path, naming, INF_NAMED_AS_PARENT);
+  if (path && g_file_test (path, G_FILE_TEST_EXISTS) && !(top && inf_path_is_within (top, path)))
+    insert_with_parents (self->selected, path, TRUE);
 }
 
 static void
@@ -259,28 +292,38 @@ add_name (InfInputNames *self, const char *name, InfNaming naming, const char *s
   if (!path)
     return;
   /* A script may have changed to the top of the project. */
-  if (project && naming != INF_NAMED_AS_ARGUMENT && !g_file_test (path, G_FILE_TEST_EXISTS)
-      && !g_str_has_prefix (name, ".."))
+  if (project && !g_file_test (path, G_FILE_TEST_EXISTS) && !g_str_has_prefix (name, ".."))
     inf_set_string (&path, g_canonicalize_filename (name, project));
   inf_input_names_mention (self, path, naming, source);
-  if (naming >= INF_NAMED_IN_TEXT)
-    add_exception (self, path, naming);
 }
 
-/* @naming: %INF_NAMED_AS_ARGUMENT, or that of an argument which the user has not typed */
 static void
-add_argument (InfInputNames *self, const char *arg, InfNaming naming, const char *source)
+add_words (InfInputNames *self, const char *text, InfNaming naming, const char *source)
 {
-  const char *equals = strchr (arg, '=');
-  g_auto (GStrv) words = inf_file_arguments_split (self->spec, arg);
+  g_auto (GStrv) words = inf_script_text_find_paths (text, TRUE);
 
-  add_name (self, arg, naming, source);
   for (char **word = words; *word; word++)
-    {
-      gboolean is_value = equals && g_str_equal (*word, equals + 1);
+    add_name (self, *word, naming, source);
+}
 
-      add_name (self, *word, is_value ? naming : MIN (naming, INF_NAMED_IN_TEXT), source);
+/* @list: (nullable): the array's pattern or file, if that has supplied a part of @arg */
+static void
+add_argument (InfInputNames *self, const char *arg, const char *list)
+{
+  g_auto (GStrv) values = inf_argument_list_values (arg);
+
+  for (char **value = values; *value; value++)
+    {
+      g_autofree char *path = **value ? locate (self, *value) : NULL;
+
+      if (!path || !g_file_test (path, G_FILE_TEST_EXISTS))
+        continue;
+      inf_input_names_mention (self, path, INF_NAMED_AS_ARGUMENT, list);
+      /* The words of a file's name are not further names. */
+      if (g_str_equal (*value, arg) || strchr (arg, ' '))
+        return;
     }
+  add_words (self, arg, INF_NAMED_IN_ARGUMENT, list);
 }
 
 /* Adds the paths that the script at @path names. */
@@ -304,7 +347,7 @@ add_module (InfInputNames *self, const char *module)
   g_autofree char *stem = g_strdelimit (g_strdup (module), ".", '/');
   g_autofree char *file = g_strconcat (stem, ".py", NULL);
 
-  add_name (self, file, INF_NAMED_IN_TEXT, NULL);
+  add_name (self, file, INF_NAMED_IN_ARGUMENT, NULL);
 }
 
 /* The paths in an installed script are its own business, and detection follows them. */
@@ -318,18 +361,42 @@ is_installed (const InfJobSpec *spec, const InfJobFindings *findings, const char
   return inf_path_is_in_system (script) || g_str_has_suffix (dir, "bin");
 }
 
+static gboolean
+is_owner_only (const char *path)
+{
+  struct stat info;
+
+  return stat (path, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
+}
+
+/* Returns: whether @command shows that all of the user's files are owner-only */
+static gboolean
+shows_strict_umask (const InfInputNames *self, guint command)
+{
+  const char *dir = inf_job_spec_get_working_dir (self->spec);
+  g_autofree char *script = inf_script_find (self->spec, self->findings, command);
+
+  if (*script != '/' || !is_owner_only (script) || !inf_input_names_is_direct (self, script))
+    return FALSE;
+  if (g_str_equal (script, inf_job_spec_get_program (self->spec, command)))
+    return TRUE;
+  /* Any private file can be an argument, so its mode alone shows nothing. */
+  g_autofree char *text = inf_script_text_read (script);
+  gboolean is_script = g_regex_match_simple (INF_SCRIPT_NAME, script, G_REGEX_RAW, 0)
+                       || (text && g_str_has_prefix (text, "#!"));
+  return is_script && is_owner_only (dir) && !inf_project_folder_is_general (dir);
+}
+
 static void
 add_command (InfInputNames *self, guint command)
 {
   const InfJobSpec *spec = self->spec;
   const char *program = inf_job_spec_get_program (spec, command);
-  g_autofree char *script = inf_script_find (spec, self->findings, command);
   const char *previous = "";
-  struct stat info;
 
   for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
     {
-      add_argument (self, *arg, INF_NAMED_AS_ARGUMENT, NULL);
+      add_argument (self, *arg, NULL);
       look_for_number (self, *arg);
       if (inf_array_find_placeholder (*arg))
         self->ignores_number = FALSE;
@@ -339,13 +406,11 @@ add_command (InfInputNames *self, guint command)
     }
   if (inf_job_spec_is_local_program (spec, program))
     {
-      add_exception (self, program, INF_NAMED_IN_TEXT);
+      select_name (self, program);
       if (!is_installed (spec, self->findings, program))
         inf_input_names_add_script (self, program);
     }
-  /* A host could otherwise return a link to some file that only the user can read. */
-  if (*script == '/' && inf_input_names_is_direct (self, script) && stat (script, &info) == 0)
-    self->ignores_modes |= !(info.st_mode & (S_IRGRP | S_IROTH));
+  self->ignores_modes |= shows_strict_umask (self, command);
 }
 
 static void
@@ -356,11 +421,12 @@ add_variables (InfInputNames *self)
   for (char **entry = spec->env; *entry; entry++)
     {
       g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+      g_autofree char *variable = g_strconcat ("$", name, NULL);
 
       if (g_strv_contains ((const char *const *)spec->script_variables, name))
-        add_argument (self, *entry, INF_NAMED_IN_SCRIPT, spec->program);
+        add_words (self, *entry, INF_NAMED_IN_SCRIPT, spec->program);
       else
-        add_argument (self, *entry, INF_NAMED_IN_TEXT, NULL);
+        add_words (self, *entry, INF_NAMED_IN_VARIABLE, variable);
     }
   for (char **entry = spec->software_env; *entry; entry++)
     {
@@ -368,16 +434,10 @@ add_variables (InfInputNames *self)
         continue;
       g_auto (GStrv) dirs = g_strsplit (strchr (*entry, '=') + 1, ":", -1);
       for (char **dir = dirs; *dir; dir++)
-        {
-          g_autofree char *path = locate (self, *dir);
-
-          if (path)
-            add_exception (self, path, INF_NAMED_IN_TEXT);
-        }
+        select_name (self, *dir);
     }
 }
 
-/* A host may have chosen the name of a match, or written a line. */
 static void
 add_task (InfInputNames *self, const char *value, guint number)
 {
@@ -389,44 +449,47 @@ add_task (InfInputNames *self, const char *value, guint number)
       {
         g_autofree char *expanded = inf_array_expand (*arg, value, list ? number : 0);
 
-        if (!g_str_equal (expanded, *arg) && !inf_file_arguments_contain (spec, *arg))
-          add_argument (self, expanded, list ? INF_NAMED_IN_LIST : INF_NAMED_AS_ARGUMENT, list);
+        if (!g_str_equal (expanded, *arg))
+          add_argument (self, expanded, list);
       }
 }
 
-/* @provenance: (nullable): must outlive the result
- * @task_values: (nullable): from inf_array_list_values() */
+/* @task_values: (nullable): from inf_array_list_values() */
 InfInputNames *
 inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
-                     InfProvenance *provenance, const GPtrArray *task_values)
+                     const GPtrArray *task_values)
 {
   InfInputNames *self = g_new0 (InfInputNames, 1);
 
   self->spec = spec;
   self->findings = findings;
-  self->provenance = provenance;
-  self->paths = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->selected = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->own_ways = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  self->linked = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->ignores_number = task_values && task_values->len > 1 && !spec->each && !spec->each_line;
 
+  add_own_ways (self);
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);
   add_variables (self);
   /* Otherwise Git would report changes in a clean tree. */
   if (inf_project_folder_sends_history (spec))
     {
-      add_name (self, ".gitignore", INF_NAMED_IN_TEXT, NULL);
-      add_name (self, ".gitattributes", INF_NAMED_IN_TEXT, NULL);
+      select_name (self, ".gitignore");
+      select_name (self, ".gitattributes");
     }
   for (guint i = 0; task_values && i < task_values->len; i++)
     {
       g_autofree char *match = spec->each ? locate (self, task_values->pdata[i]) : NULL;
 
       if (match)
-        add_exception (self, match, INF_NAMED_AS_ARGUMENT);
+        {
+          select_name (self, task_values->pdata[i]);
+          g_hash_table_add (self->matches, g_steal_pointer (&match));
+        }
       if (i < MAX_READ_TASKS)
         add_task (self, task_values->pdata[i], i + 1);
     }

@@ -1,29 +1,29 @@
 #pragma once
 
 #include "libinfinity/spec/inf-job-spec.h"
-#include "results/inf-provenance.h"
 
 #include <sys/stat.h>
 
-/* The local paths that a job's command, scripts and lists name. Only the command line is certainly
- * the user's own text. All functions block. */
+/* The local paths that a job names. Only Infinity's options and the program are certainly the
+ * user's own text: a host can write a script, and choose an argument as in "./sim $(cat best)". All
+ * functions block. */
 typedef struct _InfInputNames InfInputNames;
 
 typedef enum
 {
   INF_NAMED_NOWHERE,
-  INF_NAMED_BY_LINK,
-  INF_NAMED_IN_LIST, /* an array's files or lines are part of the name */
+  INF_NAMED_BY_LINK,        /* in an input folder */
+  INF_NAMED_BY_OPTION_LINK, /* on the way to the program, or to the path of an option */
   INF_NAMED_IN_SCRIPT,
-  INF_NAMED_AS_PARENT, /* of a path on the command line */
-  INF_NAMED_IN_TEXT,   /* of a variable or part of an argument */
-  INF_NAMED_AS_ARGUMENT,
+  INF_NAMED_IN_VARIABLE,
+  INF_NAMED_IN_ARGUMENT, /* by one of its words, as in the code of "sh -c" */
+  INF_NAMED_AS_ARGUMENT, /* see inf_argument_list_values() */
 } InfNaming;
 
 /**
  * InfMention:
  * @path: absolute and canonical. It exists, and may lead through symbolic links
- * @source: (nullable): the script, list or link that names it
+ * @source: (nullable): the script, variable, list or link that names it
  */
 typedef struct
 {
@@ -33,7 +33,7 @@ typedef struct
 } InfMention;
 
 InfInputNames *inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
-                                    InfProvenance *provenance, const GPtrArray *task_values);
+                                    const GPtrArray *task_values);
 void inf_input_names_free (InfInputNames *self);
 
 void inf_input_names_add_script (InfInputNames *self, const char *path);
@@ -42,11 +42,12 @@ void inf_input_names_mention (InfInputNames *self, const char *path, InfNaming n
 const GPtrArray *inf_input_names_get_mentions (const InfInputNames *self);
 gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *path);
 
-gboolean inf_input_names_leads_to_own_folder (const InfInputNames *self, const char *path);
-char *inf_input_names_find_returned_link (const InfInputNames *self, const char *path);
+char *inf_input_names_find_own_link (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_direct (const InfInputNames *self, const char *path);
 
-InfNaming inf_input_names_lookup (const InfInputNames *self, const char *path);
+gboolean inf_input_names_is_selected (const InfInputNames *self, const char *path);
+gboolean inf_input_names_leads_to_selected (const InfInputNames *self, const char *path);
+const char *inf_input_names_find_match (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_record (const InfInputNames *self, const char *path,
                                     gboolean is_directory);

@@ -269,7 +269,7 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
   InfInputVerdict verdict = inf_input_filter_check (walk->filter, source, &info);
   /* Scripts name the ignored folders that they write to. */
   if (verdict == INF_INPUT_IGNORED)
-    skip (walk, place, &info, inf_input_names_lookup (walk->names, source) >= INF_NAMED_IN_TEXT);
+    skip (walk, place, &info, FALSE);
   else if (verdict == INF_INPUT_SKIPPED)
     skip (walk, place, &info, may_be_missed (walk, source, &info));
   else if (g_strcmp0 (source, walk->spec->image) == 0)
@@ -951,6 +951,21 @@ is_missed (const Walk *walk, const char *place)
   return TRUE;
 }
 
+/* The paths that arguments name in vain are reported like skipped entries, wherever they are. */
+static void
+skip_unsent (Walk *walk)
+{
+  const GPtrArray *unsent = walk->request->unsent;
+
+  for (guint i = 0; unsent && i < unsent->len; i++)
+    {
+      const char *path = unsent->pdata[i];
+      SkipFlags flags = GPOINTER_TO_INT (g_hash_table_lookup (walk->skipped, path));
+
+      g_hash_table_insert (walk->skipped, g_strdup (path), GINT_TO_POINTER (flags | SKIPPED_NAMED));
+    }
+}
+
 /* Builds the list of entries that were filtered out. Entries that the user also named as inputs
  * are not listed, because they are sent after all. */
 static void
@@ -971,7 +986,7 @@ list_skipped (Walk *walk)
   while (g_hash_table_iter_next (&iter, &place, &flags))
     if (!g_hash_table_contains (walk->entries, place) && !is_chosen (walk, place))
       {
-        g_autofree char *name = inf_job_folder_name_input (walk->working_dir, place);
+        const char *name = inf_path_get_below (place, walk->working_dir) ?: place;
         g_autofree char *clean = inf_sanitize_line (name, -1, MAX_SKIPPED_PATH_BYTES);
         gboolean is_directory = GPOINTER_TO_INT (flags) & SKIPPED_DIRECTORY;
         gboolean is_named = (GPOINTER_TO_INT (flags) & SKIPPED_NAMED) && is_missed (walk, place);
@@ -1053,6 +1068,7 @@ inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error
     return NULL;
   if (!check_disabled_arguments (&walk, error))
     return NULL;
+  skip_unsent (&walk);
   list_skipped (&walk);
   if (request->spec->each)
     list_task_paths (&walk);
@@ -1089,7 +1105,7 @@ void
 inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings, const char *path,
                         guint *ret_n_files, guint64 *ret_size_bytes)
 {
-  g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL, NULL);
+  g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL);
   g_autoptr (GPtrArray) values = spec->each ? inf_array_list_values (spec, NULL) : NULL;
   const InfScanRequest request = { .spec = spec,
                                    .findings = findings,

@@ -14,7 +14,7 @@
  * @program_paths: (element-type utf8): the job path of the first program, then those of the spec's
  *   commands; "" for a program that is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
- * @skipped: (element-type utf8): the job paths of filtered entries and dangling links, those
+ * @skipped: (element-type utf8): filtered entries, dangling links and unsent arguments, those
  *   nearest to the top first. A directory ends with "/"
  * @n_skipped_named: how many of those something names; these precede the others
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
@@ -59,6 +59,7 @@ typedef gboolean (*InfLinkFunc) (const char *link, const char *real, InfLinkUse 
  * @manifest: (nullable): the job's software, whose files are left out
  * @task_values: (nullable): from inf_array_list_values()
  * @aliases: (element-type filename): other paths by which the job must reach its inputs
+ * @unsent: (nullable) (element-type filename): as in #InfFileChoice
  */
 typedef struct
 {
@@ -70,6 +71,7 @@ typedef struct
   GPtrArray *aliases;
   InfLinkFunc decide_link;
   gpointer user_data;
+  const GPtrArray *unsent;
   gboolean has_old_matches; /* a retry keeps its tasks, although their files may be gone */
 } InfScanRequest;
 

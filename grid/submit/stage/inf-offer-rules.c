@@ -10,6 +10,10 @@
 #include <unistd.h>
 
 #define SYSTEM_PATHS "^/(boot|dev(?!/shm/)|etc|proc|run(?!/media/)|snap|sys|var/log)(/|$)"
+/* The software that a job without its own gets from its host. */
+#define HOST_SOFTWARE "^/(usr|s?bin|lib\\w*)/"
+/* The paths that every sandbox has. */
+#define SANDBOX_PATHS "^/(proc|sys|dev(?!/shm/))(/|$)|^/(usr|etc)$|^/etc/(passwd|group|hosts)$"
 #define STARTUP_FILES "/\\.(bashrc|bash_profile|profile|zshrc)$"
 
 static const char *const scratch_dirs[]
@@ -122,6 +126,9 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
     return FALSE;
   if (inf_path_is_within (working_dir, real) && inf_project_folder_is_general (real))
     return FALSE;
+  /* The user wants the path, and only has to confirm where it leads. */
+  if (mention->naming == INF_NAMED_BY_OPTION_LINK)
+    return !has_credentials (real, spec);
   /* The submitting shell has already run these. */
   if (g_regex_match_simple (STARTUP_FILES, real, G_REGEX_RAW, 0))
     return FALSE;
@@ -137,23 +144,43 @@ inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const 
 {
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   const char *below = inf_path_get_below (real, working_dir);
-  gboolean is_hidden = strstr (below ? below - 1 : real, "/.") != NULL;
   struct stat info;
 
-  if (!spec->gets_named_files || stat (real, &info) != 0 || !S_ISREG (info.st_mode)
+  if (!spec->gets_named_files || !below || mention->naming < INF_NAMED_IN_SCRIPT)
+    return FALSE;
+  if (spec->no_project && mention->naming == INF_NAMED_IN_SCRIPT)
+    return FALSE;
+  if (stat (real, &info) != 0 || !S_ISREG (info.st_mode)
       || !inf_input_names_is_direct (names, mention->path))
     return FALSE;
-  if (!below)
-    return mention->naming == INF_NAMED_AS_ARGUMENT && !is_hidden && !spec->never_asks;
-  if (mention->naming >= INF_NAMED_IN_TEXT)
-    return !is_hidden
-           || !(inf_project_folder_is_general (working_dir)
-                || inf_file_name_is_private (strrchr (real, '/') + 1));
-  if (mention->naming != INF_NAMED_IN_SCRIPT || spec->no_project)
+  if (*below == '.' || strstr (below, "/.") || inf_input_names_has_secret_mode (names, &info))
     return FALSE;
+  if (!inf_project_folder_is_general (working_dir))
+    return !spec->no_project || !strchr (below, '/');
+  /* Unrelated files collect here, and an array could try many of their names. */
+  gboolean is_from_list = mention->naming >= INF_NAMED_IN_ARGUMENT && mention->source;
+  return !strchr (below, '/') && !is_from_list;
+}
 
-  /* A host may have written the script, and the folders of the home directory hold everything. */
+/* Returns: whether the user must hear that the job won't have @real, which may not be offered */
+gboolean
+inf_mention_is_missed (const InfMention *mention, const char *real, const InfJobSpec *spec,
+                       const InfJobFindings *findings)
+{
   g_autofree char *home = dup_real_home (spec);
-  gboolean is_in_folder_of_home = strchr (below, '/') && inf_path_is_within (home, working_dir);
-  return !is_hidden && !is_in_folder_of_home && !inf_input_names_has_secret_mode (names, &info);
+
+  if (mention->naming < INF_NAMED_IN_ARGUMENT
+      || !g_file_test (real, G_FILE_TEST_IS_REGULAR | G_FILE_TEST_IS_DIR))
+    return FALSE;
+  /* The job has folders of these names. */
+  if (inf_path_is_within (inf_job_spec_get_working_dir (spec), real)
+      || inf_path_is_within (home, real) || is_scratch (mention, real, spec))
+    return FALSE;
+  /* Code names the job's own system files for many reasons. */
+  if (mention->naming == INF_NAMED_IN_ARGUMENT)
+    return !is_system_path (mention, real, spec, findings);
+  if (g_regex_match_simple (SANDBOX_PATHS, mention->path, G_REGEX_RAW, 0))
+    return FALSE;
+  return !inf_job_spec_uses_host_software (spec)
+         || !g_regex_match_simple (HOST_SOFTWARE, mention->path, G_REGEX_RAW, 0);
 }

@@ -10,3 +10,5 @@ gboolean inf_mention_is_sent_unasked (const InfMention *mention, const char *rea
                                       const InfJobSpec *spec, const InfInputNames *names);
 gboolean inf_mention_may_be_offered (const InfMention *mention, const char *real,
                                      const InfJobSpec *spec, const InfJobFindings *findings);
+gboolean inf_mention_is_missed (const InfMention *mention, const char *real, const InfJobSpec *spec,
+                                const InfJobFindings *findings);

@@ -10,11 +10,9 @@
 #include "grid/lease/inf-stored-list.h"
 #include "grid/submit/stage/inf-git-stub.h"
 #include "grid/submit/stage/inf-stored-output.h"
-#include "libinfinity/spec/inf-file-arguments.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-work-tree.h"
-#include "results/inf-output-filter.h"
 #include "results/inf-output-rule.h"
 #include "results/inf-result-folder.h"
 
@@ -281,7 +279,7 @@ add_hidden_components (GHashTable *names, const char *path)
       g_hash_table_add (names, g_strdup (*name));
 }
 
-/* A host may have written a script, so only the command line and the current folder count. */
+/* A host may have chosen a script's words or an argument, so only the job's folders count. */
 static char **
 list_hidden_names (const InfJobSpec *spec)
 {
@@ -294,15 +292,6 @@ list_hidden_names (const InfJobSpec *spec)
 
       if (g_file_test (input->path, G_FILE_TEST_IS_DIR))
         add_hidden_components (names, input->name);
-    }
-  for (char **argument = spec->args; *argument; argument++)
-    {
-      g_autofree char *word = g_strdup (*argument);
-
-      /* The shell's "*" may have matched a name that a host chose, such as "a .config .csv". */
-      if (inf_file_arguments_contain (spec, *argument))
-        g_strcanon (word, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-./", '_');
-      inf_output_filter_find_hidden_names (word, names);
     }
   g_autofree gpointer *keys = g_hash_table_get_keys_as_array (names, NULL);
   return g_strdupv ((char **)keys);

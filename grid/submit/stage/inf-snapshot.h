@@ -24,7 +24,7 @@
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @sent_paths: (array zero-terminated=1): as in #InfResultManifest
  * @folders: (element-type InfResultFolder): the folders that the outputs return to
- * @hidden_names: (array zero-terminated=1): the hidden names in the command line
+ * @hidden_names: (array zero-terminated=1): the hidden names in the paths of the job's folders
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @needs_copy: whether the program has failed to rename a folder of mounted inputs
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none

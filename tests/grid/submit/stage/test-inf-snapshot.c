@@ -105,8 +105,7 @@ keep_link (const char *link, const char *real, InfLinkUse use, gpointer user_dat
 static InfInputScan *
 scan_beside_software (Fixture *fixture, GError **error)
 {
-  g_autoptr (InfInputNames) names
-      = inf_input_names_new (fixture->spec, fixture->findings, NULL, NULL);
+  g_autoptr (InfInputNames) names = inf_input_names_new (fixture->spec, fixture->findings, NULL);
   g_autoptr (GPtrArray) aliases = g_ptr_array_new ();
   const InfScanRequest request
       = { fixture->spec, fixture->findings, fixture->manifest, names, NULL, aliases, keep_link };
