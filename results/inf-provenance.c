@@ -18,24 +18,18 @@ struct _InfProvenance
  *
  *   delivered  the last file or folder that an export wrote
  *   created    the last version of a file that a job created, and that only jobs have changed
- *   appended   each version that consists only of what jobs appended
- *
- * These have no paths, because they must recognize outputs that the user has moved or copied:
- *
- *   replaced   the hashes that have left "delivered"
- *   links      the targets of the links that exports wrote */
+ *   appended   each version that consists only of what jobs appended */
 static const char tables[]
     = "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
-      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
-      "CREATE TABLE replaced (hash BLOB PRIMARY KEY) WITHOUT ROWID;"
-      "CREATE TABLE links (target TEXT PRIMARY KEY) WITHOUT ROWID;";
+      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;";
 
 static const InfDbMigration migrations[] = {
   { "DROP TABLE outputs; DROP TABLE complete; DROP TABLE lists; DROP TABLE software;"
     "DROP TABLE scratch;"
     "CREATE TABLE replaced (hash BLOB PRIMARY KEY) WITHOUT ROWID;"
     "CREATE TABLE links (target TEXT PRIMARY KEY) WITHOUT ROWID;" },
+  { "DROP TABLE replaced; DROP TABLE links;" },
   { NULL },
 };
 
@@ -104,15 +98,8 @@ insert_entry (InfProvenance *self, const char *directory, const InfTreeEntry *en
   g_autofree char *path = g_build_filename (directory, entry->path, NULL);
   InfObject object = entry->object;
 
-  if (entry->kind == INF_ENTRY_LINK)
-    return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO links VALUES (?)",
-                           INF_DB_TEXT (entry->target));
   if (entry->kind == INF_ENTRY_DIRECTORY && !identify (path, &object))
     return TRUE;
-  if (!inf_db_execute (self->db, error,
-                       "INSERT OR IGNORE INTO replaced SELECT hash FROM delivered WHERE path = ?",
-                       INF_DB_TEXT (path)))
-    return FALSE;
   return inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
                          INF_DB_TEXT (path), INF_DB_ID (object.id));
 }
@@ -142,7 +129,7 @@ insert_created (InfProvenance *self, const char *directory, const InfTree *files
   return TRUE;
 }
 
-/* Records @entries: the files, links and new folders that an export has written in the real path
+/* Records @entries: the files and new folders that an export has written in the real path
  * @directory. @created (nullable) is for inf_provenance_is_created(). */
 gboolean
 inf_provenance_add_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
@@ -167,50 +154,6 @@ find_delivered (InfProvenance *self, const char *path, InfObjectId *ret_id)
       self->db, NULL, "SELECT hash FROM delivered WHERE path = ?", INF_DB_TEXT (path));
 
   return inf_db_next (&query, INF_DB_INTO_ID (*ret_id));
-}
-
-/* Returns: whether an export ever wrote a file or folder at or below the real path @path */
-gboolean
-inf_provenance_has_path (InfProvenance *self, const char *path)
-{
-  if (!self)
-    return FALSE;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  /* "0" follows "/". Unlike a pattern, a range needs no escaping and uses the index. */
-  g_auto (InfDbQuery) query = inf_db_query (
-      self->db, NULL,
-      "SELECT 1 FROM delivered WHERE path = ?1 OR (path > ?1 || '/' AND path < ?1 || '0')",
-      INF_DB_TEXT (path));
-  return inf_db_next (&query);
-}
-
-/* Returns: whether the file @path has content that an export ever wrote to any path. Reads the
- *   whole record */
-gboolean
-inf_provenance_has_content (InfProvenance *self, const char *path)
-{
-  InfObject found;
-
-  if (!self || !identify (path, &found))
-    return FALSE;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  g_auto (InfDbQuery) query = inf_db_query (
-      self->db, NULL,
-      "SELECT 1 FROM replaced WHERE hash = ?1 UNION ALL SELECT 1 FROM delivered WHERE hash = ?1",
-      INF_DB_ID (found.id));
-  return inf_db_next (&query);
-}
-
-/* Returns: whether an export ever wrote a link with this @target */
-gboolean
-inf_provenance_has_link (InfProvenance *self, const char *target)
-{
-  if (!self)
-    return FALSE;
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
-  g_auto (InfDbQuery) query
-      = inf_db_query (self->db, NULL, "SELECT 1 FROM links WHERE target = ?", INF_DB_TEXT (target));
-  return inf_db_next (&query);
 }
 
 /* Returns: whether an export wrote what @path resolves to, even if it has changed since */

@@ -24,9 +24,6 @@ gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
 gboolean inf_provenance_is_created (InfProvenance *self, const char *path,
                                     const InfObject *content);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
-gboolean inf_provenance_has_path (InfProvenance *self, const char *path);
-gboolean inf_provenance_has_content (InfProvenance *self, const char *path);
-gboolean inf_provenance_has_link (InfProvenance *self, const char *target);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);
 
