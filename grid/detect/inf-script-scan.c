@@ -6,6 +6,7 @@
 #include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
@@ -783,6 +784,31 @@ inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint c
         is_interpreter = FALSE;
     }
   return g_strdup (program);
+}
+
+static gboolean
+is_owner_only (const char *path)
+{
+  struct stat info;
+
+  return stat (path, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
+}
+
+/* @script: from inf_script_find() for @command
+ * Returns: whether it shows that all of the user's files are owner-only, as with umask 077 */
+gboolean
+inf_script_shows_strict_umask (const InfJobSpec *spec, const char *script, guint command)
+{
+  const char *dir = inf_job_spec_get_working_dir (spec);
+
+  if (*script != '/' || !is_owner_only (script))
+    return FALSE;
+  if (g_str_equal (script, inf_job_spec_get_program (spec, command)))
+    return TRUE;
+  /* Any private file can be an argument, so its mode alone shows nothing. */
+  g_autofree char *head = inf_source_read (script, strlen ("#!"));
+  gboolean is_script = inf_scan_matches (INF_SCRIPT_NAME, script) || g_strcmp0 (head, "#!") == 0;
+  return is_script && is_owner_only (dir) && !inf_project_folder_is_general (dir);
 }
 
 /**

@@ -52,4 +52,5 @@ GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings
                                     const InfMissing *missing, char **ret_path, InfCopy *copy,
                                     GError **error);
 char *inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint command);
+gboolean inf_script_shows_strict_umask (const InfJobSpec *spec, const char *script, guint command);
 char *inf_script_identify (const InfJobSpec *spec, const InfJobFindings *findings);

@@ -253,16 +253,6 @@ check_programs (Search *search, const char *const *programs, GError **error)
   return TRUE;
 }
 
-/* Returns: whether the user's script is owner-only, as all files are with umask 077 */
-static gboolean
-has_private_script (Search *search)
-{
-  g_autofree char *script = inf_script_find (search->spec, search->findings, 0);
-  struct stat info;
-
-  return stat (script, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
-}
-
 /* Returns: whether the user is yet to be asked, so that the job cannot start with this result */
 static gboolean
 awaits_approval (Search *search)
@@ -313,7 +303,9 @@ add_named (Search *search, const char *name, GError **error)
                           "cannot add '%s' to the job's software: %s", name, reason);
   if (!admit_named (search, name, error))
     return FALSE;
-  file->checks_modes = (file->mode & (S_IRGRP | S_IROTH)) || !has_private_script (search);
+  g_autofree char *script = inf_script_find (search->spec, search->findings, 0);
+  file->checks_modes = (file->mode & (S_IRGRP | S_IROTH))
+                       || !inf_script_shows_strict_umask (search->spec, script, 0);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }

@@ -361,32 +361,6 @@ is_installed (const InfJobSpec *spec, const InfJobFindings *findings, const char
   return inf_path_is_in_system (script) || g_str_has_suffix (dir, "bin");
 }
 
-static gboolean
-is_owner_only (const char *path)
-{
-  struct stat info;
-
-  return stat (path, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
-}
-
-/* Returns: whether @command shows that all of the user's files are owner-only */
-static gboolean
-shows_strict_umask (const InfInputNames *self, guint command)
-{
-  const char *dir = inf_job_spec_get_working_dir (self->spec);
-  g_autofree char *script = inf_script_find (self->spec, self->findings, command);
-
-  if (*script != '/' || !is_owner_only (script) || !inf_input_names_is_direct (self, script))
-    return FALSE;
-  if (g_str_equal (script, inf_job_spec_get_program (self->spec, command)))
-    return TRUE;
-  /* Any private file can be an argument, so its mode alone shows nothing. */
-  g_autofree char *text = inf_script_text_read (script);
-  gboolean is_script = g_regex_match_simple (INF_SCRIPT_NAME, script, G_REGEX_RAW, 0)
-                       || (text && g_str_has_prefix (text, "#!"));
-  return is_script && is_owner_only (dir) && !inf_project_folder_is_general (dir);
-}
-
 static void
 add_command (InfInputNames *self, guint command)
 {
@@ -410,7 +384,10 @@ add_command (InfInputNames *self, guint command)
       if (!is_installed (spec, self->findings, program))
         inf_input_names_add_script (self, program);
     }
-  self->ignores_modes |= shows_strict_umask (self, command);
+  g_autofree char *script = inf_script_find (spec, self->findings, command);
+  if (inf_script_shows_strict_umask (spec, script, command)
+      && inf_input_names_is_direct (self, script))
+    self->ignores_modes = TRUE;
 }
 
 static void
