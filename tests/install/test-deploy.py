@@ -42,12 +42,19 @@ printf 'infinity-deploy-reply failed \033[2J$(touch {directory}/evaluated)\n'
 SSH = """#!/bin/sh
 {{ printf '%s\\n' "$*"; env; }} >>{log}
 case "$*" in *" hung "*) exec sleep 1234 ;; esac
+/usr/bin/ssh -F {config} -G "$@" >{directory}/settings-$$
 exec /usr/bin/ssh -F {config} "$@"
 """
 SSH_CONFIG = """Port 2222
 IdentityFile {directory}/key
 UserKnownHostsFile {directory}/known_hosts
 GlobalKnownHostsFile none
+Host eager
+  HostName elm
+  ForwardAgent yes
+  ForwardX11 yes
+  GSSAPIDelegateCredentials yes
+  RemoteForward 2223 localhost:2222
 Host nickname
   HostName elm
 Host stranger
@@ -308,9 +315,18 @@ def invite_stays_secret(lab):
     assert not re.search(TOKEN, (lab.path / "log").read_text())
 
 
+def nothing_is_forwarded(lab):
+    """The configuration asks for it. `ssh -G` has recorded the settings that were in effect."""
+    lab.deploy("eager")
+    recorded = [path.read_text().splitlines() for path in lab.path.glob("settings-*")]
+    settings = {line for lines in recorded if "host eager" in lines for line in lines
+                if line.startswith(("forwardagent ", "forwardx11 ", "gssapidelegatecredentials ", "remoteforward "))}
+    expect(settings, {"forwardagent no", "forwardx11 no", "gssapidelegatecredentials no"})
+
+
 def main():
     cases = [install, first_run, second_run, unsuitable_machines, interruptions, upgrade, remove,
-             not_an_administrator, invite_stays_secret]
+             not_an_administrator, invite_stays_secret, nothing_is_forwarded]
     if not all(map(shutil.which, [BUSYBOX, SSHD, "/usr/bin/ssh"])):
         print("1..0 # SKIP busybox-static or openssh-server is not installed")
         return
