@@ -38,6 +38,32 @@ inf_dir_has_entry (const char *dir, const char *name)
   return g_file_test (path, G_FILE_TEST_EXISTS);
 }
 
+/**
+ * inf_dir_has_marker:
+ * @marker: a name that gives @dir a role, such as "Makefile". That of a folder ends with "/"
+ *
+ * An entry of another kind is no marker, and neither is a dangling link. A host can return those
+ * under names that it could not give to a file.
+ */
+gboolean
+inf_dir_has_marker (const char *dir, const char *marker)
+{
+  g_autofree char *path = g_build_filename (dir, marker, NULL);
+
+  return inf_dir_has_marker_at (AT_FDCWD, path);
+}
+
+/* Like inf_dir_has_marker(), for a path that is relative to @dir_fd. */
+gboolean
+inf_dir_has_marker_at (int dir_fd, const char *marker)
+{
+  struct stat info;
+
+  if (fstatat (dir_fd, marker, &info, 0) != 0)
+    return FALSE;
+  return g_str_has_suffix (marker, "/") ? S_ISDIR (info.st_mode) : S_ISREG (info.st_mode);
+}
+
 static gboolean
 is_on_overlay (int dir_fd, const char *path)
 {

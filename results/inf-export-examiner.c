@@ -1,5 +1,6 @@
 #include "results/inf-export-examiner.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -29,7 +30,7 @@ add_tool_search_path (InfExportExaminer *self, const InfTool *tool)
   gboolean is_used = FALSE;
 
   for (const char *const *marker = tool->values[INF_TOOL_PATH_MARKERS]; *marker; marker++)
-    if (faccessat (self->destination->fd, *marker, F_OK, 0) == 0)
+    if (inf_dir_has_marker_at (self->destination->fd, *marker))
       is_used = TRUE;
   if (!is_used)
     return;
@@ -166,18 +167,18 @@ is_writable (InfExportExaminer *self, const char *folder)
 }
 
 static gboolean
-has_sibling (InfExportExaminer *self, const char *folder, const char *name)
+has_sibling (InfExportExaminer *self, const char *folder, const char *marker)
 {
-  g_autofree char *path = g_build_filename (folder, "..", name, NULL);
+  g_autofree char *path = g_build_filename (folder, "..", marker, NULL);
 
-  return faccessat (self->destination->fd, path, F_OK, 0) == 0;
+  return inf_dir_has_marker_at (self->destination->fd, path);
 }
 
 /* Returns whether @folder has the software of a venv or conda environment. */
 static gboolean
 is_environment_folder (InfExportExaminer *self, const char *folder)
 {
-  if (!has_sibling (self, folder, "pyvenv.cfg") && !has_sibling (self, folder, "conda-meta"))
+  if (!has_sibling (self, folder, "pyvenv.cfg") && !has_sibling (self, folder, "conda-meta/"))
     return FALSE;
   /* If the destination itself is the environment, its other folders may be a project's. */
   return strchr (folder, '/') || inf_result_folder_has_software_name (folder);

@@ -149,9 +149,10 @@ is_in_installation (const char *path, const char *program)
 static gboolean
 is_repository (const char *path)
 {
-  if (!inf_dir_has_entry (path, "HEAD"))
+  if (!inf_dir_has_marker (path, "HEAD"))
     return FALSE;
-  return inf_dir_has_entry (path, "refs") || inf_dir_has_entry (path, "commondir");
+  /* Git also accepts an executable file as "refs". */
+  return inf_dir_has_entry (path, "refs") || inf_dir_has_marker (path, "commondir");
 }
 
 /* Returns whether the directory @path is one like "bin" in a venv or conda environment. */
@@ -161,7 +162,7 @@ is_environment_software (const char *path)
   g_autofree char *name = g_path_get_basename (path);
   g_autofree char *parent = g_path_get_dirname (path);
   gboolean is_in_environment
-      = inf_dir_has_entry (parent, "pyvenv.cfg") || inf_dir_has_entry (parent, "conda-meta");
+      = inf_dir_has_marker (parent, "pyvenv.cfg") || inf_dir_has_marker (parent, "conda-meta/");
 
   return is_in_environment && inf_result_folder_has_software_name (name);
 }

@@ -215,8 +215,8 @@ inf_activation_switch_prefix (const char *const *environment, const char *prefix
   if (!*prefix)
     return g_steal_pointer (&result);
 
-  gboolean is_venv = inf_dir_has_entry (prefix, "pyvenv.cfg");
-  if (!is_venv && !inf_dir_has_entry (prefix, "conda-meta"))
+  gboolean is_venv = inf_dir_has_marker (prefix, "pyvenv.cfg");
+  if (!is_venv && !inf_dir_has_marker (prefix, "conda-meta/"))
     {
       g_autofree char *shown = g_filename_display_name (prefix);
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -262,7 +262,7 @@ find_renviron (char **environment, const char *working_dir)
 
   if (chosen)
     return g_canonicalize_filename (chosen, working_dir);
-  if (inf_dir_has_entry (working_dir, ".Renviron"))
+  if (inf_dir_has_marker (working_dir, ".Renviron"))
     return g_canonicalize_filename (".Renviron", working_dir);
   return g_canonicalize_filename (".Renviron", home);
 }

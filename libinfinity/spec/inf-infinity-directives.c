@@ -133,7 +133,7 @@ approve_sent_path (const InfJobSpec *given, const char *path, GError **error)
 static gboolean
 is_environment (const char *dir)
 {
-  return inf_dir_has_entry (dir, "pyvenv.cfg") || inf_dir_has_entry (dir, "conda-meta");
+  return inf_dir_has_marker (dir, "pyvenv.cfg") || inf_dir_has_marker (dir, "conda-meta/");
 }
 
 /* Approves a folder for --with. Any other than an environment would be sent as software, and so

@@ -1,4 +1,5 @@
 #include "libinfinity/spec/inf-private-files.h"
+#include "common/inf-dir.h"
 #include "common/inf-paths.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -34,12 +35,8 @@ has_neighbor (const char *path, const char *const *names)
   g_autofree char *dir = g_path_get_dirname (path);
 
   for (; *names; names++)
-    {
-      g_autofree char *neighbor = g_build_filename (dir, *names, NULL);
-
-      if (g_file_test (neighbor, G_FILE_TEST_EXISTS))
-        return TRUE;
-    }
+    if (inf_dir_has_marker (dir, *names))
+      return TRUE;
   return FALSE;
 }
 
@@ -74,9 +71,6 @@ inf_file_mode_is_private (guint mode, guint64 size_bytes)
 gboolean
 inf_dir_is_node_state (const char *path)
 {
-  g_autofree char *identity = g_build_filename (path, "identity", NULL);
-  g_autofree char *jobs = g_build_filename (path, "jobs.db", NULL);
-
   return g_str_has_prefix (path, INF_PATHS_LOCAL_PREFIX)
-         || (g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS));
+         || (inf_dir_has_marker (path, "identity") && inf_dir_has_marker (path, "jobs.db"));
 }

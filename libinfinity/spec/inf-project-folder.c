@@ -82,12 +82,12 @@ inf_project_folder_is_general (const char *folder)
 
 /* Another user could otherwise make a shared folder, with all that is in it, the project. */
 static gboolean
-has_own_entry (const char *dir, const char *name)
+has_own_marker (const char *dir, const char *marker)
 {
-  g_autofree char *path = g_build_filename (dir, name, NULL);
+  g_autofree char *path = g_canonicalize_filename (marker, dir);
   struct stat info;
 
-  return lstat (path, &info) == 0 && info.st_uid == geteuid ();
+  return inf_dir_has_marker (dir, marker) && lstat (path, &info) == 0 && info.st_uid == geteuid ();
 }
 
 /* Returns: (transfer full): the nearest folder from @dir upward that has a marker, or else @dir */
@@ -98,7 +98,7 @@ find_project (const char *dir)
 
   while (inf_project_folder_is_usable (folder) && !inf_project_folder_is_general (folder))
     {
-      if (has_own_entry (folder, ".git") || has_own_entry (folder, INF_IGNORE_FILE_NAME))
+      if (has_own_marker (folder, ".git/") || has_own_marker (folder, ".git") || has_own_marker (folder, INF_IGNORE_FILE_NAME))
         return g_steal_pointer (&folder);
       inf_set_string (&folder, g_path_get_dirname (folder));
     }
@@ -116,7 +116,7 @@ is_used (const InfJobSpec *spec, const char *project)
   if (spec->after[0])
     return TRUE;
   for (const char *const *marker = inf_tools_get (INF_TOOL_PROJECT_MARKERS); *marker; marker++)
-    if (inf_dir_has_entry (spec->working_dir, *marker))
+    if (inf_dir_has_marker (spec->working_dir, *marker))
       return TRUE;
   for (guint i = 0; i <= spec->commands->len; i++)
     if (inf_path_is_within (inf_job_spec_get_program (spec, i), project))
@@ -210,7 +210,7 @@ inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
   if (!spec->project_dir)
     return;
   /* The project would be sent without such a working directory. */
-  if (has_skipped_name (project, dir) || inf_dir_has_entry (dir, "pyvenv.cfg"))
+  if (has_skipped_name (project, dir) || inf_dir_has_marker (dir, "pyvenv.cfg"))
     add_folder (spec, dir);
   anchor_patterns (spec->outputs, dir);
   anchor_patterns (spec->checkpoint_files, dir);

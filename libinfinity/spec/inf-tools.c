@@ -20,7 +20,7 @@ static const struct
   const char *end;
   gboolean ignores_case;
 } keys[INF_TOOL_N_KEYS] = {
-  /* Names that make the working directory a job's project. */
+  /* Files that make the working directory a job's project. A final "/" stands for a folder. */
   [INF_TOOL_PROJECT_MARKERS] = { "ProjectMarkers" },
   /* Folders that are private, and never copied back. */
   [INF_TOOL_VERSION_CONTROL] = { "VersionControl" },

@@ -117,6 +117,25 @@ def markers(grid):
         expect(list_sent(grid, "sh job", "s"), ["job"])
 
 
+def markers_of_the_wrong_kind(grid):
+    """A host can return a folder with the name of a makefile, and its links dangle."""
+    grid.type(f"mkdir s; touch c s/job; echo 'mkdir Makefile; touch Makefile/a' | {RUN} /bin/sh; test -d Makefile")
+    expect(list_sent(grid, "true"), [])
+    grid.type("mkdir pyproject.toml pixi.toml .infinityignore")
+    expect(list_sent(grid, "true"), [])
+    grid.type("rm -r Makefile .infinityignore; ln -s /dev/null/x Makefile; ln -s /dev/null/x .git")
+    expect(list_sent(grid, "true"), [])
+    expect(list_sent(grid, "sh job", "s"), ["job"])
+    grid.type("rm Makefile; ln -s c Makefile")
+    assert "c" in list_sent(grid, "true")
+
+    # A directive may name an environment, which is sent with its private files.
+    grid.type("mkdir -p a/pyvenv.cfg b; touch b/conda-meta")
+    for folder in "a", "b":
+        grid.script("job", f"#INFINITY --with ./{folder}")
+        expect_message(grid, "infinity run --dry-run ./job", "on the command line", status=125)
+
+
 def paths_that_are_never_offered(grid):
     grid.type("mkdir -p ~/.ssh ~/.config/gh ~/data ignored .git; touch ~/.ssh/id ~/.bashrc /tmp/loose ignored/a .git/HEAD")
     grid.write(".infinityignore", "ignored\n")
@@ -182,5 +201,5 @@ def git_head(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [one_question, approval_is_for_one_folder, advice_works, large_projects, inputs_always_add,
-                       markers, paths_that_are_never_offered, other_ways_to_name_a_path, links_stay_links,
-                       retries_ask_too, parent_as_input, git_head]}, n_hosts=2)
+                       markers, markers_of_the_wrong_kind, paths_that_are_never_offered, other_ways_to_name_a_path,
+                       links_stay_links, retries_ask_too, parent_as_input, git_head]}, n_hosts=2)

@@ -158,7 +158,7 @@ is_environment (const InfJobSpec *spec, const char *dir)
   if (!inf_activation_is_used (spec)
       || (g_strcmp0 (active, dir) != 0 && !inf_path_is_within (spec->program, dir)))
     return FALSE;
-  return inf_dir_has_entry (dir, "conda-meta");
+  return inf_dir_has_marker (dir, "conda-meta/");
 }
 
 static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,

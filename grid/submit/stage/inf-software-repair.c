@@ -136,7 +136,7 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
           continue;
         }
       gboolean is_poetrys
-          = inf_dir_has_entry (inf_job_spec_get_project_dir (query->spec), "poetry.lock");
+          = inf_dir_has_marker (inf_job_spec_get_project_dir (query->spec), "poetry.lock");
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */
       inf_set_string (
