@@ -214,6 +214,10 @@ offer (Chooser *self, const InfMention *mention, const char *real)
 {
   InfOfferKind kind = get_offer_kind (mention);
 
+  /* The job gets nothing of some approved software, such as the folder in "module use DIR". */
+  if (mention->naming == INF_NAMED_IN_SCRIPT
+      && g_strv_contains ((const char *const *)self->approvals->software, real))
+    return;
   if (kind == INF_OFFER_LINKED || !may_become_software (self, real))
     add_offer (self, real, kind, mention->source, FALSE);
 }
