@@ -1,10 +1,8 @@
 #include "cli/inf-terminal.h"
 
 #include "cli/inf-text.h"
-#include "common/inf-fd.h"
 #include "common/inf-log-sanitizer.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,50 +161,4 @@ inf_terminal_confirm (const char *question)
     return FALSE;
   g_printerr ("%s [y/N] ", question);
   return read (STDIN_FILENO, answer, sizeof answer) > 0 && g_ascii_tolower (answer[0]) == 'y';
-}
-
-/* Returns: a descriptor of the user's terminal, or -1. Some launchers, such as setsid, leave a
- *   command on a terminal that does not control it */
-static int
-open_terminal (void)
-{
-  int fd = open ("/dev/tty", O_RDWR | O_CLOEXEC);
-  const char *name = fd < 0 ? ttyname (STDERR_FILENO) : NULL;
-
-  return name ? open (name, O_RDWR | O_NOCTTY | O_CLOEXEC) : fd;
-}
-
-/**
- * inf_terminal_ask:
- * @details: safe lines, which also go to standard error if there is no terminal
- *
- * Asks a yes-or-no question that has no default. It reads the terminal, because standard input may
- * be a job's data. The end of the input counts as no.
- */
-InfAnswer
-inf_terminal_ask (const char *details, const char *question)
-{
-  inf_autofd int fd = open_terminal ();
-
-  fputs (details, stderr);
-  if (fd < 0)
-    return INF_ANSWER_NO_TERMINAL;
-  if (!isatty (STDERR_FILENO))
-    dprintf (fd, "%s", details);
-  while (TRUE)
-    {
-      char line[256] = "";
-
-      dprintf (fd, "%s [y/n] ", question);
-      if (read (fd, line, sizeof line - 1) <= 0)
-        {
-          dprintf (fd, "\n");
-          return INF_ANSWER_NO;
-        }
-      g_strstrip (line);
-      if (g_ascii_strcasecmp (line, "y") == 0 || g_ascii_strcasecmp (line, "yes") == 0)
-        return INF_ANSWER_YES;
-      if (g_ascii_strcasecmp (line, "n") == 0 || g_ascii_strcasecmp (line, "no") == 0)
-        return INF_ANSWER_NO;
-    }
 }

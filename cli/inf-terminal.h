@@ -2,20 +2,12 @@
 
 #include <glib.h>
 
-typedef enum
-{
-  INF_ANSWER_YES,
-  INF_ANSWER_NO,
-  INF_ANSWER_NO_TERMINAL,
-} InfAnswer;
-
 gboolean inf_terminal_is_stdout (void);
 gboolean inf_terminal_is_stderr (void);
 gsize inf_terminal_get_width (int fd);
 gboolean inf_terminal_wants_color (void);
 
 gboolean inf_terminal_confirm (const char *question);
-InfAnswer inf_terminal_ask (const char *details, const char *question);
 void inf_terminal_print (const char *text);
 gboolean inf_terminal_write (const void *data, gsize size_bytes);
 gboolean inf_terminal_flush (void);

@@ -52,6 +52,7 @@ cli_src = files(
   'inf-older-than.c',
   'job/inf-log-output.c',
   'job/inf-log-reader.c',
+  'inf-paged-question.c',
   'inf-peer-columns.c',
   'inf-passphrase.c',
   'inf-progress.c',

@@ -3,10 +3,12 @@
 #include "cli/inf-copy-call.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
+#include "cli/inf-paged-question.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-report.h"
 #include "common/inf-error.h"
+#include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -16,14 +18,22 @@
  * option that answers it, because a host can make a path appear in the list. */
 
 #define MAX_PATH_COLUMNS 40
-/* A reason may have a name from a host, which must not fill the screen. */
+/* A reason may have a name from a host, which must not crowd out the paths. */
 #define MAX_REASON_COLUMNS 100
+
+static char *
+show_path (const char *path)
+{
+  g_autofree char *abbreviated = inf_job_report_abbreviate_path (path);
+
+  return inf_sanitize_path (abbreviated);
+}
 
 static char *
 describe_reason (const InfOfferView *offer)
 {
-  g_autofree char *name = g_path_get_basename (offer->source);
-  g_autofree char *link = inf_job_report_abbreviate_path (offer->source);
+  g_autofree char *source = show_path (offer->source);
+  g_autofree char *name = g_path_get_basename (source);
 
   switch (offer->kind)
     {
@@ -32,23 +42,15 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_PROJECT:
       return g_strdup ("the project");
     case INF_OFFER_LINKED:
-      return g_strconcat ("linked from ", link, NULL);
+      return g_strconcat ("linked from ", source, NULL);
     case INF_OFFER_SOFTWARE:
       return g_strdup ("software that the job uses, also private files");
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)
         return g_strdup ("named in the command");
-      return g_strconcat ("named in ", strchr (offer->source, '*') ? offer->source : name, NULL);
+      return g_strconcat ("named in ", strchr (source, '*') ? source : name, NULL);
     }
-}
-
-static char *
-show_path (const char *path)
-{
-  g_autofree char *abbreviated = inf_job_report_abbreviate_path (path);
-
-  return inf_text_make_safe (abbreviated);
 }
 
 /* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
@@ -91,8 +93,7 @@ inf_job_question_list_offers (const GPtrArray *offers, gboolean is_approved)
         continue;
       g_autofree char *path = show_path (offer->path);
       g_autofree char *reason = describe_reason (offer);
-      g_autofree char *safe_reason = inf_text_make_safe (reason);
-      g_autofree char *short_reason = inf_text_fit (safe_reason, MAX_REASON_COLUMNS);
+      g_autofree char *short_reason = inf_text_fit (reason, MAX_REASON_COLUMNS);
       g_autofree char *amount = inf_job_report_describe_files (offer->n_files, offer->size_bytes);
       int padding = (int)(n_columns - MIN (n_columns, inf_text_get_width (path)));
 
@@ -209,7 +210,7 @@ save_approval (const InfJobSpec *spec, const GPtrArray *offers, GError **error)
 /**
  * inf_job_question_resolve:
  * @error: (inout): the failure of a submission or a retry of @spec. It is replaced by
- *   %INF_ERROR_DENIED if the user says no, or if there is no terminal
+ *   %INF_ERROR_DENIED if the user says no, or cannot be asked
  *
  * Asks the question if the failure was for lack of an approval, and saves a yes.
  *
@@ -236,15 +237,23 @@ inf_job_question_resolve (const InfJobSpec *spec, GError **error)
     }
 
   g_autofree char *name = inf_job_spec_base_name (spec);
+  g_autofree char *heading = g_strdup_printf (
+      "%s would also get these. Its hosts can read them, and change their data.", name);
   g_autofree char *list = inf_job_question_list_offers (offers, FALSE);
-  g_autofree char *text = g_strdup_printf (
-      "%s would also get these. Its hosts can read them, and change their data.\n%s", name, list);
-  switch (inf_terminal_ask (text, "Send them, now and for later jobs of this project?"))
+  g_auto (GStrv) items = g_strsplit (g_strchomp (list), "\n", -1);
+  const char *question = "Send them, now and for later jobs of this project?";
+
+  switch (inf_paged_question_ask (heading, items, question))
     {
     case INF_ANSWER_YES:
       return save_approval (spec, offers, error);
     case INF_ANSWER_NO:
       return refuse (spec, offers, "you did not approve these paths", error);
+    case INF_ANSWER_TOO_LONG:
+      return inf_error_set (
+          error, INF_ERROR_DENIED,
+          "nothing was submitted, because a path that needs your approval does "
+          "not fit on the screen; enlarge the terminal, or see it with --dry-run");
     case INF_ANSWER_NO_TERMINAL:
     default:
       return refuse (spec, offers, "there is no terminal to ask on", error);

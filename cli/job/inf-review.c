@@ -1,10 +1,11 @@
 #include "cli/job/inf-review.h"
 
+#include "cli/inf-paged-question.h"
 #include "cli/inf-terminal.h"
-#include "cli/inf-text.h"
 #include "cli/job/inf-input-options.h"
 #include "cli/job/inf-software-request.h"
 #include "common/inf-error.h"
+#include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-path-review.h"
 
@@ -19,11 +20,11 @@ static const char *const risks[] = {
 };
 
 static void
-add_line (GString *listing, const char *action, const char *text)
+add_line (GPtrArray *listing, const char *action, const char *text)
 {
-  g_autofree char *safe = inf_text_make_safe (text);
+  g_autofree char *safe = inf_sanitize_path (text);
 
-  g_string_append_printf (listing, "\n  %s %s", action, safe);
+  g_ptr_array_add (listing, g_strdup_printf ("  %s %s", action, safe));
 }
 
 /* Lists the paths that the user chose: on the command line, or by activating an environment. */
@@ -93,14 +94,14 @@ choose_option (const InfJobSpec *spec, const InfJobPath *path)
  * @path: the job file
  * @spec: its specification, with @options applied
  * @is_quiet: whether to list the local paths only if confirmation is needed
- * @error: %INF_ERROR_DENIED if the user did not confirm, or there is no terminal to ask on
+ * @error: %INF_ERROR_DENIED if the user did not confirm, or cannot be asked
  */
 gboolean
 inf_job_review_confirm (const char *path, const InfJobSpec *spec, const InfJobOptions *options,
                         gboolean is_quiet, GError **error)
 {
   g_autoptr (GPtrArray) paths = list_paths (path, spec, options);
-  g_autoptr (GString) listing = g_string_new (NULL);
+  g_autoptr (GPtrArray) listing = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   const InfJobPath *risky = NULL;
 
   for (guint i = 0; i < paths->len; i++)
@@ -119,10 +120,19 @@ inf_job_review_confirm (const char *path, const InfJobSpec *spec, const InfJobOp
     add_line (listing, "requests internet access to",
               g_str_equal (spec->internet, "*") ? "any domain" : spec->internet);
 
-  if (listing->len > 0 && (!is_quiet || risky))
-    inf_terminal_message ("The job in %s:%s", path, listing->str);
-  if (!risky
-      || inf_terminal_confirm ("These paths may include your private files. Run the job anyway?"))
+  g_autofree char *safe_path = inf_sanitize_path (path);
+  g_autofree char *heading = g_strdup_printf ("The job in %s:", safe_path);
+  char **lines = (char **)listing->pdata;
+  if (!risky)
+    {
+      g_autofree char *text = g_strjoinv ("\n", lines);
+
+      if (*text && !is_quiet)
+        inf_terminal_message ("%s\n%s", heading, text);
+      return TRUE;
+    }
+  const char *question = "These paths may include your private files. Run the job anyway?";
+  if (inf_paged_question_ask (heading, lines, question) == INF_ANSWER_YES)
     return TRUE;
   return inf_error_set (error, INF_ERROR_DENIED,
                         "the job file %s '%s', which %s; to allow this, name it with %s",

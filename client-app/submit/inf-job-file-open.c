@@ -1,14 +1,13 @@
 #include "client-app/submit/inf-job-file-open.h"
 
+#include "client-app/submit/inf-path-dialog.h"
+#include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-path-review.h"
-#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
-
-#define MAX_LISTED 200
 
 typedef struct
 {
@@ -16,7 +15,8 @@ typedef struct
   char *folder;
   InfJobSpec *spec;
   char *notice;
-  GString *risks; /* one line for each path that needs confirmation */
+  char **risky_paths; /* those that need confirmation, escaped */
+  char **uses;        /* what the job does with each of them */
 } Opening;
 
 static void
@@ -28,7 +28,8 @@ opening_free (gpointer data)
   g_free (opening->folder);
   g_free (opening->notice);
   inf_record_unref (opening->spec);
-  g_string_free (opening->risks, TRUE);
+  g_strfreev (opening->risky_paths);
+  g_strfreev (opening->uses);
   g_free (opening);
 }
 
@@ -57,7 +58,8 @@ read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *canc
 {
   Opening *opening = data;
   GError *error = NULL;
-  guint n_risks = 0;
+  g_autoptr (GStrvBuilder) risky_paths = g_strv_builder_new ();
+  g_autoptr (GStrvBuilder) uses = g_strv_builder_new ();
 
   opening->spec = read_job (opening->path, opening->folder, &opening->notice, &error);
   if (!opening->spec)
@@ -75,50 +77,41 @@ read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *canc
 
       if (path->risk == INF_JOB_PATH_SAFE || is_project_of_script (opening->spec, path))
         continue;
-      n_risks++;
-      if (n_risks > MAX_LISTED)
-        continue;
-      g_autofree char *name = g_strdelimit (g_filename_display_name (path->path), "\n\r", ' ');
-      /* Translators: %s is a file or folder */
-      g_string_append_printf (opening->risks,
-                              path->is_destination ? _ ("Writes to %s") : _ ("Sends %s"), name);
-      g_string_append_c (opening->risks, '\n');
+      g_autofree char *shown = inf_sanitize_path (path->path);
+
+      g_strv_builder_add (risky_paths, shown);
+      g_strv_builder_add (uses, path->is_destination ? _ ("The job writes here")
+                                                     : _ ("The job sends this"));
     }
-  if (n_risks > MAX_LISTED)
-    g_string_append_printf (
-        opening->risks, ngettext ("and %u more path", "and %u more paths", n_risks - MAX_LISTED),
-        n_risks - MAX_LISTED);
+  opening->risky_paths = g_strv_builder_end (risky_paths);
+  opening->uses = g_strv_builder_end (uses);
   g_task_return_boolean (task, TRUE);
 }
 
 static void
-on_response (GtkWidget *dialog, const char *response, GTask *task)
+on_answered (gboolean is_approved, gpointer user_data)
 {
-  g_signal_handlers_block_by_func (dialog, on_response, task);
-  if (g_str_equal (response, "confirm"))
+  g_autoptr (GTask) task = user_data;
+
+  if (is_approved)
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "not confirmed");
 }
 
 static void
-confirm_paths (GTask *task, GtkWindow *window, const char *risks)
+confirm_paths (GTask *task, GtkWindow *window, const Opening *opening)
 {
-  AdwMessageDialog *dialog = inf_message_dialog_new_question (
-      window, _ ("Allow Access to These Files?"),
-      _ ("This job file uses paths that may not belong to it. The owners of other nodes can read "
-         "every file that a job sends."),
-      _ ("_Allow"), ADW_RESPONSE_DESTRUCTIVE);
-  GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "label", risks, "xalign", 0.0, "wrap", TRUE,
-                                   "wrap-mode", PANGO_WRAP_WORD_CHAR, NULL);
+  const InfPathQuestion question = {
+    .heading = _ ("Allow Access to These Files?"),
+    .body = _ ("This job file uses paths that may not belong to it. The owners of other nodes can "
+               "read every file that a job sends."),
+    .verb = _ ("_Allow"),
+    .paths = opening->risky_paths,
+    .notes = opening->uses,
+  };
 
-  adw_message_dialog_set_extra_child (
-      dialog, g_object_new (GTK_TYPE_SCROLLED_WINDOW, "child", label, "hscrollbar-policy",
-                            GTK_POLICY_NEVER, "overlay-scrolling", FALSE, "min-content-height", 64,
-                            "propagate-natural-height", TRUE, "max-content-height", 240, NULL));
-  g_object_set_data_full (G_OBJECT (dialog), "task", g_object_ref (task), g_object_unref);
-  g_signal_connect (dialog, "response", G_CALLBACK (on_response), task);
-  gtk_window_present (GTK_WINDOW (dialog));
+  inf_path_dialog_ask (window, &question, on_answered, g_object_ref (task));
 }
 
 static void
@@ -133,8 +126,8 @@ on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
   else if (!root)
     g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "the window was closed");
-  else if (opening->risks->len > 0)
-    confirm_paths (task, GTK_WINDOW (root), g_strchomp (opening->risks->str));
+  else if (opening->risky_paths[0])
+    confirm_paths (task, GTK_WINDOW (root), opening);
   else
     g_task_return_boolean (task, TRUE);
 }
@@ -154,9 +147,7 @@ inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder
   g_autoptr (GTask) review = g_task_new (NULL, NULL, on_reviewed, task);
   Opening *opening = g_new (Opening, 1);
 
-  *opening = (Opening){ .path = g_strdup (path),
-                        .folder = g_strdup (folder),
-                        .risks = g_string_new (NULL) };
+  *opening = (Opening){ .path = g_strdup (path), .folder = g_strdup (folder) };
   g_task_set_task_data (task, opening, opening_free);
   g_task_set_task_data (review, opening, NULL);
   g_task_run_in_thread (review, read_and_review);

@@ -1,18 +1,14 @@
 #include "client-app/submit/inf-offer-dialog.h"
 
 #include "client-app/submit/inf-offer-text.h"
+#include "client-app/submit/inf-path-dialog.h"
 #include "common/inf-error.h"
 #include "libinfinity/client/inf-reply.h"
-#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 
 /* The one question about the paths that a job would get besides its folder: Jobs1.Preview, then the
- * dialog, then Jobs1.Approve. A host can make a path appear in the list, so no key answers it by
- * default, and the list is plain text that is never shortened. */
-
-#define MAX_LIST_HEIGHT 280
-#define LIST_WIDTH_CHARS 30
+ * dialog, then Jobs1.Approve. */
 
 typedef struct
 {
@@ -51,11 +47,11 @@ on_approved (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_response (GObject *dialog, const char *response)
+on_answered (gboolean is_approved, gpointer user_data)
 {
-  g_autoptr (Question) self = g_object_steal_data (dialog, "question");
+  g_autoptr (Question) self = user_data;
 
-  if (!self || !g_str_equal (response, "confirm"))
+  if (!is_approved)
     return;
   if (!inf_client_model_is_up (self->model))
     {
@@ -71,59 +67,11 @@ on_response (GObject *dialog, const char *response)
                                g_steal_pointer (&self));
 }
 
-static void
-append_label (GtkWidget *box, const char *text, const char *css_class)
-{
-  g_autoptr (PangoAttrList) attributes = pango_attr_list_new ();
-
-  /* A hyphen at the end of a line would look like a part of the path. */
-  pango_attr_list_insert (attributes, pango_attr_insert_hyphens_new (FALSE));
-  GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "label", text, "xalign", 0.0, "wrap", TRUE,
-                                   "wrap-mode", PANGO_WRAP_WORD_CHAR, "max-width-chars",
-                                   LIST_WIDTH_CHARS, "attributes", attributes, NULL);
-  gtk_widget_add_css_class (label, css_class);
-  gtk_box_append (GTK_BOX (box), label);
-}
-
-static GtkWidget *
-create_list (const GPtrArray *offers)
-{
-  GtkWidget *list = g_object_new (GTK_TYPE_BOX, "orientation", GTK_ORIENTATION_VERTICAL, "spacing",
-                                  12, "margin-top", 12, "margin-bottom", 12, "margin-start", 12,
-                                  "margin-end", 12, NULL);
-
-  for (guint i = 0; i < offers->len; i++)
-    {
-      const InfOfferView *offer = offers->pdata[i];
-      g_autofree char *path = inf_offer_text_format_path (offer->path);
-      g_autofree char *description = inf_offer_text_describe (offer);
-      GtkWidget *item = gtk_box_new (GTK_ORIENTATION_VERTICAL, 3);
-
-      append_label (item, path, "heading");
-      append_label (item, description, "caption");
-      gtk_box_append (GTK_BOX (list), item);
-    }
-  /* Without the natural height, the viewport would squeeze labels that wrap. */
-  GtkWidget *viewport
-      = g_object_new (GTK_TYPE_VIEWPORT, "child", list, "vscroll-policy", GTK_SCROLL_NATURAL, NULL);
-  GtkWidget *scroller = g_object_new (
-      GTK_TYPE_SCROLLED_WINDOW, "child", viewport, "hscrollbar-policy", GTK_POLICY_NEVER,
-      "overlay-scrolling", FALSE, "propagate-natural-height", TRUE, "max-content-height",
-      MAX_LIST_HEIGHT, "accessible-role", GTK_ACCESSIBLE_ROLE_GROUP, NULL);
-
-  gtk_widget_add_css_class (scroller, "card");
-  gtk_widget_set_overflow (scroller, GTK_OVERFLOW_HIDDEN);
-  gtk_accessible_update_property (GTK_ACCESSIBLE (scroller), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Paths to Send"), -1);
-  return scroller;
-}
-
 /* Takes @self. */
 static void
 show_dialog (Question *self, GtkWindow *window)
 {
   guint n_paths = self->offers->len;
-  /* The number reveals the paths that are scrolled out of view. */
   g_autofree char *heading
       = g_strdup_printf (ngettext ("Send %u Path?", "Send %u Paths?", n_paths), n_paths);
   g_autofree char *name = inf_job_spec_base_name (self->spec);
@@ -132,18 +80,18 @@ show_dialog (Question *self, GtkWindow *window)
       _ ("“%s” would also get these files. Its hosts can read them, and change their data. If you "
          "send them, later jobs of this project can get them without asking."),
       name);
-  AdwMessageDialog *dialog = inf_message_dialog_new (window, heading, body);
-  GtkWidget *list = create_list (self->offers);
+  g_auto (GStrv) paths = g_new0 (char *, n_paths + 1);
+  g_auto (GStrv) notes = g_new0 (char *, n_paths + 1);
 
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "confirm", _ ("_Send"), NULL);
-  adw_message_dialog_set_close_response (dialog, "cancel");
-  adw_message_dialog_set_extra_child (dialog, list);
-  /* Enter or Space would activate a button that has the focus. */
-  gtk_window_set_focus (GTK_WINDOW (dialog), list);
-  /* There is no response if the dialog is destroyed with its parent. */
-  g_object_set_data_full (G_OBJECT (dialog), "question", self, (GDestroyNotify)question_end);
-  g_signal_connect (dialog, "response", G_CALLBACK (on_response), NULL);
-  gtk_window_present (GTK_WINDOW (dialog));
+  for (guint i = 0; i < n_paths; i++)
+    {
+      const InfOfferView *offer = self->offers->pdata[i];
+
+      paths[i] = inf_offer_text_format_path (offer->path);
+      notes[i] = inf_offer_text_describe (offer);
+    }
+  const InfPathQuestion question = { heading, body, _ ("_Send"), paths, notes };
+  inf_path_dialog_ask (window, &question, on_answered, self);
 }
 
 static void

@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-offer-text.h"
 
+#include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
@@ -9,12 +10,8 @@
 
 /* Plain text about the paths that a job sends. A host may have chosen their names. */
 
-/* Other characters could start a line that looks like another path, or reorder the text. */
-static gboolean
-is_harmless (gunichar c)
-{
-  return g_unichar_isprint (c) && (c == ' ' || !g_unichar_isspace (c));
-}
+/* A reason must not crowd out the paths. */
+#define MAX_SOURCE_CHARACTERS 80
 
 /* Returns: (transfer full): @path on one line, with "~" for the home directory */
 char *
@@ -22,19 +19,8 @@ inf_offer_text_format_path (const char *path)
 {
   const char *below = *path == '/' ? inf_path_get_below (path, g_get_home_dir ()) : NULL;
   g_autofree char *abbreviated = below ? g_build_filename ("~", below, NULL) : g_strdup (path);
-  g_autofree char *valid = g_utf8_make_valid (abbreviated, -1);
-  GString *text = g_string_new (NULL);
 
-  for (const char *next = valid; *next; next = g_utf8_next_char (next))
-    {
-      gunichar c = g_utf8_get_char (next);
-
-      if (is_harmless (c))
-        g_string_append_unichar (text, c);
-      else
-        g_string_append_printf (text, "\\u%04x", c);
-    }
-  return g_string_free (text, FALSE);
+  return inf_sanitize_path (abbreviated);
 }
 
 /* Returns: (transfer full): a text such as "3 files, 1.2 KiB" */
@@ -48,12 +34,24 @@ inf_offer_text_format_amount (guint n_files, guint64 size_bytes)
   return g_strdup_printf (ngettext ("%s file, %s", "%s files, %s", n_files), count, size);
 }
 
+/* Returns: (transfer full): the link, script or list that has led to @offer */
+static char *
+format_source (const InfOfferView *offer)
+{
+  g_autofree char *source = inf_offer_text_format_path (offer->source);
+  gboolean shows_folder = offer->kind == INF_OFFER_LINKED || strchr (source, '*');
+  g_autofree char *shown = shows_folder ? g_strdup (source) : g_path_get_basename (source);
+
+  if (g_utf8_strlen (shown, -1) <= MAX_SOURCE_CHARACTERS)
+    return g_steal_pointer (&shown);
+  g_autofree char *start = g_utf8_substring (shown, 0, MAX_SOURCE_CHARACTERS);
+  return g_strconcat (start, "…", NULL);
+}
+
 static char *
 describe_reason (const InfOfferView *offer)
 {
-  g_autofree char *source = inf_offer_text_format_path (offer->source);
-  g_autofree char *name = g_path_get_basename (source);
-  gboolean is_pattern = strchr (source, '*') != NULL;
+  g_autofree char *source = format_source (offer);
 
   switch (offer->kind)
     {
@@ -68,10 +66,10 @@ describe_reason (const InfOfferView *offer)
       return g_strdup (_ ("Software that the job uses, also private files"));
     case INF_OFFER_NAMED:
     default:
-      if (!*source)
+      if (!*offer->source)
         return g_strdup (_ ("Named in the command"));
       /* Translators: %s is the name of a script or a list */
-      return g_strdup_printf (_ ("Named in “%s”"), is_pattern ? source : name);
+      return g_strdup_printf (_ ("Named in “%s”"), source);
     }
 }
 

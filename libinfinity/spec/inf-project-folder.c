@@ -98,7 +98,8 @@ find_project (const char *dir)
 
   while (inf_project_folder_is_usable (folder) && !inf_project_folder_is_general (folder))
     {
-      if (has_own_marker (folder, ".git/") || has_own_marker (folder, ".git") || has_own_marker (folder, INF_IGNORE_FILE_NAME))
+      if (has_own_marker (folder, ".git/") || has_own_marker (folder, ".git")
+          || has_own_marker (folder, INF_IGNORE_FILE_NAME))
         return g_steal_pointer (&folder);
       inf_set_string (&folder, g_path_get_dirname (folder));
     }

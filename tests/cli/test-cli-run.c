@@ -820,7 +820,7 @@ test_job_file_in_home (Fixture *fixture, gconstpointer data)
 static gboolean
 has_question (gpointer user_data)
 {
-  return strstr (((InfCliRun *)user_data)->out->str, "[y/N]") != NULL;
+  return strstr (((InfCliRun *)user_data)->out->str, "[y/n]") != NULL;
 }
 
 static void

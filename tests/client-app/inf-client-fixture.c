@@ -147,3 +147,11 @@ inf_client_fixture_find_dialog (void)
     }
   return NULL;
 }
+
+/* Clicks the button @verb of a dialog from inf_path_dialog_ask(), as soon as that is possible. */
+void
+inf_client_fixture_approve_paths (GtkWidget *dialog, const char *verb)
+{
+  INF_GUI_WAIT (adw_message_dialog_get_response_enabled (ADW_MESSAGE_DIALOG (dialog), "confirm"));
+  inf_gui_test_click (dialog, verb);
+}

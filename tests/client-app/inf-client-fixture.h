@@ -36,6 +36,7 @@ gboolean inf_client_fixture_was_called (InfClientFixture *fixture, const char *c
 gboolean inf_client_fixture_drop (GtkWidget *widget, GFile *file);
 char *inf_client_fixture_get_copy_id (InfClientFixture *fixture, const char *call);
 GtkWidget *inf_client_fixture_find_dialog (void);
+void inf_client_fixture_approve_paths (GtkWidget *dialog, const char *verb);
 
 #define INF_CLIENT_TEST(path, function)                                                            \
   g_test_add (path, InfClientFixture, NULL, inf_client_fixture_set_up, function,                   \

@@ -14,6 +14,7 @@ from dht_grid import STATE_DIR, poll
 from lab_grid import SUBMITTER, LabGrid
 
 COMMAND_TIMEOUT_S = 180
+END_OF_INPUT = "\x04"
 # A task waits in this command until the test releases it. The second argument identifies the task.
 HOLD = "{ sleep 1h $SLURM_ARRAY_TASK_ID || true; }"
 
@@ -88,11 +89,26 @@ class ArrayGrid(LabGrid):
         assert done.returncode == status, f"{line}: status {done.returncode}\n{done.stdout[-2000:]}{done.stderr}"
         return done.stdout
 
+    def converse(self, respond, line, status=0):
+        """Runs a shell command on a terminal, and returns what it shows. At each question, `respond` gets all that
+        has been shown, and returns the keys to press. Keys that are pressed earlier would be discarded."""
+        script = 'PATH=$PATH:${0%/*}; cd "$1"; SHELL=/bin/sh exec script -qec "exec </dev/null; $2" /dev/null'
+        command = self.command(SUBMITTER, "timeout", str(COMMAND_TIMEOUT_S), "sh", "-ec", script, self.infinity,
+                               str(self.folder), line)
+        shown = b""
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
+                              start_new_session=True) as terminal:
+            while chunk := terminal.stdout.read(65536):
+                shown += chunk.replace(b"\r", b"")
+                if shown.lower().endswith(b"[y/n] "):
+                    terminal.stdin.write(respond(shown.decode()).encode())
+        assert terminal.returncode == status, f"{line}: status {terminal.returncode}\n{shown[-2000:].decode(errors='replace')}"
+        return shown.decode()
+
     def answer(self, reply, line, status=0):
-        """Runs a shell command on a terminal, gives `reply` to its questions, and returns what it shows."""
-        command = shlex.quote(f"exec </dev/null; {line}")
-        shown = self.type(f"printf '%s\\n' {reply} | SHELL=/bin/sh script -qec {command} /dev/null", status=status)
-        return shown.replace("\r", "")
+        """Like converse(), but answers the questions with the shell words in `reply`, and then ends the input."""
+        lines = (f"{word}\n" for word in shlex.split(reply))
+        return self.converse(lambda _: next(lines, END_OF_INPUT), line, status)
 
     def list_offers(self, arguments, first="true"):
         """Returns the paths that a job would be refused for."""

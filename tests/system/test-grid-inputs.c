@@ -247,7 +247,10 @@ test_a_large_folder_needs_consent (void)
       "*the project: 2 files, 101.0 MiB\n*--input /tmp/inputs/large-project\n*\n1\n");
   grid_assert_prints (grid, "ln -s $PWD/loop loop; infinity submit ./job; rm loop",
                       "*the project: *nothing was submitted*");
-  grid_assert_prints (grid, "echo y | script -qec 'infinity run -q ./job </dev/null' /dev/null",
+  /* An answer counts only after the question. */
+  grid_assert_prints (grid,
+                      "until grep -qs y/n ../shown && echo y; do sleep 0.1; done |"
+                      "script -fqec 'infinity run -q ./job </dev/null' ../shown",
                       "*Send them, now and for later jobs*ran*");
   grid_assert_prints (
       grid,

@@ -66,7 +66,8 @@ is_tool_data (const char *real, const InfJobSpec *spec)
       char *slash = strrchr (path, '/');
 
       if (inf_file_name_is_version_control (slash + 1)
-          || inf_tools_match (INF_TOOL_CACHES, slash + 1) || inf_dir_has_marker (path, "pyvenv.cfg"))
+          || inf_tools_match (INF_TOOL_CACHES, slash + 1)
+          || inf_dir_has_marker (path, "pyvenv.cfg"))
         return TRUE;
       *slash = '\0';
     }

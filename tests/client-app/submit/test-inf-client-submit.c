@@ -765,7 +765,7 @@ test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gcon
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
   g_assert_true (inf_gui_test_shows (dialog, secret));
   g_assert_null (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "data/harmless"));
-  inf_gui_test_click (dialog, "_Allow");
+  inf_client_fixture_approve_paths (dialog, "_Allow");
   INF_GUI_WAIT (has_planned (fixture, folder));
 }
 

@@ -3,6 +3,7 @@
 #include "tests/client-app/inf-jobs-scenario.h"
 
 #define JOB "job5running23456723456723456"
+#define N_HOSTILE_PATHS 20
 #define REFUSAL "the job would also get something"
 
 /* Refuses the job until the next approval. @offers is in GVariant text; "~" is the home folder. */
@@ -68,7 +69,7 @@ static const char *
 approve (InfClientFixture *fixture, GtkWidget *dialog)
 {
   inf_desktop_node_forget_calls (fixture->node);
-  inf_gui_test_click (dialog, "_Send");
+  inf_client_fixture_approve_paths (dialog, "_Send");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
   return inf_desktop_node_find_call (fixture->node, "Jobs1.Approve");
 }
@@ -126,32 +127,133 @@ test_no_saves_and_submits_nothing (InfClientFixture *fixture, gconstpointer data
   await_dialog ();
 }
 
-static void
-test_hostile_names_are_shown_whole (InfClientFixture *fixture, gconstpointer data)
+/* Returns: (transfer full): the path of the offer with this @index in offer_hostile_paths() */
+static char *
+make_hostile_path (guint index)
 {
-  g_autofree char *filler = g_strnfill (200, 'w');
-  g_autofree char *long_path = g_strconcat ("/data/", filler, "/secret", NULL);
-  g_autoptr (GString) offers
-      = g_string_new ("{'path': <'/data/<span size=\"1\">a_b</span>&'>, 'kind': <'linked'>,"
-                      " 'source': <'~/x\\nThe project\\u202e\\u2028'>, 'files': <@u 10001>}");
+  g_autofree char *filler = g_strnfill (index % 4 * 60, 'w');
 
-  g_string_append_printf (offers, ", {'path': <'%s'>, 'kind': <'software'>}", long_path);
-  for (guint i = 2; i < 100; i++)
-    g_string_append_printf (offers, ", {'path': <'/data/%u'>, 'kind': <'named'>}", i);
-  offer (fixture->node, offers->str);
+  return g_strdup_printf ("/data/%u/<span size=\"1\">a_b</span>&%s", index, filler);
+}
+
+static void
+offer_hostile_paths (InfDesktopNode *node)
+{
+  g_autofree char *blanks = g_strnfill (2000, ' ');
+  g_autoptr (GString) offers = g_string_new (NULL);
+
+  for (guint i = 0; i < N_HOSTILE_PATHS; i++)
+    {
+      g_autofree char *path = make_hostile_path (i);
+
+      g_string_append_printf (offers,
+                              "%s{'path': <'%s'>, 'kind': <'linked'>, 'files': <@u 10001>,"
+                              " 'source': <'~/x\\nThe project\\u202e\\u2028%s'>}",
+                              i > 0 ? ", " : "", path, blanks);
+    }
+  offer (node, offers->str);
+}
+
+/* Checks that @dialog is on the screen, and that no container cuts off any part of @label. */
+static void
+assert_wholly_visible (GtkWidget *dialog, GtkWidget *label)
+{
+  GListModel *monitors = gdk_display_get_monitors (gtk_widget_get_display (dialog));
+  g_autoptr (GdkMonitor) monitor = g_list_model_get_item (monitors, 0);
+  PangoLayout *layout = gtk_label_get_layout (GTK_LABEL (label));
+  GdkRectangle screen;
+  int text_height;
+
+  gdk_monitor_get_geometry (monitor, &screen);
+  g_assert_cmpint (gtk_widget_get_height (dialog), <=, screen.height);
+  g_assert_false (pango_layout_is_ellipsized (layout));
+  pango_layout_get_pixel_size (layout, NULL, &text_height);
+  g_assert_cmpint (text_height, <=, gtk_widget_get_height (label));
+  for (GtkWidget *parent = label; (parent = gtk_widget_get_parent (parent));)
+    {
+      graphene_rect_t inner;
+      graphene_rect_t outer;
+
+      g_assert_true (gtk_widget_compute_bounds (label, parent, &inner));
+      g_assert_true (gtk_widget_compute_bounds (parent, parent, &outer));
+      g_assert_true (graphene_rect_contains_rect (&outer, &inner));
+    }
+}
+
+/* Returns: the index after the last path that @dialog has, starting at @index */
+static guint
+check_page (GtkWidget *dialog, guint index)
+{
+  for (; index < N_HOSTILE_PATHS; index++)
+    {
+      g_autofree char *path = make_hostile_path (index);
+      GtkWidget *label = inf_gui_test_find (dialog, GTK_TYPE_LABEL, path);
+
+      if (!label)
+        break;
+      assert_wholly_visible (dialog, label);
+    }
+  return index;
+}
+
+static void
+test_every_path_is_seen (InfClientFixture *fixture, gconstpointer data)
+{
+  offer_hostile_paths (fixture->node);
   GtkWidget *dialog = run (fixture);
 
-  g_assert_true (inf_gui_test_shows (dialog, "Send 100 Paths?"));
-  g_assert_true (inf_gui_test_shows (dialog, "/data/<span size=\"1\">a_b</span>&"));
-  g_assert_true (inf_gui_test_shows (dialog, "“~/x\\u000aThe project\\u202e\\u2028”"));
+  g_assert_true (inf_gui_test_shows (dialog, "Send 20 Paths?"));
+  g_assert_true (inf_gui_test_shows (dialog, "“~/x\\x0aThe project\\u202e\\u2028\\x20\\x20"));
   g_assert_true (inf_gui_test_shows (dialog, "More than 10,000 files"));
-  GtkLabel *label = GTK_LABEL (inf_gui_test_find (dialog, GTK_TYPE_LABEL, long_path));
-  g_assert_cmpint (gtk_label_get_ellipsize (label), ==, PANGO_ELLIPSIZE_NONE);
-  int min_width;
-  gtk_widget_measure (dialog, GTK_ORIENTATION_HORIZONTAL, -1, &min_width, NULL, NULL, NULL);
-  g_assert_cmpint (min_width, <=, 360);
-  g_assert_cmpint (gtk_widget_get_height (dialog), <=, 600);
   inf_gui_test_screenshots (GTK_WINDOW (dialog), "client-question-hostile");
+
+  /* The later pages belong to a small window. */
+  gtk_window_set_default_size (GTK_WINDOW (fixture->window), 360, 400);
+  INF_GUI_WAIT (gtk_widget_get_width (fixture->root) <= 360);
+  guint n_seen = check_page (dialog, 0);
+  g_assert_cmpuint (n_seen, <, N_HOSTILE_PATHS);
+  while (n_seen < N_HOSTILE_PATHS)
+    {
+      inf_client_fixture_approve_paths (dialog, "_Send");
+      /* The second half of a double click would find this dialog. */
+      dialog = inf_client_fixture_find_dialog ();
+      g_assert_false (
+          adw_message_dialog_get_response_enabled (ADW_MESSAGE_DIALOG (dialog), "confirm"));
+      inf_gui_test_settle (dialog);
+      g_assert_cmpint (gtk_widget_get_width (dialog), <=, 360);
+      n_seen = check_page (dialog, n_seen);
+    }
+  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-question-last-page");
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+  accept_jobs (fixture->node);
+  const char *call = approve (fixture, dialog);
+  g_assert_nonnull (strstr (call, "/data/0/"));
+  g_assert_nonnull (strstr (call, "/data/19/"));
+}
+
+static void
+test_no_on_a_later_page_saves_nothing (InfClientFixture *fixture, gconstpointer data)
+{
+  offer_hostile_paths (fixture->node);
+  inf_client_fixture_approve_paths (run (fixture), "_Send");
+  inf_gui_test_click (await_dialog (), "_Cancel");
+  INF_GUI_WAIT (can_run (fixture));
+  g_assert_null (inf_client_fixture_find_dialog ());
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+}
+
+static void
+test_too_long_path_is_refused (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *blanks = g_strnfill (2000, ' ');
+  g_autofree char *offers = g_strdup_printf ("{'path': <'/data/%s'>, 'kind': <'named'>}", blanks);
+
+  offer (fixture->node, offers);
+  GtkWidget *dialog = run (fixture);
+  g_assert_true (inf_gui_test_shows (dialog, "Path Too Long"));
+  inf_gui_test_click (dialog, "_Close");
+  INF_GUI_WAIT (can_run (fixture));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
 }
 
 static void
@@ -202,7 +304,9 @@ main (int argc, char **argv)
   inf_client_fixture_init (&argc, &argv);
   ADD ("yes-saves-the-list-and-submits", test_yes_saves_the_list_and_submits);
   ADD ("no-saves-and-submits-nothing", test_no_saves_and_submits_nothing);
-  ADD ("hostile-names-are-shown-whole", test_hostile_names_are_shown_whole);
+  ADD ("every-path-is-seen", test_every_path_is_seen);
+  ADD ("no-on-a-later-page-saves-nothing", test_no_on_a_later_page_saves_nothing);
+  ADD ("too-long-path-is-refused", test_too_long_path_is_refused);
   ADD ("retry-asks", test_retry_asks);
   ADD ("run-again-asks", test_run_again_asks);
   return g_test_run ();
