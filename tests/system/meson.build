@@ -250,6 +250,9 @@ test('grid-workflow-tools', find_program('test-workflow-tools.py'), args: meson.
 test('grid-project-tools', find_program('test-project-tools.py'), args: meson.project_build_root(),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs, priority: 2)
 
+test('grid-software-environments', find_program('test-environments.py'), args: meson.project_build_root(),
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
+
 test('grid-software-models', software_test, args: [meson.project_build_root(), 'cached_model', 'pymc'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
