@@ -37,10 +37,13 @@ static const struct
 /* The directories of a prefix in which a program has a subdirectory of its own name. */
 static const char *const program_dirs[] = { "share", "lib", "libexec", NULL };
 
+/* Like inf_dir_has_marker(). @type: S_IFREG or S_IFDIR */
 static gboolean
-has_child (InfFileTree *tree, InfFile *dir, const char *name)
+has_marker (InfFileTree *tree, InfFile *dir, const char *name, mode_t type)
 {
-  return inf_file_tree_get_child (tree, dir, name) != NULL;
+  const InfFile *marker = inf_file_tree_resolve (tree, dir, name, NULL);
+
+  return marker && (marker->mode & S_IFMT) == type;
 }
 
 static gboolean
@@ -64,9 +67,9 @@ inf_prefix_recognize (InfFileTree *tree, InfFile *dir, const GPtrArray *user_dir
 {
   if (!dir->parent)
     return FALSE;
-  if (has_child (tree, dir, "pyvenv.cfg"))
+  if (has_marker (tree, dir, "pyvenv.cfg", S_IFREG))
     *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_VENV, TRUE };
-  else if (has_child (tree, dir, "conda-meta"))
+  else if (has_marker (tree, dir, "conda-meta", S_IFDIR))
     *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_CONDA, contains_any (dir, user_dirs) };
   else
     return FALSE;

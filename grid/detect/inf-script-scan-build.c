@@ -470,7 +470,7 @@ queue_tree (InfScan *scan, const char *path, const GRegex *wanted, guint *n_list
 
   if (!dir && g_regex_match (wanted, path, 0, NULL))
     queue_file (scan, path);
-  if (!dir || inf_scan_is_conda (path) || inf_dir_has_entry (path, "pyvenv.cfg"))
+  if (!dir || inf_scan_is_conda (path) || inf_dir_has_marker (path, "pyvenv.cfg"))
     return;
   const char *name;
   while ((name = g_dir_read_name (dir)))

@@ -99,7 +99,7 @@ find_project (Call *call)
 
   for (; *dir; *strrchr (dir, '/') = '\0')
     {
-      gboolean has_own = call->tool == &pixi && inf_dir_has_entry (dir, "pixi.toml");
+      gboolean has_own = call->tool == &pixi && inf_dir_has_marker (dir, "pixi.toml");
       g_autofree char *path
           = g_build_filename (dir, has_own ? "pixi.toml" : "pyproject.toml", NULL);
       g_autofree char *text = inf_scan_read (call->scan, path);
@@ -111,13 +111,13 @@ find_project (Call *call)
         table = "[tool.pixi";
       if (text && !strstr (text, table))
         continue;
-      if (!text && !g_file_test (path, G_FILE_TEST_EXISTS))
+      if (!text && !g_file_test (path, G_FILE_TEST_IS_REGULAR))
         continue;
       inf_set_string (&call->root, g_strdup (dir));
       inf_set_string (&call->manifest, g_steal_pointer (&text));
       g_ptr_array_add (call->scan->replay->project_files, g_steal_pointer (&path));
-      if (!call->manifest || call->tool == &pixi || inf_dir_has_entry (dir, uv.lock_file)
-          || inf_dir_has_entry (dir, ".venv"))
+      if (!call->manifest || call->tool == &pixi || inf_dir_has_marker (dir, uv.lock_file)
+          || inf_dir_has_marker (dir, ".venv/"))
         return;
     }
 }
@@ -137,7 +137,7 @@ locate_environment (const Call *call)
     return g_canonicalize_filename (active, dir);
   if (call->root)
     return g_canonicalize_filename (chosen ?: ".venv", dir);
-  while (*dir && !inf_dir_has_entry (dir, ".venv"))
+  while (*dir && !inf_dir_has_marker (dir, ".venv/"))
     *strrchr (dir, '/') = '\0';
   return g_build_filename (*dir ? dir : call->context.dir, ".venv", NULL);
 }
@@ -244,7 +244,7 @@ scan_call (Call *call)
                        *call->command, *call->command);
       return;
     }
-  if (!inf_dir_has_entry (prefix, "pyvenv.cfg") && !inf_scan_is_conda (prefix))
+  if (!inf_dir_has_marker (prefix, "pyvenv.cfg") && !inf_scan_is_conda (prefix))
     {
       inf_scan_refuse (scan, call->text, "the environment '%s' is not installed; run '%s %s' first",
                        prefix, tool->name,

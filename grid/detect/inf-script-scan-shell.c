@@ -279,7 +279,7 @@ source_file (Shell *shell, const char *name)
   shell->has_unread_code
       |= !g_file_test (path, G_FILE_TEST_EXISTS) || !inf_trust_may_read (shell->scan->trust, path);
   /* A venv's script also defines `deactivate`, whose assignments must not take effect. */
-  if (g_str_has_suffix (path, "/bin/activate") && g_file_test (venv_config, G_FILE_TEST_EXISTS))
+  if (g_str_has_suffix (path, "/bin/activate") && g_file_test (venv_config, G_FILE_TEST_IS_REGULAR))
     {
       g_autofree char *prefix = inf_scan_dup_prefix (path);
       g_autofree char *python = g_build_filename (prefix, "bin", "python", NULL);

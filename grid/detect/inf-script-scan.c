@@ -331,8 +331,8 @@ has_usual_marker (const InfScan *scan, const InfScanContext *context, const InfT
   const char *const *markers = tool->values[INF_TOOL_USUAL_MARKERS];
 
   for (const char *const *marker = markers; *marker; marker++)
-    if (inf_dir_has_entry (context->dir, *marker)
-        || inf_dir_has_entry (inf_job_spec_get_project_dir (scan->spec), *marker))
+    if (inf_dir_has_marker (context->dir, *marker)
+        || inf_dir_has_marker (inf_job_spec_get_project_dir (scan->spec), *marker))
       return TRUE;
   return !markers[0];
 }

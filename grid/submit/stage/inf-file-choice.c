@@ -555,7 +555,7 @@ is_job_file (const Chooser *self, const char *real)
   while (!inf_path_is_within (inf_job_spec_get_working_dir (self->spec), dir)
          && is_in_job_folders (self, dir))
     {
-      if (inf_dir_has_entry (dir, "pyvenv.cfg") || inf_dir_has_entry (dir, "conda-meta"))
+      if (inf_dir_has_marker (dir, "pyvenv.cfg") || inf_dir_has_marker (dir, "conda-meta/"))
         return FALSE;
       inf_set_string (&dir, g_path_get_dirname (dir));
     }
