@@ -1,8 +1,17 @@
 #include "common/inf-symlink.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define MAX_LINKS_FOLLOWED 40 /* as in Linux */
+
+/* Returns: whether a link of @owner is a user's link, which may be from an archive or a repository.
+ *   Only an administrator's links are not, unless this is the administrator's account */
+gboolean
+inf_symlink_is_users (uid_t owner)
+{
+  return owner != 0 || geteuid () == 0;
+}
 
 /**
  * inf_symlink_resolve:

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <glib.h>
+#include <sys/types.h>
 
 /**
  * InfReadLinkFunc:
@@ -11,5 +12,6 @@
  */
 typedef const char *(*InfReadLinkFunc) (const char *path, gboolean is_parent, gpointer user_data);
 
+gboolean inf_symlink_is_users (uid_t owner);
 char *inf_symlink_resolve (const char *path, InfReadLinkFunc read_link, gpointer user_data,
                            gboolean *ret_is_loop);

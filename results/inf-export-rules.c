@@ -348,13 +348,21 @@ enables_link (const Output *output)
 
   if (facts->kind != INF_ENTRY_LINK || !facts->is_requested)
     return FALSE;
-  if (facts->local == INF_LOCAL_SAME || facts->local_is_working_link)
+  if (facts->local == INF_LOCAL_SAME)
     return TRUE;
+  if (facts->local != INF_LOCAL_NOTHING && !facts->local_is_working_link)
+    return FALSE;
+
   /* The messages tell the user to name the outputs that were left out, and don't say which of them
    * are links. Naming such a link only copies it. */
-  return facts->local == INF_LOCAL_NOTHING && !output->is_code && !is_hidden (facts)
-         && !facts->unsent_folder && !changes_folder_kind (facts->path) && !facts->lacks_cache_stamp
-         && !is_outside_jobs_folders (facts);
+  InfExportFacts unnamed = *facts;
+  unnamed.names = (char *[]){ NULL };
+  unnamed.is_selected = FALSE;
+  unnamed.is_requested = FALSE;
+  unnamed.is_new_directory = FALSE;
+  Output as_usual = classify (&unnamed, FALSE);
+  as_usual.is_named = FALSE;
+  return !is_withheld (&as_usual) && !as_usual.is_program && !is_outside_jobs_folders (facts);
 }
 
 /* Returns whether the lines that the job added may be appended to the local file. */

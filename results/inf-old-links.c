@@ -12,7 +12,7 @@
 /* Up to 0.11.0, the links in a result worked. They stay inside it, but not inside a part that the
  * user copies elsewhere. */
 
-/* This file in the parent of the results says that none of them has a working link. */
+/* This file in the folder of the results says that none of them has a working link. */
 #define MARKER ".links-disabled"
 
 static gboolean

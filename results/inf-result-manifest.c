@@ -255,8 +255,6 @@ static const InfField manifest_fields[] = {
   { "missing", INF_LIST (Manifest, missing, inf_result_missing_type),
     .max = INF_RESULT_MANIFEST_MAX_MISSING, .flags = INF_FIELD_OPTIONAL },
   { "sent-paths", INF_STRV (Manifest, sent_paths), .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL },
-  { "linked-inputs", INF_STRV (Manifest, linked_inputs), .max = G_MAXINT32,
-    .flags = INF_FIELD_OPTIONAL },
   { "folders", INF_LIST (Manifest, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
   { "script-outputs", INF_BOOLEAN (Manifest, has_script_outputs), .flags = INF_FIELD_OPTIONAL },

@@ -116,7 +116,6 @@ typedef struct
  * @skipped_folders: (array zero-terminated=1): only in results of 0.9.0; ignored
  * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in
  *   other folders
- * @linked_inputs: (array zero-terminated=1): only in results of 0.11.0; ignored
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @software_changes: (array zero-terminated=1): the package upgrades since submission that it used
  * @nodes: the number of hosts
@@ -160,7 +159,6 @@ typedef struct
   char **shell_scripts;
   char **skipped_folders;
   char **sent_paths;
-  char **linked_inputs;
   char **search_path;
   char **software_changes;
   guint nodes;

@@ -474,8 +474,7 @@ print_unsent_variables (const InfJobSpec *spec)
 static void
 path_warnings_print (const InfJobSpec *spec)
 {
-  /* infinityd cannot report such files as skipped, and a program may ignore that they are missing.
-   */
+  /* infinityd cannot report such files as skipped, and a program may ignore their absence. */
   gboolean lacks_files = !spec->working_dir && names_unsent_file (spec);
 
   if (!spec->working_dir && (lacks_files || !inf_list_options.is_quiet))

@@ -43,6 +43,8 @@ describe_reason (const InfOfferView *offer)
       return g_strdup ("the project");
     case INF_OFFER_LINKED:
       return g_strconcat ("linked from ", source, NULL);
+    case INF_OFFER_FOLDER:
+      return g_strdup ("the whole folder, because the job names many paths in it");
     case INF_OFFER_SOFTWARE:
       return g_strdup ("software that the job uses, also private files");
     case INF_OFFER_NAMED:
@@ -156,18 +158,20 @@ links_to (const InfJobSpec *spec, const char *real)
   return FALSE;
 }
 
-/* Returns: whether the command itself names one of @offers, so that --no-project refuses it too */
+/* Returns: whether the job needs one of @offers even with --no-project */
 static gboolean
-names_offer (const InfJobSpec *spec, const GPtrArray *offers)
+needs_offer (const InfJobSpec *spec, const GPtrArray *offers)
 {
   for (guint i = 0; i < offers->len; i++)
     {
       const InfOfferView *offer = offers->pdata[i];
       gboolean is_from_list = g_strcmp0 (offer->source, spec->each ?: spec->each_line) == 0;
-      gboolean is_argument = offer->kind == INF_OFFER_NAMED && (!*offer->source || is_from_list);
+      gboolean is_named = offer->kind == INF_OFFER_NAMED || offer->kind == INF_OFFER_FOLDER;
+      gboolean is_argument = is_named && (!*offer->source || is_from_list);
       gboolean may_be_match = offer->kind == INF_OFFER_LINKED && spec->each;
 
-      if (is_argument || may_be_match || links_to (spec, offer->path))
+      if (offer->kind == INF_OFFER_SOFTWARE || is_argument || may_be_match
+          || links_to (spec, offer->path))
         return TRUE;
     }
   return FALSE;
@@ -191,7 +195,7 @@ refuse (const InfJobSpec *spec, const GPtrArray *offers, const char *reason, GEr
   g_autofree char *safe_others = inf_text_make_safe (others->str);
 
   inf_terminal_message ("To send them, submit with:%s", safe_options);
-  if (!names_offer (spec, offers))
+  if (!needs_offer (spec, offers))
     inf_terminal_message ("To do without them, submit with:%s", safe_others);
   return inf_error_set (error, INF_ERROR_DENIED, "nothing was submitted, because %s", reason);
 }

@@ -62,6 +62,8 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_LINKED:
       /* Translators: %s is the path of a symbolic link */
       return g_strdup_printf (_ ("Linked from “%s”"), source);
+    case INF_OFFER_FOLDER:
+      return g_strdup (_ ("The whole folder, because the job names many paths in it"));
     case INF_OFFER_SOFTWARE:
       return g_strdup (_ ("Software that the job uses, also private files"));
     case INF_OFFER_NAMED:

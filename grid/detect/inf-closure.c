@@ -40,7 +40,6 @@ struct _InfClosure
   GHashTable *standard_libraries; /* each queued InfFile such as PREFIX/lib/python3.12 */
   InfFile *open_mpi;
   InfFile *mpich;
-  gboolean has_builtin;
   GError *error; /* the first one */
 };
 
@@ -130,16 +129,6 @@ queue_prefix (InfClosure *self, const InfPrefix *prefix)
   g_array_append_val (self->pending, pending);
 }
 
-/* Returns: whether @file is left out of the directory @top, because it or a parent is private */
-static gboolean
-is_private_within (const InfFile *file, const InfFile *top)
-{
-  for (; file != top; file = file->parent)
-    if (inf_file_is_private (file))
-      return TRUE;
-  return FALSE;
-}
-
 /* The standard library of a Python that is in no package, such as pyenv's, contains everything that
  * the user has ever installed, and a large test suite. Only the imported modules are needed. */
 static gboolean
@@ -162,7 +151,7 @@ is_queued (InfClosure *self, const InfFile *file)
       const InfSoftwarePart *part = g_hash_table_lookup (self->queued, dir);
 
       if (part && part->kind == INF_SOFTWARE_PART_DIRECTORY)
-        return !is_private_within (file, dir);
+        return !inf_file_is_private_within (file, dir);
       if (is_sent_on_demand (self, dir))
         break;
     }
@@ -217,9 +206,16 @@ claim_for_prefix (InfClosure *self, InfFile *file)
 {
   InfPrefix prefix;
 
-  if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix))
+  if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
+      || inf_file_is_private_within (file, prefix.top))
     return is_queued (self, file);
-  queue_prefix (self, &prefix);
+  if (g_hash_table_contains (self->queued, prefix.top))
+    return TRUE;
+  /* @file may be only a link on the way to admitted software. The marker stands for the prefix. */
+  g_autofree char *marker = g_build_filename (
+      prefix.top->path, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta", NULL);
+  if (inf_trust_admit (self->trust, marker))
+    queue_prefix (self, &prefix);
   return TRUE;
 }
 
@@ -241,7 +237,7 @@ add_companions (InfClosure *self, InfFile *file)
     {
       g_autofree char *path = g_canonicalize_filename (paths->pdata[i], NULL);
 
-      if (!is_job_file (self, file) || inf_trust_admit (self->trust, path))
+      if (inf_trust_admit (self->trust, path))
         inf_closure_add_path (self, path, INF_USE_SUPPORT);
     }
 }
@@ -291,7 +287,7 @@ has_home_prefix (InfClosure *self, InfFile *file, const char *path)
          && inf_program_has_home_prefix (path, self->places->home_path)
          && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
          && !is_queued (self, file) && !inf_package_db_find_owner (self->package_db, file->path)
-         && !is_job_file (self, file);
+         && !is_job_file (self, file) && inf_trust_is_software (self->trust, file->parent->path);
 }
 
 /* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may
@@ -306,8 +302,7 @@ add_home_prefix (InfClosure *self, InfFile *top)
       InfFile *child = children->pdata[i];
       InfFile *dir = inf_file_tree_resolve (self->tree, top, child->name, NULL);
 
-      if (!(g_str_has_prefix (child->name, "lib") || g_str_equal (child->name, "share")
-            || g_str_equal (child->name, "include"))
+      if (!g_regex_match_simple ("^(lib(32|64|exec)?|share|include)$", child->name, G_REGEX_RAW, 0)
           || !dir || !S_ISDIR (dir->mode) || child == self->places->working_dir
           || inf_job_places_is_input (self->places, child) || is_queued (self, child))
         continue;
@@ -424,11 +419,26 @@ note_mpi_library (InfClosure *self, InfFile *library, const char *name)
 
 /* A program's headers can name any file. Only those of a built-in task are Infinity's own. */
 static gboolean
-admit_library (InfClosure *self, const InfFile *library, const char *path)
+admit_library (InfClosure *self, InfFile *library, InfUse use)
 {
-  if (self->has_builtin || library->part || inf_path_is_in_system (library->path))
+  if (library->part || inf_path_is_in_system (library->path))
     return TRUE;
-  return inf_trust_admit (self->trust, path);
+  if (use == INF_USE_BUILTIN)
+    {
+      g_autofree char *programs = g_build_filename (library->parent->path, "..", "bin", NULL);
+
+      /* Its MPI needs the rest of that installation. */
+      inf_trust_select (self->trust, library->parent->path);
+      inf_trust_select (self->trust, programs);
+      return TRUE;
+    }
+  if (inf_trust_admit (self->trust, library->path))
+    return TRUE;
+  /* One question then covers these too. */
+  g_autoptr (GPtrArray) others = inf_list_companion_files (self->tree, library);
+  for (guint i = 0; i < others->len; i++)
+    inf_trust_admit (self->trust, others->pdata[i]);
+  return FALSE;
 }
 
 static void
@@ -453,7 +463,7 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 
       if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
         continue;
-      if (!admit_library (self, library, paths->pdata[i]))
+      if (!admit_library (self, library, use))
         continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
@@ -567,7 +577,6 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
 
   if (!file || !file->parent || should_stop (self))
     return file;
-  self->has_builtin |= use == INF_USE_BUILTIN;
   if (S_ISDIR (file->mode))
     add_dir (self, file, use);
   else
@@ -718,14 +727,12 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
       if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child)
           || !may_send (self, child))
         continue;
-      if (pending->prefix.kind == INF_SOFTWARE_PART_DIRECTORY && is_private_within (child, dir))
+      if (inf_file_is_private (child))
         {
           if (!child->part && !S_ISDIR (child->mode) && !inf_file_name_is_private (child->name))
             g_ptr_array_add (skipped, (char *)child->path + strlen (pending->prefix.top->path) + 1);
           continue;
         }
-      if (child->is_secret)
-        continue;
       if (pending->prefix.omits_job_folder
           && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))
         continue;

@@ -9,6 +9,7 @@
 /* Gives conda, mamba or micromamba what it needs to activate or list an environment. Its settings
  * and records can hold tokens and are never sent, so it gets copies without them. */
 
+#define MAX_RECORD_BYTES (32 * 1024 * 1024)
 /* Matches a key that affects activation, with the lines that belong to it. */
 #define NEEDED_SETTINGS                                                                            \
   "(?m)^((?:envs_dirs|envs_path|auto_activate(?:_base)?|default_activation_env|auto_stack"         \
@@ -115,7 +116,7 @@ read_settings (Conda *conda, const char *base)
 static char *
 read_record (const InfFile *file)
 {
-  return file && S_ISREG (file->mode) ? inf_source_read (file->path, G_MAXINT) : NULL;
+  return file && S_ISREG (file->mode) ? inf_source_read (file->path, MAX_RECORD_BYTES) : NULL;
 }
 
 static void
@@ -249,7 +250,10 @@ inf_conda_root_fill (InfConfinedRoot *root, InfScan *scan, const InfScanContext 
   g_autofree char *base = inf_scan_dup_prefix (real);
   const char *mamba_base = g_environ_getenv (context->env, "MAMBA_ROOT_PREFIX");
   Detail detail = g_strcmp0 (*args, "list") == 0 ? DETAIL_PACKAGES : DETAIL_ACTIVATION;
+  g_autofree char *users_envs = g_build_filename (inf_scan_get_home (scan), ".conda/envs", NULL);
 
+  /* These belong to a conda as those in its base do. */
+  inf_trust_select (scan->trust, users_envs);
   inf_tool_root_add_program (root, scan, context, program);
   read_settings (&conda, base);
   add_environment (&conda, base, detail);

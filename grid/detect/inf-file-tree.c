@@ -1,5 +1,6 @@
 #include "grid/detect/inf-file-tree.h"
 
+#include "common/inf-symlink.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-tools.h"
@@ -18,7 +19,6 @@ struct _InfFileTree
   GString *scratch;
   GPtrArray *included;
   InfChooser chooser;
-  uid_t uid;
 };
 
 InfFileTree *
@@ -31,7 +31,6 @@ inf_file_tree_new (void)
   self->strings = g_string_chunk_new (256 * 1024);
   self->scratch = g_string_new (NULL);
   self->included = g_ptr_array_new ();
-  self->uid = getuid ();
   return self;
 }
 
@@ -83,7 +82,7 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   file->target = length > 0 ? g_string_chunk_insert_len (self->strings, target, length) : NULL;
   file->mode = info.st_mode;
   file->is_public = dir->is_public && (info.st_mode & (S_ISDIR (info.st_mode) ? S_IXOTH : S_IROTH));
-  file->is_users = info.st_uid == self->uid;
+  file->is_users_link = file->target && inf_symlink_is_users (info.st_uid);
   file->is_secret = dir->is_secret || inf_file_is_login_token (path)
                     || inf_tools_match (INF_TOOL_CREDENTIALS, file->name)
                     || (S_ISDIR (info.st_mode) && inf_dir_is_node_state (path));
@@ -235,7 +234,7 @@ inf_file_is_below_path (const InfFile *file, const char *path)
   return inf_path_is_within (file->path, path);
 }
 
-/* Returns: whether a directory of software is sent without @file, unless it is an environment */
+/* Returns: whether a directory of software is sent without @file */
 gboolean
 inf_file_is_private (const InfFile *file)
 {
@@ -245,6 +244,16 @@ inf_file_is_private (const InfFile *file)
     return FALSE;
   for (const InfFile *dir = file->parent; dir; dir = dir->parent)
     if (dir->checks_modes)
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: whether @file is left out of the directory @top, because it or a parent is private */
+gboolean
+inf_file_is_private_within (const InfFile *file, const InfFile *top)
+{
+  for (; file != top; file = file->parent)
+    if (inf_file_is_private (file))
       return TRUE;
   return FALSE;
 }

@@ -42,7 +42,7 @@ typedef enum
  * @target: (nullable): the target of a symbolic link
  * @mode: as in `struct stat`
  * @is_public: whether every user can read it
- * @is_users: whether it belongs to the user's account
+ * @is_users_link: see inf_symlink_is_users()
  * @is_secret: whether it is or lies in a store of credentials or a node's state
  * @checks_modes: whether the small owner-only files in this directory tree are private
  * @is_chosen_python: whether it is the standard library of a Python that the user chose
@@ -62,7 +62,7 @@ struct _InfFile
   const char *target;
   mode_t mode;
   gboolean is_public;
-  gboolean is_users;
+  gboolean is_users_link;
   gboolean is_secret;
   gboolean checks_modes;
   gboolean is_chosen_python;
@@ -99,6 +99,7 @@ GPtrArray *inf_file_tree_get_included (InfFileTree *self);
 gboolean inf_file_is_inside (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_below_path (const InfFile *file, const char *path);
 gboolean inf_file_is_private (const InfFile *file);
+gboolean inf_file_is_private_within (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_virtual (const InfFile *file);
 InfFileVersion inf_file_version_from_stat (const struct stat *info);
 

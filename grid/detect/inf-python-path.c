@@ -173,8 +173,9 @@ run_query (InfScan *scan, const InfScanContext *context, char **argv)
   g_auto (GStrv) env = inf_scan_mask_variables (scan, context, TRUE);
   g_autoptr (GStrvBuilder) fields = g_strv_builder_new ();
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) output = inf_confined_run (root, (const char *const *)argv,
-                                                (const char *const *)env, dir, TIMEOUT_MS, &error);
+  g_autoptr (GBytes) output
+      = inf_confined_run (root, (const char *const *)argv, (const char *const *)env, dir,
+                          TIMEOUT_MS, scan->copy, &error);
   gsize size_bytes = 0;
   const char *start = output ? g_bytes_get_data (output, &size_bytes) : "";
 

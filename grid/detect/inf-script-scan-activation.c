@@ -341,7 +341,7 @@ run_in_root (InfScan *scan, const InfScanContext *context, const InfConfinedRoot
   g_auto (GStrv) command = g_strv_builder_end (builder);
   env = g_environ_setenv (env, "HOME", inf_scan_get_home (scan), TRUE);
   return inf_confined_run (root, (const char *const *)command, (const char *const *)env, dir,
-                           TIMEOUT_MS, error);
+                           TIMEOUT_MS, scan->copy, error);
 }
 
 /* @argv: as for evaluate.sh */

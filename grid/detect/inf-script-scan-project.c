@@ -90,6 +90,16 @@ get_chosen_project (const Call *call)
   return get_option (call, "--project", "") ?: g_environ_getenv (call->context.env, "UV_PROJECT");
 }
 
+/* A manifest in the job's folders is sent even if it is private, as pixi saves it. */
+static char *
+read_manifest (InfScan *scan, const char *path)
+{
+  if (inf_trust_classify (scan->trust, path) == INF_PLACE_JOB
+      && !g_file_test (path, G_FILE_TEST_IS_SYMLINK))
+    return inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
+  return inf_scan_read (scan, path);
+}
+
 /* Finds the nearest manifest. A member of a uv workspace uses the workspace's environment. */
 static void
 find_project (Call *call)
@@ -102,7 +112,7 @@ find_project (Call *call)
       gboolean has_own = call->tool == &pixi && inf_dir_has_marker (dir, "pixi.toml");
       g_autofree char *path
           = g_build_filename (dir, has_own ? "pixi.toml" : "pyproject.toml", NULL);
-      g_autofree char *text = inf_scan_read (call->scan, path);
+      g_autofree char *text = read_manifest (call->scan, path);
       const char *table = ""; /* that the manifest must have */
 
       if (call->root)

@@ -6,7 +6,6 @@
 #include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
@@ -17,7 +16,6 @@
 
 #define MAX_DEPTH 16
 #define MAX_INTERPRETERS 16
-#define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
 typedef struct
@@ -759,56 +757,6 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings *findings,
   if (paths)
     *ret_path = g_steal_pointer (&path);
   return paths;
-}
-
-/* Returns: (transfer full): the script that the program interprets, or else the program */
-char *
-inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint command)
-{
-  const char *program = inf_job_spec_get_program (spec, command);
-  gboolean is_in_project = inf_path_is_within (program, inf_job_spec_get_project_dir (spec));
-  gboolean is_interpreter = g_regex_match_simple (INTERPRETER, program, G_REGEX_RAW, 0);
-
-  for (char **arg = inf_job_spec_get_args (spec, command); *arg; arg++)
-    {
-      g_autofree char *path = inf_job_spec_find_local_path (spec, findings, *arg);
-
-      if (path && g_file_test (path, G_FILE_TEST_IS_REGULAR))
-        {
-          gboolean is_named_script = !is_in_project && inf_scan_matches (INF_SCRIPT_NAME, path);
-
-          return g_strdup (is_interpreter || is_named_script ? path : program);
-        }
-      /* After a word that is no option, or after -m, a file is only an argument. */
-      if (**arg != '-' || g_str_has_prefix (*arg, "-m"))
-        is_interpreter = FALSE;
-    }
-  return g_strdup (program);
-}
-
-static gboolean
-is_owner_only (const char *path)
-{
-  struct stat info;
-
-  return stat (path, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
-}
-
-/* @script: from inf_script_find() for @command
- * Returns: whether it shows that all of the user's files are owner-only, as with umask 077 */
-gboolean
-inf_script_shows_strict_umask (const InfJobSpec *spec, const char *script, guint command)
-{
-  const char *dir = inf_job_spec_get_working_dir (spec);
-
-  if (*script != '/' || !is_owner_only (script))
-    return FALSE;
-  if (g_str_equal (script, inf_job_spec_get_program (spec, command)))
-    return TRUE;
-  /* Any private file can be an argument, so its mode alone shows nothing. */
-  g_autofree char *head = inf_source_read (script, strlen ("#!"));
-  gboolean is_script = inf_scan_matches (INF_SCRIPT_NAME, script) || g_strcmp0 (head, "#!") == 0;
-  return is_script && is_owner_only (dir) && !inf_project_folder_is_general (dir);
 }
 
 /**

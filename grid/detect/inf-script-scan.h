@@ -1,13 +1,12 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "grid/detect/inf-main-script.h"
 #include "grid/detect/inf-package-db.h"
 #include "grid/detect/inf-replay.h"
 #include "grid/detect/inf-trust.h"
 #include "grid/software/inf-missing.h"
 #include "libinfinity/spec/inf-job-spec.h"
-
-#define INF_SCRIPT_NAME "\\.(py|sh|bash|[Rr]|jl|pl|m|rb|js|lua|tcl)$"
 
 /**
  * InfScanNotes:
@@ -51,6 +50,4 @@ GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfJobFindings
                                     const InfPackageDb *package_db, InfTrust *trust,
                                     const InfMissing *missing, char **ret_path, InfCopy *copy,
                                     GError **error);
-char *inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint command);
-gboolean inf_script_shows_strict_umask (const InfJobSpec *spec, const char *script, guint command);
 char *inf_script_identify (const InfJobSpec *spec, const InfJobFindings *findings);

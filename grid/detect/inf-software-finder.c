@@ -262,7 +262,7 @@ awaits_approval (Search *search)
   return unapproved[0] && inf_job_spec_may_ask (search->spec);
 }
 
-/* @path: a program or a --with */
+/* @path: the program or a --with */
 static gboolean
 admit_named (Search *search, const char *path, GError **error)
 {
@@ -273,6 +273,21 @@ admit_named (Search *search, const char *path, GError **error)
   return inf_error_set (error, INF_ERROR_INVALID,
                         "'%s' links to '%s'; if you expect that, name that path with --with", path,
                         shown);
+}
+
+/* A program after ":" is like any argument. inf_file_choice_make() checks the job's own files. */
+static gboolean
+admit_further_program (Search *search, const char *path, GError **error)
+{
+  InfTrust *trust = search->notes.trust;
+
+  if (inf_trust_classify (trust, path) == INF_PLACE_JOB || inf_trust_admit (trust, path)
+      || awaits_approval (search))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "the job would not get the program '%s'; if you expect it, name it with "
+                        "--with",
+                        path);
 }
 
 static gboolean
@@ -323,7 +338,8 @@ add_project_file (gpointer path, gpointer user_data)
     return;
   if (inf_job_places_is_input (search->places, file) && (file->mode & 0044) && *file->name != '.')
     return;
-  if (inf_trust_may_read (search->notes.trust, path) || inf_trust_admit (search->notes.trust, path))
+  if (inf_trust_classify (search->notes.trust, path) == INF_PLACE_JOB
+      || inf_trust_admit (search->notes.trust, path))
     inf_file_tree_include (
         search->tree, file,
         inf_software_add_part (search->software, INF_SOFTWARE_PART_FILE, name, NULL));
@@ -507,13 +523,14 @@ static void
 use_launcher (Search *search, char *launcher)
 {
   inf_set_string (&search->software->launcher, launcher);
-  if (launcher)
+  if (launcher && inf_trust_admit (search->notes.trust, launcher))
     inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
   if (inf_software_has_hydra (search->software))
     {
       g_autofree char *proxy = g_canonicalize_filename ("../hydra_pmi_proxy", launcher);
 
-      inf_closure_add_path (search->closure, proxy, INF_USE_SUPPORT);
+      if (inf_trust_admit (search->notes.trust, proxy))
+        inf_closure_add_path (search->closure, proxy, INF_USE_SUPPORT);
     }
 }
 
@@ -590,7 +607,9 @@ add_programs (Search *search, const char *const *programs, GError **error)
     {
       gboolean is_builtin = i == 0 && spec->kind == INF_PROGRAM_BUILTIN;
 
-      if (!is_builtin && !admit_named (search, programs[i], error))
+      if (i == 0 && !is_builtin && !admit_named (search, programs[i], error))
+        return FALSE;
+      if (i > 0 && !admit_further_program (search, programs[i], error))
         return FALSE;
       inf_closure_add_path (search->closure, programs[i],
                             is_builtin ? INF_USE_BUILTIN : INF_USE_PROGRAM);

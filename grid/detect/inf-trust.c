@@ -1,5 +1,7 @@
 #include "grid/detect/inf-trust.h"
 
+#include "grid/detect/inf-input-filter.h"
+#include "grid/detect/inf-package-set.h"
 #include "grid/detect/inf-places.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-source-file.h"
@@ -21,9 +23,12 @@
 
 struct _InfTrust
 {
+  const InfJobSpec *spec;
   const InfPackageDb *package_db;
+  InfInputNames *names;
   InfFileTree *tree;
   InfJobPlaces *places;
+  GPtrArray *own_ways;    /* the steps to the home and the working directory */
   GHashTable *selected;   /* each InfFile that is the user's software, with what is sent of it */
   GHashTable *unapproved; /* each InfFile that the job would use */
   GHashTable *left_out;   /* caches inf_trust_list_left_out() */
@@ -52,6 +57,15 @@ is_in_working_dir (const InfTrust *self, const InfFile *file)
   return inf_file_is_inside (file, dir);
 }
 
+/* With umask 077, the modes say nothing. */
+static void
+check_modes_below (InfFile *dir)
+{
+  if (S_ISDIR (dir->mode) && (dir->mode & (S_IRGRP | S_IROTH)))
+    dir->checks_modes = TRUE;
+}
+
+/* Returns: whether @file, which is in the job's folders, is sent with an environment there */
 static gboolean
 is_in_environment (InfTrust *self, InfFile *file)
 {
@@ -59,7 +73,11 @@ is_in_environment (InfTrust *self, InfFile *file)
 
   if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix))
     return FALSE;
-  return file != prefix.top || !inf_job_places_is_above_user_dir (self->places, file);
+  /* One marker makes any folder an environment, so that must not release its private files. */
+  check_modes_below (prefix.top);
+  if (file == prefix.top)
+    return !inf_job_places_is_above_user_dir (self->places, file);
+  return !inf_file_is_private_within (file, prefix.top);
 }
 
 static gboolean
@@ -93,21 +111,16 @@ may_omit_entries (InfTrust *self, InfFile *dir, InfPrefix *ret_prefix)
 static gboolean
 covers (InfTrust *self, GHashTable *set, InfFile *file)
 {
-  gboolean is_private = FALSE;
   InfPrefix prefix;
 
-  for (; file; file = file->parent)
+  for (; file && !g_hash_table_contains (set, file); file = file->parent)
     {
-      /* An environment is sent with its private files. */
-      if (is_private && is_environment (self, file, &prefix))
-        is_private = FALSE;
-      if (!is_private && g_hash_table_contains (set, file))
-        return TRUE;
+      if (inf_file_is_private (file))
+        return FALSE;
       if (may_omit_entries (self, file->parent, &prefix) && inf_prefix_omits (&prefix, file))
         return FALSE;
-      is_private |= inf_file_is_private (file);
     }
-  return FALSE;
+  return file != NULL;
 }
 
 /* An environment's folder stands for its software only; see inf_prefix_omits(). */
@@ -141,8 +154,8 @@ is_software (InfPlace place)
   return place == INF_PLACE_SOFTWARE || place == INF_PLACE_JOB_ENVIRONMENT;
 }
 
-/* A link of the user's account may come from an archive or a repository, so it selects nothing.
- * That excludes the system's links, even for root, and those that lead to the user's own folders.
+/* A user's link selects nothing. That excludes the system's links, even for root, and those on the
+ * way to the home and the working directory.
  *
  * @steps: from inf_file_tree_resolve()
  * Returns: (nullable): the first such link */
@@ -153,10 +166,8 @@ find_users_link (InfTrust *self, const GPtrArray *steps)
     {
       InfFile *link = steps->pdata[i];
 
-      if (!link->target || !link->is_users || is_system_file (self, link))
-        continue;
-      InfFile *target = inf_file_tree_resolve (self->tree, NULL, link->path, NULL);
-      if (!inf_job_places_is_above_user_dir (self->places, target))
+      if (link->is_users_link && !is_system_file (self, link)
+          && !g_ptr_array_find (self->own_ways, link, NULL))
         return link;
     }
   return NULL;
@@ -214,16 +225,55 @@ inf_trust_is_software (InfTrust *self, const char *path)
   return is_software (inf_trust_classify (self, path));
 }
 
+static gboolean
+is_login_file (const InfFile *file)
+{
+  return S_ISREG (file->mode) && g_str_has_prefix (file->path, "/etc/")
+         && g_regex_match_simple (LOGIN_FILES, file->path, G_REGEX_RAW, 0);
+}
+
+static gboolean
+is_program (InfTrust *self, const InfFile *file)
+{
+  for (guint i = 0; i <= self->spec->commands->len; i++)
+    {
+      const char *program = inf_job_spec_get_program (self->spec, i);
+
+      if (*program == '/' && inf_file_tree_resolve (self->tree, NULL, program, NULL) == file)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Returns: whether the job gets @file with an input, or would as soon as a script names it */
+static gboolean
+is_sent_as_input (InfTrust *self, const InfFile *file)
+{
+  const InfFile *dir = self->places->working_dir;
+
+  for (const InfFile *root = file; root->parent; root = root->parent)
+    if (g_hash_table_contains (self->places->inputs, root)
+        && !inf_input_filter_skips (root->path, self->names, file->path))
+      return TRUE;
+  if (!dir || file->parent != dir || self->spec->no_project || !dir->parent)
+    return FALSE;
+  return !inf_input_filter_skips (dir->path, self->names, file->path);
+}
+
+/* The words of a file can reach the hosts, as the arguments of a recorded command.
+ *
+ * Returns: whether the job may get @path, so that a scan may read it */
 gboolean
 inf_trust_may_read (InfTrust *self, const char *path)
 {
   InfFile *file;
   InfPlace place = classify_path (self, path, &file);
 
-  if (place == INF_PLACE_SECRET)
-    return inf_job_places_is_input (self->places, file)
-           || inf_file_is_inside (file, self->places->working_dir);
-  return place != INF_PLACE_OTHER || inf_file_is_below_path (file, "/etc");
+  if (place == INF_PLACE_JOB || place == INF_PLACE_SECRET)
+    return is_program (self, file) || is_sent_as_input (self, file);
+  if (is_system_file (self, file) && !is_selected (self, file))
+    return inf_system_file_is_shareable (file) && !is_login_file (file);
+  return is_software (place);
 }
 
 /* Returns: (transfer none) (nullable): the environment of @file, or PREFIX for PREFIX/bin and its
@@ -246,10 +296,9 @@ inf_trust_find_installation (InfTrust *self, InfFile *file)
 static void
 select_entry (InfTrust *self, InfFile *file, gboolean is_approved)
 {
-  /* With umask 077, the mode says nothing. The question includes private files. */
-  if (S_ISDIR (file->mode) && (file->mode & (S_IRGRP | S_IROTH)) && !is_approved
-      && !is_in_environment (self, file))
-    file->checks_modes = TRUE;
+  /* The question includes private files. */
+  if (!is_approved)
+    check_modes_below (file);
   g_hash_table_add (self->selected, file);
   g_hash_table_remove_all (self->left_out);
 }
@@ -540,7 +589,7 @@ select_program (InfTrust *self, const InfJobSpec *spec, const char *program)
     inf_trust_select (self, path);
 }
 
-/* @package_db must outlive the result. */
+/* The arguments must outlive the result. */
 InfTrust *
 inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
                const InfPackageDb *package_db)
@@ -549,9 +598,14 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
   g_auto (GStrv) shell_env = list_shells_variables (spec);
   g_auto (GStrv) env = inf_trust_list_users_variables (spec);
 
+  self->spec = spec;
   self->package_db = package_db;
+  self->names = inf_input_names_new (spec, findings, NULL);
   self->tree = inf_file_tree_new ();
   self->places = inf_job_places_new (self->tree, spec, findings);
+  self->own_ways = g_ptr_array_new ();
+  inf_file_tree_resolve (self->tree, NULL, self->places->home_path, self->own_ways);
+  inf_file_tree_resolve (self->tree, NULL, inf_job_spec_get_working_dir (spec), self->own_ways);
   self->selected = g_hash_table_new (NULL, NULL);
   self->left_out = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)g_ptr_array_unref);
   self->unapproved = g_hash_table_new (NULL, NULL);
@@ -562,8 +616,8 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
   select_variables (self, spec, shell_env);
   select_variables (self, spec, spec->tool_env);
   select_variables (self, spec, env);
-  for (guint i = 0; i <= spec->commands->len; i++)
-    select_program (self, spec, inf_job_spec_get_program (spec, i));
+  /* Further programs follow a ":" among the arguments, so they select nothing. */
+  select_program (self, spec, spec->program);
   for (char **name = spec->with; name && *name; name++)
     if (g_path_is_absolute (*name))
       inf_trust_select (self, *name);
@@ -575,9 +629,11 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
 void
 inf_trust_free (InfTrust *self)
 {
+  g_ptr_array_unref (self->own_ways);
   g_hash_table_unref (self->selected);
   g_hash_table_unref (self->left_out);
   g_hash_table_unref (self->unapproved);
+  inf_input_names_free (self->names);
   inf_job_places_free (self->places);
   inf_file_tree_free (self->tree);
   g_free (self);
@@ -588,13 +644,6 @@ InfFileTree *
 inf_trust_get_tree (InfTrust *self)
 {
   return self->tree;
-}
-
-static gboolean
-is_login_file (const InfFile *file)
-{
-  return S_ISREG (file->mode) && g_str_has_prefix (file->path, "/etc/")
-         && g_regex_match_simple (LOGIN_FILES, file->path, G_REGEX_RAW, 0);
 }
 
 /* Returns: whether inf_trust_check() reads the `checksum` of the included @file */

@@ -173,7 +173,8 @@ inf_confined_root_list_options (const InfConfinedRoot *self, GStrvBuilder *optio
   int next_fd = first_fd;
 
   if (g_tree_nnodes (self->entries) > MAX_ENTRIES)
-    return inf_error_set (error, INF_ERROR_TOO_LARGE, "its software has too many private files");
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "too many of its files must be hidden or copied");
   for (GTreeNode *node = g_tree_node_first (self->entries); node; node = g_tree_node_next (node))
     {
       const char *path = g_tree_node_key (node);

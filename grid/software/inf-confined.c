@@ -16,6 +16,7 @@
 
 #define MAX_OUTPUT_BYTES (16 << 20)
 #define MAX_MESSAGE_BYTES 400
+#define CANCEL_CHECK_MS 100
 
 /* Bubblewrap's descriptors. */
 enum
@@ -67,8 +68,8 @@ write_options (int fd, GStrvBuilder *options)
   return inf_fd_pwrite_all (fd, text->str, text->len, 0);
 }
 
-/* A read-only mount does not prevent connecting to a Unix socket on it. A
- * pair of datagram sockets can send to one too, and io_uring can create sockets. */
+/* A read-only mount does not prevent connecting to a Unix socket on it. A pair of datagram sockets
+ * can send to one too, and io_uring can create sockets. */
 static gboolean
 write_filter (int fd)
 {
@@ -131,8 +132,8 @@ poll_entry (GInputStream *stream)
 
 /* Reads until both pipes are closed. Bubblewrap holds them open until the program has exited. */
 static gboolean
-read_output (GSubprocess *process, guint timeout_ms, GString *output, GString *messages,
-             GError **error)
+read_output (GSubprocess *process, guint timeout_ms, InfCopy *copy, GString *output,
+             GString *messages, GError **error)
 {
   gint64 deadline_us = g_get_monotonic_time () + timeout_ms * G_TIME_SPAN_MILLISECOND;
   struct pollfd pipes[] = { poll_entry (g_subprocess_get_stdout_pipe (process)),
@@ -145,7 +146,9 @@ read_output (GSubprocess *process, guint timeout_ms, GString *output, GString *m
 
       if (left_ms <= 0)
         return inf_error_set (error, INF_ERROR_TIMED_OUT, "timed out");
-      if (poll (pipes, G_N_ELEMENTS (pipes), MIN (left_ms, G_MAXINT)) <= 0)
+      if (!inf_copy_advance (copy, 0, error))
+        return FALSE;
+      if (poll (pipes, G_N_ELEMENTS (pipes), MIN (left_ms, CANCEL_CHECK_MS)) <= 0)
         continue;
       for (guint i = 0; i < G_N_ELEMENTS (pipes); i++)
         if (pipes[i].revents)
@@ -194,10 +197,10 @@ set_failure (GError **error, InfError code, const char *reason)
  * @argv: the program, which is looked up in the PATH of @environment, and its arguments
  * @environment: all of its NAME=VALUE entries. TMPDIR and PWD are replaced
  * @working_dir: a directory in @root
+ * @copy: (nullable): can cancel the program
  *
  * Runs a program that cannot change a file, use the network or a Unix socket, or see other
- * processes. None of its processes outlive the call. Blocks; any thread may
- * call it.
+ * processes. None of its processes outlive the call. Blocks; any thread may call it.
  *
  * Errors give only the reason, in one line, so add a prefix. %INF_ERROR_FAILED means a nonzero exit
  * status, and has the end of standard error. %INF_ERROR_UNSUPPORTED means that the program did not
@@ -208,7 +211,7 @@ set_failure (GError **error, InfError code, const char *reason)
 GBytes *
 inf_confined_run (const InfConfinedRoot *root, const char *const *argv,
                   const char *const *environment, const char *working_dir, guint timeout_ms,
-                  GError **error)
+                  InfCopy *copy, GError **error)
 {
   inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
   g_autoptr (GError) spawn_error = NULL;
@@ -222,7 +225,7 @@ inf_confined_run (const InfConfinedRoot *root, const char *const *argv,
       set_failure (error, INF_ERROR_UNSUPPORTED, spawn_error->message);
       return NULL;
     }
-  if (!read_output (process, timeout_ms, output, messages, error))
+  if (!read_output (process, timeout_ms, copy, output, messages, error))
     {
       g_subprocess_force_exit (process);
       return NULL;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-copy.h"
 #include "grid/software/inf-confined-root.h"
 
 /* The only writable directory of a confined program, and its TMPDIR. It starts empty. */
@@ -7,4 +8,4 @@
 
 GBytes *inf_confined_run (const InfConfinedRoot *root, const char *const *argv,
                           const char *const *environment, const char *working_dir, guint timeout_ms,
-                          GError **error);
+                          InfCopy *copy, GError **error);

@@ -79,7 +79,7 @@ const InfRecordType inf_input_view_type
     = { "previewed input", INF_FIELDS (InfInputView, input_fields), INF_RECORD_DICTIONARY };
 
 static const char *const offer_kind_names[]
-    = { "repository", "project", "named", "linked", "software", NULL };
+    = { "repository", "project", "named", "linked", "software", "folder", NULL };
 
 static const InfField offer_fields[] = {
   { "path", INF_STRING (InfOfferView, path), .help = "An absolute path without symbolic links" },

@@ -58,6 +58,7 @@ typedef enum
   INF_OFFER_NAMED,
   INF_OFFER_LINKED,
   INF_OFFER_SOFTWARE,
+  INF_OFFER_FOLDER, /* in place of many paths in it */
 } InfOfferKind;
 
 /* A path that a job gets only with the user's approval. */

@@ -97,24 +97,27 @@ def choose_project(client, name, program, files):
     return folder
 
 
-def submit(lab, client, button="Run"):
+def submit(lab, client, button="Run", asks=False):
     """Returns the name of the new job, once its page is open."""
     def list_names():
         return {job["name"] for job in lab.json_on("oak", "jobs", "--all")}
     before = list_names()
     client.press(button)
+    if asks:
+        client.wait_shows("numbers.txt")
+        client.press("Send")
     name, = client.wait("a new job", lambda: list_names() - before)
     client.wait("the job's page", lambda: not client.shows("My Program"))
     return name
 
 
 def run_projects(lab, client, steps):
-    with steps.step("a Python project runs in its folder, with a file outside it that the command names"):
+    with steps.step("a Python project runs in its folder, with a file outside it after a question"):
         folder = choose_project(client, "python", "sim.py", {"sim.py": "import model\n", "model.py": COPY_PY})
         client.type("Command", "python3 sim.py ../numbers.txt")
-        client.wait_shows("python (4 files, ")
+        client.wait_shows("python (3 files, ")
         assert not client.shows("Number of Nodes")
-        assert submit(lab, client) == "sim.py-1"
+        assert submit(lab, client, asks=True) == "sim.py-1"
         lab.on("oak", "job", "wait", "sim.py-1")
         assert (folder / "out.txt").read_text() == "python"
         assert [host["slots"] for host in lab.json_on("oak", "job", "show", "sim.py-1")["usage"]] == [1]

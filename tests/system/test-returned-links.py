@@ -226,14 +226,15 @@ def targets_are_not_sent(grid):
 def naming_enables_a_link(grid):
     make_project(grid)
     link_to_input_folder(grid)
-    run(grid, "ln -s data latest; ln -s own/x far; ln -s ignored plot.py", "--name named -i ../other")
+    run(grid, "ln -s data latest; ln -s own/x far; ln -s ignored plot.py; ln -s ignored .config", "--name named -i ../other")
     export = "infinity results named-1 --to"
     expect_message(grid, f"{export} p latest", f"Enabled the link latest, which leads to {grid.folder}/p/data")
     expect_message(grid, f"{export} p far", f"leads to {grid.folder}/other/x")
     expect(grid.type(f"{export} p; {export} fresh latest; cat p/latest/raw; readlink fresh/latest"), "p/data/raw\ndata\n")
-    # The user was told to name this "script" if they trust it.
-    expect_message(grid, f"{export} p plot.py", "1 link is disabled")
-    expect_message(grid, f"{export} p plot.py", "Enabled the link plot.py")
+    # The user was told to name these outputs if they trust them.
+    for name in "plot.py", ".config":
+        expect_message(grid, f"{export} p {name}", "1 link is disabled")
+        expect_message(grid, f"{export} p {name}", f"Enabled the link {name}")
 
 
 def working_link_is_not_replaced(grid):

@@ -90,7 +90,7 @@ def needed_files(grid):
 
 def strict_umask(grid):
     write_secrets(grid, [".envrc"], ["data"])
-    expect_sent(grid, "./list", "data", first="chmod 700 list;")
+    expect_sent(grid, "./list", "", first="chmod 700 list;")
     expect_offered(grid, "sh list", "list")
     expect_sent(grid, "sh list", "data", first="chmod 700 .;")
 

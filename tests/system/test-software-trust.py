@@ -4,6 +4,7 @@
 usage: test-software-trust.py BUILD-DIR [NAME…]"""
 
 import json
+import os
 import shlex
 import sys
 
@@ -138,6 +139,61 @@ def replies_approve_nothing(grid):
     expect(grid.list_offers("./job.sh"), [f"{HOME}/private"])
 
 
+def links_select_nothing(grid):
+    """A repository or an archive can have links."""
+    grid.type(f"({MAKE_PRIVATE_FILES}); ln -s ~ vendor; mkdir -p .venv/bin; touch .venv/pyvenv.cfg")
+    grid.script(".venv/pip.conf", "true")
+    grid.type("ln -s .venv/pip.conf job")
+    expect(grid.list_offers("--with ./vendor/private/x true"), [f"{HOME}/private/x"])
+    expect(grid.list_offers("./vendor/private/bin/tool"), [f"{HOME}/private"])
+    expect(grid.list_offers("./job"), [f"{grid.folder}/.venv/pip.conf"])
+
+    # Detection looks for these files by their names, beside a library and a program.
+    grid.type(f"""mkdir -p mpi/lib mpi/bin; cp ~/private/lib/libf.so mpi/lib/libmpich.so.12; cp /bin/true mpi/bin/mpiexec.hydra
+              {CALLER} -o solver $PWD/mpi/lib/libmpich.so.12; ln -s ~/private/x mpi/bin/hydra_pmi_proxy
+              mkdir -p ~/r/bin ~/r/lib; cp /bin/true ~/r/bin/R; ln -s ~/private/x ~/r/lib/R""")
+    for line in "./solver", "R":
+        grid.script("job.sh", f"#SBATCH -n 1\n{line}")
+        expect_nothing_private(grid, "job.sh", "PATH=~/r/bin:$PATH")
+    # This link leads to the system's software, but is itself part of an environment.
+    grid.type("mkdir -p ~/private/env/bin; ln -s /usr/bin/true ~/private/env/bin/true")
+    expect_nothing_private(grid, "sh -c '~/private/env/bin/true'")
+    # The loader takes this path as relative to the working directory.
+    grid.type(f"mkdir -p usr/lib; ln -s ~/private/lib/libf.so usr/lib/os-release; {CALLER} -o relative usr/lib/os-release")
+    expect_nothing_private(grid, "./relative")
+
+
+def further_programs_are_arguments(grid):
+    grid.type(f"({MAKE_PRIVATE_FILES}); cp /bin/true sim; cp sim other; install -D sim .hidden/x;"
+              "cp sim ignored; echo ignored >.infinityignore")
+    for options in "", "--no-software":
+        expect(grid.list_offers(f"{options} -n 1 ./sim : -n 1 ./other"), [])
+        expect(grid.list_offers(f"{options} -n 1 ./sim : -n 1 .hidden/x"), [f"{grid.folder}/.hidden/x"])
+        offer, = grid.list_offers(f"{options} -n 1 ./sim : -n 1 ~/private/bin/tool")
+        assert offer.startswith(f"{HOME}/private"), offer
+        expect_refusal(grid, f"{options} -n 1 ./sim : -n 1 ./ignored", "name it with --input")
+
+
+def scans_read_only_what_is_sent(grid):
+    """The job gets the arguments of a recorded command, even if it never runs it."""
+    grid.write("init", "module () { :; }\n")
+    grid.type("install -D init ~/modules/init/bash; mkdir -p .git ~/.aws; echo ignored >.infinityignore;"
+              "echo 'A=secret' | tee ignored .git/config ~/.aws/credentials ~/edited >/dev/null; echo A=public >sent;"
+              "mount --bind ~/edited /etc/bash.bashrc")
+    for folder, path in [(".", "./sent"), (".", "./ignored"), (".", "./.git/config"), (".", "/etc/bash.bashrc"),
+                         ("~", "./.aws/credentials")]:
+        grid.write("job", f"#!/bin/bash\n#SBATCH -n 1\nif false; then . {path}; module load x$A; fi; cat $BASH_ENV\n")
+        printed = grid.type(f"cp job {folder}/job.sh; cd {folder}; MODULESHOME=~/modules infinity run -q job.sh")
+        expect((path, "xsecret" in printed, "xpublic" in printed), (path, False, path == "./sent"))
+    grid.type("umount /etc/bash.bashrc")
+
+
+def markers_release_no_private_files(grid):
+    grid.type("mkdir -p data/conda-meta data/lib; cd data; touch conda-meta/history lib/a lib/.env lib/key; chmod 600 lib/key")
+    grid.script("job.sh", "#SBATCH -n 1\ncat data/lib/a; ls -A data/lib")
+    expect(grid.type("infinity run -q job.sh"), "a\n")
+
+
 def tools_of_a_job(grid):
     plant(grid, {"2": "out/conda activate x", "out/conda": "#!/bin/sh\necho export CONDA_PREFIX=$HOME/.ssh"})
     grid.script("job.sh", "mpirun -n 2 sleep 6")
@@ -227,6 +283,8 @@ def edited_login_files(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [scripts_choose_no_program, replies_approve_nothing, tools_of_a_job, returned_code,
-                       the_shell_selects_software, startup_code, keys_are_never_software, edited_login_files,
-                       tools_see_only_software]}, n_hosts=2)
+    os.umask(0o022)
+    run_cases({"all": [scripts_choose_no_program, replies_approve_nothing, links_select_nothing, tools_of_a_job,
+                       further_programs_are_arguments, scans_read_only_what_is_sent, markers_release_no_private_files,
+                       returned_code, the_shell_selects_software, startup_code, keys_are_never_software,
+                       edited_login_files, tools_see_only_software]}, n_hosts=2)

@@ -2,9 +2,10 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "grid/detect/inf-input-filter.h"
+#include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan.h"
 #include "grid/submit/stage/inf-approvals.h"
-#include "grid/submit/stage/inf-input-filter.h"
 #include "grid/submit/stage/inf-offer-rules.h"
 #include "grid/submit/stage/inf-software-search.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -23,8 +24,7 @@
  *   4. the files in all those inputs, and the targets of their links.
  *
  * A path that needs approval and lacks it is only listed. Who wrote a name or made a link never
- * matters. Only options and the program name paths, and not through a link of the user's account.
- */
+ * matters. Only options and the program name paths, and not through a user's link. */
 
 #define MAX_DETECTIONS 8
 #define MAX_SCRIPTS 256
@@ -361,7 +361,7 @@ decide_link (const char *path, const char *real, InfLinkUse use, gpointer user_d
     return TRUE;
   if (use == INF_LINK_KEPT)
     return decide (self, &mention, real, TRUE);
-  g_autofree char *link = inf_input_names_find_own_link (self->names, path);
+  g_autofree char *link = inf_input_names_find_users_link (self->names, path);
   return !link || offer_target (self, link, real) == TARGET_APPROVED;
 }
 
@@ -422,7 +422,7 @@ merge_offers (Chooser *self)
       g_hash_table_insert (counts, g_strdup (parent), GUINT_TO_POINTER (count));
       if (count == MIN_MERGED_OFFERS && !is_input (self, parent)
           && inf_mention_may_be_offered (&mention, parent, self->spec, self->findings))
-        add_offer (self, parent, offer->kind, offer->source, FALSE);
+        add_offer (self, parent, INF_OFFER_FOLDER, offer->source, FALSE);
     }
   for (guint i = self->offers->len; i-- > 0;)
     {
@@ -497,7 +497,7 @@ refuse_link (const char *path, const char *real, const char *option, GError **er
 static gboolean
 check_input_link (Chooser *self, const char *path, const char *option, GError **error)
 {
-  g_autofree char *link = inf_input_names_find_own_link (self->names, path);
+  g_autofree char *link = inf_input_names_find_users_link (self->names, path);
   g_autofree char *real = link ? realpath (path, NULL) : NULL;
 
   if (!real || inf_path_is_in_system (real) || is_input (self, real))
@@ -544,25 +544,35 @@ is_in_job_folders (const Chooser *self, const char *real)
   return below != NULL;
 }
 
-/* Returns: whether @real is in the job's folders, but not in a venv or conda environment there */
+/* Returns: whether @real is in the job's folders, and is not sent with an environment there */
 static gboolean
 is_job_file (const Chooser *self, const char *real)
 {
-  g_autofree char *dir = g_strdup (real);
+  g_autofree char *environment = inf_prefix_dup_environment (real);
 
-  if (!is_in_job_folders (self, real))
-    return FALSE;
-  while (!inf_path_is_within (inf_job_spec_get_working_dir (self->spec), dir)
-         && is_in_job_folders (self, dir))
-    {
-      if (inf_dir_has_marker (dir, "pyvenv.cfg") || inf_dir_has_marker (dir, "conda-meta/"))
-        return FALSE;
-      inf_set_string (&dir, g_path_get_dirname (dir));
-    }
+  return is_in_job_folders (self, real) && !environment;
+}
+
+/* A program after ":" is like any argument, except that the job cannot do without it. */
+static gboolean
+check_further_program (Chooser *self, const char *program, const char *real, GError **error)
+{
+  const InfMention mention = { (char *)program, INF_NAMED_AS_ARGUMENT };
+  g_autofree char *first = inf_path_resolve (self->spec->program);
+
+  if (g_str_equal (real, first) || inf_path_is_in_system (real) || is_input (self, real)
+      || !g_file_test (real, G_FILE_TEST_EXISTS))
+    return TRUE;
+  if (!inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the job would not get the program '%s'; if you expect it, name it with "
+                          "--input",
+                          program);
+  decide (self, &mention, real, TRUE);
   return TRUE;
 }
 
-/* Checks the links from the programs and --with to the job's own files. Detection checks the
+/* Checks the programs and --with, if they are or lead to the job's own files. Detection checks the
  * others, if it runs. */
 static gboolean
 check_software_links (Chooser *self, GError **error)
@@ -579,7 +589,9 @@ check_software_links (Chooser *self, GError **error)
       g_autofree char *real = inf_path_resolve (program);
       if (is_detected && !is_job_file (self, real))
         continue;
-      if (!check_input_link (self, program, "--input", error))
+      if (i == 0 && !check_input_link (self, program, "--input", error))
+        return FALSE;
+      if (i > 0 && !check_further_program (self, program, real, error))
         return FALSE;
     }
   for (char **path = spec->with; *path; path++)

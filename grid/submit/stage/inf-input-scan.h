@@ -1,8 +1,8 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "grid/detect/inf-input-names.h"
 #include "grid/software/inf-manifest.h"
-#include "grid/submit/stage/inf-input-names.h"
 #include "libinfinity/spec/inf-file-list.h"
 
 /**

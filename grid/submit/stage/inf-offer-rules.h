@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/stage/inf-input-names.h"
+#include "grid/detect/inf-input-names.h"
 
 /* The rules for the paths that a job names, but that are not among its inputs. See "What a job
  * gets" in docs/concepts/jobs.md. A @real is the path of the mention without symbolic links. All

@@ -276,7 +276,7 @@ test_launcher_belongs_to_the_library (Fixture *f, gconstpointer data)
   shell (f, "cd home;" PROGRAM ("g") "-o work/a -Llib -l:libmpi.so.40 -Wl,-rpath-link,lib");
   set_variable (f, "LD_LIBRARY_PATH", "@/home/lib");
   set_variable (f, "PATH", "/usr/bin");
-  find (f, "@/home/work/a");
+  find_after_question (f, "@/home/work/a", "@/home/bin/mpiexec @/home/share/openmpi");
   g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/home/bin/mpiexec"));
   assert_sent (f, "@/home/bin/mpiexec @/home/lib/openmpi/mca_a.so @/home/share/openmpi/help.txt "
                   "!@/home/bin/other !@/home/secret !/usr/bin/mpiexec");
@@ -383,7 +383,7 @@ test_with (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->software->warnings[0], " key"));
   find (f, "@/home/work/a");
   assert_sent (f, "!@/home/data/key");
-  shell (f, "chmod 700 home/data");
+  shell (f, "chmod 700 home/data home/work");
   find (f, "@/home/work/a");
   assert_sent (f, "@/home/data/key !@/home/data/token");
 

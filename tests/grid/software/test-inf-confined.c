@@ -16,7 +16,7 @@ run (const char *script, guint timeout_ms, GError **error)
   g_assert_no_errno (g_mkdir_with_parents (g_get_home_dir (), 0700));
   inf_confined_root_mount (root, g_get_home_dir ());
   return inf_confined_run (root, (const char *[]){ "sh", "-ec", script, NULL }, environment,
-                           g_get_home_dir (), timeout_ms, error);
+                           g_get_home_dir (), timeout_ms, NULL, error);
 }
 
 static void
@@ -84,8 +84,9 @@ test_sees_only_its_root (void)
   inf_confined_root_add_file (root, in_home ("outside"), "copy");
   inf_confined_root_add_link (root, in_home ("link"), "sw");
 
-  g_autoptr (GBytes) output = inf_confined_run (root, (const char *[]){ "sh", "-c", script, NULL },
-                                                environment, g_get_home_dir (), 60000, &error);
+  g_autoptr (GBytes) output
+      = inf_confined_run (root, (const char *[]){ "sh", "-c", script, NULL }, environment,
+                          g_get_home_dir (), 60000, NULL, &error);
   g_assert_no_error (error);
   g_assert_cmpstr (g_bytes_get_data (output, NULL), ==,
                    "./outside:copy\n./sw/dir/seen:real\n./sw/replaced:copy\n./sw/seen:real\n"
@@ -98,6 +99,19 @@ test_limits (void)
   assert_fails ("sleep 1000", 100, INF_ERROR_TIMED_OUT, "");
   assert_fails ("yes", 60000, INF_ERROR_TOO_LARGE, "");
   assert_fails ("seq 10000 >&2; false", 60000, INF_ERROR_FAILED, "9999 10000");
+}
+
+static void
+test_cancel (void)
+{
+  g_autoptr (InfConfinedRoot) root = inf_confined_root_new ();
+  g_autoptr (InfCopy) copy = inf_copy_new ();
+  g_autoptr (GError) error = NULL;
+
+  inf_copy_cancel (copy);
+  g_assert_null (inf_confined_run (root, (const char *[]){ "sleep", "1000", NULL }, environment,
+                                   "/", 60000, copy, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
 static void
@@ -117,6 +131,7 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/confined/only-reads", test_only_reads);
   isolated_dirs_add_test ("/confined/sees-only-its-root", test_sees_only_its_root);
   isolated_dirs_add_test ("/confined/limits", test_limits);
+  isolated_dirs_add_test ("/confined/cancel", test_cancel);
   isolated_dirs_add_test ("/confined/never-runs-unconfined", test_never_runs_unconfined);
   return g_test_run ();
 }

@@ -43,7 +43,8 @@ class Jobs:
     def short(self, number):
         return self._run(f"mkdir in; echo {number} >in/a; ln -s a in/link\n"
                          f"{RUN} --host {self.host} --input in --to . /bin/sh -c "
-                         "'echo hello; mkdir out; cat in/a in/a >out/b; ln -s ../in/a out/link; rm in/link'")
+                         "'echo hello; mkdir out; cat in/a in/a >out/b; ln -s ../in/a out/link; rm in/link'\n"
+                         "status=$?; find out -type l ! -lname '/dev/null/*' >>~/working-links; exit $status")
 
     def slow_to_stage(self, number):
         self.grid.plan(f"{self.direction} lease.prepare", "delay")
@@ -428,6 +429,7 @@ def check_honest_nodes(grid):
         grid.must(node, "for view in 'jobs --all' results 'host history' 'credits history'; do infinity $view; done")
         for path in (grid.state_dir(node) / "results").rglob("*"):
             assert not path.is_symlink() or os.path.dirname(os.readlink(path)) == "/dev/null", path
+        assert grid.must(node, "touch ~/working-links; cat ~/working-links") == ""
         grid.stop_node(node)
 
 

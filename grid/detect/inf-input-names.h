@@ -42,7 +42,7 @@ void inf_input_names_mention (InfInputNames *self, const char *path, InfNaming n
 const GPtrArray *inf_input_names_get_mentions (const InfInputNames *self);
 gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *path);
 
-char *inf_input_names_find_own_link (const InfInputNames *self, const char *path);
+char *inf_input_names_find_users_link (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_direct (const InfInputNames *self, const char *path);
 
 gboolean inf_input_names_is_selected (const InfInputNames *self, const char *path);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/stage/inf-input-names.h"
+#include "grid/detect/inf-input-names.h"
 
 /**
  * InfInputFilter:

@@ -1,7 +1,7 @@
-#include "grid/submit/stage/inf-input-names.h"
+#include "grid/detect/inf-input-names.h"
 
 #include "common/inf-symlink.h"
-#include "grid/detect/inf-script-scan.h"
+#include "grid/detect/inf-main-script.h"
 #include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -11,7 +11,6 @@
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
-#include <unistd.h>
 
 /* Later tasks rarely name other folders, and reading them would delay the submission. */
 #define MAX_READ_TASKS 10000
@@ -54,7 +53,7 @@ inf_input_names_free (InfInputNames *self)
   g_free (self);
 }
 
-/* Returns: whether @path is a program, a match of --each or in a search path, and so is sent even
+/* Returns: whether @path is the program, a match of --each or in a search path, and so is sent even
  *   if it is hidden */
 gboolean
 inf_input_names_is_selected (const InfInputNames *self, const char *path)
@@ -161,15 +160,15 @@ read_link (const char *path, gboolean is_parent, gpointer user_data)
 
   if (lstat (path, &info) != 0 || !S_ISLNK (info.st_mode))
     return NULL;
-  if (info.st_uid == geteuid ())
+  if (inf_symlink_is_users (info.st_uid))
     g_ptr_array_add (search->links, g_strdup (path));
   inf_set_string (&search->target, g_file_read_link (path, NULL));
   return search->target;
 }
 
-/* Returns: (transfer full): the links of the user's account on the way to the absolute @path */
+/* Returns: (transfer full): the users' links on the way to the absolute @path */
 static GPtrArray *
-list_own_links (const char *path)
+list_users_links (const char *path)
 {
   LinkSearch search = { .links = g_ptr_array_new_with_free_func (g_free) };
 
@@ -179,19 +178,19 @@ list_own_links (const char *path)
 }
 
 /**
- * inf_input_names_find_own_link:
+ * inf_input_names_find_users_link:
  * @path: an absolute path
  *
- * A link of the user's account may be from an archive or a repository, so the user need not know
- * where it leads. Those to the working, home and temporary directories don't count.
+ * The user need not know where a link leads; see inf_symlink_is_users(). Those to the working, home
+ * and temporary directories don't count.
  *
  * Returns: (transfer full) (nullable): the first such link on the way to @path. Its parents are no
  *   links
  */
 char *
-inf_input_names_find_own_link (const InfInputNames *self, const char *path)
+inf_input_names_find_users_link (const InfInputNames *self, const char *path)
 {
-  g_autoptr (GPtrArray) links = list_own_links (path);
+  g_autoptr (GPtrArray) links = list_users_links (path);
 
   for (guint i = 0; i < links->len; i++)
     if (!g_hash_table_contains (self->own_ways, links->pdata[i]))
@@ -199,11 +198,11 @@ inf_input_names_find_own_link (const InfInputNames *self, const char *path)
   return NULL;
 }
 
-/* Returns: whether inf_input_names_find_own_link() finds none */
+/* Returns: whether inf_input_names_find_users_link() finds none */
 gboolean
 inf_input_names_is_direct (const InfInputNames *self, const char *path)
 {
-  g_autofree char *link = inf_input_names_find_own_link (self, path);
+  g_autofree char *link = inf_input_names_find_users_link (self, path);
 
   return link == NULL;
 }
@@ -211,7 +210,7 @@ inf_input_names_is_direct (const InfInputNames *self, const char *path)
 static void
 add_own_way (InfInputNames *self, const char *dir)
 {
-  g_autoptr (GPtrArray) links = list_own_links (dir);
+  g_autoptr (GPtrArray) links = list_users_links (dir);
 
   for (guint i = 0; i < links->len; i++)
     g_hash_table_add (self->own_ways, g_strdup (links->pdata[i]));
@@ -380,7 +379,9 @@ add_command (InfInputNames *self, guint command)
     }
   if (inf_job_spec_is_local_program (spec, program))
     {
-      select_name (self, program);
+      /* The others follow a ":" among the arguments. */
+      if (command == 0)
+        select_name (self, program);
       if (!is_installed (spec, self->findings, program))
         inf_input_names_add_script (self, program);
     }

@@ -1,4 +1,4 @@
-#include "grid/submit/stage/inf-input-filter.h"
+#include "grid/detect/inf-input-filter.h"
 
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-ignore-file.h"
