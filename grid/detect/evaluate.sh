@@ -27,10 +27,11 @@ print_conda_code () {
 }
 
 evaluate_conda () {
-  local _code _line
+  local _code _line _old_prefix=$CONDA_PREFIX
   [ "$CONDA_PREFIX" ] || unset CONDA_SHLVL
   if [[ $2 != hook && $2 != *activate ]]; then
-    _code=$("$@") || return
+    # `conda info` fails if it cannot write its cache, or /dev/shm for its test of CUDA.
+    _code=$(XDG_CACHE_HOME=$TMPDIR CONDA_OVERRIDE_CUDA='' "$@") || return
     printf 'O%s\n\0' "$_code" >&3
     return
   fi
@@ -44,6 +45,11 @@ evaluate_conda () {
   )
   eval '. () { printf "S%s\0" "$1" >&3; }; source () { . "$1"; }'
   eval "$_code"
+  # Conda doesn't set the variables of the active environment again, but the job may lack them.
+  if [[ $2 = activate && $CONDA_PREFIX = "$_old_prefix" ]]; then
+    _code=$(unset CONDA_PREFIX CONDA_SHLVL; print_conda_code "$@")
+    eval "$(/bin/grep '^export ' <<<"$_code" | /bin/grep -vE '^export (PATH=|_|CONDA_)')"
+  fi
   return 0
 }
 

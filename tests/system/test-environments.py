@@ -19,6 +19,7 @@ from program_cases import MICROMAMBA, create_conda_environment
 CONDA = f"{HOME}/miniforge3"
 PYENV = pathlib.Path(os.environ.get("PYENV_ROOT", os.path.expanduser("~/.pyenv")))
 SYSTEM_MODULES = "/usr/lib/python3/dist-packages"
+LONG_VALUE = "--cutoff 12 --ewald 1e-6"
 TOKEN = "tk-5ec4e7"
 
 CONDARC = f"""envs_dirs:
@@ -103,6 +104,10 @@ def check_conda(grid, name, prefix):
     check_script(grid, f"source $(conda info --base)/etc/profile.d/conda.sh\nconda activate {name}\n{work}", expected,
                  f"{init}; conda activate")
     check_script(grid, f'eval "$(conda shell.bash hook)"\nconda activate {name}\n{work}', expected, init)
+    # A variable with a long value reaches the job only by way of the script's activation.
+    grid.type(f"""echo '{{"env_vars": {{"FLAGS": "{LONG_VALUE}"}}}}' >{prefix}/conda-meta/state""")
+    check_script(grid, f"conda activate {name}\nconda info >/dev/null\nconda list | grep -c '^jq '\nprintenv FLAGS",
+                 f"1\n{LONG_VALUE}\n", f"{init}; conda activate {name}", n_pieces=0)
     # The shell knows nothing about conda, so that is a piece of its own.
     check_script(grid, f"{init}\nconda activate {name}\n{work}", expected, n_pieces=2)
 
