@@ -268,6 +268,7 @@ select_fields (const InfJobSpec *spec)
   selected.is_project_implied = spec->is_project_implied;
   selected.gets_named_files = spec->gets_named_files;
   selected.no_project = spec->no_project;
+  selected.has_strict_umask = spec->has_strict_umask;
   selected.never_asks = spec->never_asks;
   return g_variant_ref_sink (inf_job_spec_to_dictionary (&selected));
 }

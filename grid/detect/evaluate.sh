@@ -26,6 +26,20 @@ print_conda_code () {
   "$program" shell.posix "$@"
 }
 
+# Prints the code that sets the variables of the active environment. Conda doesn't set them again, but
+# the job may lack them.
+print_own_variables () (
+  unset CONDA_PREFIX CONDA_SHLVL
+  eval '. () { :; }'
+  eval "$(print_conda_code "$@")"
+  for _name in $(compgen -e); do
+    case $_name in
+      _ | PATH | SHLVL | CONDA_SHLVL | __CONDA*) ;;
+      *) printf 'export %s=%q\n' "$_name" "${!_name}" ;;
+    esac
+  done
+)
+
 evaluate_conda () {
   local _code _line _old_prefix=$CONDA_PREFIX
   [ "$CONDA_PREFIX" ] || unset CONDA_SHLVL
@@ -45,10 +59,8 @@ evaluate_conda () {
   )
   eval '. () { printf "S%s\0" "$1" >&3; }; source () { . "$1"; }'
   eval "$_code"
-  # Conda doesn't set the variables of the active environment again, but the job may lack them.
   if [[ $2 = activate && $CONDA_PREFIX = "$_old_prefix" ]]; then
-    _code=$(unset CONDA_PREFIX CONDA_SHLVL; print_conda_code "$@")
-    eval "$(/bin/grep '^export ' <<<"$_code" | /bin/grep -vE '^export (PATH=|_|CONDA_)')"
+    eval "$(print_own_variables "$@")"
   fi
   return 0
 }

@@ -200,7 +200,7 @@ claim_for_package (InfClosure *self, InfFile *file, InfUse use)
   return TRUE;
 }
 
-/* Returns: whether @file is in a prefix */
+/* Returns: whether @file is in a prefix, and so is sent only with that */
 static gboolean
 claim_for_prefix (InfClosure *self, InfFile *file)
 {
@@ -214,7 +214,7 @@ claim_for_prefix (InfClosure *self, InfFile *file)
   /* @file may be only a link on the way to admitted software. The marker stands for the prefix. */
   g_autofree char *marker = g_build_filename (
       prefix.top->path, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta", NULL);
-  if (inf_trust_admit (self->trust, marker))
+  if (inf_trust_admit (self->trust, marker) && inf_trust_is_software (self->trust, marker))
     queue_prefix (self, &prefix);
   return TRUE;
 }
@@ -242,31 +242,14 @@ add_companions (InfClosure *self, InfFile *file)
     }
 }
 
-/* Returns: the parent of the "bin" directory that contains @program, or else its own directory */
-static InfFile *
-find_installation (InfFile *program)
-{
-  for (InfFile *dir = program->parent; dir->parent; dir = dir->parent)
-    if (g_str_equal (dir->name, "bin") || g_str_equal (dir->name, "sbin")
-        || g_str_equal (dir->name, "libexec"))
-      return dir->parent;
-  return program->parent;
-}
-
-/* A program in /opt/NAME or /usr/local/NAME has that tree to itself, and usually reads its data
- * from there. */
 static gboolean
 claim_for_opt (InfClosure *self, InfFile *file)
 {
-  InfFile *top = find_installation (file);
-  gboolean is_own_tree = g_str_has_prefix (top->path, "/opt/")
-                         || (g_str_has_prefix (top->path, "/usr/local/") && top != file->parent);
+  InfFile *top = inf_job_places_find_own_tree (self->places, file);
 
-  if (!is_own_tree || !(file->mode & 0111) || strstr (file->name, ".so")
-      || inf_job_places_is_above_user_dir (self->places, top)
-      || inf_file_is_inside (top, self->places->home)
-      || inf_file_is_inside (top, self->places->working_dir) || is_job_file (self, file))
+  if (!top || is_job_file (self, file))
     return FALSE;
+  top->checks_modes |= inf_file_is_readable_by_others (top);
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
   return TRUE;
 }
@@ -421,7 +404,7 @@ note_mpi_library (InfClosure *self, InfFile *library, const char *name)
 static gboolean
 admit_library (InfClosure *self, InfFile *library, InfUse use)
 {
-  if (library->part || inf_path_is_in_system (library->path))
+  if (library->part || (library->is_public && inf_path_is_in_system (library->path)))
     return TRUE;
   if (use == INF_USE_BUILTIN)
     {

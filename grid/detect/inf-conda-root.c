@@ -252,8 +252,9 @@ inf_conda_root_fill (InfConfinedRoot *root, InfScan *scan, const InfScanContext 
   Detail detail = g_strcmp0 (*args, "list") == 0 ? DETAIL_PACKAGES : DETAIL_ACTIVATION;
   g_autofree char *users_envs = g_build_filename (inf_scan_get_home (scan), ".conda/envs", NULL);
 
-  /* These belong to a conda as those in its base do. */
-  inf_trust_select (scan->trust, users_envs);
+  /* These belong to the user's conda as those in its base do. */
+  if (inf_trust_classify (scan->trust, program) == INF_PLACE_SOFTWARE)
+    inf_trust_select (scan->trust, users_envs);
   inf_tool_root_add_program (root, scan, context, program);
   read_settings (&conda, base);
   add_environment (&conda, base, detail);

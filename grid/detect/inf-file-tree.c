@@ -234,6 +234,13 @@ inf_file_is_below_path (const InfFile *file, const char *path)
   return inf_path_is_within (file->path, path);
 }
 
+/* Returns: whether the mode of @file itself lets its group or all users read it */
+gboolean
+inf_file_is_readable_by_others (const InfFile *file)
+{
+  return (file->mode & (S_IRGRP | S_IROTH)) != 0;
+}
+
 /* Returns: whether a directory of software is sent without @file */
 gboolean
 inf_file_is_private (const InfFile *file)

@@ -98,6 +98,7 @@ GPtrArray *inf_file_tree_get_included (InfFileTree *self);
 
 gboolean inf_file_is_inside (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_below_path (const InfFile *file, const char *path);
+gboolean inf_file_is_readable_by_others (const InfFile *file);
 gboolean inf_file_is_private (const InfFile *file);
 gboolean inf_file_is_private_within (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_virtual (const InfFile *file);

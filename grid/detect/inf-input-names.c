@@ -385,10 +385,6 @@ add_command (InfInputNames *self, guint command)
       if (!is_installed (spec, self->findings, program))
         inf_input_names_add_script (self, program);
     }
-  g_autofree char *script = inf_script_find (spec, self->findings, command);
-  if (inf_script_shows_strict_umask (spec, script, command)
-      && inf_input_names_is_direct (self, script))
-    self->ignores_modes = TRUE;
 }
 
 static void
@@ -448,6 +444,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->ignores_number = task_values && task_values->len > 1 && !spec->each && !spec->each_line;
+  self->ignores_modes = inf_script_shows_strict_umask (spec, findings);
 
   add_own_ways (self);
   for (guint i = 0; i <= spec->commands->len; i++)

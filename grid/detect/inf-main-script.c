@@ -1,10 +1,7 @@
 #include "grid/detect/inf-main-script.h"
 
-#include "grid/detect/inf-source-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-project-folder.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 #define INTERPRETER "(^|/)((ba|da|k|z)?sh|python|perl|Rscript)[\\d.]*$"
@@ -35,29 +32,15 @@ inf_script_find (const InfJobSpec *spec, const InfJobFindings *findings, guint c
   return g_strdup (program);
 }
 
-static gboolean
-is_owner_only (const char *path)
+/* Returns: whether the user's umask has made even the script owner-only, so that modes don't tell
+ *   which files are private */
+gboolean
+inf_script_shows_strict_umask (const InfJobSpec *spec, const InfJobFindings *findings)
 {
+  g_autofree char *script = inf_script_find (spec, findings, 0);
   struct stat info;
 
-  return stat (path, &info) == 0 && !(info.st_mode & (S_IRGRP | S_IROTH));
-}
-
-/* @script: from inf_script_find() for @command
- * Returns: whether it shows that all of the user's files are owner-only, as with umask 077 */
-gboolean
-inf_script_shows_strict_umask (const InfJobSpec *spec, const char *script, guint command)
-{
-  const char *dir = inf_job_spec_get_working_dir (spec);
-
-  if (*script != '/' || !is_owner_only (script))
+  if (!spec->has_strict_umask || *script != '/' || lstat (script, &info) != 0)
     return FALSE;
-  if (!is_owner_only (dir) || inf_project_folder_is_general (dir))
-    return FALSE;
-  if (g_str_equal (script, inf_job_spec_get_program (spec, command)))
-    return TRUE;
-  /* Any private file can be an argument, so its mode alone shows nothing. */
-  g_autofree char *head = inf_source_read (script, strlen ("#!"));
-  return g_regex_match_simple (INF_SCRIPT_NAME, script, G_REGEX_RAW, 0)
-         || g_strcmp0 (head, "#!") == 0;
+  return !(info.st_mode & (S_IRGRP | S_IROTH));
 }

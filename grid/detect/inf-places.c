@@ -68,6 +68,33 @@ inf_job_places_is_above_user_dir (const InfJobPlaces *self, const InfFile *dir)
   return inf_file_is_inside (self->home, dir) || inf_file_is_inside (self->working_dir, dir);
 }
 
+/* Returns: the parent of the "bin" directory that contains @program, or else its own directory */
+static InfFile *
+find_top (InfFile *program)
+{
+  for (InfFile *dir = program->parent; dir->parent; dir = dir->parent)
+    if (g_str_equal (dir->name, "bin") || g_str_equal (dir->name, "sbin")
+        || g_str_equal (dir->name, "libexec"))
+      return dir->parent;
+  return program->parent;
+}
+
+/* A program in /opt/NAME or /usr/local/NAME has that tree to itself, and usually reads its data
+ * from there. Returns: (transfer none) (nullable): that tree */
+InfFile *
+inf_job_places_find_own_tree (const InfJobPlaces *self, InfFile *program)
+{
+  if (!S_ISREG (program->mode) || !(program->mode & 0111) || strstr (program->name, ".so"))
+    return NULL;
+  InfFile *top = find_top (program);
+  gboolean is_own_tree = g_str_has_prefix (top->path, "/opt/")
+                         || (g_str_has_prefix (top->path, "/usr/local/") && top != program->parent);
+  gboolean is_users = inf_job_places_is_above_user_dir (self, top)
+                      || inf_file_is_inside (top, self->home)
+                      || inf_file_is_inside (top, self->working_dir);
+  return is_own_tree && !is_users ? top : NULL;
+}
+
 /* Returns: whether the job's folder provides @dir, because it is an input or leads to one */
 gboolean
 inf_job_places_has_dir (const InfJobPlaces *self, const InfFile *dir)

@@ -32,6 +32,7 @@ void inf_job_places_free (InfJobPlaces *self);
 gboolean inf_job_places_is_input (const InfJobPlaces *self, const InfFile *file);
 gboolean inf_job_places_has_dir (const InfJobPlaces *self, const InfFile *dir);
 gboolean inf_job_places_is_above_user_dir (const InfJobPlaces *self, const InfFile *dir);
+InfFile *inf_job_places_find_own_tree (const InfJobPlaces *self, InfFile *program);
 
 void inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree,
                                    InfManifest *manifest);

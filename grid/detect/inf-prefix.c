@@ -12,10 +12,11 @@ static const char *const standard_names[] = {
   "libexec", "pyvenv.cfg", "sbin", "share",   "ssl", NULL,
 };
 
-/* Other environments, downloads, documentation, and settings and records that can hold tokens. */
+/* Other environments, downloads, documentation, and settings that can hold tokens, as hidden
+ * entries and the records in conda-meta can. */
 static const char *const omitted_paths[] = {
-  "envs",       "pkgs",     "conda-bld", "man",       "share/doc", "share/gtk-doc", "share/man",
-  "share/info", ".condarc", "condarc",   "condarc.d", ".mambarc",  "pip.conf",      NULL,
+  "envs",      "pkgs",       "conda-bld", "man",       "share/doc", "share/gtk-doc",
+  "share/man", "share/info", "condarc",   "condarc.d", "pip.conf",  NULL,
 };
 
 /* The files that Open MPI's libraries and programs use at run time, relative to their directory.
@@ -37,11 +38,11 @@ static const struct
 /* The directories of a prefix in which a program has a subdirectory of its own name. */
 static const char *const program_dirs[] = { "share", "lib", "libexec", NULL };
 
-/* Like inf_dir_has_marker(). @type: S_IFREG or S_IFDIR */
+/* A link is no marker. @type: S_IFREG or S_IFDIR */
 static gboolean
 has_marker (InfFileTree *tree, InfFile *dir, const char *name, mode_t type)
 {
-  const InfFile *marker = inf_file_tree_resolve (tree, dir, name, NULL);
+  const InfFile *marker = inf_file_tree_get_child (tree, dir, name);
 
   return marker && (marker->mode & S_IFMT) == type;
 }
@@ -83,6 +84,8 @@ inf_prefix_omits (const InfPrefix *prefix, const InfFile *file)
   if (prefix->kind == INF_SOFTWARE_PART_DIRECTORY || file == prefix->top)
     return FALSE;
   const char *relative = file->path + strlen (prefix->top->path) + 1;
+  if (file->parent == prefix->top && *file->name == '.')
+    return TRUE;
   if (file->parent == prefix->top && prefix->is_mixed
       && !g_strv_contains (standard_names, relative))
     return TRUE;

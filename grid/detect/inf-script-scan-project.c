@@ -90,14 +90,12 @@ get_chosen_project (const Call *call)
   return get_option (call, "--project", "") ?: g_environ_getenv (call->context.env, "UV_PROJECT");
 }
 
-/* A manifest in the job's folders is sent even if it is private, as pixi saves it. */
 static char *
 read_manifest (InfScan *scan, const char *path)
 {
-  if (inf_trust_classify (scan->trust, path) == INF_PLACE_JOB
-      && !g_file_test (path, G_FILE_TEST_IS_SYMLINK))
-    return inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
-  return inf_scan_read (scan, path);
+  if (!inf_trust_may_read_manifest (scan->trust, path))
+    return NULL;
+  return inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
 }
 
 /* Finds the nearest manifest. A member of a uv workspace uses the workspace's environment. */

@@ -318,9 +318,8 @@ add_named (Search *search, const char *name, GError **error)
                           "cannot add '%s' to the job's software: %s", name, reason);
   if (!admit_named (search, name, error))
     return FALSE;
-  g_autofree char *script = inf_script_find (search->spec, search->findings, 0);
-  file->checks_modes = (file->mode & (S_IRGRP | S_IROTH))
-                       || !inf_script_shows_strict_umask (search->spec, script, 0);
+  file->checks_modes = inf_file_is_readable_by_others (file)
+                       || !inf_script_shows_strict_umask (search->spec, search->findings);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }
@@ -338,8 +337,9 @@ add_project_file (gpointer path, gpointer user_data)
     return;
   if (inf_job_places_is_input (search->places, file) && (file->mode & 0044) && *file->name != '.')
     return;
-  if (inf_trust_classify (search->notes.trust, path) == INF_PLACE_JOB
-      || inf_trust_admit (search->notes.trust, path))
+  if (inf_trust_may_read_manifest (search->notes.trust, path)
+      || (!inf_job_places_is_input (search->places, file)
+          && inf_trust_admit (search->notes.trust, path)))
     inf_file_tree_include (
         search->tree, file,
         inf_software_add_part (search->software, INF_SOFTWARE_PART_FILE, name, NULL));
@@ -372,7 +372,7 @@ add_optional (Search *search, const char *path)
 {
   InfFile *file = inf_file_tree_resolve (search->tree, NULL, path, NULL);
 
-  if (file && S_ISDIR (file->mode) && (file->mode & (S_IRGRP | S_IROTH)))
+  if (file && S_ISDIR (file->mode) && inf_file_is_readable_by_others (file))
     file->checks_modes = TRUE;
   inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
 }
@@ -697,7 +697,7 @@ static char **
 dup_job_env (const InfJobSpec *spec)
 {
   char **env = spec->software_env ? g_strdupv (spec->software_env) : g_new0 (char *, 1);
-  g_auto (GStrv) own = inf_trust_list_users_variables (spec);
+  g_auto (GStrv) own = inf_trust_list_users_variables (spec, spec->env);
 
   for (char **entry = own; *entry; entry++)
     {

@@ -8,6 +8,8 @@
 #include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <elf.h>
 #include <string.h>
@@ -57,24 +59,21 @@ is_in_working_dir (const InfTrust *self, const InfFile *file)
   return inf_file_is_inside (file, dir);
 }
 
-/* With umask 077, the modes say nothing. */
-static void
-check_modes_below (InfFile *dir)
-{
-  if (S_ISDIR (dir->mode) && (dir->mode & (S_IRGRP | S_IROTH)))
-    dir->checks_modes = TRUE;
-}
-
 /* Returns: whether @file, which is in the job's folders, is sent with an environment there */
 static gboolean
 is_in_environment (InfTrust *self, InfFile *file)
 {
   InfPrefix prefix;
 
-  if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix))
+  if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
+      || is_above_home (self, prefix.top))
     return FALSE;
   /* One marker makes any folder an environment, so that must not release its private files. */
-  check_modes_below (prefix.top);
+  for (const InfFile *dir = prefix.top; dir->parent; dir = dir->parent)
+    if (inf_file_name_is_version_control (dir->name))
+      return FALSE;
+  if (!self->spec->has_strict_umask || inf_file_is_readable_by_others (prefix.top))
+    prefix.top->checks_modes = TRUE;
   if (file == prefix.top)
     return !inf_job_places_is_above_user_dir (self->places, file);
   return !inf_file_is_private_within (file, prefix.top);
@@ -84,7 +83,7 @@ static gboolean
 is_system_file (const InfTrust *self, const InfFile *file)
 {
   if (inf_path_is_in_system (file->path) || inf_file_is_below_path (file, "/usr"))
-    return TRUE;
+    return file->is_public;
   if (file->target)
     return inf_file_is_below_path (file, "/etc/alternatives");
   if (inf_file_is_below_path (file, "/etc/profile.d"))
@@ -276,6 +275,19 @@ inf_trust_may_read (InfTrust *self, const char *path)
   return is_software (place);
 }
 
+/* Like inf_trust_may_read(), for the files of uv and pixi. Those in the job's folders are sent
+ * unless they are ignored, because pixi saves them as owner-only. */
+gboolean
+inf_trust_may_read_manifest (InfTrust *self, const char *path)
+{
+  InfFile *file;
+
+  if (classify_path (self, path, &file) != INF_PLACE_JOB
+      || !g_str_equal (file->name, basename (path)))
+    return inf_trust_may_read (self, path);
+  return !inf_project_folder_ignores (inf_job_spec_get_project_dir (self->spec), file->path);
+}
+
 /* Returns: (transfer none) (nullable): the environment of @file, or PREFIX for PREFIX/bin and its
  * programs */
 InfFile *
@@ -296,9 +308,9 @@ inf_trust_find_installation (InfTrust *self, InfFile *file)
 static void
 select_entry (InfTrust *self, InfFile *file, gboolean is_approved)
 {
-  /* The question includes private files. */
-  if (!is_approved)
-    check_modes_below (file);
+  /* With umask 077, the modes say nothing. The question includes private files. */
+  if (!is_approved && inf_file_is_readable_by_others (file))
+    file->checks_modes = TRUE;
   g_hash_table_add (self->selected, file);
   g_hash_table_remove_all (self->left_out);
 }
@@ -364,14 +376,16 @@ may_send_job_file (InfTrust *self, const InfFile *file)
   if (inf_job_places_is_input (self->places, file))
     return TRUE;
   g_autofree char *magic = inf_source_read (file->path, strlen (ELFMAG));
-  return g_strcmp0 (magic, ELFMAG) == 0;
+  return g_strcmp0 (magic, ELFMAG) == 0 && self->places->working_dir->parent
+         && !inf_input_filter_skips (self->places->working_dir->path, self->names, file->path);
 }
 
 /* Returns: the piece of software that @file belongs to, so that one question covers all of it */
 static InfFile *
 find_piece (InfTrust *self, InfFile *file)
 {
-  InfFile *piece = inf_trust_find_installation (self, file);
+  InfFile *piece = inf_job_places_find_own_tree (self->places, file)
+                       ?: inf_trust_find_installation (self, file);
 
   if (!piece && strstr (file->name, ".so") && matches ("^lib(32|64)?$", file->parent->name)
       && !inf_job_places_is_above_user_dir (self->places, file->parent))
@@ -439,7 +453,7 @@ inf_trust_list_unapproved (InfTrust *self)
     {
       InfFile *file = each->data;
 
-      if (!covers (self, self->unapproved, file->parent) && !is_selected (self, file))
+      if (!covers (self, self->unapproved, file->parent))
         g_ptr_array_add (paths, g_strdup (file->path));
     }
   g_ptr_array_sort (paths, inf_compare_strings);
@@ -510,26 +524,18 @@ inf_trust_list_users_files_in_usr (InfTrust *self)
   return files;
 }
 
-/* Returns: (transfer full): the job's own variables, without those from a script's directives */
+/**
+ * inf_trust_list_users_variables:
+ * @env: (nullable): the `env` or `software_env` of @spec
+ *
+ * Returns: (transfer full) (nullable): those whose values don't come from a job's files
+ */
 char **
-inf_trust_list_users_variables (const InfJobSpec *spec)
+inf_trust_list_users_variables (const InfJobSpec *spec, char **env)
 {
-  char **env = g_strdupv (spec->env);
-
+  env = g_strdupv (env);
   for (char **name = spec->script_variables; *name; name++)
     env = g_environ_unsetenv (env, *name);
-  return env;
-}
-
-/* Returns: (transfer full): the shell's variables, without those from the project's .Renviron */
-static char **
-list_shells_variables (const InfJobSpec *spec)
-{
-  char **env = g_strdupv (spec->software_env);
-
-  for (char **name = spec->script_variables; *name; name++)
-    if (!g_environ_getenv (spec->env, *name))
-      env = g_environ_unsetenv (env, *name);
   return env;
 }
 
@@ -595,14 +601,15 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
                const InfPackageDb *package_db)
 {
   InfTrust *self = g_new (InfTrust, 1);
-  g_auto (GStrv) shell_env = list_shells_variables (spec);
-  g_auto (GStrv) env = inf_trust_list_users_variables (spec);
+  g_auto (GStrv) shell_env = inf_trust_list_users_variables (spec, spec->software_env);
+  g_auto (GStrv) env = inf_trust_list_users_variables (spec, spec->env);
 
   self->spec = spec;
   self->package_db = package_db;
   self->names = inf_input_names_new (spec, findings, NULL);
   self->tree = inf_file_tree_new ();
   self->places = inf_job_places_new (self->tree, spec, findings);
+  inf_file_tree_resolve (self->tree, NULL, "/usr", NULL)->checks_modes = TRUE;
   self->own_ways = g_ptr_array_new ();
   inf_file_tree_resolve (self->tree, NULL, self->places->home_path, self->own_ways);
   inf_file_tree_resolve (self->tree, NULL, inf_job_spec_get_working_dir (spec), self->own_ways);

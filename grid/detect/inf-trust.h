@@ -40,6 +40,7 @@ InfFileTree *inf_trust_get_tree (InfTrust *self);
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
 gboolean inf_trust_is_software (InfTrust *self, const char *path);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
+gboolean inf_trust_may_read_manifest (InfTrust *self, const char *path);
 gboolean inf_trust_admit (InfTrust *self, const char *path);
 gboolean inf_trust_admit_named (InfTrust *self, const char *path);
 void inf_trust_select (InfTrust *self, const char *path);
@@ -49,7 +50,7 @@ InfFile *inf_trust_find_installation (InfTrust *self, InfFile *file);
 const GPtrArray *inf_trust_list_left_out (InfTrust *self, InfFile *dir);
 GPtrArray *inf_trust_list_users_files_in_usr (InfTrust *self);
 
-char **inf_trust_list_users_variables (const InfJobSpec *spec);
+char **inf_trust_list_users_variables (const InfJobSpec *spec, char **env);
 gboolean inf_trust_needs_checksum (const InfFile *file);
 InfSendVerdict inf_trust_check (const InfFile *file);
 

@@ -296,14 +296,18 @@ read_r_libraries (InfJobSpec *spec, char **environment, const char *working_dir)
       = g_regex_new (R_LIBRARY_SETTING, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
   g_autoptr (GRegex) variable = g_regex_new ("\\$\\{(\\w+)\\}", G_REGEX_RAW, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
+  /* The values go to the hosts, so a project's file must not read a secret. */
+  g_auto (GStrv) sent = inf_activation_select ((const char *const *)environment, NULL);
 
+  sent = g_environ_setenv (sent, "HOME", home, TRUE);
   for (g_regex_match (setting, text, 0, &match); g_match_info_matches (match);
        g_match_info_next (match, NULL))
     {
       g_autofree char *name = g_match_info_fetch (match, 1);
       g_autofree char *written = g_match_info_fetch (match, 2);
-      g_autofree char *value = g_regex_replace_eval (variable, g_strchomp (written), -1, 0, 0,
-                                                     append_variable, environment, NULL);
+      g_autofree char *value
+          = g_regex_replace_eval (variable, g_strchomp (written), -1, 0, 0, append_variable,
+                                  is_projects ? sent : environment, NULL);
 
       if (!value || !*value || strchr (value, '$'))
         continue;

@@ -76,13 +76,13 @@ approve_path (const InfJobSpec *given, const char *path, GError **error)
   return NULL;
 }
 
-/* If even the script is private, the user's umask hides all files, so modes say nothing. */
+/* If the user's umask has made even the script private, modes say nothing. */
 static gboolean
 is_script_private (const InfJobSpec *given)
 {
   struct stat info;
 
-  if (stat (given->program, &info) != 0)
+  if (!inf_umask_is_strict () || stat (given->program, &info) != 0)
     return FALSE;
   return (info.st_mode & (S_IRGRP | S_IROTH)) == 0;
 }

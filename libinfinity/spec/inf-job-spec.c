@@ -85,11 +85,12 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The first rows are set only by Infinity's own clients, so the HTTP API does not accept them. */
-#define N_INTERNAL 11
+#define N_INTERNAL 12
 
 static const InfField fields[] = {
   { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
   { "named-files", INF_BOOLEAN (InfJobSpec, gets_named_files), .flags = INF_FIELD_OPTIONAL },
+  { "strict-umask", INF_BOOLEAN (InfJobSpec, has_strict_umask), .flags = INF_FIELD_OPTIONAL },
   { "never-asks", INF_BOOLEAN (InfJobSpec, never_asks), .flags = INF_FIELD_OPTIONAL },
   { "script-variables", INF_STRV (InfJobSpec, script_variables), .max = INF_JOB_SPEC_MAX_ENV,
     .flags = INF_FIELD_OPTIONAL },

@@ -136,8 +136,9 @@ typedef struct
 
   gboolean is_project_implied; /* the project is among @inputs, but the user has not named it */
   gboolean gets_named_files;   /* the job also gets the files that its command names */
+  gboolean has_strict_umask;   /* see inf_umask_is_strict(), for the user's shell */
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
-  char **script_variables;     /* the names in @env that a job script's directives have set */
+  char **script_variables;     /* the variables that directives or a project's .Renviron set */
   gboolean has_script_outputs; /* @outputs are from directives, which a host may have written */
 
   char *activate;       /* consumed by inf_activation_put() */

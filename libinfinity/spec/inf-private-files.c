@@ -58,6 +58,20 @@ inf_file_is_login_token (const char *path)
   return FALSE;
 }
 
+/* Returns whether this process makes only owner-only files, as with umask 077. Unlike umask(), it
+ * is thread-safe. */
+gboolean
+inf_umask_is_strict (void)
+{
+  g_autofree char *status = NULL;
+
+  if (!g_file_get_contents ("/proc/self/status", &status, NULL, NULL))
+    return FALSE;
+  const char *line = strstr (status, "\nUmask:");
+  guint64 mask = line ? g_ascii_strtoull (line + strlen ("\nUmask:"), NULL, 8) : 0;
+  return (mask & S_IRGRP) && (mask & S_IROTH);
+}
+
 /* Returns whether a file is small, and only its owner can read it. */
 gboolean
 inf_file_mode_is_private (guint mode, guint64 size_bytes)

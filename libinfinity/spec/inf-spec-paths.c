@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <stdlib.h>
@@ -116,7 +117,8 @@ inf_job_spec_dup_script_dir (const InfJobSpec *spec)
  * inf_job_spec_set_dirs:
  * @working_dir: the local directory that the job starts in, or "" if there is none
  *
- * Sets the working directory and the home directory. One that a job can't use is left unset.
+ * Sets the working directory and the home directory, and notes the user's umask. A directory that
+ * a job can't use is left unset.
  */
 void
 inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
@@ -127,6 +129,7 @@ inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
                   inf_job_folder_can_cover (working_dir) ? g_strdup (working_dir) : NULL);
   if (inf_job_folder_can_cover (home_dir))
     inf_set_string (&spec->home_dir, g_steal_pointer (&home_dir));
+  spec->has_strict_umask = inf_umask_is_strict ();
 }
 
 /* Returns: whether the local @path itself is one of the inputs */

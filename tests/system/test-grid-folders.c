@@ -58,7 +58,7 @@ test_missing_outputs_are_reported (void)
   write_program (grid, "leave.sh",
                  "#!/bin/sh -e\n"
                  "echo 1 > sum.txt\n"
-                 "ln -s /etc/../etc/passwd users\n"
+                 "ln -s / users\n"
                  "mkfifo queue\n");
   run = grid_call (grid, "oak", "run", "--name", "some", "/tmp/leave.sh", NULL);
   g_assert_cmpint (run->status, ==, 0);

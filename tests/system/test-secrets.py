@@ -92,7 +92,9 @@ def strict_umask(grid):
     write_secrets(grid, [".envrc"], ["data"])
     expect_sent(grid, "./list", "", first="chmod 700 list;")
     expect_offered(grid, "sh list", "list")
-    expect_sent(grid, "sh list", "data", first="chmod 700 .;")
+    expect_sent(grid, "./list", "data", first="umask 077;")
+    expect_sent(grid, "sh list", "data", first="umask 077;")
+    expect_sent(grid, "./list", "", first="chmod 755 list; umask 077;")
 
 
 def links(grid):

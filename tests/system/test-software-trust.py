@@ -137,6 +137,10 @@ def replies_approve_nothing(grid):
     grid.write(".Renviron", "R_LIBS=~/private\n")
     grid.script("job.sh", "PYTHONPATH=~/private python3 -c 'import x.y'")
     expect(grid.list_offers("./job.sh"), [f"{HOME}/private"])
+    grid.script("job.sh", "#SBATCH --export=R_LIBS=x\nPYTHONPATH=~/private python3 -c 'import x.y'")
+    expect(grid.list_offers("job.sh"), [f"{HOME}/private"])
+    grid.write(".Renviron", "R_LIBS=/x/${API_TOKEN}/${MODE}\n")
+    expect(grid.type("API_TOKEN=secret MODE=fast infinity run -q printenv R_LIBS"), "/x//fast\n")
 
 
 def links_select_nothing(grid):
@@ -189,9 +193,18 @@ def scans_read_only_what_is_sent(grid):
 
 
 def markers_release_no_private_files(grid):
-    grid.type("mkdir -p data/conda-meta data/lib; cd data; touch conda-meta/history lib/a lib/.env lib/key; chmod 600 lib/key")
-    grid.script("job.sh", "#SBATCH -n 1\ncat data/lib/a; ls -A data/lib")
-    expect(grid.type("infinity run -q job.sh"), "a\n")
+    """One marker makes a folder an environment, which is sent as software."""
+    grid.script("job.sh", '#SBATCH -n 1\ndata/lib/a; .git/lib/a; find data .git -name "key" -o -name ".[ke]*"')
+    for change in "true", "chmod 700 data", "rm -r data/conda-meta; ln -s /usr/share/common-licenses data/conda-meta":
+        grid.type(f"""rm -rf data; for top in data .git; do
+                    mkdir -p $top/conda-meta $top/lib; touch $top/conda-meta/history $top/.key $top/lib/.env
+                    cp /bin/true $top/lib/a; install -m 700 /bin/true $top/lib/key
+                  done; touch .git/key; {change}""")
+        expect(grid.type("infinity run -q job.sh || true"), "")
+        expect(grid.list_offers("-n 1 /bin/true : -n 1 data/lib/key"), [f"{grid.folder}/data/lib/key"])
+    grid.type("cd; mkdir share; touch pyvenv.cfg share/private")
+    expect_nothing_private(grid, "sh -c 'cat ./pyvenv.cfg'", "cd")
+    assert f"{HOME}/share" not in grid.type("cd; infinity run --dry-run sh -c 'cat ./pyvenv.cfg'; rm -r pyvenv.cfg share")
 
 
 def tools_of_a_job(grid):

@@ -549,8 +549,10 @@ static gboolean
 is_job_file (const Chooser *self, const char *real)
 {
   g_autofree char *environment = inf_prefix_dup_environment (real);
+  gboolean is_in_software
+      = environment && self->software && inf_manifest_resolve (self->software->manifest, real);
 
-  return is_in_job_folders (self, real) && !environment;
+  return is_in_job_folders (self, real) && !is_in_software;
 }
 
 /* A program after ":" is like any argument, except that the job cannot do without it. */

@@ -68,6 +68,7 @@ make_spec (const char *command, const char *variable)
   InfJobSpec *spec = inf_job_spec_new (INF_PROGRAM_OWN, program);
   g_strfreev (spec->args);
   spec->args = g_strdupv (argv + 1);
+  spec->has_strict_umask = TRUE;
   spec->home_dir = in_home (".");
   spec->working_dir = in_home ("work");
   inf_job_spec_add_input (spec, "work", spec->working_dir);

@@ -383,7 +383,8 @@ test_with (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->software->warnings[0], " key"));
   find (f, "@/home/work/a");
   assert_sent (f, "!@/home/data/key");
-  shell (f, "chmod 700 home/data home/work");
+  shell (f, "chmod 700 home/data");
+  f->spec->has_strict_umask = TRUE;
   find (f, "@/home/work/a");
   assert_sent (f, "@/home/data/key !@/home/data/token");
 
