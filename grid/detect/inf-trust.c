@@ -384,8 +384,8 @@ may_send_job_file (InfTrust *self, const InfFile *file)
 static InfFile *
 find_piece (InfTrust *self, InfFile *file)
 {
-  InfFile *piece = inf_job_places_find_own_tree (self->places, file)
-                       ?: inf_trust_find_installation (self, file);
+  InfFile *piece = inf_trust_find_installation (self, file)
+                       ?: inf_job_places_find_own_tree (self->places, file);
 
   if (!piece && strstr (file->name, ".so") && matches ("^lib(32|64)?$", file->parent->name)
       && !inf_job_places_is_above_user_dir (self->places, file->parent))
