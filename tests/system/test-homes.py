@@ -34,6 +34,8 @@ def share(grid, host, name, size):
 
 
 def download(grid, host, name):
+    # "files add" returns before the supernode has the name.
+    await_success(grid, f"infinity files search {name} | grep {name}", host)
     grid.type(f"(cd /tmp; infinity files get {name}); cmp {name} /tmp/{name}", host)
 
 

@@ -13,6 +13,7 @@ from program_cases import SUBMITTER, LabGrid
 
 TIMEOUT_S = 120
 NOTICE = "using the new versions: "
+OWN = "--with ~/lib/solver --with ~/lib/libown.so"
 BUILD_SOLVER = r"""mkdir -p lib
 echo 'int own (void) { return NUMBER; }' | cc -xc - -shared -fPIC -o lib/libown.so
 echo 'int own (void), version (void); int main (void) { printf ("own %d with %d\\n", own (), version ()); }' |
@@ -33,7 +34,7 @@ def wait_for(lab, line, text):
 def submit(lab, name, own, options="--retries 0", then="true"):
     """Submits a job that uses the package and the user's own library. Then replaces that library."""
     type_on(lab, BUILD_SOLVER.replace("NUMBER", str(own)))
-    type_on(lab, f"cd work; infinity submit --name {name} -n 1 {options} sh -c "
+    type_on(lab, f"cd work; infinity submit --name {name} -n 1 {options} {OWN} sh -c "
                  f"'labtool; $HOME/lib/solver; echo generated $(cat /usr/share/labtool/generated); {then}'")
     type_on(lab, BUILD_SOLVER.replace("NUMBER", "0"))
 
@@ -93,8 +94,8 @@ def queued_job_waits_for_the_whole_upgrade(lab):
 def missing_software_keeps_the_saved_files(lab):
     """The rebuilt program no longer needs the package."""
     type_on(lab, BUILD_SOLVER.replace("NUMBER", "14"))
-    type_on(lab, "cd work; infinity submit --name missing -n 1 sh -c '$(echo pkg)conf --version && $HOME/lib/solver'; "
-                 "cp /bin/true ~/lib/solver")
+    type_on(lab, f"cd work; infinity submit --name missing -n 1 {OWN} sh -c "
+                 "'$(echo pkg)conf --version && $HOME/lib/solver'; cp /bin/true ~/lib/solver")
     type_on(lab, "infinity host start", "elm")
     log = type_on(lab, "infinity job wait missing; infinity job log missing 2>&1")
     assert "retrying with the missing" in log and "own 14 with 3" in log and NOTICE not in log, log
