@@ -8,7 +8,7 @@
 #include "discovery/membership/inf-reachability.h"
 #include "discovery/registry/inf-registry.h"
 #include "grid/chat/inf-chat.h"
-#include "grid/submit/lease/inf-settlement-sender.h"
+#include "grid/submit/inf-settlement-sender.h"
 
 /* How long a stopping host waits for submitters to download their output files and pay. */
 #define INF_SESSION_STOP_TIMEOUT_MS 10000

@@ -5,7 +5,7 @@
 #include "discovery/files/inf-transfer-queue.h"
 #include "grid/cache/inf-file-cache.h"
 #include "grid/detect/inf-software-finder.h"
-#include "grid/submit/collect/inf-result-writer.h"
+#include "grid/submit/result/inf-result-writer.h"
 #include "results/inf-provenance.h"
 
 /**

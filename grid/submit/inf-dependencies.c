@@ -1,8 +1,8 @@
 #include "grid/submit/inf-dependencies.h"
 
 #include "common/inf-fd.h"
-#include "grid/submit/collect/inf-delivery.h"
-#include "grid/submit/stage/inf-held-spec.h"
+#include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/result/inf-delivery.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-file.h"

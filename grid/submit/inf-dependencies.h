@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inf-runner.h"
+#include "grid/submit/run/inf-runner.h"
 
 /* @runners maps the ids of all active jobs to their #InfJobRunner. */
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/submit/inf-runner.h"
 #include "grid/submit/plan/inf-plan.h"
+#include "grid/submit/run/inf-runner.h"
 
 #include <gio/gio.h>
 

@@ -28,14 +28,21 @@ for path in sources:
         if not own or not other or own != other and not (other.row > own.row and other.columns & own.columns):
             problems.append(f"{name} may not include {header}")
 
-# A folder of grid/runtime may include those that its README lists above it.
-RUNTIME = ROOT / "grid/runtime"
-order = re.findall(r"^\| `(\w+)/`", (RUNTIME / "README.md").read_text(encoding="utf-8"), re.MULTILINE)
-for path in RUNTIME.glob("*/**/*.[ch]"):
-    own = path.relative_to(RUNTIME).parts[0]
-    for other in re.findall(r'^#include "grid/runtime/(\w+)/', path.read_text(encoding="utf-8"), re.MULTILINE):
-        if order.index(other) > order.index(own):
-            problems.append(f"{path.relative_to(ROOT)} may not include files of grid/runtime/{other}")
+# A folder of these modules may include those that the module's README lists above it.
+# It may not include the files outside the folders.
+for module in ("grid/runtime", "grid/submit"):
+    readme = (ROOT / module / "README.md").read_text(encoding="utf-8")
+    order = re.findall(r"^\| `(\w+/)`", readme, re.MULTILINE)
+    for path in (ROOT / module).glob("*/**/*.[ch]"):
+        own = path.relative_to(ROOT / module).parts[0] + "/"
+        if own not in order:
+            problems.append(f"{module}/README.md does not list the folder of {path.relative_to(ROOT)}")
+            continue
+        allowed = order[:order.index(own) + 1]
+        for folder, rest in re.findall(rf'^#include "{module}/(\w+/)?(.*)"', path.read_text(encoding="utf-8"),
+                                       re.MULTILINE):
+            if folder not in allowed:
+                problems.append(f"{path.relative_to(ROOT)} may not include {module}/{folder}{rest}")
 
 names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
 problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]

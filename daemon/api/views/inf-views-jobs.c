@@ -3,7 +3,7 @@
 #include "common/inf-credits.h"
 #include "common/inf-quantity.h"
 #include "grid/software/inf-missing.h"
-#include "grid/submit/stage/inf-held-spec.h"
+#include "grid/submit/inputs/inf-held-spec.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 /* Returns: (transfer container): @state_times, filled with the states that have begun */

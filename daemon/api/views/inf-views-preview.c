@@ -1,9 +1,9 @@
 #include "daemon/api/views/inf-views.h"
 
-#include "grid/submit/stage/inf-file-choice.h"
-#include "grid/submit/stage/inf-held-spec.h"
-#include "grid/submit/stage/inf-needs.h"
-#include "grid/submit/stage/inf-script-dir.h"
+#include "grid/submit/inputs/inf-file-choice.h"
+#include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/inputs/inf-needs.h"
+#include "grid/submit/inputs/inf-script-dir.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>

@@ -9,7 +9,7 @@
 #include "libinfinity/views/inf-plan-view.h"
 #include "libinfinity/views/inf-web-view.h"
 
-#include "grid/submit/stage/inf-input-check.h"
+#include "grid/submit/inputs/inf-input-check.h"
 #include <gio/gio.h>
 
 /* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in

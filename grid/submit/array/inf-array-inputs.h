@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/submit/inf-driver.h"
-#include "grid/submit/stage/inf-snapshot.h"
+#include "grid/submit/driver/inf-driver.h"
+#include "grid/submit/inputs/inf-snapshot.h"
 
 /* The snapshot of an array, divided into the files of each task and those that all tasks need. */
 typedef struct _InfArrayInputs InfArrayInputs;

@@ -2,7 +2,7 @@
 
 #include "common/inf-blocking.h"
 #include "common/inf-fd.h"
-#include "grid/submit/array/inf-batch-report.h"
+#include "grid/submit/task/inf-batch-report.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -4,7 +4,7 @@
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
-#include "grid/submit/stage/inf-held-spec.h"
+#include "grid/submit/inputs/inf-held-spec.h"
 #include "results/inf-merge-journal.h"
 
 /* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "grid/submit/array/inf-task-table.h"
-#include "grid/submit/inf-runner.h"
 #include "grid/submit/plan/inf-schedule.h"
+#include "grid/submit/run/inf-runner.h"
+#include "grid/submit/task/inf-task-table.h"
 
 #define INF_TYPE_ARRAY (inf_array_get_type ())
 G_DECLARE_FINAL_TYPE (InfArray, inf_array, INF, ARRAY, GObject)

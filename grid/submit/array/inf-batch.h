@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/submit/array/inf-batch-report.h"
-#include "grid/submit/inf-runner.h"
+#include "grid/submit/run/inf-runner.h"
+#include "grid/submit/task/inf-batch-report.h"
 
 typedef enum
 {

@@ -1,7 +1,7 @@
 #include "grid/submit/collect/inf-lookup-reader.h"
 
-#include "grid/submit/array/inf-batch-report.h"
 #include "grid/submit/collect/inf-missed-paths.h"
+#include "grid/submit/task/inf-batch-report.h"
 
 /* Downloads the paths that a job did not find on one host, and adds those that matter to its run.
  * They lead only to advice and retries, so errors are ignored. */

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inf-driver.h"
+#include "grid/submit/driver/inf-driver.h"
 #include "grid/submit/lease/inf-lease-client.h"
 
 void inf_lookup_reader_run_async (InfJobDriver *driver, InfLeaseClient *client,

@@ -2,8 +2,8 @@
 
 #include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/software/inf-missing.h"
+#include "grid/submit/inputs/inf-offer-rules.h"
 #include "grid/submit/job/inf-run.h"
-#include "grid/submit/stage/inf-offer-rules.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"

@@ -2,8 +2,8 @@
 
 #include "common/inf-db.h"
 #include "grid/runtime/mpi/inf-launch.h"
+#include "grid/submit/lease/inf-launch-command.h"
 #include "grid/submit/plan/inf-plan-maker.h"
-#include "grid/submit/run/inf-launch-command.h"
 
 #include <string.h>
 

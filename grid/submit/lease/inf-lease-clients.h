@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inf-driver.h"
+#include "grid/submit/driver/inf-driver.h"
 #include "grid/submit/lease/inf-lease-client.h"
 
 #define INF_TYPE_JOB_HOSTS (inf_job_hosts_get_type ())

@@ -2,8 +2,8 @@
 
 #include "common/inf-db.h"
 #include "grid/lease/inf-price.h"
+#include "grid/submit/inputs/inf-needs.h"
 #include "grid/submit/plan/inf-plan-maker.h"
-#include "grid/submit/stage/inf-needs.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/runtime/mpi/inf-mpiexec-output.h"
 #include "grid/runtime/sandbox/inf-sandbox.h"
-#include "grid/submit/run/inf-launch-command.h"
+#include "grid/submit/lease/inf-launch-command.h"
 #include "grid/submit/run/inf-lease-follower.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-software.h"
-#include "grid/submit/inf-driver.h"
+#include "grid/submit/driver/inf-driver.h"
 #include "grid/submit/job/inf-job.h"
 #include "grid/submit/lease/inf-lease-client.h"
 

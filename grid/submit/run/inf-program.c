@@ -4,11 +4,11 @@
 #include "grid/runtime/mpi/inf-mpiexec-output.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/net/inf-job-net.h"
-#include "grid/submit/array/inf-batch-report.h"
 #include "grid/submit/job/inf-retry-policy.h"
 #include "grid/submit/plan/inf-plan-maker.h"
 #include "grid/submit/run/inf-launcher.h"
 #include "grid/submit/stage/inf-software-repair.h"
+#include "grid/submit/task/inf-batch-report.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>

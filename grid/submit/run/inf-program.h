@@ -1,10 +1,10 @@
 #pragma once
 
 #include "grid/software/inf-software.h"
-#include "grid/submit/array/inf-step-table.h"
 #include "grid/submit/lease/inf-lease-clients.h"
 #include "grid/submit/run/inf-log-file.h"
 #include "grid/submit/run/inf-stdin.h"
+#include "grid/submit/task/inf-step-table.h"
 
 /**
  * InfJobProgram:

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/stage/inf-snapshot.h"
+#include "grid/submit/inputs/inf-snapshot.h"
 
 gboolean inf_retry_inputs_revert (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
                                   const InfJobSpec *spec, InfJobFindings *findings,

@@ -3,7 +3,7 @@
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
-#include "grid/submit/inf-driver.h"
+#include "grid/submit/driver/inf-driver.h"
 
 /**
  * InfSoftwareRepair:

@@ -5,9 +5,9 @@
 #include "grid/cache/inf-cached-inputs.h"
 #include "grid/cache/inf-pack.h"
 #include "grid/lease/inf-stored-list.h"
+#include "grid/submit/inputs/inf-git-stub.h"
+#include "grid/submit/inputs/inf-snapshot.h"
 #include "grid/submit/job/inf-job-store.h"
-#include "grid/submit/stage/inf-git-stub.h"
-#include "grid/submit/stage/inf-snapshot.h"
 
 /* Puts the files of one attempt into the submitter's store, from which hosts download them. They
  * are the job's inputs as of submission (its snapshot), plus the checkpoint files of earlier

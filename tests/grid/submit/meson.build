@@ -1,6 +1,6 @@
 subdir('job')
 
-foreach path : ['run/inf-log-file', 'stage/inf-snapshot',
+foreach path : ['run/inf-log-file', 'inputs/inf-snapshot',
     'run/inf-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array', 'job/inf-sent-files']
   name = fs.name(path)
@@ -10,7 +10,7 @@ foreach path : ['run/inf-log-file', 'stage/inf-snapshot',
 endforeach
 
 test('inf-runner',
-  executable('test-inf-runner', 'test-inf-runner.c', link_with: job_fixture_lib,
+  executable('test-inf-runner', 'run/test-inf-runner.c', link_with: job_fixture_lib,
     dependencies: grid_submit_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 
@@ -25,6 +25,6 @@ test('inf-meter',
   suite: 'unit', protocol: 'tap', env: test_env)
 
 test('inf-result-writer',
-  executable('test-inf-result-writer', 'collect/test-inf-result-writer.c', link_with: job_fixture_lib,
+  executable('test-inf-result-writer', 'result/test-inf-result-writer.c', link_with: job_fixture_lib,
     dependencies: grid_submit_dep),
   suite: 'unit', protocol: 'tap', env: test_env)

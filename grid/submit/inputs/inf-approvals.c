@@ -1,0 +1,134 @@
+#include "grid/submit/inputs/inf-approvals.h"
+
+#include "common/inf-dir.h"
+#include "common/inf-error.h"
+
+#include <fcntl.h>
+
+#define DIR_NAME "approvals"
+#define GROUP "Project"
+#define NAME_LENGTH 16
+
+/* Guards the changes of all files. */
+static GMutex lock;
+
+static char *
+dup_file (const char *state_dir, const char *project)
+{
+  g_autofree char *name = g_compute_checksum_for_string (G_CHECKSUM_SHA256, project, -1);
+
+  name[NAME_LENGTH] = '\0';
+  return g_build_filename (state_dir, DIR_NAME, name, NULL);
+}
+
+static gboolean
+has_value (GKeyFile *keys, const char *key, const char *value)
+{
+  g_autofree char *found = g_key_file_get_string (keys, GROUP, key, NULL);
+
+  return g_strcmp0 (found, value) == 0;
+}
+
+/* A damaged file approves nothing, so the user is asked again. */
+static GKeyFile *
+read_keys (const char *file, const char *project)
+{
+  g_autofree char *identity = inf_dir_identify (AT_FDCWD, project) ?: g_strdup ("");
+  GKeyFile *keys = g_key_file_new ();
+
+  if (g_key_file_load_from_file (keys, file, G_KEY_FILE_NONE, NULL)
+      && has_value (keys, "Path", project) && has_value (keys, "Identity", identity))
+    return keys;
+  g_key_file_unref (keys);
+  keys = g_key_file_new ();
+  g_key_file_set_string (keys, GROUP, "Path", project);
+  g_key_file_set_string (keys, GROUP, "Identity", identity);
+  return keys;
+}
+
+static gboolean
+write_keys (GKeyFile *keys, const char *file, GError **error)
+{
+  g_autofree char *dir = g_path_get_dirname (file);
+
+  if (g_mkdir_with_parents (dir, 0700) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
+  return g_key_file_save_to_file (keys, file, error);
+}
+
+static char **
+get_paths (GKeyFile *keys, const char *key)
+{
+  return g_key_file_get_string_list (keys, GROUP, key, NULL, NULL) ?: g_new0 (char *, 1);
+}
+
+InfApprovals *
+inf_approvals_load (const char *state_dir, const char *project)
+{
+  InfApprovals *self = g_new (InfApprovals, 1);
+
+  self->file = dup_file (state_dir, project);
+  g_autoptr (GKeyFile) keys = read_keys (self->file, project);
+  self->was_sent = g_key_file_get_boolean (keys, GROUP, "Sent", NULL);
+  self->inputs = get_paths (keys, "Inputs");
+  self->software = get_paths (keys, "Software");
+  return self;
+}
+
+void
+inf_approvals_free (InfApprovals *self)
+{
+  g_free (self->file);
+  g_strfreev (self->inputs);
+  g_strfreev (self->software);
+  g_free (self);
+}
+
+static void
+add_path (GKeyFile *keys, const char *key, const char *path)
+{
+  g_auto (GStrv) old = get_paths (keys, key);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  if (g_strv_contains ((const char *const *)old, path))
+    return;
+  g_strv_builder_addv (builder, (const char **)old);
+  g_strv_builder_add (builder, path);
+  g_auto (GStrv) paths = g_strv_builder_end (builder);
+  g_key_file_set_string_list (keys, GROUP, key, (const char *const *)paths, g_strv_length (paths));
+}
+
+/* @offers: (element-type InfOfferView): those that the user has said yes to */
+gboolean
+inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *offers,
+                   GError **error)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
+  g_autofree char *file = dup_file (state_dir, project);
+  g_autoptr (GKeyFile) keys = read_keys (file, project);
+
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+
+      if (!g_path_is_absolute (offer->path))
+        return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
+                              offer->path);
+      add_path (keys, offer->kind == INF_OFFER_SOFTWARE ? "Software" : "Inputs", offer->path);
+    }
+  return write_keys (keys, file, error);
+}
+
+/* From then on, the project's size needs no approval, because outputs may be what makes it grow. */
+gboolean
+inf_approvals_mark_sent (const char *state_dir, const char *project, GError **error)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
+  g_autofree char *file = dup_file (state_dir, project);
+  g_autoptr (GKeyFile) keys = read_keys (file, project);
+
+  if (g_key_file_get_boolean (keys, GROUP, "Sent", NULL))
+    return TRUE;
+  g_key_file_set_boolean (keys, GROUP, "Sent", TRUE);
+  return write_keys (keys, file, error);
+}

@@ -1,0 +1,894 @@
+#include "grid/submit/inputs/inf-file-choice.h"
+
+#include "common/inf-dir.h"
+#include "common/inf-error.h"
+#include "grid/detect/inf-input-filter.h"
+#include "grid/detect/inf-prefix.h"
+#include "grid/detect/inf-script-scan.h"
+#include "grid/submit/inputs/inf-approvals.h"
+#include "grid/submit/inputs/inf-offer-rules.h"
+#include "grid/submit/inputs/inf-software-search.h"
+#include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Chooses the user's files for a job, in this order:
+ *
+ *   1. the named paths that it certainly gets, so that detection can read them;
+ *   2. its software, again if the scripts use further inputs;
+ *   3. the other named paths, unless the software has them;
+ *   4. the files in all those inputs, and the targets of their links.
+ *
+ * A path that needs approval and lacks it is only listed. Who wrote a name or made a link never
+ * matters. Only options and the program name paths, and not through a user's link. */
+
+#define MAX_DETECTIONS 8
+#define MAX_SCRIPTS 256
+/* This many offers in one folder become an offer of the folder. */
+#define MIN_MERGED_OFFERS 10
+/* Nobody reads a longer question. */
+#define MAX_OFFERS 100
+#define MAX_NAMED_IN_ERROR 5
+#define SEARCH_PATHS "^(|LD_LIBRARY_|MODULE|PYTHON)PATH="
+
+typedef struct
+{
+  const InfJobSpec *spec;
+  InfJobFindings *findings;
+  InfInputNames *names;
+  InfApprovals *approvals;
+  InfSoftware *software;  /* NULL before detection, or if the job has none */
+  GPtrArray *real_inputs; /* of the spec's own inputs, once their links are checked */
+  GPtrArray *chosen;      /* ends with NULL; findings->chosen_inputs borrows its items */
+  GPtrArray *aliases;     /* the named paths that lead to inputs through links */
+  GPtrArray *offers;
+  GHashTable *offered; /* the set of their paths */
+  GPtrArray *unsent;   /* see #InfFileChoice */
+  GPtrArray *refused;  /* the real paths of arguments that need a question, if none is possible */
+  guint n_scripts;
+} Chooser;
+
+static void
+chooser_clear (Chooser *self)
+{
+  if (self->chosen)
+    self->findings->chosen_inputs = g_strdupv ((char **)self->chosen->pdata);
+  g_clear_pointer (&self->names, inf_input_names_free);
+  g_clear_pointer (&self->approvals, inf_approvals_free);
+  inf_record_unref (self->software);
+  g_clear_pointer (&self->real_inputs, g_ptr_array_unref);
+  g_clear_pointer (&self->chosen, g_ptr_array_unref);
+  g_clear_pointer (&self->aliases, g_ptr_array_unref);
+  g_clear_pointer (&self->offers, g_ptr_array_unref);
+  g_clear_pointer (&self->offered, g_hash_table_unref);
+  g_clear_pointer (&self->unsent, g_ptr_array_unref);
+  g_clear_pointer (&self->refused, g_ptr_array_unref);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Chooser, chooser_clear)
+
+void
+inf_file_choice_free (InfFileChoice *self)
+{
+  inf_record_unref (self->software);
+  g_clear_pointer (&self->scan, inf_input_scan_free);
+  g_ptr_array_unref (self->offers);
+  g_ptr_array_unref (self->unsent);
+  g_free (self->approval_file);
+  g_free (self);
+}
+
+static void
+add_offer (Chooser *self, const char *path, InfOfferKind kind, const char *source,
+           gboolean is_approved)
+{
+  g_autofree char *shown = g_utf8_make_valid (source ?: "", -1);
+  const InfOfferView offer = { path, kind, shown, .is_approved = is_approved };
+
+  if (g_hash_table_add (self->offered, g_strdup (path)))
+    inf_record_list_add (self->offers, &inf_offer_view_type, &offer);
+}
+
+static void
+choose (Chooser *self, const char *real)
+{
+  g_ptr_array_add (self->chosen, g_strdup (real));
+  self->findings->chosen_inputs = (char **)self->chosen->pdata;
+}
+
+/* Returns: (nullable): the one of @roots that is @real, or that is sent with it */
+static const char *
+find_root (const Chooser *self, char **roots, const char *real)
+{
+  for (; *roots; roots++)
+    if (inf_path_is_within (real, *roots) && !inf_input_filter_skips (*roots, self->names, real))
+      return *roots;
+  return NULL;
+}
+
+static gboolean
+is_in_match (const Chooser *self, const char *path)
+{
+  const char *match = inf_input_names_find_match (self->names, path);
+
+  return match && !inf_input_filter_skips (match, self->names, path);
+}
+
+static gboolean
+is_input (const Chooser *self, const char *real)
+{
+  return find_root (self, (char **)self->real_inputs->pdata, real)
+         || find_root (self, (char **)self->chosen->pdata, real);
+}
+
+/* A script may name itself. The job always gets its programs. */
+static gboolean
+is_program (const Chooser *self, const char *real)
+{
+  for (guint i = 0; i <= self->spec->commands->len; i++)
+    {
+      const char *program = inf_job_spec_get_program (self->spec, i);
+      gboolean is_local = inf_job_spec_is_local_program (self->spec, program);
+      g_autofree char *real_program = is_local ? realpath (program, NULL) : NULL;
+
+      if (g_strcmp0 (real_program, real) == 0)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* A folder counts if the job gets any software from it, as with "PATH=~/tools/bin". */
+static gboolean
+is_software (const Chooser *self, const InfMention *mention, const char *real)
+{
+  const InfSoftware *software = self->software;
+
+  if (!software || inf_path_is_within (inf_job_spec_get_working_dir (self->spec), real))
+    return FALSE;
+  /* An image's files are not this machine's. */
+  if (self->spec->image)
+    return FALSE;
+  return inf_manifest_resolve (software->manifest, real)
+         || inf_tree_lookup (software->manifest->entries, mention->path);
+}
+
+/* Returns: whether @real is, contains or lies in software that awaits approval */
+static gboolean
+may_become_software (const Chooser *self, const char *real)
+{
+  char **unapproved = self->software ? self->software->unapproved : NULL;
+
+  if (inf_path_is_within (inf_job_spec_get_working_dir (self->spec), real))
+    return FALSE;
+  for (; unapproved && *unapproved; unapproved++)
+    if (inf_path_is_within (real, *unapproved) || inf_path_is_within (*unapproved, real))
+      return TRUE;
+  return FALSE;
+}
+
+/* Scripts repeat the shell's search paths, with folders that the job doesn't need. */
+static gboolean
+is_in_search_path (char **env, const char *path)
+{
+  for (; env && *env; env++)
+    {
+      if (!g_regex_match_simple (SEARCH_PATHS, *env, G_REGEX_RAW, 0))
+        continue;
+      g_auto (GStrv) dirs = g_strsplit (strchr (*env, '=') + 1, ":", -1);
+      if (g_strv_contains ((const char *const *)dirs, path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+is_searched (const Chooser *self, const char *path)
+{
+  return is_in_search_path (self->spec->software_env, path)
+         || is_in_search_path (self->spec->tool_env, path);
+}
+
+static InfOfferKind
+get_offer_kind (const InfMention *mention)
+{
+  return mention->naming < INF_NAMED_IN_SCRIPT ? INF_OFFER_LINKED : INF_OFFER_NAMED;
+}
+
+/* Returns: (nullable): the approved path that covers @real. It is listed among the offers */
+static const char *
+find_approval (Chooser *self, const InfMention *mention, const char *real)
+{
+  const char *approved = find_root (self, self->approvals->inputs, real);
+
+  if (approved)
+    add_offer (self, approved, get_offer_kind (mention), mention->source, TRUE);
+  return approved;
+}
+
+static void
+offer (Chooser *self, const InfMention *mention, const char *real)
+{
+  InfOfferKind kind = get_offer_kind (mention);
+
+  /* The job gets nothing of some approved software, such as the folder in "module use DIR". */
+  if (mention->naming == INF_NAMED_IN_SCRIPT
+      && g_strv_contains ((const char *const *)self->approvals->software, real))
+    return;
+  if (kind == INF_OFFER_LINKED || !may_become_software (self, real))
+    add_offer (self, real, kind, mention->source, FALSE);
+}
+
+/* Chooses or offers @real, which is not among the inputs.
+ *
+ * @is_final: whether the software is known. Before that, a path may yet turn out to be part of it
+ * Returns: whether the job gets it */
+static gboolean
+decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_final)
+{
+  const InfJobSpec *spec = self->spec;
+  gboolean is_search_dir
+      = mention->naming != INF_NAMED_BY_LINK && is_searched (self, mention->path);
+
+  if (is_search_dir || !inf_mention_may_be_offered (mention, real, spec, self->findings))
+    {
+      if (is_final && inf_mention_is_missed (mention, real, spec, self->findings))
+        g_ptr_array_add (self->unsent, g_strdup (mention->path));
+      return FALSE;
+    }
+  if (inf_mention_is_sent_unasked (mention, real, spec, self->names))
+    {
+      choose (self, real);
+      return TRUE;
+    }
+  if (!inf_job_spec_may_ask (spec))
+    {
+      if (is_final && mention->naming >= INF_NAMED_IN_ARGUMENT)
+        g_ptr_array_add (self->refused, g_strdup (real));
+      return FALSE;
+    }
+
+  const char *approved = find_approval (self, mention, real);
+  if (approved)
+    choose (self, self->chosen->len < INF_JOB_SPEC_MAX_INPUTS ? real : approved);
+  else if (is_final)
+    offer (self, mention, real);
+  return approved != NULL;
+}
+
+static void
+consider (Chooser *self, const InfMention *mention, gboolean is_final)
+{
+  const char *match = inf_input_names_find_match (self->names, mention->path);
+  g_autofree char *real = realpath (mention->path, NULL);
+
+  /* The scan adds an array's matches, and checks their links. */
+  if (!real || (mention->source && g_strcmp0 (match, mention->path) == 0))
+    return;
+  if (!is_in_match (self, mention->path) && !is_input (self, real))
+    {
+      if (is_program (self, real) || is_software (self, mention, real)
+          || !decide (self, mention, real, is_final))
+        return;
+    }
+  if (!g_str_equal (real, mention->path))
+    g_ptr_array_add (self->aliases, g_strdup (mention->path));
+  if (g_regex_match_simple (INF_SCRIPT_NAME, real, G_REGEX_RAW, 0)
+      && self->n_scripts++ < MAX_SCRIPTS)
+    inf_input_names_add_script (self->names, real);
+}
+
+/* Returns: whether that has added an input */
+static gboolean
+consider_mentions (Chooser *self, gboolean is_final)
+{
+  const GPtrArray *mentions = inf_input_names_get_mentions (self->names);
+  guint n_before = self->chosen->len;
+
+  self->n_scripts = 0;
+  g_ptr_array_set_size (self->aliases, 0);
+  for (guint i = 0; i < mentions->len; i++)
+    consider (self, mentions->pdata[i], is_final);
+  return self->chosen->len > n_before;
+}
+
+/* The scanners know the variables and the imports of scripts, which their text does not show. */
+static void
+mention_findings (Chooser *self)
+{
+  const InfSoftware *software = self->software;
+  g_autofree char *script = inf_script_find (self->spec, self->findings, 0);
+
+  for (char **path = software->named_files; path && *path; path++)
+    inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
+  for (char **path = software->unapproved; path && *path; path++)
+    if (find_root (self, self->approvals->inputs, *path))
+      inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
+}
+
+static gboolean
+find_software (Chooser *self, InfSoftwareFinder *finder, const char *const *added, InfCopy *copy,
+               GError **error)
+{
+  for (guint i = 0; i < MAX_DETECTIONS; i++)
+    {
+      inf_record_unref (self->software);
+      self->software
+          = inf_job_software_find (finder, self->spec, self->findings, added, copy, error);
+      if (!self->software)
+        return FALSE;
+      mention_findings (self);
+      if (!consider_mentions (self, FALSE))
+        break;
+    }
+  return TRUE;
+}
+
+typedef enum
+{
+  TARGET_APPROVED,
+  TARGET_OFFERED,
+  TARGET_REFUSED, /* no question is possible */
+} TargetVerdict;
+
+/* Decides about @real, which is not sent anyway, and which an option names through @link. */
+static TargetVerdict
+offer_target (Chooser *self, const char *link, const char *real)
+{
+  const InfMention mention = { (char *)real, INF_NAMED_BY_OPTION_LINK, (char *)link };
+
+  if (!inf_job_spec_may_ask (self->spec)
+      || !inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
+    return TARGET_REFUSED;
+  if (find_approval (self, &mention, real))
+    return TARGET_APPROVED;
+  offer (self, &mention, real);
+  return TARGET_OFFERED;
+}
+
+/* See #InfLinkFunc. */
+static gboolean
+decide_link (const char *path, const char *real, InfLinkUse use, gpointer user_data)
+{
+  Chooser *self = user_data;
+  const InfMention mention = { (char *)real, INF_NAMED_BY_LINK, (char *)path };
+
+  if (is_input (self, real) || is_in_match (self, real) || is_program (self, real)
+      || is_software (self, &mention, real))
+    return TRUE;
+  if (use == INF_LINK_KEPT)
+    return decide (self, &mention, real, TRUE);
+  g_autofree char *link = inf_input_names_find_users_link (self->names, path);
+  return !link || offer_target (self, link, real) == TARGET_APPROVED;
+}
+
+static void
+offer_project (Chooser *self)
+{
+  const InfJobSpec *spec = self->spec;
+  const char *project = inf_job_spec_get_project_dir (spec);
+  gboolean is_approved = g_strv_contains ((const char *const *)self->approvals->inputs, project);
+  gboolean needs_approval = is_approved || spec->project_dir;
+
+  if (!spec->is_project_implied)
+    return;
+  if (!needs_approval && !self->approvals->was_sent)
+    {
+      guint n_files;
+      guint64 size_bytes;
+
+      inf_input_scan_measure (spec, self->findings, project, &n_files, &size_bytes);
+      needs_approval = inf_project_folder_is_large (n_files, size_bytes);
+    }
+  if (needs_approval)
+    add_offer (self, project,
+               inf_dir_has_entry (project, ".git") ? INF_OFFER_REPOSITORY : INF_OFFER_PROJECT, NULL,
+               is_approved);
+}
+
+static gboolean
+is_offered_above (const Chooser *self, const char *path)
+{
+  g_autofree char *parent = g_path_get_dirname (path);
+
+  while (!g_str_equal (parent, "/"))
+    {
+      if (g_hash_table_contains (self->offered, parent)
+          && !inf_input_filter_skips (parent, self->names, path))
+        return TRUE;
+      inf_set_string (&parent, g_path_get_dirname (parent));
+    }
+  return FALSE;
+}
+
+/* Offers a folder instead of many of its files. */
+static void
+merge_offers (Chooser *self)
+{
+  g_autoptr (GHashTable) counts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; i < self->offers->len; i++)
+    {
+      const InfOfferView *offer = self->offers->pdata[i];
+      g_autofree char *parent = g_path_get_dirname (offer->path);
+      guint count = GPOINTER_TO_UINT (g_hash_table_lookup (counts, parent)) + 1;
+      const InfMention mention = { parent, INF_NAMED_BY_LINK };
+
+      if (offer->is_approved)
+        continue;
+      g_hash_table_insert (counts, g_strdup (parent), GUINT_TO_POINTER (count));
+      if (count == MIN_MERGED_OFFERS && !is_input (self, parent)
+          && inf_mention_may_be_offered (&mention, parent, self->spec, self->findings))
+        add_offer (self, parent, INF_OFFER_FOLDER, offer->source, FALSE);
+    }
+  for (guint i = self->offers->len; i-- > 0;)
+    {
+      const InfOfferView *offer = self->offers->pdata[i];
+      gboolean is_project = offer->kind == INF_OFFER_REPOSITORY || offer->kind == INF_OFFER_PROJECT;
+
+      if (!offer->is_approved && !is_project && is_offered_above (self, offer->path))
+        g_ptr_array_remove_index (self->offers, i);
+    }
+}
+
+static gboolean
+offer_software (Chooser *self, GError **error)
+{
+  if (!self->software || !inf_job_spec_may_ask (self->spec))
+    return TRUE;
+  for (char **path = self->software->unapproved; path && *path; path++)
+    {
+      g_autofree char *shown = g_filename_display_name (*path);
+
+      if (!inf_job_folder_can_hold (*path))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "cannot send the software in '%s': its name is not printable UTF-8",
+                              shown);
+      if (!is_offered_above (self, *path))
+        add_offer (self, *path, INF_OFFER_SOFTWARE, NULL, FALSE);
+    }
+  for (char **path = self->approvals->software; *path; path++)
+    add_offer (self, *path, INF_OFFER_SOFTWARE, NULL, TRUE);
+  return TRUE;
+}
+
+static guint
+count_unapproved (const GPtrArray *offers)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < offers->len; i++)
+    n += !((const InfOfferView *)offers->pdata[i])->is_approved;
+  return n;
+}
+
+/* Outputs would otherwise go to the wrong folder, and that folder's files to the hosts. */
+static gboolean
+check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
+{
+  const char *project = inf_job_spec_get_project_dir (spec);
+  g_autofree char *id = spec->working_dir ? inf_dir_identify (AT_FDCWD, project) : NULL;
+
+  if (findings->project_id && g_strcmp0 (id, findings->project_id) != 0)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "its folder '%s' has been moved, removed or replaced; move it back, or "
+                          "submit the job again",
+                          project);
+  inf_set_string (&findings->project_id, g_steal_pointer (&id));
+  return TRUE;
+}
+
+static gboolean
+refuse_link (const char *path, const char *real, const char *option, GError **error)
+{
+  g_autofree char *shown_path = g_filename_display_name (path);
+  g_autofree char *shown = g_filename_display_name (real);
+
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' links to '%s'; if you expect that, name that path with %s",
+                        shown_path, shown, option);
+}
+
+/* Offers the target if the input @path leads through a link. A missing path is reported when it is
+ * read. */
+static gboolean
+check_input_link (Chooser *self, const char *path, const char *option, GError **error)
+{
+  g_autofree char *link = inf_input_names_find_users_link (self->names, path);
+  g_autofree char *real = link ? realpath (path, NULL) : NULL;
+
+  if (!real || inf_path_is_in_system (real) || is_input (self, real))
+    return TRUE;
+  if (offer_target (self, link, real) == TARGET_REFUSED)
+    return refuse_link (path, real, option, error);
+  return TRUE;
+}
+
+/* Checks the links on the way to the inputs and the image. The scan checks those of an array. */
+static gboolean
+check_input_links (Chooser *self, GError **error)
+{
+  const InfJobSpec *spec = self->spec;
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (inf_input_names_is_direct (self->names, input->path))
+        continue;
+      if (!check_input_link (self, input->path, "--input", error))
+        return FALSE;
+      g_ptr_array_add (self->real_inputs, inf_path_resolve (input->path));
+    }
+  return !spec->image || check_input_link (self, spec->image, "--image", error);
+}
+
+/* The folders of the home directory are unrelated to a job that starts there. */
+static gboolean
+is_in_job_folders (const Chooser *self, const char *real)
+{
+  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_working_dir (self->spec));
+  g_autofree char *home = inf_path_resolve (self->spec->home_dir ?: g_get_home_dir ());
+  const char *below = inf_path_get_below (real, dir);
+
+  for (char **input = (char **)self->real_inputs->pdata; *input; input++)
+    if (inf_path_is_within (real, *input))
+      return TRUE;
+  if (inf_job_spec_sends_path (self->spec, self->findings, real))
+    return TRUE;
+  if (below && inf_path_is_within (home, dir))
+    return !strchr (below, '/') && !g_file_test (real, G_FILE_TEST_IS_DIR);
+  return below != NULL;
+}
+
+/* Returns: whether @real is in the job's folders, and is not sent with an environment there */
+static gboolean
+is_job_file (const Chooser *self, const char *real)
+{
+  g_autofree char *environment = inf_prefix_dup_environment (real);
+  gboolean is_in_software
+      = environment && self->software && inf_manifest_resolve (self->software->manifest, real);
+
+  return is_in_job_folders (self, real) && !is_in_software;
+}
+
+/* A program after ":" is like any argument, except that the job cannot do without it. */
+static gboolean
+check_further_program (Chooser *self, const char *program, const char *real, GError **error)
+{
+  const InfMention mention = { (char *)program, INF_NAMED_AS_ARGUMENT };
+  g_autofree char *first = inf_path_resolve (self->spec->program);
+
+  if (g_str_equal (real, first) || inf_path_is_in_system (real) || is_input (self, real)
+      || !g_file_test (real, G_FILE_TEST_EXISTS))
+    return TRUE;
+  if (!inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the job would not get the program '%s'; if you expect it, name it with "
+                          "--input",
+                          program);
+  decide (self, &mention, real, TRUE);
+  return TRUE;
+}
+
+/* Checks the programs and --with, if they are or lead to the job's own files. Detection checks the
+ * others, if it runs. */
+static gboolean
+check_software_links (Chooser *self, GError **error)
+{
+  const InfJobSpec *spec = self->spec;
+  gboolean is_detected = self->software && !spec->image;
+
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      const char *program = inf_job_spec_get_program (spec, i);
+
+      if (!inf_job_spec_is_local_program (spec, program))
+        continue;
+      g_autofree char *real = inf_path_resolve (program);
+      if (is_detected && !is_job_file (self, real))
+        continue;
+      if (i == 0 && !check_input_link (self, program, "--input", error))
+        return FALSE;
+      if (i > 0 && !check_further_program (self, program, real, error))
+        return FALSE;
+    }
+  for (char **path = spec->with; *path; path++)
+    {
+      if (!g_path_is_absolute (*path) || inf_input_names_is_direct (self->names, *path))
+        continue;
+      g_autofree char *real = inf_path_resolve (*path);
+      if (!is_job_file (self, real) || g_strv_contains ((const char *const *)spec->with, real))
+        continue;
+      /* As software, a folder is sent with the files that it lacks as an input. */
+      if (g_file_test (real, G_FILE_TEST_IS_DIR))
+        return refuse_link (*path, real, "--with", error);
+      if (!check_input_link (self, *path, "--with", error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
+refuse_arguments (const Chooser *self, GError **error)
+{
+  g_autoptr (GString) options = g_string_new (NULL);
+  g_autoptr (GHashTable) listed = g_hash_table_new (g_str_hash, g_str_equal);
+  guint n = 0;
+
+  for (guint i = 0; i < self->refused->len; i++)
+    {
+      char *real = self->refused->pdata[i];
+      g_autofree char *quoted = g_shell_quote (real);
+
+      if (!g_hash_table_add (listed, real))
+        continue;
+      if (n < MAX_NAMED_IN_ERROR)
+        g_string_append_printf (options, " %s %s",
+                                may_become_software (self, real) ? "--with" : "--input", quoted);
+      n++;
+    }
+  if (n > MAX_NAMED_IN_ERROR)
+    g_string_append_printf (options, ", and %u more", n - MAX_NAMED_IN_ERROR);
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "the arguments name %s that the job would not get; if you expect %s, add%s",
+                        n > 1 ? "paths" : "a path", n > 1 ? "them" : "it", options->str);
+}
+
+static void
+chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
+              const InfJobContext *context, const GPtrArray *task_values)
+{
+  self->spec = spec;
+  self->findings = findings;
+  self->approvals = inf_approvals_load (context->state_dir, inf_job_spec_get_project_dir (spec));
+  self->real_inputs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  self->chosen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  self->aliases = g_ptr_array_new_with_free_func (g_free);
+  self->offers = inf_record_list_new ();
+  self->offered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->unsent = g_ptr_array_new_with_free_func (g_free);
+  self->refused = g_ptr_array_new_with_free_func (g_free);
+
+  g_strfreev (findings->chosen_inputs);
+  findings->chosen_inputs = (char **)self->chosen->pdata;
+  inf_set_strv (&findings->chosen_software, inf_job_spec_may_ask (spec)
+                                                ? g_strdupv (self->approvals->software)
+                                                : g_new0 (char *, 1));
+  self->names = inf_input_names_new (spec, findings, task_values);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (inf_input_names_is_direct (self->names, input->path))
+        g_ptr_array_add (self->real_inputs, inf_path_resolve (input->path));
+    }
+}
+
+static gboolean
+list_task_values (const InfJobSpec *spec, GPtrArray **ret_values, GError **error)
+{
+  if (!inf_job_spec_is_array (spec))
+    return TRUE;
+  *ret_values = inf_array_list_values (spec, error);
+  return *ret_values != NULL;
+}
+
+static InfScanRequest
+describe_scan (Chooser *self, GPtrArray *task_values)
+{
+  return (InfScanRequest){
+    .spec = self->spec,
+    .findings = self->findings,
+    .manifest = self->software ? self->software->manifest : NULL,
+    .names = self->names,
+    .task_values = task_values,
+    .aliases = self->aliases,
+    .decide_link = decide_link,
+    .user_data = self,
+    .unsent = self->unsent,
+  };
+}
+
+/**
+ * inf_file_choice_make:
+ * @spec: a valid job description
+ * @findings: receives its `project_id` and the chosen paths
+ * @old_matches: (nullable): for a retry, the files that `each` matched at submission
+ * @context: only its state directory and software finder are used
+ * @added: (nullable): the items of #InfJob.added
+ * @copy: (nullable): reports the progress of hashing, and can cancel it
+ * @error: from inf_job_software_find() or inf_input_scan_run(); #INF_ERROR_INVALID if another
+ *   folder has taken the name of the project of an earlier call, or if a link or an argument needs
+ *   a question that is not possible
+ *
+ * Applies the rules of "What a job gets" in docs/concepts/jobs.md. Nothing may be sent until
+ * inf_file_choice_commit() has succeeded. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the choice
+ */
+InfFileChoice *
+inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArray *old_matches,
+                      const InfJobContext *context, const char *const *added, InfCopy *copy,
+                      GError **error)
+{
+  g_autoptr (GPtrArray) task_values = NULL;
+  g_auto (Chooser) self = { 0 };
+
+  if (!check_project (spec, findings, error))
+    return NULL;
+  if (old_matches)
+    task_values = g_ptr_array_ref (old_matches);
+  else if (!list_task_values (spec, &task_values, error))
+    return NULL;
+  chooser_init (&self, spec, findings, context, task_values);
+  offer_project (&self);
+  if (!check_input_links (&self, error))
+    return NULL;
+  consider_mentions (&self, FALSE);
+  if (!inf_job_spec_uses_host_software (spec)
+      && !find_software (&self, context->software_finder, added, copy, error))
+    return NULL;
+  consider_mentions (&self, TRUE);
+  if (!check_software_links (&self, error))
+    return NULL;
+  if (self.refused->len > 0)
+    {
+      refuse_arguments (&self, error);
+      return NULL;
+    }
+
+  InfScanRequest request = describe_scan (&self, task_values);
+  request.has_old_matches = old_matches != NULL;
+  g_autoptr (InfInputScan) scan = inf_input_scan_run (&request, copy, error);
+  if (!scan)
+    return NULL;
+  merge_offers (&self);
+  if (!offer_software (&self, error))
+    return NULL;
+  if (count_unapproved (self.offers) > MAX_OFFERS)
+    {
+      inf_error_set (error, INF_ERROR_TOO_LARGE,
+                     "the job names or links to more than %d other paths, such as '%s'; send their "
+                     "folder with --input, or add --no-project",
+                     MAX_OFFERS, ((InfOfferView *)self.offers->pdata[MAX_OFFERS])->path);
+      return NULL;
+    }
+
+  InfFileChoice *choice = g_new (InfFileChoice, 1);
+  choice->software = g_steal_pointer (&self.software);
+  choice->scan = g_steal_pointer (&scan);
+  choice->offers = g_steal_pointer (&self.offers);
+  choice->unsent = g_steal_pointer (&self.unsent);
+  choice->approval_file = g_strdup (self.approvals->file);
+  choice->ignores_number = inf_input_names_ignore_number (self.names);
+  return choice;
+}
+
+/* Software is sent with its private and ignored files. Stops once there are too many. */
+static void
+measure_software (const char *path, InfOfferView *offer)
+{
+  struct stat info;
+
+  if (inf_project_folder_is_large (offer->n_files, 0) || lstat (path, &info) != 0)
+    return;
+  if (S_ISREG (info.st_mode))
+    {
+      offer->n_files++;
+      offer->size_bytes += (guint64)info.st_size;
+    }
+  g_autoptr (GDir) dir = S_ISDIR (info.st_mode) ? g_dir_open (path, 0, NULL) : NULL;
+  for (const char *name; dir && (name = g_dir_read_name (dir));)
+    {
+      g_autofree char *child = g_build_filename (path, name, NULL);
+
+      measure_software (child, offer);
+    }
+}
+
+/* Fills in the sizes of the offers, for the question. Reads no file's content. Blocks. */
+void
+inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec,
+                                const InfJobFindings *findings)
+{
+  for (guint i = 0; i < self->offers->len; i++)
+    {
+      InfOfferView *offer = self->offers->pdata[i];
+
+      if (offer->kind == INF_OFFER_SOFTWARE)
+        measure_software (offer->path, offer);
+      else
+        inf_input_scan_measure (spec, findings, offer->path, &offer->n_files, &offer->size_bytes);
+    }
+}
+
+static gboolean
+refuse_unapproved (const GPtrArray *offers, GError **error)
+{
+  g_autoptr (GString) names = g_string_new (NULL);
+  guint n = 0;
+
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+
+      if (offer->is_approved)
+        continue;
+      if (n < MAX_NAMED_IN_ERROR)
+        g_string_append_printf (names, "%s'%s'", n > 0 ? ", " : "", offer->path);
+      n++;
+    }
+  if (n > MAX_NAMED_IN_ERROR)
+    g_string_append_printf (names, " and %u more", n - MAX_NAMED_IN_ERROR);
+  return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
+                        "the job would also get %s, which you have not approved", names->str);
+}
+
+/**
+ * inf_file_choice_commit:
+ * @error: #INF_ERROR_NEEDS_APPROVAL if an offer is not approved; #INF_ERROR_INVALID; a #GFileError
+ *
+ * Checks that the files may be sent, and records that the project was. Blocks.
+ */
+gboolean
+inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
+                        const InfJobContext *context, GError **error)
+{
+  const char *project = inf_job_spec_get_project_dir (spec);
+
+  if (count_unapproved (self->offers) > 0)
+    return refuse_unapproved (self->offers, error);
+  if (self->scan->refused_match)
+    {
+      g_autofree char *real = inf_path_resolve (self->scan->refused_match);
+
+      return refuse_link (self->scan->refused_match, real, "--input", error);
+    }
+  if (!spec->working_dir || !inf_job_spec_has_input (spec, project))
+    return TRUE;
+  return inf_approvals_mark_sent (context->state_dir, project, error);
+}
+
+static gboolean
+has_outside_inputs (const InfJobSpec *spec, const InfJobFindings *findings)
+{
+  const char *project = inf_job_spec_get_project_dir (spec);
+
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      if (input->path && !inf_path_is_within (input->path, project))
+        return TRUE;
+    }
+  for (char **path = findings->chosen_inputs; path && *path; path++)
+    if (!inf_path_is_within (*path, project))
+      return TRUE;
+  return FALSE;
+}
+
+/* Counts the input files for a plan, without the cost of detecting the software. @error must not
+ * be %NULL. Blocks. */
+gboolean
+inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
+                       const InfJobContext *context, InfInputCheck *check, GError **error)
+{
+  g_autoptr (GPtrArray) task_values = NULL;
+  g_auto (Chooser) self = { 0 };
+
+  if (!list_task_values (spec, &task_values, error))
+    return FALSE;
+  chooser_init (&self, spec, findings, context, task_values);
+  if (!check_input_links (&self, error))
+    return FALSE;
+  consider_mentions (&self, TRUE);
+
+  const InfScanRequest request = describe_scan (&self, task_values);
+  gboolean is_counted = inf_input_scan_count (&request, &check->n_files, &check->size_bytes, error);
+  check->has_outside_inputs = has_outside_inputs (spec, findings);
+  return is_counted;
+}

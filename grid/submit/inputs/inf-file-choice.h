@@ -1,0 +1,41 @@
+#pragma once
+
+#include "grid/inf-job-context.h"
+#include "grid/submit/inputs/inf-input-check.h"
+#include "grid/submit/inputs/inf-input-scan.h"
+
+/**
+ * InfFileChoice:
+ * @software: (nullable): the job's software environment
+ * @scan: its inputs
+ * @offers: (element-type InfOfferView): the paths that need the user's approval, with or without it
+ * @unsent: (element-type filename): the paths that arguments name, but that are neither sent nor
+ *   offered
+ * @approval_file: as in #InfApprovals
+ * @ignores_number: see inf_input_names_ignore_number()
+ *
+ * The user's files that a job gets. Nothing else may add a path to a job, except packages.
+ */
+typedef struct
+{
+  InfSoftware *software;
+  InfInputScan *scan;
+  GPtrArray *offers;
+  GPtrArray *unsent;
+  char *approval_file;
+  gboolean ignores_number;
+} InfFileChoice;
+
+InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings,
+                                     GPtrArray *old_matches, const InfJobContext *context,
+                                     const char *const *added, InfCopy *copy, GError **error);
+void inf_file_choice_free (InfFileChoice *self);
+
+void inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec,
+                                     const InfJobFindings *findings);
+gboolean inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
+                                 const InfJobContext *context, GError **error);
+gboolean inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
+                                const InfJobContext *context, InfInputCheck *check, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileChoice, inf_file_choice_free)

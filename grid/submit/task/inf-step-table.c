@@ -1,0 +1,291 @@
+#include "grid/submit/task/inf-step-table.h"
+
+#include "common/inf-sanitize.h"
+#include "grid/runtime/mpi/inf-epilogue.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/submit/task/inf-task-lines.h"
+#include "grid/submit/task/inf-task-summary.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The table is saved when an attempt ends, as the only record of the job's task journal. Until
+ * then, a restarted node gets the attempt's reports again. */
+
+#define MAX_NAME_BYTES 64
+/* Later failures of an attempt keep only their exit status, which bounds the memory. */
+#define MAX_ERROR_LINES 10000
+
+/* The fields of a report; see INF_STEP_REPORT_SEPARATOR. */
+enum
+{
+  NUMBERS,
+  HOSTS,
+  NAME,
+  FIRST_ERROR_LINE,
+};
+
+typedef struct
+{
+  guint id;
+  InfArrayTaskState state;
+  guint exit_status;
+  gint64 run_us;
+  const char *hosts;
+  const char *name;
+  const char *error_line;
+} Step;
+
+static const InfField step_fields[] = {
+  { "id", INF_UINT32 (Step, id) },
+  { "state", INF_UINT32 (Step, state), .max = INF_ARRAY_TASK_CANCELLED },
+  { "exit-status", INF_UINT32 (Step, exit_status), .max = G_MAXUINT8 },
+  { "run-us", INF_INT64 (Step, run_us) },
+  { "hosts", INF_STRING (Step, hosts) },
+  { "name", INF_STRING (Step, name) },
+  { "error-line", INF_STRING (Step, error_line) },
+};
+static const InfRecordType step_type = { "workflow step", INF_FIELDS (Step, step_fields) };
+
+#define STEP_LIST_TYPE G_VARIANT_TYPE ("a(uuuxsss)")
+
+struct _InfStepTable
+{
+  InfJobStore *store;
+  InfJob *job;
+  GPtrArray *steps; /* of Step, in the order of submission */
+  guint n_error_lines;
+  gboolean is_saved;
+};
+
+static GPtrArray *
+load_steps (InfJobStore *store, const InfJob *job)
+{
+  g_autoptr (GPtrArray) journal = inf_job_store_list_tasks (store, job, NULL);
+
+  if (!journal || journal->len == 0)
+    return NULL;
+  const InfTaskRecord *record = journal->pdata[0];
+  g_autoptr (GVariant) list
+      = g_variant_ref_sink (g_variant_new_from_bytes (STEP_LIST_TYPE, record->rows, FALSE));
+  return inf_record_list_from_variant (&step_type, list, NULL);
+}
+
+/* Returns: (transfer full): the saved steps of @job, or none if they cannot be read */
+InfStepTable *
+inf_step_table_load (InfJobStore *store, InfJob *job)
+{
+  InfStepTable *self = g_new0 (InfStepTable, 1);
+
+  self->store = inf_job_store_ref (store);
+  self->job = inf_record_ref (job);
+  self->steps = load_steps (store, job) ?: inf_record_list_new ();
+  self->is_saved = TRUE;
+  return self;
+}
+
+void
+inf_step_table_free (InfStepTable *self)
+{
+  g_ptr_array_unref (self->steps);
+  inf_record_unref (self->job);
+  inf_job_store_unref (self->store);
+  g_free (self);
+}
+
+gboolean
+inf_step_table_is_of_job (const InfStepTable *self, const InfJob *job)
+{
+  return g_str_equal (self->job->id_text, job->id_text);
+}
+
+/* Forgets all steps. The new attempt reports those that it keeps. */
+void
+inf_step_table_begin_attempt (InfStepTable *self)
+{
+  g_ptr_array_set_size (self->steps, 0);
+  self->n_error_lines = 0;
+  self->is_saved = FALSE;
+  inf_step_table_summarize (self);
+}
+
+static char *
+choose_error_line (char **lines)
+{
+  const char *last = "";
+
+  for (char **line = lines; *line; line++)
+    if (inf_epilogue_is_informative (g_strstrip (*line)))
+      last = *line;
+  return inf_task_line_shorten (last);
+}
+
+/* Applies the @text of an %INF_PROGRESS_STEP line, unless it is invalid. */
+void
+inf_step_table_add_report (InfStepTable *self, const char *text)
+{
+  g_auto (GStrv) fields = g_strsplit (text, INF_STEP_REPORT_SEPARATOR, -1);
+  char state_name[16];
+  guint64 run_us;
+  guint position;
+  Step step = { 0 };
+
+  if (g_strv_length (fields) < FIRST_ERROR_LINE)
+    return;
+  int n_numbers = sscanf (fields[NUMBERS], "%9u %9u %15s %3u %18" G_GUINT64_FORMAT, &position,
+                          &step.id, state_name, &step.exit_status, &run_us);
+  if (n_numbers != 5 || step.exit_status > G_MAXUINT8)
+    return;
+  if (position > self->steps->len || position >= INF_STEP_MAX_QUEUED)
+    return;
+  while (step.state <= INF_ARRAY_TASK_CANCELLED
+         && !g_str_equal (inf_array_task_state_names[step.state], state_name))
+    step.state++;
+  if (step.state > INF_ARRAY_TASK_CANCELLED)
+    return;
+
+  g_autofree char *hosts = inf_sanitize_line (fields[HOSTS], -1, MAX_NAME_BYTES);
+  g_autofree char *name = inf_sanitize_line (fields[NAME], -1, MAX_NAME_BYTES);
+  g_autofree char *error_line = choose_error_line (fields + FIRST_ERROR_LINE);
+  step.run_us = (gint64)MIN (run_us, INF_JOB_SPEC_MAX_TIME_US);
+  step.hosts = hosts;
+  step.name = name;
+  if (*error_line && self->n_error_lines < MAX_ERROR_LINES)
+    {
+      step.error_line = error_line;
+      self->n_error_lines++;
+    }
+  inf_record_list_add (self->steps, &step_type, &step);
+  /* This moves the new step into the place of its earlier report. */
+  if (position < self->steps->len - 1)
+    g_ptr_array_remove_index_fast (self->steps, position);
+  self->is_saved = FALSE;
+}
+
+/* Cancels the steps that have not ended, and saves the table. It may be called repeatedly. */
+void
+inf_step_table_end_attempt (InfStepTable *self)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (self->is_saved)
+    return;
+  for (guint i = 0; i < self->steps->len; i++)
+    {
+      Step *step = self->steps->pdata[i];
+
+      if (step->state < INF_ARRAY_TASK_DONE)
+        step->state = INF_ARRAY_TASK_CANCELLED;
+    }
+  inf_step_table_summarize (self);
+
+  g_autoptr (GVariant) list
+      = g_variant_ref_sink (inf_record_list_to_variant (&step_type, self->steps));
+  g_autoptr (GBytes) rows = g_variant_get_data_as_bytes (list);
+  g_assert (g_variant_is_of_type (list, STEP_LIST_TYPE));
+  self->is_saved = inf_job_store_remove_tasks (self->store, self->job, &error)
+                   && inf_job_store_append_tasks (self->store, self->job,
+                                                  &(InfTaskRecord){ .rows = rows }, &error);
+  if (error)
+    g_warning ("cannot save the steps of job %s: %s", self->job->name, error->message);
+}
+
+/* Returns: (transfer full): why @step has failed */
+static InfCause *
+explain_failure (const Step *step)
+{
+  return inf_cause_copy (&(InfCause){ .code = INF_CAUSE_STEP_FAILED,
+                                      .other = step->name,
+                                      .status = (gint32)step->exit_status,
+                                      .detail = step->error_line,
+                                      .error_line = step->error_line });
+}
+
+/* Updates the job's summary of its steps, and returns their counts. */
+InfStepCounts
+inf_step_table_summarize (InfStepTable *self)
+{
+  g_autoptr (InfTaskSummary) summary = inf_task_summary_new (self->steps->len);
+  InfArrayView *view = &self->job->tasks.steps;
+
+  for (guint i = 0; i < self->steps->len; i++)
+    {
+      const Step *step = self->steps->pdata[i];
+
+      /* Later failures often follow from the first. So each counts as an error of its own, which
+       * makes the first one lead. */
+      inf_task_summary_add (summary, step->state, i);
+    }
+  inf_task_summary_fill (summary, view);
+  if (view->n_errors > 0)
+    {
+      const Step *failed = self->steps->pdata[view->error_position];
+
+      view->error = explain_failure (failed);
+      view->error_index = failed->id;
+    }
+  return (InfStepCounts){ .n_ended = view->n_done + view->n_failed + view->n_cancelled,
+                          .n_failed = view->n_failed,
+                          .n_steps = view->n_tasks };
+}
+
+/* Like inf_task_table_describe(). */
+GPtrArray *
+inf_step_table_describe (const InfStepTable *self, const char *state, guint offset, guint limit,
+                         guint *ret_total)
+{
+  GPtrArray *list = inf_record_list_new ();
+  guint n_matching = 0;
+
+  for (guint i = 0; i < self->steps->len; i++)
+    {
+      const Step *step = self->steps->pdata[i];
+      gboolean has_failed = step->state == INF_ARRAY_TASK_FAILED;
+      gboolean has_exited = has_failed || step->state == INF_ARRAY_TASK_DONE;
+
+      if (!inf_task_state_matches (step->state, state))
+        continue;
+      n_matching++;
+      if (n_matching <= offset || list->len == limit)
+        continue;
+      g_autoptr (InfCause) cause = has_failed ? explain_failure (step) : NULL;
+      inf_record_list_add (list, &inf_array_task_view_type,
+                           &(InfArrayTaskView){
+                               .index = step->id,
+                               .value = step->name,
+                               .state = step->state,
+                               .host = step->hosts,
+                               .run_us = step->run_us,
+                               .exit_status = has_exited ? (int)step->exit_status : -1,
+                               .reason = step->error_line,
+                               .cause = cause,
+                           });
+    }
+  *ret_total = n_matching;
+  return list;
+}
+
+/**
+ * inf_step_table_read_error:
+ * @error: #INF_ERROR_NOT_FOUND
+ *
+ * Steps write their output to files, so this is all that the submitter has of it.
+ *
+ * Returns: (transfer full) (nullable): the last error line of the step with @id, from @offset on
+ */
+GBytes *
+inf_step_table_read_error (const InfStepTable *self, guint id, guint64 offset, GError **error)
+{
+  for (guint i = 0; i < self->steps->len; i++)
+    {
+      const Step *step = self->steps->pdata[i];
+
+      if (step->id != id)
+        continue;
+      g_autofree char *text = g_strconcat (step->error_line, *step->error_line ? "\n" : "", NULL);
+      const char *rest = text + MIN (offset, strlen (text));
+      return g_bytes_new (rest, strlen (rest));
+    }
+  inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no step %u", self->job->name, id);
+  return NULL;
+}

@@ -1,0 +1,413 @@
+#include "grid/submit/task/inf-task-table.h"
+
+#include "grid/submit/task/inf-task-lines.h"
+#include "grid/submit/task/inf-task-summary.h"
+
+#include <string.h>
+
+/* The job store has a journal for each array. Its first record holds the files or lines. Each later
+ * one holds the rows that were committed together, and a NUL-terminated line for each. */
+
+#define SAVED_ROW_BYTES G_STRUCT_OFFSET (InfTaskRow, line)
+
+G_STATIC_ASSERT (SAVED_ROW_BYTES == 32);
+
+/* Copies @line (nullable) into @lines, for a @row that has its final state. */
+void
+inf_task_row_set_line (InfTaskRow *row, GStringChunk *lines, const char *line)
+{
+  row->line = line && *line ? g_string_chunk_insert_const (lines, line) : NULL;
+  if (row->state != INF_ARRAY_TASK_FAILED)
+    return;
+  /* The status and the output of a task that was stopped say nothing about the reason. */
+  if (row->stop == INF_TASK_STOP_TIME_LIMIT)
+    row->error_hash = 0;
+  else
+    row->error_hash = inf_task_line_hash_error (line) + (guint)row->exit_status;
+}
+
+/* Starts the journal of @job, and discards one from an interrupted release.
+ * @values is as in #InfJobSnapshot. */
+gboolean
+inf_task_table_create (InfJobStore *store, const InfJob *job, GBytes *values, GError **error)
+{
+  g_autoptr (GBytes) none = g_bytes_new_static ("", 1);
+
+  if (!inf_job_store_remove_tasks (store, job, error))
+    return FALSE;
+  return inf_job_store_append_tasks (store, job, &(InfTaskRecord){ .rows = values ?: none }, error);
+}
+
+/* @record has a NUL-terminated value for each index from 1. Returns whether it is valid. */
+static gboolean
+read_values (InfTaskTable *self, GBytes *record)
+{
+  gsize size_bytes;
+  const char *next = g_bytes_get_data (record, &size_bytes);
+  const char *end = next + size_bytes;
+  guint position = 0;
+
+  self->value_bytes = g_bytes_ref (record);
+  self->values = g_new (const char *, self->n_tasks);
+  for (guint index = 1; position < self->n_tasks; index++)
+    {
+      if (next == end)
+        return FALSE;
+      const char *nul = memchr (next, '\0', (gsize)(end - next));
+      if (!nul)
+        return FALSE;
+      if (index == inf_task_table_get_index (self, position))
+        {
+          self->values[position] = next;
+          position++;
+        }
+      next = nul + 1;
+    }
+  /* Values are left over only if --array has selected some of them. */
+  return next == end || self->job->spec->array;
+}
+
+static InfTaskRow
+make_queued_row (guint position)
+{
+  return (InfTaskRow){ .position = position, .exit_status = -1, .state = INF_ARRAY_TASK_QUEUED };
+}
+
+/* Replaces rows with those in a @record of the journal. Returns whether it is valid. */
+static gboolean
+apply (InfTaskTable *self, const InfTaskRecord *record)
+{
+  gsize size_bytes;
+  const char *rows = g_bytes_get_data (record->rows, &size_bytes);
+  gsize lines_bytes = 0;
+  const char *lines = record->lines ? g_bytes_get_data (record->lines, &lines_bytes) : NULL;
+  gsize line_offset = 0;
+
+  if (size_bytes % SAVED_ROW_BYTES != 0 || (lines_bytes > 0 && lines[lines_bytes - 1] != '\0'))
+    return FALSE;
+  for (gsize offset = 0; offset < size_bytes; offset += SAVED_ROW_BYTES)
+    {
+      const char *line = line_offset < lines_bytes ? lines + line_offset : "";
+      InfTaskRow row = { 0 };
+
+      line_offset += strlen (line) + 1;
+      memcpy (&row, rows + offset, SAVED_ROW_BYTES);
+      if (row.position >= self->n_tasks || row.state > INF_ARRAY_TASK_CANCELLED
+          || row.stop >= INF_N_TASK_STOPS || !g_utf8_validate (line, -1, NULL))
+        return FALSE;
+      /* A retry of the array needs no record: it queues what did not succeed in earlier attempts.
+       */
+      if (row.state == INF_ARRAY_TASK_DONE || row.attempt == (guint16)self->job->attempt)
+        inf_task_row_set_line (&row, self->lines, line);
+      else
+        row = make_queued_row (row.position);
+      self->rows[row.position] = row;
+    }
+  return TRUE;
+}
+
+static gboolean
+read_journal (InfTaskTable *self, const GPtrArray *journal)
+{
+  gboolean has_values = self->job->spec->each || self->job->spec->each_line;
+
+  if (journal->len == 0)
+    return FALSE;
+  const InfTaskRecord *first = journal->pdata[0];
+  if (has_values && !read_values (self, first->rows))
+    return FALSE;
+  for (guint i = 1; i < journal->len; i++)
+    if (!apply (self, journal->pdata[i]))
+      return FALSE;
+  return TRUE;
+}
+
+/**
+ * inf_task_table_load:
+ * @error: #INF_ERROR_CORRUPT; an error from the job store
+ *
+ * Returns: (transfer full) (nullable): the tasks in the job's current attempt
+ */
+InfTaskTable *
+inf_task_table_load (InfJobStore *store, InfJob *job, GError **error)
+{
+  g_autoptr (GPtrArray) journal = inf_job_store_list_tasks (store, job, error);
+  if (!journal)
+    return NULL;
+
+  g_autoptr (InfTaskTable) self = g_new0 (InfTaskTable, 1);
+  self->store = inf_job_store_ref (store);
+  self->job = inf_record_ref (job);
+  self->lines = g_string_chunk_new (4096);
+  if (!inf_array_range_parse_or_all (&self->range, job->spec->array, job->findings->n_tasks, error))
+    return NULL;
+  self->n_tasks = self->range.indices->len;
+  self->rows = g_new (InfTaskRow, self->n_tasks);
+  for (guint i = 0; i < self->n_tasks; i++)
+    self->rows[i] = make_queued_row (i);
+
+  if (read_journal (self, journal))
+    return g_steal_pointer (&self);
+  inf_error_set (error, INF_ERROR_CORRUPT, "the task list of job %s is damaged", job->name);
+  return NULL;
+}
+
+void
+inf_task_table_free (InfTaskTable *table)
+{
+  inf_array_range_clear (&table->range);
+  g_bytes_unref (table->value_bytes);
+  inf_job_store_unref (table->store);
+  inf_record_unref (table->job);
+  g_string_chunk_free (table->lines);
+  g_free (table->values);
+  g_free (table->rows);
+  g_free (table);
+}
+
+/* Returns the number by which the user knows the task. */
+guint
+inf_task_table_get_index (const InfTaskTable *table, guint position)
+{
+  return g_array_index (table->range.indices, guint32, position);
+}
+
+static int
+compare_indices (gconstpointer a, gconstpointer b)
+{
+  guint32 first = *(const guint32 *)a;
+  guint32 second = *(const guint32 *)b;
+
+  if (first == second)
+    return 0;
+  return first < second ? -1 : 1;
+}
+
+/* @error: #INF_ERROR_NOT_FOUND */
+gboolean
+inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position, GError **error)
+{
+  if (!g_array_binary_search (table->range.indices, &index, compare_indices, ret_position))
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no task %u", table->job->name,
+                          index);
+  return TRUE;
+}
+
+/* Returns whether the task still needs a result. */
+gboolean
+inf_task_table_is_pending (const InfTaskTable *table, guint position)
+{
+  return table->rows[position].state == INF_ARRAY_TASK_QUEUED;
+}
+
+/**
+ * inf_task_table_commit:
+ * @rows: (element-type InfTaskRow): final states; their attempt is filled in
+ * @error: an error from the job store
+ *
+ * Saves and applies all of @rows, or none.
+ */
+gboolean
+inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error)
+{
+  g_autoptr (GByteArray) saved = g_byte_array_new ();
+  g_autoptr (GByteArray) lines = g_byte_array_new ();
+
+  if (rows->len == 0)
+    return TRUE;
+  for (guint i = 0; i < rows->len; i++)
+    {
+      InfTaskRow *row = &g_array_index (rows, InfTaskRow, i);
+      const char *line = row->line ?: "";
+
+      g_assert (row->state >= INF_ARRAY_TASK_DONE);
+      row->attempt = (guint16)table->job->attempt;
+      g_byte_array_append (saved, (const guint8 *)row, SAVED_ROW_BYTES);
+      g_byte_array_append (lines, (const guint8 *)line, strlen (line) + 1);
+    }
+
+  g_autoptr (GBytes) saved_bytes = g_byte_array_free_to_bytes (g_steal_pointer (&saved));
+  g_autoptr (GBytes) line_bytes = g_byte_array_free_to_bytes (g_steal_pointer (&lines));
+  const InfTaskRecord record = { .rows = saved_bytes, .lines = line_bytes };
+  if (!inf_job_store_append_tasks (table->store, table->job, &record, error))
+    return FALSE;
+  return apply (table, &record);
+}
+
+/* Returns: (transfer container): a pointer to each row. The caller may replace some with reports
+ *   that are not committed yet, and pass the list to the next two functions */
+const InfTaskRow **
+inf_task_table_list_rows (const InfTaskTable *table)
+{
+  const InfTaskRow **rows = g_new (const InfTaskRow *, table->n_tasks);
+
+  for (guint i = 0; i < table->n_tasks; i++)
+    rows[i] = &table->rows[i];
+  return rows;
+}
+
+/* Returns the state of a task as the user sees it. The queued tasks of an array that has stopped
+ * will never run. */
+static InfArrayTaskState
+get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
+{
+  if (row->state == INF_ARRAY_TASK_QUEUED && self->job->outcome != INF_JOB_OUTCOME_NONE)
+    return INF_ARRAY_TASK_CANCELLED;
+  return row->state;
+}
+
+/* Returns: (transfer full): why a task has failed */
+static InfCause *
+explain_failure (const InfJob *job, const InfTaskRow *row)
+{
+  InfCause cause = { .code = INF_CAUSE_TASK_STOPPED, .detail = row->line };
+
+  if (row->stop == INF_TASK_STOP_NONE)
+    {
+      cause.code = INF_CAUSE_EXITED;
+      cause.status = row->exit_status;
+      cause.error_line = row->line;
+    }
+  else if (row->stop == INF_TASK_STOP_TIME_LIMIT)
+    cause = (InfCause){ .code = INF_CAUSE_TIME_LIMIT,
+                        .limit_us = job->spec->time_limit_us,
+                        .other = job->name };
+  else if (row->stop == INF_TASK_STOP_MEMORY_LIMIT)
+    {
+      guint64 limit_mib = MIN (g_ascii_strtoull (row->line ?: "", NULL, 10), G_MAXUINT32);
+
+      cause = (InfCause){ .code = INF_CAUSE_OUT_OF_MEMORY,
+                          .memory_bytes = limit_mib << 20,
+                          .other = job->name };
+    }
+  else if (row->stop == INF_TASK_STOP_CRASH)
+    cause.detail = "killed the task runner";
+  else if (!row->line)
+    cause.detail = "it exceeded a limit of its host";
+  return inf_cause_copy (&cause);
+}
+
+/* Returns: (transfer full) (nullable): @cause (nullable) in short, for a table that also has the
+ *   exit status */
+static char *
+format_reason (const InfCause *cause)
+{
+  if (inf_cause_is (cause, INF_CAUSE_EXITED) || inf_cause_is (cause, INF_CAUSE_TASK_STOPPED))
+    return g_strdup (cause->detail);
+  return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+}
+
+/* Sets all fields of @view except the time left and the discarded work. */
+void
+inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, InfArrayView *view)
+{
+  g_autoptr (InfTaskSummary) summary = inf_task_summary_new (table->n_tasks);
+
+  for (guint i = 0; i < table->n_tasks; i++)
+    inf_task_summary_add (summary, get_shown_state (table, rows[i]), rows[i]->error_hash);
+  inf_task_summary_fill (summary, view);
+  if (view->n_errors == 0)
+    return;
+  view->error = explain_failure (table->job, rows[view->error_position]);
+  view->error_index = inf_task_table_get_index (table, view->error_position);
+}
+
+/* Returns: (nullable): the name of the host that runs the task, or has run it */
+static char *
+get_host_name (const InfTaskTable *table, const InfTaskRow *row)
+{
+  const GPtrArray *hosts = table->job->run.hosts;
+
+  if (row->state == INF_ARRAY_TASK_QUEUED || row->host == 0 || row->host > hosts->len)
+    return NULL;
+  const InfJobHost *host = hosts->pdata[row->host - 1];
+  return host->name;
+}
+
+/**
+ * inf_task_table_describe:
+ * @state: the name of a state, or "" for all tasks
+ * @ret_total: (out): the number of matching tasks
+ *
+ * Returns: (transfer full) (element-type InfArrayTaskView): @limit of them from @offset on
+ */
+GPtrArray *
+inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, const char *state,
+                         guint offset, guint limit, guint *ret_total)
+{
+  GPtrArray *list = inf_record_list_new ();
+  guint n_matching = 0;
+
+  for (guint i = 0; i < table->n_tasks; i++)
+    {
+      const InfTaskRow *row = rows[i];
+      InfArrayTaskState shown = get_shown_state (table, row);
+
+      if (!inf_task_state_matches (shown, state))
+        continue;
+      n_matching++;
+      if (n_matching <= offset || list->len == limit)
+        continue;
+      g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
+      g_autoptr (InfCause) cause
+          = shown == INF_ARRAY_TASK_FAILED ? explain_failure (table->job, row) : NULL;
+      g_autofree char *reason = format_reason (cause);
+      inf_record_list_add (list, &inf_array_task_view_type,
+                           &(InfArrayTaskView){
+                               .index = inf_task_table_get_index (table, i),
+                               .value = value,
+                               .state = shown,
+                               .host = get_host_name (table, row),
+                               .run_us = row->run_us,
+                               .exit_status = row->exit_status,
+                               .answer = shown == INF_ARRAY_TASK_DONE ? row->line : NULL,
+                               .reason = reason,
+                               .cause = cause,
+                           });
+    }
+  *ret_total = n_matching;
+  return list;
+}
+
+static InfArrayTaskState
+get_only_task_state (const InfJob *job)
+{
+  if (job->state < INF_JOB_RUNNING)
+    return INF_ARRAY_TASK_QUEUED;
+  if (job->state < INF_JOB_DONE)
+    return INF_ARRAY_TASK_RUNNING;
+  if (job->state == INF_JOB_DONE)
+    return INF_ARRAY_TASK_DONE;
+  if (job->state == INF_JOB_FAILED)
+    return INF_ARRAY_TASK_FAILED;
+  return INF_ARRAY_TASK_CANCELLED;
+}
+
+/* Like inf_task_table_describe() for a plain job, whose only task has the job's state. */
+GPtrArray *
+inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
+                        guint *ret_total)
+{
+  InfArrayTaskView view = { .index = INF_TASK_ONLY_INDEX,
+                            .state = get_only_task_state (job),
+                            .exit_status = inf_run_get_exit_code (&job->run) };
+  GPtrArray *list = inf_record_list_new ();
+
+  if (job->run.hosts->len > 0)
+    {
+      const InfJobHost *host = job->run.hosts->pdata[0];
+
+      view.host = host->name;
+      view.run_us = host->run_us ?: host->served_us;
+    }
+  if (job->state == INF_JOB_FAILED && !job->run.has_failed_exit)
+    view.reason = job->reason;
+  if (job->state == INF_JOB_FAILED)
+    view.cause = job->cause;
+  view.answer = job->run.answer;
+
+  *ret_total = inf_task_state_matches (view.state, state) ? 1 : 0;
+  if (offset < *ret_total && limit > 0)
+    inf_record_list_add (list, &inf_array_task_view_type, &view);
+  return list;
+}
