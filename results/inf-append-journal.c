@@ -151,6 +151,22 @@ inf_append_journal_add (InfAppendJournal *journal, const char *directory, const 
   journal->has_changed = TRUE;
 }
 
+/* Forgets which lines the files at the absolute @paths, a set, have received. */
+void
+inf_append_journal_forget (InfAppendJournal *journal, GHashTable *paths)
+{
+  for (guint i = journal->entries->len; i > 0; i--)
+    {
+      const Entry *entry = journal->entries->pdata[i - 1];
+      g_autofree char *path = g_build_filename (entry->directory, entry->path, NULL);
+
+      if (!g_hash_table_contains (paths, path))
+        continue;
+      g_ptr_array_remove_index (journal->entries, i - 1);
+      journal->has_changed = TRUE;
+    }
+}
+
 gboolean
 inf_append_journal_save (InfAppendJournal *journal, GError **error)
 {

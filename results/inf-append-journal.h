@@ -12,6 +12,7 @@ const InfObject *inf_append_journal_find (const InfAppendJournal *journal, const
                                           const char *path, int fd);
 void inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
                              const InfObject *output, const InfObject *content);
+void inf_append_journal_forget (InfAppendJournal *journal, GHashTable *paths);
 gboolean inf_append_journal_save (InfAppendJournal *journal, GError **error);
 gboolean inf_append_journal_settle (InfAppendJournal *journal, GError **error);
 

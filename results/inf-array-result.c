@@ -3,7 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "results/inf-failed-parts.h"
+#include "results/inf-export-session.h"
+#include "results/inf-file-writers.h"
 #include "results/inf-merge-journal.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
@@ -47,9 +48,10 @@ struct _InfArrayResult
   guint64 journal_bytes;       /* how much of the journal has been applied to @manifest */
   GHashTable *batches;         /* number → how far it is merged; see get_progress() */
   GHashTable *removed;         /* the set of inputs that batches have removed */
-  GHashTable *dropped; /* path → the exported #InfObject of an output that a batch removed */
-  GHashTable *changed; /* the set of the paths of outputs that are uncommitted or due */
-  InfFailedParts *failed_parts;
+  GHashTable *dropped;      /* path → the exported #InfObject of an output that a batch removed */
+  GHashTable *changed;      /* the set of the paths of outputs that are uncommitted or due */
+  GHashTable *writers;      /* job path → InfFileWriters, for the batch that is being merged */
+  GHashTable *reread;       /* the set of the local files whose outputs that batch has replaced */
   GStrvBuilder *gone;       /* the uncommitted removals, as in #InfMergeRecord */
   guint n_recorded_missing; /* how many of the manifest's missing files the journal has */
   guint n_growing;          /* how many outputs were created by appending to them */
@@ -69,7 +71,8 @@ inf_array_result_new (InfResults *results)
   self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  self->failed_parts = inf_failed_parts_new ();
+  self->writers = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, inf_record_unref);
+  self->reread = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->gone = g_strv_builder_new ();
   return self;
 }
@@ -84,7 +87,8 @@ inf_array_result_free (InfArrayResult *self)
   g_hash_table_unref (self->removed);
   g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
-  inf_failed_parts_free (self->failed_parts);
+  g_hash_table_unref (self->writers);
+  g_hash_table_unref (self->reread);
   g_strv_builder_unref (self->gone);
   g_free (self);
 }
@@ -107,12 +111,17 @@ is_open (InfArrayResult *self)
   return self->dir_fd >= 0 && self->journal_fd >= 0;
 }
 
-/* Sets what the tasks of the next batch to be merged wrote, according to its untrusted report.
- * @written_ranges: (nullable) (element-type InfOutputPart): byte ranges of its files */
+/* @writers: (nullable) (element-type InfFileWriters): of the next batch to be merged */
 void
-inf_array_result_set_written_ranges (InfArrayResult *self, const GPtrArray *written_ranges)
+inf_array_result_set_writers (InfArrayResult *self, const GPtrArray *writers)
 {
-  inf_failed_parts_set_report (self->failed_parts, written_ranges);
+  g_hash_table_remove_all (self->writers);
+  for (guint i = 0; writers && i < writers->len; i++)
+    {
+      InfFileWriters *file = writers->pdata[i];
+
+      g_hash_table_replace (self->writers, file->path, inf_record_ref (file));
+    }
 }
 
 /* Returns: (transfer none): a record's @removal without its RESULT_PATH_MARK, if it has one */
@@ -151,7 +160,6 @@ note_record (InfArrayResult *self, const InfMergeRecord *record)
       else
         g_hash_table_remove (self->changed, output->entry.path);
     }
-  inf_failed_parts_commit (self->failed_parts, record->failed);
   self->n_recorded_missing = self->manifest->missing->len;
 }
 
@@ -205,6 +213,9 @@ apply_record (InfArrayResult *self, const InfMergeRecord *record)
       added->merge = output->merge;
       inf_set_string (&added->task, g_strdup (output->task));
       added->stays_in_result = output->stays_in_result;
+      if (record->batch != NO_BATCH)
+        inf_result_manifest_remove_input (manifest,
+                                          inf_result_path_get_job_path (output->entry.path));
     }
   for (guint i = 0; i < record->inputs->len; i++)
     inf_result_manifest_add_input (manifest, record->inputs->pdata[i]);
@@ -278,23 +289,6 @@ inf_array_result_read (InfArrayResult *self, const char *name, GError **error)
   return self->manifest->outputs;
 }
 
-/* Writes @output to the empty file @fd, without the parts that failed tasks have appended.
- * @path: the file in the result that has its content */
-gboolean
-inf_array_result_copy_finished (InfArrayResult *self, const InfResultManifestOutput *output,
-                                const char *path, int fd, GError **error)
-{
-  inf_autofd int from_fd = inf_result_file_open (self->dir_fd, path, error);
-
-  if (from_fd < 0)
-    return FALSE;
-  if (!inf_failed_parts_copy_rest (self->failed_parts, &output->entry, from_fd, fd))
-    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot copy '%s'", path);
-  return TRUE;
-}
-
-static gboolean remove_failed_lines (InfArrayResult *self, GError **error);
-
 /* Opens and locks the result's folder, which is created if necessary. Removing manifest.json marks
  * the result as unfinished. */
 static gboolean
@@ -346,7 +340,6 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, const 
                        GError **error)
 {
   g_autoptr (InfResultManifest) before = self->manifest;
-  gboolean is_first_use = self->journal_bytes == 0;
 
   g_assert (self->dir_fd < 0 && self->journal_fd < 0);
   self->manifest = inf_record_ref (manifest);
@@ -354,13 +347,7 @@ inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, const 
   if (!open_unfinished (self, error))
     return FALSE;
   take_over_manifest (self, before);
-  if (!replay (self, error))
-    return FALSE;
-  /* Each attempt starts with a new object, so this is where a retry cleans up after the last
-   * one. */
-  if (is_first_use)
-    return remove_failed_lines (self, error);
-  return TRUE;
+  return replay (self, error);
 }
 
 /* Unlocks the result. The object keeps its list of files for the next batch. */
@@ -581,9 +568,9 @@ typedef struct
   Output *old;            /* the output that is there, or NULL; invalid once the file replaces it */
   const Output *own_copy; /* the conflicting version from the batch's last checkpoint, or NULL */
   InfOutputVersion version;
-  gboolean has_lines;    /* the file only adds lines to what get_base() returns */
-  gboolean follows_own;  /* @old is from the batch's last checkpoint */
-  gboolean follows_edit; /* @input is the user's edit of @old */
+  gboolean has_lines;   /* the file only adds lines to what get_base() returns */
+  gboolean follows_own; /* @old is from the batch's last checkpoint */
+  gboolean is_reread;   /* see is_reread() */
 } Addition;
 
 /* Returns: (nullable): the version of the file whose content the result has accounted for */
@@ -617,8 +604,9 @@ static gboolean
 is_redundant (InfArrayResult *self, const Addition *addition)
 {
   const InfTreeEntry *file = addition->file;
+  gboolean is_current = addition->old && addition->old->merge.attempt == self->manifest->attempt;
 
-  if (addition->old && !addition->previous && inf_result_file_equal (file, addition->input))
+  if (is_current && !addition->previous && inf_result_file_equal (file, addition->input))
     return TRUE;
   if (file->kind != INF_ENTRY_DIRECTORY)
     return FALSE;
@@ -653,46 +641,25 @@ follows_own_checkpoint (const Addition *addition)
          && !old->merge.may_have_lost_update;
 }
 
-/* Returns whether an earlier attempt has delivered @output to the destination. */
+/* Returns whether the retry has found @old in the project, as the user or other jobs have left it.
+ * The new file then starts from there, like that of a new job. */
 static gboolean
-is_delivered_earlier (InfArrayResult *self, const Output *output)
+is_reread (InfArrayResult *self, const Addition *addition)
 {
-  const InfResultMergeState *merge = &output->merge;
+  const Output *old = addition->old;
+  struct stat info;
 
-  if (!self->spec->to || merge->attempt == self->manifest->attempt)
+  if (!has_counterpart (addition) || old->merge.attempt == self->manifest->attempt)
     return FALSE;
-  return inf_object_is_known (&merge->exported) && merge->note != INF_EXPORT_CONFLICT;
-}
+  if (old->merge.state != INF_OUTPUT_EXPORTED || !self->spec->to
+      || !inf_result_folders_is_project_path (self->manifest->folders, self->spec->to))
+    return FALSE;
+  if (addition->input)
+    return TRUE;
 
-/* Returns whether the user's folder has @input now. */
-static gboolean
-is_in_destination (InfArrayResult *self, const InfTreeEntry *input)
-{
-  const InfResultFolder *folder
-      = inf_result_folders_find_input (self->manifest->folders, input->path);
-  inf_autofd int to_fd = open (folder ? folder->path : self->spec->to, O_PATH | O_CLOEXEC);
-  InfTreeEntry local = *input;
-
-  local.path = inf_result_folder_get_below (folder, input->path);
-  return inf_result_file_check (to_fd, &local, NULL) == INF_RESULT_VERIFIED;
-}
-
-/* Returns whether the batch started with the user's edit of an earlier attempt's output. */
-static gboolean
-follows_users_edit (InfArrayResult *self, const Addition *addition)
-{
-  const InfTreeEntry *input = addition->input;
-
-  if (!has_counterpart (addition) || addition->previous || !input)
-    return FALSE;
-  if (!is_delivered_earlier (self, addition->old))
-    return FALSE;
-  /* An edit is neither the delivered version nor the one that was submitted at first. */
-  if (inf_object_equal (&input->object, &addition->old->merge.exported))
-    return FALSE;
-  if (inf_result_file_equal (input, inf_tree_lookup (self->manifest->inputs, input->path)))
-    return FALSE;
-  return is_in_destination (self, input);
+  /* The user has either deleted the file, or does not send it. */
+  g_autofree char *local = locate (self, addition->file->path);
+  return lstat (local, &info) != 0;
 }
 
 /* Returns what inf_output_rule_decide() makes of the file and its counterpart.
@@ -734,7 +701,7 @@ choose_outcome (InfArrayResult *self, const Addition *addition, int old_fd)
 {
   if (!has_counterpart (addition))
     return INF_MEETING_CONFLICT;
-  if (addition->follows_own || addition->follows_edit)
+  if (addition->follows_own || addition->is_reread)
     return INF_MEETING_REPLACE;
 
   InfMeetingOutcome outcome = compare_with_existing (self, addition, old_fd);
@@ -746,31 +713,16 @@ choose_outcome (InfArrayResult *self, const Addition *addition, int old_fd)
   return INF_MEETING_CONFLICT;
 }
 
-/* Where the lines that a batch has added to a file are. The members are as in #InfMergedFile. */
-typedef struct
-{
-  guint64 lines_start;
-  guint64 result_start;
-  int updated_fd;
-} NewLines;
-
-/* Records in @merge what failed tasks have done to the file. */
+/* Adds the tasks that wrote the file to @merge. */
 static void
-mark_failures (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge,
-               const NewLines *lines)
+note_writers (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge)
 {
-  g_autofree char *sandbox_path = locate (self, addition->file->path);
-  const InfMergedFile file = {
-    .entry = addition->file,
-    .sandbox_path = sandbox_path,
-    .result_path = addition->path,
-    .n_tasks = self->n_tasks,
-    .lines_start = lines->lines_start,
-    .result_start = lines->result_start,
-    .updated_fd = lines->updated_fd,
-  };
+  const InfFileWriters *writers = g_hash_table_lookup (self->writers, addition->file->path);
 
-  inf_failed_parts_add_reported (self->failed_parts, &file, merge);
+  if (writers && writers->has_failed)
+    merge->has_failed_writer = TRUE;
+  if (!writers || writers->has_finished)
+    merge->is_only_from_failed_tasks = FALSE;
 }
 
 /* Returns whether an appended file of @size_bytes has grown too little to be worth another
@@ -802,8 +754,7 @@ append_lines (InfArrayResult *self, const Addition *addition, int old_fd, GError
     merge->is_combined = TRUE;
   if (!inf_result_file_append (old_fd, addition->fd, offset, output->entry.path, error))
     return FALSE;
-  const NewLines lines = { .lines_start = offset, .result_start = old_bytes, .updated_fd = -1 };
-  mark_failures (self, addition, merge, &lines);
+  note_writers (self, addition, merge);
 
   /* Hashing the file after each batch would take quadratic time, so that waits for the export. */
   output->entry.object = (InfObject){ .size_bytes = new_bytes };
@@ -818,12 +769,29 @@ static void
 keep_identical (InfArrayResult *self, const Addition *addition, gboolean may_have_lost_update)
 {
   InfResultMergeState *merge = &addition->old->merge;
-  const NewLines no_lines = { .lines_start = INF_NO_LINES, .updated_fd = -1 };
 
   if (may_have_lost_update)
     merge->may_have_lost_update = TRUE;
-  mark_failures (self, addition, merge, &no_lines);
+  note_writers (self, addition, merge);
   g_hash_table_add (self->changed, g_strdup (addition->path));
+}
+
+/* Returns whether the file has kept some of its counterpart's content. */
+static gboolean
+builds_on_old (const Addition *addition, gboolean continues_old)
+{
+  if (addition->file->write_mode == INF_WRITE_REPLACED || addition->fd < 0)
+    return FALSE;
+  return continues_old || inf_result_file_starts_with (addition->fd, &addition->old->entry.object);
+}
+
+/* Makes the version that the batch started with the one that an export may replace. */
+static void
+set_input (InfArrayResult *self, const Addition *addition)
+{
+  inf_result_manifest_remove_input (self->manifest, addition->file->path);
+  if (addition->input && addition->input->kind != INF_ENTRY_DIRECTORY)
+    inf_result_manifest_add_input (self->manifest, addition->input);
 }
 
 /* Prepares for the file to replace its counterpart. If the file continues the counterpart, this
@@ -835,22 +803,38 @@ prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeSta
 {
   const Output *old = addition->old;
   gboolean old_is_input = inf_result_file_equal (&old->entry, addition->input);
-  gboolean continues_old = addition->follows_own || old_is_input
-                           || inf_result_file_equal (&old->entry, addition->file);
+  gboolean is_equal = inf_result_file_equal (&old->entry, addition->file);
+  gboolean continues_old = addition->follows_own || old_is_input;
   InfResultMergeState merge = old->merge;
 
-  if (!continues_old)
+  if (!builds_on_old (addition, continues_old))
     {
-      if (!back_up (self, old, error))
-        return FALSE;
-      merge.replaces_attempt = TRUE;
+      merge.has_failed_writer = FALSE;
+      merge.is_only_from_failed_tasks = TRUE;
     }
-  else if (old->entry.object.size_bytes > 0)
-    addition->version.mode = inf_output_rule_chain (old->entry.write_mode, addition->version.mode);
-
-  /* A task may have read the earlier attempt's file, and then the result has no copy of it. */
-  if (old_is_input && !addition->has_lines && old->merge.attempt < self->manifest->attempt)
+  /* The export will replace a file that was not merely on its way to this version. */
+  if (old->merge.attempt < self->manifest->attempt && !addition->has_lines)
     merge.needs_backup = TRUE;
+
+  if (continues_old && !addition->is_reread)
+    {
+      if (old->entry.object.size_bytes > 0)
+        addition->version.mode
+            = inf_output_rule_chain (old->entry.write_mode, addition->version.mode);
+      *ret_merge = merge;
+      return TRUE;
+    }
+
+  if (!is_equal && !back_up (self, old, error))
+    return FALSE;
+  merge.replaces_attempt |= !is_equal;
+  set_input (self, addition);
+  if (addition->is_reread)
+    {
+      g_autofree char *local = locate (self, addition->file->path);
+
+      g_hash_table_add (self->reread, inf_path_resolve (local));
+    }
   *ret_merge = merge;
   return TRUE;
 }
@@ -861,7 +845,7 @@ get_initial_state (InfArrayResult *self, const char *path)
 {
   /* The destination may still have a version that a batch has removed from the result. */
   const InfObject *exported = g_hash_table_lookup (self->dropped, path);
-  /* mark_failures() clears this unless only failed tasks wrote the file. */
+  /* note_writers() clears this unless only failed tasks wrote the file. */
   InfResultMergeState merge = { .is_only_from_failed_tasks = TRUE };
 
   if (exported)
@@ -869,49 +853,15 @@ get_initial_state (InfArrayResult *self, const char *path)
   return merge;
 }
 
-/* Returns whether the file has only gained whole lines, although tasks opened it for updating. */
-static gboolean
-has_only_gained_lines (const Addition *addition)
-{
-  if (addition->file->write_mode != INF_WRITE_UPDATED)
-    return FALSE;
-
-  InfOutputVersion version
-      = inf_result_file_examine (addition->fd, INF_WRITE_APPENDED, get_base (addition));
-  return version.growth == INF_GROWTH_LINES;
-}
-
-/* Like mark_failures(), for a file that was copied into the result as a whole. */
-static void
-mark_failures_in_copy (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge)
-{
-  int updated_fd = addition->has_lines ? -1 : addition->fd;
-  guint64 start = INF_NO_LINES;
-
-  if (addition->has_lines || has_only_gained_lines (addition))
-    start = get_base_bytes (addition);
-  else if (merge->n_failed_parts > 0)
-    {
-      /* The file was rewritten, so the earlier lines of failed tasks can no longer be found. */
-      merge->n_failed_parts = 0;
-      inf_failed_parts_add_permanent (self->failed_parts, addition->path, merge);
-    }
-
-  /* In a copy, the lines have the same offset as in the batch's file. */
-  const NewLines lines = { .lines_start = start, .result_start = start, .updated_fd = updated_fd };
-  mark_failures (self, addition, merge, &lines);
-}
-
 static Output *
 write_output (InfArrayResult *self, const Addition *addition, const char *path, GError **error)
 {
-  g_autofree char *sandbox_path = locate (self, addition->file->path);
-  const char *task = inf_failed_parts_find_task (self->failed_parts, sandbox_path, self->n_tasks);
+  const InfFileWriters *writers = g_hash_table_lookup (self->writers, addition->file->path);
   Output *output = inf_results_write (self->dir_fd, self->manifest, addition->host, addition->file,
                                       path, addition->fd, addition->is_verified, error);
 
-  if (output)
-    inf_set_string (&output->task, g_strdup (task));
+  if (output && writers)
+    inf_set_string (&output->task, g_strdup (writers->task));
   return output;
 }
 
@@ -920,24 +870,20 @@ static gboolean
 write_in_place (InfArrayResult *self, const Addition *addition, InfResultMergeState merge,
                 GError **error)
 {
-  const InfTreeEntry *input = addition->input;
   gboolean is_new = addition->old == NULL;
   gboolean must_defer = FALSE;
   Output *added = write_output (self, addition, addition->path, error);
 
   if (!added)
     return FALSE;
-  mark_failures_in_copy (self, addition, &merge);
+  note_writers (self, addition, &merge);
   if (addition->own_copy)
     remove_own_copy (self, addition->file->path);
   added->merge = merge;
   added->entry.write_mode = addition->version.mode;
 
-  /* The input of a replacement is an earlier output, and not the user's file, unless edited. */
-  gboolean has_users_input = input && (is_new || addition->follows_edit);
-  if (has_users_input && input->kind != INF_ENTRY_DIRECTORY)
-    inf_result_manifest_add_input (self->manifest, input);
-
+  if (is_new && addition->input)
+    set_input (self, addition);
   if (is_new && addition->has_lines)
     {
       must_defer = self->n_growing >= MAX_GROWING_FILES;
@@ -1009,7 +955,7 @@ merge_file (InfArrayResult *self, Addition *addition, GError **error)
     }
 
   /* Truncating the counterpart drops the lines of an interrupted merge. */
-  if (has_counterpart (addition) && addition->has_lines)
+  if (has_counterpart (addition) && addition->has_lines && !addition->is_reread)
     old_fd = inf_result_file_truncate (self->dir_fd, &addition->old->entry, &local);
   if (local)
     return inf_error_set (error, INF_ERROR_FAILED, "%s", local->message);
@@ -1064,14 +1010,14 @@ inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
   g_assert (is_open (self));
   /* The report is only about the folder of the first host, whose files come first. */
   if (host != self->manifest->hosts->pdata[0])
-    inf_failed_parts_set_report (self->failed_parts, NULL);
+    inf_array_result_set_writers (self, NULL);
   if (is_redundant (self, &addition))
     return TRUE;
 
   addition.version = examine (fd, file, input);
   addition.has_lines = only_adds_lines (&addition);
   addition.follows_own = follows_own_checkpoint (&addition);
-  addition.follows_edit = follows_users_edit (self, &addition);
+  addition.is_reread = is_reread (self, &addition);
   return merge_file (self, &addition, error);
 }
 
@@ -1119,7 +1065,6 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
     .missing = missing,
     .removed = removed,
     .n_tasks = self->n_tasks,
-    .failed = inf_failed_parts_get_uncommitted (self->failed_parts),
   };
 
   g_assert (is_open (self));
@@ -1149,87 +1094,6 @@ record_outputs (InfArrayResult *self, InfTree *outputs, GError **error)
   return write_record (self, NO_BATCH, outputs, no_removals, error);
 }
 
-/* Returns whether @output has changes from tasks that failed in an earlier attempt. */
-static gboolean
-has_earlier_failures (InfArrayResult *self, const Output *output)
-{
-  if (output->merge.n_failed_parts == 0 || output->merge.attempt == self->manifest->attempt)
-    return FALSE;
-  /* An output that drop_unwanted() will remove does not matter. */
-  return !self->manifest->has_match || is_wanted (self, output);
-}
-
-/* Returns whether a retried task will write @output anew, without reading it first. */
-static gboolean
-will_be_rewritten (InfArrayResult *self, const Output *output)
-{
-  /* Tasks that run one at a time may read what they wrote before they failed. */
-  gboolean is_serial = self->spec->array && g_str_has_suffix (self->spec->array, "%1");
-
-  if (is_serial || output->entry.write_mode != INF_WRITE_REPLACED)
-    return FALSE;
-  return is_safe_to_overwrite (self, inf_result_path_get_job_path (output->entry.path), TRUE);
-}
-
-/* Returns how many changes of failed tasks @output will still have after the retry. */
-static guint
-count_lasting_failures (InfArrayResult *self, const Output *output)
-{
-  if (output->merge.is_only_from_failed_tasks || will_be_rewritten (self, output))
-    return 0;
-  return inf_failed_parts_count_permanent (self->failed_parts, output->entry.path);
-}
-
-/* Rebuilds @output without the lines of failed tasks. The source is its backup, so this can be
- * repeated after a crash.
- * @rebuilt: receives @output, unless its file is gone */
-static gboolean
-rebuild_appended_file (InfArrayResult *self, Output *output, InfTree *rebuilt, GError **error)
-{
-  gboolean stays_partial = count_lasting_failures (self, output) > 0;
-  g_autofree char *backup = get_backup_path (output);
-
-  if (!back_up (self, output, error))
-    return FALSE;
-  /* A file that the user has deleted from the result is left to fail verification. */
-  if (faccessat (self->dir_fd, backup, F_OK, 0) != 0)
-    return TRUE;
-  inf_autofd int fd = inf_result_file_open_empty (self->dir_fd, output->entry.path, error);
-  if (fd < 0 || !inf_array_result_copy_finished (self, output, backup, fd, error))
-    return FALSE;
-
-  output->entry.object = (InfObject){ .size_bytes = (guint64)lseek (fd, 0, SEEK_END) };
-  output->merge.n_failed_parts = 0;
-  if (stays_partial)
-    inf_failed_parts_add_permanent (self->failed_parts, output->entry.path, &output->merge);
-  output->merge.state = INF_OUTPUT_DEFERRED;
-  g_ptr_array_add (rebuilt, output);
-  return TRUE;
-}
-
-/* Removes the lines that the failed tasks of earlier attempts have appended, because a retry runs
- * those tasks again. */
-static gboolean
-remove_failed_lines (InfArrayResult *self, GError **error)
-{
-  g_autoptr (InfTree) rebuilt = g_ptr_array_new ();
-
-  for (guint i = 0; i < self->manifest->outputs->len; i++)
-    {
-      Output *output = self->manifest->outputs->pdata[i];
-
-      if (!has_earlier_failures (self, output))
-        continue;
-      if (!inf_failed_parts_has_lines (self->failed_parts, output->entry.path))
-        output->merge.n_failed_parts = count_lasting_failures (self, output);
-      else if (!rebuild_appended_file (self, output, rebuilt, error))
-        return FALSE;
-    }
-  if (!inf_result_file_sync (self->dir_fd, rebuilt, error))
-    return FALSE;
-  return record_outputs (self, rebuilt, error);
-}
-
 /* Creates the array's destination if it is missing, unless it is the project. The journal records
  * that, so that the exports of all batches treat it as a new directory. */
 static void
@@ -1245,6 +1109,24 @@ create_destination (InfArrayResult *self)
     self->manifest->creating_attempt = self->manifest->attempt;
 }
 
+/* The lines that earlier attempts have appended to the files in #InfArrayResult.reread are inputs
+ * now, unless the user has removed them. No export may count them as delivered. */
+static gboolean
+forget_appended_lines (InfArrayResult *self, GError **error)
+{
+  const InfExportRequest request = { .to_dir = self->spec->to };
+
+  if (g_hash_table_size (self->reread) == 0)
+    return TRUE;
+  g_autoptr (InfExportSession) session
+      = inf_export_session_open (self->results, self->manifest, &request, error);
+  if (!session)
+    return FALSE;
+  inf_append_journal_forget (session->journal, self->reread);
+  g_hash_table_remove_all (self->reread);
+  return inf_append_journal_save (session->journal, error);
+}
+
 /* Makes the added files durable. @removed is the set of inputs that batch @number removed. */
 gboolean
 inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed, GError **error)
@@ -1255,7 +1137,7 @@ inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed
   g_strv_builder_addv (self->gone, inputs);
   g_auto (GStrv) paths = g_strv_builder_end (self->gone);
   create_destination (self);
-  if (!inf_result_file_sync (self->dir_fd, outputs, error))
+  if (!forget_appended_lines (self, error) || !inf_result_file_sync (self->dir_fd, outputs, error))
     return FALSE;
   return write_record (self, number, outputs, paths, error);
 }

@@ -26,10 +26,7 @@ gboolean inf_array_result_complete (InfArrayResult *self, InfExportReport **repo
                                     GHashTable *removed, GError **error);
 void inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input);
 
-void inf_array_result_set_written_ranges (InfArrayResult *self, const GPtrArray *written_ranges);
+void inf_array_result_set_writers (InfArrayResult *self, const GPtrArray *writers);
 InfTree *inf_array_result_read (InfArrayResult *self, const char *name, GError **error);
-gboolean inf_array_result_copy_finished (InfArrayResult *self,
-                                         const InfResultManifestOutput *output, const char *path,
-                                         int fd, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfArrayResult, inf_array_result_free)

@@ -49,22 +49,11 @@ static const InfField output_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
   { "header", INF_BOOLEAN (Output, merge.repeats_header), .flags = INF_FIELD_OPTIONAL },
-  { "failed-parts", INF_UINT32 (Output, merge.n_failed_parts), .flags = INF_FIELD_OPTIONAL },
+  { "failed-writer", INF_BOOLEAN (Output, merge.has_failed_writer), .flags = INF_FIELD_OPTIONAL },
   { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup), .flags = INF_FIELD_OPTIONAL },
   { "task", INF_STRING (Output, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
-
-static const InfField part_fields[] = {
-  { "path", INF_STRING (InfOutputPart, path) },
-  { "index", INF_UINT32 (InfOutputPart, index) },
-  { "start", INF_UINT64 (InfOutputPart, start) },
-  { "end", INF_UINT64 (InfOutputPart, end) },
-  { "partial", INF_BOOLEAN (InfOutputPart, is_partial) },
-  { "task", INF_STRING (InfOutputPart, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
-};
-const InfRecordType inf_output_part_type
-    = { "output part", INF_FIELDS (InfOutputPart, part_fields) };
 
 static const InfField fields[] = {
   { "batch", INF_UINT32 (InfMergeRecord, batch) },
@@ -78,8 +67,6 @@ static const InfField fields[] = {
   { "creating-attempt", INF_UINT32 (InfMergeRecord, creating_attempt) },
   { "match", INF_BOOLEAN (InfMergeRecord, has_match) },
   { "tasks", INF_UINT32 (InfMergeRecord, n_tasks), .flags = INF_FIELD_OPTIONAL },
-  { "failed", INF_LIST (InfMergeRecord, failed, inf_output_part_type), .max = G_MAXINT32,
-    .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType record_type
     = { "merge", INF_FIELDS (InfMergeRecord, fields), .max_size_bytes = G_MAXINT32 };

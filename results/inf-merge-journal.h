@@ -30,7 +30,6 @@ typedef struct
   guint creating_attempt;
   gboolean has_match;
   guint n_tasks;
-  GPtrArray *failed; /* each InfOutputPart that a failed task has appended */
 } InfMergeRecord;
 
 int inf_merge_journal_open (int dir_fd, GError **error);

@@ -49,17 +49,6 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
   return -1;
 }
 
-/* Creates or empties a file. Returns: a descriptor for writing, or -1 */
-int
-inf_result_file_open_empty (int dir_fd, const char *path, GError **error)
-{
-  int fd = open_below (dir_fd, path, O_WRONLY | O_CREAT | O_TRUNC);
-
-  if (fd < 0)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
-  return fd;
-}
-
 /* Returns: whether there is an entry of any kind at @path */
 gboolean
 inf_result_file_exists (int dir_fd, const char *path)
@@ -248,8 +237,8 @@ inf_result_file_starts_with (int fd, const InfObject *start)
   return inf_object_equal (&found, start);
 }
 
-gboolean
-inf_result_file_is_line_start (int fd, guint64 offset)
+static gboolean
+is_line_start (int fd, guint64 offset)
 {
   char previous;
 
@@ -288,8 +277,7 @@ find_growth (int fd, const InfTreeEntry *input)
     return INF_GROWTH_NONE;
   if (input && !inf_result_file_starts_with (fd, &input->object))
     return INF_GROWTH_NONE;
-  if (inf_result_file_is_line_start (fd, size_bytes)
-      && inf_result_file_is_line_start (fd, input_bytes))
+  if (is_line_start (fd, size_bytes) && is_line_start (fd, input_bytes))
     return INF_GROWTH_LINES;
   return INF_GROWTH_TEXT;
 }

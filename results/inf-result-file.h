@@ -7,7 +7,6 @@
 /* Accesses files under a directory without following symbolic links. */
 
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
-int inf_result_file_open_empty (int dir_fd, const char *path, GError **error);
 gboolean inf_result_file_exists (int dir_fd, const char *path);
 char *inf_result_file_read_disabled_link (int dir_fd, const char *path);
 gboolean inf_result_file_unlink (int dir_fd, const char *path, int flags);
@@ -22,7 +21,6 @@ gboolean inf_result_file_append (int fd, int from_fd, guint64 offset, const char
 int inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error);
 gboolean inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error);
 gboolean inf_result_file_equal (const InfTreeEntry *one, const InfTreeEntry *other);
-gboolean inf_result_file_is_line_start (int fd, guint64 offset);
 gboolean inf_result_file_starts_with (int fd, const InfObject *start);
 InfOutputVersion inf_result_file_examine (int fd, InfWriteMode mode, const InfTreeEntry *input);
 gboolean inf_result_file_repeats_header (int fd, int other_fd);

@@ -316,6 +316,13 @@ inf_result_manifest_add_input (InfResultManifest *manifest, const InfTreeEntry *
   insert (manifest->inputs, &input_type, entry);
 }
 
+void
+inf_result_manifest_remove_input (InfResultManifest *manifest, const char *path)
+{
+  if (inf_tree_lookup (manifest->inputs, path))
+    g_ptr_array_remove_index (manifest->inputs, inf_tree_search (manifest->inputs, path));
+}
+
 /**
  * inf_result_manifest_find_output:
  * @path: relative to the result's folder

@@ -33,22 +33,12 @@ typedef enum
   INF_OUTPUT_EXPORTED,
 } InfOutputState;
 
-/* What an array task did to a file; see `wrote` in inf-batch-protocol.h. */
-typedef struct
-{
-  char *path;
-  guint index; /* in a report, of the task among the ended ones; in a journal, within the file */
-  guint64 start;
-  guint64 end;
-  gboolean is_partial;
-  char *task; /* (nullable): in a report, the task's value, if the file is a picture */
-} InfOutputPart;
-
 /* How an output met other versions. Only an array saves this; see inf-array-result.c. */
 typedef struct
 {
   guint attempt;                      /* the last one that wrote it */
   gboolean replaces_attempt;          /* an earlier one had written a different file */
+  gboolean has_failed_writer;         /* it may have the work of a task that failed */
   gboolean is_only_from_failed_tasks; /* only failed tasks wrote it */
   gboolean is_combined;               /* batches that ran side by side appended to it */
   gboolean may_have_lost_update;      /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
@@ -56,7 +46,6 @@ typedef struct
   InfOutputState state;
   guint note;            /* an #InfExportNote */
   InfObject exported;    /* the version in the destination; for a link, the hash of its target */
-  guint n_failed_parts;  /* that failed tasks have appended */
   gboolean needs_backup; /* @exported is not just an intermediate version of this attempt */
 } InfResultMergeState;
 
@@ -188,7 +177,7 @@ typedef struct
 
 /* The fields of manifest.json. Those of an output depend on its #InfEntryKind. */
 extern const InfRecordType inf_result_manifest_type, inf_result_output_types[INF_ENTRY_LINK + 1];
-extern const InfRecordType inf_result_missing_type, inf_output_part_type;
+extern const InfRecordType inf_result_missing_type;
 
 InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
                                             const char *state, const char *program);
@@ -198,6 +187,7 @@ char **inf_result_manifest_get_users_patterns (const InfResultManifest *manifest
 InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,
                                                      const InfPeerId *peer_id, const char *name);
 void inf_result_manifest_add_input (InfResultManifest *manifest, const InfTreeEntry *entry);
+void inf_result_manifest_remove_input (InfResultManifest *manifest, const char *path);
 InfResultManifestOutput *inf_result_manifest_add_output (InfResultManifest *manifest,
                                                          const InfTreeEntry *entry,
                                                          const InfPeerId *host);

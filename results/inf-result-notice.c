@@ -1,6 +1,7 @@
 #include "results/inf-result-notice.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-output-rule.h"
 #include "results/inf-result-path.h"
 
@@ -255,16 +256,27 @@ may_have_lost_update (const InfResultManifestOutput *output)
   return !is_hidden && !is_bytecode (job_path);
 }
 
+/* Returns whether @output is one of the job's data files. */
 static gboolean
-may_be_partial (const InfResultManifestOutput *output)
+is_data (const InfResultManifestOutput *output)
 {
   const char *path = output->entry.path;
-  gboolean has_failed_writer
-      = output->merge.is_only_from_failed_tasks || output->merge.n_failed_parts > 0;
 
-  if (!has_failed_writer || output->entry.kind != INF_ENTRY_FILE)
+  if (output->entry.kind != INF_ENTRY_FILE || is_other_version (output) || is_bytecode (path))
     return FALSE;
-  return inf_result_path_get_job_path (path) == path && !is_bytecode (path);
+  return inf_workflow_file_classify (path) == INF_WORKFLOW_FILE_OTHER;
+}
+
+static gboolean
+has_failed_work (const InfResultManifestOutput *output)
+{
+  return output->merge.has_failed_writer && is_data (output);
+}
+
+static gboolean
+has_finished_work (const InfResultManifestOutput *output)
+{
+  return !output->merge.is_only_from_failed_tasks && is_data (output);
 }
 
 static gboolean
@@ -273,14 +285,14 @@ replaces_attempt (const InfResultManifestOutput *output)
   return output->merge.replaces_attempt;
 }
 
-/* Like add_list(), for the outputs that @matches accepts. Logs and files outside the job's folders
- * are not worth a message. */
-static void
-add_matching (GString *notice, const InfResultManifest *manifest,
-              gboolean (*matches) (const InfResultManifestOutput *output), const char *heading,
-              const char *advice)
+typedef gboolean (*OutputFilter) (const InfResultManifestOutput *output);
+
+/* Returns: (transfer container): the job paths of the outputs that @matches accepts. Logs and files
+ *   outside the job's folders are not worth a message */
+static GPtrArray *
+list_matching (const InfResultManifest *manifest, OutputFilter matches)
 {
-  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
+  GPtrArray *paths = g_ptr_array_new ();
 
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
@@ -293,21 +305,45 @@ add_matching (GString *notice, const InfResultManifest *manifest,
           && !inf_job_patterns_match (manifest->log_patterns, job_path))
         g_ptr_array_add (paths, (char *)job_path);
     }
-  add_list (notice, heading, paths, advice);
+  return paths;
 }
 
 static void
-add_partial (GString *notice, const InfResultManifest *manifest)
+add_matching (GString *notice, const InfResultManifest *manifest, OutputFilter matches,
+              const char *heading, const char *advice)
 {
-  const char *heading
-      = "Warning: the job was stopped at a limit and may have left partial output in";
-  const char *advice = "Check these files before you use them.";
+  g_autoptr (GPtrArray) paths = list_matching (manifest, matches);
 
-  if (manifest->is_array)
-    heading = "Warning: tasks that failed or were stopped at a limit left partial output in";
-  if (manifest->is_array && !g_str_equal (manifest->state, "done"))
-    advice = "A retry removes the rows that those tasks appended, unless the table has changed.";
-  add_matching (notice, manifest, may_be_partial, heading, advice);
+  add_list (notice, heading, paths, advice);
+}
+
+/* Returns: (transfer container): the job paths of the files that failed tasks wrote or appended to
+ */
+GPtrArray *
+inf_result_notice_list_failed (const InfResultManifest *manifest)
+{
+  return list_matching (manifest, has_failed_work);
+}
+
+/* Warns if the files of failed tasks could be taken for finished work. */
+static void
+add_failed (GString *notice, const InfResultManifest *manifest)
+{
+  g_autoptr (GPtrArray) finished = list_matching (manifest, has_finished_work);
+
+  if (finished->len > 0 || g_str_equal (manifest->state, "done"))
+    add_matching (notice, manifest, has_failed_work,
+                  "Warning: failed tasks wrote or appended to these files",
+                  "Check them before you use them.");
+}
+
+/* Reports the outputs of a program that a limit has stopped. */
+void
+inf_result_notice_add_limit (GString *notice, const InfResultManifest *manifest)
+{
+  add_matching (notice, manifest, is_data,
+                "Warning: the job was stopped at a limit and may have left partial output in",
+                "Check these files before you use them.");
 }
 
 /* Reports the outputs that several tasks or jobs wrote. @folder is the result.
@@ -343,7 +379,7 @@ inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest
   add_matching (notice, manifest, may_have_lost_update,
                 "Warning: tasks or jobs made the same change, and one copy was kept",
                 "If each change must count, " INF_CONFLICT_ADVICE ".");
-  add_partial (notice, manifest);
+  add_failed (notice, manifest);
   add_matching (notice, manifest, replaces_attempt, "The retry replaced earlier outputs", backups);
   return conflicts->len > 0;
 }

@@ -10,6 +10,8 @@ void inf_result_notice_add (GString *notice, const char *format, ...) G_GNUC_PRI
 void inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifest,
                                     gboolean has_lost_data);
 void inf_result_notice_add_unexported (GString *notice, const InfResultManifest *manifest);
+GPtrArray *inf_result_notice_list_failed (const InfResultManifest *manifest);
+void inf_result_notice_add_limit (GString *notice, const InfResultManifest *manifest);
 gboolean inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                                        const char *folder);
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);

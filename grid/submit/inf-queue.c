@@ -14,21 +14,25 @@
 #include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/inputs/inf-project-changes.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "grid/submit/inputs/inf-script-logs.h"
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/result/inf-parts.h"
 #include "grid/submit/run/inf-log-file.h"
-#include "grid/submit/stage/inf-retry-inputs.h"
 #include "grid/submit/task/inf-task-answers.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-script.h"
+#include "results/inf-array-result.h"
+#include "results/inf-result-notice.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
 
 #define MAX_RESUMED 10000
+#define MAX_FAILED_OUTPUTS 100
 /* How long a shutdown waits for programs to stop and outputs to download. Unfinished work
  * resumes after the restart. */
 #define STOP_TIMEOUT_S 20
@@ -561,12 +565,57 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
   return g_steal_pointer (&snapshot);
 }
 
+/* Returns: (transfer full): the job's result, with the state of each output. It is empty if the
+ *   job has saved none, or the user has removed it */
+static InfResultManifest *
+load_result (Submission *retry)
+{
+  InfResults *results = retry->context->results;
+  const InfJob *job = retry->job;
+  InfResultManifest *result = inf_results_load (results, job->name, NULL);
+  g_autoptr (InfArrayResult) array = inf_array_result_new (results);
+  InfTree *merged = NULL;
+
+  if (!result)
+    return inf_record_new (&inf_result_manifest_type);
+  if (result->is_array)
+    merged = inf_array_result_read (array, job->name, NULL);
+  if (merged)
+    {
+      g_ptr_array_unref (result->outputs);
+      result->outputs = g_ptr_array_ref (merged);
+      return result;
+    }
+  for (guint i = 0; i < result->outputs->len; i++)
+    {
+      InfResultManifestOutput *output = result->outputs->pdata[i];
+      gboolean is_hidden = *output->entry.path == '.' || strstr (output->entry.path, "/.");
+
+      output->merge.attempt = result->attempt;
+      output->merge.state = is_hidden ? INF_OUTPUT_DEFERRED : INF_OUTPUT_EXPORTED;
+      output->merge.has_failed_writer
+          = !inf_job_spec_resumes (job->spec) || job->run.has_failed_exit;
+    }
+  return result;
+}
+
+static void
+note_failed_outputs (InfJobFindings *findings, const InfResultManifest *result)
+{
+  g_autoptr (GPtrArray) paths = inf_result_notice_list_failed (result);
+  g_autoptr (GStrvBuilder) first = g_strv_builder_new ();
+
+  for (guint i = 0; i < MIN (paths->len, MAX_FAILED_OUTPUTS); i++)
+    g_strv_builder_add (first, paths->pdata[i]);
+  inf_set_strv (&findings->failed_outputs, g_strv_builder_end (first));
+  findings->n_failed_outputs = paths->len;
+}
+
 /* Returns: (transfer full): the snapshot for a retry, which has the same tasks */
 static InfJobSnapshot *
 read_project_again (Submission *retry, GError **error)
 {
-  g_autoptr (InfResultManifest) result
-      = inf_results_load (retry->context->results, retry->job->name, NULL);
+  g_autoptr (InfResultManifest) result = load_result (retry);
   g_autoptr (InfJobSnapshot) old = inf_job_snapshot_decode (retry->snapshot, error);
   g_autoptr (GPtrArray) matches = g_ptr_array_new_with_free_func (g_free);
   const InfJobSpec *spec = retry->spec;
@@ -578,21 +627,26 @@ read_project_again (Submission *retry, GError **error)
     return NULL;
   /* These must stay until the new snapshot is on disk. */
   inf_job_snapshot_pin (old, retry->pins);
+  note_failed_outputs (findings, result);
+
+  /* An upload has no project. */
+  findings->is_refreshed = spec->working_dir != NULL;
+  if (!findings->is_refreshed)
+    return g_steal_pointer (&old);
+
   for (gsize at = 0; at < size_bytes; at += strnlen (values + at, size_bytes - at) + 1)
     g_ptr_array_add (matches, g_strndup (values + at, strnlen (values + at, size_bytes - at)));
-  /* An upload has no project. Without the result, outputs would pass for the user's changes. */
-  findings->is_refreshed = spec->working_dir && (result || !inf_job_has_saved_result (retry->job));
   retry->old_matches = spec->each ? matches : NULL;
-  g_autoptr (InfJobSnapshot) snapshot = findings->is_refreshed
-                                            ? read_project (retry, spec, error)
-                                            : inf_job_snapshot_decode (retry->snapshot, error);
+  InfJobSnapshot *snapshot = read_project (retry, spec, error);
   retry->old_matches = NULL;
-  if (snapshot
-      && inf_retry_inputs_revert (snapshot, old, spec, findings, result, retry->context,
-                                  retry->pins, error))
-    return g_steal_pointer (&snapshot);
-  g_prefix_error (error, "cannot retry job %s: ", retry->job->name);
-  return NULL;
+  if (!snapshot)
+    {
+      g_prefix_error (error, "cannot retry job %s: ", retry->job->name);
+      return NULL;
+    }
+  snapshot->first_attempt = retry->job->attempt + 1;
+  inf_project_changes_find (snapshot, old, spec, result->outputs, findings);
+  return snapshot;
 }
 
 /* Reads the project with the job script in @saved (nullable). A check ignores missing files. */
@@ -1169,7 +1223,8 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
     return FALSE;
   if (current->ended_unix_us != job->ended_unix_us)
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
-  if (!save_inputs (self, retry, error))
+  if (!save_inputs (self, retry, error)
+      || !inf_job_parts_forget (self->job_store, &current->run, retry->findings->changed, error))
     return FALSE;
   /* A late bill may have changed the stored job. */
   retry->job = inf_record_ref (current);

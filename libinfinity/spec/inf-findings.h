@@ -21,6 +21,8 @@
  * @is_refreshed: whether the last retry has read the project again
  * @changed: the first of the inputs that had changed at that retry
  * @n_changed: the number of all such inputs
+ * @failed_outputs: the first of the files that failed tasks had written before that retry
+ * @n_failed_outputs: the number of all such files
  *
  * What infinityd has found out about a job by reading the user's files. It does so at submission,
  * and again when the job is released or retried. Like its spec, a job's findings are constant: a
@@ -43,6 +45,8 @@ typedef struct
   gboolean is_refreshed;
   char **changed;
   guint n_changed;
+  char **failed_outputs;
+  guint n_failed_outputs;
 } InfJobFindings;
 
 extern const InfRecordType inf_job_findings_type;

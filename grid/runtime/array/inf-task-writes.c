@@ -18,7 +18,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Reports the files and rows of failed tasks, which a retry must not repeat. A checkpoint cannot
+/* Reports the files that failed tasks wrote, so that the user can check them. A checkpoint cannot
  * tell, because it has the work of many tasks. inotify saves scanning the folder after each.
  *
  * Also reports which task wrote a picture, so that the apps can label it.
@@ -75,7 +75,7 @@ is_picture_to_report (const File *file)
 
 /* Adds a `wrote` record if the submitter needs one for the task's change of @file. */
 static void
-note_write (File *file, long long size_bytes)
+note_write (File *file)
 {
   char text[2 * PATH_MAX];
 
@@ -83,8 +83,7 @@ note_write (File *file, long long size_bytes)
     {
       bool is_partial = !file->has_finished_writer;
 
-      snprintf (text, sizeof text, "%d %lld %lld %s", is_partial, file->size_bytes, size_bytes,
-                file->path);
+      snprintf (text, sizeof text, "%c %s", is_partial ? 'F' : 'M', file->path);
       inf_task_report_add_data ("wrote", text, strlen (text));
       file->n_records++;
       file->may_be_reported_partial = is_partial;
@@ -93,7 +92,7 @@ note_write (File *file, long long size_bytes)
 
   if (file->may_be_reported_partial || is_picture_to_report (file))
     {
-      snprintf (text, sizeof text, "0 0 0 %s", file->path);
+      snprintf (text, sizeof text, "S %s", file->path);
       inf_task_report_add_data ("wrote", text, strlen (text));
       file->n_records++;
       folder.n_pictures += inf_is_picture_name (file->path);
@@ -193,7 +192,7 @@ visit (const char *path, const struct stat *info, int type, struct FTW *walk)
 
   if (folder.is_after_task && has_changed)
     {
-      note_write (file, info->st_size);
+      note_write (file);
       if (S_ISREG (info->st_mode))
         mark_if_rewritten (file, info->st_mode);
     }

@@ -7,10 +7,9 @@
  *
  *   start PLACE               places ascend; a skipped task has no records
  *   out SIZE, err SIZE        followed by SIZE bytes of the task's output, and a newline
- *   wrote SIZE                followed by "PARTIAL START END PATH", like output. The task has
- *                             failed, and changed that file's size from START to END. PARTIAL is 1
- *                             if only failed tasks wrote it; "0 0 0" says that this is no longer
- *                             so, or that a task which has succeeded wrote a picture
+ *   wrote SIZE                followed by "KIND PATH", like output. KIND is F if the task has
+ *                             failed, or M if a successful task wrote that file too. S says that a
+ *                             successful task wrote a picture, or a file that was reported as F
  *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
  *   killed SIZE               it exceeded a limit other than memory; followed by the reason

@@ -200,6 +200,7 @@ inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positi
   inf_tree_sort (files->files);
   add_unsent_links (self, files->files);
   subset.files = files;
+  subset.project_files = NULL;
   subset.task_values = NULL;
   subset.task_paths = (char *[]){ NULL };
   return save_snapshot (self, batch, &subset, error);
@@ -239,6 +240,7 @@ inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch, GErr
   g_autoptr (InfJobSnapshot) old = self->snapshot;
   inf_file_list_unref (repaired->files);
   repaired->files = inf_file_list_ref (old->files);
+  repaired->project_files = g_steal_pointer (&old->project_files);
   inf_set_strv (&repaired->task_paths, g_strdupv (old->task_paths));
   self->snapshot = repaired;
   inf_job_adopt_software (self->array, batch);

@@ -474,9 +474,9 @@ on_committed (gboolean is_saved, gpointer user_data)
   guint n_tasks
       = batch->verdict == INF_BATCH_ACCEPTED ? INF_MERGE_FINAL_OUTPUTS : batch->n_committed;
   GTask *task = g_task_new (NULL, NULL, on_merged, self);
-  inf_batch_label_pictures (batch, self->table);
-  inf_result_writer_merge (self->driver->result_writer, self->job, batch->run, n_tasks,
-                           batch->report.written_ranges, task);
+  g_autoptr (GPtrArray) writers = inf_batch_list_writers (batch, self->table, batch->n_committed);
+  inf_result_writer_merge (self->driver->result_writer, self->job, batch->run, n_tasks, writers,
+                           task);
 }
 
 /* Stops the array, and discards @batch, if its new outputs would not fit into the result. */

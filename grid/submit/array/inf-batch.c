@@ -6,7 +6,8 @@
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-lookup-reader.h"
 #include "grid/submit/plan/inf-plan-maker.h"
-#include "results/inf-result-manifest.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-file-writers.h"
 
 #define MAX_LABEL_BYTES 200
 /* A host that runs a batch replies every second. */
@@ -812,23 +813,46 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
     inf_job_driver_cancel (driver, NULL);
 }
 
-/* Gives each picture in the report the value of the task that wrote it, for the next merge. */
-void
-inf_batch_label_pictures (InfBatch *self, const InfTaskTable *table)
+/* Returns: (transfer full): the value of the ended task at @index */
+static char *
+label_task (const InfBatch *self, const InfTaskTable *table, guint index)
 {
-  const GPtrArray *parts = self->report.written_ranges;
+  guint position = inf_batch_get_ended (self, index)->position;
 
-  for (guint i = 0; parts && i < parts->len; i++)
+  if (table->values)
+    return inf_sanitize_line (table->values[position], -1, MAX_LABEL_BYTES);
+  return g_strdup_printf ("%u", inf_task_table_get_index (table, position));
+}
+
+/* Returns: (transfer full) (element-type InfFileWriters): what the report says about the files of
+ *   the first @n_tasks ended tasks */
+GPtrArray *
+inf_batch_list_writers (const InfBatch *self, const InfTaskTable *table, guint n_tasks)
+{
+  const char *project_dir = inf_job_spec_get_project_dir (self->run->job->spec);
+  g_autoptr (GHashTable) by_path = g_hash_table_new (g_str_hash, g_str_equal);
+  GPtrArray *list = inf_record_list_new ();
+
+  for (guint i = 0; i < self->report.writes->len; i++)
     {
-      InfOutputPart *part = parts->pdata[i];
-      gboolean has_ended = part->index < self->report.ended->len;
+      InfTaskWrite *write = self->report.writes->pdata[i];
+      InfFileWriters *writers = g_hash_table_lookup (by_path, write->path);
 
-      if (part->task || !has_ended || !inf_is_picture_name (part->path))
-        continue;
-      guint position = inf_batch_get_ended (self, part->index)->position;
-      if (table->values)
-        part->task = inf_sanitize_line (table->values[position], -1, MAX_LABEL_BYTES);
+      if (write->index >= n_tasks)
+        break;
+      if (writers)
+        g_clear_pointer (&writers->task, g_free);
       else
-        part->task = g_strdup_printf ("%u", inf_task_table_get_index (table, position));
+        {
+          writers = inf_record_new (&inf_file_writers_type);
+          inf_set_string (&writers->path, inf_job_path_from_absolute (project_dir, write->path));
+          if (inf_is_picture_name (write->path))
+            writers->task = label_task (self, table, write->index);
+          g_hash_table_insert (by_path, write->path, writers);
+          g_ptr_array_add (list, writers);
+        }
+      writers->has_failed |= write->has_failed;
+      writers->has_finished |= write->has_finished;
     }
+  return list;
 }

@@ -70,7 +70,7 @@ void inf_batch_download (InfBatch *self);
 guint inf_batch_count_acceptable (const InfBatch *self);
 gint64 inf_batch_count_new_outputs (const InfBatch *self);
 gboolean inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error);
-void inf_batch_label_pictures (InfBatch *self, const InfTaskTable *table);
+GPtrArray *inf_batch_list_writers (const InfBatch *self, const InfTaskTable *table, guint n_tasks);
 gboolean inf_batch_must_merge (const InfBatch *self);
 gboolean inf_batch_note_merged (InfBatch *self, GError **error);
 void inf_batch_discard (InfBatch *self);

@@ -74,11 +74,14 @@ static const InfField snapshot_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "folders", INF_LIST (InfJobSnapshot, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
+  { "first-attempt", INF_UINT32 (InfJobSnapshot, first_attempt), .flags = INF_FIELD_OPTIONAL },
+  { "project-files", INF_BYTES (InfJobSnapshot, project_files), .max = INF_FILE_LIST_MAX_SIZE_BYTES,
+    .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 
 static const InfRecordType snapshot_type
     = { "job snapshot", INF_FIELDS (InfJobSnapshot, snapshot_fields),
-        .max_size_bytes = 2 * INF_FILE_LIST_MAX_SIZE_BYTES, .clear = clear_software };
+        .max_size_bytes = 3 * INF_FILE_LIST_MAX_SIZE_BYTES, .clear = clear_software };
 
 /* Returns: (nullable): the local path of the file at job path @path, if it was too large to copy */
 static const char *
@@ -621,6 +624,8 @@ inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outpu
   g_autoptr (InfFileList) inputs = snapshot->files;
   InfFileList *list = snapshot->files = inf_file_list_new ();
 
+  if (!snapshot->project_files)
+    snapshot->project_files = inf_file_list_encode (inputs);
   if (*snapshot->program_path)
     claim_path (is_dir, &(InfTreeEntry){ .path = snapshot->program_path });
   for (guint i = 0; i < outputs->files->len; i++)
@@ -658,6 +663,16 @@ inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outpu
   for (guint i = snapshot->large_files->len; i-- > 0;)
     if (g_hash_table_contains (dropped, ((LargeFile *)snapshot->large_files->pdata[i])->path))
       g_ptr_array_remove_index_fast (snapshot->large_files, i);
+}
+
+/* Returns: (transfer full): the files as they were read from the project, without any outputs */
+InfFileList *
+inf_job_snapshot_list_project (const InfJobSnapshot *snapshot)
+{
+  InfFileList *files
+      = snapshot->project_files ? inf_file_list_decode (snapshot->project_files, NULL) : NULL;
+
+  return files ?: inf_file_list_ref (snapshot->files);
 }
 
 /**

@@ -34,9 +34,10 @@
  * @task_values: (nullable): a NUL-terminated string for each file or line of an array
  * @task_paths: (array zero-terminated=1): for each of those files, the job path of the file or
  * folder that only its task needs, or ""
+ * @first_attempt: the attempt for which a retry has read the project, or 0
  *
- * A job's programs and inputs as they were at its submission or release. Every attempt starts from
- * these. The contents are objects in the store.
+ * A job's programs and inputs as they were when the project was read, with the outputs that have
+ * carried over since. Every run starts from these. The contents are objects in the store.
  */
 typedef struct
 {
@@ -58,6 +59,8 @@ typedef struct
   guint n_task_values; /* not encoded */
   char **task_paths;
   GPtrArray *git_stubs; /* see inf-git-stub.c */
+  guint first_attempt;
+  GBytes *project_files; /* the encoded @files before the first outputs were added, or NULL */
 
   /*< private >*/
   GPtrArray *large_files; /* those of @files that were hashed but not copied */
@@ -84,6 +87,7 @@ gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *s
 gboolean inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error);
 
 void inf_job_snapshot_add_outputs (InfJobSnapshot *snapshot, const InfFileList *outputs);
+InfFileList *inf_job_snapshot_list_project (const InfJobSnapshot *snapshot);
 void inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins);
 gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot,
                                             const InfJobContext *context, InfStorePins *pins,

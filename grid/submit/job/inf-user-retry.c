@@ -57,6 +57,8 @@ forget_changes (InfJob *job)
 
   findings->is_refreshed = FALSE;
   findings->n_changed = 0;
+  findings->n_failed_outputs = 0;
+  inf_set_strv (&findings->failed_outputs, g_new0 (char *, 1));
   inf_job_set_findings (job, findings);
 }
 

@@ -151,6 +151,31 @@ rewrite (InfJobStore *store, InfJobPart part, InfFileList *list, GError **error)
   return inf_job_store_put_part (store, &part, error);
 }
 
+/* Keeps the earlier attempts' versions of @paths from carrying over, because the project has newer
+ * ones. The error is as for inf_job_parts_prune(). */
+gboolean
+inf_job_parts_forget (InfJobStore *store, InfRun *run, char **paths, GError **error)
+{
+  g_autoptr (GPtrArray) parts = inf_job_store_list_parts (store, run->id_text, error);
+
+  for (guint i = 0; parts && i < parts->len; i++)
+    {
+      InfJobPart part = *(InfJobPart *)parts->pdata[i];
+      g_autoptr (InfFileList) list = inf_file_list_decode (part.outputs, error);
+
+      if (!list)
+        return FALSE;
+      for (guint k = list->files->len; k-- > 0;)
+        if (g_strv_contains ((const char *const *)paths, inf_tree_get (list->files, k)->path))
+          g_ptr_array_remove_index (list->files, k);
+      g_autoptr (GBytes) encoded = inf_file_list_encode (list);
+      part.outputs = encoded;
+      if (!inf_job_store_put_part (store, &part, error))
+        return FALSE;
+    }
+  return parts != NULL;
+}
+
 static gboolean
 is_same_part (gconstpointer a, gconstpointer b)
 {

@@ -824,12 +824,8 @@ write_in_thread (gpointer data, GError **error)
         inf_result_notice_add_unexported (writing->notice, writing->manifest);
       g_autofree char *folder
           = inf_results_get_path (writing->results, writing->manifest->job_name);
-      for (guint i = 0; writing->is_at_limit && i < writing->manifest->outputs->len; i++)
-        {
-          InfResultManifestOutput *output = writing->manifest->outputs->pdata[i];
-
-          output->merge.is_only_from_failed_tasks = TRUE;
-        }
+      if (writing->is_at_limit)
+        inf_result_notice_add_limit (writing->notice, writing->manifest);
       writing->has_conflict
           = inf_result_notice_add_merged (writing->notice, writing->manifest, folder);
     }
@@ -1030,10 +1026,6 @@ start_writing (InfResultWriter *self, InfJob *job, InfRun *source, guint n_tasks
       = !is_array && inf_job_get_end_state (job) == INF_JOB_FAILED
         && (job->run.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
   report_abandoned_outputs (job, writing);
-  if (is_array && job->attempt > 1 && job->spec->separate_folders && job->spec->nodes != 1)
-    inf_result_notice_add (writing->notice,
-                           "Warning: with separate folders, a retry removes only the rows that a "
-                           "failed task appended on its first host. Check for repeated rows.");
   if (earlier->len > 0 && !job->spec->requeue)
     inf_result_notice_add (writing->notice,
                            "Warning: the job took %u attempts. Only checkpoint files were carried "
@@ -1068,15 +1060,15 @@ inf_result_writer_save (InfResultWriter *self, InfJob *job, GTask *task)
  * inf_result_writer_save(). An array has one merge at a time, and repeats it after a crash or an
  * error.
  * @n_tasks: those of the accepted checkpoint, to merge that; or %INF_MERGE_FINAL_OUTPUTS
- * @written_ranges: (element-type InfOutputPart): from the batch's report
+ * @writers: (element-type InfFileWriters): from the batch's report
  * @task: on success, its data is a #GPtrArray with an #InfJobPart for each host's changes */
 void
 inf_result_writer_merge (InfResultWriter *self, InfJob *array, InfRun *batch, guint n_tasks,
-                         const GPtrArray *written_ranges, GTask *task)
+                         const GPtrArray *writers, GTask *task)
 {
   InfArrayResult *result = take_array (self, array);
 
-  inf_array_result_set_written_ranges (result, written_ranges);
+  inf_array_result_set_writers (result, writers);
   g_hash_table_insert (self->arrays, g_strdup (array->id_text), result);
   start_writing (self, array, batch, n_tasks, task);
 }

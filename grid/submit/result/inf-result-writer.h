@@ -35,7 +35,7 @@ gboolean inf_result_writer_keep_tasks (InfResultWriter *writer, const InfJobPart
                                        GError **error);
 InfJobPart *inf_result_writer_find_part (InfResultWriter *writer, InfRun *batch, guint run_number);
 void inf_result_writer_merge (InfResultWriter *writer, InfJob *array, InfRun *batch, guint n_tasks,
-                              const GPtrArray *written_ranges, GTask *task);
+                              const GPtrArray *writers, GTask *task);
 gboolean inf_result_writer_has_result (InfResultWriter *writer, const char *name);
 
 GArray *inf_result_writer_list_retained (InfResultWriter *writer);

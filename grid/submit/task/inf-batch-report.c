@@ -2,12 +2,11 @@
 
 #include "common/inf-sanitize.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
-#include "results/inf-result-manifest.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define MAX_WRITTEN_RANGES 1000000
+#define MAX_WRITES 1000000
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (FILE, fclose)
 
@@ -90,13 +89,13 @@ inf_batch_report_discard (InfBatchReport *self, guint n_kept)
       self->discarded_us = MIN (self->discarded_us + row->run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
     }
   g_array_set_size (self->ended, MIN (n_kept, self->ended->len));
-  while (self->written_ranges->len > 0)
+  while (self->writes->len > 0)
     {
-      const InfOutputPart *last = self->written_ranges->pdata[self->written_ranges->len - 1];
+      const InfTaskWrite *last = self->writes->pdata[self->writes->len - 1];
 
       if (last->index < self->ended->len)
         break;
-      g_ptr_array_remove_index (self->written_ranges, self->written_ranges->len - 1);
+      g_ptr_array_remove_index (self->writes, self->writes->len - 1);
     }
 }
 
@@ -133,21 +132,24 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   return TRUE;
 }
 
-/* Adds the range in a `wrote` record. A file whose name is not UTF-8 is no output, so its record is
- * ignored. */
+/* Adds a `wrote` record. A file whose name is not UTF-8 is no output, so its record is ignored. */
 static void
-add_written_range (InfBatchReport *self, const Record *record)
+add_write (InfBatchReport *self, const Record *record)
 {
   g_autofree char *text = g_strndup (record->data, record->numbers[0]);
-  InfOutputPart part
-      = { .path = strchr (text, '/'), .index = self->ended->len, .is_partial = *text == '1' };
+  const char *path = strchr (text, '/');
 
-  if (!part.path || strlen (text) >= PATH_MAX || !g_utf8_validate (text, -1, NULL))
+  if (!path || strlen (path) >= PATH_MAX || !g_utf8_validate (path, -1, NULL))
     return;
-  int n_numbers
-      = sscanf (text, "%*c %18" G_GUINT64_FORMAT " %18" G_GUINT64_FORMAT, &part.start, &part.end);
-  if (n_numbers == 2 && self->written_ranges->len < MAX_WRITTEN_RANGES)
-    inf_record_list_add (self->written_ranges, &inf_output_part_type, &part);
+  if (self->writes->len >= MAX_WRITES)
+    return;
+
+  InfTaskWrite *write = g_malloc (sizeof *write + strlen (path) + 1);
+  write->index = self->ended->len;
+  write->has_failed = *text != 'S';
+  write->has_finished = *text != 'F';
+  strcpy (write->path, path);
+  g_ptr_array_add (self->writes, write);
 }
 
 /* Moves the running task to the ended ones. It has failed if it was stopped.
@@ -181,7 +183,7 @@ take_data (InfBatchReport *self, const Record *record)
       end_task (self, INF_TASK_STOP_RESOURCE_LIMIT, reason);
     }
   else if (is_kind (record, "wrote"))
-    add_written_range (self, record);
+    add_write (self, record);
   else
     {
       inf_task_lines_add (self->output, record->data, record->numbers[0], is_kind (record, "err"));
@@ -259,7 +261,7 @@ inf_batch_report_update (InfBatchReport *report, const InfJobBatch *batch, const
   if (!report->ended)
     {
       report->ended = g_array_new (FALSE, FALSE, sizeof (InfTaskRow));
-      report->written_ranges = inf_record_list_new ();
+      report->writes = g_ptr_array_new_with_free_func (g_free);
       report->lines = g_string_chunk_new (1024);
     }
   while (file && !report->is_done && !report->is_invalid)
@@ -276,7 +278,7 @@ void
 inf_batch_report_clear (InfBatchReport *report)
 {
   g_clear_pointer (&report->ended, g_array_unref);
-  g_clear_pointer (&report->written_ranges, g_ptr_array_unref);
+  g_clear_pointer (&report->writes, g_ptr_array_unref);
   g_clear_pointer (&report->output, inf_task_lines_free);
   g_clear_pointer (&report->lines, g_string_chunk_free);
 }

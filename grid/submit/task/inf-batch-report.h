@@ -3,6 +3,15 @@
 #include "grid/submit/task/inf-task-lines.h"
 #include "grid/submit/task/inf-task-table.h"
 
+/* A `wrote` record. */
+typedef struct
+{
+  guint index;           /* of the task among the ended ones */
+  gboolean has_failed;   /* that task */
+  gboolean has_finished; /* that task, or an earlier one that wrote the file */
+  char path[];           /* in the sandbox */
+} InfTaskWrite;
+
 /**
  * InfBatchReport:
  * @ended: (element-type InfTaskRow): the tasks that have ended, without their batch and host
@@ -27,7 +36,7 @@ typedef struct
   guint n_saved;
   guint n_discarded;
   gint64 discarded_us;
-  GPtrArray *written_ranges; /* an InfOutputPart for each `wrote` record */
+  GPtrArray *writes; /* of InfTaskWrite, in the order of the tasks */
   gboolean is_invalid;
 
   /*< private >*/

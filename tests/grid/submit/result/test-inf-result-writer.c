@@ -373,11 +373,9 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   for (guint i = 0; f->has_failed_task && i < made->files->len; i++)
     {
       const InfTreeEntry *file = made->files->pdata[i];
-      g_autofree char *place
-          = g_build_filename (inf_job_spec_get_working_dir (f->array->spec), file->path, NULL);
 
-      inf_record_list_add (parts, &inf_output_part_type,
-                           &(InfOutputPart){ place, 0, 0, file->object.size_bytes, TRUE });
+      inf_record_list_add (parts, &inf_file_writers_type,
+                           &(InfFileWriters){ (char *)file->path, TRUE });
     }
   f->has_failed_task = FALSE;
   if (f->removed)
