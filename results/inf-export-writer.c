@@ -303,13 +303,12 @@ list_created (InfExportWriter *self, const InfExportItem *item, InfTree *created
   inf_tree_add (created, &file);
 }
 
-/* Creates the missing parents of @item, and the output itself if it is a folder. A failure shows
- * when the output is moved there.
- * @delivered: receives the new folders */
+/* Adds the missing parents of @item to @folders, and the output itself if it is a missing folder.
+ * @seen: the set of the paths that were checked */
 static void
-create_folders (InfExportWriter *self, const InfExportItem *item, InfTree *delivered)
+list_missing_folders (InfExportWriter *self, const InfExportItem *item, GHashTable *seen,
+                      InfTree *folders)
 {
-  const InfDestination *destination = self->destination;
   const char *end = item->facts.kind == INF_ENTRY_DIRECTORY ? "/" : "";
   g_autofree char *path = g_strconcat (item->output.entry.path, end, NULL);
 
@@ -323,12 +322,38 @@ create_folders (InfExportWriter *self, const InfExportItem *item, InfTree *deliv
       };
       struct stat info;
 
-      if (!inf_tree_stat (destination->fd, name, &info) || info.st_mode != 0)
+      if (g_hash_table_contains (seen, name))
         continue;
-      if (!inf_tree_write (destination->fd, INF_TREE_RESULT, &folder, NULL, NULL))
-        continue;
-      inf_tree_add (delivered, &folder);
+      if (inf_tree_stat (self->destination->fd, name, &info) && info.st_mode == 0)
+        inf_tree_add (folders, &folder);
+      g_hash_table_add (seen, g_steal_pointer (&name));
     }
+}
+
+/* Creates the folders for @items. If one cannot be created, that shows when its outputs are moved.
+ * @delivered: receives the new folders */
+static gboolean
+create_folders (InfExportWriter *self, GPtrArray *items, InfTree *delivered, GError **error)
+{
+  const InfDestination *destination = self->destination;
+  g_autoptr (GHashTable) seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (InfTree) folders = inf_tree_new ();
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      const InfExportItem *item = items->pdata[i];
+
+      if (item->decision.action == INF_EXPORT_ACTION_WRITE)
+        list_missing_folders (self, item, seen, folders);
+    }
+  /* After a kill, a folder without a record would count as the user's, and get no outputs. */
+  if (!inf_provenance_add_delivered (self->session->provenance, destination->real_directory,
+                                     folders, NULL, error))
+    return FALSE;
+  for (guint i = 0; i < folders->len; i++)
+    if (inf_tree_write (destination->fd, INF_TREE_RESULT, folders->pdata[i], NULL, NULL))
+      inf_tree_add (delivered, folders->pdata[i]);
+  return TRUE;
 }
 
 /* Creates the folders for @items, and records them and the outputs before any output appears. An
@@ -339,6 +364,8 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
   g_autoptr (InfTree) delivered = inf_tree_new ();
   g_autoptr (InfTree) created = inf_tree_new ();
 
+  if (!create_folders (self, items, delivered, error))
+    return FALSE;
   for (guint i = 0; i < items->len; i++)
     {
       const InfExportItem *item = items->pdata[i];
@@ -348,8 +375,6 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
 
       if (is_file && (is_written || is_appended))
         list_created (self, item, created);
-      if (is_written)
-        create_folders (self, item, delivered);
       if (is_file && is_written)
         inf_tree_add (delivered, &item->output.entry);
     }

@@ -16,7 +16,7 @@ struct _InfProvenance
 
 /* These tables have real paths, and the hashes of what was there:
  *
- *   delivered  the last file or folder that an export wrote
+ *   delivered  the last file or folder that an export wrote; no hash until a folder exists
  *   created    the last version of a file that a job created, and that only jobs have changed
  *   appended   each version that consists only of what jobs appended */
 static const char tables[]
@@ -99,7 +99,7 @@ insert_entry (InfProvenance *self, const char *directory, const InfTreeEntry *en
   InfObject object = entry->object;
 
   if (entry->kind == INF_ENTRY_DIRECTORY && !identify (path, &object))
-    return TRUE;
+    object = (InfObject){ 0 };
   return inf_db_execute (self->db, error, "REPLACE INTO delivered VALUES (?, ?)",
                          INF_DB_TEXT (path), INF_DB_ID (object.id));
 }
@@ -130,7 +130,8 @@ insert_created (InfProvenance *self, const char *directory, const InfTree *files
 }
 
 /* Records @entries: the files and new folders that an export has written in the real path
- * @directory. @created (nullable) is for inf_provenance_is_created(). */
+ * @directory. @created (nullable) is for inf_provenance_is_created(). Record a folder both before
+ * and after creating it, because the node may be killed in between. */
 gboolean
 inf_provenance_add_delivered (InfProvenance *self, const char *directory, const InfTree *entries,
                               const InfTree *created, GError **error)
@@ -168,6 +169,18 @@ inf_provenance_was_delivered (InfProvenance *self, const char *path)
   return real && find_delivered (self, real, &delivered);
 }
 
+/* Completes the record of a folder whose export was killed, so that it matches no later one. */
+static gboolean
+adopt_folder (InfProvenance *self, const char *path)
+{
+  const InfTreeEntry folder = { .path = path, .kind = INF_ENTRY_DIRECTORY };
+
+  if (!g_file_test (path, G_FILE_TEST_IS_DIR))
+    return FALSE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  return insert_entry (self, "/", &folder, NULL);
+}
+
 /* Returns: whether @path resolves to a folder that an export created, or to a file that an export
  *   wrote there and that is unchanged; %FALSE after an error */
 gboolean
@@ -181,6 +194,8 @@ inf_provenance_is_delivered (InfProvenance *self, const char *path)
   g_autofree char *real = realpath (path, NULL);
   if (!real || !find_delivered (self, real, &delivered) || !identify (real, &found))
     return FALSE;
+  if (!inf_object_is_known (&(InfObject){ .id = delivered }))
+    return adopt_folder (self, real);
   return inf_object_id_equal (&found.id, &delivered);
 }
 
