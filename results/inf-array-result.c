@@ -637,8 +637,7 @@ follows_own_checkpoint (const Addition *addition)
   if (!has_counterpart (addition) || addition->own_copy)
     return FALSE;
   /* If another batch wrote the same content, the output is no longer only this batch's. */
-  return inf_result_file_equal (&old->entry, addition->previous)
-         && !old->merge.may_have_lost_update;
+  return inf_result_file_equal (&old->entry, addition->previous) && !old->merge.is_shared;
 }
 
 /* Returns whether the retry has found @old in the project, as the user or other jobs have left it.
@@ -771,7 +770,10 @@ keep_identical (InfArrayResult *self, const Addition *addition, gboolean may_hav
   InfResultMergeState *merge = &addition->old->merge;
 
   if (may_have_lost_update)
-    merge->may_have_lost_update = TRUE;
+    {
+      merge->may_have_lost_update = TRUE;
+      merge->is_shared = TRUE;
+    }
   note_writers (self, addition, merge);
   g_hash_table_add (self->changed, g_strdup (addition->path));
 }

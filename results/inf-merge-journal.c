@@ -52,6 +52,7 @@ static const InfField output_fields[] = {
   { "failed-writer", INF_BOOLEAN (Output, merge.has_failed_writer), .flags = INF_FIELD_OPTIONAL },
   { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup), .flags = INF_FIELD_OPTIONAL },
   { "task", INF_STRING (Output, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
+  { "shared", INF_BOOLEAN (Output, merge.is_shared), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 

@@ -42,6 +42,7 @@ typedef struct
   gboolean is_only_from_failed_tasks; /* only failed tasks wrote it */
   gboolean is_combined;               /* batches that ran side by side appended to it */
   gboolean may_have_lost_update;      /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
+  gboolean is_shared;                 /* that is because of another batch, and not of an export */
   gboolean repeats_header;            /* all its parts begin with the same line */
   InfOutputState state;
   guint note;            /* an #InfExportNote */
