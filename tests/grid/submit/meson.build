@@ -24,6 +24,13 @@ test('inf-meter',
   executable('test-inf-meter', 'lease/test-inf-meter.c', dependencies: [grid_host_dep, grid_submit_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)
 
+test_killed_merge = executable('test-killed-merge', 'result/test-killed-merge.c',
+  link_with: job_fixture_lib, dependencies: [grid_submit_dep, seccomp_dep])
+foreach kind : ['plain', 'array']
+  test('killed-merge-' + kind, test_killed_merge, args: ['-p', '/killed-merge/' + kind],
+    suite: 'unit', protocol: 'tap', env: test_env, timeout: 300, priority: 1)
+endforeach
+
 test('inf-result-writer',
   executable('test-inf-result-writer', 'result/test-inf-result-writer.c', link_with: job_fixture_lib,
     dependencies: grid_submit_dep),
