@@ -5,6 +5,7 @@
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-output-filter.h"
+#include "results/inf-result-path.h"
 
 #include <string.h>
 
@@ -438,18 +439,21 @@ write_output (const Output *output)
   return decision;
 }
 
+static gboolean
+has_hidden_name (const char *path)
+{
+  return path[0] == '.' || strstr (path, "/.");
+}
+
 /* Decides about an output that is refused or withheld. @note says which. */
 static InfExportDecision
 keep_in_result (const Output *output, InfExportNote note)
 {
-  const char *path = output->facts->path;
-  gboolean has_hidden_name = path[0] == '.' || strstr (path, "/.");
-
   if (output->facts->kind == INF_ENTRY_DIRECTORY)
     return leave (INF_EXPORT_NO_NOTE);
 
   InfExportDecision decision = leave (note);
-  decision.withholds_data = !output->is_code && !has_hidden_name;
+  decision.withholds_data = !output->is_code && !has_hidden_name (output->facts->path);
   return decision;
 }
 
@@ -589,4 +593,23 @@ inf_export_decide (const InfExportFacts *facts)
   InfWorkflowFile kind = inf_workflow_file_classify (facts->job_path);
   InfExportDecision decision = apply_rules (facts, kind == INF_WORKFLOW_FILE_RECORD);
   return silence_workflow_file (facts, kind, decision);
+}
+
+/* Returns whether the job's own export withholds @entry, an output of @manifest, because it is
+ * hidden. That does not depend on the files in the destination. */
+gboolean
+inf_export_withholds_as_hidden (const InfResultManifest *manifest, const InfTreeEntry *entry)
+{
+  const char *job_path = inf_result_path_get_job_path (entry->path);
+  const InfExportFacts facts = {
+    .manifest = manifest,
+    .names = (char *[]){ NULL },
+    .is_new_directory = manifest->creating_attempt != 0,
+    .path = job_path,
+    .job_path = job_path,
+    .kind = entry->kind,
+  };
+  const Output output = classify (&facts, FALSE);
+
+  return has_hidden_name (job_path) && is_hidden (&facts) && is_withheld (&output);
 }

@@ -88,3 +88,5 @@ typedef struct
 } InfExportDecision;
 
 InfExportDecision inf_export_decide (const InfExportFacts *facts);
+gboolean inf_export_withholds_as_hidden (const InfResultManifest *manifest,
+                                         const InfTreeEntry *entry);

@@ -2,6 +2,7 @@
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
+#include "results/inf-export-rules.h"
 #include "results/inf-output-rule.h"
 #include "results/inf-result-path.h"
 
@@ -199,6 +200,18 @@ is_other_version (const InfResultManifestOutput *output)
          && !g_str_has_prefix (path, INF_RESULT_PATH_TASKS);
 }
 
+/* Returns whether the user neither sent nor gets the hidden @output. It is then usually a cache
+ * that each slot has filled, so its versions may differ. */
+static gboolean
+is_hidden_byproduct (const InfResultManifest *manifest, const InfResultManifestOutput *output)
+{
+  const char *job_path = inf_result_path_get_job_path (output->entry.path);
+
+  if (inf_output_rule_is_submitted (inf_tree_lookup (manifest->inputs, job_path)))
+    return FALSE;
+  return inf_export_withholds_as_hidden (manifest, &output->entry);
+}
+
 /* Returns: (transfer container): the job paths that have other versions, once each
  * @stays_in_result: whether to list those whose other versions are harmless, or those with
  *   conflicts */
@@ -218,6 +231,8 @@ list_other_versions (const InfResultManifest *manifest, gboolean stays_in_result
       if (output->stays_in_result != stays_in_result || !is_other_version (output))
         continue;
       if (!inf_result_folders_contain (manifest->folders, job_path))
+        continue;
+      if (is_hidden_byproduct (manifest, output))
         continue;
       gboolean is_new = g_hash_table_add (seen, job_path);
       if (is_new)

@@ -26,11 +26,11 @@ def wait(grid, job, *messages, status=0):
     return printed
 
 
-def run_tasks(grid, n_tasks, code, status=0):
+def run_tasks(grid, n_tasks, code, status=0, options="--to ."):
     """Runs an array on all slots. Returns it, and a dependent job that copies its table."""
     grid.script("job.sh", f"#SBATCH --array=1-{n_tasks} -o log --open-mode=append\n"
                           f"N=$SLURM_ARRAY_TASK_ID; [ $N -gt 4 ] || {HOLD}\n{code}")
-    array = grid.type(f"{SUBMIT} --to . job.sh").strip()
+    array = grid.type(f"{SUBMIT} {options} job.sh").strip()
     later = submit(grid, "cat table.csv >seen; echo * >names", f"--after {array}")
     grid.await_held(4)
     grid.finish(array, status)
@@ -132,6 +132,24 @@ def rewritten_files_conflict(grid):
     commands = REWRITES | {"static": "/sbin/ldconfig -N -X -f $F; echo $N >$F"}
     run_one_task_on_each_slot(grid, commands, CONFLICT)
     expect(list_other_versions(grid), sorted(commands))
+
+
+def only_delivered_hidden_files_conflict(grid):
+    def create(names):
+        return f"mkdir -p .tmp; for F in {names}; do [ -e $F ] || echo header >$F; echo $N >>$F; done"
+
+    printed = run_one_task_on_each_slot(grid, {".tmp/fonts.json": create("$F")})
+    assert "conflicting" not in printed and ".tmp/fonts.json" in printed, printed
+    grid.type("test ! -e .tmp; mkdir .data; echo 0 | tee .data/own >.sent")
+
+    code = create(".tmp/fonts.json .data/new .named .zattrs t.csv") + "; echo $(cat .sent)$N >.sent"
+    array, _ = run_tasks(grid, 4, code, CONFLICT, "--to . --input .data --input .sent --retrieve '*' --retrieve .named")
+    wait(grid, array, "conflicting changes to: .data/new, .named, .sent, .zattrs, t.csv. ", status=CONFLICT)
+    expect(sorted(grid.read_all("**/t.csv").values()), [f"header\n{i}\n" for i in numbers(1, 4)])
+
+    # A new folder gets hidden files too.
+    array, _ = run_tasks(grid, 4, create(".tmp/fonts.json"), CONFLICT, "--to new")
+    wait(grid, array, "conflicting changes to: .tmp/fonts.json. ", status=CONFLICT)
 
 
 def list_write_modes(grid, job):
@@ -268,8 +286,8 @@ def only_withheld_data_stays_a_warning(grid):
 
 if __name__ == "__main__":
     run_cases({"all": [tasks_append, tasks_conflict, unread_files_arrive_once, rewritten_files_conflict,
-                       reads_count_for_their_own_task, interrupted_tasks_append_once, jobs_append,
-                       a_later_job_gets_only_delivered_rows, a_chain_changes_its_own_files,
-                       force_replaces_the_last_table, jobs_conflict, jobs_delete_only_earlier_outputs,
-                       a_write_beats_a_deletion, tasks_take_the_first_free_folder,
+                       only_delivered_hidden_files_conflict, reads_count_for_their_own_task,
+                       interrupted_tasks_append_once, jobs_append, a_later_job_gets_only_delivered_rows,
+                       a_chain_changes_its_own_files, force_replaces_the_last_table, jobs_conflict,
+                       jobs_delete_only_earlier_outputs, a_write_beats_a_deletion, tasks_take_the_first_free_folder,
                        only_withheld_data_stays_a_warning]}, n_hosts=3)
