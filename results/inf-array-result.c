@@ -657,7 +657,7 @@ is_reread (InfArrayResult *self, const Addition *addition)
     return TRUE;
 
   /* The user has either deleted the file, or does not send it. */
-  g_autofree char *local = locate (self, addition->file->path);
+  g_autofree char *local = inf_job_path_to_absolute (self->spec->to, addition->file->path);
   return lstat (local, &info) != 0;
 }
 

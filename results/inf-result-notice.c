@@ -279,6 +279,9 @@ is_data (const InfResultManifestOutput *output)
 
   if (output->entry.kind != INF_ENTRY_FILE || is_other_version (output) || is_bytecode (path))
     return FALSE;
+  /* The manifest's log patterns lack this default of job scripts and workflow steps. */
+  if (g_pattern_match_simple ("slurm-*.out", basename (path)))
+    return FALSE;
   return inf_workflow_file_classify (path) == INF_WORKFLOW_FILE_OTHER;
 }
 

@@ -484,6 +484,7 @@ typedef struct
   GBytes *task_values;
   InfJob *job;         /* a retry or release starts with this and the previous two */
   GPtrArray *required; /* only for a release; see inf_job_dependencies_list_required() */
+  GHashTable *changed; /* the set of job paths that a retry has found changed, or NULL */
   gboolean is_check;   /* the job will be held, and reads its files when it is released */
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 } Submission;
@@ -504,6 +505,7 @@ submission_free (gpointer data)
   g_clear_pointer (&submission->task_values, g_bytes_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
   g_clear_pointer (&submission->required, g_ptr_array_unref);
+  g_clear_pointer (&submission->changed, g_hash_table_unref);
   g_free (submission);
 }
 
@@ -645,7 +647,7 @@ read_project_again (Submission *retry, GError **error)
       return NULL;
     }
   snapshot->first_attempt = retry->job->attempt + 1;
-  inf_project_changes_find (snapshot, old, spec, result->outputs, findings);
+  retry->changed = inf_project_changes_find (snapshot, old, spec, result->outputs, findings);
   return snapshot;
 }
 
@@ -1223,8 +1225,10 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
     return FALSE;
   if (current->ended_unix_us != job->ended_unix_us)
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
-  if (!save_inputs (self, retry, error)
-      || !inf_job_parts_forget (self->job_store, &current->run, retry->findings->changed, error))
+  if (!save_inputs (self, retry, error))
+    return FALSE;
+  if (retry->changed
+      && !inf_job_parts_forget (self->job_store, &current->run, retry->changed, error))
     return FALSE;
   /* A late bill may have changed the stored job. */
   retry->job = inf_record_ref (current);

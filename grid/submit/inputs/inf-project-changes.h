@@ -3,6 +3,6 @@
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "results/inf-result-manifest.h"
 
-void inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
-                               const InfJobSpec *spec, const InfTree *outputs,
-                               InfJobFindings *findings);
+GHashTable *inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
+                                      const InfJobSpec *spec, const InfTree *outputs,
+                                      InfJobFindings *findings);

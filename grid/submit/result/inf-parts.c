@@ -151,10 +151,10 @@ rewrite (InfJobStore *store, InfJobPart part, InfFileList *list, GError **error)
   return inf_job_store_put_part (store, &part, error);
 }
 
-/* Keeps the earlier attempts' versions of @paths from carrying over, because the project has newer
- * ones. The error is as for inf_job_parts_prune(). */
+/* Keeps the earlier attempts' versions and removals of the set of @paths from carrying over,
+ * because the project has changed there since. The error is as for inf_job_parts_prune(). */
 gboolean
-inf_job_parts_forget (InfJobStore *store, InfRun *run, char **paths, GError **error)
+inf_job_parts_forget (InfJobStore *store, InfRun *run, GHashTable *paths, GError **error)
 {
   g_autoptr (GPtrArray) parts = inf_job_store_list_parts (store, run->id_text, error);
 
@@ -166,8 +166,11 @@ inf_job_parts_forget (InfJobStore *store, InfRun *run, char **paths, GError **er
       if (!list)
         return FALSE;
       for (guint k = list->files->len; k-- > 0;)
-        if (g_strv_contains ((const char *const *)paths, inf_tree_get (list->files, k)->path))
+        if (g_hash_table_contains (paths, inf_tree_get (list->files, k)->path))
           g_ptr_array_remove_index (list->files, k);
+      for (guint k = list->removed->len; k-- > 0;)
+        if (g_hash_table_contains (paths, list->removed->pdata[k]))
+          g_ptr_array_remove_index (list->removed, k);
       g_autoptr (GBytes) encoded = inf_file_list_encode (list);
       part.outputs = encoded;
       if (!inf_job_store_put_part (store, &part, error))

@@ -7,6 +7,6 @@
 gboolean inf_job_parts_review (InfJobStore *store, InfRun *run, GError **error);
 gboolean inf_job_parts_prune (InfJobStore *store, InfRun *run, GError **error);
 
-gboolean inf_job_parts_forget (InfJobStore *store, InfRun *run, char **paths, GError **error);
+gboolean inf_job_parts_forget (InfJobStore *store, InfRun *run, GHashTable *paths, GError **error);
 gboolean inf_job_part_subtract (InfJobPart *part, const InfFileList *base, const InfTree *inputs,
                                 GError **error);

@@ -3,6 +3,7 @@
 #include "discovery/files/inf-owner-files.h"
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "grid/submit/result/inf-result-writer.h"
+#include "results/inf-file-writers.h"
 #include "tests/grid/submit/job/job-fixture.h"
 
 #include <fcntl.h>
@@ -507,19 +508,19 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   merge (f, 1, "t=", "t=1\n a=half b=1");
   finish_array (f, "t=1\n a=half b=1");
   f->array->attempt++;
-  merge (f, 2, "t=", "t=2\n a=whole");
-  assert_files ("to", "t=2\n a=whole");
-  finish_array (f, "t=2\n a=whole b=1");
-  assert_files ("results/sim-1", "from-attempt1/a=half");
-  g_assert_nonnull (strstr (f->array->run.notice, ": a. The old versions"));
+  merge (f, 2, "t=1\n", "t=1\n2\n a=whole");
+  assert_files ("to", "t=1\n2\n a=whole");
+  finish_array (f, "t=1\n2\n a=whole b=1");
+  assert_files ("results/sim-1", "from-attempt1/a=half from-attempt1/t=1\n");
+  g_assert_nonnull (strstr (f->array->run.notice, ": a, t. The old versions"));
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
   restart (f);
-  merge (f, 3, "t=", "t=3\n");
-  finish_array (f, "t=3\n");
+  merge (f, 3, "t=1\n2\n", "t=1\n2\n3\n");
+  finish_array (f, "t=1\n2\n3\n");
   g_assert_true (f->array->delivery.has_lost_outputs);
-  assert_files ("to", "t=2\n3\n");
+  assert_files ("to", "t=1\n2\n3\n");
 }
 
 static void
