@@ -768,7 +768,7 @@ const InfCommand inf_commands_jobs[] = {
     .summary = "Resume a failed or cancelled job, or one with a silent host",
     .details
     = "The default is the newest job. "
-      "A job that has ended uses your files as they are now, without its own partial outputs. "
+      "A job that has ended uses your files as they are now, including its earlier outputs. "
       "It starts from its last checkpoint, if it has one. It gets a new maximum cost at the "
       "current prices, so this also starts a job that waits because a price has risen. "
       "An array runs only its failed and cancelled tasks again.\n"

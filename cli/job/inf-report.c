@@ -333,7 +333,14 @@ inf_job_report_retry (const InfJobView *job)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *changed = inf_job_view_join_skipped (job->changed, job->n_changed, MAX_CHANGED);
+  g_autofree char *failed_outputs = inf_job_view_describe_failed_outputs (job);
 
+  if (failed_outputs)
+    {
+      g_autofree char *safe = inf_text_make_safe (failed_outputs);
+
+      inf_terminal_message ("%s", safe);
+    }
   inf_terminal_message ("Retrying %sjob %s.",
                         job->is_array ? "the failed and cancelled tasks of " : "", name);
   g_autofree char *reason = inf_text_make_safe (job->reason);

@@ -179,6 +179,12 @@ report_retry (InfJobActions *self, GVariant *reply)
                                       : _ ("Changed files: %s"),
                                   names);
   inf_client_model_show_toast (self->model, message);
+
+  /* A toast would cut off the names, and disappear before the user has checked the files. */
+  g_autofree char *failed_outputs = inf_job_view_describe_failed_outputs (job);
+  if (failed_outputs && self->widget)
+    inf_message_dialog_show (GTK_WINDOW (gtk_widget_get_root (self->widget)),
+                             _ ("Earlier Output Is Kept"), failed_outputs);
 }
 
 static void

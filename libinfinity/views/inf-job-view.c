@@ -2,6 +2,8 @@
 
 #include <glib/gi18n.h>
 
+#define MAX_NAMED_OUTPUTS 3
+
 static const InfField usage_fields[] = {
   { "id", INF_STRING (InfUsageView, id), .help = "The host's peer id" },
   { "name", INF_STRING (InfUsageView, name), .help = "Its name" },
@@ -178,6 +180,10 @@ static const InfField job_fields[] = {
     .help = "The first 100 inputs that were then new, changed or removed" },
   { "changed-count", INF_UINT32 (InfJobView, n_changed), .flags = INF_FIELD_OPTIONAL,
     .help = "The number of all such inputs" },
+  { "failed-outputs", INF_STRV (InfJobView, failed_outputs), .flags = INF_FIELD_OPTIONAL,
+    .help = "The first 100 files that failed tasks had written or appended to before that retry" },
+  { "failed-output-count", INF_UINT32 (InfJobView, n_failed_outputs), .flags = INF_FIELD_OPTIONAL,
+    .help = "The number of all such files" },
   { "command", INF_STRING (InfJobView, command), .help = "The command line, quoted for a shell" },
   { "folder", INF_STRING (InfJobView, folder), .help = "The folder that it was submitted from" },
   { "uses-mpi", INF_BOOLEAN (InfJobView, uses_mpi), .help = "Whether its processes may use MPI" },
@@ -274,6 +280,26 @@ inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named)
   for (i = 0; i < MIN (n_paths, max_named) && paths[i]; i++)
     g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", paths[i]);
   return g_string_free (g_string_append (text, i < n_paths ? ", …" : ""), n_paths == 0);
+}
+
+/* Returns: (transfer full) (nullable): the warning for a job that has just been retried. Its file
+ *   names come from hosts, and are not escaped */
+char *
+inf_job_view_describe_failed_outputs (const InfJobView *job)
+{
+  guint n_files = job->n_failed_outputs;
+
+  if (n_files == 0)
+    return NULL;
+  g_autofree char *names
+      = inf_job_view_join_skipped (job->failed_outputs, n_files, MAX_NAMED_OUTPUTS);
+  return g_strdup_printf (
+      ngettext ("The program wrote to %u file before it failed or was stopped. "
+                "It stays as it is: %s",
+                "The program wrote to %u files before it failed or was stopped. "
+                "They stay as they are: %s",
+                n_files),
+      n_files, names);
 }
 
 /* Returns: (transfer full): the steps and restarts of a workflow, or "". The outcome warns that a

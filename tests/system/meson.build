@@ -282,6 +282,8 @@ foreach group, suite : {'basics': 'sanitized', 'software': 'long', 'faults': ['l
 endforeach
 test('grid-shared-outputs', find_program('test-shared-outputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-retry', find_program('test-retry.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-returned-outputs', find_program('test-returned-outputs.py'), args: meson.project_build_root(),
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-single-process', find_program('test-single-process.py'), args: meson.project_build_root(),

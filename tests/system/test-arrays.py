@@ -149,7 +149,7 @@ def failed_tasks_and_retry(grid):
     assert "No input files have changed" in grid.type("infinity job retry picky-1 2>&1; infinity job wait picky-1")
     grid.set_hosting("ash", True)
     expect(grid.tasks("picky-1", "state"), ["done"] * 4)
-    expect(sorted(map(int, grid.read("runs").split())), numbers(1, 4))
+    expect(sorted(map(int, grid.read("runs").split())), sorted(numbers(1, 4) + indices))
     expect(grid.type(f"infinity job log picky-1_{indices[0]}"), f"{indices[0]} on elm\n")
     expect(grid.type("infinity results -q | grep picky"), "picky-1\n")
 
@@ -171,40 +171,41 @@ def fix_and_retry(grid):
         for i in numbers(1, 12):
             grid.write(f"in/{i:02}", "")
         grid.write("rows", "0\n")
-        start = "set -e; mkdir out/$2; echo half >out/$2/a; echo $2 >>rows; echo $2 >>new; echo x >>$1"
+        start = "set -e; mkdir -p out/$2; echo half >out/$2/a; echo $2 >>rows; echo $2 >>new; echo x >>$1"
         grid.script("task", start + "; [ $2 != 6 ]; [ $2 != 7 ]")
         printed = grid.type(f"mkdir out; infinity run --name fix{name} {options} --each 'in/*' ./task {{}} {{#}} 2>&1",
                             status=TASKS_FAILED)
-        assert "partial output in: in/06, in/07, new, " in printed, printed
+        assert "failed tasks wrote or appended to these files: in/06, in/07, new, " in printed, printed
         grid.script("task", start + "; echo whole >out/$2/a")
         grid.write("in/00", "")
         grid.write("in/07", "y\n")
         printed = grid.type(f"infinity job retry fix{name}-1 2>&1; infinity job wait fix{name}-1")
-        assert "Changed files: task, in/00, in/07\nFinished tasks used the old files" in printed, printed
-        expect(sorted(map(int, grid.read("rows").split())), numbers(0, 12))
-        expect(sorted(map(int, grid.read("new").split())), numbers(1, 12))
+        assert "wrote to 6 files before it failed or was stopped. They stay as they are: in/06, in/07, new, …\n" in printed, printed
+        assert "Changed files: in/00, in/07, task\nFinished tasks used the old files" in printed, printed
+        expect(sorted(map(int, grid.read("rows").split())), sorted(numbers(0, 12) + [6, 7]))
+        expect(sorted(map(int, grid.read("new").split())), sorted(numbers(1, 12) + [6, 7]))
         expect([grid.read(path) for path in ("in/00", "in/06", "in/07", "out/5/a", "out/6/a")],
-               ["", "x\n", "y\nx\n", "half\n", "whole\n"])
+               ["", "x\nx\n", "y\nx\n", "half\n", "whole\n"])
         grid.type(f"infinity results --verify fix{name}-1")
 
 
 def retry_of_updated_files(grid):
-    """The task that wrote a header keeps its row, so that file stays in the warning."""
+    """The failed task's rows stay, so the tables stay in the warning."""
     grid.script("head", "add() { [ -f $1 ] || echo hdr >$1; echo $2 >>$1; }\n"
                 "add a $1; [ $1 = 1 ] || add b $1; [ $1 != 2 ] || [ -e fix ]")
     printed = grid.type("infinity run --array 1-3%1 ./head {} 2>&1", status=TASKS_FAILED)
-    assert "partial output in: a, b." in printed, printed
+    assert "appended to these files: a, b." in printed, printed
     printed = grid.type("touch fix; infinity job retry head-1; infinity job wait head-1 2>&1")
-    assert "partial output in: b." in printed, printed
-    expect(grid.read("a").split(), ["hdr", "1", "3", "2"])
+    assert "appended to these files: a, b." in printed, printed
+    expect(grid.read("a").split(), ["hdr", "1", "2", "3", "2"])
 
 
 def retry_after_a_rollback(grid):
     grid.script("back", "[ -e fix ] || [ $1 != 2 ] || dd if=/dev/zero of=/dev/null bs=300M || exit\n"
                 "echo $(cat db) $1 >next; mv next db; [ $1 != 3 ] || [ -e fix ]")
     grid.type("infinity run --array 1-3%1 --memory 100M ./back {}", status=TASKS_FAILED)
-    assert "partial output in: db." in grid.type("touch fix; infinity job retry back-1; infinity job wait back-1 2>&1")
-    expect(grid.read("db").split()[0], "1")
+    assert "appended to these files: db." in grid.type("touch fix; infinity job retry back-1; infinity job wait back-1 2>&1")
+    expect(grid.read("db").split(), ["1", "3", "2", "3"])
 
 
 def retry_keeps_edits(grid):
@@ -212,7 +213,7 @@ def retry_keeps_edits(grid):
     printed = grid.type("infinity run --time-limit 1s ./edit 2>&1", status=124)
     assert "partial output in: rows." in printed, printed
     printed = grid.type("echo mine >rows; infinity job retry --time-limit 1m edit-1 2>&1; infinity job wait edit-1")
-    assert "Changed files: rows\n" in printed, printed
+    assert "It stays as it is: rows\n" in printed and "Changed files: rows\n" in printed, printed
 
 
 def removed_file_is_no_conflict(grid):
@@ -225,22 +226,22 @@ def removed_file_is_no_conflict(grid):
 
 
 def retry_with_new_limits(grid):
-    grid.script("long", "[ ! -e part ] || exit; echo >part; sleep 1.5")
-    printed = grid.type("infinity run --array 1 --time-limit 1s ./long 2>&1", status=TASKS_FAILED)
-    assert "partial output in: part." in printed, printed
+    grid.script("long", "echo >part; sleep 1.5")
+    grid.type("infinity run --array 1 --time-limit 1s ./long", status=TASKS_FAILED)
     assert "memory" in grid.type("! infinity job retry --memory 1K long-1 2>&1")
-    grid.type("infinity job retry --time-limit 1m --memory 200M long-1; infinity job wait long-1")
+    printed = grid.type("infinity job retry --time-limit 1m --memory 200M long-1 2>&1; infinity job wait long-1")
+    assert "It stays as it is: part\n" in printed, printed
     expect(grid.query("job show long-1")["time-limit-us"], 60_000_000)
 
 
 def retry_of_a_plain_job(grid):
     grid.type("echo 0 >rows; touch gone; infinity run --name before --input . sh -c 'echo 1 >given'")
-    grid.script("plain", "set -e; [ ! -e part ]; echo >part; rm gone; cat given >>rows; cat fix")
+    grid.script("plain", "set -e; rm gone; cat given >>rows; cat fix")
     grid.type("infinity submit --after before-1 --input . --to . ./plain; ! infinity job wait plain-1")
     assert "cannot retry" in grid.type("mv plain away; ! infinity job retry plain-1 2>&1; mv away plain")
     printed = grid.type("touch fix; infinity job retry plain-1 2>&1; infinity job wait plain-1")
     assert "Changed files: fix\n" in printed, printed
-    expect(grid.read("rows"), "0\n1\n")
+    expect(grid.read("rows"), "0\n1\n1\n")
 
 
 def companions_are_sent(grid):

@@ -159,20 +159,18 @@ test_ended_jobs (void)
   write_counter ("echo $n >edited; [ $n = 1 ] && exit 3\n"
                  "trap 'echo $n >state; exit 1' TERM; echo ready $n\n"
                  "[ $n = 3 ] || while :; do sleep 0.1; done");
-  grid_assert_prints (grid,
-                      "infinity run -q --checkpoint-files state ./count; echo $?\n"
-                      "rm state",
+  grid_assert_prints (grid, "infinity run -q --checkpoint-files state ./count; echo $?",
                       "step 1\n*3\n");
   grid_restart_with_clocks (grid, "oak");
   grid_assert_prints (
       grid,
       "infinity job retry count-1; await 'infinity job log count-1 | grep -q \"ready 2\"'\n"
       "infinity job retry count-1; infinity job cancel count-1",
-      "Retrying job count-1.*still active*Cancelled job count-1.*");
+      "*Retrying job count-1.*still active*Cancelled job count-1.*");
   grid_assert_prints (grid,
                       "echo mine >edited; infinity job retry count-1; infinity job wait count-1\n"
                       "echo files; cat state notes edited",
-                      "*files\n3\nmine\n3\n3\n");
+                      "*files\n3\nmine\n1\n2\n3\n3\n");
   grid_assert_prints (grid, "infinity job log count-1; infinity job retry count-1",
                       "step 1\n*retrying*step 2\n*retrying*step 3\n*it has succeeded*");
   grid_assert_prints (grid,
@@ -185,17 +183,16 @@ static void
 test_rows_are_appended_once (void)
 {
   write_counter ("[ $n = 2 ]");
-  grid_assert_prints (
-      grid,
-      "fail() { rm -f state; echo mine >notes\n"
-      "  infinity run -q --name \"$@\" ./count; echo other >>notes; }\n"
-      "retry() { infinity job retry $1; infinity job wait $1; echo; cat notes*; }\n"
-      "fail kept --requeue; retry kept-1\n"
-      "fail clean --checkpoint-files state; retry clean-1; rm notes.*\n"
-      "fail gone --requeue; infinity results rm gone-1; retry gone-1; rm notes.* state",
-      "*\nmine\n1\nother\n2\nstep"
-      "*\nmine\n1\nother\nmine\n2\nstep"
-      "*\nmine\n1\nother\nmine\n1\n2\n");
+  grid_assert_prints (grid,
+                      "fail() { rm -f state; echo mine >notes\n"
+                      "  infinity run -q --name \"$@\" ./count; echo other >>notes; }\n"
+                      "retry() { infinity job retry $1; infinity job wait $1; echo; cat notes*; }\n"
+                      "fail kept --requeue; retry kept-1\n"
+                      "fail clean --checkpoint-files state; retry clean-1\n"
+                      "fail gone --requeue; infinity results rm gone-1; retry gone-1; rm state",
+                      "*\nmine\n1\nother\n2\nstep"
+                      "*\nmine\n1\nother\n2\nstep"
+                      "*\nmine\n1\nother\n2\n");
 }
 
 static void

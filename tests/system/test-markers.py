@@ -192,7 +192,7 @@ def dependent_arrays(grid):
 
 
 def retried_dependent(grid):
-    """A retry restores the inputs of the failed attempt, and the host has made those."""
+    """A retry reads the project again, where a host has made some of the files."""
     user = Submitter(grid)
     first, second = user.submit_chain("afterany", 2)
     user.run_task(first, for_each(UNSENT, "touch $f"))

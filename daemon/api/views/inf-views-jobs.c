@@ -358,6 +358,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .is_refreshed = findings->is_refreshed,
     .changed = findings->changed,
     .n_changed = findings->n_changed,
+    .failed_outputs = findings->failed_outputs,
+    .n_failed_outputs = findings->n_failed_outputs,
     .n_skipped = findings->n_skipped,
     .n_skipped_named = findings->n_skipped_named,
     .command = command,

@@ -288,6 +288,31 @@ test_retry (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_retry_names_failed_outputs (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>,"
+                          " 'cause': <{'code': <'exited'>, 'status': <1>}>}");
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Retry",
+      g_variant_new_parsed ("({'state': <'queued'>, 'failed-output-count': <@u 120>,"
+                            " 'failed-outputs': <['<b>.txt', 'out/temperatures-0001.csv',"
+                            " 'out/temperatures-0002.csv', 'unnamed']>},)"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
+  inf_client_fixture_check_narrow (fixture);
+  inf_gui_test_click (fixture->root, "Re_try");
+  INF_GUI_WAIT (inf_client_fixture_find_dialog ());
+  GtkWidget *dialog = inf_client_fixture_find_dialog ();
+  g_assert_true (inf_gui_test_shows (dialog, "wrote to 120 files"));
+  g_assert_true (inf_gui_test_shows (dialog, "They stay as they are: <b>.txt, "
+                                             "out/temperatures-0001.csv, "
+                                             "out/temperatures-0002.csv, …"));
+  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-job-failed-outputs");
+  inf_gui_test_click (dialog, "_Close");
+}
+
+static void
 test_retry_save (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
@@ -758,6 +783,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/prepaid-job", test_prepaid_job);
   INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
   INF_CLIENT_TEST ("/job-page/shows-notice", test_shows_notice);
+  INF_CLIENT_TEST ("/job-page/retry-names-failed-outputs", test_retry_names_failed_outputs);
   INF_CLIENT_TEST ("/job-page/retry-save", test_retry_save);
   INF_CLIENT_TEST ("/job-page/workflow", test_workflow);
   INF_CLIENT_TEST ("/job-page/retry", test_retry);

@@ -1,0 +1,151 @@
+#!/usr/bin/env python3
+"""Retries failed jobs of every kind. Nothing is undone, and all kinds behave alike.
+
+usage: test-retry.py BUILD-DIR [CASE…]"""
+
+import collections
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import expect, run_cases
+
+CONFLICT = 125
+PLACES = "ignored", "elsewhere"
+KINDS = {"plain": "", "array": "--array 1-1", "requeue": "--requeue", "workflow": "--workflow"}
+# The directive gives the job a log file, which a retry must not name.
+SCRIPT = """#SBATCH --time=2
+code=$(cat code)
+[ -e t.csv ] || echo header >t.csv
+echo "row $code" >>t.csv
+[ "$code" = 0 ] || echo half >partial.txt
+exit $code"""
+BOTH_STAY = "The program wrote to 2 files before it failed or was stopped. They stay as they are: partial.txt, t.csv"
+OTHER_JOB = "infinity run -q --no-software --input . --to . /bin/sh -c 'echo other >>t.csv'"
+
+# The shell commands that the user types before the job and before its retry, and the table at the end.
+Story = collections.namedtuple("Story", "before between table")
+Retry = collections.namedtuple("Retry", "announcement outcome status")
+
+STORIES = {
+    "other-job": Story("echo header >t.csv", OTHER_JOB, "header\nrow 1\nother\nrow 0\n"),
+    "new-table": Story("true", "true", "header\nrow 1\nrow 0\n"),
+    "edited": Story("echo header >t.csv", "echo mine >t.csv", "mine\nrow 0\n"),
+    "row-deleted": Story("echo header >t.csv", "echo header >t.csv", "header\nrow 0\n"),
+    "deleted": Story("echo old >t.csv", "rm t.csv", "header\nrow 0\n"),
+}
+
+
+def fail(grid, name, options, script=SCRIPT, before="true"):
+    """Runs a job in a new project, where it fails. Then fixes the project, and returns the job's name."""
+    grid.use_folder(name)
+    grid.script("job.sh", script)
+    grid.write("code", "1\n")
+    grid.type(f"{before}; infinity submit --no-software --name {name} {options} ./job.sh; ! infinity job wait {name}-1")
+    grid.write("code", "0\n")
+    return f"{name}-1"
+
+
+def retry(grid, job):
+    announcement = grid.type(f"infinity job retry {job} 2>&1").splitlines()
+    *outcome, status = grid.type(f"infinity job wait {job} 2>&1 && echo 0 || echo $?").splitlines()
+    return Retry(announcement, outcome, int(status))
+
+
+def read_project(grid):
+    files = grid.read_all("*")
+    return {name: text for name, text in files.items() if not name.startswith("slurm-")}
+
+
+def check_story(grid, job, story):
+    """Retries the job, and checks all that must be the same for every kind."""
+    done = retry(grid, job)
+    assert done.status == 0, done
+    expect(done.announcement[0], BOTH_STAY)
+    view = grid.query(f"job show {job}")
+    expect((view["failed-outputs"], view["failed-output-count"]), (["partial.txt", "t.csv"], 2))
+    expect(read_project(grid), {"job.sh": f"#!/bin/sh\n{SCRIPT}\n", "code": "0\n", "partial.txt": "half\n",
+                                "t.csv": story.table})
+    grid.type(f"infinity results --verify {job}")
+
+
+def all_kinds_keep_their_files(grid):
+    for name, story in STORIES.items():
+        for kind, options in KINDS.items():
+            print(f"# {name}, {kind}", flush=True)
+            job = fail(grid, f"{name}-{kind}", options, before=story.before)
+            grid.type(story.between)
+            check_story(grid, job, story)
+
+
+def fail_with_unsent_table(grid, name, place, options):
+    """Returns the job, and the path of a table that is no input of its retry."""
+    name = f"{name}-{place}"
+    if place == "ignored":
+        return fail(grid, name, options, before="echo t.csv >.infinityignore"), "t.csv"
+    return fail(grid, name, f"{options} --to ../{name}.out", before=f"mkdir ../{name}.out"), f"../{name}.out/t.csv"
+
+
+def unsent_table_keeps_its_rows(grid):
+    for place in PLACES:
+        for kind, options in KINDS.items():
+            job, table = fail_with_unsent_table(grid, kind, place, options)
+            done = retry(grid, job)
+            assert done.status == 0, done
+            if kind == "plain":
+                # None of its files carry over, so the new table replaces the failed attempt's.
+                assert "t.csv. The old versions are in" in done.outcome[-1], done
+                expect(grid.read(table), "header\nrow 0\n")
+            else:
+                expect((job, grid.read(table)), (job, "header\nrow 1\nrow 0\n"))
+
+
+def unsent_table_keeps_other_rows(grid):
+    """The retry cannot see the other row, so it must not succeed in replacing the table."""
+    for place in PLACES:
+        for kind, options in KINDS.items():
+            job, table = fail_with_unsent_table(grid, f"shared-{kind}", place, options)
+            grid.type(f"echo other >>{table}")
+            done = retry(grid, job)
+            expect((job, done.status, grid.read(table)), (job, CONFLICT, "header\nrow 1\nother\n"))
+
+
+def finished_rows_arrive_once_elsewhere(grid):
+    """Task 2 fails before it writes."""
+    start = "i=$SLURM_ARRAY_TASK_ID; [ $i != 2 ] || [ $(cat code) = 0 ] || exit 1\n"
+    for name, tasks, header in ("wide", "1-3", ""), ("serial", "1-3%1", "[ -e t.csv ] || echo 0 >t.csv; "):
+        job = fail(grid, name, f"--array {tasks} --to ../{name}.out", f"{start}{header}echo $i >>t.csv",
+                   before=f"mkdir ../{name}.out")
+        done = retry(grid, job)
+        assert done.status == 0 and done.announcement[0].startswith("Retrying"), done
+        expect(sorted(grid.read(f"../{name}.out/t.csv").split()), ["0"] * bool(header) + ["1", "2", "3"])
+
+
+def user_decides_on_checkpoints(grid):
+    """Each attempt adds one to the checkpoint."""
+    for name, file, between, count in (("kept", "state", "true", 2),
+                                       ("changed", "state", "echo 10 >state", 11),
+                                       ("crowded", "state", "touch $(seq 100); echo 10 >state", 11),
+                                       ("removed", "state", "rm state", 1),
+                                       ("no-result", "state", "infinity results rm no-result-1; echo 20 >state", 21),
+                                       ("hidden", ".state", "true", 2)):
+        script = f"n=$(($(cat {file} 2>/dev/null) + 1)); echo $n >{file}; echo $n >count; exit $(cat code)"
+        job = fail(grid, name, f"--checkpoint-files {file}", script)
+        grid.type(between)
+        done = retry(grid, job)
+        assert done.status == 0, (name, done)
+        expect((name, grid.read("count")), (name, f"{count}\n"))
+
+
+def restored_file_is_not_removed_again(grid):
+    script = "[ $(cat code) = 0 ] || { rm data; exit 1; }; cp data seen"
+    job = fail(grid, "restored", "--requeue", script, before="echo old >data")
+    grid.write("data", "new\n")
+    done = retry(grid, job)
+    assert done.status == 0, done
+    expect(grid.read("seen"), "new\n")
+
+
+if __name__ == "__main__":
+    run_cases({"all": [all_kinds_keep_their_files, unsent_table_keeps_its_rows, unsent_table_keeps_other_rows,
+                       finished_rows_arrive_once_elsewhere, user_decides_on_checkpoints,
+                       restored_file_is_not_removed_again]}, n_hosts=2)
