@@ -18,7 +18,7 @@ typedef struct
   guint64 inode;   /* of that directory */
   char *path;
   InfObject content;   /* the whole file, including the job's part */
-  InfObject output;    /* the version of the output that the part is from; that of an array grows */
+  InfObject output;    /* the version of the output that the part is from, which may grow */
   gboolean is_pending; /* the rename may not have happened */
 } Entry;
 

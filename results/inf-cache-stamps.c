@@ -68,7 +68,7 @@ static gboolean
 is_mismatch (InfCacheStamps *self, const InfExportFacts *facts, const char *path)
 {
   const InfTreeEntry *input = inf_tree_lookup (facts->manifest->inputs, path);
-  /* An array's manifest lists only the outputs of its latest tasks, so the folder is checked. */
+  /* A merge exports only the outputs that have changed, so the folder is checked. */
   gboolean is_output = inf_result_file_exists (self->result_fd, path);
   const char *local_path = inf_result_folder_get_below (self->input_folder, path);
   InfTreeEntry stamp = { .kind = INF_ENTRY_FILE };

@@ -225,7 +225,7 @@ examine_parents (InfExportExaminer *self, InfExportItem *item)
     facts->unsent_folder = inf_destination_to_job_path (self->destination, unsent);
 }
 
-/* Returns whether this export, or an earlier batch of the same attempt, created the destination. */
+/* Returns whether this export, or an earlier one of the same attempt, created the destination. */
 static gboolean
 is_new_directory (InfExportExaminer *self)
 {
@@ -233,7 +233,7 @@ is_new_directory (InfExportExaminer *self)
 
   if (self->destination->is_new)
     return TRUE;
-  if (!session->request.array_outputs || session->report->is_project)
+  if (!session->request.merged_outputs || session->report->is_project)
     return FALSE;
   return session->manifest.creating_attempt == session->manifest.attempt;
 }
@@ -373,26 +373,13 @@ classify_local_file (InfExportExaminer *self, const InfExportItem *item, gboolea
   return INF_LOCAL_DIFFERENT;
 }
 
-/* Returns whether the local file is the job's own output from an earlier batch or attempt. */
+/* Returns whether the local file is the version of the output that was last exported. */
 static gboolean
 local_is_superseded (InfExportExaminer *self, const InfExportItem *item, InfCopy *copy)
 {
-  const GPtrArray *superseded = self->session->superseded;
   const InfTreeEntry exported = { .kind = INF_ENTRY_FILE, .object = item->output.merge.exported };
 
-  if (inf_object_is_known (&exported.object))
-    return local_equals (self, item, &exported, copy);
-  for (guint i = 0; i < superseded->len; i++)
-    {
-      const InfResultManifestOutput *earlier
-          = inf_result_manifest_find_output (superseded->pdata[i], item->result_path);
-
-      if (!earlier || earlier->entry.kind != INF_ENTRY_FILE)
-        continue;
-      if (local_equals (self, item, &earlier->entry, copy))
-        return !inf_export_examiner_is_unsent_own_file (self, item);
-    }
-  return FALSE;
+  return inf_object_is_known (&exported.object) && local_equals (self, item, &exported, copy);
 }
 
 /* Returns whether only jobs have written the local file of @item. That matters only for programs,
@@ -414,48 +401,30 @@ local_is_from_job (InfExportExaminer *self, const InfExportItem *item)
   return FALSE;
 }
 
-/* Takes into account that the local file has received the lines of @delivered (nullable), which is
- * an earlier version of the output @output_fd. */
-static void
-count_delivered_version (InfExportItem *item, int output_fd, const InfObject *delivered)
-{
-  InfExportFacts *facts = &item->facts;
-
-  if (!delivered)
-    return;
-  if (!inf_result_file_starts_with (output_fd, delivered))
-    facts->local_has_stale_part = TRUE;
-  else if (delivered->size_bytes > item->input_bytes + facts->delivered_bytes)
-    facts->delivered_bytes = delivered->size_bytes - item->input_bytes;
-}
-
-/* Finds out what the job has appended to the local file @fd, also before it was retried. */
+/* Finds out what earlier exports have appended to the local file @fd. */
 static void
 find_delivered_part (InfExportExaminer *self, InfExportItem *item, int fd)
 {
   InfExportSession *session = self->session;
-  const char *directory = self->destination->real_directory;
-  const char *path = item->output.entry.path;
-  inf_autofd int output_fd = inf_result_file_open (session->result_fd, item->result_path, NULL);
-  const InfObject *delivered = inf_append_journal_find (session->journal, directory, path, fd);
+  InfExportFacts *facts = &item->facts;
+  const InfObject *delivered = inf_append_journal_find (
+      session->journal, self->destination->real_directory, item->output.entry.path, fd);
 
-  /* If the user has removed an earlier result, nothing says which lines it delivered. */
-  item->facts.local_has_stale_part = session->superseded->len < session->manifest.n_earlier_results;
-  item->facts.delivered_bytes = 0;
-
-  if (delivered && inf_object_equal (delivered, &item->output.entry.object))
-    item->facts.was_appended = TRUE;
-  else
-    count_delivered_version (item, output_fd, delivered);
-
-  g_assert (session->superseded_journals->len == session->superseded->len);
-  for (guint i = 0; i < session->superseded_journals->len; i++)
+  facts->local_has_stale_part = FALSE;
+  facts->delivered_bytes = 0;
+  if (!delivered)
+    return;
+  if (inf_object_equal (delivered, &item->output.entry.object))
     {
-      const InfAppendJournal *journal = session->superseded_journals->pdata[i];
-
-      delivered = inf_append_journal_find (journal, directory, path, fd);
-      count_delivered_version (item, output_fd, delivered);
+      facts->was_appended = TRUE;
+      return;
     }
+
+  inf_autofd int output_fd = inf_result_file_open (session->result_fd, item->result_path, NULL);
+  if (!inf_result_file_starts_with (output_fd, delivered))
+    facts->local_has_stale_part = TRUE;
+  else if (delivered->size_bytes > item->input_bytes)
+    facts->delivered_bytes = delivered->size_bytes - item->input_bytes;
 }
 
 /* Gathers the facts for appending the job's lines to the local file @fd, which may be -1. */

@@ -201,7 +201,7 @@ inf_export_plan_new (InfExportSession *session, GError **error)
   self->by_folder = g_hash_table_new (NULL, NULL);
   self->chosen = add_destination (self, NULL);
   if (!inf_export_items_select (self->items, self->report->name, session->names, error)
-      || !open_chosen_directory (self, session->request.is_automatic, error))
+      || !open_chosen_directory (self, session->request.merged_outputs != NULL, error))
     return NULL;
   for (guint i = 0; i < self->items->len; i++)
     assign (self, self->items->pdata[i]);

@@ -503,7 +503,7 @@ replace_local_file (const Output *output)
   const InfExportFacts *facts = output->facts;
   InfExportDecision decision = write_output (output);
 
-  /* This note causes a backup, which only an array's own intermediate version does not need. */
+  /* This note causes a backup, which only the job's own intermediate version does not need. */
   if (facts->local == INF_LOCAL_SENT || !facts->local_is_interim)
     decision.note = INF_EXPORT_REPLACED;
   return decision;

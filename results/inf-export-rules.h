@@ -63,8 +63,8 @@ typedef struct
   gboolean local_is_from_job; /* a job created it, and only jobs have changed it */
   InfOutputVersion local_version;
   gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
-  gboolean local_is_interim;     /* the running array has delivered it, and now continues it */
-  gboolean local_has_stale_part; /* it may have lines from before a retry that the output lacks */
+  gboolean local_is_interim;     /* the running job has delivered it, and now continues it */
+  gboolean local_has_stale_part; /* it has received lines that the output now lacks */
   guint64 delivered_bytes;       /* how much of the job's part it has received before */
 } InfExportFacts;
 

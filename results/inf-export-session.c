@@ -54,38 +54,11 @@ list_requested_paths (const char *const *names)
   return g_strv_builder_end (paths);
 }
 
-/* Loads the append journal of the result @name, which the caller must have locked. */
-static InfAppendJournal *
-open_journal (InfExportSession *self, InfResults *results, const char *name, GError **error)
-{
-  g_autofree char *folder = inf_results_get_path (results, name);
-
-  return inf_append_journal_open (folder, self->staging_name, error);
-}
-
-static gboolean
-open_superseded_journals (InfExportSession *self, InfResults *results, GError **error)
-{
-  for (guint i = 0; i < self->superseded->len; i++)
-    {
-      const InfResultManifest *earlier = self->superseded->pdata[i];
-      inf_autofd int fd = lock_result (results, earlier->job_name, self->request.copy, error);
-
-      if (fd < 0)
-        return FALSE;
-      InfAppendJournal *journal = open_journal (self, results, earlier->job_name, error);
-      if (!journal)
-        return FALSE;
-      g_ptr_array_add (self->superseded_journals, journal);
-    }
-  return TRUE;
-}
-
 /**
  * inf_export_session_open:
  *
- * Locks the result and reads its journals. Blocks while another export has the lock. @results,
- * @manifest and the members of @request must outlive the session.
+ * Locks the result and reads its append journal. Blocks while another export has the lock. The
+ * @results, the @manifest and the members of @request, must outlive the session.
  *
  * Returns: (transfer full) (nullable): the session
  */
@@ -101,14 +74,12 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   g_autoptr (InfExportSession) self = g_new0 (InfExportSession, 1);
   self->request = *request;
   self->manifest = *manifest;
-  if (request->array_outputs)
-    self->manifest.outputs = request->array_outputs;
+  if (request->merged_outputs)
+    self->manifest.outputs = request->merged_outputs;
   self->names = list_requested_paths (request->names);
   self->result_fd = result_fd;
   self->staging_name = g_strconcat (INF_JOB_PATH_OWN_PREFIX, manifest->job_id, NULL);
   g_strdelimit (self->staging_name, "/", '-');
-  self->superseded = inf_results_load_superseded (results, manifest);
-  self->superseded_journals = inf_record_list_new ();
   self->provenance = inf_results_get_provenance (results);
   self->writable = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   for (char **path = manifest->sent_paths; *path; path++)
@@ -118,8 +89,9 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   self->report->job_id = g_strdup (manifest->job_id);
   self->report->is_partial = self->names[0] != NULL;
 
-  self->journal = open_journal (self, results, manifest->job_name, error);
-  if (!self->journal || !open_superseded_journals (self, results, error))
+  g_autofree char *folder = inf_results_get_path (results, manifest->job_name);
+  self->journal = inf_append_journal_open (folder, self->staging_name, error);
+  if (!self->journal)
     return NULL;
   return g_steal_pointer (&self);
 }
@@ -130,8 +102,6 @@ inf_export_session_free (InfExportSession *self)
   g_strfreev (self->names);
   g_free (self->staging_name);
   g_clear_pointer (&self->journal, inf_record_unref);
-  g_ptr_array_unref (self->superseded);
-  g_ptr_array_unref (self->superseded_journals);
   g_hash_table_unref (self->writable);
   inf_export_report_free (self->report);
   inf_fd_clear (&self->result_fd);

@@ -8,9 +8,8 @@ typedef struct
 {
   const char *to_dir;
   gboolean force;
-  gboolean is_automatic;    /* @to_dir was chosen at submission, rather than now */
   const char *const *names; /* the outputs that the user named, or NULL */
-  InfTree *array_outputs;   /* the outputs that are due in an unfinished array, or NULL */
+  InfTree *merged_outputs;  /* those that a merge exports; NULL for a user's request */
   InfCopy *copy;            /* receives the progress; may be NULL */
 } InfExportRequest;
 
@@ -20,8 +19,6 @@ typedef struct
  * @names: the job paths of the outputs that the user named; empty for all
  * @result_fd: the result's folder, which is locked until the session is freed
  * @staging_name: the name of the temporary folder in each destination
- * @superseded: (element-type InfResultManifest): the job's results from before a retry
- * @superseded_journals: (element-type InfAppendJournal): theirs, in the same order
  * @writable: the set of job paths that were sent, or that are folders known to be from a job
  *
  * One export of one result. It has the state that all destination directories share.
@@ -34,8 +31,6 @@ typedef struct
   int result_fd;
   char *staging_name;
   InfAppendJournal *journal;
-  GPtrArray *superseded;
-  GPtrArray *superseded_journals;
   InfProvenance *provenance;
   GHashTable *writable;
   InfExportReport *report;

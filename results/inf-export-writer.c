@@ -511,9 +511,9 @@ commit (InfExportWriter *self, GPtrArray *items, GError **error)
     deliver (self, items->pdata[i]);
 
   /* A rename must reach the disk before a journal records it as done. The append journal records
-   * only the files with appended lines, but an array's merge journal records every output. */
-  gboolean is_array_merge = session->request.array_outputs != NULL;
-  GPtrArray *confirmed = is_array_merge ? items : journaled;
+   * only the files with appended lines, but the merge journal records every output. */
+  gboolean is_merge = session->request.merged_outputs != NULL;
+  GPtrArray *confirmed = is_merge ? items : journaled;
   inf_result_file_sync (self->destination->fd, confirmed, NULL);
   return TRUE;
 }

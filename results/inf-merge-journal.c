@@ -12,7 +12,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-/* Rewriting an array's manifest for each batch would take quadratic time, so the changes are
+/* Rewriting the manifest for each change would take quadratic time, so the updates are
  * appended to a file in the result. Each is a header and an encoded record. */
 typedef struct
 {
@@ -29,35 +29,40 @@ static const InfField entry_fields[] = {
   { "mode", INF_UINT32 (InfTreeEntry, mode) },
   { "object", INF_RECORD (InfTreeEntry, object, inf_object_type) },
   { "modified-unix-ns", INF_INT64 (InfTreeEntry, mtime_unix_ns) },
-  { "write-mode", INF_UINT32 (InfTreeEntry, write_mode), .max = INF_WRITE_UPDATED,
-    .flags = INF_FIELD_OPTIONAL },
+  { "write-mode", INF_UINT32 (InfTreeEntry, write_mode), .max = INF_WRITE_UPDATED },
 };
 static const InfRecordType entry_type = { "merged file", INF_FIELDS (InfTreeEntry, entry_fields) };
 
 static const InfField output_fields[] = {
   { "entry", INF_RECORD (Output, entry, entry_type) },
   { "host", INF_FIXED_BYTES (Output, host) },
+  { "task", INF_STRING (Output, task), .flags = INF_FIELD_NULLABLE },
+  { "spare", INF_BOOLEAN (Output, stays_in_result) },
   { "attempt", INF_UINT32 (Output, merge.attempt) },
+  { "run-number", INF_UINT32 (Output, merge.run_number) },
   { "replaces", INF_BOOLEAN (Output, merge.replaces_attempt) },
-  { "replaceable", INF_BOOLEAN (Output, merge.is_only_from_failed_tasks) },
+  { "failed-writer", INF_BOOLEAN (Output, merge.has_failed_writer) },
+  { "only-failed", INF_BOOLEAN (Output, merge.is_only_from_failed_tasks) },
+  { "interrupted", INF_BOOLEAN (Output, merge.is_interrupted) },
+  { "conflict", INF_BOOLEAN (Output, merge.is_conflict) },
   { "combined", INF_BOOLEAN (Output, merge.is_combined) },
   { "repeated", INF_BOOLEAN (Output, merge.may_have_lost_update) },
+  { "shared", INF_BOOLEAN (Output, merge.is_shared) },
+  { "header", INF_BOOLEAN (Output, merge.repeats_header) },
   { "state", INF_UINT32 (Output, merge.state), .max = INF_OUTPUT_EXPORTED },
   { "note", INF_UINT32 (Output, merge.note), .max = INF_EXPORT_N_NOTES - 1 },
   { "exported", INF_RECORD (Output, merge.exported, inf_object_type) },
-  { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
-    .flags = INF_FIELD_OPTIONAL },
-  { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
-  { "header", INF_BOOLEAN (Output, merge.repeats_header), .flags = INF_FIELD_OPTIONAL },
-  { "failed-writer", INF_BOOLEAN (Output, merge.has_failed_writer), .flags = INF_FIELD_OPTIONAL },
-  { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup), .flags = INF_FIELD_OPTIONAL },
-  { "task", INF_STRING (Output, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
-  { "shared", INF_BOOLEAN (Output, merge.is_shared), .flags = INF_FIELD_OPTIONAL },
+  { "needs-backup", INF_BOOLEAN (Output, merge.needs_backup) },
 };
 static const InfRecordType output_type = { "merged output", INF_FIELDS (Output, output_fields) };
 
 static const InfField fields[] = {
-  { "batch", INF_UINT32 (InfMergeRecord, batch) },
+  { "sequence", INF_UINT32 (InfMergeRecord, sequence) },
+  { "attempt", INF_UINT32 (InfMergeRecord, attempt) },
+  { "kind", INF_UINT32 (InfMergeRecord, kind), .max = INF_CHANGE_INTERRUPTED },
+  { "host", INF_FIXED_BYTES (InfMergeRecord, host) },
+  { "host-name", INF_STRING (InfMergeRecord, host_name), .flags = INF_FIELD_NULLABLE },
+  { "statement", INF_BYTES (InfMergeRecord, statement), .flags = INF_FIELD_NULLABLE },
   { "outputs", INF_LIST (InfMergeRecord, outputs, output_type), .max = G_MAXINT32 },
   { "inputs", INF_LIST (InfMergeRecord, inputs, entry_type), .max = G_MAXINT32 },
   { "missing", INF_LIST (InfMergeRecord, missing, inf_result_missing_type), .max = G_MAXINT32 },
@@ -67,10 +72,9 @@ static const InfField fields[] = {
   { "harmless-count", INF_UINT64 (InfMergeRecord, n_harmless) },
   { "creating-attempt", INF_UINT32 (InfMergeRecord, creating_attempt) },
   { "match", INF_BOOLEAN (InfMergeRecord, has_match) },
-  { "tasks", INF_UINT32 (InfMergeRecord, n_tasks), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType record_type
-    = { "merge", INF_FIELDS (InfMergeRecord, fields), .max_size_bytes = G_MAXINT32 };
+    = { "merged change", INF_FIELDS (InfMergeRecord, fields), .max_size_bytes = G_MAXINT32 };
 
 static gboolean
 fail (GError **error)

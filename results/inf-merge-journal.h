@@ -1,25 +1,28 @@
 #pragma once
 
+#include "results/inf-change.h"
 #include "results/inf-result-manifest.h"
-
-/* In place of a checkpoint's number of tasks, this stands for the final outputs of a batch. */
-#define INF_MERGE_FINAL_OUTPUTS 0
 
 /**
  * InfMergeRecord:
- * @batch: the number of the batch that was merged, or 0 after an export
+ * @sequence: of the #InfChange that was merged, or 0 after an export
+ * @attempt: of that change, like @kind and the next three members
  * @outputs: (element-type InfResultManifestOutput): the new state of those that have changed
- * @inputs: (element-type InfTreeEntry): the submitted versions of new outputs
+ * @inputs: (element-type InfTreeEntry): the submitted versions of those
  * @missing: (element-type InfResultManifestMissing): the new entries
- * @removed: the inputs that the batch removed. Earlier outputs at these paths are gone. An entry
- *   that starts with "/" is a path in the result, and not a job path
- * @n_tasks: the number of tasks in the merged checkpoint, or %INF_MERGE_FINAL_OUTPUTS
+ * @removed: the inputs that the run removed. Earlier outputs at these paths are gone. An entry that
+ *   starts with "/" is a path in the result, and not a job path
  *
- * An atomic change to the unfinished result of an array. The other fields are the manifest's.
+ * An atomic update of an unfinished result. The other fields are the manifest's.
  */
 typedef struct
 {
-  guint batch;
+  guint sequence;
+  guint attempt;
+  InfChangeKind kind;
+  InfPeerId host;
+  char *host_name;
+  GBytes *statement;
   GPtrArray *outputs;
   GPtrArray *inputs;
   GPtrArray *missing;
@@ -29,7 +32,6 @@ typedef struct
   guint64 n_harmless;
   guint creating_attempt;
   gboolean has_match;
-  guint n_tasks;
 } InfMergeRecord;
 
 int inf_merge_journal_open (int dir_fd, GError **error);

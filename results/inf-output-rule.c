@@ -1,6 +1,6 @@
 #include "results/inf-output-rule.h"
 
-/* Decides what happens when two versions of a file meet: in an array's result, or in the user's
+/* Decides what happens when two versions of a file meet: in a job's result, or in the user's
  * folder. Nothing here performs I/O. */
 
 /* Returns whether a submission has read the user's file at the path of @input (nullable). Other
@@ -39,7 +39,7 @@ inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later)
 static gboolean
 are_both_overwritten (const InfMeeting *meeting)
 {
-  if (!meeting->is_one_array || !meeting->is_safe_to_overwrite)
+  if (!meeting->is_one_job || !meeting->is_safe_to_overwrite)
     return FALSE;
   return meeting->output.mode == INF_WRITE_REPLACED && meeting->other.mode == INF_WRITE_REPLACED;
 }
@@ -60,7 +60,7 @@ can_combine (const InfMeeting *meeting)
 static gboolean
 may_hide_update (const InfMeeting *meeting)
 {
-  return meeting->input || meeting->is_one_array || meeting->output.mode == INF_WRITE_APPENDED;
+  return meeting->input || meeting->is_one_job || meeting->output.mode == INF_WRITE_APPENDED;
 }
 
 InfMeetingOutcome

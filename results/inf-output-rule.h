@@ -23,9 +23,9 @@ typedef struct
   InfOutputVersion output;
   InfOutputVersion other;
   gboolean is_equal;
-  gboolean saw_other;    /* @other is the input, or an earlier state of the job's own file */
-  gboolean is_retry;     /* @other is from a failed attempt */
-  gboolean is_one_array; /* tasks of one array wrote both */
+  gboolean saw_other;  /* @other is the input, or an earlier state of the job's own file */
+  gboolean is_retry;   /* @other is from a failed attempt */
+  gboolean is_one_job; /* tasks or hosts of one job wrote both */
   gboolean is_safe_to_overwrite; /* one version is enough, if the tasks only replaced it */
   gboolean is_protected;         /* it must not be merged, like a script or a checkpoint file */
 } InfMeeting;

@@ -146,6 +146,7 @@ static const InfField file_fields[] = {
   { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
     .flags = INF_FIELD_OPTIONAL },
   { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
+  { "combined", INF_BOOLEAN (Output, merge.is_combined), .flags = INF_FIELD_OPTIONAL },
   { "task", INF_STRING (Output, task), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 
@@ -217,8 +218,9 @@ static const InfField manifest_fields[] = {
   { "job", INF_STRING (Manifest, job_id) },
   { "name", INF_STRING (Manifest, job_name) },
   { "attempt", INF_UINT32 (Manifest, attempt), .flags = INF_FIELD_OPTIONAL },
-  { "earlier-results", INF_UINT32 (Manifest, n_earlier_results), .flags = INF_FIELD_OPTIONAL },
-  { "array", INF_BOOLEAN (Manifest, is_array), .flags = INF_FIELD_OPTIONAL },
+  { "earlier-results", INF_UINT32 (Manifest, ignored.n_earlier_results),
+    .flags = INF_FIELD_OPTIONAL },
+  { "array", INF_BOOLEAN (Manifest, ignored.is_array), .flags = INF_FIELD_OPTIONAL },
   { "workflow", INF_BOOLEAN (Manifest, is_workflow), .flags = INF_FIELD_OPTIONAL },
   { "state", INF_STRING (Manifest, state) },
   { "reason", INF_STRING (Manifest, reason), .flags = INF_FIELD_NULLABLE },
@@ -236,7 +238,7 @@ static const InfField manifest_fields[] = {
   { "hidden-names", INF_STRV (Manifest, hidden_names), .flags = INF_FIELD_OPTIONAL },
   { "shell-scripts", INF_STRV (Manifest, shell_scripts), .flags = INF_FIELD_OPTIONAL },
   { "software-changes", INF_STRV (Manifest, software_changes), .flags = INF_FIELD_OPTIONAL },
-  { "skipped-folders", INF_STRV (Manifest, skipped_folders), .flags = INF_FIELD_OPTIONAL },
+  { "skipped-folders", INF_STRV (Manifest, ignored.skipped_folders), .flags = INF_FIELD_OPTIONAL },
   { "search-path", INF_STRV (Manifest, search_path), .flags = INF_FIELD_OPTIONAL },
   { "nodes", INF_UINT32 (Manifest, nodes), .max = G_MAXINT },
   { "slots", INF_UINT32 (Manifest, slots), .max = G_MAXINT },

@@ -15,7 +15,7 @@
  * InfResultManifestHost:
  * @slots: the number of slots that the host provided
  * @spent_ucredits: the amount paid to the host, in millionths of a credit
- * @statement: (nullable): the host's signed list of outputs, kept as evidence
+ * @statement: (nullable): the host's last signed list of outputs, kept as evidence
  */
 typedef struct
 {
@@ -33,17 +33,20 @@ typedef enum
   INF_OUTPUT_EXPORTED,
 } InfOutputState;
 
-/* How an output met other versions. Only an array saves this; see inf-array-result.c. */
+/* How an output met other versions. The merge journal has this; see inf-result-merger.c. */
 typedef struct
 {
   guint attempt;                      /* the last one that wrote it */
+  guint run_number;                   /* likewise */
   gboolean replaces_attempt;          /* an earlier one had written a different file */
   gboolean has_failed_writer;         /* it may have the work of a task that failed */
   gboolean is_only_from_failed_tasks; /* only failed tasks wrote it */
-  gboolean is_combined;               /* batches that ran side by side appended to it */
-  gboolean may_have_lost_update;      /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
-  gboolean is_shared;                 /* that is because of another batch, and not of an export */
-  gboolean repeats_header;            /* all its parts begin with the same line */
+  gboolean is_interrupted;            /* see %INF_CHANGE_INTERRUPTED */
+  gboolean is_conflict; /* it is in its host's folder, because another task wrote its path */
+  gboolean is_combined; /* runs or hosts that worked side by side appended to it */
+  gboolean may_have_lost_update; /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
+  gboolean is_shared;            /* that is because of another run, and not of an export */
+  gboolean repeats_header;       /* all its parts begin with the same line */
   InfOutputState state;
   guint note;            /* an #InfExportNote */
   InfObject exported;    /* the version in the destination; for a link, the hash of its target */
@@ -88,7 +91,6 @@ typedef struct
  * @format: the version of manifest.json
  * @job_name: also the name of the result's folder
  * @attempt: the number of the attempt that ended the job
- * @n_earlier_results: how many results the job had saved before the user retried it
  * @state: the final state: "done", "failed" or "cancelled"
  * @reason: (nullable): why the job failed or was cancelled
  * @summary: (nullable): the summary that the program reported
@@ -103,7 +105,6 @@ typedef struct
  * @log_patterns: (array zero-terminated=1): match a job script's output and error files
  * @hidden_names: (array zero-terminated=1): the hidden names in the paths of the job's folders
  * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
- * @skipped_folders: (array zero-terminated=1): only in results of 0.9.0; ignored
  * @sent_paths: (array zero-terminated=1): the folders that the user sent, and single inputs in
  *   other folders
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
@@ -132,7 +133,6 @@ typedef struct
   char *job_id;
   char *job_name;
   guint attempt;
-  guint n_earlier_results;
   char *state;
   char *reason;
   char *summary;
@@ -147,7 +147,6 @@ typedef struct
   char **log_patterns;
   char **hidden_names;
   char **shell_scripts;
-  char **skipped_folders;
   char **sent_paths;
   char **search_path;
   char **software_changes;
@@ -166,13 +165,20 @@ typedef struct
   guint64 n_missing;
   guint64 n_temporary;
   guint64 n_harmless;
-  gboolean is_array;
   gboolean is_workflow;
   gboolean has_script_outputs; /* as in #InfJobSpec */
 
+  /* The manifests of earlier releases have these keys, and an unknown key would be an error. */
+  struct
+  {
+    char **skipped_folders;
+    guint n_earlier_results;
+    gboolean is_array;
+  } ignored;
+
   /* These are not in manifest.json. */
   gboolean has_match;     /* an output pattern matches a file */
-  guint creating_attempt; /* the attempt of an array that created the destination, or 0 */
+  guint creating_attempt; /* the attempt that created the destination, or 0 */
   guint n_merged_outputs; /* as in #InfJob */
 } InfResultManifest;
 

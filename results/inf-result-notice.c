@@ -190,7 +190,7 @@ add_list (GString *notice, const char *heading, const GPtrArray *paths, const ch
   g_string_append_printf (notice, ". %s", advice);
 }
 
-/* Returns whether an array's @output is in a host's folder, because another has its job path. */
+/* Returns whether @output is in a host's folder, because another has its job path. */
 static gboolean
 is_other_version (const InfResultManifestOutput *output)
 {
@@ -221,14 +221,12 @@ list_other_versions (const InfResultManifest *manifest, gboolean stays_in_result
   g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
   GPtrArray *paths = g_ptr_array_new ();
 
-  if (!manifest->is_array)
-    return paths;
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       char *job_path = (char *)inf_result_path_get_job_path (output->entry.path);
 
-      if (output->stays_in_result != stays_in_result || !is_other_version (output))
+      if (stays_in_result ? !output->stays_in_result : !output->merge.is_conflict)
         continue;
       if (!inf_result_folders_contain (manifest->folders, job_path))
         continue;
@@ -365,7 +363,7 @@ inf_result_notice_add_limit (GString *notice, const InfResultManifest *manifest)
 }
 
 /* Reports the outputs that several tasks or jobs wrote. @folder is the result.
- * Returns: whether the tasks of an array have a conflict */
+ * Returns: whether the job's tasks have a conflict */
 gboolean
 inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                               const char *folder)
@@ -456,16 +454,6 @@ needs_separator (const GPtrArray *files)
   return FALSE;
 }
 
-/* Appends the command that copies the result @name to @directory. */
-static void
-append_export_command (GString *text, const char *name, const char *directory)
-{
-  g_string_append (text, "infinity results");
-  append_argument (text, name);
-  g_string_append (text, " --to");
-  append_argument (text, directory);
-}
-
 /* @files: (nullable): the outputs to list; replaced by "FILE…" if there are too many
  *
  * Appends an `infinity results` command line that repeats the export. */
@@ -473,7 +461,10 @@ static void
 append_command (GString *text, const InfExportReport *report, gboolean force,
                 const GPtrArray *files)
 {
-  append_export_command (text, report->name, report->directory);
+  g_string_append (text, "infinity results");
+  append_argument (text, report->name);
+  g_string_append (text, " --to");
+  append_argument (text, report->directory);
   if (force)
     g_string_append (text, " --force");
   if (!files)
@@ -653,17 +644,4 @@ inf_result_notice_format_export (const InfExportReport *report, InfExportNote fi
       append_remedy (notice, report, note);
     }
   return g_string_free (notice, FALSE);
-}
-
-/* Returns: (transfer full): the message about an export that copied nothing */
-char *
-inf_result_notice_format_failure (const char *name, const char *directory, const GError *error)
-{
-  GString *text = g_string_new (NULL);
-
-  g_string_printf (text,
-                   "Error: cannot copy the output files to %s: %s. To retry, run: ", directory,
-                   error->message);
-  append_export_command (text, name, directory);
-  return g_string_free (text, FALSE);
 }

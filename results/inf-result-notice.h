@@ -17,5 +17,3 @@ gboolean inf_result_notice_add_merged (GString *notice, const InfResultManifest 
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);
 char *inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
                                        InfExportNote last);
-char *inf_result_notice_format_failure (const char *name, const char *directory,
-                                        const GError *error);

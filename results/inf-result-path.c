@@ -58,9 +58,9 @@ inf_result_path_is_free (const InfResultManifest *manifest, const char *path)
   return TRUE;
 }
 
-/* Returns: (transfer full): where an array's result has the job path @path, apart from conflicts */
+/* Returns: (transfer full): where a result has the job path @path, apart from conflicts */
 char *
-inf_result_path_for_array (const char *path)
+inf_result_path_from_job_path (const char *path)
 {
   if (inf_result_path_is_reserved (path))
     return g_strconcat (INF_RESULT_PATH_TASKS, path, NULL);
@@ -86,7 +86,7 @@ path_in_host_folder (const InfResultManifestHost *host, gboolean has_id, const c
  * @host: the host that produced the file
  * @path: a job path
  *
- * Chooses a path in the host's own folder, because @path is reserved or taken. That folder's
+ * Chooses a path in the host's own folder, because @path is taken. That folder's
  * name includes the short peer id if two hosts have the same name.
  *
  * Returns: (transfer full): the path in the result's folder, which the caller must validate
@@ -144,7 +144,7 @@ locate (const InfResultManifest *manifest, const InfResultManifestHost *host, co
   g_autofree char *without_id = path_in_host_folder (host, FALSE, path);
   if (leads_to_output (manifest, host, without_id))
     return g_steal_pointer (&without_id);
-  return manifest->is_array ? inf_result_path_for_array (path) : g_strdup (path);
+  return inf_result_path_from_job_path (path);
 }
 
 /**
@@ -277,6 +277,10 @@ compare_reserved (gconstpointer a, gconstpointer b, gpointer manifest)
     return (int)strlen (left_path) - (int)strlen (right_path);
   if (!g_str_equal (left_path, right_path))
     return strcmp (left_path, right_path);
+  if (g_str_has_prefix (left->entry.path, INF_RESULT_PATH_TASKS))
+    return -1;
+  if (g_str_has_prefix (right->entry.path, INF_RESULT_PATH_TASKS))
+    return 1;
   return (int)get_host_index (manifest, &left->host) - (int)get_host_index (manifest, &right->host);
 }
 
@@ -300,14 +304,14 @@ restore_target (const InfResultManifest *manifest, const InfResultManifest *plac
   link->entry.target = inf_path_make_relative (link->entry.path, destination);
 }
 
-/* Returns whether the output at @path was moved only because its name is reserved. */
+/* Returns whether @output may take its reserved job path. Earlier releases kept such files in the
+ * folders of their hosts. */
 static gboolean
-is_moved_for_name (const InfResultManifest *manifest, const char *path)
+is_moved_for_name (const InfResultManifestOutput *output)
 {
-  if (!get_reserved_path (path))
+  if (output->stays_in_result || output->merge.is_conflict)
     return FALSE;
-  /* In an array's result, the other folders have only conflicting versions. */
-  return !manifest->is_array || g_str_has_prefix (path, INF_RESULT_PATH_TASKS);
+  return get_reserved_path (output->entry.path) != NULL;
 }
 
 /**
@@ -329,7 +333,7 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
     {
       InfResultManifestOutput *output = outputs->pdata[i];
 
-      if (is_moved_for_name (manifest, output->entry.path))
+      if (is_moved_for_name (output))
         g_ptr_array_add (reserved, output);
       else
         inf_result_manifest_add_output (placed, &output->entry, &output->host);

@@ -7,14 +7,13 @@
 /* If several hosts produce different files with the same path, each later host's file goes into
  * a folder named with this prefix and the host's name. */
 #define INF_RESULT_PATH_PREFIX "from-"
-/* In an array's result, these have the outputs with reserved names, and those that a retry
- * replaced. The names of its hosts' folders end in a hyphen and the batch's number. */
+/* These have the outputs with reserved names, and those that a later attempt has replaced. */
 #define INF_RESULT_PATH_TASKS INF_RESULT_PATH_PREFIX "tasks/"
 #define INF_RESULT_PATH_ATTEMPT INF_RESULT_PATH_PREFIX "attempt"
 
 gboolean inf_result_path_is_reserved (const char *path);
 gboolean inf_result_path_is_free (const InfResultManifest *manifest, const char *path);
-char *inf_result_path_for_array (const char *path);
+char *inf_result_path_from_job_path (const char *path);
 char *inf_result_path_choose_aside (const InfResultManifest *manifest,
                                     const InfResultManifestHost *host, const char *path);
 char *inf_result_path_retarget (const InfResultManifest *manifest,

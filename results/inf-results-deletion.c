@@ -38,7 +38,7 @@ get_below (const Deletion *self, const char *path)
 static gboolean
 has_output (const InfResultManifest *manifest, const char *job_path)
 {
-  g_autofree char *moved = inf_result_path_for_array (job_path);
+  g_autofree char *moved = inf_result_path_from_job_path (job_path);
 
   return inf_result_manifest_find_output (manifest, job_path)
          || inf_result_manifest_find_output (manifest, moved);

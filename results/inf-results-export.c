@@ -109,12 +109,12 @@ means_delivered (InfExportNote note)
   return note <= INF_EXPORT_NOT_EXECUTABLE;
 }
 
-/* Updates the state of an array's output after an export.
+/* Updates the state of an output after an export.
  * @entry: the output as it is in the destination */
 static void
 note_export (InfResultMergeState *merge, const InfTreeEntry *entry, InfExportNote note)
 {
-  /* That a file was replaced is still worth reporting after later batches. */
+  /* That a file was replaced is still worth reporting after later changes. */
   if (note != INF_EXPORT_NO_NOTE || !means_delivered (merge->note))
     merge->note = note;
   if (!means_delivered (note))
@@ -126,7 +126,7 @@ note_export (InfResultMergeState *merge, const InfTreeEntry *entry, InfExportNot
   merge->exported = entry->target ? inf_result_file_hash_target (entry->target) : entry->object;
 }
 
-/* Records what the next batch of an array needs to know about the local file of @item. */
+/* Records what the next merge needs to know about the local file of @item. */
 static void
 update_merge_state (Export *export, const InfExportItem *item)
 {
@@ -138,7 +138,7 @@ update_merge_state (Export *export, const InfExportItem *item)
   if (item->facts.local != INF_LOCAL_SAME || item->facts.local_is_superseded)
     return;
 
-  /* The file was there before the array, so a later batch cannot simply continue it. */
+  /* The file was there before the job, so a later change cannot simply continue it. */
   merge->needs_backup = TRUE;
   if (inf_export_examiner_is_unsent_own_file (export->examiner, item))
     merge->exported = (InfObject){ 0 };
@@ -184,7 +184,7 @@ report_item (Export *export, const InfExportItem *item)
     report->withholds_data = TRUE;
   if (item->decision.may_have_lost_update && !equals_input)
     item->merge->may_have_lost_update = TRUE;
-  if (export->session->request.array_outputs)
+  if (export->session->request.merged_outputs)
     update_merge_state (export, item);
 }
 
@@ -289,28 +289,13 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
 }
 
 /**
- * inf_results_export_new:
- * @manifest: the one that was just passed to inf_results_finish()
- *
- * Like inf_results_export() for all outputs, but hashes only those that have changed since
- * inf_results_add() wrote them. Sets the warnings in their #InfResultMergeState. Deletes nothing.
- * If @to_dir is the name of the job's project, no other folder of that name gets the outputs.
- */
-InfExportReport *
-inf_results_export_new (InfResults *results, const InfResultManifest *manifest, const char *to_dir,
-                        gboolean force, GError **error)
-{
-  const InfExportRequest request = { .to_dir = to_dir, .force = force, .is_automatic = TRUE };
-
-  return export_result (results, manifest, &request, error);
-}
-
-/**
  * inf_results_export_merged:
- * @manifest: of an unfinished array
+ * @manifest: of an unfinished result
  * @outputs: those of its outputs that are to be copied
  *
- * Like inf_results_export_new(), but updates the #InfResultMergeState of the outputs.
+ * Like inf_results_export(), but hashes only the files that have changed since they were merged,
+ * and updates their #InfResultMergeState. Deletes nothing. If @to_dir is the name of the job's
+ * project, no other folder of that name gets the outputs.
  *
  * Returns: (transfer full): the report, which also has any error
  */
@@ -318,8 +303,7 @@ InfExportReport *
 inf_results_export_merged (InfResults *results, const InfResultManifest *manifest, InfTree *outputs,
                            const char *to_dir, gboolean force)
 {
-  const InfExportRequest request
-      = { .to_dir = to_dir, .force = force, .is_automatic = TRUE, .array_outputs = outputs };
+  const InfExportRequest request = { .to_dir = to_dir, .force = force, .merged_outputs = outputs };
   GError *error = NULL;
   InfExportReport *report = export_result (results, manifest, &request, &error);
 

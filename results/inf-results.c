@@ -1,6 +1,5 @@
 #include "results/inf-results-private.h"
 
-#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
@@ -17,12 +16,10 @@
 #include <unistd.h>
 
 /* Each job has one folder. The folder counts as a result once it has a manifest, which is
- * written last. Until then, collecting the outputs can be retried. */
+ * written last. Until then, inf-result-merger.c adds to it. */
 
 /* Large enough for the maximum number of outputs with long names. */
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
-/* No job has such a name, because those end in a hyphen and a number. */
-#define SUPERSEDED_INFIX ".attempt"
 
 struct _InfResults
 {
@@ -108,36 +105,6 @@ inf_results_open_folder (InfResults *results, const char *name, GError **error)
   return fd;
 }
 
-/**
- * inf_results_prepare:
- * @name: the job's name
- * @error: #INF_ERROR_INVALID, #INF_ERROR_EXISTS if the result is already complete,
- *   #INF_ERROR_FAILED
- *
- * Creates the result's folder, without the files of an interrupted attempt.
- *
- * Returns: (transfer full) (nullable): the folder's path
- */
-char *
-inf_results_prepare (InfResults *results, const char *name, GError **error)
-{
-  if (!check_name (name, error))
-    return NULL;
-  g_autofree char *path = inf_results_get_path (results, name);
-  if (inf_dir_has_entry (path, INF_RESULTS_MANIFEST))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "a result named '%s' already exists", name);
-      return NULL;
-    }
-  inf_results_remove (results, name, NULL);
-  if (g_mkdir_with_parents (path, 0700) != 0)
-    {
-      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
-      return NULL;
-    }
-  return g_steal_pointer (&path);
-}
-
 /* Returns: (transfer full) (nullable): the target that the symbolic link @file needs when stored
  *   at @result_path, or %NULL if @file is not a link */
 static char *
@@ -145,57 +112,6 @@ dup_target (const InfResultManifest *manifest, const InfResultManifestHost *host
             const InfTreeEntry *file, const char *result_path)
 {
   return file->target ? inf_result_path_retarget (manifest, host, file, result_path) : NULL;
-}
-
-/* Returns whether the result already has an identical output from an earlier host. Directories
- * with the same path on several hosts are merged. */
-static gboolean
-has_already (const InfResultManifest *manifest, const InfResultManifestHost *host,
-             const InfTreeEntry *file)
-{
-  g_autofree char *target = dup_target (manifest, host, file, file->path);
-  InfTreeEntry stored = *file;
-
-  stored.target = target;
-  if (inf_result_file_equal (inf_tree_lookup (manifest->outputs, file->path), &stored))
-    return TRUE;
-  return file->kind == INF_ENTRY_DIRECTORY && inf_result_manifest_has_below (manifest, file->path);
-}
-
-/**
- * inf_results_add:
- * @name: a result that was prepared with inf_results_prepare()
- * @manifest: the output is added to it
- * @host: one of @manifest's hosts. Add hosts in order, starting with the host of rank 0.
- * @file: the entry in the host's list of outputs
- * @fd: the content of a regular file, or -1 for other kinds
- * @is_verified: whether @fd is known to match @file, so that it need not be hashed
- * @error: #INF_ERROR_CORRUPT if the content does not match, #INF_ERROR_INVALID for an unsafe path,
- *   #INF_ERROR_FAILED
- *
- * Verifies an output and copies it into the folder. A link is disabled there. Does nothing if an
- * earlier host had an identical file. A different file with the same name goes to `from-HOSTNAME/`.
- * Add a host's outputs in the order of inf_result_path_order_links_last(), so that links follow
- * their targets.
- */
-gboolean
-inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
-                 const InfResultManifestHost *host, const InfTreeEntry *file, int fd,
-                 gboolean is_verified, GError **error)
-{
-  gboolean is_reserved = inf_result_path_is_reserved (file->path);
-  g_autofree char *aside = NULL;
-
-  if (!is_reserved && has_already (manifest, host, file))
-    return TRUE;
-  if (is_reserved || !inf_result_path_is_free (manifest, file->path))
-    aside = inf_result_path_choose_aside (manifest, host, file->path);
-
-  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  if (dir_fd < 0)
-    return FALSE;
-  const char *path = aside ?: file->path;
-  return inf_results_write (dir_fd, manifest, host, file, path, fd, is_verified, error) != NULL;
 }
 
 /* Returns whether @file stays inside the result if it is stored at @result_path.
@@ -208,8 +124,20 @@ is_safe_output (const InfTreeEntry *file, const char *result_path, const char *t
   return !target || inf_link_target_is_safe (result_path, target);
 }
 
-/* Like inf_results_add(), but replaces any output at @result_path.
- * Returns: (transfer none) (nullable): the new output */
+/**
+ * inf_results_write:
+ * @file: the entry in the list of outputs of @host. Write them in the order of
+ *   inf_result_path_order_links_last(), so that links follow their targets
+ * @fd: the content of a regular file, or -1 for other kinds
+ * @is_verified: whether @fd is known to match @file, so that it need not be hashed
+ * @error: #INF_ERROR_CORRUPT if the content does not match, #INF_ERROR_INVALID for an unsafe path,
+ *   #INF_ERROR_FAILED
+ *
+ * Verifies an output and copies it to @result_path in the result @dir_fd, in place of any other. A
+ * link is disabled there.
+ *
+ * Returns: (transfer none) (nullable): the new output of @manifest
+ */
 InfResultManifestOutput *
 inf_results_write (int dir_fd, InfResultManifest *manifest, const InfResultManifestHost *host,
                    const InfTreeEntry *file, const char *result_path, int fd, gboolean is_verified,
@@ -241,28 +169,6 @@ inf_results_write (int dir_fd, InfResultManifest *manifest, const InfResultManif
   return output;
 }
 
-/**
- * inf_results_set_parent_times:
- * @outputs: the outputs of one host
- *
- * Sets the parent directories of the outputs to their modification times on the host. Call this
- * after the last output was added.
- */
-void
-inf_results_set_parent_times (InfResults *results, const char *name, const InfFileList *outputs)
-{
-  int dir_fd = inf_results_open_folder (results, name, NULL);
-  GHashTableIter iter;
-  gpointer path, mtime_unix_ns;
-
-  if (dir_fd < 0)
-    return;
-  g_hash_table_iter_init (&iter, outputs->parent_times);
-  while (g_hash_table_iter_next (&iter, &path, &mtime_unix_ns))
-    inf_tree_set_directory_time (dir_fd, path, *(gint64 *)mtime_unix_ns);
-  close (dir_fd);
-}
-
 static gboolean
 write_file (const char *folder, const char *name, const char *text, GError **error)
 {
@@ -279,10 +185,9 @@ write_file (const char *folder, const char *name, const char *text, GError **err
 
 /**
  * inf_results_finish:
- * @name: a prepared result
  * @error: #INF_ERROR_FAILED
  *
- * Syncs the outputs to disk and then writes the manifest, which completes the result.
+ * Writes the manifest, which completes the result. Its outputs must be on disk.
  */
 gboolean
 inf_results_finish (InfResults *results, const char *name, const InfResultManifest *manifest,
@@ -297,12 +202,6 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
   inf_sha256_of_data (json, strlen (json), sha256);
   g_autofree char *hex = inf_sha256_to_hex (sha256);
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
-  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
-  if (dir_fd < 0)
-    return FALSE;
-  /* Each merge has synced its part of an array. */
-  if (!manifest->is_array && !inf_result_file_sync (dir_fd, manifest->outputs, error))
-    return FALSE;
   if (!write_file (folder, INF_RESULTS_MANIFEST_HASH, line, error))
     return FALSE;
   return write_file (folder, INF_RESULTS_MANIFEST, json, error);
@@ -310,7 +209,6 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
 
 /**
  * inf_results_add_log:
- * @name: a prepared result
  * @path: the job's log file
  * @error: #INF_ERROR_FAILED
  *
@@ -423,45 +321,9 @@ inf_results_load (InfResults *results, const char *name, GError **error)
       g_prefix_error (error, "result '%s': ", name);
       return NULL;
     }
-  /* The folder has another name than the manifest says after inf_results_supersede(). */
+  /* Earlier releases have renamed the result of a retried job to NAME.attemptN. */
   inf_set_string (&manifest->job_name, g_strdup (name));
   return manifest;
-}
-
-/* Renames a result to NAME.attemptN, before a retry of its job saves another. It is not deleted,
- * because it may have the only copy of some outputs and replaced inputs. After a failure,
- * inf_results_prepare() refuses the name. */
-void
-inf_results_supersede (InfResults *results, const InfResultManifest *manifest)
-{
-  g_autofree char *from = inf_results_get_path (results, manifest->job_name);
-  g_autofree char *to = g_strdup_printf ("%s" SUPERSEDED_INFIX "%u", from, manifest->attempt);
-
-  if (g_rename (from, to) != 0)
-    g_warning ("cannot rename '%s': %s", from, g_strerror (errno));
-}
-
-/* Returns: (transfer full) (element-type InfResultManifest): the results that @manifest has
- *   superseded, as far as they still exist */
-GPtrArray *
-inf_results_load_superseded (InfResults *results, const InfResultManifest *manifest)
-{
-  GPtrArray *found = inf_record_list_new ();
-
-  if (manifest->n_earlier_results == 0)
-    return found;
-
-  g_autofree char *prefix = g_strconcat (manifest->job_name, SUPERSEDED_INFIX, NULL);
-  g_auto (GStrv) names = inf_results_list (results, NULL);
-  for (char **name = names; name && *name; name++)
-    {
-      if (!g_str_has_prefix (*name, prefix))
-        continue;
-      g_autoptr (InfResultManifest) earlier = inf_results_load (results, *name, NULL);
-      if (earlier && g_str_equal (earlier->job_id, manifest->job_id))
-        g_ptr_array_add (found, g_steal_pointer (&earlier));
-    }
-  return found;
 }
 
 /**

@@ -8,7 +8,7 @@
 
 #include <glib.h>
 
-/* Reserved names in a result's folder. An output with one of these names goes to from-HOSTNAME/. */
+/* Reserved names in a result's folder. An output with one of these names goes to from-tasks/. */
 #define INF_RESULTS_MANIFEST "manifest.json"
 #define INF_RESULTS_MANIFEST_HASH "manifest.sha256"
 #define INF_RESULTS_LOG "log.txt"
@@ -22,21 +22,13 @@ void inf_results_unref (InfResults *results);
 
 InfProvenance *inf_results_get_provenance (InfResults *results);
 char *inf_results_get_path (InfResults *results, const char *name);
-void inf_results_supersede (InfResults *results, const InfResultManifest *manifest);
-char *inf_results_prepare (InfResults *results, const char *name, GError **error);
-gboolean inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
-                          const InfResultManifestHost *host, const InfTreeEntry *file, int fd,
-                          gboolean is_verified, GError **error);
 gboolean inf_results_add_log (InfResults *results, const char *name, const char *path,
                               GError **error);
-void inf_results_set_parent_times (InfResults *results, const char *name,
-                                   const InfFileList *outputs);
 gboolean inf_results_finish (InfResults *results, const char *name,
                              const InfResultManifest *manifest, GError **error);
 
 GStrv inf_results_list (InfResults *results, GError **error);
 InfResultManifest *inf_results_load (InfResults *results, const char *name, GError **error);
-GPtrArray *inf_results_load_superseded (InfResults *results, const InfResultManifest *manifest);
 guint64 inf_results_get_size_bytes (InfResults *results, const InfResultManifest *manifest);
 guint64 inf_results_get_total_bytes (InfResults *results);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);
@@ -47,8 +39,6 @@ InfExportReport *inf_results_export (InfResults *results, const char *name,
                                      InfCopy *copy, GError **error);
 void inf_results_apply_deletions (InfResults *results, const InfResultManifest *manifest,
                                   InfExportReport *report);
-InfExportReport *inf_results_export_new (InfResults *results, const InfResultManifest *manifest,
-                                         const char *to_dir, gboolean force, GError **error);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResults, inf_results_unref)

@@ -20,12 +20,11 @@
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-plan-maker.h"
-#include "grid/submit/result/inf-parts.h"
 #include "grid/submit/run/inf-log-file.h"
 #include "grid/submit/task/inf-task-answers.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-script.h"
-#include "results/inf-array-result.h"
+#include "results/inf-result-merger.h"
 #include "results/inf-result-notice.h"
 
 #include <glib/gstdio.h>
@@ -260,9 +259,9 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJob) job = ending->job;
 
   if (is_saved && !inf_job_needs_inputs (job))
-    inf_result_writer_set_inputs (self->result_writer, &job->run, NULL);
+    inf_result_writer_set_inputs (self->result_writer, job->id_text, NULL);
   if (is_saved && !inf_job_needs_outputs (job))
-    inf_result_writer_release_outputs (self->result_writer, &job->run);
+    inf_result_writer_release_outputs (self->result_writer, job->id_text);
   g_hash_table_remove (self->arrays, job->id_text);
   g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit_by_name (self, "job-changed", job);
@@ -331,6 +330,8 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   inf_job_driver_begin (runner->driver, type);
   if (array && job->state <= INF_JOB_RUNNING)
     inf_array_resume (array);
+  if (inf_job_has_old_result (job))
+    inf_job_driver_cancel (runner->driver, "Infinity was upgraded; submit the job again");
   if (job->is_held)
     g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), runner, 0);
   if (inf_job_dependencies_watch (self->runners, runner))
@@ -484,7 +485,6 @@ typedef struct
   GBytes *task_values;
   InfJob *job;         /* a retry or release starts with this and the previous two */
   GPtrArray *required; /* only for a release; see inf_job_dependencies_list_required() */
-  GHashTable *changed; /* the set of job paths that a retry has found changed, or NULL */
   gboolean is_check;   /* the job will be held, and reads its files when it is released */
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 } Submission;
@@ -505,7 +505,6 @@ submission_free (gpointer data)
   g_clear_pointer (&submission->task_values, g_bytes_unref);
   g_clear_pointer (&submission->job, inf_record_unref);
   g_clear_pointer (&submission->required, g_ptr_array_unref);
-  g_clear_pointer (&submission->changed, g_hash_table_unref);
   g_free (submission);
 }
 
@@ -567,40 +566,6 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
   return g_steal_pointer (&snapshot);
 }
 
-/* Returns: (transfer full): the job's result, with the state of each output. It is empty if the
- *   job has saved none, or the user has removed it */
-static InfResultManifest *
-load_result (Submission *retry)
-{
-  InfResults *results = retry->context->results;
-  const InfJob *job = retry->job;
-  InfResultManifest *result = inf_results_load (results, job->name, NULL);
-  g_autoptr (InfArrayResult) array = inf_array_result_new (results);
-  InfTree *merged = NULL;
-
-  if (!result)
-    return inf_record_new (&inf_result_manifest_type);
-  if (result->is_array)
-    merged = inf_array_result_read (array, job->name, NULL);
-  if (merged)
-    {
-      g_ptr_array_unref (result->outputs);
-      result->outputs = g_ptr_array_ref (merged);
-      return result;
-    }
-  for (guint i = 0; i < result->outputs->len; i++)
-    {
-      InfResultManifestOutput *output = result->outputs->pdata[i];
-      gboolean is_hidden = *output->entry.path == '.' || strstr (output->entry.path, "/.");
-
-      output->merge.attempt = result->attempt;
-      output->merge.state = is_hidden ? INF_OUTPUT_DEFERRED : INF_OUTPUT_EXPORTED;
-      output->merge.has_failed_writer
-          = !inf_job_spec_resumes (job->spec) || job->run.has_failed_exit;
-    }
-  return result;
-}
-
 static void
 note_failed_outputs (InfJobFindings *findings, const InfResultManifest *result)
 {
@@ -617,7 +582,8 @@ note_failed_outputs (InfJobFindings *findings, const InfResultManifest *result)
 static InfJobSnapshot *
 read_project_again (Submission *retry, GError **error)
 {
-  g_autoptr (InfResultManifest) result = load_result (retry);
+  g_autoptr (InfResultManifest) result
+      = inf_result_merger_load (retry->context->results, retry->job->name, NULL);
   g_autoptr (InfJobSnapshot) old = inf_job_snapshot_decode (retry->snapshot, error);
   g_autoptr (GPtrArray) matches = g_ptr_array_new_with_free_func (g_free);
   const InfJobSpec *spec = retry->spec;
@@ -629,6 +595,9 @@ read_project_again (Submission *retry, GError **error)
     return NULL;
   /* These must stay until the new snapshot is on disk. */
   inf_job_snapshot_pin (old, retry->pins);
+  /* The job may have saved no result, or the user may have removed it. */
+  if (!result)
+    result = inf_record_new (&inf_result_manifest_type);
   note_failed_outputs (findings, result);
 
   /* An upload has no project. */
@@ -646,8 +615,9 @@ read_project_again (Submission *retry, GError **error)
       g_prefix_error (error, "cannot retry job %s: ", retry->job->name);
       return NULL;
     }
+  snapshot->has_complete_checkpoint = old->has_complete_checkpoint;
   snapshot->first_attempt = retry->job->attempt + 1;
-  retry->changed = inf_project_changes_find (snapshot, old, spec, result->outputs, findings);
+  inf_project_changes_find (snapshot, old, spec, result->outputs, findings);
   return snapshot;
 }
 
@@ -793,7 +763,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
       || (has_tasks && !inf_task_table_create (store, job, submission->task_values, error))
       || !inf_job_store_put (store, job, error))
     return FALSE;
-  inf_result_writer_set_inputs (self->result_writer, &job->run,
+  inf_result_writer_set_inputs (self->result_writer, job->id_text,
                                 g_steal_pointer (&submission->pins));
   start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
@@ -874,7 +844,7 @@ finish_release (InfJobQueue *self, Submission *submission, GError **error)
 
   if (!save_inputs (self, submission, error))
     return FALSE;
-  inf_result_writer_set_inputs (self->result_writer, &job->run,
+  inf_result_writer_set_inputs (self->result_writer, job->id_text,
                                 g_steal_pointer (&submission->pins));
   if (gets_tasks && !inf_task_table_create (self->job_store, job, submission->task_values, error))
     return FALSE;
@@ -911,20 +881,6 @@ on_release_read (GObject *source, GAsyncResult *result, gpointer user_data)
   release_next (self);
 }
 
-/* Returns: (transfer full) (nullable): the job's last snapshot */
-static GBytes *
-load_held_snapshot (InfJobQueue *self, const InfJob *job, GError **error)
-{
-  /* Up to 0.10.0, a retry held a job again. Its own outputs would pass for inputs. */
-  if (inf_job_has_saved_result (job))
-    {
-      inf_error_set (error, INF_ERROR_UNSUPPORTED,
-                     "it was retried before Infinity was upgraded; submit it again");
-      return NULL;
-    }
-  return inf_job_store_get_inputs (self->job_store, job->id_text, error);
-}
-
 /* Jobs are read one at a time, because the end of one job may release a thousand. */
 static void
 release_next (InfJobQueue *self)
@@ -937,7 +893,7 @@ release_next (InfJobQueue *self)
 
       if (!inf_job_dependencies_is_held (runner))
         continue;
-      GBytes *snapshot = load_held_snapshot (self, job, &error);
+      GBytes *snapshot = inf_job_store_get_inputs (self->job_store, job->id_text, &error);
       if (!snapshot)
         {
           inf_job_dependencies_release (runner, error);
@@ -1132,8 +1088,8 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
                           job->name);
   if (!inf_job_store_remove (jobs->job_store, job, error))
     return FALSE;
-  inf_result_writer_set_inputs (jobs->result_writer, &job->run, NULL);
-  inf_result_writer_release_outputs (jobs->result_writer, &job->run);
+  inf_result_writer_set_inputs (jobs->result_writer, job->id_text, NULL);
+  inf_result_writer_release_outputs (jobs->result_writer, job->id_text);
   inf_job_log_remove (log);
   return TRUE;
 }
@@ -1227,15 +1183,15 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
   if (!save_inputs (self, retry, error))
     return FALSE;
-  if (retry->changed
-      && !inf_job_parts_forget (self->job_store, &current->run, retry->changed, error))
-    return FALSE;
   /* A late bill may have changed the stored job. */
   retry->job = inf_record_ref (current);
   inf_record_unref (job);
   inf_job_set_spec (current, retry->spec);
   inf_job_set_findings (current, retry->findings);
-  inf_result_writer_set_inputs (self->result_writer, &current->run, g_steal_pointer (&retry->pins));
+  if (!inf_result_writer_has_result (self->result_writer, current->name))
+    inf_job_set_merged_outputs (current, 0);
+  inf_result_writer_set_inputs (self->result_writer, current->id_text,
+                                g_steal_pointer (&retry->pins));
   return retry_job (self, current, error);
 }
 

@@ -133,24 +133,6 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
   g_ptr_array_add (list->missing, file);
 }
 
-/**
- * inf_file_list_note_removals:
- * @list: the output files that one host produced
- * @run_number: of the run in which that host ran
- * @run_numbers: maps each path (owned by the table) to the latest run that changed it
- *
- * Records the paths that the job removed in @run_numbers, so that the caller can skip older
- * versions of those files.
- */
-void
-inf_file_list_note_removals (const InfFileList *list, guint run_number, GHashTable *run_numbers)
-{
-  for (guint i = 0; i < list->removed->len; i++)
-    if (GPOINTER_TO_UINT (g_hash_table_lookup (run_numbers, list->removed->pdata[i])) < run_number)
-      g_hash_table_insert (run_numbers, g_strdup (list->removed->pdata[i]),
-                           GUINT_TO_POINTER (run_number));
-}
-
 const char *
 inf_missing_reason_to_text (InfMissingReason reason)
 {

@@ -48,7 +48,7 @@ foreach path : ['api/bus/inf-bus-cache', 'api/bus/inf-bus-credits', 'api/bus/inf
   name = fs.name(path)
   few = name in ['inf-bus-host', 'inf-bus-results'] ? ['namespaces'] : []
   test(name,
-    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', link_with: node_fixture,
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', link_with: [node_fixture, result_builder_lib],
       dependencies: daemon_dep),
     suite: ['dbus'] + few,
     protocol: 'tap', env: node_env, timeout: 60, depends: [node_libexec, task_forms])

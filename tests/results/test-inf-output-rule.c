@@ -6,7 +6,7 @@ static const InfTreeEntry empty = { "table" }, header = { "table", .object.size_
 #define OTHER(how, what) .other.mode = INF_WRITE_##how, .other.growth = INF_GROWTH_##what
 #define BOTH(how, what) OUTPUT (how, what), OTHER (how, what)
 #define EQUAL .is_equal = TRUE
-#define TASKS .is_one_array = TRUE
+#define TASKS .is_one_job = TRUE
 #define SAFE TASKS, .is_safe_to_overwrite = TRUE
 
 static const struct

@@ -3,12 +3,11 @@
 #include "results/inf-append-journal.h"
 #include "results/inf-output-filter.h"
 #include "results/inf-result-notice.h"
-#include "results/inf-results.h"
+#include "tests/results/result-builder.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +20,7 @@ typedef struct
   InfResults *results;
   InfResultManifest *manifest;
   InfResultManifestHost *host;
+  ResultBuilder *builder;
   InfExportReport *report; /* of the last export */
 } Fixture;
 
@@ -43,12 +43,13 @@ set_up (Fixture *f, gconstpointer data)
   f->manifest = inf_result_manifest_new ("abcdefgh", "job", "done", "solver");
   f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
   add_folder (f, "", "to", FALSE);
-  g_free (inf_results_prepare (f->results, "job", NULL));
+  f->builder = result_builder_new (f->results, f->manifest, NULL);
 }
 
 static void
 tear_down (Fixture *f, gconstpointer data)
 {
+  result_builder_free (f->builder);
   inf_results_unref (f->results);
   g_assert_no_errno (g_chdir ("/"));
   g_assert_true (inf_tree_remove (f->dir, NULL));
@@ -61,13 +62,9 @@ static void
 add_text (Fixture *f, const char *path, guint mode, const char *text)
 {
   InfTreeEntry file = { .path = (char *)path, .mode = mode, .object.size_bytes = strlen (text) };
-  int fd = memfd_create ("content", MFD_CLOEXEC);
 
-  g_assert_cmpint (pwrite (fd, text, strlen (text), 0), ==, strlen (text));
   inf_sha256_of_data (text, strlen (text), file.object.id.bytes);
-  g_assert_true (inf_results_add (f->results, f->manifest->job_name, f->manifest, f->host, &file,
-                                  fd, FALSE, NULL));
-  close (fd);
+  g_assert_true (result_builder_add (f->builder, f->host, &file, text));
 }
 
 static void
@@ -82,7 +79,7 @@ add_link (Fixture *f, const char *path, const char *target)
   const InfTreeEntry file
       = { .path = (char *)path, .kind = INF_ENTRY_LINK, .target = (char *)target };
 
-  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, FALSE, NULL));
+  g_assert_true (result_builder_add (f->builder, f->host, &file, NULL));
 }
 
 static void
@@ -176,7 +173,7 @@ test_unchanged_inputs_are_replaced (Fixture *f, gconstpointer data)
   assert_content ("to/edited", "own");
   assert_content ("to/edited.job", "new");
   assert_content ("job/replaced-inputs/state", "old");
-  assert_content ("job/from-oak/replaced-inputs/state", "new");
+  assert_content ("job/from-tasks/replaced-inputs/state", "new");
 }
 
 static void
@@ -188,14 +185,14 @@ test_reserved_names_are_restored (Fixture *f, gconstpointer data)
   add_changed_input (f, "from-a/state", "old", 0644);
   add_output (f, "from-a/.envrc", 0644);
   add_output (f, "log.txt", 0644);
-  add_output (f, "from-oak/log.txt", 0644);
+  add_output (f, "from-tasks/log.txt", 0644);
   add_output (f, "replaced-inputs/x", 0644);
   export(f, NULL, FALSE);
   assert_noted (f, INF_EXPORT_PROTECTED, "from-a/job.sh");
   assert_noted (f, INF_EXPORT_REPLACED, "from-a/state");
   assert_noted (f, INF_EXPORT_WITHHELD, "from-a/.envrc");
   assert_content ("to/log.txt", "new");
-  assert_content ("to/from-oak/log.txt", "new");
+  assert_content ("to/from-tasks/log.txt", "new");
   assert_content ("to/replaced-inputs/x", "new");
 }
 
@@ -204,11 +201,11 @@ static void
 test_name_means_the_destination (Fixture *f, gconstpointer data)
 {
   g_assert_no_errno (g_mkdir ("to/from-z", 0700));
-  add_output (f, "from-oak/from-z/job.sh", 0644);
+  add_output (f, "from-tasks/from-z/job.sh", 0644);
   add_changed_input (f, "from-z/job.sh", "old", 0644);
-  export(f, "from-oak/from-z/job.sh", TRUE);
+  export(f, "from-tasks/from-z/job.sh", TRUE);
   assert_content ("to/from-z/job.sh", "old");
-  assert_content ("to/from-oak/from-z/job.sh", "new");
+  assert_content ("to/from-tasks/from-z/job.sh", "new");
 }
 
 static void
@@ -222,7 +219,7 @@ test_links_follow_restored_names (Fixture *f, gconstpointer data)
   export(f, NULL, FALSE);
   assert_disabled ("to/from-a/up", "../data");
   assert_disabled ("to/latest", "from-a");
-  g_assert_false (g_file_test ("to/from-oak", G_FILE_TEST_EXISTS));
+  g_assert_false (g_file_test ("to/from-tasks", G_FILE_TEST_EXISTS));
 }
 
 static void
@@ -236,7 +233,7 @@ test_first_host_gets_a_reserved_name (Fixture *f, gconstpointer data)
   add_output (f, "log.txt", 0644);
   export(f, NULL, FALSE);
   assert_disabled ("to/log.txt", "y");
-  assert_disabled ("to/from-oak/from-ash/x", "../../from-ash/y");
+  assert_disabled ("to/from-tasks/from-ash/x", "y");
   assert_content ("to/from-ash/x", "new");
   assert_content ("to/from-ash/log.txt", "new");
 }
@@ -424,13 +421,13 @@ test_failed_link_spares_other_outputs (Fixture *f, gconstpointer data)
   assert_content ("to/out", "new");
 }
 
-/* The result lists the file as from-oak/log.txt, which is also the link's job path. */
+/* The result lists the file as from-tasks/log.txt, which is also the link's job path. */
 static void
 test_name_of_a_file_enables_no_link (Fixture *f, gconstpointer data)
 {
   add_output (f, "log.txt", 0644);
-  add_link (f, "from-oak/log.txt", "../.env");
-  export(f, "from-oak/log.txt", FALSE);
+  add_link (f, "from-tasks/log.txt", "../.env");
+  export(f, "from-tasks/log.txt", FALSE);
   assert_content ("to/log.txt", "new");
   g_assert_cmpuint (f->report->enabled_links->len, ==, 0);
 }
@@ -531,7 +528,8 @@ test_equal_rows_arrive_once_each (Fixture *f, gconstpointer data)
       f->manifest = inf_result_manifest_new (names[i], names[i], "done", "solver");
       f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
       add_folder (f, "", "to", FALSE);
-      g_free (inf_results_prepare (f->results, names[i], NULL));
+      result_builder_free (f->builder);
+      f->builder = result_builder_new (f->results, f->manifest, NULL);
       add_extended (f, "table", "n\n", "n\n1\n");
       g_assert_true (inf_results_finish (f->results, names[i], f->manifest, NULL));
     }

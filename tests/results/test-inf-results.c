@@ -1,12 +1,12 @@
 #include "common/inf-error.h"
 #include "results/inf-result-file.h"
-#include "results/inf-results.h"
+#include "results/inf-results-private.h"
 #include "tests/isolated-dirs.h"
+#include "tests/results/result-builder.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +16,7 @@ typedef struct
   InfResults *results;
   InfResultManifest *manifest;
   InfResultManifestHost *oak, *ash;
+  ResultBuilder *builder;
 } Fixture;
 
 static void
@@ -33,7 +34,7 @@ set_up (Fixture *f, gconstpointer data)
   f->manifest->spent_ucredits = 12;
   f->oak = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
   f->ash = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 2 } }, "ash");
-  g_autofree char *path = inf_results_prepare (f->results, "job-1", &error);
+  f->builder = result_builder_new (f->results, f->manifest, &error);
   g_assert_no_error (error);
 }
 
@@ -57,43 +58,29 @@ remove_all (const char *path)
 static void
 tear_down (Fixture *f, gconstpointer data)
 {
+  g_clear_pointer (&f->builder, result_builder_free);
   inf_results_unref (f->results);
   remove_all (f->dir);
   inf_record_unref (f->manifest);
   g_free (f->dir);
 }
 
-static int
-memory_file (const char *content)
-{
-  int fd = memfd_create ("content", MFD_CLOEXEC);
-
-  g_assert_cmpint (write (fd, content, strlen (content)), ==, (gssize)strlen (content));
-  g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
-  return fd;
-}
-
-/* Adds @content as an output whose listed hash and size are those of @stated. */
+/* Adds @content as an output whose listed hash and size are those of @stated.
+ * Returns: %FALSE if it is left out */
 static gboolean
 add_stated (Fixture *f, InfResultManifestHost *host, const char *path, const char *content,
-            const char *stated, GError **error)
+            const char *stated)
 {
   InfTreeEntry file = { .path = (char *)path, .object.size_bytes = strlen (stated) };
-  int fd = memory_file (content);
 
   inf_sha256_of_data (stated, strlen (stated), file.object.id.bytes);
-  gboolean ok = inf_results_add (f->results, "job-1", f->manifest, host, &file, fd, FALSE, error);
-  close (fd);
-  return ok;
+  return result_builder_add (f->builder, host, &file, content);
 }
 
 static void
 add (Fixture *f, InfResultManifestHost *host, const char *path, const char *content)
 {
-  g_autoptr (GError) error = NULL;
-
-  add_stated (f, host, path, content, content, &error);
-  g_assert_no_error (error);
+  g_assert_true (add_stated (f, host, path, content, content));
 }
 
 static void
@@ -101,20 +88,16 @@ add_link (Fixture *f, InfResultManifestHost *host, const char *path, const char 
 {
   const InfTreeEntry file
       = { .path = (char *)path, .kind = INF_ENTRY_LINK, .target = (char *)target };
-  g_autoptr (GError) error = NULL;
 
-  inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, FALSE, &error);
-  g_assert_no_error (error);
+  g_assert_true (result_builder_add (f->builder, host, &file, NULL));
 }
 
 static void
 add_directory (Fixture *f, InfResultManifestHost *host, const char *path)
 {
   const InfTreeEntry file = { .path = (char *)path, .kind = INF_ENTRY_DIRECTORY };
-  g_autoptr (GError) error = NULL;
 
-  inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, FALSE, &error);
-  g_assert_no_error (error);
+  g_assert_true (result_builder_add (f->builder, host, &file, NULL));
 }
 
 static void
@@ -188,14 +171,10 @@ test_rejects_checksum_mismatch (Fixture *f, gconstpointer data)
   static const char *const contents[] = { "43\n", "42\n and more", "4" };
 
   for (guint i = 0; i < G_N_ELEMENTS (contents); i++)
-    {
-      g_autoptr (GError) error = NULL;
-      g_assert_false (add_stated (f, f->oak, "sum.txt", contents[i], "42\n", &error));
-      g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
-      g_assert_nonnull (strstr (error->message, "oak"));
-    }
+    g_assert_false (add_stated (f, f->oak, "sum.txt", contents[i], "42\n"));
   g_autofree char *folder = inf_results_get_path (f->results, "job-1");
   g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
+  g_assert_cmpstr (g_dir_read_name (dir), ==, ".infinity-merged");
   g_assert_null (g_dir_read_name (dir));
   g_assert_cmpuint (f->manifest->outputs->len, ==, 0);
 }
@@ -240,7 +219,7 @@ test_own_names_cannot_be_taken (Fixture *f, gconstpointer data)
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
       g_autofree char *content = g_strdup_printf ("%u", i);
-      g_autofree char *place = g_strdup_printf ("job-1/from-oak/%s", names[i]);
+      g_autofree char *place = g_strdup_printf ("job-1/from-tasks/%s", names[i]);
       add (f, f->oak, names[i], content);
       assert_content (f, place, content);
     }
@@ -252,11 +231,8 @@ test_paths_that_leave_the_folder_are_refused (Fixture *f, gconstpointer data)
   static const char *const paths[] = { "../x", "/etc/x", "a/../../x", "", ".infinity-1", "a//b" };
 
   for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
-    {
-      g_autoptr (GError) error = NULL;
-      g_assert_false (add_stated (f, f->oak, paths[i], "x", "x", &error));
-      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-    }
+    g_assert_false (add_stated (f, f->oak, paths[i], "x", "x"));
+  g_assert_cmpuint (f->manifest->outputs->len, ==, 0);
 }
 
 static void
@@ -266,15 +242,15 @@ test_links_are_not_followed (Fixture *f, gconstpointer data)
   g_autofree char *link = g_build_filename (f->dir, "job-1", "d", NULL);
   g_autofree char *file_link = g_build_filename (f->dir, "job-1", "f", NULL);
   g_autofree char *target = g_build_filename (outside, "target", NULL);
-  g_autoptr (GError) error = NULL;
 
   g_assert_cmpint (g_mkdir (outside, 0755), ==, 0);
   g_assert_true (g_file_set_contents (target, "safe", -1, NULL));
   g_assert_cmpint (symlink (outside, link), ==, 0);
   g_assert_cmpint (symlink (target, file_link), ==, 0);
-  g_assert_false (add_stated (f, f->oak, "d/target", "x", "x", &error));
+  add (f, f->oak, "d/target", "x");
   add (f, f->oak, "f", "mine");
   assert_content (f, "outside/target", "safe");
+  assert_content (f, "job-1/from-oak/d/target", "x");
   assert_content (f, "job-1/f", "mine");
 }
 
@@ -328,22 +304,20 @@ test_detects_changed_outputs (Fixture *f, gconstpointer data)
 static void
 test_verified_outputs_are_not_hashed (Fixture *f, gconstpointer data)
 {
-  const InfTreeEntry file = { .path = (char *)"a", .object.size_bytes = 3 };
+  const InfTreeEntry file
+      = { .path = (char *)"a", .object = { .id.bytes = { 1 }, .size_bytes = 3 } };
   g_autofree char *to = g_build_filename (f->dir, "to", NULL);
   g_autoptr (GError) error = NULL;
-  int fd = memory_file ("one"), longer_fd = memory_file ("four");
 
-  g_assert_false (
-      inf_results_add (f->results, "job-1", f->manifest, f->oak, &file, longer_fd, TRUE, NULL));
-  g_assert_true (inf_results_add (f->results, "job-1", f->manifest, f->oak, &file, fd, TRUE, NULL));
-  close (fd);
-  close (longer_fd);
+  f->builder->is_verified = TRUE;
+  g_assert_false (result_builder_add (f->builder, f->oak, &file, "four"));
+  g_assert_true (result_builder_add (f->builder, f->oak, &file, "one"));
   finish (f);
   g_assert_false (export(f, NULL, to, FALSE, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
   assert_checks (f, "a changed, ");
   g_autoptr (InfExportReport) report
-      = inf_results_export_new (f->results, f->manifest, to, FALSE, NULL);
+      = inf_results_export_merged (f->results, f->manifest, f->manifest->outputs, to, FALSE);
   assert_content (f, "to/a", "one");
 }
 
@@ -352,10 +326,10 @@ test_changed_new_output_is_not_exported (Fixture *f, gconstpointer data)
 {
   g_autofree char *a = g_build_filename (f->dir, "job-1", "a", NULL);
   g_autofree char *to = g_build_filename (f->dir, "to", NULL);
-  g_autoptr (GError) error = NULL;
+  g_autoptr (InfExportReport) report = NULL;
+  g_autoptr (InfTree) none = inf_tree_new ();
 
   add (f, f->oak, "a", "one");
-  finish (f);
   const InfResultManifestOutput *output = f->manifest->outputs->pdata[0];
   int fd = g_open (a, O_WRONLY, 0);
   /* Repeat until the file system's clock has advanced. */
@@ -363,8 +337,11 @@ test_changed_new_output_is_not_exported (Fixture *f, gconstpointer data)
     g_assert_cmpint (pwrite (fd, "ONE", 3, 0), ==, 3);
   while (inf_fd_get_ctime_ns (fd) == output->verified_ctime_ns);
   close (fd);
-  g_assert_null (inf_results_export_new (f->results, f->manifest, to, FALSE, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+
+  f->builder->spec->to = g_strdup (to);
+  g_assert_true (inf_result_merger_complete (f->builder->merger, none, none, &report, NULL));
+  g_assert_false (inf_export_report_is_complete (report));
+  g_assert_false (g_file_test (to, G_FILE_TEST_EXISTS));
 }
 
 static void
@@ -470,16 +447,16 @@ test_is_a_result_only_once_finished (Fixture *f, gconstpointer data)
   add (f, f->oak, "a", "one");
   g_auto (GStrv) before = inf_results_list (f->results, NULL);
   g_assert_cmpuint (g_strv_length (before), ==, 0);
-  g_autofree char *again = inf_results_prepare (f->results, "job-1", &error);
-  g_assert_no_error (error);
-  assert_content (f, "job-1/a", NULL);
-  g_ptr_array_set_size (f->manifest->outputs, 0);
   finish (f);
   g_auto (GStrv) after = inf_results_list (f->results, NULL);
   g_assert_cmpuint (g_strv_length (after), ==, 1);
   g_assert_cmpstr (after[0], ==, "job-1");
-  g_autofree char *taken = inf_results_prepare (f->results, "job-1", &error);
-  g_assert_null (taken);
+
+  /* Nothing can be added if the journal is unreadable, like that of an earlier release. */
+  g_autofree char *journal = g_build_filename (f->dir, "job-1", ".infinity-merged", NULL);
+  g_clear_pointer (&f->builder, result_builder_free);
+  g_assert_true (g_file_set_contents (journal, "old", -1, NULL));
+  g_assert_null (result_builder_new (f->results, f->manifest, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_EXISTS);
   g_clear_error (&error);
   g_assert_true (inf_results_remove (f->results, "job-1", &error));

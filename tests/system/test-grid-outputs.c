@@ -149,7 +149,7 @@ test_full_disks (void)
       "job 'head -c 300K /dev/urandom >a; for n in 1 2 3; do ln a $n; done'\n"
       "results=$INFINITY_HOME/results; mkdir -p to $results\n"
       "for dir in to $results; do mount -t tmpfs -o size=1M small $dir; done\n"
-      "infinity run -q --name full --to to ./job; echo $?; ls -A $results\n"
+      "infinity run -q --name full --to to ./job; echo $?; find $results -type f -size +0\n"
       "umount $results; infinity job retry full >/dev/null 2>&1; infinity job wait -q full; ls -A "
       "to\n"
       "infinity jobs --all | grep -c 'full-1 .*not delivered'; umount to\n"

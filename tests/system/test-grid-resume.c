@@ -175,8 +175,9 @@ test_ended_jobs (void)
                       "step 1\n*retrying*step 2\n*retrying*step 3\n*it has succeeded*");
   grid_assert_prints (grid,
                       "infinity results -q | grep count\n"
-                      "find $INFINITY_HOME -path '*attempt1/replaced-inputs/notes' -exec cat {} +",
-                      "count-1\ncount-1.attempt2\ncount-1.attempt1\nmine\n");
+                      "cd $INFINITY_HOME/results/count-1; cat from-attempt?/edited\n"
+                      "grep -rhx mine replaced-inputs/notes",
+                      "count-1\n1\n2\nmine\n");
 }
 
 static void

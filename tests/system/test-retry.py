@@ -4,6 +4,7 @@
 usage: test-retry.py BUILD-DIR [CASE…]"""
 
 import collections
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -20,6 +21,9 @@ echo "row $code" >>t.csv
 [ "$code" = 0 ] || echo half >partial.txt
 exit $code"""
 BOTH_STAY = "The program wrote to 2 files before it failed or was stopped. They stay as they are: partial.txt, t.csv"
+# The kinds differ in whether a retry writes the same log, which the last of these lines counts.
+LOG_NAME = re.compile(r"slurm-\d+\.out, ")
+OWN_LINES = "Retrying ", "Job NAME-1 finished after ", "Workflow: 1 restart", "The job changed "
 OTHER_JOB = "infinity run -q --no-software --input . --to . /bin/sh -c 'echo other >>t.csv'"
 
 # The shell commands that the user types before the job and before its retry, and the table at the end.
@@ -57,7 +61,7 @@ def read_project(grid):
 
 
 def check_story(grid, job, story):
-    """Retries the job, and checks all that must be the same for every kind."""
+    """Retries the job, and checks all that must be the same for every kind. Returns what the user was told."""
     done = retry(grid, job)
     assert done.status == 0, done
     expect(done.announcement[0], BOTH_STAY)
@@ -66,15 +70,22 @@ def check_story(grid, job, story):
     expect(read_project(grid), {"job.sh": f"#!/bin/sh\n{SCRIPT}\n", "code": "0\n", "partial.txt": "half\n",
                                 "t.csv": story.table})
     grid.type(f"infinity results --verify {job}")
+    expect([name for name in grid.type("infinity results -q").split() if name.startswith(job)], [job])
+    old_files = grid.type(f'cd "$INFINITY_HOME/results/{job}"; find from-* -type f ! -name "slurm-*"')
+    expect(old_files, "from-attempt1/t.csv\n")
+    told = "\n".join(done.announcement + done.outcome).replace(job.removesuffix("-1"), "NAME")
+    return [line for line in LOG_NAME.sub("", told).splitlines() if not line.startswith(OWN_LINES)]
 
 
 def all_kinds_keep_their_files(grid):
     for name, story in STORIES.items():
+        told = {}
         for kind, options in KINDS.items():
             print(f"# {name}, {kind}", flush=True)
             job = fail(grid, f"{name}-{kind}", options, before=story.before)
             grid.type(story.between)
-            check_story(grid, job, story)
+            told[kind] = check_story(grid, job, story)
+            expect((kind, told[kind]), (kind, told["plain"]))
 
 
 def fail_with_unsent_table(grid, name, place, options):
@@ -91,12 +102,7 @@ def unsent_table_keeps_its_rows(grid):
             job, table = fail_with_unsent_table(grid, kind, place, options)
             done = retry(grid, job)
             assert done.status == 0, done
-            if kind == "plain":
-                # None of its files carry over, so the new table replaces the failed attempt's.
-                assert "t.csv. The old versions are in" in done.outcome[-1], done
-                expect(grid.read(table), "header\nrow 0\n")
-            else:
-                expect((job, grid.read(table)), (job, "header\nrow 1\nrow 0\n"))
+            expect((job, grid.read(table)), (job, "header\nrow 1\nrow 0\n"))
 
 
 def unsent_table_keeps_other_rows(grid):

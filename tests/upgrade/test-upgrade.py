@@ -29,6 +29,10 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
 # inf-fields.c converts these, which saved_state() checks.
 REMOVED |= {"job record", "job run", "batch"}
+# The journal of an unfinished array, which ends at the upgrade.
+REMOVED |= {"merge"}
+# These may change freely until the next release records them.
+UNRELEASED = {"change", "merged change"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
 NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",
@@ -48,7 +52,7 @@ def split_findings(recorded):
 
 
 def recorded_messages():
-    known, current = set(), set()
+    known, current = set(UNRELEASED), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
         recorded["remote reply"].update(NEW_DEFAULTS)
@@ -84,6 +88,19 @@ def saved_state():
             expect(grid.summarize(), saved["summary"])
             grid.sh("elm", "infinity host start")
             grid.sh("oak", "infinity job wait queued; infinity job log queued | grep -x 42")
+
+
+def results_of_attempts():
+    """Up to 0.11.0, a retry renamed the job's result to NAME.attemptN, and left its manifest as it was."""
+    old = "single-1.attempt1"
+    with UpgradeGrid(1) as grid:
+        unpack(grid, HERE / "releases/0.11.0", "oak")
+        grid.sh("oak", f"cd {STATE_DIR}/results; cp -a single-1 {old}; infinity daemon start")
+        expect(sorted(grid.sh("oak", "infinity results -q").split()), ["single-1", old, "sweep-1"])
+        grid.sh("oak", f"infinity results {old} --verify; infinity results {old} --to old")
+        expect(grid.sh("oak", "cat old/output"), "42\n")
+        grid.sh("oak", f"infinity results rm {old}; test ! -e {STATE_DIR}/results/{old}; infinity results single-1 --verify")
+        expect(sorted(grid.sh("oak", "infinity results -q").split()), ["single-1", "sweep-1"])
 
 
 def ask_becomes_listed():

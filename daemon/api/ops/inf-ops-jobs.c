@@ -17,7 +17,7 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-script.h"
-#include "results/inf-array-result.h"
+#include "results/inf-result-merger.h"
 #include "results/inf-result-path.h"
 
 #define MAX_LISTED 1000
@@ -538,12 +538,11 @@ list_array_files (InfOp *op, GError **error)
   g_autoptr (GBytes) bytes = inf_live_files_list (request->folder, "/", NULL);
   g_autoptr (InfFileList) list = bytes ? inf_file_list_decode (bytes, error) : inf_file_list_new ();
   g_autoptr (GPtrArray) views = inf_record_list_new ();
-  g_autoptr (InfArrayResult) result = inf_array_result_new (request->results);
+  g_autoptr (InfResultMerger) merger = inf_result_merger_new (request->results);
   /* The journal only adds the labels of pictures, so the list does not depend on it. */
   const InfTree *merged
-      = list && has_picture (list) ? inf_array_result_read (result, request->name, NULL) : NULL;
+      = list && has_picture (list) ? inf_result_merger_read (merger, request->name, NULL) : NULL;
 
-  inf_array_result_close (result);
   for (guint i = 0; list && i < list->files->len; i++)
     {
       const InfTreeEntry *file = list->files->pdata[i];
@@ -563,7 +562,7 @@ read_array_file (InfOp *op, GError **error)
 {
   const ArrayFiles *request = op->data;
   g_autofree char *moved
-      = is_own_file (request->file) ? inf_result_path_for_array (request->file) : NULL;
+      = is_own_file (request->file) ? inf_result_path_from_job_path (request->file) : NULL;
   g_autoptr (GBytes) bytes
       = inf_live_files_read (request->folder, "/", moved ?: request->file, request->offset, error);
 

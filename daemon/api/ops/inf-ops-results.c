@@ -79,7 +79,7 @@ update_job (InfOp *op, GError **error)
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
   g_autoptr (InfJob) job = inf_job_store_get (store, report->job_id, NULL);
 
-  /* A superseded result has another name than its job. */
+  /* Earlier releases have renamed the result of a retried job to NAME.attemptN. */
   if (job && g_str_equal (job->name, report->name) && inf_job_delivery_update (report, job, FALSE))
     {
       if (!inf_job_store_put (store, job, error))
@@ -147,7 +147,7 @@ inf_ops_remove_result (InfOp *op, const char *name, GError **error)
       = inf_job_store_get (inf_node_get_storage (op->node)->job_store, name, NULL);
 
   op->data = (gpointer)name;
-  if (job && g_str_equal (job->name, name) && inf_job_is_array (job) && !inf_job_is_finished (job))
+  if (job && g_str_equal (job->name, name) && !inf_job_is_finished (job))
     inf_error_set (error, INF_ERROR_INVALID,
                    "job %s is still adding to its result; wait for it or cancel it first", name);
   else

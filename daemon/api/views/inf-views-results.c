@@ -43,8 +43,8 @@ list_outputs (const InfResultManifest *manifest)
       gboolean is_file = output->entry.kind == INF_ENTRY_FILE;
       g_autofree char *hex
           = is_file ? inf_sha256_to_hex (output->entry.object.id.bytes) : g_strdup ("");
-      gboolean is_merged = manifest->is_array && output->entry.write_mode == INF_WRITE_APPENDED;
-      g_autofree char *host = is_merged ? g_strdup ("") : name_host (manifest, &output->host);
+      g_autofree char *host
+          = output->merge.is_combined ? g_strdup ("") : name_host (manifest, &output->host);
       if (output->entry.kind != INF_ENTRY_DIRECTORY)
         inf_record_list_add (list, &inf_output_file_view_type,
                              &(InfOutputFileView){ output->entry.path,

@@ -57,8 +57,6 @@ divide (InfArrayInputs *self)
   InfTree *files = self->snapshot->files->files;
   char **paths = self->snapshot->task_paths;
 
-  g_ptr_array_set_size (self->shared, 0);
-  g_hash_table_remove_all (self->by_task);
   for (guint i = 0; paths[i]; i++)
     {
       /* A path that several tasks have belongs to none of them. */
@@ -150,7 +148,7 @@ save_snapshot (InfArrayInputs *self, InfRun *run, const InfJobSnapshot *snapshot
     return FALSE;
   InfStorePins *pins = inf_store_pins_new (self->driver->context->store);
   inf_job_snapshot_pin (snapshot, pins);
-  inf_result_writer_set_inputs (self->driver->result_writer, run, pins);
+  inf_result_writer_set_inputs (self->driver->result_writer, run->id_text, pins);
   return TRUE;
 }
 
@@ -206,27 +204,15 @@ inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positi
   return save_snapshot (self, batch, &subset, error);
 }
 
-/* Makes a batch's outputs inputs of later batches, and adds their size to @total_bytes.
- * @host_outputs: (element-type InfJobPart): the files that each host has changed */
-gboolean
-inf_array_inputs_add_outputs (InfArrayInputs *self, const GPtrArray *host_outputs,
-                              guint64 *total_bytes, GError **error)
+/* Returns what it costs to give the outputs in @changes (of #InfChange) to later batches. */
+guint64
+inf_array_inputs_count_changes (const GPtrArray *changes)
 {
-  for (guint i = 0; i < host_outputs->len; i++)
-    {
-      g_autoptr (InfFileList) outputs
-          = inf_job_part_decode (host_outputs->pdata[i], self->array->spec, error);
+  guint64 total_bytes = 0;
 
-      if (!outputs)
-        return FALSE;
-      *total_bytes += count_bytes (outputs->files);
-      inf_job_snapshot_add_outputs (self->snapshot, outputs);
-      divide (self);
-    }
-  if (self->snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
-    return inf_error_set (error, INF_ERROR_INVALID, "the tasks' folder has more than %d files",
-                          INF_FILE_LIST_MAX_FILES);
-  return save_snapshot (self, &self->array->run, self->snapshot, error);
+  for (guint i = 0; i < changes->len; i++)
+    total_bytes += count_bytes (((const InfChange *)changes->pdata[i])->files->files);
+  return total_bytes;
 }
 
 /* Gives later batches the software that @batch has added or upgraded. */
@@ -240,6 +226,7 @@ inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch, GErr
   g_autoptr (InfJobSnapshot) old = self->snapshot;
   inf_file_list_unref (repaired->files);
   repaired->files = inf_file_list_ref (old->files);
+  repaired->first_attempt = old->first_attempt;
   repaired->project_files = g_steal_pointer (&old->project_files);
   inf_set_strv (&repaired->task_paths, g_strdupv (old->task_paths));
   self->snapshot = repaired;

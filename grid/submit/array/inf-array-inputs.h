@@ -12,7 +12,6 @@ void inf_array_inputs_free (InfArrayInputs *self);
 guint64 inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position);
 gboolean inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positions,
                                 GError **error);
-gboolean inf_array_inputs_add_outputs (InfArrayInputs *self, const GPtrArray *host_outputs,
-                                       guint64 *total_bytes, GError **error);
+guint64 inf_array_inputs_count_changes (const GPtrArray *changes);
 gboolean inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch,
                                           GError **error);

@@ -5,11 +5,10 @@
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inputs/inf-held-spec.h"
-#include "results/inf-merge-journal.h"
 
 /* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
  *
- *   save the log ──▶ commit the new tasks ──▶ merge the changed outputs
+ *   save the log ──▶ commit the new tasks with their changes ──▶ merge those
  *
  * The commit decides that a checkpoint counts, and is on disk before any output is copied. A merge
  * is repeated after a restart. There is one delivery at a time, so two batches can never commit the
@@ -43,8 +42,10 @@ struct _InfArray
   gboolean lacks_slots;
   guint64 carried_bytes; /* of the outputs that have become inputs of later batches */
 
-  InfBatch *delivering;   /* or NULL */
-  guint n_delivering;     /* its ended tasks whose records the saved log has */
+  InfBatch *delivering; /* or NULL */
+  guint n_delivering;   /* its ended tasks whose records the saved log has */
+  gboolean is_merging;
+  gboolean must_merge;    /* the job store may have changes that the result lacks */
   GError *delivery_error; /* why the last delivery has failed, or NULL */
   gint64 delivery_retry_us;
 };
@@ -293,8 +294,8 @@ on_removal_saved (gboolean is_saved, gpointer user_data)
 
   if (!is_saved)
     return;
-  inf_result_writer_set_inputs (runner->driver->result_writer, run, NULL);
-  inf_result_writer_release_outputs (runner->driver->result_writer, run);
+  inf_result_writer_set_inputs (runner->driver->result_writer, run->id_text, NULL);
+  inf_result_writer_release_outputs (runner->driver->result_writer, run->id_text);
   if (run->log.path)
     inf_job_log_remove (run->log.path);
 }
@@ -335,7 +336,7 @@ fail_task (InfArray *self, const InfBatch *batch, const InfTaskRow *row, InfTask
       failed.line = limit_mib;
     }
   g_array_append_val (rows, failed);
-  inf_task_table_commit (self->table, rows, NULL);
+  inf_task_table_commit (self->table, rows, NULL, NULL);
 }
 
 /* Fails the task that has killed @batch, or makes it run alone next time. */
@@ -358,7 +359,7 @@ blame_last_task (InfArray *self, const InfBatch *batch)
 }
 
 static gboolean
-remove_batch (InfArray *self, InfBatch *batch, GError **error)
+remove_batch (InfArray *self, InfBatch *batch)
 {
   g_autoptr (InfJobRunner) runner = g_object_ref (batch->runner);
   InfRun *run = batch->run;
@@ -370,7 +371,7 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
       inf_run_copy_not_found_warnings (&self->job->run, run);
       inf_run_add_missed (&self->job->run, run->missed_paths, run->missed_software);
     }
-  if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, error))
+  if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, NULL))
     return FALSE;
   blame_last_task (self, batch);
   inf_batch_report_discard (&batch->report, batch->n_committed);
@@ -385,59 +386,35 @@ remove_batch (InfArray *self, InfBatch *batch, GError **error)
   return TRUE;
 }
 
+/* Notes that the array need not wait for the merge of any committed task. */
+static void
+note_merged (InfArray *self)
+{
+  self->must_merge = FALSE;
+  for (guint i = 0; i < self->batches->len; i++)
+    if (inf_batch_must_merge (self->batches->pdata[i]))
+      inf_batch_note_merged (self->batches->pdata[i]);
+}
+
 /* @self: (transfer full)
  * @error: (transfer full) (nullable): why the delivery must be tried again */
 static void
 end_delivery (InfArray *self, GError *error)
 {
-  g_assert (self->delivering != NULL);
-  if (error && self->job->outcome == INF_JOB_OUTCOME_CANCELLED && !self->driver->is_suspended)
-    inf_batch_give_up (self->delivering, self->table);
+  /* A cancelled array must end anyway. Its changes stay, and are merged when it is saved. */
+  if (error && self->job->outcome == INF_JOB_OUTCOME_CANCELLED)
+    {
+      note_merged (self);
+      if (self->delivering)
+        inf_batch_discard (self->delivering);
+    }
   g_clear_error (&self->delivery_error);
   self->delivery_error = error;
   self->delivery_retry_us = error ? g_get_monotonic_time () + DELIVERY_RETRY_US : 0;
   self->delivering = NULL;
+  self->is_merging = FALSE;
   update_soon (self);
   g_object_unref (self);
-}
-
-/* Makes a batch's outputs inputs of later batches, so that tasks that run one after another share
- * their folder across slices and hosts.
- * @host_outputs: (element-type InfJobPart): the files that each host has changed */
-static gboolean
-carry_outputs (InfArray *self, const GPtrArray *host_outputs, GError **error)
-{
-  g_autoptr (GError) local_error = NULL;
-
-  if (self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES)
-    self->job->tasks.is_parallel = TRUE;
-  if (self->job->tasks.is_parallel)
-    return TRUE;
-  if (load_inputs (self, &local_error)
-      && inf_array_inputs_add_outputs (self->inputs, host_outputs, &self->carried_bytes,
-                                       &local_error))
-    return TRUE;
-
-  /* A full disk makes the delivery wait. Any other error fails the array, but not the delivery. */
-  if (inf_db_is_disk_full ())
-    {
-      g_propagate_error (error, g_steal_pointer (&local_error));
-      return FALSE;
-    }
-  fail (self, local_error->message);
-  return TRUE;
-}
-
-/* Removes the batch that is being delivered if it is complete, or else notes its merged checkpoint.
- * @host_outputs: (element-type InfJobPart): as for carry_outputs() */
-static gboolean
-finish_merge (InfArray *self, const GPtrArray *host_outputs, GError **error)
-{
-  if (!carry_outputs (self, host_outputs, error))
-    return FALSE;
-  if (self->delivering->verdict == INF_BATCH_ACCEPTED)
-    return remove_batch (self, self->delivering, error);
-  return inf_batch_note_merged (self->delivering, error);
 }
 
 static void
@@ -446,50 +423,77 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
   InfArray *self = user_data;
   GError *error = NULL;
 
-  g_assert (self->delivering != NULL);
-  gboolean is_merged = g_task_propagate_boolean (G_TASK (result), &error);
-  if (is_merged && !self->driver->is_suspended)
-    {
-      const GPtrArray *host_outputs = g_task_get_task_data (G_TASK (result));
-
-      finish_merge (self, host_outputs, &error);
-    }
+  if (g_task_propagate_boolean (G_TASK (result), &error))
+    note_merged (self);
   end_delivery (self, error);
 }
 
-/* Starts the merge, now that the commit is on disk. */
+/* @self: (transfer full) */
 static void
-on_committed (gboolean is_saved, gpointer user_data)
+start_merge (InfArray *self)
 {
-  InfArray *self = user_data;
-  InfBatch *batch = self->delivering;
-
-  g_assert (inf_batch_must_merge (batch));
-  if (!is_saved || self->driver->is_suspended)
-    {
-      end_delivery (self, g_error_new (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk"));
-      return;
-    }
-
-  guint n_tasks
-      = batch->verdict == INF_BATCH_ACCEPTED ? INF_MERGE_FINAL_OUTPUTS : batch->n_committed;
-  GTask *task = g_task_new (NULL, NULL, on_merged, self);
-  g_autoptr (GPtrArray) writers = inf_batch_list_writers (batch, self->table, batch->n_committed);
-  inf_result_writer_merge (self->driver->result_writer, self->job, batch->run, n_tasks, writers,
-                           task);
+  self->is_merging = TRUE;
+  inf_result_writer_merge (self->driver->result_writer, self->job,
+                           g_task_new (NULL, NULL, on_merged, self));
 }
 
-/* Stops the array, and discards @batch, if its new outputs would not fit into the result. */
+/* Returns whether the new files in @outputs fit into the result. */
 static gboolean
-check_output_limit (InfArray *self, InfBatch *batch)
+fits_result (InfArray *self, const InfJobCommit *outputs)
 {
-  if (self->job->n_merged_outputs + inf_batch_count_new_outputs (batch) <= INF_FILE_LIST_MAX_FILES)
-    return TRUE;
-  G_STATIC_ASSERT (INF_FILE_LIST_MAX_FILES == 250000);
-  inf_batch_discard (batch);
-  fail (self, "the array stopped at the limit of 250,000 output files; submit the other tasks as a "
-              "new array, or write fewer files");
-  return FALSE;
+  gint64 n_files = self->job->n_merged_outputs;
+
+  for (guint i = 0; i < outputs->changes->len; i++)
+    {
+      const InfChange *change = outputs->changes->pdata[i];
+
+      n_files += (gint64)change->files->files->len - change->previous->files->len;
+    }
+  return n_files <= INF_FILE_LIST_MAX_FILES;
+}
+
+/* Returns whether outputs become inputs of later batches, so that tasks that run one after another
+ * share their folder across slices and hosts. */
+static gboolean
+carries_over (InfArray *self)
+{
+  if (self->table->range.max_running != 1 && self->carried_bytes > MAX_CARRIED_BYTES)
+    self->job->tasks.is_parallel = TRUE;
+  return !self->job->tasks.is_parallel;
+}
+
+/* Commits the tasks that are being delivered. Stops the array instead if their outputs would not
+ * fit into the result. */
+static gboolean
+commit_tasks (InfArray *self, GError **error)
+{
+  InfBatch *batch = self->delivering;
+  g_autoptr (InfJobCommit) outputs
+      = inf_batch_decide (batch, self->table, self->n_delivering, carries_over (self), error);
+  g_autoptr (GError) problem = NULL;
+
+  if (!outputs)
+    return FALSE;
+  if (!fits_result (self, outputs))
+    {
+      G_STATIC_ASSERT (INF_FILE_LIST_MAX_FILES == 250000);
+      inf_batch_discard (batch);
+      fail (self, "the array stopped at the limit of 250,000 output files; submit the other tasks "
+                  "as a new array, or write fewer files");
+      return TRUE;
+    }
+  if (!inf_batch_accept (batch, self->table, self->n_delivering, outputs, error))
+    return FALSE;
+
+  self->must_merge = TRUE;
+  if (outputs->snapshot)
+    {
+      self->carried_bytes += inf_array_inputs_count_changes (outputs->changes);
+      g_clear_pointer (&self->inputs, inf_array_inputs_free);
+    }
+  if (!inf_job_commit_check_snapshot (outputs, &problem))
+    fail (self, problem->message);
+  return TRUE;
 }
 
 /* Commits the new tasks of the batch that is being delivered, now that their log is on disk. */
@@ -506,39 +510,32 @@ commit_after_log_saved (GObject *source, GAsyncResult *result, gpointer user_dat
     {
       inf_batch_update (batch, self->table);
       /* The saved log may lack the records of tasks that have become acceptable since. */
-      gboolean is_unchanged = inf_batch_count_acceptable (batch) == self->n_delivering;
-      if (is_unchanged && check_output_limit (self, batch))
-        inf_batch_accept (batch, self->table, self->n_delivering, &error);
+      if (inf_batch_count_acceptable (batch) == self->n_delivering)
+        commit_tasks (self, &error);
       /* After a restart, the stored counts are shown until the node has connected. */
       inf_job_driver_save (self->driver, NULL);
     }
-  if (inf_batch_must_merge (batch))
-    inf_db_when_saved (on_committed, self);
+  if (self->must_merge)
+    start_merge (self);
   else
     end_delivery (self, error);
 }
 
-/* Returns: (nullable): the last batch whose committed tasks are not merged yet */
-static InfBatch *
-find_unmerged (InfArray *self)
+static gboolean
+is_delivering (InfArray *self)
 {
-  for (guint i = self->batches->len; i > 0; i--)
-    if (inf_batch_must_merge (self->batches->pdata[i - 1]))
-      return self->batches->pdata[i - 1];
-  return NULL;
+  return self->delivering || self->is_merging;
 }
 
 /* Completes an interrupted delivery, or else starts one for the oldest batch that has results. */
 static void
 deliver_next (InfArray *self)
 {
-  if (self->delivering || g_get_monotonic_time () < self->delivery_retry_us)
+  if (is_delivering (self) || g_get_monotonic_time () < self->delivery_retry_us)
     return;
-
-  self->delivering = find_unmerged (self);
-  if (self->delivering)
+  if (self->must_merge)
     {
-      inf_db_when_saved (on_committed, g_object_ref (self));
+      start_merge (g_object_ref (self));
       return;
     }
 
@@ -649,7 +646,7 @@ is_near_output_limit (InfArray *self)
 static gboolean
 is_removable (InfArray *self, const InfBatch *batch)
 {
-  if (batch->verdict != INF_BATCH_DISCARDED || !inf_batch_is_over (batch))
+  if (batch->verdict == INF_BATCH_OPEN || !inf_batch_is_over (batch))
     return FALSE;
   return batch != self->delivering && !inf_batch_must_merge (batch);
 }
@@ -724,7 +721,7 @@ control_batches (InfArray *self)
 
       if (is_removable (self, batch))
         {
-          if (remove_batch (self, batch, NULL))
+          if (remove_batch (self, batch))
             update_soon (self);
         }
       else if (!may_continue (self, batch))
@@ -767,7 +764,7 @@ static gboolean
 advance_log (InfArray *self, gboolean is_over)
 {
   /* During a delivery, the table may have rows that a power failure would undo. */
-  if (self->delivering)
+  if (is_delivering (self))
     return FALSE;
 
   guint64 log_bytes = inf_job_program_get_log_size_bytes (self->runner->program);
@@ -868,6 +865,8 @@ add_batch (InfArray *self, InfRun *run, InfPlan *plan)
   update_run_totals (self, run);
 
   InfBatch *batch = inf_batch_new (runner, self->job, self->table);
+  if (inf_job_has_old_result (self->job) && !plan)
+    inf_batch_discard (batch);
   g_ptr_array_add (self->batches, batch);
   return batch;
 }
@@ -887,6 +886,7 @@ inf_array_resume (InfArray *self)
     }
   if (runs->len == 0 || !inf_array_get_table (self))
     return;
+  self->must_merge = TRUE;
   for (guint i = 0; i < runs->len; i++)
     {
       InfRun *run = runs->pdata[i];
@@ -1188,7 +1188,7 @@ inf_array_cancel_tasks (InfArray *self, const char *indices, GError **error)
   if (cancelled->len == 0)
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has no queued or running task %s",
                           self->job->name, indices);
-  if (!inf_task_table_commit (self->table, cancelled, error))
+  if (!inf_task_table_commit (self->table, cancelled, NULL, error))
     return FALSE;
   refresh (self);
   update_soon (self);

@@ -6,8 +6,8 @@
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-lookup-reader.h"
 #include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/result/inf-run-outputs.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "results/inf-file-writers.h"
 
 #define MAX_LABEL_BYTES 200
 /* A host that runs a batch replies every second. */
@@ -50,23 +50,10 @@ static guint
 count_downloaded_tasks (const InfBatch *self)
 {
   g_assert (self->downloaded != NULL);
-  return count_tasks_in_statement (self, inf_lease_client_get_checkpoint (self->downloaded), FALSE);
+  return count_tasks_in_statement (self, self->checkpoint.statement, FALSE);
 }
 
-/* Returns how many ended tasks the outputs that the job store has under @run_number cover.
- * @run_number: the run's own for its final outputs; %INF_RUN_NUMBER_ACCEPTED or
- *   %INF_RUN_NUMBER_MERGED for a checkpoint */
-static guint
-count_recorded_tasks (const InfBatch *self, guint run_number)
-{
-  g_autoptr (InfJobPart) part
-      = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, run_number);
-  gboolean is_checkpoint = run_number >= INF_RUN_NUMBER_MERGED;
-
-  return part ? count_tasks_in_statement (self, part->statement, !is_checkpoint) : 0;
-}
-
-/* Restores the numbers of committed and merged tasks, and the verdict, after a restart. */
+/* Restores the number of committed tasks after a restart. */
 static void
 recover (InfBatch *self, const InfTaskTable *table)
 {
@@ -77,14 +64,8 @@ recover (InfBatch *self, const InfTaskTable *table)
       if (table->rows[position].batch == self->run->batch.number)
         self->n_committed = i + 1;
     }
-  if (self->n_committed == 0)
-    return;
-  self->n_merged_tasks = count_recorded_tasks (self, INF_RUN_NUMBER_MERGED);
-  /* A checkpoint is recorded before its tasks are committed. If the recorded one does not match the
-   * committed tasks, they came with the final outputs. */
-  if (inf_batch_must_merge (self)
-      && count_recorded_tasks (self, INF_RUN_NUMBER_ACCEPTED) != self->n_committed)
-    self->verdict = INF_BATCH_ACCEPTED;
+  /* The array merges what is left before it commits anything else. */
+  self->n_merged_tasks = self->n_committed;
 }
 
 /* Returns the number that #InfTaskRow uses for the first host of @run, or 0. */
@@ -138,7 +119,7 @@ inf_batch_free (InfBatch *self)
   g_cancellable_cancel (self->download);
   g_clear_object (&self->download);
   g_clear_object (&self->downloaded);
-  g_bytes_unref (self->outputs);
+  g_bytes_unref (self->checkpoint.outputs);
   inf_batch_report_clear (&self->report);
   g_array_unref (self->positions);
   g_object_unref (self->runner);
@@ -227,7 +208,10 @@ count_final_tasks (const InfBatch *self)
 {
   if (!has_outputs (self) || inf_cause_is (self->run->cause, INF_CAUSE_MISSING_SOFTWARE))
     return 0;
-  return count_recorded_tasks (self, self->run->number);
+
+  g_autoptr (GBytes) statement
+      = inf_job_store_get_statement (self->runner->driver->job_store, self->run, FALSE);
+  return statement ? count_tasks_in_statement (self, statement, TRUE) : 0;
 }
 
 /* Returns whether another batch has delivered one of its uncommitted tasks. */
@@ -434,8 +418,15 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!files)
     return;
   g_set_object (&self->downloaded, result);
-  g_bytes_unref (self->outputs);
-  self->outputs = inf_file_list_encode (files);
+  g_bytes_unref (self->checkpoint.outputs);
+  self->checkpoint = (InfJobPart){
+    .job_id = self->run->id_text,
+    .host = *inf_lease_client_get_host_id (INF_LEASE_CLIENT (source)),
+    .run_number = self->run->number,
+    .outputs = inf_file_list_encode (files),
+    .statement = inf_lease_client_get_checkpoint (result),
+    .kind = INF_JOB_PART_COPY,
+  };
 }
 
 static void
@@ -506,34 +497,6 @@ inf_batch_count_acceptable (const InfBatch *self)
   return n_tasks > self->n_committed ? n_tasks : 0;
 }
 
-static gint64
-count_files (GBytes *outputs)
-{
-  g_autoptr (InfFileList) list = inf_file_list_decode (outputs, NULL);
-
-  return list ? list->files->len : 0;
-}
-
-static gint64
-count_recorded_files (const InfBatch *self, guint run_number)
-{
-  g_autoptr (InfJobPart) part
-      = inf_result_writer_find_part (self->runner->driver->result_writer, self->run, run_number);
-
-  return part ? count_files (part->outputs) : 0;
-}
-
-/* Returns by how many files the acceptable outputs exceed those that are merged. */
-gint64
-inf_batch_count_new_outputs (const InfBatch *self)
-{
-  gint64 n_merged_files = count_recorded_files (self, INF_RUN_NUMBER_MERGED);
-
-  if (!inf_batch_is_over (self) && self->outputs)
-    return count_files (self->outputs) - n_merged_files;
-  return count_recorded_files (self, self->run->number) - n_merged_files;
-}
-
 static GArray *
 copy_ended (const InfBatch *self, guint start, guint end)
 {
@@ -544,35 +507,83 @@ copy_ended (const InfBatch *self, guint start, guint end)
   return rows;
 }
 
-/* Records the downloaded checkpoint, so that its merge can be repeated after a restart. */
-static gboolean
-record_checkpoint (InfBatch *self, GError **error)
+/* Returns: (transfer full): the value of the ended task at @index */
+static char *
+label_task (const InfBatch *self, const InfTaskTable *table, guint index)
 {
-  const InfJobHost *first = self->run->hosts->pdata[0];
+  guint position = inf_batch_get_ended (self, index)->position;
 
-  g_assert (self->downloaded != NULL);
-  const InfJobPart part = { .job_id = self->run->id_text,
-                            .host = first->peer_id,
-                            .run_number = INF_RUN_NUMBER_ACCEPTED,
-                            .outputs = self->outputs,
-                            .statement = inf_lease_client_get_checkpoint (self->downloaded),
-                            .kind = INF_JOB_PART_COPY };
-  return inf_result_writer_keep_tasks (self->runner->driver->result_writer, &part, error);
+  if (table->values)
+    return inf_sanitize_line (table->values[position], -1, MAX_LABEL_BYTES);
+  return g_strdup_printf ("%u", inf_task_table_get_index (table, position));
 }
 
-/* Commits the @n_tasks of inf_batch_count_acceptable(). The error is the job store's. */
+/* Returns: (transfer full) (element-type InfFileWriters): what the report says about the files of
+ *   the first @n_tasks ended tasks */
+static GPtrArray *
+list_writers (const InfBatch *self, const InfTaskTable *table, guint n_tasks)
+{
+  const char *project_dir = inf_job_spec_get_project_dir (self->run->job->spec);
+  g_autoptr (GHashTable) by_path = g_hash_table_new (g_str_hash, g_str_equal);
+  GPtrArray *list = inf_record_list_new ();
+
+  for (guint i = 0; i < self->report.writes->len; i++)
+    {
+      InfTaskWrite *write = self->report.writes->pdata[i];
+      InfFileWriters *writers = g_hash_table_lookup (by_path, write->path);
+
+      if (write->index >= n_tasks)
+        break;
+      if (writers)
+        g_clear_pointer (&writers->task, g_free);
+      else
+        {
+          writers = inf_record_new (&inf_file_writers_type);
+          inf_set_string (&writers->path, inf_job_path_from_absolute (project_dir, write->path));
+          if (inf_is_picture_name (write->path))
+            writers->task = label_task (self, table, write->index);
+          g_hash_table_insert (by_path, write->path, writers);
+          g_ptr_array_add (list, writers);
+        }
+      writers->has_failed |= write->has_failed;
+      writers->has_finished |= write->has_finished;
+    }
+  return list;
+}
+
+/**
+ * inf_batch_decide:
+ * @n_tasks: from inf_batch_count_acceptable()
+ * @carries_over: whether later batches start with the outputs
+ * @error: an error from the job store
+ *
+ * Returns: (transfer full) (nullable): the outputs of the uncommitted ones among those tasks. Pass
+ *   them to inf_batch_accept() before the main loop runs again, or free them
+ */
+InfJobCommit *
+inf_batch_decide (InfBatch *self, const InfTaskTable *table, guint n_tasks, gboolean carries_over,
+                  GError **error)
+{
+  g_autoptr (GPtrArray) writers = list_writers (self, table, n_tasks);
+  const InfJobPart *checkpoint = inf_batch_is_over (self) ? NULL : &self->checkpoint;
+
+  return inf_run_outputs_decide_tasks (self->runner->driver->job_store, self->run, checkpoint,
+                                       writers, carries_over, error);
+}
+
+/* Commits @n_tasks with their @outputs, from inf_batch_decide(). The error is the job store's. */
 gboolean
-inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error)
+inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, InfJobCommit *outputs,
+                  GError **error)
 {
   g_assert (self->verdict == INF_BATCH_OPEN);
   g_assert (n_tasks > self->n_committed);
   g_assert (n_tasks <= self->report.ended->len);
 
   g_autoptr (GArray) rows = copy_ended (self, self->n_committed, n_tasks);
-  if (!inf_batch_is_over (self) && !record_checkpoint (self, error))
+  if (!inf_task_table_commit (table, rows, outputs, error))
     return FALSE;
-  if (!inf_task_table_commit (table, rows, error))
-    return FALSE;
+  inf_result_writer_note_commit (self->runner->driver->result_writer, outputs);
   self->n_committed = n_tasks;
   if (inf_batch_is_over (self))
     self->verdict = INF_BATCH_ACCEPTED;
@@ -586,19 +597,10 @@ inf_batch_must_merge (const InfBatch *self)
   return self->n_merged_tasks < self->n_committed;
 }
 
-/* Makes the accepted checkpoint the base of the next one. */
-gboolean
-inf_batch_note_merged (InfBatch *self, GError **error)
+/* Notes that the outputs of all its committed tasks are merged. */
+void
+inf_batch_note_merged (InfBatch *self)
 {
-  InfResultWriter *writer = self->runner->driver->result_writer;
-  g_autoptr (InfJobPart) part
-      = inf_result_writer_find_part (writer, self->run, INF_RUN_NUMBER_ACCEPTED);
-
-  if (!part)
-    return inf_error_set (error, INF_ERROR_FAILED, "cannot read a checkpoint in the job store");
-  part->run_number = INF_RUN_NUMBER_MERGED;
-  if (!inf_result_writer_keep_tasks (writer, part, error))
-    return FALSE;
   self->n_merged_tasks = self->n_committed;
   if (self->downloaded_us > 0)
     {
@@ -606,27 +608,12 @@ inf_batch_note_merged (InfBatch *self, GError **error)
 
       self->next_download_us += MIN (PAUSE_PER_MERGE_TIME * merge_us, MAX_PAUSE_US);
     }
-  return TRUE;
 }
 
 /* Lets its uncommitted tasks run again. */
 void
 inf_batch_discard (InfBatch *self)
 {
-  self->verdict = INF_BATCH_DISCARDED;
-}
-
-/* Lets a cancelled array end although the batch cannot be merged. A retry runs its tasks again. */
-void
-inf_batch_give_up (InfBatch *self, InfTaskTable *table)
-{
-  g_autoptr (GArray) rows = copy_ended (self, self->n_merged_tasks, self->n_committed);
-
-  for (guint i = 0; i < rows->len; i++)
-    g_array_index (rows, InfTaskRow, i).state = INF_ARRAY_TASK_CANCELLED;
-  if (!inf_task_table_commit (table, rows, NULL))
-    return;
-  self->n_committed = self->n_merged_tasks;
   self->verdict = INF_BATCH_DISCARDED;
 }
 
@@ -811,48 +798,4 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   gboolean is_ending = run->state > INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE;
   if (is_discarded || !is_ending)
     inf_job_driver_cancel (driver, NULL);
-}
-
-/* Returns: (transfer full): the value of the ended task at @index */
-static char *
-label_task (const InfBatch *self, const InfTaskTable *table, guint index)
-{
-  guint position = inf_batch_get_ended (self, index)->position;
-
-  if (table->values)
-    return inf_sanitize_line (table->values[position], -1, MAX_LABEL_BYTES);
-  return g_strdup_printf ("%u", inf_task_table_get_index (table, position));
-}
-
-/* Returns: (transfer full) (element-type InfFileWriters): what the report says about the files of
- *   the first @n_tasks ended tasks */
-GPtrArray *
-inf_batch_list_writers (const InfBatch *self, const InfTaskTable *table, guint n_tasks)
-{
-  const char *project_dir = inf_job_spec_get_project_dir (self->run->job->spec);
-  g_autoptr (GHashTable) by_path = g_hash_table_new (g_str_hash, g_str_equal);
-  GPtrArray *list = inf_record_list_new ();
-
-  for (guint i = 0; i < self->report.writes->len; i++)
-    {
-      InfTaskWrite *write = self->report.writes->pdata[i];
-      InfFileWriters *writers = g_hash_table_lookup (by_path, write->path);
-
-      if (write->index >= n_tasks)
-        break;
-      if (writers)
-        g_clear_pointer (&writers->task, g_free);
-      else
-        {
-          writers = inf_record_new (&inf_file_writers_type);
-          inf_set_string (&writers->path, inf_job_path_from_absolute (project_dir, write->path));
-          if (inf_is_picture_name (write->path))
-            writers->task = label_task (self, table, write->index);
-          g_hash_table_insert (by_path, write->path, writers);
-          g_ptr_array_add (list, writers);
-        }
-      writers->has_failed |= write->has_failed;
-      writers->has_finished |= write->has_finished;
-    }
-  return list;
 }

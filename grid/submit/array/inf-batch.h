@@ -6,7 +6,7 @@
 typedef enum
 {
   INF_BATCH_OPEN,      /* more of its tasks may be committed */
-  INF_BATCH_ACCEPTED,  /* its last tasks are committed, and its final outputs must be merged */
+  INF_BATCH_ACCEPTED,  /* its last tasks are committed */
   INF_BATCH_DISCARDED, /* its uncommitted tasks may run elsewhere */
 } InfBatchVerdict;
 
@@ -20,7 +20,7 @@ typedef enum
  * @age_us: the most running time that would be lost with it
  * @is_current: whether @report can be trusted to be only moments old
  * @n_committed: how many of the report's ended tasks are committed
- * @n_merged_tasks: how many of them are in the last merged checkpoint
+ * @n_merged_tasks: how many of them have their outputs in the result
  *
  * What an array knows about one of its batches.
  */
@@ -45,7 +45,7 @@ typedef struct
   gboolean is_contended;
   GCancellable *download;   /* NULL unless a checkpoint is being downloaded */
   GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */
-  GBytes *outputs;          /* the encoded file list of @downloaded */
+  InfJobPart checkpoint;    /* describes @downloaded, and owns only its outputs */
   gint64 downloaded_us;
   gint64 next_download_us;
   gint64 updated_us;
@@ -68,13 +68,13 @@ guint inf_batch_count_unstarted (const InfBatch *self);
 guint inf_batch_count_failed (const InfBatch *self, guint start, guint end);
 void inf_batch_download (InfBatch *self);
 guint inf_batch_count_acceptable (const InfBatch *self);
-gint64 inf_batch_count_new_outputs (const InfBatch *self);
-gboolean inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks, GError **error);
-GPtrArray *inf_batch_list_writers (const InfBatch *self, const InfTaskTable *table, guint n_tasks);
+InfJobCommit *inf_batch_decide (InfBatch *self, const InfTaskTable *table, guint n_tasks,
+                                gboolean carries_over, GError **error);
+gboolean inf_batch_accept (InfBatch *self, InfTaskTable *table, guint n_tasks,
+                           InfJobCommit *outputs, GError **error);
 gboolean inf_batch_must_merge (const InfBatch *self);
-gboolean inf_batch_note_merged (InfBatch *self, GError **error);
+void inf_batch_note_merged (InfBatch *self);
 void inf_batch_discard (InfBatch *self);
-void inf_batch_give_up (InfBatch *self, InfTaskTable *table);
 
 void inf_batch_set_contended (InfBatch *self, gboolean is_contended);
 gboolean inf_batch_may_finish (const InfBatch *self);

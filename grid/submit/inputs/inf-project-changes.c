@@ -138,10 +138,8 @@ list_carried (const Comparison *self, const InfFileList *files, gboolean is_modi
  * @findings: receives the first of the changed files, and their number
  *
  * Blocks.
- *
- * Returns: (transfer full): the set of all job paths that have changed
  */
-GHashTable *
+void
 inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
                           const InfJobSpec *spec, const InfTree *outputs, InfJobFindings *findings)
 {
@@ -159,9 +157,6 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   if (!inf_object_equal (old->programs->pdata[0], snapshot->programs->pdata[0]))
     g_ptr_array_add (changed, snapshot->program_path);
   list_changed (&comparison, changed);
-  GHashTable *all = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  for (guint i = 0; i < changed->len; i++)
-    g_hash_table_add (all, g_strdup (changed->pdata[i]));
   findings->n_changed = changed->len;
   g_ptr_array_set_size (changed, (int)MIN (changed->len, MAX_LISTED));
   inf_set_strv (&findings->changed, g_strdupv ((char **)changed->pdata));
@@ -169,5 +164,4 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   g_autoptr (InfFileList) carried = list_carried (&comparison, old->files, findings->n_changed > 0);
   if (carried->files->len + carried->removed->len > 0)
     inf_job_snapshot_add_outputs (snapshot, carried);
-  return all;
 }

@@ -3,6 +3,6 @@
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "results/inf-result-manifest.h"
 
-GHashTable *inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
-                                      const InfJobSpec *spec, const InfTree *outputs,
-                                      InfJobFindings *findings);
+void inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
+                               const InfJobSpec *spec, const InfTree *outputs,
+                               InfJobFindings *findings);

@@ -75,6 +75,9 @@ static const InfField snapshot_fields[] = {
   { "folders", INF_LIST (InfJobSnapshot, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
   { "first-attempt", INF_UINT32 (InfJobSnapshot, first_attempt), .flags = INF_FIELD_OPTIONAL },
+  { "complete-checkpoint", INF_BOOLEAN (InfJobSnapshot, has_complete_checkpoint),
+    .flags = INF_FIELD_OPTIONAL },
+  { "lost-run", INF_BOOLEAN (InfJobSnapshot, has_lost_run), .flags = INF_FIELD_OPTIONAL },
   { "project-files", INF_BYTES (InfJobSnapshot, project_files), .max = INF_FILE_LIST_MAX_SIZE_BYTES,
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };

@@ -35,6 +35,8 @@
  * @task_paths: (array zero-terminated=1): for each of those files, the job path of the file or
  * folder that only its task needs, or ""
  * @first_attempt: the attempt for which a retry has read the project, or 0
+ * @has_complete_checkpoint: whether the job has had checkpoint files that were not half-written
+ * @has_lost_run: whether the files of a run that was repeated have carried over
  *
  * A job's programs and inputs as they were when the project was read, with the outputs that have
  * carried over since. Every run starts from these. The contents are objects in the store.
@@ -60,6 +62,8 @@ typedef struct
   char **task_paths;
   GPtrArray *git_stubs; /* see inf-git-stub.c */
   guint first_attempt;
+  gboolean has_complete_checkpoint;
+  gboolean has_lost_run;
   GBytes *project_files; /* the encoded @files before the first outputs were added, or NULL */
 
   /*< private >*/

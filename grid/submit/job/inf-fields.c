@@ -197,12 +197,14 @@ static const InfField fields[] = {
   { "task-reasons", INF_STRV (InfJob, tasks.unused) },
   { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
-  { "reopened-round", INF_UINT32 (InfJob, reopened_run_number), .flags = INF_FIELD_OPTIONAL },
+  { "reopened-round", INF_UINT32 (InfJob, unused), .flags = INF_FIELD_OPTIONAL },
   { "dropped-hosts", INF_STRV (InfJob, retries.dropped), .flags = INF_FIELD_OPTIONAL },
   { "read-stdin", INF_BOOLEAN (InfJob, has_read_stdin), .flags = INF_FIELD_OPTIONAL },
   { "earlier-us", INF_INT64 (InfJob, earlier_us), .max = INF_JOB_SPEC_MAX_TIME_US,
     .flags = INF_FIELD_OPTIONAL },
   { "steps-summary", INF_RECORD (InfJob, tasks.steps, inf_array_view_type),
+    .flags = INF_FIELD_OPTIONAL },
+  { "old-release", INF_BOOLEAN (InfJob, is_from_old_release), .initial = TRUE,
     .flags = INF_FIELD_OPTIONAL },
 };
 
@@ -250,6 +252,7 @@ inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, const I
 
   memcpy (job->id, id, sizeof job->id);
   inf_set_string (&job->name, g_strdup (name));
+  job->is_from_old_release = FALSE;
   init_unsaved (job, spec);
   return job;
 }

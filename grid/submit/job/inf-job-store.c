@@ -4,8 +4,6 @@
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-sent-files.h"
-#include "libinfinity/spec/inf-tools.h"
-#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -13,7 +11,6 @@
  * columns are for queries and for inspection with the sqlite3 shell. Name counters have their
  * own table, so that a new job never reuses the result folder of a removed one. */
 
-#define FIRST_HOST_INDEX 2
 #define MAX_PREFIX_BYTES 256
 #define COLUMNS "spec, findings, record, name"
 
@@ -34,6 +31,10 @@ struct _InfJobStore
 #define RUNS_TABLE                                                                                 \
   "CREATE TABLE runs (id TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL, record BLOB);"
 #define SAMPLES_TABLE "CREATE TABLE samples (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
+/* A result's journal has the sequence of its last change, so no number may be used again. */
+#define CHANGES_TABLE                                                                              \
+  "CREATE TABLE changes ("                                                                         \
+  "  sequence INTEGER PRIMARY KEY AUTOINCREMENT, job TEXT NOT NULL, record BLOB NOT NULL);"
 #define AND_RUNS " UNION ALL SELECT id FROM runs WHERE record NOT NULL"
 
 static const char tables[]
@@ -50,11 +51,11 @@ static const char tables[]
       "  id INTEGER PRIMARY KEY, job TEXT NOT NULL, record BLOB NOT NULL, lines BLOB);"
       "CREATE INDEX tasks_by_job ON tasks (job);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
-      /* Each row lists the output files from one host in one attempt. */
+      /* Each row lists the output files from one host in one run. */
       "CREATE TABLE parts ("
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
       "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
-      "  PRIMARY KEY (job, host, round, is_copy));";
+      "  PRIMARY KEY (job, host, round, is_copy));" CHANGES_TABLE;
 
 static const InfDbMigration migrations[] = {
   { RUNS_TABLE
@@ -69,6 +70,7 @@ static const InfDbMigration migrations[] = {
     "ALTER TABLE tasks ADD lines BLOB; ALTER TABLE jobs ADD findings BLOB;"
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
+  { CHANGES_TABLE },
   { NULL },
 };
 
@@ -81,6 +83,7 @@ const InfDbSchema inf_job_store_schema = { .label = "job store",
 static const char delete_stale_parts[]
     = "DELETE FROM runs WHERE job NOT IN (SELECT id FROM jobs);"
       "DELETE FROM parts WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts" AND_RUNS ");"
+      "DELETE FROM changes WHERE job NOT IN (SELECT id FROM jobs WHERE needs_parts);"
       "DELETE FROM tasks WHERE job NOT IN (SELECT id FROM jobs);"
       "DELETE FROM samples WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs);"
       "DELETE FROM inputs WHERE job NOT IN (SELECT id FROM jobs WHERE needs_inputs" AND_RUNS ");";
@@ -160,10 +163,12 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
 }
 
 static gboolean
-delete_parts (InfJobStore *store, InfRun *run, GError **error)
+delete_outputs (InfJobStore *store, InfRun *run, GError **error)
 {
   return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1",
-                         INF_DB_TEXT (run->id_text));
+                         INF_DB_TEXT (run->id_text))
+         && inf_db_execute (store->db, error, "DELETE FROM changes WHERE job = ?1",
+                            INF_DB_TEXT (run->id_text));
 }
 
 static gboolean
@@ -208,7 +213,7 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
              INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
              INF_DB_BYTES (findings))
          && (inf_job_needs_inputs (job) || delete_inputs (store, &job->run, error))
-         && (inf_job_needs_outputs (job) || delete_parts (store, &job->run, error));
+         && (inf_job_needs_outputs (job) || delete_outputs (store, &job->run, error));
 }
 
 typedef struct
@@ -458,7 +463,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
                           job->name);
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
-         && delete_inputs (store, &job->run, error) && delete_parts (store, &job->run, error)
+         && delete_inputs (store, &job->run, error) && delete_outputs (store, &job->run, error)
          && inf_job_store_remove_tasks (store, job, error);
 }
 
@@ -507,7 +512,7 @@ inf_job_store_remove_run (InfJobStore *store, InfJob *job, InfRun *run, GError *
 
   gboolean is_written
       = inf_db_begin (store->db, error) && inf_job_store_put (store, job, error)
-        && delete_inputs (store, run, error) && delete_parts (store, run, error)
+        && delete_inputs (store, run, error) && delete_outputs (store, run, error)
         && inf_db_execute (store->db, error,
                            is_unbilled ? "UPDATE runs SET record = NULL WHERE id = ?1"
                                        : "DELETE FROM runs WHERE id = ?1",
@@ -705,15 +710,17 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
       INF_DB_INT (part->kind == INF_JOB_PART_COPY));
 }
 
-/* Undoes inf_job_store_put_part(). */
+/* Returns whether the final outputs of @host in @run are stored. */
 gboolean
-inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error)
+inf_job_store_has_outputs (InfJobStore *store, const InfRun *run, const InfPeerId *host)
 {
-  return inf_db_execute (
-      store->db, error,
-      "DELETE FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
-      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->run_number),
-      INF_DB_INT (part->kind == INF_JOB_PART_COPY));
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL,
+      "SELECT kind FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND NOT is_copy",
+      INF_DB_TEXT (run->id_text), INF_DB_ID (*host), INF_DB_INT (run->number));
+  guint kind;
+
+  return inf_db_next (&query, INF_DB_INTO (kind));
 }
 
 /**
@@ -744,7 +751,7 @@ inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable) (element-type InfJobPart): the stored lists of output files,
- *   one for each host and attempt. Corrupt lists are skipped with a warning
+ *   one for each host and run. Corrupt lists are skipped with a warning
  */
 GPtrArray *
 inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error)
@@ -769,153 +776,11 @@ inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error
   return query.has_failed ? NULL : g_steal_pointer (&parts);
 }
 
-/**
- * inf_job_part_find_host:
- * @hosts: (element-type InfJobHost): the current or past hosts of the job that @part belongs to
- *
- * Returns: (transfer none) (nullable): the host that produced the output files in @part, matched by
- *   peer id and run number
- */
-const InfJobHost *
-inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
-{
-  for (guint i = 0; i < hosts->len; i++)
-    {
-      const InfJobHost *host = hosts->pdata[i];
-      if (host->run_number == part->run_number && inf_peer_id_equal (&host->peer_id, &part->host))
-        return host;
-    }
-  return NULL;
-}
-
 static gboolean
-is_incomplete_marker (const char *path)
+remove_parts (InfJobStore *store, const char *run_id, guint run_number, GError **error)
 {
-  for (const char *const *folder = inf_tools_get (INF_TOOL_INCOMPLETE_MARKERS); *folder; folder++)
-    if (strstr (path, *folder))
-      return TRUE;
-  return FALSE;
-}
-
-/* Removes what would mislead the next attempt of a workflow. */
-static void
-drop_stale_records (const InfJobPart *part, InfFileList *list)
-{
-  /* A retry with changed files runs the command again, because the queue has the old scripts. */
-  for (guint i = list->files->len; i-- > 0;)
-    if ((part->is_reopened && inf_workflow_file_is_queue (inf_tree_get (list->files, i)->path))
-        || inf_tools_match (INF_TOOL_LOCKS, inf_tree_get (list->files, i)->path))
-      g_ptr_array_remove_index_fast (list->files, i);
-  /* A copy may lack the finished version of a file that an earlier attempt left incomplete. */
-  for (guint i = list->removed->len; part->kind == INF_JOB_PART_COPY && i-- > 0;)
-    if (is_incomplete_marker (list->removed->pdata[i]))
-      g_ptr_array_remove_index_fast (list->removed, i);
-}
-
-/**
- * inf_job_part_decode:
- * @error: as for inf_file_list_decode()
- *
- * Returns: (transfer full) (nullable): the part's files, without superseded checkpoint files
- */
-InfFileList *
-inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **error)
-{
-  InfFileList *list = inf_file_list_decode (part->outputs, error);
-
-  if (list && spec->is_workflow)
-    drop_stale_records (part, list);
-  if (!list || !part->is_superseded)
-    return list;
-  for (guint i = list->files->len; i-- > 0;)
-    if (inf_job_spec_is_checkpoint_file (spec, ((InfTreeEntry *)list->files->pdata[i])->path))
-      g_ptr_array_remove_index_fast (list->files, i);
-  for (guint i = list->removed->len; i-- > 0;)
-    if (inf_job_spec_is_checkpoint_file (spec, list->removed->pdata[i]))
-      g_ptr_array_remove_index_fast (list->removed, i);
-  return list;
-}
-
-/* Chooses the checkpoint files that the run after @run_number starts from. Files that may be
- * half-written are used only if the job has never had complete ones. */
-static void
-choose_checkpoint (GPtrArray *parts, const InfRun *run, guint run_number, gboolean *has_complete)
-{
-  InfJobPart *copy = NULL, *first = NULL;
-  gboolean is_spread = FALSE;
-
-  for (guint i = 0; i < parts->len; i++)
-    {
-      InfJobPart *part = parts->pdata[i];
-
-      if (part->run_number != run_number || part->kind == INF_JOB_PART_PLAIN)
-        continue;
-      const InfJobHost *host = inf_job_part_find_host (part, run->hosts)
-                                   ?: inf_job_part_find_host (part, run->job->past_hosts);
-      if (part->kind == INF_JOB_PART_COPY)
-        copy = part;
-      else if (host && host->index == FIRST_HOST_INDEX)
-        first = part;
-      else
-        is_spread |= run->job->spec->separate_folders;
-    }
-  /* A copy would not match the files in the other hosts' separate folders. */
-  gboolean uses_outputs = is_spread || (first && first->kind == INF_JOB_PART_COMPLETE);
-  *has_complete |= !is_spread && (uses_outputs || copy);
-  if (first)
-    first->is_superseded = !uses_outputs && *has_complete;
-  if (copy && uses_outputs)
-    g_ptr_array_remove (parts, copy);
-}
-
-static int
-compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
-{
-  const InfJobPart *left = *(const InfJobPart *const *)a, *right = *(const InfJobPart *const *)b;
-
-  if (left->run_number != right->run_number)
-    return left->run_number > right->run_number ? -1 : 1;
-  const InfJobHost *one = inf_job_part_find_host (left, hosts);
-  const InfJobHost *other = inf_job_part_find_host (right, hosts);
-  return (one ? (int)one->index : 0) - (other ? (int)other->index : 0);
-}
-
-/**
- * inf_job_store_list_earlier_parts:
- * @error: #INF_ERROR_FAILED
- *
- * Returns: (transfer full) (nullable) (element-type InfJobPart): each host's list of output files
- *   from the job's earlier attempts, latest attempt first and then in host order. The array is
- *   empty unless inf_job_spec_resumes(). Read the lists with inf_job_part_decode()
- */
-GPtrArray *
-inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error)
-{
-  return inf_job_store_list_parts_before (store, run, run->number, error);
-}
-
-/* Like inf_job_store_list_earlier_parts(), for an attempt that starts in @run_number. */
-GPtrArray *
-inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint run_number, GError **error)
-{
-  if (!inf_job_spec_resumes (run->job->spec))
-    return g_ptr_array_new ();
-  GPtrArray *parts = inf_job_store_list_parts (store, run->id_text, error);
-  if (!parts)
-    return NULL;
-  g_ptr_array_sort_with_data (parts, compare_parts, run->job->past_hosts);
-  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->run_number >= run_number)
-    g_ptr_array_remove_index (parts, 0);
-  for (guint i = 0; i < parts->len; i++)
-    {
-      InfJobPart *part = parts->pdata[i];
-
-      part->is_reopened = part->run_number <= run->job->reopened_run_number;
-    }
-  gboolean has_complete = FALSE;
-  for (guint earlier = 0; earlier < run_number; earlier++)
-    choose_checkpoint (parts, run, earlier, &has_complete);
-  return parts;
+  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1 AND round = ?2",
+                         INF_DB_TEXT (run_id), INF_DB_INT (run_number));
 }
 
 /**
@@ -928,6 +793,125 @@ inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint run_numb
 gboolean
 inf_job_store_remove_last_parts (InfJobStore *store, InfRun *run, GError **error)
 {
-  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1 AND round = ?2",
-                         INF_DB_TEXT (run->id_text), INF_DB_INT (run->number));
+  return remove_parts (store, run->id_text, run->number, error);
+}
+
+/* Returns: (transfer full): a commit without changes */
+InfJobCommit *
+inf_job_commit_new (const InfJob *job, const char *run_id, guint run_number)
+{
+  InfJobCommit *commit = g_new0 (InfJobCommit, 1);
+
+  commit->job = job;
+  commit->run_id = run_id;
+  commit->run_number = run_number;
+  commit->changes = inf_record_list_new ();
+  return commit;
+}
+
+void
+inf_job_commit_free (InfJobCommit *commit)
+{
+  g_ptr_array_unref (commit->changes);
+  g_bytes_unref (commit->snapshot);
+  g_free (commit);
+}
+
+/* Fails with #INF_ERROR_INVALID if no later run may start, because it would lack some outputs. */
+gboolean
+inf_job_commit_check_snapshot (const InfJobCommit *commit, GError **error)
+{
+  if (!commit->has_too_many_files)
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID, "the job's folder has more than %d files",
+                        INF_FILE_LIST_MAX_FILES);
+}
+
+static gboolean
+put_change (InfJobStore *store, const InfJob *job, InfChange *change, GError **error)
+{
+  g_autoptr (GBytes) record = inf_message_encode (&inf_change_type, change);
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "INSERT INTO changes VALUES (NULL, ?1, ?2) RETURNING sequence",
+      INF_DB_TEXT (job->id_text), INF_DB_BYTES (record));
+
+  /* The statement ends after its only row. */
+  if (inf_db_next (&query, INF_DB_INTO (change->sequence)))
+    inf_db_next (&query);
+  return !query.has_failed;
+}
+
+static gboolean
+write_commit (InfJobStore *store, InfJobCommit *commit, const InfTaskRecord *tasks, GError **error)
+{
+  const InfJob *job = commit->job;
+
+  for (guint i = 0; i < commit->changes->len; i++)
+    if (!put_change (store, job, commit->changes->pdata[i], error))
+      return FALSE;
+  if (commit->snapshot && !inf_job_store_put_inputs (store, job->id_text, commit->snapshot, error))
+    return FALSE;
+  if (tasks && !inf_job_store_append_tasks (store, job, tasks, error))
+    return FALSE;
+  if (commit->checkpoint)
+    return inf_job_store_put_part (store, commit->checkpoint, error);
+  return remove_parts (store, commit->run_id, commit->run_number, error);
+}
+
+/**
+ * inf_job_store_commit:
+ * @tasks: (nullable): the record of the array tasks that have made the changes
+ * @error: as for inf_db_fail()
+ *
+ * Stores all of @commit and @tasks, or nothing. Sets the sequence of each change.
+ */
+gboolean
+inf_job_store_commit (InfJobStore *store, InfJobCommit *commit, const InfTaskRecord *tasks,
+                      GError **error)
+{
+  gboolean is_written
+      = inf_db_begin (store->db, error) && write_commit (store, commit, tasks, error);
+
+  return inf_db_end (store->db, is_written, error);
+}
+
+/**
+ * inf_job_store_list_changes:
+ * @error: #INF_ERROR_CORRUPT or #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable) (element-type InfChange): those of the job that are not known
+ *   to be merged, in their order
+ */
+GPtrArray *
+inf_job_store_list_changes (InfJobStore *store, const char *job_id, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT sequence, record FROM changes WHERE job = ?1 ORDER BY sequence",
+      INF_DB_TEXT (job_id));
+  g_autoptr (GPtrArray) changes = inf_record_list_new ();
+  GBytes *column;
+  guint sequence;
+
+  while (inf_db_next (&query, INF_DB_INTO (sequence), INF_DB_INTO (column)))
+    {
+      g_autoptr (GBytes) record = column;
+      InfChange *change = record ? inf_message_decode (&inf_change_type, record, NULL) : NULL;
+
+      if (!change)
+        {
+          inf_error_set (error, INF_ERROR_CORRUPT, "a stored list of output files is corrupt");
+          return NULL;
+        }
+      change->sequence = sequence;
+      g_ptr_array_add (changes, change);
+    }
+  return query.has_failed ? NULL : g_steal_pointer (&changes);
+}
+
+/* Forgets a @change that has been merged. The error is as for inf_db_fail(). */
+gboolean
+inf_job_store_remove_change (InfJobStore *store, const InfChange *change, GError **error)
+{
+  return inf_db_execute (store->db, error, "DELETE FROM changes WHERE sequence = ?1",
+                         INF_DB_INT (change->sequence));
 }

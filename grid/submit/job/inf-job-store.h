@@ -2,6 +2,7 @@
 
 #include "grid/submit/job/inf-retry-policy.h"
 #include "libinfinity/spec/inf-file-list.h"
+#include "results/inf-change.h"
 
 #include <glib.h>
 
@@ -33,7 +34,8 @@ typedef struct _InfJobRows InfJobRows;
  * @INF_JOB_PART_COMPLETE: output files of a program that finished writing its checkpoint files
  * @INF_JOB_PART_INTERRUPTED: output files whose checkpoint files may be half-written
  * @INF_JOB_PART_COPY: the latest copy of the first host's checkpoint files, made while the program
- *   ran. The host may have another part in the same run.
+ *   ran. The host may have another part in the same run. For a batch, its last committed
+ *   checkpoint
  */
 typedef enum
 {
@@ -45,15 +47,14 @@ typedef enum
 
 /**
  * InfJobPart:
- * @job_id: the job's id as text
+ * @job_id: the id of the run, as text
  * @host: the host that produced the files
  * @run_number: the number of the plan (choice of hosts) in which the files were produced
  * @outputs: an encoded #InfFileList; the contents are in the object store
  * @statement: the host's signed list of outputs, or its signed checkpoint
- * @is_superseded: whether another part's checkpoint files are used instead; not stored
  *
  * The output files downloaded from one host. They are recorded on this node, because
- * the host deletes its copy when the lease closes.
+ * the host deletes its copy when the lease closes. They stay until an #InfJobCommit replaces them.
  */
 typedef struct
 {
@@ -63,12 +64,34 @@ typedef struct
   GBytes *outputs;
   GBytes *statement;
   InfJobPartKind kind;
-  gboolean is_superseded;
-  gboolean is_reopened; /* the user has retried the job since */
 } InfJobPart;
 
-const InfJobHost *inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts);
-InfFileList *inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **error);
+/**
+ * InfJobCommit:
+ * @run_id: with @run_number, selects the parts that the commit replaces
+ * @changes: (element-type InfChange): the outputs that count
+ * @checkpoint: (nullable): the part to keep, if the run goes on
+ * @snapshot: (nullable): the job's encoded inputs, with the outputs that carry over
+ * @has_too_many_files: whether @snapshot is left out because it would exceed the limit
+ *
+ * What has been decided about the outputs of a run. The first two members and @checkpoint are
+ * borrowed.
+ */
+typedef struct
+{
+  const InfJob *job;
+  const char *run_id;
+  guint run_number;
+  GPtrArray *changes;
+  const InfJobPart *checkpoint;
+  GBytes *snapshot;
+  gboolean has_too_many_files;
+} InfJobCommit;
+
+InfJobCommit *inf_job_commit_new (const InfJob *job, const char *run_id, guint run_number);
+void inf_job_commit_free (InfJobCommit *commit);
+gboolean inf_job_commit_check_snapshot (const InfJobCommit *commit, GError **error);
+
 void inf_job_part_free (InfJobPart *part);
 
 InfJobStore *inf_job_store_open (const char *path, GError **error);
@@ -92,12 +115,13 @@ char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
 GBytes *inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_copy);
 gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfRun *run, GError **error);
-gboolean inf_job_store_remove_part (InfJobStore *store, const InfJobPart *part, GError **error);
-GPtrArray *inf_job_store_list_parts_before (InfJobStore *store, InfRun *run, guint run_number,
-                                            GError **error);
-GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfRun *run, GError **error);
+gboolean inf_job_store_has_outputs (InfJobStore *store, const InfRun *run, const InfPeerId *host);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);
 
+gboolean inf_job_store_commit (InfJobStore *store, InfJobCommit *commit, const InfTaskRecord *tasks,
+                               GError **error);
+GPtrArray *inf_job_store_list_changes (InfJobStore *store, const char *job_id, GError **error);
+gboolean inf_job_store_remove_change (InfJobStore *store, const InfChange *change, GError **error);
 gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array,
                                      const InfTaskRecord *record, GError **error);
 gboolean inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error);
@@ -111,6 +135,7 @@ guint inf_job_rows_get_n (const InfJobRows *rows);
 InfJob *inf_job_rows_read (const InfJobRows *rows, guint index);
 void inf_job_rows_free (InfJobRows *rows);
 
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobCommit, inf_job_commit_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobPart, inf_job_part_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobRows, inf_job_rows_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobStore, inf_job_store_unref)

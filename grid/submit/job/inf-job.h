@@ -88,7 +88,7 @@ struct _InfJob
   guint attempt;
   InfJobRetries retries;
   guint n_software_retries;
-  guint reopened_run_number; /* the last run before a retry with changed files, or 0 */
+  guint unused;              /* keeps the place of a number that 0.11.0 saved */
   char **added;              /* the software that those have added */
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
   gint64 kept_us;            /* the running time in the checkpoint that this attempt starts from */
@@ -98,9 +98,10 @@ struct _InfJob
   InfResourceUse resources;  /* of those runs */
   gint64 earlier_us;         /* their running time */
 
-  char *save_error;        /* why the result was not saved */
-  guint n_earlier_results; /* those saved before the user retried the job */
-  guint n_merged_outputs;  /* the files that are lost if its result folder is deleted */
+  char *save_error;             /* why the result was not saved */
+  guint n_earlier_results;      /* those that an old release has saved before a retry */
+  guint n_merged_outputs;       /* the files that are lost if its result folder is deleted */
+  gboolean is_from_old_release; /* 0.11.0 or earlier, whose results cannot be continued */
   InfJobDelivery delivery;
 };
 
@@ -145,7 +146,7 @@ void inf_job_take_cost (InfJob *job, InfRun *run);
 
 gboolean inf_job_needs_inputs (const InfJob *job);
 gboolean inf_job_needs_outputs (const InfJob *job);
-gboolean inf_job_has_saved_result (const InfJob *job);
+gboolean inf_job_has_old_result (const InfJob *job);
 const char *inf_job_check_retry (const InfJob *job);
 
 gboolean inf_job_waits_for_hosts (const InfJob *job);

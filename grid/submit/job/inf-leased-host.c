@@ -21,6 +21,7 @@ static const InfField fields[] = {
   { "network", INF_RECORD (InfJobHost, network, inf_network_use_type) },
   { "fault", INF_UINT32 (InfJobHost, fault), .max = INF_JOB_FAULT_FAILED,
     .flags = INF_FIELD_OPTIONAL },
+  { "sent-outputs", INF_BOOLEAN (InfJobHost, has_sent_outputs), .flags = INF_FIELD_OPTIONAL },
 };
 
 void

@@ -70,6 +70,7 @@ typedef struct
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
  * @seen_unix_us: when the host last reported on the program, or 0
+ * @has_sent_outputs: whether its final outputs were downloaded
  * @served_us: the running time that the host has reported; not saved
  *
  * A host of one run. Only the state machine modifies it.
@@ -94,6 +95,7 @@ typedef struct
   guint cores;
   gint64 run_us;
   gint64 seen_unix_us;
+  gboolean has_sent_outputs;
   gint64 served_us;
   InfNetworkUse network;
   InfJobHostStateData in_state;

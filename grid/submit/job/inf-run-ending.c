@@ -441,7 +441,10 @@ inf_run_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
       if (!host || run->in_state.phase == INF_JOB_PHASE_STOPPING || is_collected (host))
         return;
       if (event->type == INF_JOB_EVENT_COLLECTED)
-        host->in_state.has_replied = TRUE;
+        {
+          host->in_state.has_replied = TRUE;
+          host->has_sent_outputs = TRUE;
+        }
       else
         collect_failed (transition, host, event->failure.code, event->failure.message,
                         event->type == INF_JOB_EVENT_LISTING_FAILED);

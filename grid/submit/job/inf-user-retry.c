@@ -9,18 +9,18 @@ inf_job_needs_inputs (const InfJob *job)
   return !inf_job_is_finished (job) || !inf_job_check_retry (job);
 }
 
-/* Likewise for the files that were downloaded from its hosts, which include its checkpoint. */
+/* Likewise for the files that were downloaded from its hosts, and are not in its result yet. */
 gboolean
 inf_job_needs_outputs (const InfJob *job)
 {
-  return !inf_job_is_finished (job) || job->save_error
-         || (!inf_job_check_retry (job) && inf_job_spec_resumes (job->spec));
+  return !inf_job_is_finished (job) || job->save_error;
 }
 
+/* Returns whether an earlier release has begun the job's result, so that no run may add to it. */
 gboolean
-inf_job_has_saved_result (const InfJob *job)
+inf_job_has_old_result (const InfJob *job)
 {
-  return job->n_earlier_results > 0 || job->state_times[INF_JOB_SAVING].began_unix_us != 0;
+  return job->is_from_old_release && (job->n_earlier_results > 0 || job->tasks.n_batches > 0);
 }
 
 /* Returns: (nullable): why the user cannot retry the job now */
@@ -36,6 +36,8 @@ inf_job_check_retry (const InfJob *job)
     return NULL;
   if (job->state == INF_JOB_DONE)
     return "it has succeeded; submit it again to repeat it";
+  if (job->is_from_old_release)
+    return "it was submitted before Infinity was upgraded; submit it again";
   return inf_job_needs_stdin (job) ? "its standard input was not stored; run it again" : NULL;
 }
 
@@ -73,10 +75,6 @@ reopen (InfJobTransition *transition)
     job->kept_us = 0;
   if (!job->is_held)
     job->attempt++;
-  if (job->state_times[INF_JOB_SAVING].began_unix_us != 0)
-    job->n_earlier_results++;
-  if (job->findings->n_changed > 0)
-    job->reopened_run_number = job->run.number;
   job->ended_unix_us = 0;
   memset (job->state_times, 0, sizeof job->state_times);
   inf_record_clear (&inf_job_delivery_type, &job->delivery);

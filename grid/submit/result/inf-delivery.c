@@ -168,13 +168,13 @@ inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is
   return TRUE;
 }
 
-/* Records the first problems of a running array. The report for all batches replaces them later. */
+/* Records the first problems of a job that is still running. Its last report replaces them. */
 void
-inf_job_delivery_update_array (const InfExportReport *report, InfJob *array)
+inf_job_delivery_update_early (const InfExportReport *report, InfJob *job)
 {
-  if (!array->delivery.undelivered[0]
-      && (!array->delivery.withheld[0] || !inf_export_report_is_complete (report)))
-    inf_job_delivery_update (report, array, TRUE);
+  if (!job->delivery.undelivered[0]
+      && (!job->delivery.withheld[0] || !inf_export_report_is_complete (report)))
+    inf_job_delivery_update (report, job, TRUE);
 }
 
 /* @report: (nullable): of the first copy
@@ -186,13 +186,4 @@ inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report, gboolea
   job->delivery.has_lost_outputs = has_lost_data || has_conflict || job->run.log.is_truncated;
   job->delivery.had_conflict
       = has_conflict || (report && report->paths[INF_EXPORT_CONFLICT]->len > 0);
-}
-
-/* Records that no output could be copied to the job's destination. */
-void
-inf_job_delivery_fail (InfJob *job, const GError *error)
-{
-  inf_set_strv (&job->delivery.undelivered, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", 1));
-  inf_set_string (&job->delivery.export_errors,
-                  inf_result_notice_format_failure (job->name, job->spec->to, error));
 }

@@ -4,10 +4,9 @@
 #include "results/inf-export-report.h"
 
 gboolean inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first);
-void inf_job_delivery_update_array (const InfExportReport *report, InfJob *array);
+void inf_job_delivery_update_early (const InfExportReport *report, InfJob *job);
 void inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report,
                                   gboolean has_lost_data, gboolean has_conflict);
-void inf_job_delivery_fail (InfJob *job, const GError *error);
 
 gboolean inf_job_delivery_is_visible (const InfJob *job, const char *path);
 char **inf_job_delivery_list_pending (const InfJob *job);

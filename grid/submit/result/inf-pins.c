@@ -13,6 +13,7 @@ struct _InfJobPins
   GHashTable *inputs;  /* job id → InfStorePins */
   GHashTable *outputs; /* likewise */
   GHashTable *copies;  /* "JOB/RUN" → InfStorePins, for the latest copy of the checkpoint files */
+  GHashTable *changes; /* "JOB/SEQUENCE" → InfStorePins */
 };
 
 static void
@@ -47,7 +48,7 @@ inf_job_pins_add_part (InfJobPins *self, const InfJobPart *part, const InfFileLi
 }
 
 static void
-pin_earlier (InfJobPins *self, const InfJobPart *part)
+pin_part (InfJobPins *self, const InfJobPart *part)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, &error);
@@ -58,10 +59,42 @@ pin_earlier (InfJobPins *self, const InfJobPart *part)
     g_warning ("cannot decode an output list of job %s: %s", part->job_id, error->message);
 }
 
-/* Keeps the input files of jobs from before a restart in the store. A job whose input list was
- * lost is skipped here; it reports the error when its files are sent to the hosts. */
+/* @snapshot: (nullable): encoded. If it is lost, the job fails when its files are sent */
 static void
-pin_earlier_inputs (InfJobPins *self)
+pin_snapshot (InfJobPins *self, const char *id, GBytes *snapshot)
+{
+  g_autoptr (InfJobSnapshot) decoded = snapshot ? inf_job_snapshot_decode (snapshot, NULL) : NULL;
+
+  if (!decoded)
+    return;
+  InfStorePins *pins = inf_store_pins_new (self->store);
+  inf_job_snapshot_pin (decoded, pins);
+  inf_job_pins_set_inputs (self, id, pins);
+}
+
+static char *
+get_change_key (const char *job_id, const InfChange *change)
+{
+  return g_strdup_printf ("%s/%u", job_id, change->sequence);
+}
+
+/* @changes: (nullable) (element-type InfChange) */
+static void
+pin_changes (InfJobPins *self, const char *job_id, const GPtrArray *changes)
+{
+  for (guint i = 0; changes && i < changes->len; i++)
+    {
+      const InfChange *change = changes->pdata[i];
+      InfStorePins *pins = inf_store_pins_new (self->store);
+
+      inf_stored_tree_pin (pins, change->files->files);
+      g_hash_table_insert (self->changes, get_change_key (job_id, change), pins);
+    }
+}
+
+/* Keeps the inputs and the unmerged changes of the jobs from before a restart in the store. */
+static void
+pin_earlier_jobs (InfJobPins *self)
 {
   g_autoptr (GError) error = NULL;
   g_auto (GStrv) ids = inf_job_store_list_with_inputs (self->job_store, &error);
@@ -70,14 +103,11 @@ pin_earlier_inputs (InfJobPins *self)
     g_warning ("cannot list the jobs' inputs: %s", error->message);
   for (char **id = ids; id && *id; id++)
     {
-      g_autoptr (GBytes) bytes = inf_job_store_get_inputs (self->job_store, *id, NULL);
-      g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
+      g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (self->job_store, *id, NULL);
+      g_autoptr (GPtrArray) changes = inf_job_store_list_changes (self->job_store, *id, NULL);
 
-      if (!snapshot)
-        continue;
-      InfStorePins *pins = inf_store_pins_new (self->store);
-      inf_job_snapshot_pin (snapshot, pins);
-      g_hash_table_insert (self->inputs, g_strdup (*id), pins);
+      pin_snapshot (self, *id, snapshot);
+      pin_changes (self, *id, changes);
     }
 }
 
@@ -96,12 +126,13 @@ inf_job_pins_new (InfStore *store, InfJobStore *job_store)
                                         (GDestroyNotify)inf_store_pins_free);
   self->copies = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
                                         (GDestroyNotify)inf_store_pins_free);
-  pin_earlier_inputs (self);
+  self->changes = g_hash_table_new_similar (self->copies);
+  pin_earlier_jobs (self);
   g_autoptr (GPtrArray) parts = inf_job_store_list_parts (job_store, NULL, &error);
   if (!parts)
     g_warning ("cannot read the saved output lists: %s", error->message);
   for (guint i = 0; parts && i < parts->len; i++)
-    pin_earlier (self, parts->pdata[i]);
+    pin_part (self, parts->pdata[i]);
   return self;
 }
 
@@ -129,17 +160,18 @@ inf_job_pins_free (InfJobPins *self)
   leave_pins (self->outputs);
   leave_pins (self->inputs);
   leave_pins (self->copies);
+  leave_pins (self->changes);
   g_free (self);
 }
 
-/* @pins: (transfer full) (nullable): replaces the job's previous ones */
+/* @pins: (transfer full) (nullable): replaces the previous ones of the job or run @id */
 void
-inf_job_pins_set_inputs (InfJobPins *self, const InfRun *run, InfStorePins *pins)
+inf_job_pins_set_inputs (InfJobPins *self, const char *id, InfStorePins *pins)
 {
   if (pins)
-    g_hash_table_insert (self->inputs, g_strdup (run->id_text), pins);
+    g_hash_table_insert (self->inputs, g_strdup (id), pins);
   else
-    g_hash_table_remove (self->inputs, run->id_text);
+    g_hash_table_remove (self->inputs, id);
 }
 
 static gboolean
@@ -148,55 +180,68 @@ is_of_job (gpointer key, gpointer pins, gpointer job_id)
   return g_str_has_prefix (key, job_id);
 }
 
+/* Releases the parts and changes of the job or run @id. */
 void
-inf_job_pins_release_parts (InfJobPins *self, const InfRun *run)
+inf_job_pins_release_outputs (InfJobPins *self, const char *id)
 {
-  g_hash_table_remove (self->outputs, run->id_text);
-  g_hash_table_foreach_remove (self->copies, is_of_job, run->id_text);
+  g_hash_table_remove (self->outputs, id);
+  g_hash_table_foreach_remove (self->copies, is_of_job, (char *)id);
+  g_hash_table_foreach_remove (self->changes, is_of_job, (char *)id);
 }
 
-/* Moves the pins of @run from @table to @stolen. */
+/* Removes the pins for @id from @table. Their files stay until the job store is on disk. */
 static void
-steal_pins (GHashTable *table, const InfRun *run, GPtrArray *stolen)
+release_when_saved (GHashTable *table, const char *id)
 {
   GHashTableIter iter;
   gpointer key, pins;
 
   g_hash_table_iter_init (&iter, table);
   while (g_hash_table_iter_next (&iter, &key, &pins))
-    if (is_of_job (key, pins, run->id_text))
-      {
-        g_hash_table_iter_steal (&iter);
-        g_ptr_array_add (stolen, pins);
-        g_free (key);
-      }
+    {
+      if (!is_of_job (key, pins, (char *)id))
+        continue;
+      g_hash_table_iter_steal (&iter);
+      g_free (key);
+      inf_db_when_saved (free_when_saved, pins);
+    }
 }
 
-/* Releases the files that @parts don't name, once the job store is on disk. */
+/* Pins the files of a stored @commit, in place of the parts that it has replaced. */
 void
-inf_job_pins_replace_parts (InfJobPins *self, const InfRun *run, GPtrArray *parts)
+inf_job_pins_apply_commit (InfJobPins *self, const InfJobCommit *commit)
 {
-  g_autoptr (GPtrArray) old = g_ptr_array_new ();
+  const char *job_id = commit->job->id_text;
 
-  steal_pins (self->outputs, run, old);
-  steal_pins (self->copies, run, old);
-  for (guint i = 0; i < parts->len; i++)
-    pin_earlier (self, parts->pdata[i]);
-  for (guint i = 0; i < old->len; i++)
-    inf_db_when_saved (free_when_saved, old->pdata[i]);
+  pin_changes (self, job_id, commit->changes);
+  pin_snapshot (self, job_id, commit->snapshot);
+  if (commit->checkpoint)
+    {
+      pin_part (self, commit->checkpoint);
+      return;
+    }
+
+  /* An earlier release may have left the parts of several runs. */
+  g_autoptr (GPtrArray) rest = inf_job_store_list_parts (self->job_store, commit->run_id, NULL);
+  if (!rest || rest->len > 0)
+    return;
+  release_when_saved (self->outputs, commit->run_id);
+  release_when_saved (self->copies, commit->run_id);
 }
 
-gboolean
-inf_job_pins_has_outputs (InfJobPins *self, const InfRun *run)
+void
+inf_job_pins_release_change (InfJobPins *self, const char *job_id, const InfChange *change)
 {
-  return g_hash_table_contains (self->outputs, run->id_text);
+  g_autofree char *key = get_change_key (job_id, change);
+
+  g_hash_table_remove (self->changes, key);
 }
 
 /* Returns: (transfer full) (element-type InfObjectId): the files of finished jobs */
 GArray *
 inf_job_pins_list_retained (InfJobPins *self)
 {
-  GHashTable *tables[] = { self->outputs, self->inputs, self->copies };
+  GHashTable *tables[] = { self->outputs, self->inputs, self->copies, self->changes };
   g_auto (GStrv) ids = inf_job_store_list_unfinished (self->job_store, NULL);
   g_autoptr (GHashTable) unfinished = g_hash_table_new (g_str_hash, g_str_equal);
   GArray *retained = g_array_new (FALSE, FALSE, sizeof (InfObjectId));

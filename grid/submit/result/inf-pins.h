@@ -10,9 +10,9 @@ typedef struct _InfJobPins InfJobPins;
 InfJobPins *inf_job_pins_new (InfStore *store, InfJobStore *job_store);
 void inf_job_pins_free (InfJobPins *self);
 
-void inf_job_pins_set_inputs (InfJobPins *self, const InfRun *run, InfStorePins *pins);
+void inf_job_pins_set_inputs (InfJobPins *self, const char *id, InfStorePins *pins);
 void inf_job_pins_add_part (InfJobPins *self, const InfJobPart *part, const InfFileList *outputs);
-void inf_job_pins_replace_parts (InfJobPins *self, const InfRun *run, GPtrArray *parts);
-void inf_job_pins_release_parts (InfJobPins *self, const InfRun *run);
-gboolean inf_job_pins_has_outputs (InfJobPins *self, const InfRun *run);
+void inf_job_pins_apply_commit (InfJobPins *self, const InfJobCommit *commit);
+void inf_job_pins_release_change (InfJobPins *self, const char *job_id, const InfChange *change);
+void inf_job_pins_release_outputs (InfJobPins *self, const char *id);
 GArray *inf_job_pins_list_retained (InfJobPins *self);

@@ -72,7 +72,7 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 
   if (!inf_job_store_put_inputs (store, self->driver->run->id_text, repair->snapshot, error))
     return FALSE;
-  inf_result_writer_set_inputs (self->driver->result_writer, self->driver->run,
+  inf_result_writer_set_inputs (self->driver->result_writer, self->driver->run->id_text,
                                 g_steal_pointer (&repair->pins));
   if (repair->added && !keeps_files
       && !inf_job_store_remove_last_parts (store, self->driver->run, error))
@@ -181,8 +181,6 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       inf_job_hosts_clear (self->hosts);
       break;
     case INF_JOB_ACTION_STAGE:
-      if (driver->run->attempt > 1)
-        inf_result_writer_prune_outputs (self->driver->result_writer, driver->run);
       self->staging
           = inf_input_staging_start (self->hosts, action->run_number, self->leaser->software);
       break;

@@ -258,19 +258,18 @@ hash_files (InfInputStaging *self)
   InfJobContext *context = self->driver->context;
   InfRun *run = self->driver->run;
   GError *error = NULL;
-  g_autoptr (GBytes) snapshot
-      = inf_job_store_get_inputs (self->driver->job_store, run->id_text, &error);
-  g_autoptr (GPtrArray) earlier
-      = snapshot ? inf_job_store_list_earlier_parts (self->driver->job_store, run, &error) : NULL;
+  g_autoptr (GBytes) snapshot = NULL;
 
-  if (!earlier)
+  if (inf_result_writer_prepare_run (self->driver->result_writer, self->driver->job, &error))
+    snapshot = inf_job_store_get_inputs (self->driver->job_store, run->id_text, &error);
+  if (!snapshot)
     {
       inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->run_number, NULL,
                                   error);
       return;
     }
   self->watch = inf_copy_watch_new (self->hosts, "reading files");
-  inf_job_stager_hash_async (context, run->job->spec, snapshot, earlier, self->watch->copy,
+  inf_job_stager_hash_async (context, run->job->spec, snapshot, self->watch->copy,
                              self->driver->cancellable, on_hashed, g_object_ref (self));
 }
 

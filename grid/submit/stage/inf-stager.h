@@ -34,9 +34,8 @@ typedef struct
 } InfStagedFiles;
 
 void inf_job_stager_hash_async (const InfJobContext *context, const InfJobSpec *spec,
-                                GBytes *snapshot, GPtrArray *earlier, InfCopy *copy,
-                                GCancellable *cancellable, GAsyncReadyCallback callback,
-                                gpointer user_data);
+                                GBytes *snapshot, InfCopy *copy, GCancellable *cancellable,
+                                GAsyncReadyCallback callback, gpointer user_data);
 InfStagedFiles *inf_job_stager_hash_finish (GAsyncResult *result, GError **error);
 
 void inf_staged_files_free (InfStagedFiles *staged);

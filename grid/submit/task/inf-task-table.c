@@ -203,12 +203,13 @@ inf_task_table_is_pending (const InfTaskTable *table, guint position)
 /**
  * inf_task_table_commit:
  * @rows: (element-type InfTaskRow): final states; their attempt is filled in
+ * @outputs: (nullable): what those tasks have written
  * @error: an error from the job store
  *
- * Saves and applies all of @rows, or none.
+ * Saves and applies all of @rows and @outputs, or none.
  */
 gboolean
-inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error)
+inf_task_table_commit (InfTaskTable *table, GArray *rows, InfJobCommit *outputs, GError **error)
 {
   g_autoptr (GByteArray) saved = g_byte_array_new ();
   g_autoptr (GByteArray) lines = g_byte_array_new ();
@@ -229,9 +230,10 @@ inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error)
   g_autoptr (GBytes) saved_bytes = g_byte_array_free_to_bytes (g_steal_pointer (&saved));
   g_autoptr (GBytes) line_bytes = g_byte_array_free_to_bytes (g_steal_pointer (&lines));
   const InfTaskRecord record = { .rows = saved_bytes, .lines = line_bytes };
-  if (!inf_job_store_append_tasks (table->store, table->job, &record, error))
-    return FALSE;
-  return apply (table, &record);
+  gboolean is_saved = outputs
+                          ? inf_job_store_commit (table->store, outputs, &record, error)
+                          : inf_job_store_append_tasks (table->store, table->job, &record, error);
+  return is_saved && apply (table, &record);
 }
 
 /* Returns: (transfer container): a pointer to each row. The caller may replace some with reports

@@ -71,7 +71,8 @@ guint inf_task_table_get_index (const InfTaskTable *table, guint position);
 gboolean inf_task_table_find (const InfTaskTable *table, guint index, guint *ret_position,
                               GError **error);
 gboolean inf_task_table_is_pending (const InfTaskTable *table, guint position);
-gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, GError **error);
+gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, InfJobCommit *outputs,
+                                GError **error);
 
 const InfTaskRow **inf_task_table_list_rows (const InfTaskTable *table);
 void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows,

@@ -1,10 +1,10 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "tests/daemon/node-fixture.h"
+#include "tests/results/result-builder.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 /* Tests Results1 on a node with one handmade result. */
@@ -15,22 +15,19 @@ make_result (NodeFixture *fixture, const char *name)
   InfResults *results = inf_node_get_storage (fixture->node)->results;
   g_autoptr (InfResultManifest) manifest
       = inf_result_manifest_new ("abcdefgh", name, "done", "taskadd");
-  g_autofree char *folder = inf_results_prepare (results, name, NULL);
+  g_autoptr (ResultBuilder) builder = result_builder_new (results, manifest, NULL);
   g_autoptr (GError) error = NULL;
   InfResultManifestHost *oak
       = inf_result_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");
 
-  g_assert_nonnull (folder);
+  g_assert_nonnull (builder);
   for (guint i = 0; i < 2; i++)
     {
       const char *text = i ? "two" : "one";
       InfTreeEntry file = { .path = (char *)(i ? "b" : "a"), .object.size_bytes = 3 };
-      int fd = memfd_create ("content", MFD_CLOEXEC);
-      g_assert_cmpint (write (fd, text, 3), ==, 3);
-      g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
+
       inf_sha256_of_data (text, 3, file.object.id.bytes);
-      g_assert_true (inf_results_add (results, name, manifest, oak, &file, fd, FALSE, NULL));
-      close (fd);
+      g_assert_true (result_builder_add (builder, oak, &file, text));
     }
   inf_results_finish (results, name, manifest, &error);
   g_assert_no_error (error);

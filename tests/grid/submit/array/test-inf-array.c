@@ -148,7 +148,7 @@ test_only_a_retry_queues_failed_tasks (Fixture *f, gconstpointer indices)
   InfBatch *batch
       = add_batch (f, 1, 3, "@task start 0\n@task end 0 1\n@task start 1\n@task end 3 1\n");
 
-  g_assert_true (inf_task_table_commit (f->table, batch->report.ended, NULL));
+  g_assert_true (inf_task_table_commit (f->table, batch->report.ended, NULL, NULL));
   reload (f);
   assert_map (f, "qdfq");
   f->array->attempt++;

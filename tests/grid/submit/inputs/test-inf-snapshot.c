@@ -141,7 +141,7 @@ stage (Fixture *fixture, GBytes *snapshot, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  inf_job_stager_hash_async (&fixture->context, fixture->spec, snapshot, NULL, fixture->copy, NULL,
+  inf_job_stager_hash_async (&fixture->context, fixture->spec, snapshot, fixture->copy, NULL,
                              on_staged, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);

@@ -3,7 +3,7 @@
 #include "discovery/files/inf-owner-files.h"
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "grid/submit/result/inf-result-writer.h"
-#include "results/inf-file-writers.h"
+#include "grid/submit/result/inf-run-outputs.h"
 #include "tests/grid/submit/job/job-fixture.h"
 
 #include <fcntl.h>
@@ -176,7 +176,6 @@ static void
 test_changed_object_is_not_saved (Fixture *f, gconstpointer data)
 {
   g_auto (JobFixture) j;
-  g_autoptr (GError) error = NULL;
   InfObjectId id;
 
   job_fixture_init (&j, 2, 0, FALSE);
@@ -188,9 +187,12 @@ test_changed_object_is_not_saved (Fixture *f, gconstpointer data)
   g_assert_true (g_file_set_contents (path, "43", -1, NULL));
   /* The file system's clock may not have advanced yet. */
   g_assert_true (inf_file_time_set (AT_FDCWD, path, 1));
-  g_assert_false (keep (f, j.job, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
-  g_assert_false (inf_result_writer_has_result (f->writer, j.job->name));
+  g_assert_true (keep (f, j.job, NULL));
+  g_assert_true (j.job->delivery.has_lost_outputs);
+
+  g_autoptr (InfResultManifest) manifest = inf_results_load (f->results, j.job->name, NULL);
+  g_assert_cmpuint (manifest->outputs->len, ==, 0);
+  g_assert_cmpuint (manifest->n_missing, ==, 1);
 }
 
 /* A file blocks the results directory, like a full disk. The outputs must survive until it is
@@ -334,6 +336,7 @@ start_array (Fixture *f)
   spec->to = g_build_filename (f->dir, "to", NULL);
   f->array = inf_job_new ((guint8 *)"the-array's-id.", "sim-1", spec, 1);
   g_autoptr (InfFileList) files = inf_file_list_new ();
+  g_assert_true (inf_job_store_put (f->job_store, f->array, NULL));
   g_bytes_unref (put_snapshot (f, f->array->id_text, files));
 }
 
@@ -360,22 +363,20 @@ store_files (Fixture *f, const char *text)
 }
 
 static void
-merge (Fixture *f, guint number, const char *inputs, const char *outputs)
+commit_batch (Fixture *f, guint number, const char *inputs, const char *outputs)
 {
   g_autoptr (InfFileList) sent = store_files (f, inputs), made = store_files (f, outputs);
-  g_autoptr (GAsyncResult) result = NULL;
-  g_autoptr (GError) error = NULL;
   g_auto (JobFixture) j;
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_SAVING);
   j.job->run.batch.number = number;
-  g_autoptr (GPtrArray) parts = inf_record_list_new ();
+  g_autoptr (GPtrArray) writers = inf_record_list_new ();
   for (guint i = 0; f->has_failed_task && i < made->files->len; i++)
     {
       const InfTreeEntry *file = made->files->pdata[i];
 
-      inf_record_list_add (parts, &inf_file_writers_type,
+      inf_record_list_add (writers, &inf_file_writers_type,
                            &(InfFileWriters){ (char *)file->path, TRUE });
     }
   f->has_failed_task = FALSE;
@@ -384,12 +385,33 @@ merge (Fixture *f, guint number, const char *inputs, const char *outputs)
   g_autoptr (GBytes) bytes = put_snapshot (f, j.job->id_text, sent);
   g_assert_true (inf_result_writer_add_outputs (f->writer, &j.job->run, j.job->run.hosts->pdata[0],
                                                 made, bytes, NULL));
-  inf_result_writer_merge (f->writer, f->array, &j.job->run, 0, parts,
-                           g_task_new (NULL, NULL, on_saved, &result));
+
+  InfRun batch = j.job->run;
+  batch.job = f->array;
+  g_autoptr (InfJobCommit) commit
+      = inf_run_outputs_decide_tasks (f->job_store, &batch, NULL, writers, FALSE, NULL);
+  g_assert_true (inf_job_store_commit (f->job_store, commit, NULL, NULL));
+  inf_result_writer_note_commit (f->writer, commit);
+}
+
+static void
+merge_committed (Fixture *f)
+{
+  g_autoptr (GAsyncResult) result = NULL;
+  g_autoptr (GError) error = NULL;
+
+  inf_result_writer_merge (f->writer, f->array, g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_task_propagate_boolean (G_TASK (result), &error);
   g_assert_no_error (error);
+}
+
+static void
+merge (Fixture *f, guint number, const char *inputs, const char *outputs)
+{
+  commit_batch (f, number, inputs, outputs);
+  merge_committed (f);
 }
 
 static void
@@ -443,7 +465,7 @@ test_guessed_output_is_backed_up (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->array->delivery.export_notice, "changed 1 file in"));
 }
 
-/* Another program appends to "u" too. A different batch may come before the repetition. */
+/* Another program appends to "u" too. Another batch may be committed before the repetition. */
 static void
 test_merge_survives_a_crash (Fixture *f, gconstpointer data)
 {
@@ -456,22 +478,27 @@ test_merge_survives_a_crash (Fixture *f, gconstpointer data)
   shell ("mkdir first && cp -a results to first");
   for (;; step++)
     {
+      commit_batch (f, 2, inputs, outputs);
+      /* The job store does not change until the merge is complete. */
+      forget_all (f);
+      shell ("mkdir committed && cp -a jobs.db* objects committed");
+      start (f);
       steps_to_crash = step + 1;
-      merge (f, 2, inputs, outputs);
+      merge_committed (f);
       if (steps_to_crash > 0)
         break;
-      shell ("rm -r results to && mv crash/* . && rmdir crash");
+      forget_all (f);
+      shell ("rm -rf results to jobs.db* objects && mv crash/* committed/* . && rmdir crash "
+             "committed");
+      start (f);
       /* Unlike a crash, the copy has given the job's folder a new inode. */
       g_autoptr (InfTree) folders = inf_tree_new ();
       g_autofree char *to = realpath ("to", NULL);
       inf_tree_add (folders, &(InfTreeEntry){ "from-oak-2", .kind = INF_ENTRY_DIRECTORY });
       g_assert_true (inf_provenance_add_delivered (f->provenance, to, folders, NULL, NULL));
-      inf_result_writer_free (f->writer);
-      f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
       if (step % 2)
-        merge (f, 2, inputs, outputs);
+        merge_committed (f);
       merge (f, 3, inputs, "t=1\n u=n\n1\n c=1");
-      merge (f, 2, inputs, outputs);
       assert_files ("to", "t=1\n1\n1\n u=n\nx\n1\n1\n1\n s=2 c=1 from-oak-2/c=2 n.csv=1\n1\n");
       finish_array (f, "t=1\n1\n1\n u=n\n1\n1\n1\n s=2 c=1 from-oak-2/c=2 n.csv=1\n1\n");
       shell ("test $(ls -A to | wc -l) = 6 && rm -r results to && cp -a first/* .");

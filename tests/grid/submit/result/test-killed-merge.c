@@ -2,6 +2,7 @@
 #include "common/inf-tree.h"
 #include "grid/submit/inputs/inf-snapshot.h"
 #include "grid/submit/result/inf-result-writer.h"
+#include "grid/submit/result/inf-run-outputs.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "tests/grid/submit/job/job-fixture.h"
 
@@ -80,25 +81,23 @@ record_checkpoint (Node *node, InfJob *job, const char *files)
   end_step (node);
 }
 
+/* @checkpoint: (nullable): as for inf_run_outputs_decide_tasks() */
 static void
-record_batch_checkpoint (Node *node, InfJob *batch, guint run_number, const char *files)
+commit_tasks (Node *node, InfJob *array, InfJob *batch, const InfJobPart *checkpoint)
 {
-  g_autoptr (InfFileList) list = store_files (node, files, TRUE);
-  g_autoptr (GBytes) outputs = inf_file_list_encode (list);
-  g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
+  g_autoptr (GPtrArray) writers = g_ptr_array_new ();
   g_autoptr (GError) error = NULL;
-  const InfJobHost *host = batch->run.hosts->pdata[0];
-  const InfJobPart part = { .job_id = batch->run.id_text,
-                            .host = host->peer_id,
-                            .run_number = run_number,
-                            .outputs = outputs,
-                            .statement = statement,
-                            .kind = INF_JOB_PART_COPY };
+  InfRun run = batch->run;
 
   if (!begin_step (node))
     return;
-  inf_result_writer_keep_tasks (node->writer, &part, &error);
+  run.job = array;
+  g_autoptr (InfJobCommit) commit
+      = inf_run_outputs_decide_tasks (node->job_store, &run, checkpoint, writers, FALSE, &error);
   g_assert_no_error (error);
+  inf_job_store_commit (node->job_store, commit, NULL, &error);
+  g_assert_no_error (error);
+  inf_result_writer_note_commit (node->writer, commit);
   end_step (node);
 }
 
@@ -113,14 +112,19 @@ await_task (GTask *task)
   g_assert_no_error (error);
 }
 
-/* @n_tasks: those of a checkpoint, or 0 for the final outputs */
 static void
-merge (Node *node, InfJob *array, InfJob *batch, guint n_tasks)
+merge (Node *node, InfJob *job)
 {
+  g_autoptr (GError) error = NULL;
+
   if (!begin_step (node))
     return;
+  /* This commits the ended runs of a plain job. */
+  inf_result_writer_prepare_run (node->writer, job, &error);
+  g_assert_no_error (error);
+
   g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
-  inf_result_writer_merge (node->writer, array, &batch->run, n_tasks, NULL, g_object_ref (task));
+  inf_result_writer_merge (node->writer, job, g_object_ref (task));
   await_task (task);
   end_step (node);
 }
@@ -128,16 +132,27 @@ merge (Node *node, InfJob *array, InfJob *batch, guint n_tasks)
 static void
 merge_checkpoint (Node *node, InfJob *array, InfJob *batch, const char *files)
 {
-  record_batch_checkpoint (node, batch, INF_RUN_NUMBER_ACCEPTED, files);
-  merge (node, array, batch, 1);
-  record_batch_checkpoint (node, batch, INF_RUN_NUMBER_MERGED, files);
+  g_autoptr (InfFileList) list = store_files (node, files, TRUE);
+  g_autoptr (GBytes) outputs = inf_file_list_encode (list);
+  g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
+  const InfJobHost *host = batch->run.hosts->pdata[0];
+  const InfJobPart part = { .job_id = batch->run.id_text,
+                            .host = host->peer_id,
+                            .run_number = batch->run.number,
+                            .outputs = outputs,
+                            .statement = statement,
+                            .kind = INF_JOB_PART_COPY };
+
+  commit_tasks (node, array, batch, &part);
+  merge (node, array);
 }
 
 static void
 merge_outputs (Node *node, InfJob *array, InfJob *batch, const char *files)
 {
   record_outputs (node, batch, files);
-  merge (node, array, batch, 0);
+  commit_tasks (node, array, batch, NULL);
+  merge (node, array);
 }
 
 /* Writes what decides the job's exit status to a file. */
@@ -419,6 +434,7 @@ run_plain_job (Node *node)
 
   /* The program fails in the second. */
   job_fixture_advance (&j, INF_JOB_RUNNING);
+  merge (node, j.job);
   job_fixture_send (&j, (InfJobEvent){ INF_JOB_EVENT_PROGRAM_EXITED, j.job->run.number,
                                        .exit.wait_status = W_EXITCODE (1, 0) });
   record_outputs (node, j.job,
@@ -476,7 +492,10 @@ run_array (Node *node)
   /* The user retries the array, and it succeeds. */
   array->attempt++;
   array->outcome = INF_JOB_OUTCOME_DONE;
-  g_autoptr (InfJob) third = start_batch (node, 3, "table.csv=h\nuser\n1\n2\n3\n out/sum=half");
+  /* The deletions still count, because the retry does not get those files. */
+  const char *inputs = "table.csv=h\nuser\n1\n2\n3\n out/sum=half";
+  record_inputs (node, array, inputs);
+  g_autoptr (InfJob) third = start_batch (node, 3, inputs);
   merge_outputs (node, array, third, "new.csv=4\n out/sum=whole");
   save (node, array);
 }

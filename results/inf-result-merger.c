@@ -1,27 +1,30 @@
-#include "results/inf-array-result.h"
+#include "results/inf-result-merger.h"
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-tools.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-export-session.h"
-#include "results/inf-file-writers.h"
 #include "results/inf-merge-journal.h"
+#include "results/inf-output-filter.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 #include "results/inf-results-private.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib/gstdio.h>
 #include <string.h>
 #include <unistd.h>
 
-/* A merge writes a batch's files into the result, syncs them, and commits them with a record in the
- * journal. Until then it can be repeated, because it decides by the journal and appends at the
+/* A merge writes a change's files into the result, syncs them, and commits them with a record in
+ * the journal. Until then it can be repeated, because it decides by the journal and appends at the
  * recorded size. The outputs that have changed are then exported like those of any result.
  *
  *   merged ──▶ DUE ──▶ EXPORTED
  *     │         │ withheld or failed
- *     └──────▶ DEFERRED, until the array ends
+ *     └──────▶ DEFERRED, until the job ends
  */
 
 /* An export rewrites a file that has grown, and the list of all such files. To keep the total work
@@ -31,65 +34,79 @@
 #define GROWTH_DIVISOR 16
 #define MAX_GROWING_FILES 1000
 
-/* The batch number of a record that no merge has caused. */
-#define NO_BATCH 0
 /* In a record's removals, this starts a path in the result, as opposed to a job path. */
 #define RESULT_PATH_MARK "/"
 
 typedef InfResultManifestOutput Output;
 
-struct _InfArrayResult
+struct _InfResultMerger
 {
   InfResults *results;
-  const InfJobSpec *spec;
+  InfMergeJob job;             /* only while the result is open */
   InfResultManifest *manifest; /* its inputs are only those at the paths of outputs */
   int dir_fd;                  /* -1 while the result is closed */
   int journal_fd;              /* -1 while the result is closed; holds the lock */
-  guint64 journal_bytes;       /* how much of the journal has been applied to @manifest */
-  GHashTable *batches;         /* number → how far it is merged; see get_progress() */
-  GHashTable *removed;         /* the set of inputs that batches have removed */
-  GHashTable *dropped;      /* path → the exported #InfObject of an output that a batch removed */
+
+  /* What the journal has, besides the files of @manifest. */
+  guint64 journal_bytes;    /* how much of it has been applied */
+  guint sequence;           /* of the last merged change, or 0 */
+  guint failed_attempt;     /* the attempt of that change if it has failed, or 0 */
+  GHashTable *hosts;        /* InfPeerId → InfResultManifestHost, with its last statement */
+  GHashTable *removed;      /* an input that the job has removed → the attempt that did */
+  GHashTable *dropped;      /* path → the exported #InfObject of an output that is gone */
   GHashTable *changed;      /* the set of the paths of outputs that are uncommitted or due */
-  GHashTable *writers;      /* job path → InfFileWriters, for the batch that is being merged */
-  GHashTable *reread;       /* the set of the local files whose outputs that batch has replaced */
-  GStrvBuilder *gone;       /* the uncommitted removals, as in #InfMergeRecord */
-  guint n_recorded_missing; /* how many of the manifest's missing files the journal has */
+  guint n_recorded_missing; /* how many of the manifest's missing files it has */
   guint n_growing;          /* how many outputs were created by appending to them */
-  guint n_tasks;            /* of the current merge, as in #InfMergeRecord */
+
+  /* The merge in progress. */
+  const InfChange *change;
+  GHashTable *writers; /* job path → the change's InfFileWriters */
+  GStrvBuilder *gone;  /* its removals, as in #InfMergeRecord */
+  GHashTable *reread;  /* the set of the local files for which is_reread() was true */
 };
 
-InfArrayResult *
-inf_array_result_new (InfResults *results)
+static void
+free_host (gpointer data)
 {
-  InfArrayResult *self = g_new0 (InfArrayResult, 1);
+  InfResultManifestHost *host = data;
+
+  g_free (host->name);
+  g_bytes_unref (host->statement);
+  g_free (host);
+}
+
+InfResultMerger *
+inf_result_merger_new (InfResults *results)
+{
+  InfResultMerger *self = g_new0 (InfResultMerger, 1);
 
   self->results = inf_results_ref (results);
   self->manifest = inf_record_new (&inf_result_manifest_type);
   self->dir_fd = -1;
   self->journal_fd = -1;
-  self->batches = g_hash_table_new (NULL, NULL);
+  self->hosts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, free_host);
   self->removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->dropped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->changed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  self->writers = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, inf_record_unref);
-  self->reread = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->writers = g_hash_table_new (g_str_hash, g_str_equal);
   self->gone = g_strv_builder_new ();
+  self->reread = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   return self;
 }
 
 void
-inf_array_result_free (InfArrayResult *self)
+inf_result_merger_free (InfResultMerger *self)
 {
-  inf_array_result_close (self);
+  inf_result_merger_close (self);
   inf_results_unref (self->results);
   inf_record_unref (self->manifest);
-  g_hash_table_unref (self->batches);
+  g_hash_table_unref (self->hosts);
   g_hash_table_unref (self->removed);
   g_hash_table_unref (self->dropped);
   g_hash_table_unref (self->changed);
   g_hash_table_unref (self->writers);
-  g_hash_table_unref (self->reread);
   g_strv_builder_unref (self->gone);
+  g_hash_table_unref (self->reread);
   g_free (self);
 }
 
@@ -106,22 +123,9 @@ inf_array_result_free (InfArrayResult *self)
   G_STMT_END
 
 static gboolean
-is_open (InfArrayResult *self)
+is_open (InfResultMerger *self)
 {
   return self->dir_fd >= 0 && self->journal_fd >= 0;
-}
-
-/* @writers: (nullable) (element-type InfFileWriters): of the next batch to be merged */
-void
-inf_array_result_set_writers (InfArrayResult *self, const GPtrArray *writers)
-{
-  g_hash_table_remove_all (self->writers);
-  for (guint i = 0; writers && i < writers->len; i++)
-    {
-      InfFileWriters *file = writers->pdata[i];
-
-      g_hash_table_replace (self->writers, file->path, inf_record_ref (file));
-    }
 }
 
 /* Returns: (transfer none): a record's @removal without its RESULT_PATH_MARK, if it has one */
@@ -133,24 +137,32 @@ skip_mark (const char *removal)
   return removal;
 }
 
-/* Returns a number that orders the merges of one batch: each checkpoint has more tasks than the one
- * before, and the final outputs come last.
- * @n_tasks: as in #InfMergeRecord */
-static guint
-get_progress (guint n_tasks)
+static void
+note_host (InfResultMerger *self, const InfMergeRecord *record)
 {
-  return n_tasks == INF_MERGE_FINAL_OUTPUTS ? G_MAXUINT : n_tasks;
+  InfResultManifestHost *host = g_new0 (InfResultManifestHost, 1);
+
+  host->peer_id = record->host;
+  host->name = g_strdup (record->host_name);
+  host->statement = g_bytes_ref (record->statement);
+  g_hash_table_replace (self->hosts, &host->peer_id, host);
 }
 
 /* Updates the bookkeeping for a @record that is in the journal, and whose files the manifest has.
  */
 static void
-note_record (InfArrayResult *self, const InfMergeRecord *record)
+note_record (InfResultMerger *self, const InfMergeRecord *record)
 {
-  g_hash_table_insert (self->batches, GUINT_TO_POINTER (record->batch),
-                       GUINT_TO_POINTER (get_progress (record->n_tasks)));
+  if (record->sequence > 0)
+    {
+      self->sequence = record->sequence;
+      self->failed_attempt = record->kind == INF_CHANGE_FAILED ? record->attempt : 0;
+    }
+  if (record->statement)
+    note_host (self, record);
   for (char **removal = record->removed; *removal; removal++)
-    g_hash_table_add (self->removed, g_strdup (skip_mark (*removal)));
+    g_hash_table_insert (self->removed, g_strdup (skip_mark (*removal)),
+                         GUINT_TO_POINTER (record->attempt));
   for (guint i = 0; i < record->outputs->len; i++)
     {
       const Output *output = record->outputs->pdata[i];
@@ -164,7 +176,7 @@ note_record (InfArrayResult *self, const InfMergeRecord *record)
 }
 
 static Output *
-find (InfArrayResult *self, const char *path)
+find (InfResultMerger *self, const char *path)
 {
   return (Output *)inf_tree_lookup (self->manifest->outputs, path);
 }
@@ -175,12 +187,12 @@ locate_removal (const char *removal)
 {
   if (g_str_has_prefix (removal, RESULT_PATH_MARK))
     return g_strdup (skip_mark (removal));
-  return inf_result_path_for_array (removal);
+  return inf_result_path_from_job_path (removal);
 }
 
 /* Takes the output at @path, if there is one, out of the manifest. Its file stays. */
 static void
-drop_output (InfArrayResult *self, const char *path)
+drop_output (InfResultMerger *self, const char *path)
 {
   const Output *output = find (self, path);
 
@@ -193,12 +205,29 @@ drop_output (InfArrayResult *self, const char *path)
                             inf_tree_search (self->manifest->outputs, path));
 }
 
-/* Repeats the changes of a @record that was read from the journal. */
+/* Call this before each change. If @attempt repeats a failed program, the files that could not be
+ * downloaded from that one are no loss. */
 static void
-apply_record (InfArrayResult *self, const InfMergeRecord *record)
+forget_failed_downloads (InfResultMerger *self, guint attempt)
 {
   InfResultManifest *manifest = self->manifest;
 
+  if (self->failed_attempt == 0 || attempt <= self->failed_attempt)
+    return;
+  g_ptr_array_set_size (manifest->missing, 0);
+  manifest->n_missing = 0;
+  manifest->n_temporary = 0;
+  manifest->n_harmless = 0;
+  self->n_recorded_missing = 0;
+}
+
+/* Repeats the updates of a @record that was read from the journal. */
+static void
+apply_record (InfResultMerger *self, const InfMergeRecord *record)
+{
+  InfResultManifest *manifest = self->manifest;
+
+  forget_failed_downloads (self, record->attempt);
   for (char **removal = record->removed; *removal; removal++)
     {
       g_autofree char *path = locate_removal (*removal);
@@ -213,7 +242,7 @@ apply_record (InfArrayResult *self, const InfMergeRecord *record)
       added->merge = output->merge;
       inf_set_string (&added->task, g_strdup (output->task));
       added->stays_in_result = output->stays_in_result;
-      if (record->batch != NO_BATCH)
+      if (record->sequence > 0)
         inf_result_manifest_remove_input (manifest,
                                           inf_result_path_get_job_path (output->entry.path));
     }
@@ -227,7 +256,7 @@ apply_record (InfArrayResult *self, const InfMergeRecord *record)
 
 /* Applies the records of the journal that this object has not seen yet. */
 static gboolean
-replay (InfArrayResult *self, GError **error)
+replay (InfResultMerger *self, GError **error)
 {
   InfResultManifest *manifest = self->manifest;
   guint n_damaged = 0;
@@ -263,7 +292,7 @@ replay (InfArrayResult *self, GError **error)
 
 /* Opens the folder of the result @name, and locks its journal. */
 static gboolean
-open_files (InfArrayResult *self, const char *name, GError **error)
+open_files (InfResultMerger *self, const char *name, GError **error)
 {
   self->dir_fd = inf_results_open_folder (self->results, name, error);
   if (self->dir_fd < 0)
@@ -279,28 +308,72 @@ share_list (GPtrArray **to, GPtrArray *from)
   *to = g_ptr_array_ref (from);
 }
 
-/* Reads the result @name into a new object, which cannot be opened afterwards.
- * Returns: (transfer none) (nullable): its outputs, with their #InfResultMergeState */
-InfTree *
-inf_array_result_read (InfArrayResult *self, const char *name, GError **error)
+/**
+ * inf_result_merger_read:
+ * @self: a new object, which cannot be opened afterwards
+ *
+ * Reads the journal of the result @name, which need not be finished.
+ *
+ * Returns: (transfer none) (nullable) (element-type InfResultManifestOutput): its outputs
+ */
+const InfTree *
+inf_result_merger_read (InfResultMerger *self, const char *name, GError **error)
 {
-  if (!open_files (self, name, error) || !replay (self, error))
-    return NULL;
-  return self->manifest->outputs;
+  gboolean is_read = open_files (self, name, error) && replay (self, error);
+
+  inf_result_merger_close (self);
+  return is_read ? self->manifest->outputs : NULL;
 }
 
-/* Opens and locks the result's folder, which is created if necessary. Removing manifest.json marks
- * the result as unfinished. */
+/**
+ * inf_result_merger_load:
+ * @error: as for inf_results_load()
+ *
+ * Returns: (transfer full) (nullable): the manifest of the finished result @name, with the
+ *   #InfResultMergeState of each output
+ */
+InfResultManifest *
+inf_result_merger_load (InfResults *results, const char *name, GError **error)
+{
+  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
+  g_autoptr (InfResultMerger) self = inf_result_merger_new (results);
+
+  if (!manifest || !inf_result_merger_read (self, name, error))
+    return NULL;
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      Output *output = manifest->outputs->pdata[i];
+      const Output *merged = find (self, output->entry.path);
+
+      if (merged)
+        output->merge = merged->merge;
+    }
+  return g_steal_pointer (&manifest);
+}
+
+/* Opens and locks the result's folder, which is created if necessary. */
 static gboolean
-open_unfinished (InfArrayResult *self, GError **error)
+create_files (InfResultMerger *self, GError **error)
 {
   const char *name = self->manifest->job_name;
   g_autofree char *folder = inf_results_get_path (self->results, name);
 
   if (g_mkdir_with_parents (folder, 0700) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", folder);
-  if (!open_files (self, name, error))
-    return FALSE;
+  return open_files (self, name, error);
+}
+
+/* Removes manifest.json, unless it lists outputs that the journal lacks. The journal of an earlier
+ * release cannot be read, so that manifest is the only record of its result. */
+static gboolean
+mark_unfinished (InfResultMerger *self, GError **error)
+{
+  const char *name = self->manifest->job_name;
+  g_autoptr (InfResultManifest) old
+      = self->sequence == 0 ? inf_results_load (self->results, name, NULL) : NULL;
+
+  if (old && old->outputs->len > 0)
+    return inf_error_set (error, INF_ERROR_EXISTS, "a result named '%s' already exists", name);
   unlinkat (self->dir_fd, INF_RESULTS_MANIFEST, 0);
   return TRUE;
 }
@@ -308,7 +381,7 @@ open_unfinished (InfArrayResult *self, GError **error)
 /* Gives the new manifest the totals and files of @before, which was used for the previous merge.
  * Only the newer records of the journal then have to be replayed. */
 static void
-take_over_manifest (InfArrayResult *self, const InfResultManifest *before)
+take_over_manifest (InfResultMerger *self, const InfResultManifest *before)
 {
   InfResultManifest *manifest = self->manifest;
   gboolean has_journal_shrunk
@@ -328,72 +401,56 @@ take_over_manifest (InfArrayResult *self, const InfResultManifest *before)
   share_list (&manifest->missing, before->missing);
 }
 
-/**
- * inf_array_result_open:
- * @manifest: describes the array, and receives the files and totals of the merged batches
- * @spec: must stay valid until inf_array_result_close()
- *
- * Creates or locks the result. A finished one becomes unfinished again.
- */
+/* Creates or locks the result. A finished one becomes unfinished again. The members of @job must
+ * stay valid until inf_result_merger_close(), which must be called even after an error. */
 gboolean
-inf_array_result_open (InfArrayResult *self, InfResultManifest *manifest, const InfJobSpec *spec,
-                       GError **error)
+inf_result_merger_open (InfResultMerger *self, const InfMergeJob *job, GError **error)
 {
   g_autoptr (InfResultManifest) before = self->manifest;
 
   g_assert (self->dir_fd < 0 && self->journal_fd < 0);
-  self->manifest = inf_record_ref (manifest);
-  self->spec = spec;
-  if (!open_unfinished (self, error))
+  self->job = *job;
+  self->manifest = inf_record_ref (job->manifest);
+  if (!create_files (self, error))
     return FALSE;
   take_over_manifest (self, before);
-  return replay (self, error);
+  return replay (self, error) && mark_unfinished (self, error);
 }
 
-/* Unlocks the result. The object keeps its list of files for the next batch. */
+/* Unlocks the result. The object keeps its list of files for the next change. */
 void
-inf_array_result_close (InfArrayResult *self)
+inf_result_merger_close (InfResultMerger *self)
 {
   inf_fd_clear (&self->journal_fd);
   inf_fd_clear (&self->dir_fd);
 }
 
-/* Starts to merge batch @number up to @n_tasks, which is as in #InfMergeRecord. Returns %FALSE if
- * that is done already. */
-gboolean
-inf_array_result_begin (InfArrayResult *self, guint number, guint n_tasks)
+static gboolean
+is_wanted (InfResultMerger *self, const Output *output)
 {
-  gpointer progress = g_hash_table_lookup (self->batches, GUINT_TO_POINTER (number));
-
-  g_assert (is_open (self));
-  self->n_tasks = n_tasks;
-  return GPOINTER_TO_UINT (progress) < get_progress (n_tasks);
+  return inf_job_spec_wants_output (self->job.spec,
+                                    inf_result_path_get_job_path (output->entry.path));
 }
 
+/* Returns whether the changed @output may be exported before the job ends. */
 static gboolean
-is_wanted (InfArrayResult *self, const Output *output)
-{
-  return inf_job_spec_wants_output (self->spec, inf_result_path_get_job_path (output->entry.path));
-}
-
-/* Returns whether the changed @output may be exported before the array ends. */
-static gboolean
-may_export_early (InfArrayResult *self, const Output *output)
+may_export_early (InfResultMerger *self, const Output *output)
 {
   /* Each export of a conflicting file would leave another copy beside it. */
   if (output->merge.note == INF_EXPORT_CONFLICT)
     return FALSE;
-  return self->spec->to && is_wanted (self, output);
+  return self->job.exports_early && self->job.spec->to && is_wanted (self, output);
 }
 
 /* Schedules @output for the next commit.
- * @must_defer: whether exporting it before the array ends would cost too much */
+ * @must_defer: whether exporting it before the job ends would cost too much */
 static void
-mark_changed (InfArrayResult *self, Output *output, gboolean must_defer)
+mark_changed (InfResultMerger *self, Output *output, gboolean must_defer)
 {
   gboolean is_due = !must_defer && may_export_early (self, output);
 
-  output->merge.attempt = self->manifest->attempt;
+  output->merge.attempt = self->change->attempt;
+  output->merge.run_number = self->change->run_number;
   output->merge.state = is_due ? INF_OUTPUT_DUE : INF_OUTPUT_DEFERRED;
   g_hash_table_add (self->changed, g_strdup (output->entry.path));
 }
@@ -421,15 +478,15 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
 
 /* Returns: (transfer full): the path of @job_path in the user's folder */
 static char *
-locate (InfArrayResult *self, const char *job_path)
+locate (InfResultMerger *self, const char *job_path)
 {
-  return inf_job_path_to_absolute (inf_job_spec_get_project_dir (self->spec), job_path);
+  return inf_job_path_to_absolute (inf_job_spec_get_project_dir (self->job.spec), job_path);
 }
 
 /* Returns whether @job_path is in a folder such as "runs/1" that was not sent. Programs take the
  * first free number, so such a folder has unrelated data in each batch. */
 static gboolean
-is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
+is_in_new_numbered_folder (InfResultMerger *self, const char *job_path)
 {
   const InfResultFolder *input = inf_result_folders_find_input (self->manifest->folders, job_path);
   const char *below = inf_result_folder_get_below (input, job_path);
@@ -450,7 +507,7 @@ is_in_new_numbered_folder (InfArrayResult *self, const char *job_path)
 /* Returns whether one version of @job_path is enough, if tasks have only replaced it.
  * @are_reads_known: whether the file would count as updated if a task had read it first */
 static gboolean
-is_safe_to_overwrite (InfArrayResult *self, const char *job_path, gboolean are_reads_known)
+is_safe_to_overwrite (InfResultMerger *self, const char *job_path, gboolean are_reads_known)
 {
   if (inf_job_patterns_match (self->manifest->log_patterns, job_path))
     return TRUE;
@@ -463,13 +520,16 @@ is_safe_to_overwrite (InfArrayResult *self, const char *job_path, gboolean are_r
 static char *
 get_backup_path (const Output *output)
 {
-  return g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt,
-                          inf_result_path_get_job_path (output->entry.path));
+  const char *path = output->entry.path;
+
+  if (g_str_has_prefix (path, INF_RESULT_PATH_TASKS))
+    path = inf_result_path_get_job_path (path);
+  return g_strdup_printf (INF_RESULT_PATH_ATTEMPT "%u/%s", output->merge.attempt, path);
 }
 
 /* Keeps the file of an earlier attempt. It is no longer an output, so it is not exported. */
 static gboolean
-back_up (InfArrayResult *self, const Output *output, GError **error)
+back_up (InfResultMerger *self, const Output *output, GError **error)
 {
   g_autofree char *path = get_backup_path (output);
 
@@ -481,65 +541,149 @@ back_up (InfArrayResult *self, const Output *output, GError **error)
 }
 
 static void
-unlink_output (InfArrayResult *self, const Output *output)
+unlink_output (InfResultMerger *self, const Output *output)
 {
   int flags = output->entry.kind == INF_ENTRY_DIRECTORY ? AT_REMOVEDIR : 0;
 
   inf_result_file_unlink (self->dir_fd, output->entry.path, flags);
 }
 
-/* Returns: (transfer full): where the conflicting version of @job_path from @host is kept */
-static char *
-get_own_copy_path (const InfResultManifestHost *host, const char *job_path)
+/* Returns: (nullable): the conflicting version of @job_path from the run's last change */
+static const Output *
+find_own_copy (InfResultMerger *self, const char *job_path)
 {
-  return g_strconcat (INF_RESULT_PATH_PREFIX, host->name, "/", job_path, NULL);
+  g_autofree char *path
+      = g_strconcat (INF_RESULT_PATH_PREFIX, self->change->host_name, "/", job_path, NULL);
+  const Output *copy = find (self, path);
+
+  return copy && copy->merge.run_number == self->change->run_number ? copy : NULL;
 }
 
-/* Deletes the conflicting version of @job_path from an earlier checkpoint of the batch. */
+/* Takes an output in a host's folder out of the result's list. */
 static void
-remove_own_copy (InfArrayResult *self, const char *job_path)
+drop_other_version (InfResultMerger *self, const Output *output)
 {
-  g_autofree char *path = get_own_copy_path (self->manifest->hosts->pdata[0], job_path);
-  const Output *copy = find (self, path);
+  g_autofree char *removal = g_strconcat (RESULT_PATH_MARK, output->entry.path, NULL);
+
+  drop_output (self, skip_mark (removal));
+  g_strv_builder_add (self->gone, removal);
+}
+
+static void
+remove_own_copy (InfResultMerger *self, const char *job_path)
+{
+  const Output *copy = find_own_copy (self, job_path);
 
   if (!copy)
     return;
   unlink_output (self, copy);
-  drop_output (self, path);
-
-  g_autofree char *removal = g_strconcat (RESULT_PATH_MARK, path, NULL);
-  g_strv_builder_add (self->gone, removal);
+  drop_other_version (self, copy);
 }
 
-/**
- * inf_array_result_remove:
- * @input: a file that the batch started with and removed
- *
- * Deletes any earlier output that @input came from. Call it before adding the batch's files.
- *
- * Returns: %FALSE if another batch has written the file. The removal must not be committed then
- */
-gboolean
-inf_array_result_remove (InfArrayResult *self, const InfTreeEntry *input)
+static gboolean
+is_from_earlier_attempt (InfResultMerger *self, const Output *output)
 {
-  g_autofree char *path = inf_result_path_for_array (input->path);
-  const Output *output = find (self, path);
+  return output->merge.attempt < self->change->attempt;
+}
 
-  g_assert (is_open (self));
-  remove_own_copy (self, input->path);
-  if (!output)
-    return TRUE;
-  if (!inf_result_file_equal (&output->entry, input)
-      || output->entry.mtime_unix_ns > input->mtime_unix_ns)
+/* Returns whether an earlier attempt has delivered @output to the project. */
+static gboolean
+was_delivered_to_project (InfResultMerger *self, const Output *output)
+{
+  const char *to = self->job.spec->to;
+
+  if (!is_from_earlier_attempt (self, output) || output->merge.state != INF_OUTPUT_EXPORTED)
     return FALSE;
-  unlink_output (self, output);
-  drop_output (self, path);
+  return to && inf_result_folders_is_project_path (self->manifest->folders, to);
+}
+
+/* Backs up the versions of the change's files that the other hosts of an unfinished attempt have
+ * left in their folders. */
+static gboolean
+retire_other_versions (InfResultMerger *self, GError **error)
+{
+  const InfTree *outputs = self->manifest->outputs;
+  guint index = inf_tree_search (outputs, INF_RESULT_PATH_PREFIX);
+
+  while (index < outputs->len
+         && g_str_has_prefix (inf_tree_get (outputs, index)->path, INF_RESULT_PATH_PREFIX))
+    {
+      const Output *output = outputs->pdata[index];
+      const char *path = output->entry.path;
+      gboolean is_unfinished
+          = output->merge.is_interrupted || output->merge.is_only_from_failed_tasks;
+
+      if (!is_unfinished || !is_from_earlier_attempt (self, output)
+          || g_str_has_prefix (path, INF_RESULT_PATH_TASKS)
+          || !inf_tree_lookup (self->change->files->files, inf_result_path_get_job_path (path)))
+        {
+          index++;
+          continue;
+        }
+      if (!back_up (self, output, error))
+        return FALSE;
+      drop_other_version (self, output);
+    }
+  return TRUE;
+}
+
+/* Adds @input to the manifest's inputs, unless the result has an output at its path, or the inputs
+ * have no space for it. */
+static void
+add_input (InfResultMerger *self, const InfTreeEntry *input)
+{
+  g_autofree char *path = inf_result_path_from_job_path (input->path);
+  InfTree *inputs = self->manifest->inputs;
+  /* The inputs must stay a valid tree too, so they get the same check as outputs. */
+  const InfResultManifest inputs_as_outputs = { .outputs = inputs };
+
+  if (find (self, path) || inputs->len >= INF_FILE_LIST_MAX_FILES)
+    return;
+  if (inf_result_path_is_free (&inputs_as_outputs, input->path))
+    inf_result_manifest_add_input (self->manifest, input);
+}
+
+/* Applies the run's removal of @job_path. It counts only if the run had the file, and no other run
+ * has written that since. */
+static gboolean
+merge_removal (InfResultMerger *self, const char *job_path, GError **error)
+{
+  const InfTreeEntry *input = inf_tree_lookup (self->change->inputs->files, job_path);
+  const InfTreeEntry *last = inf_tree_lookup (self->change->previous->files, job_path) ?: input;
+  g_autofree char *path = inf_result_path_from_job_path (job_path);
+
+  if (!last)
+    return TRUE;
+  /* The job's snapshot may lose the file, but the deletion in the project needs its version. */
+  if (input && last->kind != INF_ENTRY_DIRECTORY)
+    add_input (self, last);
+  remove_own_copy (self, job_path);
+
+  const Output *output = find (self, path);
+  if (output && was_delivered_to_project (self, output))
+    {
+      if (!back_up (self, output, error))
+        return FALSE;
+      drop_output (self, path);
+      inf_result_manifest_remove_input (self->manifest, job_path);
+      if (last->kind != INF_ENTRY_DIRECTORY)
+        add_input (self, last);
+    }
+  else if (output)
+    {
+      if (!inf_result_file_equal (&output->entry, last)
+          || output->entry.mtime_unix_ns > last->mtime_unix_ns)
+        return TRUE;
+      unlink_output (self, output);
+      drop_output (self, path);
+    }
+  g_strv_builder_add (self->gone, job_path);
   return TRUE;
 }
 
 /* Returns whether an entry of another type keeps @file from being written at @path. */
 static gboolean
-is_obstructed (InfArrayResult *self, const InfTreeEntry *file, const char *path)
+is_obstructed (InfResultMerger *self, const InfTreeEntry *file, const char *path)
 {
   struct stat info;
   gboolean is_reachable = inf_tree_stat (self->dir_fd, path, &info);
@@ -553,23 +697,22 @@ is_obstructed (InfArrayResult *self, const InfTreeEntry *file, const char *path)
   return S_ISDIR (info.st_mode);
 }
 
-/* One file of a batch on its way into the result. */
+/* One file of a change on its way into the result. */
 typedef struct
 {
-  /* These are the arguments of inf_array_result_add(). */
   const InfResultManifestHost *host;
   const InfTreeEntry *file;
-  const InfTreeEntry *input;
-  const InfTreeEntry *previous;
-  int fd;
+  const InfTreeEntry *input;    /* the version that the run started with, or NULL */
+  const InfTreeEntry *previous; /* the version at the run's last change, or NULL */
+  int fd;                       /* the content of a regular file, or -1 */
   gboolean is_verified;
 
   const char *path;       /* where the file belongs in the result */
   Output *old;            /* the output that is there, or NULL; invalid once the file replaces it */
-  const Output *own_copy; /* the conflicting version from the batch's last checkpoint, or NULL */
+  const Output *own_copy; /* the conflicting version from the run's last change, or NULL */
   InfOutputVersion version;
   gboolean has_lines;   /* the file only adds lines to what get_base() returns */
-  gboolean follows_own; /* @old is from the batch's last checkpoint */
+  gboolean follows_own; /* @old is from the run's last change */
   gboolean is_reread;   /* see is_reread() */
 } Addition;
 
@@ -601,10 +744,10 @@ has_counterpart (const Addition *addition)
 
 /* Returns whether the file adds nothing to the result. */
 static gboolean
-is_redundant (InfArrayResult *self, const Addition *addition)
+is_redundant (InfResultMerger *self, const Addition *addition)
 {
   const InfTreeEntry *file = addition->file;
-  gboolean is_current = addition->old && addition->old->merge.attempt == self->manifest->attempt;
+  gboolean is_current = addition->old && addition->old->merge.attempt == self->change->attempt;
 
   if (is_current && !addition->previous && inf_result_file_equal (file, addition->input))
     return TRUE;
@@ -643,42 +786,38 @@ follows_own_checkpoint (const Addition *addition)
 /* Returns whether the retry has found @old in the project, as the user or other jobs have left it.
  * The new file then starts from there, like that of a new job. */
 static gboolean
-is_reread (InfArrayResult *self, const Addition *addition)
+is_reread (InfResultMerger *self, const Addition *addition)
 {
-  const Output *old = addition->old;
   struct stat info;
 
-  if (!has_counterpart (addition) || old->merge.attempt == self->manifest->attempt)
-    return FALSE;
-  if (old->merge.state != INF_OUTPUT_EXPORTED || !self->spec->to
-      || !inf_result_folders_is_project_path (self->manifest->folders, self->spec->to))
+  if (!has_counterpart (addition) || !was_delivered_to_project (self, addition->old))
     return FALSE;
   if (addition->input)
     return TRUE;
 
   /* The user has either deleted the file, or does not send it. */
-  g_autofree char *local = inf_job_path_to_absolute (self->spec->to, addition->file->path);
+  g_autofree char *local = inf_job_path_to_absolute (self->job.spec->to, addition->file->path);
   return lstat (local, &info) != 0;
 }
 
 /* Returns what inf_output_rule_decide() makes of the file and its counterpart.
- * @old_fd: the counterpart's file. It is -1 unless the batch has lines to append */
+ * @old_fd: the counterpart's file. It is -1 unless the file has lines to append */
 static InfMeetingOutcome
-compare_with_existing (InfArrayResult *self, const Addition *addition, int old_fd)
+compare_with_existing (InfResultMerger *self, const Addition *addition, int old_fd)
 {
   const Output *old = addition->old;
   const InfTreeEntry *input = addition->input;
-  /* The task runner does not watch the separate folders of a batch's other hosts. */
-  gboolean are_reads_known = addition->host == self->manifest->hosts->pdata[0];
+  /* Nothing watches the reads in the separate folders of the other hosts. */
+  gboolean are_reads_known = self->change->is_first_host;
   InfMeeting meeting = {
     .input = input,
     .output = addition->version,
     .other.mode = old->entry.write_mode,
     .is_equal = inf_result_file_equal (&old->entry, addition->file),
     .saw_other = inf_result_file_equal (&old->entry, input),
-    .is_retry
-    = old->merge.is_only_from_failed_tasks && old->merge.attempt < self->manifest->attempt,
-    .is_one_array = TRUE,
+    .is_retry = old->merge.is_only_from_failed_tasks && is_from_earlier_attempt (self, old),
+    .is_one_job = TRUE,
+    .is_protected = inf_job_spec_is_checkpoint_file (self->job.spec, addition->file->path),
     .is_safe_to_overwrite = is_safe_to_overwrite (self, addition->file->path, are_reads_known),
   };
 
@@ -693,17 +832,44 @@ compare_with_existing (InfArrayResult *self, const Addition *addition, int old_f
   return inf_output_rule_decide (&meeting);
 }
 
+/* Returns whether the file's path is taken by another host of its run, which had its own folder. */
+static gboolean
+meets_other_host (InfResultMerger *self, const Addition *addition)
+{
+  if (self->change->is_first_host)
+    return FALSE;
+  return !addition->old || addition->old->merge.run_number == self->change->run_number;
+}
+
+/* Returns whether the counterpart can stand for the file. A link with the same target may still
+ * mean another file, if its host's version of that was set aside. */
+static gboolean
+is_duplicate (InfResultMerger *self, const Addition *addition)
+{
+  InfTreeEntry stored = *addition->file;
+  g_autofree char *target = NULL;
+
+  if (stored.target)
+    target = inf_result_path_retarget (self->manifest, addition->host, &stored, addition->path);
+  stored.target = target;
+  return inf_result_file_equal (&addition->old->entry, &stored);
+}
+
 /* Decides what happens to a file whose path in the result is taken.
  * @old_fd: as for compare_with_existing() */
 static InfMeetingOutcome
-choose_outcome (InfArrayResult *self, const Addition *addition, int old_fd)
+choose_outcome (InfResultMerger *self, const Addition *addition, int old_fd)
 {
   if (!has_counterpart (addition))
     return INF_MEETING_CONFLICT;
   if (addition->follows_own || addition->is_reread)
     return INF_MEETING_REPLACE;
+  if (addition->old->merge.is_interrupted && is_from_earlier_attempt (self, addition->old))
+    return INF_MEETING_REPLACE;
 
   InfMeetingOutcome outcome = compare_with_existing (self, addition, old_fd);
+  if (meets_other_host (self, addition) && outcome != INF_MEETING_APPEND)
+    return is_duplicate (self, addition) ? INF_MEETING_SAME : INF_MEETING_CONFLICT;
   if (!addition->own_copy)
     return outcome;
   /* A file that was set aside at an earlier checkpoint stays there. */
@@ -714,13 +880,17 @@ choose_outcome (InfArrayResult *self, const Addition *addition, int old_fd)
 
 /* Adds the tasks that wrote the file to @merge. */
 static void
-note_writers (InfArrayResult *self, const Addition *addition, InfResultMergeState *merge)
+note_writers (InfResultMerger *self, const Addition *addition, InfResultMergeState *merge)
 {
   const InfFileWriters *writers = g_hash_table_lookup (self->writers, addition->file->path);
+  InfChangeKind kind = self->change->kind;
+  gboolean has_failed = writers ? writers->has_failed : kind == INF_CHANGE_FAILED;
+  gboolean has_finished = writers ? writers->has_finished : kind != INF_CHANGE_FAILED;
 
-  if (writers && writers->has_failed)
+  merge->is_interrupted = kind == INF_CHANGE_INTERRUPTED;
+  if (has_failed)
     merge->has_failed_writer = TRUE;
-  if (!writers || writers->has_finished)
+  if (has_finished)
     merge->is_only_from_failed_tasks = FALSE;
 }
 
@@ -735,7 +905,7 @@ has_grown_little (guint64 size_bytes, guint64 exported_bytes)
 
 /* Appends the file's new lines to its counterpart, which is open as @old_fd. */
 static gboolean
-append_lines (InfArrayResult *self, const Addition *addition, int old_fd, GError **error)
+append_lines (InfResultMerger *self, const Addition *addition, int old_fd, GError **error)
 {
   const InfTreeEntry *file = addition->file;
   Output *output = addition->old;
@@ -765,7 +935,7 @@ append_lines (InfArrayResult *self, const Addition *addition, int old_fd, GError
 
 /* Keeps the counterpart, which has the same content as the file. */
 static void
-keep_identical (InfArrayResult *self, const Addition *addition, gboolean may_have_lost_update)
+keep_identical (InfResultMerger *self, const Addition *addition, gboolean may_have_lost_update)
 {
   InfResultMergeState *merge = &addition->old->merge;
 
@@ -775,6 +945,7 @@ keep_identical (InfArrayResult *self, const Addition *addition, gboolean may_hav
       merge->is_shared = TRUE;
     }
   note_writers (self, addition, merge);
+  merge->run_number = self->change->run_number;
   g_hash_table_add (self->changed, g_strdup (addition->path));
 }
 
@@ -787,9 +958,9 @@ builds_on_old (const Addition *addition, gboolean continues_old)
   return continues_old || inf_result_file_starts_with (addition->fd, &addition->old->entry.object);
 }
 
-/* Makes the version that the batch started with the one that an export may replace. */
+/* Makes the version that the run started with the one that an export may replace. */
 static void
-set_input (InfArrayResult *self, const Addition *addition)
+set_input (InfResultMerger *self, const Addition *addition)
 {
   inf_result_manifest_remove_input (self->manifest, addition->file->path);
   if (addition->input && addition->input->kind != INF_ENTRY_DIRECTORY)
@@ -800,7 +971,7 @@ set_input (InfArrayResult *self, const Addition *addition)
  * combines the write modes of both in @addition. Otherwise it backs up the counterpart, whose
  * content would be lost. Sets @ret_merge to the state of the new output. */
 static gboolean
-prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeState *ret_merge,
+prepare_replacement (InfResultMerger *self, Addition *addition, InfResultMergeState *ret_merge,
                      GError **error)
 {
   const Output *old = addition->old;
@@ -815,7 +986,7 @@ prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeSta
       merge.is_only_from_failed_tasks = TRUE;
     }
   /* The export will replace a file that was not merely on its way to this version. */
-  if (old->merge.attempt < self->manifest->attempt && !addition->has_lines)
+  if (is_from_earlier_attempt (self, old) && !addition->has_lines)
     merge.needs_backup = TRUE;
 
   if (continues_old && !addition->is_reread)
@@ -829,7 +1000,7 @@ prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeSta
 
   if (!is_equal && !back_up (self, old, error))
     return FALSE;
-  merge.replaces_attempt |= !is_equal;
+  merge.replaces_attempt |= !is_equal && !old->merge.is_interrupted;
   set_input (self, addition);
   if (addition->is_reread)
     {
@@ -843,9 +1014,9 @@ prepare_replacement (InfArrayResult *self, Addition *addition, InfResultMergeSta
 
 /* Returns the state of an output at a path that has none. */
 static InfResultMergeState
-get_initial_state (InfArrayResult *self, const char *path)
+get_initial_state (InfResultMerger *self, const char *path)
 {
-  /* The destination may still have a version that a batch has removed from the result. */
+  /* The destination may still have a version that the job has removed from the result. */
   const InfObject *exported = g_hash_table_lookup (self->dropped, path);
   /* note_writers() clears this unless only failed tasks wrote the file. */
   InfResultMergeState merge = { .is_only_from_failed_tasks = TRUE };
@@ -856,7 +1027,7 @@ get_initial_state (InfArrayResult *self, const char *path)
 }
 
 static Output *
-write_output (InfArrayResult *self, const Addition *addition, const char *path, GError **error)
+write_output (InfResultMerger *self, const Addition *addition, const char *path, GError **error)
 {
   const InfFileWriters *writers = g_hash_table_lookup (self->writers, addition->file->path);
   Output *output = inf_results_write (self->dir_fd, self->manifest, addition->host, addition->file,
@@ -869,7 +1040,7 @@ write_output (InfArrayResult *self, const Addition *addition, const char *path, 
 
 /* Writes the file at its own path, with the state @merge. That replaces any counterpart. */
 static gboolean
-write_in_place (InfArrayResult *self, const Addition *addition, InfResultMergeState merge,
+write_in_place (InfResultMerger *self, const Addition *addition, InfResultMergeState merge,
                 GError **error)
 {
   gboolean is_new = addition->old == NULL;
@@ -897,13 +1068,13 @@ write_in_place (InfArrayResult *self, const Addition *addition, InfResultMergeSt
 
 /* Writes the file into the folder of its host, because its own path is taken. */
 static gboolean
-write_aside (InfArrayResult *self, const Addition *addition, gboolean stays_in_result,
+write_aside (InfResultMerger *self, const Addition *addition, gboolean stays_in_result,
              GError **error)
 {
   const InfTreeEntry *file = addition->file;
   const Output *own_copy = addition->own_copy;
-  InfResultMergeState merge = { 0 };
   g_autofree char *aside = NULL;
+  InfResultMergeState merge;
 
   if (own_copy)
     {
@@ -913,10 +1084,15 @@ write_aside (InfArrayResult *self, const Addition *addition, gboolean stays_in_r
         remove_own_copy (self, file->path);
     }
   else
-    aside = inf_result_path_choose_aside (self->manifest, addition->host, file->path);
+    {
+      aside = inf_result_path_choose_aside (self->manifest, addition->host, file->path);
+      merge = get_initial_state (self, aside);
+    }
+  merge.is_conflict = !stays_in_result && !meets_other_host (self, addition);
+  note_writers (self, addition, &merge);
 
   /* With this code, the caller skips the file. Repeating the merge would not help, and would let
-   * one host block the whole array. */
+   * one host block the whole job. */
   if (is_obstructed (self, file, aside))
     return inf_error_set (error, INF_ERROR_INVALID, "another output is in the way of '%s'", aside);
   Output *added = write_output (self, addition, aside, error);
@@ -929,7 +1105,7 @@ write_aside (InfArrayResult *self, const Addition *addition, gboolean stays_in_r
 }
 
 static gboolean
-write_in_place_or_aside (InfArrayResult *self, const Addition *addition, InfResultMergeState merge,
+write_in_place_or_aside (InfResultMerger *self, const Addition *addition, InfResultMergeState merge,
                          GError **error)
 {
   g_autoptr (GError) local = NULL;
@@ -943,7 +1119,7 @@ write_in_place_or_aside (InfArrayResult *self, const Addition *addition, InfResu
 }
 
 static gboolean
-merge_file (InfArrayResult *self, Addition *addition, GError **error)
+merge_file (InfResultMerger *self, Addition *addition, GError **error)
 {
   g_autoptr (GError) local = NULL;
   inf_autofd int old_fd = -1;
@@ -982,50 +1158,155 @@ merge_file (InfArrayResult *self, Addition *addition, GError **error)
   g_assert_not_reached ();
 }
 
-/**
- * inf_array_result_add:
- * @host: its name must be unique to the batch
- * @input: (nullable): the version of @file that the batch started with
- * @previous: (nullable): the version in the batch's last merged checkpoint
- *
- * Like inf_results_add(), but inf_output_rule_decide() says how @file meets an earlier output.
- */
-gboolean
-inf_array_result_add (InfArrayResult *self, const InfResultManifestHost *host,
-                      const InfTreeEntry *file, const InfTreeEntry *input,
-                      const InfTreeEntry *previous, int fd, gboolean is_verified, GError **error)
+/* Verifies @file, and copies it into the result unless that has it already.
+ * @error: as for inf_results_write() */
+static gboolean
+add_file (InfResultMerger *self, const InfTreeEntry *file, GError **error)
 {
-  g_autofree char *path = inf_result_path_for_array (file->path);
-  g_autofree char *own_copy_path = get_own_copy_path (host, file->path);
+  const InfChange *change = self->change;
+  const InfResultManifestHost host = { .peer_id = change->host, .name = change->host_name };
+  g_autofree char *path = inf_result_path_from_job_path (file->path);
+  inf_autofd int fd = -1;
   Addition addition = {
-    .host = host,
+    .host = &host,
     .file = file,
-    .input = input,
-    .previous = previous,
-    .fd = fd,
-    .is_verified = is_verified,
+    .input = inf_tree_lookup (change->inputs->files, file->path),
+    .previous = inf_tree_lookup (change->previous->files, file->path),
     .path = path,
     .old = find (self, path),
-    .own_copy = previous ? find (self, own_copy_path) : NULL,
   };
 
-  g_assert (is_open (self));
-  /* The report is only about the folder of the first host, whose files come first. */
-  if (host != self->manifest->hosts->pdata[0])
-    inf_array_result_set_writers (self, NULL);
   if (is_redundant (self, &addition))
     return TRUE;
-
-  addition.version = examine (fd, file, input);
+  if (file->kind == INF_ENTRY_FILE)
+    {
+      fd = self->job.open_content (&file->object, &addition.is_verified, self->job.user_data,
+                                   error);
+      if (fd < 0)
+        {
+          g_prefix_error (error, "%s: ", file->path);
+          return FALSE;
+        }
+    }
+  addition.fd = fd;
+  addition.own_copy = addition.previous ? find_own_copy (self, file->path) : NULL;
+  addition.version = examine (fd, file, addition.input);
   addition.has_lines = only_adds_lines (&addition);
   addition.follows_own = follows_own_checkpoint (&addition);
   addition.is_reread = is_reread (self, &addition);
   return merge_file (self, &addition, error);
 }
 
+static void
+add_missing (InfResultMerger *self, const char *path, InfMissingReason reason)
+{
+  inf_result_manifest_add_missing (self->manifest, path, &self->change->host,
+                                   inf_missing_reason_to_text (reason));
+}
+
+/* A merge is repeated until it succeeds, so a bad file is left out instead of failing it. */
+static gboolean
+add_or_leave_out (InfResultMerger *self, const InfTreeEntry *file, GError **error)
+{
+  g_autoptr (GError) local = NULL;
+
+  if (self->manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS)
+    add_missing (self, file->path, INF_MISSING_MANY);
+  else if (add_file (self, file, &local))
+    return TRUE;
+  else if (local->code == INF_ERROR_CORRUPT || local->code == INF_ERROR_NOT_FOUND)
+    add_missing (self, file->path, INF_MISSING_UNREADABLE);
+  else if (local->code != INF_ERROR_INVALID)
+    return inf_error_set (error, local->code, "%s", local->message);
+  /* A valid target can be too long once the link is disabled. */
+  else if (file->kind == INF_ENTRY_LINK)
+    add_missing (self, file->path, INF_MISSING_LINK);
+  else
+    add_missing (self, file->path, INF_MISSING_NAME);
+  return TRUE;
+}
+
+/* Adds the files that the host has left out of @outputs to the manifest. */
+static void
+merge_missing (InfResultMerger *self, const InfFileList *outputs)
+{
+  InfResultManifest *manifest = self->manifest;
+
+  for (guint i = 0; i < outputs->missing->len; i++)
+    {
+      const InfMissingFile *file = outputs->missing->pdata[i];
+      gboolean is_temporary = file->reason == INF_MISSING_TEMPORARY;
+      gboolean is_harmless
+          = is_temporary || file->reason == INF_MISSING_SPECIAL || file->reason == INF_MISSING_LINK;
+
+      if (manifest->is_workflow && is_harmless
+          && (is_temporary || inf_workflow_file_classify (file->path)))
+        continue;
+      add_missing (self, file->path, file->reason);
+      manifest->n_temporary += self->job.spec->is_script && is_temporary;
+      manifest->n_harmless += is_harmless;
+    }
+  manifest->n_missing += MIN (outputs->n_missing - outputs->missing->len, G_MAXUINT32);
+}
+
+/* The store has equal files, such as hard links, only once. The result has a copy for each name. */
+static gboolean
+check_space (InfResultMerger *self, const InfTree *files, GError **error)
+{
+  g_autofree char *folder = inf_results_get_path (self->results, self->manifest->job_name);
+  guint64 total_bytes = 0;
+
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfTreeEntry *file = files->pdata[i];
+      const Output *old = find (self, file->path);
+
+      if (file->kind != INF_ENTRY_FILE || (old && inf_result_file_equal (&old->entry, file)))
+        continue;
+      inf_autofd int fd = self->job.open_content (&file->object, NULL, self->job.user_data, NULL);
+      total_bytes += inf_result_file_count_space (fd);
+    }
+  return inf_result_file_check_space (folder, total_bytes, error);
+}
+
+/* Sets the folders of @outputs to their modification times on the host. */
+static void
+set_parent_times (InfResultMerger *self, const InfFileList *outputs)
+{
+  GHashTableIter iter;
+  gpointer path, mtime_unix_ns;
+
+  g_hash_table_iter_init (&iter, outputs->parent_times);
+  while (g_hash_table_iter_next (&iter, &path, &mtime_unix_ns))
+    inf_tree_set_directory_time (self->dir_fd, path, *(gint64 *)mtime_unix_ns);
+}
+
+/* @outputs: those of the change's files that the job has asked for */
+static gboolean
+merge_files (InfResultMerger *self, const InfFileList *outputs, GError **error)
+{
+  g_autoptr (GPtrArray) files = inf_result_path_order_links_last (outputs);
+
+  if (!check_space (self, outputs->files, error) || !retire_other_versions (self, error))
+    return FALSE;
+  for (guint i = 0; i < outputs->removed->len; i++)
+    if (!merge_removal (self, outputs->removed->pdata[i], error))
+      return FALSE;
+  merge_missing (self, outputs);
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfTreeEntry *file = files->pdata[i];
+
+      if (!inf_workflow_file_is_queue (file->path) && !add_or_leave_out (self, file, error))
+        return FALSE;
+    }
+  set_parent_times (self, outputs);
+  return TRUE;
+}
+
 /* Returns: (transfer container): the outputs that are uncommitted or due, sorted by path */
 static InfTree *
-list_changed (InfArrayResult *self)
+list_changed (InfResultMerger *self)
 {
   InfTree *outputs = g_ptr_array_new ();
   GHashTableIter iter;
@@ -1045,7 +1326,7 @@ list_changed (InfArrayResult *self)
 
 /* Appends the submitted version of @job_path to @inputs, if there is one. */
 static void
-list_input (InfArrayResult *self, const char *job_path, GPtrArray *inputs)
+list_input (InfResultMerger *self, const char *job_path, GPtrArray *inputs)
 {
   InfTreeEntry *input = inf_tree_lookup (self->manifest->inputs, job_path);
 
@@ -1053,26 +1334,30 @@ list_input (InfArrayResult *self, const char *job_path, GPtrArray *inputs)
     g_ptr_array_add (inputs, input);
 }
 
-/* Commits the state of @outputs, and the removals of batch @number, to the journal. */
+/* Commits the state of @outputs to the journal.
+ * @change: (nullable): the one that was merged, and that has @removed these paths */
 static gboolean
-write_record (InfArrayResult *self, guint number, InfTree *outputs, char **removed, GError **error)
+write_record (InfResultMerger *self, const InfChange *change, InfTree *outputs, char **removed,
+              GError **error)
 {
   const InfResultManifest *manifest = self->manifest;
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_autoptr (GPtrArray) missing = g_ptr_array_new ();
-  InfMergeRecord record = {
-    .batch = number,
-    .outputs = outputs,
-    .inputs = inputs,
-    .missing = missing,
-    .removed = removed,
-    .n_tasks = self->n_tasks,
-  };
+  InfMergeRecord record
+      = { .outputs = outputs, .inputs = inputs, .missing = missing, .removed = removed };
 
   g_assert (is_open (self));
-  if (number != NO_BATCH)
-    for (guint i = 0; i < outputs->len; i++)
-      list_input (self, inf_result_path_get_job_path (inf_tree_get (outputs, i)->path), inputs);
+  if (change)
+    {
+      record.sequence = change->sequence;
+      record.attempt = change->attempt;
+      record.kind = change->kind;
+      record.host = change->host;
+      record.host_name = change->host_name;
+      record.statement = change->statement;
+    }
+  for (guint i = 0; change && i < outputs->len; i++)
+    list_input (self, inf_result_path_get_job_path (inf_tree_get (outputs, i)->path), inputs);
   for (char **removal = removed; *removal; removal++)
     list_input (self, *removal, inputs);
   for (guint i = self->n_recorded_missing; i < manifest->missing->len; i++)
@@ -1085,38 +1370,21 @@ write_record (InfArrayResult *self, guint number, InfTree *outputs, char **remov
   return TRUE;
 }
 
-/* Commits a change to @outputs that is not part of a merge. */
+/* Commits an update of @outputs that is not part of a merge. */
 static gboolean
-record_outputs (InfArrayResult *self, InfTree *outputs, GError **error)
+record_outputs (InfResultMerger *self, InfTree *outputs, GError **error)
 {
   char *no_removals[] = { NULL };
 
-  if (outputs->len == 0)
-    return TRUE;
-  return write_record (self, NO_BATCH, outputs, no_removals, error);
+  return write_record (self, NULL, outputs, no_removals, error);
 }
 
-/* Creates the array's destination if it is missing, unless it is the project. The journal records
- * that, so that the exports of all batches treat it as a new directory. */
-static void
-create_destination (InfArrayResult *self)
-{
-  const char *to = self->spec->to;
-
-  if (!to || inf_result_folders_is_project_path (self->manifest->folders, to))
-    return;
-  if (g_file_test (to, G_FILE_TEST_EXISTS))
-    return;
-  if (g_mkdir_with_parents (to, 0777) == 0)
-    self->manifest->creating_attempt = self->manifest->attempt;
-}
-
-/* The lines that earlier attempts have appended to the files in #InfArrayResult.reread are inputs
+/* The lines that earlier attempts have appended to the files in #InfResultMerger.reread are inputs
  * now, unless the user has removed them. No export may count them as delivered. */
 static gboolean
-forget_appended_lines (InfArrayResult *self, GError **error)
+forget_appended_lines (InfResultMerger *self, GError **error)
 {
-  const InfExportRequest request = { .to_dir = self->spec->to };
+  const InfExportRequest request = { .to_dir = self->job.spec->to };
 
   if (g_hash_table_size (self->reread) == 0)
     return TRUE;
@@ -1129,25 +1397,97 @@ forget_appended_lines (InfArrayResult *self, GError **error)
   return inf_append_journal_save (session->journal, error);
 }
 
-/* Makes the added files durable. @removed is the set of inputs that batch @number removed. */
-gboolean
-inf_array_result_commit (InfArrayResult *self, guint number, GHashTable *removed, GError **error)
+/* Makes the merge of the current change durable. */
+static gboolean
+commit (InfResultMerger *self, GError **error)
 {
   g_autoptr (InfTree) outputs = list_changed (self);
-  g_autofree const char **inputs = (const char **)g_hash_table_get_keys_as_array (removed, NULL);
+  g_auto (GStrv) removed = g_strv_builder_end (self->gone);
 
-  g_strv_builder_addv (self->gone, inputs);
-  g_auto (GStrv) paths = g_strv_builder_end (self->gone);
-  create_destination (self);
   if (!forget_appended_lines (self, error) || !inf_result_file_sync (self->dir_fd, outputs, error))
     return FALSE;
-  return write_record (self, number, outputs, paths, error);
+  return write_record (self, self->change, outputs, removed, error);
+}
+
+/**
+ * inf_result_merger_merge:
+ * @change: its sequence must be higher than those of the job's earlier changes
+ * @error: #INF_ERROR_TOO_LARGE if the disk is full, or #INF_ERROR_FAILED
+ *
+ * Adds @change to the result, unless that is done already. If its file meets an earlier output,
+ * inf_output_rule_decide() says what happens. A file that is damaged or has an unsafe name is
+ * listed as missing.
+ */
+gboolean
+inf_result_merger_merge (InfResultMerger *self, const InfChange *change, GError **error)
+{
+  const InfMergeJob *job = &self->job;
+
+  g_assert (is_open (self));
+  if (change->sequence <= self->sequence)
+    return TRUE;
+  self->change = change;
+  g_hash_table_remove_all (self->writers);
+  for (guint i = 0; i < change->writers->len; i++)
+    {
+      InfFileWriters *file = change->writers->pdata[i];
+
+      g_hash_table_insert (self->writers, file->path, file);
+    }
+  forget_failed_downloads (self, change->attempt);
+
+  self->manifest->has_match |= inf_output_filter_has_match (job->spec, change->files);
+  g_autoptr (InfFileList) wanted = inf_output_filter_apply (job->spec, job->findings, change->files,
+                                                            self->manifest->has_match);
+  return merge_files (self, wanted, error) && commit (self, error);
+}
+
+/* A destination in the project must not be created in a folder that has taken its name. */
+static gboolean
+may_create (InfResultMerger *self, const char *to)
+{
+  const InfResultFolder *project = inf_result_folders_get_project (self->manifest->folders);
+
+  if (!project || !inf_path_is_within (to, project->path))
+    return TRUE;
+  return inf_result_folder_is_at (project, project->path);
+}
+
+/* Creates the job's destination if it is missing, unless it is the project. The journal records
+ * that, so that all exports of this attempt treat it as a new directory. */
+static gboolean
+create_destination (InfResultMerger *self, GError **error)
+{
+  const char *to = self->job.spec->to;
+  g_autoptr (InfTree) none = g_ptr_array_new ();
+
+  if (inf_result_folders_is_project_path (self->manifest->folders, to))
+    return TRUE;
+  /* The export reports why a destination cannot be created. */
+  if (g_file_test (to, G_FILE_TEST_EXISTS) || !may_create (self, to)
+      || g_mkdir_with_parents (to, 0777) != 0)
+    return TRUE;
+  self->manifest->creating_attempt = self->manifest->attempt;
+  return record_outputs (self, none, error);
+}
+
+/* Removes the destination that an export has created in vain, if it is still empty. */
+static gboolean
+remove_destination (InfResultMerger *self, GError **error)
+{
+  g_autoptr (InfTree) none = g_ptr_array_new ();
+
+  if (self->manifest->creating_attempt != self->manifest->attempt
+      || g_rmdir (self->job.spec->to) != 0)
+    return TRUE;
+  self->manifest->creating_attempt = 0;
+  return record_outputs (self, none, error);
 }
 
 /* Hashes the appended files among @outputs, copies all to any destination, and commits their new
  * state. */
 static gboolean
-export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report, GError **error)
+export_outputs (InfResultMerger *self, InfTree *outputs, InfExportReport **report, GError **error)
 {
   for (guint i = 0; i < outputs->len; i++)
     {
@@ -1158,24 +1498,28 @@ export_outputs (InfArrayResult *self, InfTree *outputs, InfExportReport **report
       if (!inf_result_file_rehash (self->dir_fd, entry, error))
         return FALSE;
     }
-  if (self->spec->to)
+  if (self->job.spec->to)
     {
+      if (!create_destination (self, error))
+        return FALSE;
       inf_export_report_free (*report);
-      *report = inf_results_export_merged (self->results, self->manifest, outputs, self->spec->to,
-                                           self->spec->replaces);
+      *report = inf_results_export_merged (self->results, self->manifest, outputs,
+                                           self->job.spec->to, self->job.spec->replaces);
+      if (!inf_export_report_is_complete (*report) && !remove_destination (self, error))
+        return FALSE;
     }
-  return record_outputs (self, outputs, error);
+  return outputs->len == 0 || record_outputs (self, outputs, error);
 }
 
 /**
- * inf_array_result_export:
+ * inf_result_merger_export:
  * @report: (inout) (nullable): is replaced if there was something to export
  * @error: is not set for a problem with the destination
  *
- * Copies the committed outputs that are due to the array's destination.
+ * Copies the committed outputs that are due to the job's destination.
  */
 gboolean
-inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError **error)
+inf_result_merger_export (InfResultMerger *self, InfExportReport **report, GError **error)
 {
   g_autoptr (InfTree) outputs = list_changed (self);
 
@@ -1187,7 +1531,7 @@ inf_array_result_export (InfArrayResult *self, InfExportReport **report, GError 
 /* Deletes the files that match no output pattern. They were merged before any file had a match, in
  * case the patterns were mistyped. */
 static void
-drop_unwanted (InfArrayResult *self)
+drop_unwanted (InfResultMerger *self)
 {
   g_autoptr (InfTree) wanted = inf_record_list_new ();
 
@@ -1203,7 +1547,7 @@ drop_unwanted (InfArrayResult *self)
   share_list (&self->manifest->outputs, wanted);
 }
 
-/* Adds the notes of the outputs that earlier batches have @exported to @report. */
+/* Adds the notes of the outputs that were @exported earlier to @report. */
 static void
 add_earlier_notes (InfExportReport *report, const InfTree *exported)
 {
@@ -1220,10 +1564,10 @@ add_earlier_notes (InfExportReport *report, const InfTree *exported)
     }
 }
 
-/* Adds the delivered version of @path to the inputs, if one batch's output was delivered before
- * another batch removed it. The deletion can then be repeated in the destination. */
+/* Adds the delivered version of @path to the inputs, if that output was delivered before the job
+ * removed it. The deletion can then be repeated in the destination. */
 static void
-add_removed_output_as_input (InfArrayResult *self, const char *path)
+add_removed_output_as_input (InfResultMerger *self, const char *path)
 {
   const InfObject *delivered = g_hash_table_lookup (self->dropped, path);
 
@@ -1239,70 +1583,120 @@ add_removed_output_as_input (InfArrayResult *self, const char *path)
     /* A host wrote the file, so it must fail inf_output_rule_is_submitted(). */
     .write_mode = INF_WRITE_UPDATED,
   };
-  inf_array_result_add_input (self, &input);
+  add_input (self, &input);
+}
+
+/* Lists the inputs that the job has removed in the manifest.
+ * @inputs: as for inf_result_merger_complete() */
+static void
+list_removed (InfResultMerger *self, const InfTree *inputs)
+{
+  g_autoptr (GList) paths
+      = g_list_sort (g_hash_table_get_keys (self->removed), (GCompareFunc)g_strcmp0);
+  g_autoptr (GStrvBuilder) removed = g_strv_builder_new ();
+
+  for (GList *link = paths; link; link = link->next)
+    {
+      guint attempt = GPOINTER_TO_UINT (g_hash_table_lookup (self->removed, link->data));
+
+      /* The last attempt got the file again, and did not remove it. */
+      if (attempt < self->manifest->attempt && inf_tree_lookup (inputs, link->data))
+        continue;
+      g_strv_builder_add (removed, link->data);
+      add_removed_output_as_input (self, link->data);
+    }
+  inf_set_strv (&self->manifest->removed, g_strv_builder_end (removed));
+}
+
+/* Adds the files of @project that the job has copied to the manifest's inputs, and the stamps of
+ * its caches. The export's rules need those too. */
+static void
+list_related_inputs (InfResultMerger *self, const InfTree *project)
+{
+  g_autoptr (GHashTable) contents = g_hash_table_new (inf_object_hash, inf_object_equal);
+
+  for (guint i = 0; i < self->manifest->outputs->len; i++)
+    g_hash_table_add (contents, &inf_tree_get (self->manifest->outputs, i)->object);
+  for (guint i = 0; i < project->len; i++)
+    {
+      const InfTreeEntry *file = project->pdata[i];
+
+      if (file->kind == INF_ENTRY_DIRECTORY)
+        continue;
+      gboolean is_copied
+          = file->object.size_bytes > 0 && g_hash_table_remove (contents, &file->object);
+      if (is_copied || inf_tools_match (INF_TOOL_CACHE_STAMPS, basename (file->path)))
+        add_input (self, file);
+    }
+}
+
+static gboolean
+has_peer_id (gconstpointer host, gconstpointer peer_id)
+{
+  return inf_peer_id_equal (&((const InfResultManifestHost *)host)->peer_id, peer_id);
+}
+
+/* Gives each host in the manifest its statement, and adds the hosts that it lacks. */
+static void
+list_hosts (InfResultMerger *self)
+{
+  GPtrArray *listed = self->manifest->hosts;
+  const InfResultManifestHost *host;
+  GHashTableIter iter;
+
+  g_hash_table_iter_init (&iter, self->hosts);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&host))
+    {
+      InfResultManifestHost *entry;
+      guint index;
+
+      if (g_ptr_array_find_with_equal_func (listed, &host->peer_id, has_peer_id, &index))
+        entry = listed->pdata[index];
+      else
+        entry = inf_result_manifest_add_host (self->manifest, &host->peer_id, host->name);
+      entry->statement = g_bytes_ref (host->statement);
+    }
 }
 
 /**
- * inf_array_result_complete:
- * @report: (inout) (nullable): is replaced by one for all batches, if the array has a destination
- * @removed: a set that receives the inputs that batches removed
+ * inf_result_merger_complete:
+ * @project: the files that the job last read from the project
+ * @inputs: those with the outputs that have carried over
+ * @report: (inout) (nullable): is replaced by one for all outputs, if the job has a destination and
+ *   any changes
  *
  * Exports the remaining outputs, and prepares the manifest for inf_results_finish(). The object
  * cannot be opened again.
  */
 gboolean
-inf_array_result_complete (InfArrayResult *self, InfExportReport **report, GHashTable *removed,
-                           GError **error)
+inf_result_merger_complete (InfResultMerger *self, const InfTree *project, const InfTree *inputs,
+                            InfExportReport **report, GError **error)
 {
   g_autoptr (InfTree) rest = g_ptr_array_new ();
   g_autoptr (InfTree) exported = g_ptr_array_new ();
-  GHashTableIter iter;
-  gpointer path;
 
   g_assert (is_open (self));
+  if (self->sequence == 0)
+    return TRUE;
   if (self->manifest->has_match)
     drop_unwanted (self);
+  list_removed (self, inputs);
+  list_related_inputs (self, project);
+  list_hosts (self);
+
   for (guint i = 0; i < self->manifest->outputs->len; i++)
     {
       Output *output = self->manifest->outputs->pdata[i];
 
       if (output->merge.state == INF_OUTPUT_EXPORTED)
         g_ptr_array_add (exported, output);
-      else if (self->spec->to || !inf_object_is_known (&output->entry.object))
+      else if (self->job.spec->to || !inf_object_is_known (&output->entry.object))
         g_ptr_array_add (rest, output);
     }
-
   /* Even an export of no files creates the report, which the notes and the deletions need. */
-  gboolean needs_report = exported->len > 0 || g_hash_table_size (self->removed) > 0;
-  if (rest->len > 0 || needs_report)
-    {
-      if (!export_outputs (self, rest, report, error))
-        return FALSE;
-    }
+  if (!export_outputs (self, rest, report, error))
+    return FALSE;
   if (*report)
     add_earlier_notes (*report, exported);
-
-  g_hash_table_iter_init (&iter, self->removed);
-  while (g_hash_table_iter_next (&iter, &path, NULL))
-    {
-      g_hash_table_add (removed, g_strdup (path));
-      add_removed_output_as_input (self, path);
-    }
   return TRUE;
-}
-
-/* Adds a file of the array's snapshot to the manifest's inputs, unless the result has an output at
- * its path, or the inputs have no room for it. */
-void
-inf_array_result_add_input (InfArrayResult *self, const InfTreeEntry *input)
-{
-  g_autofree char *path = inf_result_path_for_array (input->path);
-  InfTree *inputs = self->manifest->inputs;
-  /* The inputs must stay a valid tree too, so they get the same check as outputs. */
-  const InfResultManifest inputs_as_outputs = { .outputs = inputs };
-
-  if (find (self, path) || inputs->len >= INF_FILE_LIST_MAX_FILES)
-    return;
-  if (inf_result_path_is_free (&inputs_as_outputs, input->path))
-    inf_result_manifest_add_input (self->manifest, input);
 }

@@ -1,0 +1,329 @@
+#include "grid/submit/result/inf-merge-pass.h"
+
+#include "grid/submit/result/inf-delivery.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-result-notice.h"
+
+/* A host can name any path, so it must not be able to suggest a long list to send. */
+#define MAX_NAMED_MISSED_PATHS 3
+
+/* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
+static char **
+list_search_path (const InfJobSpec *spec)
+{
+  const char *paths[] = { g_environ_getenv (spec->env, "PATH"),
+                          g_environ_getenv (spec->software_env, "PATH"), g_getenv ("PATH") };
+  g_autoptr (GString) all = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    if (paths[i] && g_utf8_validate (paths[i], -1, NULL))
+      g_string_append_printf (all, "%s%s", all->len > 0 ? ":" : "", paths[i]);
+  return g_strsplit (all->str, ":", -1);
+}
+
+static void
+describe_hosts (const InfJob *job, InfResultManifest *manifest)
+{
+  g_autoptr (GPtrArray) hosts = inf_job_list_paid_hosts (job);
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfResultManifestHost *entry
+          = inf_result_manifest_add_host (manifest, &host->peer_id, host->name);
+
+      entry->slots = host->slots;
+      entry->spent_ucredits = inf_job_get_spent_on_ucredits (job, &host->peer_id);
+    }
+}
+
+static InfResultManifest *
+describe_job (const InfJob *job)
+{
+  const InfJobSpec *spec = job->spec;
+  const InfJobFindings *findings = job->findings;
+  InfJobState state = inf_job_get_end_state (job);
+  InfResultManifest *manifest = inf_result_manifest_new (
+      job->id_text, job->name, inf_job_state_to_text (state), spec->program);
+
+  manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
+  manifest->summary = g_strdup (job->run.summary);
+  if (inf_object_is_known (&findings->program))
+    manifest->program_sha256 = inf_sha256_to_hex (findings->program.id.bytes);
+  inf_set_strv (&manifest->args, g_strdupv (spec->args));
+  manifest->start_folder
+      = spec->project_dir ? g_strdup (inf_job_spec_get_start_folder (spec)) : NULL;
+  manifest->git_head = g_strdup (findings->git_head);
+  inf_set_strv (&manifest->output_patterns, g_strdupv (spec->outputs));
+  inf_set_strv (&manifest->checkpoint_patterns, g_strdupv (spec->checkpoint_files));
+  inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
+  inf_set_strv (&manifest->search_path, list_search_path (spec));
+  manifest->attempt = job->attempt;
+  manifest->n_merged_outputs = job->n_merged_outputs;
+  manifest->is_workflow = spec->is_workflow;
+  manifest->has_script_outputs = spec->has_script_outputs;
+  manifest->nodes = job->run.hosts->len;
+  manifest->slots = spec->slots;
+  manifest->submitted_unix_us = job->submitted_unix_us;
+  manifest->started_unix_us = job->state_times[INF_JOB_RUNNING].began_unix_us;
+  manifest->ended_unix_us = job->ended_unix_us;
+  manifest->spent_ucredits = inf_job_get_spent_ucredits (job);
+  describe_hosts (job, manifest);
+  return manifest;
+}
+
+static int
+open_content (const InfObject *object, gboolean *ret_is_verified, gpointer store, GError **error)
+{
+  guint64 size_bytes;
+  int fd = inf_store_open_object (store, &object->id, &size_bytes, error);
+
+  if (fd >= 0 && ret_is_verified)
+    *ret_is_verified = inf_store_is_verified (store, &object->id, fd);
+  return fd;
+}
+
+/* Reports the hosts whose output files were not downloaded, as after a cancellation. If a host is
+ * at fault, the job's reason already says so. */
+static void
+add_abandoned_outputs (GString *notice, const InfJob *job)
+{
+  const InfRun *run = &job->run;
+
+  if (!run->is_metered || !job->cause || *job->cause->host)
+    return;
+  for (guint i = 0; i < run->hosts->len && (i == 0 || job->spec->separate_folders); i++)
+    {
+      const InfJobHost *host = run->hosts->pdata[i];
+
+      if (host->run_us > 0 && !host->has_sent_outputs)
+        inf_result_notice_add (notice,
+                               "Warning: the output files on %s were not downloaded and are lost, "
+                               "even if the program had finished.",
+                               host->name);
+    }
+}
+
+/**
+ * inf_merge_pass_new:
+ * @snapshot: (nullable): the job's encoded #InfJobSnapshot
+ * @is_final: whether @job has ended, so that the pass completes its result
+ *
+ * Returns: (transfer full): a pass that lacks its merger
+ */
+InfMergePass *
+inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBytes *snapshot,
+                    GPtrArray *changes, gboolean is_final)
+{
+  InfMergePass *self = g_new0 (InfMergePass, 1);
+
+  self->changes = g_ptr_array_ref (changes);
+  self->results = inf_results_ref (results);
+  self->store = inf_store_ref (store);
+  self->job = (InfMergeJob){
+    .manifest = describe_job (job),
+    .spec = inf_job_spec_ref (job->spec),
+    .findings = inf_job_findings_ref (job->findings),
+    .exports_early = inf_job_is_array (job),
+    .open_content = open_content,
+    .user_data = store,
+  };
+  self->is_final = is_final;
+  self->encoded_snapshot = snapshot ? g_bytes_ref (snapshot) : NULL;
+  self->log_path = g_strdup (job->run.log.path);
+  self->is_at_limit
+      = inf_job_get_end_state (job) == INF_JOB_FAILED
+        && (job->run.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
+  self->notice = g_string_new (job->run.notice);
+  self->missed_paths = g_strdupv (job->run.missed_paths);
+  add_abandoned_outputs (self->notice, job);
+  return self;
+}
+
+void
+inf_merge_pass_free (gpointer pass)
+{
+  InfMergePass *self = pass;
+
+  g_ptr_array_unref (self->changes);
+  g_clear_pointer (&self->merger, inf_result_merger_free);
+  inf_results_unref (self->results);
+  inf_store_unref (self->store);
+  inf_record_unref (self->job.manifest);
+  inf_job_spec_unref (self->job.spec);
+  inf_job_findings_unref (self->job.findings);
+  g_bytes_unref (self->encoded_snapshot);
+  inf_record_unref (self->snapshot);
+  g_free (self->log_path);
+  inf_export_report_free (self->report);
+  g_string_free (self->notice, TRUE);
+  g_strfreev (self->missed_paths);
+  g_free (self);
+}
+
+/* A lost input list is ignored, so that the outputs are still saved. */
+static void
+read_snapshot (InfMergePass *self)
+{
+  InfResultManifest *manifest = self->job.manifest;
+
+  if (self->encoded_snapshot)
+    self->snapshot = inf_job_snapshot_decode (self->encoded_snapshot, NULL);
+  const InfJobSnapshot *snapshot = self->snapshot;
+  if (!snapshot)
+    return;
+  g_ptr_array_unref (manifest->folders);
+  manifest->folders = g_ptr_array_ref (snapshot->folders);
+  inf_set_strv (&manifest->hidden_names, g_strdupv (snapshot->hidden_names));
+  inf_set_strv (&manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
+  inf_set_strv (&manifest->sent_paths, g_strdupv (snapshot->sent_paths));
+  inf_set_strv (&manifest->software_changes, g_strdupv (snapshot->software_changes));
+  if (*snapshot->program_path)
+    manifest->program_path = g_strdup (snapshot->program_path);
+}
+
+/* Programs look for a file before they create it, and after they have deleted it. */
+static gboolean
+is_jobs_own (const InfMergePass *self, const char *path)
+{
+  g_autofree char *job_path
+      = inf_job_path_from_absolute (inf_job_spec_get_project_dir (self->job.spec), path);
+
+  return (self->snapshot && inf_tree_lookup (self->snapshot->files->files, job_path))
+         || inf_result_manifest_find_output (self->job.manifest, job_path)
+         || inf_result_manifest_has_below (self->job.manifest, job_path);
+}
+
+static gboolean
+has_path_below (char **paths, const char *folder)
+{
+  for (; *paths; paths++)
+    if (!g_str_equal (*paths, folder) && inf_path_is_within (*paths, folder))
+      return TRUE;
+  return FALSE;
+}
+
+/* Reduces the missed paths to those that the outcome names. */
+static void
+choose_missed_paths (InfMergePass *self)
+{
+  g_autoptr (GStrvBuilder) chosen = g_strv_builder_new ();
+  guint n_chosen = 0;
+
+  for (char **path = self->missed_paths; *path && n_chosen < MAX_NAMED_MISSED_PATHS; path++)
+    {
+      if (is_jobs_own (self, *path) || has_path_below (self->missed_paths, *path))
+        continue;
+      g_strv_builder_add (chosen, *path);
+      n_chosen++;
+    }
+  inf_set_strv (&self->missed_paths, g_strv_builder_end (chosen));
+}
+
+/* Warns of the files that did not carry over from a lost attempt. */
+static void
+add_lost_attempts (InfMergePass *self)
+{
+  const InfJobSpec *spec = self->job.spec;
+
+  if (!self->snapshot || !self->snapshot->has_lost_run || !spec->checkpoint_files[0])
+    return;
+  inf_result_notice_add (self->notice,
+                         "Warning: the job took %u attempts. Only checkpoint files %s, so other "
+                         "files may lack the output of earlier attempts.",
+                         self->job.manifest->attempt,
+                         spec->requeue ? "survive a lost host" : "were carried over");
+}
+
+static void
+add_notices (InfMergePass *self)
+{
+  const InfResultManifest *manifest = self->job.manifest;
+  g_autofree char *folder = inf_results_get_path (self->results, manifest->job_name);
+
+  add_lost_attempts (self);
+  self->has_lost_data = manifest->n_missing > manifest->n_harmless;
+  inf_result_notice_add_missing (self->notice, manifest, self->has_lost_data);
+  inf_result_notice_add_patterns (self->notice, manifest);
+  if (!self->job.spec->to)
+    inf_result_notice_add_unexported (self->notice, manifest);
+  if (self->is_at_limit)
+    inf_result_notice_add_limit (self->notice, manifest);
+  self->has_conflict = inf_result_notice_add_merged (self->notice, manifest, folder);
+}
+
+static gboolean
+complete_result (InfMergePass *self, GError **error)
+{
+  const InfResultManifest *manifest = self->job.manifest;
+  g_autoptr (InfFileList) project
+      = self->snapshot ? inf_job_snapshot_list_project (self->snapshot) : inf_file_list_new ();
+  const InfTree *inputs = self->snapshot ? self->snapshot->files->files : project->files;
+
+  if (!inf_result_merger_complete (self->merger, project->files, inputs, &self->report, error))
+    return FALSE;
+  if (self->log_path
+      && !inf_results_add_log (self->results, manifest->job_name, self->log_path, error))
+    return FALSE;
+  if (!inf_results_finish (self->results, manifest->job_name, manifest, error))
+    return FALSE;
+
+  if (self->report)
+    inf_results_apply_deletions (self->results, manifest, self->report);
+  choose_missed_paths (self);
+  add_notices (self);
+  return TRUE;
+}
+
+static gboolean
+merge_changes (InfMergePass *self, GError **error)
+{
+  /* An interrupted export must end before its files change again. */
+  if (!inf_result_merger_export (self->merger, &self->report, error))
+    return FALSE;
+  for (guint i = 0; i < self->changes->len; i++)
+    if (!inf_result_merger_merge (self->merger, self->changes->pdata[i], error))
+      return FALSE;
+  return inf_result_merger_export (self->merger, &self->report, error);
+}
+
+/* Does the work of the #InfMergePass. Blocks. */
+void
+inf_merge_pass_run (gpointer pass, GError **error)
+{
+  InfMergePass *self = pass;
+
+  read_snapshot (self);
+  gboolean is_merged
+      = inf_result_merger_open (self->merger, &self->job, error) && merge_changes (self, error);
+  if (is_merged && self->is_final)
+    complete_result (self, error);
+  inf_result_merger_close (self->merger);
+}
+
+/* Tells @job what the successful pass has delivered. */
+void
+inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
+{
+  const InfResultManifest *manifest = self->job.manifest;
+  guint64 n_outputs = manifest->outputs->len + manifest->n_missing - manifest->n_harmless;
+
+  inf_job_set_merged_outputs (job, (guint)MIN (n_outputs, G_MAXINT));
+  if (!self->is_final)
+    {
+      if (self->report)
+        inf_job_delivery_update_early (self->report, job);
+      return;
+    }
+
+  g_autoptr (GString) notice = g_string_new (self->notice->str);
+  if (job->run.log.is_truncated)
+    inf_result_notice_add (notice, "Error: some of the program's printed output was lost, because "
+                                   "the log reached 256 MiB or could not be written. Write large "
+                                   "output to a file.");
+  inf_run_set_notice (&job->run, notice->len > 0 ? notice->str : NULL);
+  inf_run_set_missed_paths (&job->run, self->missed_paths);
+  inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);
+  if (self->report)
+    inf_job_delivery_update (self->report, job, TRUE);
+}

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "discovery/files/inf-store.h"
+#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/job/inf-job.h"
+#include "results/inf-result-merger.h"
+
+/**
+ * InfMergePass:
+ * @changes: (element-type InfChange): those to merge, in their order
+ * @merger: set by the caller, who may take it back for the next pass unless this one is final
+ * @user_data: for the caller
+ *
+ * The work of one thread on a job's result. It has a copy of all that it needs from the job.
+ */
+typedef struct
+{
+  GPtrArray *changes;
+  InfResultMerger *merger;
+  gpointer user_data;
+
+  /*< private >*/
+  InfResults *results;
+  InfStore *store;
+  InfMergeJob job;
+  gboolean is_final;
+  GBytes *encoded_snapshot; /* NULL if it was lost */
+  InfJobSnapshot *snapshot;
+  char *log_path;          /* NULL if the program never ran */
+  gboolean is_at_limit;    /* a limit has stopped the program */
+  InfExportReport *report; /* of the last export, or NULL */
+  gboolean has_lost_data;
+  gboolean has_conflict; /* between the job's tasks */
+  GString *notice;
+  char **missed_paths; /* as in #InfRun */
+} InfMergePass;
+
+InfMergePass *inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job,
+                                  GBytes *snapshot, GPtrArray *changes, gboolean is_final);
+void inf_merge_pass_free (gpointer pass);
+void inf_merge_pass_run (gpointer pass, GError **error);
+void inf_merge_pass_update_job (const InfMergePass *self, InfJob *job);
