@@ -303,7 +303,7 @@ is_submitted (InfExportExaminer *self, const InfExportItem *item)
 }
 
 /* Returns whether the local file of @item was neither sent nor delivered, or is a working link. By
- * guessing its content, a host must not gain the right to replace it with its next checkpoint, or
+ * guessing its content, a host must not gain the right to replace it with its next savepoint, or
  * in a retry. */
 gboolean
 inf_export_examiner_is_unsent_own_file (InfExportExaminer *self, const InfExportItem *item)

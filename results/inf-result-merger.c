@@ -766,7 +766,7 @@ only_adds_lines (const Addition *addition)
     return FALSE;
   if (!previous)
     return TRUE;
-  /* After a checkpoint, only lines that continue the merged ones can be added. */
+  /* After a savepoint, only lines that continue the merged ones can be added. */
   if (addition->own_copy || previous->kind != INF_ENTRY_FILE)
     return FALSE;
   return inf_result_file_starts_with (addition->fd, &previous->object);
@@ -872,7 +872,7 @@ choose_outcome (InfResultMerger *self, const Addition *addition, int old_fd)
     return is_duplicate (self, addition) ? INF_MEETING_SAME : INF_MEETING_CONFLICT;
   if (!addition->own_copy)
     return outcome;
-  /* A file that was set aside at an earlier checkpoint stays there. */
+  /* A file that was set aside at an earlier savepoint stays there. */
   if (outcome == INF_MEETING_KEEP_IN_RESULT || outcome == INF_MEETING_SAME)
     return INF_MEETING_KEEP_IN_RESULT;
   return INF_MEETING_CONFLICT;

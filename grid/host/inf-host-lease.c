@@ -28,7 +28,7 @@ struct _InfHostLease
   GQueue stop_waiters;     /* GTasks that finish when the lease has stopped */
   gboolean is_preemptible; /* as of the last charge */
   gboolean is_contended;   /* see #InfLeaseFollowed */
-  gboolean drops_folder;   /* only the checkpoint of a batch is kept */
+  gboolean drops_folder;   /* only the savepoint of a batch is kept */
   InfSavedLease *restored; /* NULL unless the lease is from before a restart */
 
   gint64 granted_us;
@@ -321,7 +321,7 @@ inf_host_lease_runs_tasks (InfHostLease *lease)
                 == INF_SANDBOX_FIRST_HOST_INDEX;
 }
 
-/* Returns whether the outputs of a stopped lease are those of its task runner's last checkpoint. */
+/* Returns whether the outputs of a stopped lease are those of its task runner's last savepoint. */
 gboolean
 inf_host_lease_has_only_checkpoint (InfHostLease *lease)
 {
@@ -893,7 +893,7 @@ on_stopped_to_drop_folder (GObject *source, GAsyncResult *result, gpointer user_
 }
 
 /* Ends the lease. Its files are retained briefly, and only while no other job needs the space.
- * A batch first gives up its folder instead, and keeps its checkpoint. */
+ * A batch first gives up its folder instead, and keeps its savepoint. */
 void
 inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
 {

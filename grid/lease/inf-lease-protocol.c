@@ -69,7 +69,7 @@ const InfRpcMethod inf_method_lease_stop
 const InfRpcMethod inf_method_lease_outputs
     = { "lease.outputs", &inf_lease_ref_type, &inf_lease_data_type, 0, INF_RPC_DURABLE };
 
-/* The same for the last checkpoint of a batch, which keeps running. */
+/* The same for the last savepoint of a batch, which keeps running. */
 const InfRpcMethod inf_method_lease_checkpoint
     = { "lease.checkpoint", &inf_lease_ref_type, &inf_lease_data_type, 60000 };
 

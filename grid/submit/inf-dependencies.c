@@ -75,21 +75,20 @@ inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **err
   return TRUE;
 }
 
-/* Returns: whether the job of @runner has not been released, and still can be */
+/* Returns: whether the job @active has not been released, and still can be */
 gboolean
-inf_job_dependencies_is_held (InfJobRunner *runner)
+inf_job_dependencies_is_held (InfActiveJob *active)
 {
-  return runner->driver->job->is_held && runner->driver->job->state == INF_JOB_QUEUED
-         && !runner->driver->is_suspended;
+  return active->job->stage == INF_JOB_STAGE_HELD && !active->driver->is_suspended;
 }
 
 static void
-report (InfJobRunner *runner, InfCauseCode code, const char *other, const char *detail)
+report (InfActiveJob *active, InfCauseCode code, const char *other, const char *detail)
 {
   const InfCause cause = { code, .other = other, .detail = detail };
 
-  inf_job_driver_handle (runner->driver,
-                         &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY, .no_hosts.cause = &cause });
+  inf_job_driver_handle (active->driver,
+                         &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY, .problem.cause = &cause });
 }
 
 /* Returns whether @spec waits for the job @id with `afterok`. */
@@ -139,32 +138,33 @@ describe_pending (const InfJob *job, const InfJob *earlier, char **pending)
 /* Fails the held job if it depends on another end of the finished job @earlier, or on outputs that
  * the user does not have. */
 static gboolean
-check_end (InfJobRunner *runner, const InfJob *earlier)
+check_end (InfActiveJob *active, const InfJob *earlier)
 {
-  const InfJob *job = runner->driver->job;
+  const InfJob *job = active->job;
   const InfJobDelivery *delivery = &earlier->delivery;
+  InfJobState state = inf_job_get_state (earlier);
   gboolean has_conflict
       = delivery->had_conflict && (delivery->has_lost_outputs || delivery->undelivered[0]);
-  gboolean is_ok = earlier->state == INF_JOB_DONE && !has_conflict;
+  gboolean is_ok = state == INF_JOB_DONE && !has_conflict;
   g_auto (GStrv) pending = inf_job_delivery_list_pending (earlier);
-  gboolean lacks_outputs = earlier->state == INF_JOB_DONE && pending[0];
+  gboolean lacks_outputs = state == INF_JOB_DONE && pending[0];
 
   if (lacks_outputs && requires_success (job->spec, earlier->id_text))
     {
       g_autofree char *detail = describe_pending (job, earlier, pending);
 
-      report (runner, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, detail);
+      report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, detail);
       return FALSE;
     }
   for (char **item = job->spec->after; *item; item++)
     if (g_str_equal (inf_dependency_get_job (*item), earlier->id_text)
         && !inf_dependency_is_met (*item, is_ok))
       {
-        report (runner, INF_CAUSE_DEPENDENCY_FAILED, earlier->name,
-                is_ok                              ? "it succeeded"
-                : earlier->state == INF_JOB_DONE   ? "its outputs have a conflict"
-                : earlier->state == INF_JOB_FAILED ? "it failed"
-                                                   : "it was cancelled");
+        report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name,
+                is_ok                     ? "it succeeded"
+                : state == INF_JOB_DONE   ? "its outputs have a conflict"
+                : state == INF_JOB_FAILED ? "it failed"
+                                          : "it was cancelled");
         return FALSE;
       }
   return TRUE;
@@ -172,7 +172,7 @@ check_end (InfJobRunner *runner, const InfJob *earlier)
 
 /* `afterany` and `afternotok` accept a job whose outputs are incomplete. */
 static void
-warn_of_pending (InfJobRunner *runner, const InfJob *earlier)
+warn_of_pending (InfActiveJob *active, const InfJob *earlier)
 {
   g_auto (GStrv) pending = inf_job_delivery_list_pending (earlier);
 
@@ -181,49 +181,50 @@ warn_of_pending (InfJobRunner *runner, const InfJob *earlier)
   g_autofree char *message = g_strdup_printf (
       "warning: this job does not get the outputs of job %s that were withheld or not delivered",
       earlier->name);
-  inf_job_program_announce (runner->program, message);
+  inf_job_streams_announce (active->streams, message);
 }
 
-/* A job keeps its runner until its final state is on disk. */
+/* A job stays active until its final state is on disk. */
 static gboolean
-has_ended (GHashTable *runners, const InfJob *job)
+has_ended (GHashTable *active_jobs, const InfJob *job)
 {
-  return inf_job_is_finished (job) && !g_hash_table_contains (runners, job->id_text);
+  return inf_job_is_finished (job) && !g_hash_table_contains (active_jobs, job->id_text);
 }
 
 /* Looks up the job's dependencies, and adds those that have not ended to @awaited.
  *
  * Returns: whether all are met */
 static gboolean
-review (GHashTable *runners, InfJobRunner *runner, GPtrArray *awaited)
+review (GHashTable *active_jobs, InfActiveJob *active, GPtrArray *awaited)
 {
   g_autoptr (GPtrArray) ended = inf_record_list_new ();
 
-  for (char **item = runner->driver->job->spec->after; *item; item++)
+  for (char **item = active->job->spec->after; *item; item++)
     {
       const char *id = inf_dependency_get_job (*item);
       g_autoptr (GError) error = NULL;
-      InfJob *earlier = inf_job_runner_find_job (runners, runner->driver->job_store, id, &error);
+      InfJob *earlier
+          = inf_active_job_find_job (active_jobs, active->driver->job_store, id, &error);
 
       if (!earlier)
         {
-          report (runner, INF_CAUSE_DEPENDENCY_FAILED, id,
+          report (active, INF_CAUSE_DEPENDENCY_FAILED, id,
                   inf_error_is_not_found (error) ? "it was removed" : error->message);
           return FALSE;
         }
-      gboolean is_over = has_ended (runners, earlier);
+      gboolean is_over = has_ended (active_jobs, earlier);
       g_ptr_array_add (is_over ? ended : awaited, earlier);
-      if (is_over && !check_end (runner, earlier))
+      if (is_over && !check_end (active, earlier))
         return FALSE;
     }
   if (awaited->len > 0)
     {
-      report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
+      report (active, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
       return FALSE;
     }
   for (guint i = 0; i < ended->len; i++)
-    warn_of_pending (runner, ended->pdata[i]);
-  report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)ended->pdata[0])->name,
+    warn_of_pending (active, ended->pdata[i]);
+  report (active, INF_CAUSE_AWAITING_JOB, ((InfJob *)ended->pdata[0])->name,
           "reading the input files");
   return TRUE;
 }
@@ -234,41 +235,41 @@ is_same_job (gconstpointer a, gconstpointer b)
   return g_str_equal (((const InfJob *)a)->id_text, ((const InfJob *)b)->id_text);
 }
 
-/* Call this for a watched @runner whenever any job has changed.
+/* Call this for a watched job @active whenever any job has changed.
  *
  * Returns: whether that has met the last dependency */
 gboolean
-inf_job_dependencies_update (GHashTable *runners, InfJob *changed, InfJobRunner *runner)
+inf_job_dependencies_update (GHashTable *active_jobs, InfJob *changed, InfActiveJob *active)
 {
-  GPtrArray *awaited = g_object_get_data (G_OBJECT (runner), AWAITED_KEY);
+  GPtrArray *awaited = g_object_get_data (G_OBJECT (active), AWAITED_KEY);
   guint index;
 
-  if (!awaited || !inf_job_dependencies_is_held (runner) || !has_ended (runners, changed)
+  if (!awaited || !inf_job_dependencies_is_held (active) || !has_ended (active_jobs, changed)
       || !g_ptr_array_find_with_equal_func (awaited, changed, is_same_job, &index)
-      || !check_end (runner, changed))
+      || !check_end (active, changed))
     return FALSE;
   /* The list may name a job more than once. */
   do
     g_ptr_array_remove_index (awaited, index);
   while (g_ptr_array_find_with_equal_func (awaited, changed, is_same_job, &index));
   if (awaited->len == 0)
-    return review (runners, runner, awaited);
-  report (runner, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
+    return review (active_jobs, active, awaited);
+  report (active, INF_CAUSE_AWAITING_JOB, ((InfJob *)awaited->pdata[0])->name, NULL);
   return FALSE;
 }
 
-/* If the job of the started @runner is held, makes it fail once a dependency cannot be met.
+/* If the started job @active is held, makes it fail once a dependency cannot be met.
  *
  * Returns: whether it is held, and its dependencies are met already */
 gboolean
-inf_job_dependencies_watch (GHashTable *runners, InfJobRunner *runner)
+inf_job_dependencies_watch (GHashTable *active_jobs, InfActiveJob *active)
 {
-  if (!inf_job_dependencies_is_held (runner))
+  if (!inf_job_dependencies_is_held (active))
     return FALSE;
   GPtrArray *awaited = inf_record_list_new ();
-  g_object_set_data_full (G_OBJECT (runner), AWAITED_KEY, awaited,
+  g_object_set_data_full (G_OBJECT (active), AWAITED_KEY, awaited,
                           (GDestroyNotify)g_ptr_array_unref);
-  return review (runners, runner, awaited);
+  return review (active_jobs, active, awaited);
 }
 
 /* Returns: (transfer full) (element-type InfJob): private copies of the jobs that @spec waits for
@@ -446,19 +447,19 @@ inf_job_dependencies_check_results (const GPtrArray *required, const InfJobSpec 
   return TRUE;
 }
 
-/* Lets the held job of @runner wait for hosts, or fails it with @error (nullable). */
+/* Lets the held job @active wait for hosts, or fails it with @error (nullable). */
 void
-inf_job_dependencies_release (InfJobRunner *runner, const GError *error)
+inf_job_dependencies_release (InfActiveJob *active, const GError *error)
 {
   if (!error)
     {
-      inf_job_driver_handle (runner->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
+      inf_job_driver_handle (active->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
       return;
     }
   /* The advice comes first, because a long message is truncated. */
   g_autofree char *detail
       = g_strdup_printf ("cannot start after its dependencies; 'infinity job retry %s' tries "
                          "again; %s",
-                         runner->driver->job->name, error->message);
-  report (runner, INF_CAUSE_NODE_FAILED, NULL, detail);
+                         active->job->name, error->message);
+  report (active, INF_CAUSE_NODE_FAILED, NULL, detail);
 }

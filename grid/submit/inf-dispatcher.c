@@ -41,14 +41,13 @@ static const InfBackoff refusal_backoff
 typedef struct
 {
   InfDispatcher *dispatcher;
-  InfJobRunner *runner;
+  InfActiveJob *active;
   InfArray *array; /* or NULL */
   InfJob *job;
-  InfRun *run;
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   gint64 ticket_drawn_us;
-  guint first_run_number; /* of the job's run when it was added */
+  guint first_run_number; /* of the runs whose lost hosts count */
   guint n_refusals;
   gint64 refused_until_us;
   gint64 silent_since_us; /* since when a host is silent and this node is online, or 0 */
@@ -117,15 +116,23 @@ on_offer_changed (const InfPeerId *host, gboolean has_grown, gpointer dispatcher
 }
 
 static void
+on_run_removed (InfActiveJob *active, InfJobRunner *runner, Entry *entry)
+{
+  g_signal_handlers_disconnect_by_data (runner->driver, entry);
+}
+
+static void
 entry_free (gpointer data)
 {
   g_autofree Entry *entry = data;
 
-  g_signal_handlers_disconnect_by_data (entry->runner->driver, entry->dispatcher);
-  g_signal_handlers_disconnect_by_data (entry->runner->driver, entry);
+  g_signal_handlers_disconnect_by_data (entry->active->driver, entry->dispatcher);
+  g_signal_handlers_disconnect_by_data (entry->active, entry);
+  for (guint i = 0; i < entry->active->runners->len; i++)
+    on_run_removed (entry->active, entry->active->runners->pdata[i], entry);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
   g_bytes_unref (entry->scheduled.sample);
-  g_object_unref (entry->runner);
+  g_object_unref (entry->active);
   if (entry->array)
     g_signal_handlers_disconnect_by_data (entry->array, entry);
   g_clear_object (&entry->array);
@@ -134,10 +141,10 @@ entry_free (gpointer data)
 static void
 note_duration (InfDispatcher *self, InfJob *job)
 {
-  const InfStateTimes *step = &job->run.state_times[INF_JOB_RUNNING];
-  gint64 ran_us = step->ended_unix_us - step->began_unix_us - job->run.suspension.total_us;
+  const InfStateTimes *step = &job->state_times[INF_JOB_RUNNING];
+  gint64 ran_us = step->ended_unix_us - step->began_unix_us - job->ending.suspended_us;
 
-  if (job->state == INF_JOB_DONE && ran_us > 0)
+  if (inf_job_get_state (job) == INF_JOB_DONE && job->ending.run_number > 0 && ran_us > 0)
     g_hash_table_replace (self->durations, g_strdup (job->spec->program),
                           g_memdup2 (&ran_us, sizeof ran_us));
 }
@@ -201,40 +208,77 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
 }
 
 static gboolean
-has_been_silent (const Entry *entry, gint64 duration_us)
+has_been_silent (const Entry *entry, const InfRun *run, gint64 duration_us)
 {
-  return entry->silent_since_us != 0 && inf_run_get_silent_host (entry->run)
+  return entry->silent_since_us != 0 && inf_run_get_silent_host (run)
          && g_get_monotonic_time () - entry->silent_since_us >= duration_us;
 }
 
 static gboolean
-is_move_due (const Entry *entry)
+is_move_due (const Entry *entry, const InfRun *run)
 {
-  const InfJobHost *first = entry->run->hosts->pdata[0];
+  const InfJobHost *first = run->hosts->pdata[0];
   gboolean is_confirmed = g_get_real_time () - first->seen_unix_us < MAX_REPORT_AGE_US
-                          || has_been_silent (entry, ASLEEP_TIMEOUT_US);
+                          || has_been_silent (entry, run, ASLEEP_TIMEOUT_US);
   gint64 delay_us = 0;
-  gboolean may_move = inf_retry_policy_plans_move (entry->run, &delay_us);
+  gboolean may_move = inf_retry_policy_plans_move (run, &delay_us);
 
   return may_move && delay_us == 0 && is_confirmed
-         && inf_job_program_can_repeat_stdin (entry->runner->program);
+         && inf_job_streams_can_repeat_stdin (entry->active->streams, entry->job);
 }
 
 /* Returns whether the job should leave its suspended or silent host, if others can take it. */
 static gboolean
 is_wait_overdue (const Entry *entry)
 {
-  if (inf_run_get_suspended_host (entry->run))
-    return is_move_due (entry);
-  return has_been_silent (entry, entry->run->in_state.is_overdue ? 0 : SILENCE_TIMEOUT_US)
-         && inf_retry_policy_has_retries_left (entry->run);
+  InfJobRunner *runner = inf_active_job_get_runner (entry->active);
+
+  if (!runner)
+    return FALSE;
+  const InfRun *run = runner->driver->run;
+  if (inf_run_get_suspended_host (run))
+    return is_move_due (entry, run);
+  return has_been_silent (entry, run, run->in_state.is_overdue ? 0 : SILENCE_TIMEOUT_US)
+         && inf_retry_policy_has_retries_left (entry->job);
 }
 
 /* Returns whether the job is leaving a suspended host, and has not chosen its next hosts yet. */
 static gboolean
 is_moving (const Entry *entry)
 {
-  return inf_run_is_active (entry->run) && inf_cause_is (entry->run->cause, INF_CAUSE_MOVED);
+  const InfRun *run = inf_job_get_run (entry->job);
+
+  return run && inf_run_is_active (run) && inf_cause_is (run->cause, INF_CAUSE_MOVED);
+}
+
+static void
+add_leases (InfDispatcher *self, InfSchedule *schedule, Entry *entry, InfJobRunner *runner)
+{
+  const InfJobSpec *spec = entry->job->spec;
+  const InfRun *run = runner->driver->run;
+  gboolean is_suspended = inf_run_get_suspended_host (run) != NULL;
+  gint64 left_us = 0;
+
+  /* The other hosts of a silent one have long ended the job, and can run its next attempt. */
+  if (!is_suspended && is_wait_overdue (entry))
+    return;
+  /* A batch gives its slots up as soon as another job waits. */
+  if (run->state <= INF_JOB_RUNNING && !entry->array)
+    left_us = MIN (expect_duration_us (self, spec), run->limit_us);
+  if (run->state == INF_JOB_RUNNING)
+    left_us -= inf_run_driver_get_time_in_state_us (runner->driver) - run->suspension.total_us;
+
+  for (guint i = 0; i < run->hosts->len; i++)
+    {
+      const InfJobHost *host = run->hosts->pdata[i];
+
+      if (!inf_job_hosts_holds_slots (runner->hosts, host))
+        continue;
+      inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
+                              inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
+      if (!entry->array && (is_suspended || is_moving (entry)))
+        inf_schedule_yield_lease (schedule, &host->peer_id, &entry->scheduled);
+    }
 }
 
 static InfSchedule *
@@ -266,32 +310,9 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
   for (guint i = 0; i < self->entries->len; i++)
     {
       Entry *entry = self->entries->pdata[i];
-      const InfJobSpec *spec = entry->job->spec;
-      InfJobState state = entry->run->state;
-      GPtrArray *hosts = entry->run->hosts;
-      gint64 left_us = state > INF_JOB_RUNNING || !entry->runner->driver->drives_job
-                           ? 0
-                           : expect_duration_us (self, spec);
 
-      left_us = MIN (left_us, entry->run->limit_us);
-      if (state == INF_JOB_RUNNING)
-        left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver)
-                   - entry->run->suspension.total_us;
-      gboolean is_suspended = inf_run_get_suspended_host (entry->run) != NULL;
-      /* The other hosts of a silent one have long ended the job, and can run its next attempt. */
-      if (!is_suspended && is_wait_overdue (entry))
-        continue;
-      for (guint k = 0; k < hosts->len; k++)
-        {
-          const InfJobHost *host = hosts->pdata[k];
-
-          if (!inf_job_hosts_holds_slots (entry->runner->hosts, host))
-            continue;
-          inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
-                                  inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
-          if (is_suspended || is_moving (entry))
-            inf_schedule_yield_lease (schedule, &host->peer_id, &entry->scheduled);
-        }
+      for (guint k = 0; k < entry->active->runners->len; k++)
+        add_leases (self, schedule, entry, entry->active->runners->pdata[k]);
     }
   return schedule;
 }
@@ -323,19 +344,26 @@ track_refusers (InfDispatcher *self, Entry *entry)
     schedule_pass (self, entry->refused_until_us);
 }
 
+/* Adds the ids of the nodes that @job is asking for a lease to the set @ids. */
+static void
+add_leasing_hosts (const InfJob *job, GHashTable *ids)
+{
+  for (guint i = 0; i < job->runs->len; i++)
+    {
+      const InfRun *run = job->runs->pdata[i];
+
+      for (guint k = 0; run->state == INF_JOB_LEASING && k < run->hosts->len; k++)
+        g_hash_table_add (ids, &((InfJobHost *)run->hosts->pdata[k])->peer_id);
+    }
+}
+
 static void
 update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
 {
   g_autoptr (GHashTable) leasing_hosts = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
 
   for (guint i = 0; i < self->entries->len; i++)
-    {
-      const InfRun *run = ((Entry *)self->entries->pdata[i])->run;
-      GPtrArray *hosts = run->hosts;
-
-      for (guint k = 0; run->state == INF_JOB_LEASING && k < hosts->len; k++)
-        g_hash_table_add (leasing_hosts, &((InfJobHost *)hosts->pdata[k])->peer_id);
-    }
+    add_leasing_hosts (((Entry *)self->entries->pdata[i])->job, leasing_hosts);
   for (guint i = 0; i < planner->n_candidates; i++)
     {
       const InfPeerId *host = &planner->candidates[i].id;
@@ -395,8 +423,9 @@ decide_on_submitter (InfDispatcher *self, const InfJobPlanner *planner, const En
 
   if (lost->len == 0)
     {
+      const InfRun *run = inf_job_get_run (entry->job);
       gboolean may_be_lost
-          = inf_run_get_silent_host (entry->run) && !inf_run_get_suspended_host (entry->run);
+          = run && inf_run_get_silent_host (run) && !inf_run_get_suspended_host (run);
 
       request->avoids_submitter = entry->job->avoids_submitter && !may_be_lost;
       return;
@@ -416,11 +445,10 @@ limit_spending (InfPlanRequest *request, const InfJob *job)
   request->has_budget = TRUE;
   request->budget_ucredits = inf_job_get_budget_ucredits (job);
   /* Higher prices must not use up the maximum cost before the first retry. */
-  if (request->budget_ucredits == job->max_cost_ucredits
-      && inf_retry_policy_has_retries_left (&job->run))
+  if (request->budget_ucredits == job->max_cost_ucredits && inf_retry_policy_has_retries_left (job))
     request->budget_ucredits /= 2;
   /* Shorter attempts would spend the credits on starting and stopping. */
-  if ((job->attempt > 1 || job->run.is_metered) && inf_job_pauses_for_credits (job))
+  if ((job->attempt > 1 || job->runs->len > 0) && inf_job_pauses_for_credits (job))
     request->min_run_us = (gint64)job->spec->checkpoint_interval_us;
 }
 
@@ -469,13 +497,13 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
 static void
 follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
 {
-  gboolean is_outage = plan->code == INF_ERROR_NO_HOSTS && entry->job->state == INF_JOB_QUEUED
+  gboolean is_outage = plan->code == INF_ERROR_NO_HOSTS && entry->job->is_queued
                        && !entry->scheduled.waits_for_hosts
                        && entry->job->retries.excluded->len == 0
                        && inf_job_planner_fits_if_online (planner, &entry->scheduled.request);
   g_autoptr (InfPlan) waiting = is_outage ? inf_plan_new_busy (plan->cause) : NULL;
 
-  inf_job_leaser_follow_plan (entry->runner->leaser, waiting ?: plan);
+  inf_active_job_follow_plan (entry->active, waiting ?: plan);
 }
 
 /* Takes the slots of the job's next attempt from @schedule. Returns whether they are free. */
@@ -504,7 +532,7 @@ replace_hosts (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *s
   for (guint i = 0; i < self->entries->len; i++)
     {
       Entry *entry = self->entries->pdata[i];
-      const InfRun *run = entry->run;
+      const InfRun *run = inf_job_get_run (entry->job);
 
       if (is_moving (entry) && run->suspension.host_position < run->hosts->len)
         place_next_attempt (self, planner, schedule, entry,
@@ -516,11 +544,12 @@ replace_hosts (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *s
 
       if (!is_wait_overdue (entry))
         continue;
-      const InfJobHost *host
-          = inf_run_get_suspended_host (entry->run) ?: inf_run_get_silent_host (entry->run);
+      InfJobRunner *runner = inf_active_job_get_runner (entry->active);
+      const InfRun *run = runner->driver->run;
+      const InfJobHost *host = inf_run_get_suspended_host (run) ?: inf_run_get_silent_host (run);
       gboolean can_start = place_next_attempt (self, planner, schedule, entry, host);
       if (can_start)
-        inf_job_driver_handle (entry->runner->driver,
+        inf_run_driver_handle (runner->driver,
                                &(InfJobEvent){ .type = INF_JOB_EVENT_WAIT_EXPIRED });
     }
 }
@@ -529,14 +558,16 @@ replace_hosts (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *s
 static gboolean
 wants_hosts (const Entry *entry)
 {
-  return !entry->array && inf_job_driver_wants_hosts (entry->runner->driver);
+  return !entry->array && inf_job_driver_wants_hosts (entry->active->driver);
 }
 
 static gboolean
 can_defer (const Entry *entry)
 {
-  return entry->job->state == INF_JOB_PLANNING
-         && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
+  const InfStateTimes *times = &entry->job->state_times[INF_JOB_PLANNING];
+
+  return inf_job_get_state (entry->job) == INF_JOB_PLANNING
+         && inf_job_driver_get_age_us (entry->active->driver, times) < OFFER_TIMEOUT_US;
 }
 
 /* Arrays get the slots that no other job needs. After each batch, they go to the end of this queue
@@ -643,7 +674,7 @@ on_pass_due (gpointer user_data)
       is_needed = is_needed || wants_hosts (entry)
                   || (entry->array && inf_array_wants_hosts (entry->array))
                   || is_wait_overdue (entry);
-      if (!inf_job_is_finished (entry->job) && !entry->runner->driver->is_suspended)
+      if (!inf_job_is_finished (entry->job) && !entry->active->driver->is_suspended)
         continue;
       note_duration (self, entry->job);
       g_ptr_array_remove_index (self->entries, i);
@@ -663,7 +694,7 @@ on_pass_due (gpointer user_data)
 
 /* Remembers two hosts that cannot reach each other. */
 static void
-on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
+note_partition (InfDispatcher *self, const InfJobEvent *event)
 {
   if (event->type != INF_JOB_EVENT_HOSTS_PARTITIONED)
     return;
@@ -673,10 +704,10 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
 }
 
 static void
-track_wait (Entry *entry)
+track_wait (Entry *entry, const InfRun *run)
 {
   InfDispatcher *self = entry->dispatcher;
-  const InfJobHost *silent = inf_run_get_silent_host (entry->run);
+  const InfJobHost *silent = inf_run_get_silent_host (run);
 
   if (!silent || !inf_job_planner_can_blame_silent_host (self->context, &silent->peer_id))
     entry->silent_since_us = 0;
@@ -689,6 +720,20 @@ track_wait (Entry *entry)
   entry->was_overdue = is_overdue;
 }
 
+static void
+on_run_handled (InfRunDriver *driver, const InfJobEvent *event, Entry *entry)
+{
+  note_partition (entry->dispatcher, event);
+  if (!entry->array)
+    track_wait (entry, driver->run);
+}
+
+static void
+on_run_added (InfActiveJob *active, InfJobRunner *runner, Entry *entry)
+{
+  g_signal_connect (runner->driver, "handled", G_CALLBACK (on_run_handled), entry);
+}
+
 /* The job for which an array ends a slice may have arrived after the array drew its ticket. */
 static void
 on_slice_ended (Entry *entry)
@@ -699,27 +744,28 @@ on_slice_ended (Entry *entry)
 
 /**
  * inf_dispatcher_add:
- * @runner: the job's runner, which must not have been started
+ * @active: a job that has not begun
  * @array: (nullable): starts the batches, if the job is an array
  *
  * Adds a job at the end of the queue. The dispatcher holds a reference until the job finishes.
  */
 void
-inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner, InfArray *array)
+inf_dispatcher_add (InfDispatcher *dispatcher, InfActiveJob *active, InfArray *array)
 {
   Entry *entry = g_new0 (Entry, 1);
 
   entry->dispatcher = dispatcher;
-  entry->runner = g_object_ref (runner);
+  entry->active = g_object_ref (active);
   entry->array = array ? g_object_ref (array) : NULL;
-  entry->job = runner->driver->job;
-  entry->run = runner->driver->run;
-  entry->first_run_number = entry->run->number;
+  entry->job = active->job;
+  entry->first_run_number = entry->job->n_runs;
+  if (entry->job->stage <= INF_JOB_STAGE_WAITING)
+    entry->first_run_number++;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
-  g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
-  g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
-  g_signal_connect_swapped (runner->driver, "handled", G_CALLBACK (track_wait), entry);
+  g_signal_connect_swapped (active->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
+  g_signal_connect (active, "run-added", G_CALLBACK (on_run_added), entry);
+  g_signal_connect (active, "run-removed", G_CALLBACK (on_run_removed), entry);
   if (array)
     g_signal_connect_swapped (array, "slice-ended", G_CALLBACK (on_slice_ended), entry);
 }

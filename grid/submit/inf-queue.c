@@ -50,12 +50,12 @@ struct _InfJobQueue
   InfResultWriter *result_writer;
   InfDispatcher *dispatcher;
   gboolean is_closing;      /* new jobs are refused */
-  GHashTable *runners;      /* run id text → InfJobRunner */
+  GHashTable *active_jobs;  /* job id text → InfActiveJob */
   GHashTable *arrays;       /* job id text → InfArray, for those that are arrays */
   InfTaskTable *last_table; /* of a finished array, which clients read in many pages; or NULL */
   InfStepTable *last_steps; /* likewise, of a finished workflow */
   GPtrArray *waiters;       /* GTasks of pending cancel and stop calls */
-  GQueue due;               /* the InfJobRunner of held jobs whose dependencies are met */
+  GQueue due;               /* the InfActiveJob of held jobs whose dependencies are met */
   InfCopy *releasing;       /* reads the files of the first of those; or NULL */
   guint stop_timer;         /* limits the wait for active jobs at shutdown */
 };
@@ -73,7 +73,7 @@ inf_job_queue_finalize (GObject *object)
   g_hash_table_unref (self->arrays);
   g_clear_pointer (&self->last_table, inf_task_table_free);
   g_clear_pointer (&self->last_steps, inf_step_table_free);
-  g_hash_table_unref (self->runners);
+  g_hash_table_unref (self->active_jobs);
   g_ptr_array_unref (self->waiters);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
   g_clear_pointer (&self->context, inf_job_context_unref);
@@ -90,28 +90,34 @@ inf_job_queue_class_init (InfJobQueueClass *klass)
                 G_TYPE_POINTER);
   g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 2,
                 G_TYPE_POINTER, G_TYPE_UINT64);
-  g_signal_new ("batch-ended", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("run-ended", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 1,
+                G_TYPE_POINTER);
 }
 
 static void
 inf_job_queue_init (InfJobQueue *self)
 {
-  self->runners = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
+  self->active_jobs = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
   self->arrays = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
 }
 
-/* Returns: (transfer none) (nullable): the runner of the active job @job_id */
+/* Returns: (transfer none) (nullable): the runner of the run that hosts know as @run_id */
 InfJobRunner *
-inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
+inf_job_queue_find_runner (InfJobQueue *self, const guint8 *run_id)
 {
   GHashTableIter iter;
-  InfJobRunner *runner;
+  InfActiveJob *active;
 
-  g_hash_table_iter_init (&iter, self->runners);
-  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    if (memcmp (runner->driver->run->id, job_id, INF_JOB_ID_SIZE_BYTES) == 0)
-      return runner;
+  g_hash_table_iter_init (&iter, self->active_jobs);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&active))
+    for (guint i = 0; i < active->runners->len; i++)
+      {
+        InfJobRunner *runner = active->runners->pdata[i];
+
+        if (memcmp (runner->driver->run->id, run_id, INF_JOB_ID_SIZE_BYTES) == 0)
+          return runner;
+      }
   return NULL;
 }
 
@@ -120,7 +126,7 @@ on_pack_requested (InfRpcCall *call, gpointer data, gpointer user_data)
 {
   const InfPackRequest *request = data;
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
-  InfJobRunner *runner = self ? inf_job_queue_find_active (self, request->job_id) : NULL;
+  InfJobRunner *runner = self ? inf_job_queue_find_runner (self, request->job_id) : NULL;
 
   inf_input_staging_serve_pack (runner ? runner->staging : NULL, call, request);
 }
@@ -130,7 +136,7 @@ on_checkpoint_offered (InfRpcCall *call, gpointer data, gpointer user_data)
 {
   const InfCheckpointOffer *offer = data;
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
-  InfJobRunner *runner = self ? inf_job_queue_find_active (self, offer->job_id) : NULL;
+  InfJobRunner *runner = self ? inf_job_queue_find_runner (self, offer->job_id) : NULL;
 
   inf_job_checkpoints_serve_offer (runner ? runner->checkpoints : NULL, call);
 }
@@ -187,7 +193,8 @@ is_over (InfJobQueue *self, GTask *waiter)
 {
   const char *id = g_task_get_task_data (waiter);
 
-  return id ? !g_hash_table_contains (self->runners, id) : g_hash_table_size (self->runners) == 0;
+  return id ? !g_hash_table_contains (self->active_jobs, id)
+            : g_hash_table_size (self->active_jobs) == 0;
 }
 
 static void
@@ -215,34 +222,18 @@ check_release (InfJobQueue *self)
 }
 
 static void
-suspend_runner (InfJobQueue *self, InfJobRunner *runner)
+on_suspended (InfActiveJob *active, InfJobQueue *self)
 {
-  inf_job_runner_suspend (runner);
   check_release (self);
-  g_hash_table_remove (self->arrays, runner->driver->run->id_text);
-  g_hash_table_remove (self->runners, runner->driver->run->id_text);
-}
-
-/* Returns whether the job has no leases, and can go on after a restart. */
-static gboolean
-is_at_rest (InfJobDriver *driver)
-{
-  const InfJob *job = driver->job;
-
-  return inf_job_driver_is_waiting (driver)
-         || (job->state == INF_JOB_RUNNING && !inf_run_is_active (driver->run));
+  g_hash_table_remove (self->arrays, active->job->id_text);
+  g_hash_table_remove (self->active_jobs, active->job->id_text);
+  complete_waiters (self);
 }
 
 static void
 on_changed (InfJobDriver *driver, InfJobQueue *self)
 {
-  if (driver->drives_job)
-    g_signal_emit_by_name (self, "job-changed", inf_job_driver_sync_clock (driver));
-  InfJobRunner *runner = g_hash_table_lookup (self->runners, driver->run->id_text);
-  if (!self->is_closing || !runner || !is_at_rest (driver))
-    return;
-  suspend_runner (self, runner);
-  complete_waiters (self);
+  g_signal_emit_by_name (self, "job-changed", inf_job_driver_sync_clock (driver));
 }
 
 typedef struct
@@ -263,7 +254,7 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   if (is_saved && !inf_job_needs_outputs (job))
     inf_result_writer_release_outputs (self->result_writer, job->id_text);
   g_hash_table_remove (self->arrays, job->id_text);
-  g_hash_table_remove (self->runners, job->id_text);
+  g_hash_table_remove (self->active_jobs, job->id_text);
   g_signal_emit_by_name (self, "job-changed", job);
   complete_waiters (self);
 }
@@ -282,60 +273,49 @@ on_finished (InfJobDriver *driver, InfJobQueue *self)
 }
 
 static void
-add_runner (InfJobQueue *self, InfJobRunner *runner)
+on_run_removed (InfActiveJob *active, InfJobRunner *runner, InfJobQueue *self)
 {
-  const char *id = runner->driver->run->id_text;
+  g_signal_emit_by_name (self, "run-ended", runner->driver->run);
+}
 
-  g_hash_table_insert (self->runners, g_strdup (id), g_object_ref (runner));
-  g_signal_connect_object (runner->driver, "changed", G_CALLBACK (on_changed), self, 0);
-  inf_dispatcher_add (self->dispatcher, runner, g_hash_table_lookup (self->arrays, id));
+static void release (InfJobQueue *self, InfActiveJob *active);
+
+static void
+update_held_job (InfJobQueue *self, InfJob *changed, InfActiveJob *active)
+{
+  if (inf_job_dependencies_update (self->active_jobs, changed, active))
+    release (self, active);
 }
 
 static void
-on_batch_removed (InfArray *array, InfJobRunner *runner, InfJobQueue *self)
+activate (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
-  g_hash_table_remove (self->runners, runner->driver->run->id_text);
-  g_signal_emit_by_name (self, "batch-ended");
-}
-
-static void release (InfJobQueue *self, InfJobRunner *runner);
-
-static void
-update_held_job (InfJobQueue *self, InfJob *changed, InfJobRunner *runner)
-{
-  if (inf_job_dependencies_update (self->runners, changed, runner))
-    release (self, runner);
-}
-
-static void
-start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
-{
-  g_autoptr (InfJobRunner) runner = inf_job_runner_new (
-      inf_job_driver_new (self->context, self->job_store, self->result_writer, job, NULL), in);
-  InfArray *array = inf_job_is_array (job) ? inf_array_new (runner) : NULL;
+  g_autoptr (InfActiveJob) active = inf_active_job_new (
+      inf_job_driver_new (self->context, self->job_store, self->result_writer, job), in);
+  InfArray *array = inf_job_is_array (job) ? inf_array_new (active) : NULL;
 
   /* A retry changes the tasks. */
   g_clear_pointer (&self->last_table, inf_task_table_free);
   g_clear_pointer (&self->last_steps, inf_step_table_free);
   if (array)
-    {
-      g_hash_table_insert (self->arrays, g_strdup (job->id_text), array);
-      g_signal_connect_object (array, "batch-added", G_CALLBACK (add_runner), self,
-                               G_CONNECT_SWAPPED);
-      g_signal_connect_object (array, "batch-removed", G_CALLBACK (on_batch_removed), self, 0);
-    }
-  add_runner (self, runner);
-  g_signal_connect_object (runner->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
-  g_signal_connect_object (runner->driver, "finished", G_CALLBACK (on_finished), self, 0);
-  inf_job_driver_begin (runner->driver, type);
-  if (array && job->state <= INF_JOB_RUNNING)
+    g_hash_table_insert (self->arrays, g_strdup (job->id_text), array);
+  g_hash_table_insert (self->active_jobs, g_strdup (job->id_text), g_object_ref (active));
+  inf_dispatcher_add (self->dispatcher, active, array);
+  g_signal_connect_object (active, "run-removed", G_CALLBACK (on_run_removed), self, 0);
+  g_signal_connect_object (active, "suspended", G_CALLBACK (on_suspended), self, 0);
+  g_signal_connect_object (active->driver, "changed", G_CALLBACK (on_changed), self, 0);
+  g_signal_connect_object (active->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
+  g_signal_connect_object (active->driver, "finished", G_CALLBACK (on_finished), self, 0);
+
+  inf_active_job_begin (active, type);
+  if (array)
     inf_array_resume (array);
-  if (inf_job_has_old_result (job))
-    inf_job_driver_cancel (runner->driver, "Infinity was upgraded; submit the job again");
-  if (job->is_held)
-    g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), runner, 0);
-  if (inf_job_dependencies_watch (self->runners, runner))
-    release (self, runner);
+  if (job->has_old_result)
+    inf_active_job_cancel (active, "Infinity was upgraded; submit the job again");
+  if (job->awaits_release)
+    g_signal_connect_object (self, "job-changed", G_CALLBACK (update_held_job), active, 0);
+  if (inf_job_dependencies_watch (self->active_jobs, active))
+    release (self, active);
 }
 
 /**
@@ -361,12 +341,26 @@ inf_job_queue_resume (InfJobQueue *jobs)
     {
       g_autoptr (InfJob) job = inf_job_rows_read (rows, i);
 
-      if (job && !g_hash_table_contains (jobs->runners, job->id_text))
-        start_runner (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
+      if (job && !g_hash_table_contains (jobs->active_jobs, job->id_text))
+        activate (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
     }
   if (!rows)
     g_warning ("cannot read unfinished jobs: %s", error->message);
   return error == NULL;
+}
+
+/* This function and the next one return copies, because events change the lists. */
+static GPtrArray *
+list_active_jobs (InfJobQueue *self)
+{
+  GPtrArray *list = g_ptr_array_new_with_free_func (g_object_unref);
+  GHashTableIter iter;
+  InfActiveJob *active;
+
+  g_hash_table_iter_init (&iter, self->active_jobs);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&active))
+    g_ptr_array_add (list, g_object_ref (active));
+  return list;
 }
 
 static GPtrArray *
@@ -374,11 +368,11 @@ list_runners (InfJobQueue *self)
 {
   GPtrArray *runners = g_ptr_array_new_with_free_func (g_object_unref);
   GHashTableIter iter;
-  InfJobRunner *runner;
+  InfActiveJob *active;
 
-  g_hash_table_iter_init (&iter, self->runners);
-  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    g_ptr_array_add (runners, g_object_ref (runner));
+  g_hash_table_iter_init (&iter, self->active_jobs);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&active))
+    g_ptr_array_extend_and_steal (runners, inf_active_job_list_runners (active));
   return runners;
 }
 
@@ -398,7 +392,7 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   g_autoptr (GPtrArray) runners = list_runners (user_data);
 
   for (guint i = 0; i < runners->len; i++)
-    if (!inf_job_driver_tolerates_outage (INF_JOB_RUNNER (runners->pdata[i])->driver))
+    if (!inf_run_driver_tolerates_outage (INF_JOB_RUNNER (runners->pdata[i])->driver))
       inf_job_hosts_report_loss (INF_JOB_RUNNER (runners->pdata[i])->hosts, peer_id, TRUE, NULL);
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
@@ -407,11 +401,11 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 static void
 reconsider_submitter (InfJobQueue *self)
 {
-  g_autoptr (GPtrArray) runners = list_runners (self);
+  g_autoptr (GPtrArray) list = list_active_jobs (self);
 
-  for (guint i = 0; i < runners->len; i++)
+  for (guint i = 0; i < list->len; i++)
     {
-      InfJob *job = INF_JOB_RUNNER (runners->pdata[i])->driver->job;
+      InfJob *job = INF_ACTIVE_JOB (list->pdata[i])->job;
 
       if (!job->avoids_submitter
           || inf_job_planner_should_avoid_submitter (self->context, job->spec, job->findings))
@@ -443,9 +437,12 @@ static void
 on_peer_changed (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 {
   g_autoptr (GPtrArray) runners = list_runners (user_data);
+  g_autoptr (GPtrArray) list = list_active_jobs (user_data);
 
+  for (guint i = 0; i < list->len; i++)
+    inf_job_driver_peers_changed (INF_ACTIVE_JOB (list->pdata[i])->driver);
   for (guint i = 0; i < runners->len; i++)
-    inf_job_driver_peers_changed (INF_JOB_RUNNER (runners->pdata[i])->driver);
+    inf_run_driver_peers_changed (INF_JOB_RUNNER (runners->pdata[i])->driver);
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
@@ -667,7 +664,7 @@ read_held_job (Submission *submission, GError **error)
 static InfJobSnapshot *
 read_job (Submission *submission, GError **error)
 {
-  if (submission->job && submission->job->is_held)
+  if (submission->job && submission->job->awaits_release)
     return read_held_job (submission, error);
   if (submission->job)
     return read_project_again (submission, error);
@@ -765,7 +762,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
     return FALSE;
   inf_result_writer_set_inputs (self->result_writer, job->id_text,
                                 g_steal_pointer (&submission->pins));
-  start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
+  activate (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
 }
 
@@ -866,16 +863,16 @@ on_release_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfJobQueue *self = g_task_get_source_object (task);
-  g_autoptr (InfJobRunner) runner = g_queue_pop_head (&self->due);
+  g_autoptr (InfActiveJob) active = g_queue_pop_head (&self->due);
   g_autoptr (GError) error = NULL;
   gboolean is_read = g_task_propagate_boolean (G_TASK (result), &error);
 
   g_clear_pointer (&self->releasing, inf_copy_unref);
-  if (inf_job_dependencies_is_held (runner))
+  if (inf_job_dependencies_is_held (active))
     {
       if (is_read)
         finish_release (self, g_task_get_task_data (task), &error);
-      inf_job_dependencies_release (runner, error);
+      inf_job_dependencies_release (active, error);
     }
   g_task_return_boolean (task, TRUE);
   release_next (self);
@@ -887,19 +884,19 @@ release_next (InfJobQueue *self)
 {
   while (!self->releasing && !g_queue_is_empty (&self->due))
     {
-      g_autoptr (InfJobRunner) runner = g_queue_pop_head (&self->due);
-      InfJob *job = runner->driver->job;
+      g_autoptr (InfActiveJob) active = g_queue_pop_head (&self->due);
+      InfJob *job = active->job;
       g_autoptr (GError) error = NULL;
 
-      if (!inf_job_dependencies_is_held (runner))
+      if (!inf_job_dependencies_is_held (active))
         continue;
       GBytes *snapshot = inf_job_store_get_inputs (self->job_store, job->id_text, &error);
       if (!snapshot)
         {
-          inf_job_dependencies_release (runner, error);
+          inf_job_dependencies_release (active, error);
           continue;
         }
-      g_queue_push_head (&self->due, g_steal_pointer (&runner));
+      g_queue_push_head (&self->due, g_steal_pointer (&active));
       self->releasing = inf_copy_new ();
 
       GTask *task = g_task_new (self, NULL, NULL, NULL);
@@ -914,11 +911,11 @@ release_next (InfJobQueue *self)
     }
 }
 
-/* Submits the held job of @runner again, now that its dependencies are met. */
+/* Submits the held job @active again, now that its dependencies are met. */
 static void
-release (InfJobQueue *self, InfJobRunner *runner)
+release (InfJobQueue *self, InfActiveJob *active)
 {
-  g_queue_push_tail (&self->due, g_object_ref (runner));
+  g_queue_push_tail (&self->due, g_object_ref (active));
   release_next (self);
 }
 
@@ -987,7 +984,7 @@ inf_job_queue_submit_finish (GAsyncResult *result, GError **error)
 InfJob *
 inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error)
 {
-  return inf_job_runner_find_job (jobs->runners, jobs->job_store, text, error);
+  return inf_active_job_find_job (jobs->active_jobs, jobs->job_store, text, error);
 }
 
 /**
@@ -1014,21 +1011,21 @@ InfJob *
 inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index)
 {
   g_autoptr (InfJob) stored = inf_job_rows_read (rows, index);
-  InfJobRunner *runner = stored ? g_hash_table_lookup (jobs->runners, stored->id_text) : NULL;
+  InfActiveJob *active = stored ? g_hash_table_lookup (jobs->active_jobs, stored->id_text) : NULL;
 
-  return runner ? inf_record_ref (inf_job_driver_sync_clock (runner->driver))
+  return active ? inf_record_ref (inf_job_driver_sync_clock (active->driver))
                 : g_steal_pointer (&stored);
 }
 
 guint64
 inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 {
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
+  InfActiveJob *active = g_hash_table_lookup (jobs->active_jobs, job->id_text);
   GStatBuf info;
 
-  if (runner)
-    return inf_job_program_get_log_size_bytes (runner->program);
-  g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, &job->run);
+  if (active)
+    return inf_job_streams_get_log_size_bytes (active->streams);
+  g_autofree char *path = inf_job_streams_dup_log_path (jobs->context, job->id_text);
   return g_stat (path, &info) == 0 ? (guint64)info.st_size : 0;
 }
 
@@ -1040,21 +1037,21 @@ inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 gboolean
 inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
 {
-  return inf_job_is_finished (job) && g_hash_table_contains (jobs->runners, job->id_text);
+  return inf_job_is_finished (job) && g_hash_table_contains (jobs->active_jobs, job->id_text);
 }
 
 /**
- * inf_job_queue_find_runner:
+ * inf_job_queue_find_active:
  * @error: #INF_ERROR_INVALID if the job has finished or is an array
  *
- * Returns: (transfer none) (nullable): the job's runner
+ * Returns: (transfer none) (nullable): the active job
  */
-InfJobRunner *
-inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
+InfActiveJob *
+inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
 {
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
+  InfActiveJob *active = g_hash_table_lookup (jobs->active_jobs, job->id_text);
 
-  if (!runner || inf_job_is_finished (job))
+  if (!active || inf_job_is_finished (job))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "job %s has finished; run 'infinity results %s' to list its output files",
@@ -1069,7 +1066,7 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
                      job->name, job->name);
       return NULL;
     }
-  return runner;
+  return active;
 }
 
 /**
@@ -1081,9 +1078,9 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
 gboolean
 inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
 {
-  g_autofree char *log = inf_job_runner_dup_log_path (jobs->context, &job->run);
+  g_autofree char *log = inf_job_streams_dup_log_path (jobs->context, job->id_text);
 
-  if (g_hash_table_contains (jobs->runners, job->id_text))
+  if (g_hash_table_contains (jobs->active_jobs, job->id_text))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                           job->name);
   if (!inf_job_store_remove (jobs->job_store, job, error))
@@ -1097,23 +1094,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
 guint
 inf_job_queue_count_active (InfJobQueue *jobs)
 {
-  GHashTableIter iter;
-  InfJobRunner *runner;
-  guint n_jobs = 0;
-
-  g_hash_table_iter_init (&iter, jobs->runners);
-  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    n_jobs += runner->driver->drives_job;
-  return n_jobs;
-}
-
-/* Returns whether @run loses nothing if this node stops at once. */
-static gboolean
-can_be_left (InfJobQueue *self, const InfRun *run)
-{
-  return (inf_run_is_detached (run)
-          || (inf_run_waits_for_outputs (run) && inf_run_is_blocked (run)))
-         && !inf_run_get_host (run, inf_keypair_get_peer_id (self->context->keypair));
+  return g_hash_table_size (jobs->active_jobs);
 }
 
 /**
@@ -1126,12 +1107,11 @@ gboolean
 inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached)
 {
   GHashTableIter iter;
-  InfJobRunner *runner;
+  InfActiveJob *active;
 
-  g_hash_table_iter_init (&iter, jobs->runners);
-  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
-    if (!is_at_rest (runner->driver)
-        && (counts_detached || !can_be_left (jobs, runner->driver->run)))
+  g_hash_table_iter_init (&iter, jobs->active_jobs);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&active))
+    if (!inf_active_job_is_idle (active, counts_detached))
       return FALSE;
   return TRUE;
 }
@@ -1153,17 +1133,17 @@ check_retry (InfJobQueue *jobs, InfJob *job, GError **error)
 static gboolean
 retry_job (InfJobQueue *jobs, InfJob *job, GError **error)
 {
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
+  InfActiveJob *active = g_hash_table_lookup (jobs->active_jobs, job->id_text);
 
   if (job->save_error)
     {
-      start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
+      activate (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
       return TRUE;
     }
-  if (runner)
-    inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_RETRY_REQUESTED });
+  if (active)
+    inf_active_job_retry (active);
   else
-    start_runner (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
+    activate (jobs, job, NULL, INF_JOB_EVENT_RETRY_REQUESTED);
   /* The event decides how much time is left. The job is planned later, from the main loop. */
   if (!inf_array_awaits_tasks (job))
     inf_job_renew_quote (job, quote (jobs, job->spec, job->findings, job));
@@ -1206,9 +1186,9 @@ prepare_retry (InfJobQueue *self, Submission *retry, const InfJobLimits *limits,
   memcpy (retry->id, job->id, sizeof retry->id);
   spec->time_limit_us = limits->time_limit_us ?: spec->time_limit_us;
   spec->memory_bytes = limits->memory_bytes ?: spec->memory_bytes;
-  retry->is_check = job->is_held && inf_held_spec_reads_later (spec);
+  retry->is_check = job->awaits_release && inf_held_spec_reads_later (spec);
   g_autoptr (InfTaskTable) table = NULL;
-  if (spec->each && !job->is_held)
+  if (spec->each && !job->awaits_release)
     {
       table = inf_task_table_load (self->job_store, job, error);
       if (!table)
@@ -1261,12 +1241,12 @@ inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                             GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (jobs, NULL, callback, user_data);
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
+  InfActiveJob *active = g_hash_table_lookup (jobs->active_jobs, job->id_text);
 
   g_task_set_task_data (task, g_strdup (job->id_text), g_free);
   g_ptr_array_add (jobs->waiters, task);
-  if (runner)
-    inf_job_driver_cancel (runner->driver, reason);
+  if (active)
+    inf_active_job_cancel (active, reason);
   complete_waiters (jobs);
 }
 
@@ -1274,33 +1254,24 @@ static gboolean
 on_stop_timeout (gpointer user_data)
 {
   InfJobQueue *self = user_data;
-  g_autoptr (GPtrArray) runners = list_runners (self);
+  g_autoptr (GPtrArray) list = list_active_jobs (self);
 
   self->stop_timer = 0;
-  for (guint i = 0; i < runners->len; i++)
-    suspend_runner (self, runners->pdata[i]);
-  complete_waiters (self);
+  for (guint i = 0; i < list->len; i++)
+    inf_active_job_suspend (list->pdata[i]);
   return G_SOURCE_REMOVE;
 }
 
 static void
 stop_jobs (InfJobQueue *jobs, const char *reason, GTask *task)
 {
-  g_autoptr (GPtrArray) runners = list_runners (jobs);
+  g_autoptr (GPtrArray) list = list_active_jobs (jobs);
 
   jobs->is_closing = TRUE;
   g_ptr_array_add (jobs->waiters, task);
-  for (guint i = 0; i < runners->len; i++)
-    {
-      InfJobRunner *runner = runners->pdata[i];
-
-      if (is_at_rest (runner->driver) || can_be_left (jobs, runner->driver->run))
-        suspend_runner (jobs, runner);
-      else
-        inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_STOPPING,
-                                                               .reason = reason });
-    }
-  if (g_hash_table_size (jobs->runners) > 0 && jobs->stop_timer == 0)
+  for (guint i = 0; i < list->len; i++)
+    inf_active_job_stop (list->pdata[i], reason);
+  if (g_hash_table_size (jobs->active_jobs) > 0 && jobs->stop_timer == 0)
     jobs->stop_timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_stop_timeout, jobs);
   complete_waiters (jobs);
 }
@@ -1398,12 +1369,12 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Tasks, tasks_clear)
 static InfStepTable *
 get_steps (InfJobQueue *self, InfJob *job)
 {
-  InfJobRunner *runner = g_hash_table_lookup (self->runners, job->id_text);
+  InfActiveJob *active = g_hash_table_lookup (self->active_jobs, job->id_text);
 
   if (!job->spec->is_workflow)
     return NULL;
-  if (runner)
-    return inf_job_program_get_steps (runner->program);
+  if (active)
+    return active->streams->steps;
   if (!self->last_steps || !inf_step_table_is_of_job (self->last_steps, job))
     {
       g_clear_pointer (&self->last_steps, inf_step_table_free);
@@ -1461,7 +1432,7 @@ inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint6
     return inf_step_table_read_error (steps, index, offset, error);
   if (!inf_job_is_array (job))
     {
-      g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, &job->run);
+      g_autofree char *path = inf_job_streams_dup_log_path (jobs->context, job->id_text);
 
       if (index == INF_TASK_ONLY_INDEX)
         return inf_array_log_read_whole (path, offset, error);
@@ -1484,7 +1455,7 @@ inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices,
 
   if (!open_tasks (jobs, job, &tasks, error))
     return FALSE;
-  return tasks.array && job->state <= INF_JOB_RUNNING
+  return tasks.array && job->stage <= INF_JOB_STAGE_ACTIVE
              ? inf_array_cancel_tasks (tasks.array, indices, error)
              : inf_error_set (error, INF_ERROR_INVALID, "job %s has finished", job->name);
 }

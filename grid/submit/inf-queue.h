@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/plan/inf-plan.h"
-#include "grid/submit/run/inf-runner.h"
+#include "grid/submit/run/inf-active-job.h"
 
 #include <gio/gio.h>
 
@@ -16,7 +16,7 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  * Signals:
  * `job-changed` (InfJob *job): a job was added, or something other than its log changed
  * `log-grew` (InfJob *job, guint64 size_bytes)
- * `batch-ended`: a batch of an array is gone. The other signals are not emitted for batches
+ * `run-ended` (InfRun *run): its job has taken over its cost
  */
 
 InfJobQueue *inf_job_queue_new (InfJobContext *context, InfJobStore *job_store,
@@ -35,8 +35,8 @@ InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint o
                                   guint *ret_total, GError **error);
 InfJob *inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index);
 guint64 inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job);
-InfJobRunner *inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id);
-InfJobRunner *inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error);
+InfJobRunner *inf_job_queue_find_runner (InfJobQueue *self, const guint8 *run_id);
+InfActiveJob *inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error);
 gboolean inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);

@@ -126,28 +126,32 @@ is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
-/* Returns: (nullable): the driver of the run that has requested the lease with @terms */
-static InfJobDriver *
-find_driver (InfSettlementSender *self, const InfLeaseTerms *terms)
-{
-  InfJobRunner *runner = self->jobs ? inf_job_queue_find_active (self->jobs, terms->job_id) : NULL;
-
-  return runner ? runner->driver : NULL;
-}
-
-/* Returns: (nullable): the host of @job, in any attempt, that granted the lease with @terms */
+/* Returns: (nullable): the host of @job (nullable) that granted the lease with @terms */
 static InfJobHost *
-find_host (InfSettlementSender *self, const InfJob *job, const InfLeaseTerms *terms)
+find_host (const InfJob *job, const InfLeaseTerms *terms)
 {
-  InfJobDriver *driver = find_driver (self, terms);
-  const GPtrArray *hosts = driver ? driver->run->hosts : job ? job->run.hosts : NULL;
+  g_autoptr (GPtrArray) hosts = job ? inf_job_list_leased_hosts (job) : NULL;
 
-  for (guint i = 0; job && i < hosts->len + job->past_hosts->len; i++)
+  for (guint i = 0; hosts && i < hosts->len; i++)
     {
-      InfJobHost *host = i < hosts->len ? hosts->pdata[i] : job->past_hosts->pdata[i - hosts->len];
+      InfJobHost *host = hosts->pdata[i];
 
       if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) == 0)
         return host;
+    }
+  return NULL;
+}
+
+/* Returns: (nullable): the current run of @job that hosts know as @run_id */
+static InfRun *
+find_run (const InfJob *job, const guint8 *run_id)
+{
+  for (guint i = 0; i < job->runs->len; i++)
+    {
+      InfRun *run = job->runs->pdata[i];
+
+      if (memcmp (run->id, run_id, sizeof run->id) == 0)
+        return run;
     }
   return NULL;
 }
@@ -175,20 +179,19 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
                      gboolean may_bill)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  InfJobHost *host = find_host (self, job, terms);
+  InfJobHost *host = find_host (job, terms);
 
   if (!host)
     return;
-  InfJobDriver *driver = find_driver (self, terms);
-  inf_run_remove_missing_bill (driver ? driver->run : &job->run, host);
+  InfRun *run = find_run (job, terms->job_id);
+  inf_notices_remove_missing_bill (&job->notices, host);
   if (may_bill)
     host->spent_ucredits = paid_ucredits;
   else
     inf_job_host_set_paid (host, paid_ucredits);
-  if (driver)
-    inf_job_driver_save (driver, NULL);
-  else
-    inf_job_store_put (self->job_store, job, NULL);
+  if (run)
+    inf_job_store_put_run (self->job_store, job, run, NULL);
+  inf_job_store_put (self->job_store, job, NULL);
   g_signal_emit_by_name (self->jobs, "job-changed", job);
 }
 
@@ -201,7 +204,7 @@ settle_without_bill (InfSettlementSender *self, const InfLeaseTerms *terms,
                      const InfPairRecord *published)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  const InfJobHost *host = find_host (self, job, terms);
+  const InfJobHost *host = find_host (job, terms);
   guint64 paid_ucredits = host ? host->spent_ucredits : 0;
   g_autoptr (GError) error = NULL;
 
@@ -287,19 +290,18 @@ on_abandoned_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 is_abandoned (InfSettlementSender *self, const InfLedgerEscrow *held)
 {
-  InfJobRunner *runner = inf_job_queue_find_active (self->jobs, held->job_id);
+  InfJobRunner *runner = inf_job_queue_find_runner (self->jobs, held->job_id);
   const InfJobHost *host = runner ? inf_run_get_host (runner->driver->run, &held->host) : NULL;
 
   if (!runner)
     {
-      /* A job that is suspended for a shutdown has no runner either. */
+      /* A run that is suspended for a shutdown has no runner either. */
       g_autofree char *id = inf_base32_encode (held->job_id, sizeof held->job_id);
       g_autoptr (GError) error = NULL;
       g_autofree char *payer_id = inf_job_store_dup_payer_id (self->job_store, id);
       g_autoptr (InfJob) job = inf_job_queue_get (self->jobs, payer_id, &error);
 
-      return job ? inf_job_is_finished (job) || inf_job_queue_find_active (self->jobs, job->id)
-                 : inf_error_is_not_found (error);
+      return job ? !find_run (job, held->job_id) : inf_error_is_not_found (error);
     }
   return !host || host->lease == INF_JOB_LEASE_CLOSED
          || memcmp (host->lease_id, held->lease_id, sizeof held->lease_id) != 0;
@@ -391,22 +393,25 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 }
 
 static gboolean
-has_lost_host (const InfJob *job)
+has_settlements (InfSettlementSender *self)
 {
-  for (guint i = 0; i < job->run.hosts->len; i++)
-    if (((InfJobHost *)job->run.hosts->pdata[i])->contact != INF_JOB_CONTACT_OK)
-      return TRUE;
-  return inf_job_is_finished (job) && job->run.notice;
+  g_autoptr (GPtrArray) settlements = inf_ledger_list_settlements (self->context->ledger, NULL);
+
+  return settlements && settlements->len > 0;
 }
 
 static void
-on_job_changed (InfJobQueue *jobs, InfJob *job, InfSettlementSender *self)
+on_run_ended (InfJobQueue *jobs, const InfRun *run, InfSettlementSender *self)
 {
-  g_autoptr (GPtrArray) settlements
-      = inf_job_is_finished (job) ? inf_ledger_list_settlements (self->context->ledger, NULL)
-                                  : NULL;
+  gboolean lacks_bill = FALSE;
 
-  if ((settlements && settlements->len > 0) || has_lost_host (job))
+  for (guint i = 0; i < run->hosts->len; i++)
+    {
+      const InfJobHost *host = run->hosts->pdata[i];
+
+      lacks_bill |= host->contact != INF_JOB_CONTACT_OK || host->promised_ucredits > 0;
+    }
+  if (lacks_bill || has_settlements (self))
     deliver_later (self);
 }
 
@@ -424,9 +429,7 @@ inf_settlement_sender_new (InfJobContext *context, InfJobStore *job_store, InfJo
   self->overdue_timer = g_timeout_add_seconds (OVERDUE_CHECK_INTERVAL_S, on_overdue_timer, self);
   g_signal_connect_object (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), self, 0);
   g_signal_connect_object (context->links, "link-up", G_CALLBACK (on_link_up), self, 0);
-  g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);
-  g_signal_connect_object (jobs, "batch-ended", G_CALLBACK (deliver_later), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (jobs, "run-ended", G_CALLBACK (on_run_ended), self, 0);
   return self;
 }
 
@@ -435,7 +438,7 @@ static void
 restore_accrual (InfSettlementSender *self, const InfLeaseTerms *terms)
 {
   g_autoptr (InfJob) job = get_job (self, terms);
-  const InfJobHost *host = find_host (self, job, terms);
+  const InfJobHost *host = find_host (job, terms);
   InfLedgerAccrual accrual = { .amount_ucredits = host ? host->spent_ucredits : 0 };
 
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
@@ -464,7 +467,7 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
 
       if (lease)
         restore_accrual (self, inf_lease_get_terms (lease));
-      if (!lease || inf_job_queue_find_active (jobs, held->job_id))
+      if (!lease || inf_job_queue_find_runner (jobs, held->job_id))
         continue;
       g_autoptr (InfLeaseClient) client
           = inf_lease_client_new_held (self->context, &inf_lease_get_terms (lease)->host, "a host",

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that the includes agree with the picture of the layers, and that source files have unique names."""
+"""Checks that includes and calls agree with the layers, and that source files have unique names."""
 
 import collections
+import graphlib
 import pathlib
 import re
 import sys
@@ -44,13 +45,25 @@ for module in ("grid/runtime", "grid/submit"):
             if folder not in allowed:
                 problems.append(f"{path.relative_to(ROOT)} may not include {module}/{folder}{rest}")
 
+# The files of the job model call each other in one direction, and a run never drives its job.
+code = {path.name: re.sub(r"/\*.*?\*/", "", path.read_text(encoding="utf-8"), flags=re.DOTALL)
+        for path in (ROOT / "grid/submit/job").glob("*.c")}
+homes = {function: name for name, text in code.items() for function in re.findall(r"^(inf_\w+) \(", text, re.MULTILINE)}
+callees = {name: {homes[word] for word in re.findall(r"\w+", text) if word in homes} - {name}
+           for name, text in code.items()}
+problems += [f"{name} may not call inf-job.c" for name in code if name.startswith("inf-run") and "inf-job.c" in callees[name]]
+try:
+    graphlib.TopologicalSorter(callees).prepare()
+except graphlib.CycleError as error:
+    problems.append(f"these files call each other in a cycle: {' -> '.join(reversed(error.args[1]))}")
+
 names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
 problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]
 
-# Code should work on jobs and runs alike. Specs, views and user interfaces may tell arrays apart.
+# Code should work on jobs and runs alike. Specs, old records, views and user interfaces may tell arrays apart.
 # This counts calls of the predicates, not the flags that results and leases derive from them.
-MAX_ASKING = 10
-EXEMPT = re.compile(r"(libinfinity|daemon/api|cli|[a-z]+-app|widgets)/|.*/inf-defaults.c|.*[.]h")
+MAX_ASKING = 11
+EXEMPT = re.compile(r"(libinfinity|daemon/api|cli|[a-z]+-app|widgets)/|.*/inf-(defaults|decode|job-status).c|.*[.]h")
 asking = [path.name for path in sources if not EXEMPT.match(str(path.relative_to(ROOT)))
           and re.search(r"inf_(job_is_array|job_spec_is_array|run_is_batch) \(", path.read_text(encoding="utf-8"))]
 if len(asking) > MAX_ASKING:

@@ -1,6 +1,6 @@
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-defaults.h"
-#include "grid/submit/job/inf-job.h"
+#include "grid/submit/job/inf-job-status.h"
 
 /* Fuzzes a job's spec and record as stored on disk, and a spec as sent over D-Bus. The first
  * byte selects the decoder. Any accepted job must also handle events. */
@@ -38,23 +38,54 @@ try_dictionary (GBytes *bytes)
 }
 
 static void
+drive (InfJob *job)
+{
+  const InfJobEventType types[]
+      = { INF_JOB_EVENT_RESTARTED, INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_TICK };
+  g_autoptr (InfRun) run = job->runs->len > 0 ? inf_record_ref (job->runs->pdata[0]) : NULL;
+  g_auto (InfJobStatus) status;
+
+  for (guint i = 0; i < G_N_ELEMENTS (types); i++)
+    {
+      const InfJobEvent event = { .type = types[i] };
+
+      g_ptr_array_unref (inf_job_handle (job, i * G_USEC_PER_SEC, 0, &event));
+      if (run)
+        g_ptr_array_unref (inf_run_handle (run, i * G_USEC_PER_SEC, 0, &event));
+    }
+  if (run && !inf_run_is_active (run))
+    g_ptr_array_unref (
+        inf_job_handle (job, 0, 0, &(InfJobEvent){ INF_JOB_EVENT_RUN_ENDED, .run = run }));
+  inf_job_status_init (&status, job, 0);
+}
+
+/* @indices: (nullable): make the run's job an array */
+static void
+try_run (GBytes *bytes, const char *indices)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_BUILTIN, "taskadd");
+
+  if (indices)
+    inf_set_string (&spec->array, g_strdup (indices));
+  g_autoptr (InfJob) job = inf_job_new ((guint8[INF_JOB_ID_SIZE_BYTES]){ 1 }, "a-1", spec, 1);
+  InfRun *run = inf_run_decode (bytes, job);
+  if (!run)
+    return;
+  job->stage = INF_JOB_STAGE_ACTIVE;
+  g_ptr_array_add (job->runs, run);
+  drive (job);
+}
+
+static void
 try_record (GBytes *bytes)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_BUILTIN, "taskadd");
   g_autoptr (InfJob) job = inf_job_decode (bytes, spec, NULL);
-  g_autoptr (InfJob) array = inf_job_new ((guint8[INF_JOB_ID_SIZE_BYTES]){ 1 }, "a-1", spec, 1);
-  g_autoptr (InfRun) run = inf_run_decode (bytes, array);
-  const InfJobEventType types[]
-      = { INF_JOB_EVENT_RESTARTED, INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_TICK };
 
-  for (guint i = 0; run && i < G_N_ELEMENTS (types); i++)
-    g_ptr_array_unref (
-        inf_run_handle (run, i * G_USEC_PER_SEC, 0, &(InfJobEvent){ .type = types[i] }));
-  for (guint i = 0; job && i < G_N_ELEMENTS (types); i++)
-    {
-      g_autoptr (GPtrArray) actions
-          = inf_job_handle (job, i * G_USEC_PER_SEC, 0, &(InfJobEvent){ .type = types[i] });
-    }
+  if (job)
+    drive (job);
+  try_run (bytes, NULL);
+  try_run (bytes, "1-4");
 }
 
 int

@@ -27,12 +27,12 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
     | transfer\ progress""", re.VERBOSE)
 # The messages of removed features. A node refuses the methods and channels that carried them.
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
-# inf-fields.c converts these, which saved_state() checks.
-REMOVED |= {"job record", "job run", "batch"}
+# inf-decode.c converts these, which saved_state() checks.
+REMOVED |= {"job record", "job run", "batch", "saved job"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED |= {"merge"}
 # These may change freely until the next release records them.
-UNRELEASED = {"change", "merged change"}
+UNRELEASED = {"change", "merged change", "stored job", "job ending", "job notices"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
 NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",

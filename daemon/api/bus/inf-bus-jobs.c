@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-node-name.h"
+#include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/run/inf-log-file.h"
 #include "libinfinity/spec/inf-host-slots.h"
 
@@ -147,20 +148,22 @@ static void
 handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
-  InfJobRunner *runner
-      = job ? inf_job_queue_find_runner (inf_node_get_jobs (op->node), job, error) : NULL;
+  InfActiveJob *active
+      = job ? inf_job_queue_find_active (inf_node_get_jobs (op->node), job, error) : NULL;
 
-  if (!runner)
+  if (!active)
     return;
-  InfJobNetMember *member = inf_job_program_get_net_member (runner->program);
-  g_autoptr (InfCause) suspension = inf_run_describe_suspension (&job->run, g_get_real_time ());
+  InfJobRunner *runner = inf_active_job_get_runner (active);
+  InfJobNetMember *member = runner ? inf_job_program_get_net_member (runner->program) : NULL;
+  InfJobState state = inf_job_get_state (job);
+  g_autoptr (InfCause) suspension = inf_job_describe_suspension (job, g_get_real_time ());
   g_autofree char *suspension_text = inf_cause_explain (suspension, INF_CAUSE_STYLE_MESSAGE);
   if (suspension)
     inf_error_set (error, INF_ERROR_BUSY, "job %s is %s", job->name, suspension_text);
-  else if (job->state < INF_JOB_LAUNCHING)
+  else if (state < INF_JOB_LAUNCHING)
     inf_error_set (error, INF_ERROR_BUSY,
                    "job %s has not started yet; try again when it is running", job->name);
-  else if (job->state > INF_JOB_RUNNING || !member)
+  else if (state > INF_JOB_RUNNING || !member)
     inf_error_set (error, INF_ERROR_BUSY, "job %s is no longer running", job->name);
   else
     inf_job_net_member_access_async (member, on_channel_opened, op);

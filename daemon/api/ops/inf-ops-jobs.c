@@ -13,6 +13,7 @@
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/job/inf-defaults.h"
+#include "grid/submit/job/inf-job-status.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -348,9 +349,12 @@ on_client_closed (GObject *client, gboolean has_vanished, GError *error, const c
 {
   InfNode *node = g_object_get_data (client, "node");
   g_autoptr (InfJob) job = has_vanished ? inf_ops_find_job (node, id, NULL) : NULL;
+  g_auto (InfJobStatus) status = { 0 };
 
-  if (job && job->spec->is_attached && job->outcome != INF_JOB_OUTCOME_DONE
-      && job->outcome != INF_JOB_OUTCOME_FAILED && job->outcome != INF_JOB_OUTCOME_CANCELLED)
+  if (!job || !job->spec->is_attached)
+    return;
+  inf_job_status_init (&status, job, g_get_real_time ());
+  if (status.outcome == INF_JOB_OUTCOME_NONE || status.outcome >= INF_JOB_OUTCOME_RETRY)
     inf_job_queue_cancel_async (inf_node_get_jobs (node), job, "the command that ran it was killed",
                                 NULL, NULL);
 }
@@ -474,13 +478,13 @@ void
 inf_ops_extend_job (InfOp *op, const char *text, guint64 extra_us, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
-  InfJobRunner *runner
-      = job ? inf_job_queue_find_runner (inf_node_get_jobs (op->node), job, error) : NULL;
+  InfActiveJob *active
+      = job ? inf_job_queue_find_active (inf_node_get_jobs (op->node), job, error) : NULL;
 
-  if (!runner)
+  if (!active)
     return;
   op->data = inf_op_own (op, g_steal_pointer (&job), inf_record_unref);
-  inf_job_extender_extend_async (runner->extender, extra_us, op->cancellable, on_extended, op);
+  inf_job_extender_extend_async (active->extender, extra_us, op->cancellable, on_extended, op);
 }
 
 /* Returns: (transfer full) (nullable): the path of the job's log, which may not exist yet */
@@ -489,15 +493,20 @@ inf_ops_find_job_log (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
-  return job ? inf_job_runner_dup_log_path (inf_node_get_context (node), &job->run) : NULL;
+  return job ? inf_job_streams_dup_log_path (inf_node_get_context (node), job->id_text) : NULL;
 }
 
 static InfJobRunner *
 find_runner (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+  InfActiveJob *active
+      = job ? inf_job_queue_find_active (inf_node_get_jobs (node), job, error) : NULL;
+  InfJobRunner *runner = active ? inf_active_job_get_runner (active) : NULL;
 
-  return job ? inf_job_queue_find_runner (inf_node_get_jobs (node), job, error) : NULL;
+  if (active && !runner)
+    inf_error_set (error, INF_ERROR_NOT_FOUND, "the job currently has no files on any host");
+  return runner;
 }
 
 /* A request for the files that a running array has merged into its result so far. */

@@ -4,20 +4,22 @@
 #include "common/inf-quantity.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/job/inf-job-status.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 /* Returns: (transfer container): @state_times, filled with the states that have begun */
 static GPtrArray *
-list_state_times (InfJob *job, InfStateTimesView state_times[INF_JOB_N_ACTIVE_STATES])
+list_state_times (const InfJobStatus *status,
+                  InfStateTimesView state_times[INF_JOB_N_ACTIVE_STATES])
 {
   GPtrArray *list = g_ptr_array_sized_new (INF_JOB_N_ACTIVE_STATES);
 
   for (InfJobState i = 0; i < INF_JOB_N_ACTIVE_STATES; i++)
     {
-      state_times[i] = (InfStateTimesView){ i, job->state_times[i].began_unix_us,
-                                            job->state_times[i].ended_unix_us };
+      state_times[i] = (InfStateTimesView){ i, status->state_times[i].began_unix_us,
+                                            status->state_times[i].ended_unix_us };
       /* Later states than the current one belong to an earlier attempt. */
-      if (state_times[i].begin_unix && i <= job->state)
+      if (state_times[i].begin_unix && i <= status->state)
         g_ptr_array_add (list, &state_times[i]);
     }
   return list;
@@ -83,17 +85,12 @@ usage_free (gpointer usage)
   g_free (usage);
 }
 
-/* The list borrows from @job. Deep copies would slow down long listings. */
+/* The list borrows from @hosts. Deep copies would slow down long listings. */
 static GPtrArray *
-list_usage (InfJob *job, const GArray *shares)
+list_usage (InfJob *job, const InfJobStatus *status, const GPtrArray *hosts, const GArray *shares)
 {
-  g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
-  gboolean is_running = job->state == INF_JOB_RUNNING;
-  gint64 running_us = g_get_real_time () - job->state_times[INF_JOB_RUNNING].began_unix_us;
   GPtrArray *list = g_ptr_array_new_with_free_func (usage_free);
 
-  if (job->run.state == INF_JOB_RUNNING)
-    running_us = inf_run_get_running_us (&job->run, g_get_real_time ());
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -110,7 +107,7 @@ list_usage (InfJob *job, const GArray *shares)
         .memory_used_bytes = host->in_state.memory_used_bytes,
         .network_bytes_s = host->in_state.network_bytes_s,
         .network = host->network,
-        .run_us = is_running ? MAX (running_us, 0) : host->run_us,
+        .run_us = status->state == INF_JOB_RUNNING ? status->running_us : host->run_us,
       };
 
       usage.paid_us = inf_credits_get_paid_us (usage.spent, usage.price);
@@ -133,26 +130,35 @@ result_dir (InfNode *node, InfJob *job)
 static InfJobState
 get_reported_state (InfJobQueue *jobs, InfJob *job)
 {
-  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : job->state;
+  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : inf_job_get_state (job);
 }
 
-static gboolean
-is_on_node (InfJob *job, InfNode *node)
+/* Returns the longest time for which a run of @job goes on without this node. */
+static guint64
+get_prepaid_us (InfNode *node, const InfJob *job)
 {
   InfKeypair *keypair = inf_identity_get_keypair (inf_node_get_account (node)->identity);
+  gint64 funded_us = 0;
 
-  return keypair && inf_run_get_host (&job->run, inf_keypair_get_peer_id (keypair));
+  for (guint i = 0; inf_job_is_prepaid (job) && i < job->runs->len; i++)
+    {
+      const InfRun *run = job->runs->pdata[i];
+      gboolean is_on_node = keypair && inf_run_get_host (run, inf_keypair_get_peer_id (keypair));
+
+      if (inf_run_uses_leases (run) && !is_on_node)
+        funded_us = MAX (funded_us, run->funded_us);
+    }
+  return (guint64)funded_us;
 }
 
-/* Returns: (transfer full): the names or paths in #InfRun.missed_software, once the job has ended
- */
+/* Returns: (transfer full): the names or paths of the missed software, once the job has ended */
 static char **
 list_missed_software (const InfJob *job)
 {
   g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
   gboolean is_listed = inf_job_is_finished (job) && inf_job_spec_can_add_software (job->spec);
 
-  for (char **item = job->run.missed_software; *item && is_listed; item++)
+  for (char **item = job->notices.missed_software; *item && is_listed; item++)
     {
       InfMissing missing;
 
@@ -163,10 +169,10 @@ list_missed_software (const InfJob *job)
 }
 
 static char *
-join_notices (InfNode *node, const InfJob *job, const GArray *shares)
+join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, const GArray *shares)
 {
   const char *parts[]
-      = { job->run.notice, job->delivery.export_notice, job->delivery.export_errors };
+      = { status->notices.text, job->delivery.export_notice, job->delivery.export_errors };
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
@@ -251,6 +257,9 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   /* The node may have disconnected since the job was submitted. */
   InfJobQueue *jobs = inf_node_get_jobs (node);
   const InfJobFindings *findings = job->findings;
+  g_auto (InfJobStatus) status = { 0 };
+
+  inf_job_status_init (&status, job, g_get_real_time ());
   InfJobState state = get_reported_state (jobs, job);
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
@@ -258,87 +267,76 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_autofree char *slurm_id
       = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
   InfStateTimesView state_views[INF_JOB_N_ACTIVE_STATES];
-  g_autoptr (GPtrArray) state_times = list_state_times (job, state_views);
+  g_autoptr (GPtrArray) state_times = list_state_times (&status, state_views);
   g_autoptr (GArray) shares = inf_ledger_list_job_shares (inf_node_get_account (node)->ledger,
                                                           job->id, g_get_monotonic_time ());
-  g_autoptr (GPtrArray) usage = list_usage (job, shares), costs = list_costs (node, job, shares);
-  g_autofree char **hosts = g_new0 (char *, job->run.hosts->len + 1);
+  g_autoptr (GPtrArray) last_hosts = inf_job_list_last_hosts (job);
+  g_autoptr (GPtrArray) usage = list_usage (job, &status, last_hosts, shares);
+  g_autoptr (GPtrArray) costs = list_costs (node, job, shares);
+  g_autofree char **hosts = g_new0 (char *, status.hosts->len + 1);
   g_autoptr (InfSoftwareView) software
       = findings->software
             ? inf_record_from_variant (&inf_software_view_type, findings->software, NULL)
             : NULL;
   g_auto (GStrv) missed_software = list_missed_software (job);
-  g_autofree char *notice = join_notices (node, job, shares);
-  g_autoptr (InfCause) silence
-      = inf_run_describe_silence (&job->run, inf_run_get_silent_host (&job->run));
-  g_autoptr (InfCause) suspension = inf_run_describe_suspension (&job->run, g_get_real_time ());
-  g_autofree char *suspension_text = inf_cause_explain (suspension, INF_CAUSE_STYLE_MESSAGE);
-  const char *progress_text = inf_run_get_progress_text (&job->run);
+  g_autofree char *notice = join_notices (node, job, &status, shares);
+  g_autofree char *suspension_text = inf_cause_explain (status.suspension, INF_CAUSE_STYLE_MESSAGE);
+  const char *progress_text = status.progress_text;
   /* A sleeping host is silent too. */
-  if (suspension && silence)
+  if (status.suspension && status.silence)
     progress_text = suspension_text;
-  g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
+  g_autofree char *unusable = inf_cause_list_unusable (status.cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
-  InfResourceUse resources = job->resources;
-
-  inf_resource_use_add (&resources, &job->run.resources);
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
     .program = spec->program,
     .state = state,
-    .reason = suspension_text ?: (silence ? progress_text : job->reason),
-    .cause = suspension ?: silence ?: job->cause,
+    .reason = suspension_text ?: (status.silence ? progress_text : status.reason),
+    .cause = status.suspension ?: status.silence ?: status.cause,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
-    .progress = job->run.progress,
+    .progress = status.program.progress,
     .progress_text = progress_text,
-    .transfer_progress = inf_run_get_transfer_progress (&job->run),
-    .is_blocked = inf_run_is_blocked (&job->run),
+    .transfer_progress = status.transfer_progress,
+    .is_blocked = status.is_blocked,
     .unusable_hosts = unusable,
-    .summary = job->run.summary,
-    .answer = job->run.answer,
-    .answer_label = job->run.answer_label,
-    .exit_status = inf_run_get_exit_code (&job->run),
-    .n_nodes = spec->nodes > 0 ? spec->nodes : job->run.hosts->len,
+    .summary = status.program.summary,
+    .answer = status.program.answer,
+    .answer_label = status.program.answer_label,
+    .exit_status = inf_program_status_get_exit_code (&status.program),
+    .n_nodes = spec->nodes > 0 ? spec->nodes : status.hosts->len,
     .hosts = hosts,
     .usage = usage,
     .network = network,
     .is_unencrypted = spec->is_unencrypted,
-    .price = inf_run_get_price_ucredits (&job->run),
+    .price = status.price_ucredits,
     .spent = get_spent_ucredits (job, shares, NULL),
     .host_costs = costs,
     .worst_case = job->max_cost_ucredits,
-    .paid_until_unix = job->state == INF_JOB_RUNNING && inf_run_uses_leases (&job->run)
-                               && job->run.funded_us < inf_job_get_time_left_us (job)
-                           ? job->state_times[INF_JOB_RUNNING].began_unix_us + job->run.funded_us + job->run.suspension.total_us
-                           : 0,
+    .paid_until_unix = status.paid_until_unix_us,
     .time_limit_us = spec->time_limit_us,
     .kept_us = job->kept_us,
     .earlier_us = job->earlier_us,
-    .suspended_us = job->run.suspension.total_us,
+    .suspended_us = status.suspended_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
     .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
     .can_extend = inf_job_can_extend (job),
-    .prepaid_us = inf_job_is_prepaid (job)
-                          && (inf_job_is_array (job)
-                              || (inf_run_uses_leases (&job->run) && !is_on_node (job, node)))
-                      ? (guint64)job->run.funded_us
-                      : 0,
+    .prepaid_us = get_prepaid_us (node, job),
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
     .array = job->tasks.counts,
     .is_array = inf_job_is_array (job),
-    .workflow = job->run.workflow,
+    .workflow = status.program.workflow,
     .is_workflow = spec->is_workflow,
     .steps = job->tasks.steps,
     .submitted_unix = job->submitted_unix_us,
-    .started_unix = job->state_times[INF_JOB_RUNNING].began_unix_us,
+    .started_unix = status.state_times[INF_JOB_RUNNING].began_unix_us,
     .finished_unix = job->ended_unix_us,
     .state_times = state_times,
     .attempt = job->attempt,
     .checkpoint_unix = job->checkpoint_unix_us,
-    .checkpoint_warning = job->run.checkpoint_warning,
+    .checkpoint_warning = status.program.checkpoint_warning,
     .result = result,
     .save_error = job->save_error,
     .to = spec->to,
@@ -352,7 +350,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
                                             : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = findings->skipped,
-    .missed_paths = inf_job_is_finished (job) && !job->save_error ? job->run.missed_paths : NULL,
+    .missed_paths = inf_job_is_finished (job) && !job->save_error ? job->notices.missed_paths : NULL,
     .missed_software = missed_software,
     .divided_bytes = findings->divided_bytes,
     .is_refreshed = findings->is_refreshed,
@@ -367,14 +365,14 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .git_head = findings->git_head,
     .uses_mpi = job->uses_mpi || !inf_job_spec_is_one_process (spec),
     .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
-    .cpu_us = resources.cpu_us,
-    .reserved_cpu_us = resources.reserved_cpu_us,
-    .peak_memory_bytes = resources.peak_memory_bytes,
-    .memory_limit_bytes = resources.memory_limit_bytes,
+    .cpu_us = status.resources.cpu_us,
+    .reserved_cpu_us = status.resources.reserved_cpu_us,
+    .peak_memory_bytes = status.resources.peak_memory_bytes,
+    .memory_limit_bytes = status.resources.memory_limit_bytes,
   };
 
-  for (guint i = 0; i < job->run.hosts->len; i++)
-    hosts[i] = ((InfJobHost *)job->run.hosts->pdata[i])->name;
+  for (guint i = 0; i < status.hosts->len; i++)
+    hosts[i] = ((InfJobHost *)status.hosts->pdata[i])->name;
   return inf_record_to_variant (&inf_job_view_type, &view);
 }
 

@@ -50,7 +50,7 @@ inf_lease_collector_free (InfLeaseCollector *self)
   g_free (self);
 }
 
-/* Lists the last checkpoint of a batch in place of its folder. */
+/* Lists the last savepoint of a batch in place of its folder. */
 static void
 load_tasks_in_thread (gpointer data, GError **error)
 {

@@ -12,13 +12,13 @@
 #include <gio/gunixinputstream.h>
 #include <sys/mman.h>
 
-/* A checkpoint lists all outputs so far, and replaces the previous one. Its steps are:
+/* A savepoint lists all outputs so far, and replaces the previous one. Its steps are:
  *
  *   the report is in the spool ─▶ copy the changed files ─▶ check the disk limit ─▶ sync */
 
 /* A batch ends well before its list of outputs is full. */
 #define MAX_FILES 100000
-/* Checkpoints and restarts are work outside the job's limits. Each kind may take a tenth of the
+/* Savepoints and restarts are work outside the job's limits. Each kind may take a tenth of the
  * time, and may use its share of the next minute in advance. An honest runner saves less often. */
 #define TIME_PER_COST 10
 #define ADVANCE_US G_TIME_SPAN_MINUTE
@@ -34,11 +34,11 @@ struct _InfLeaseTasks
   InfBatchState *state; /* untrusted */
   InfCopy *copy;
   InfCheckpointFiles *latest; /* empty at first */
-  InfCheckpointFiles *next;   /* NULL between checkpoints */
+  InfCheckpointFiles *next;   /* NULL between savepoints */
   guint64 disk_bytes;
   InfLeasePace pace;
   guint timer;
-  GError *error; /* no checkpoint follows one that has failed */
+  GError *error; /* no savepoint follows one that has failed */
 };
 
 G_DEFINE_FINAL_TYPE (InfLeaseTasks, inf_lease_tasks, G_TYPE_OBJECT)
@@ -117,7 +117,7 @@ copy_in_thread (gpointer data, GError **error)
 static void
 sync_in_thread (gpointer data, GError **error)
 {
-  /* After a reboot, the checkpoint is useless without the report and the saved lease. */
+  /* After a reboot, the savepoint is useless without the report and the saved lease. */
   static const char *const needed[] = { "spool", "started", ".", ".." };
   InfLeaseTasks *self = data;
   InfCheckpointFiles *next = self->next;

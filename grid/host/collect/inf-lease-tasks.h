@@ -3,7 +3,7 @@
 #include "grid/host/collect/inf-lease-checkpoints.h"
 #include "grid/host/run/inf-lease-spool.h"
 
-/* The host's side of a batch's task runner: it holds the #InfBatchState, and takes the checkpoints
+/* The host's side of a batch's task runner: it holds the #InfBatchState, and takes the savepoints
  * that the runner requests. */
 #define INF_TYPE_LEASE_TASKS (inf_lease_tasks_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeaseTasks, inf_lease_tasks, INF, LEASE_TASKS, GObject)

@@ -694,7 +694,7 @@ inf_lease_sandbox_dup_lookups (InfLeaseSandbox *self)
   return g_byte_array_free_to_bytes (text);
 }
 
-/* Returns the size of a batch's checkpoint. */
+/* Returns the size of a batch's savepoint. */
 guint64
 inf_lease_sandbox_get_saved_bytes (InfLeaseSandbox *self)
 {

@@ -1006,7 +1006,7 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
   return is_copied && inf_link_copies_make (outputs, dir->files->files, copy, error);
 }
 
-/* Makes the inputs that a saved checkpoint has changed stay outputs, even if the job restores them.
+/* Makes the inputs that a savepoint has changed stay outputs, even if the job restores them.
  * No thread may be using @dir. */
 void
 inf_lease_dir_note_saved (InfLeaseDir *dir, const InfFileList *outputs)

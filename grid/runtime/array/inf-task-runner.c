@@ -43,7 +43,7 @@
 #define START_MARGIN_US 1000000
 /* Tasks start during this part of the lease, even if the host allows it only one task's limit. */
 #define MIN_START_PART 16
-/* The time between two checkpoints is a multiple of their cost. It is also at least the batch's
+/* The time between two savepoints is a multiple of their cost. It is also at least the batch's
  * age, up to a few seconds. */
 #define SAVE_INTERVAL_PER_COST 20
 #define SAVE_INTERVAL_US 3000000
@@ -86,7 +86,7 @@ static struct
   int controls_fd;
   size_t n_tasks;
   uint32_t n_ended;
-  long long next_save_us;        /* the earliest time for the next checkpoint */
+  long long next_save_us;        /* the earliest time for the next savepoint */
   long long n_oom_kills;         /* the kernel's count when it was last read */
   long long slice_over_until_us; /* until then, the submitter's end of the slice is valid */
   long long flush_us;            /* when the report is next written */
@@ -533,7 +533,7 @@ may_start_another (void)
   return !is_filling_up (getenv ("TMPDIR")) && !is_filling_up (INF_STEP_DIR);
 }
 
-/* Has the host take a checkpoint, if one is due. Returns whether the batch may continue. */
+/* Has the host take a savepoint, if one is due. Returns whether the batch may continue. */
 static bool
 save_if_due (void)
 {
@@ -563,7 +563,7 @@ save_if_due (void)
   return state->phase == INF_BATCH_PHASE_IDLE && !must_stop ();
 }
 
-/* Continues at the last checkpoint, to which the host has returned the folder. */
+/* Continues at the last savepoint, to which the host has returned the folder. */
 static void
 resume (void)
 {
@@ -621,7 +621,7 @@ run_tasks (void)
         {
           if (!may_start_another () || !save_if_due ())
             break;
-          /* A checkpoint can take long. */
+          /* A savepoint can take long. */
           if (state->is_slice_ended)
             break;
         }
@@ -649,7 +649,7 @@ run_tasks (void)
   return EXIT_SUCCESS;
 }
 
-/* Maps @fd if it is an #InfBatchState. Without one, a batch has no checkpoints. */
+/* Maps @fd if it is an #InfBatchState. Without one, a batch has no savepoints. */
 void
 inf_task_runner_map_state (int fd)
 {

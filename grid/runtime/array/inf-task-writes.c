@@ -18,7 +18,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Reports the files that failed tasks wrote, so that the user can check them. A checkpoint cannot
+/* Reports the files that failed tasks wrote, so that the user can check them. A savepoint cannot
  * tell, because it has the work of many tasks. inotify saves scanning the folder after each.
  *
  * Also reports which task wrote a picture, so that the apps can label it.
@@ -285,7 +285,7 @@ inf_task_writes_start_task (void)
   _Alignas(struct inotify_event) char events[EVENTS_BYTES];
   ssize_t n;
 
-  /* The host reads the outputs for a checkpoint, which must not count for this task. */
+  /* The host reads the outputs for a savepoint, which must not count for this task. */
   do
     n = read (folder.inotify_fd, events, sizeof events);
   while (n > 0);

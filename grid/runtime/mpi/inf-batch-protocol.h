@@ -15,7 +15,7 @@
  *   killed SIZE               it exceeded a limit other than memory; followed by the reason
  *   oom MIB                   it exceeded the memory limit of MIB
  *   undone MICROSECONDS       it was interrupted, so the job folder is useless
- *   save                      the host is asked for a checkpoint of the tasks that have ended
+ *   save                      the host is asked for a savepoint of the tasks that have ended
  *   reset                     the folder and the report are back at the last `save`, or the start
  *   done                      the job folder has the work of exactly the tasks that have ended
  *
@@ -54,7 +54,7 @@ typedef enum
   INF_BATCH_PHASE_IDLE,
   INF_BATCH_PHASE_IN_TASK,
   INF_BATCH_PHASE_SAVING,  /* the runner waits until the host sets IDLE or UNSAVED */
-  INF_BATCH_PHASE_UNSAVED, /* the checkpoint has failed, so the batch must end */
+  INF_BATCH_PHASE_UNSAVED, /* the savepoint has failed, so the batch must end */
   INF_BATCH_PHASE_SKIPPED, /* the runner has killed a task, and exits in order to be restarted */
   INF_BATCH_PHASE_DONE,
 } InfBatchPhase;

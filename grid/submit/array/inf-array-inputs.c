@@ -77,9 +77,9 @@ divide (InfArrayInputs *self)
 }
 
 static InfJobSnapshot *
-load_snapshot (InfJobDriver *driver, const InfRun *run, GError **error)
+load_snapshot (InfJobDriver *driver, const char *id, GError **error)
 {
-  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (driver->job_store, run->id_text, error);
+  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (driver->job_store, id, error);
 
   return bytes ? inf_job_snapshot_decode (bytes, error) : NULL;
 }
@@ -90,7 +90,7 @@ InfArrayInputs *
 inf_array_inputs_load (InfJobDriver *driver, GError **error)
 {
   InfJob *array = driver->job;
-  InfJobSnapshot *snapshot = load_snapshot (driver, &array->run, error);
+  InfJobSnapshot *snapshot = load_snapshot (driver, array->id_text, error);
 
   if (!snapshot)
     return NULL;
@@ -140,15 +140,15 @@ inf_array_inputs_count_bytes (const InfArrayInputs *self, guint position)
 }
 
 static gboolean
-save_snapshot (InfArrayInputs *self, InfRun *run, const InfJobSnapshot *snapshot, GError **error)
+save_snapshot (InfArrayInputs *self, const char *id, const InfJobSnapshot *snapshot, GError **error)
 {
   g_autoptr (GBytes) bytes = inf_job_snapshot_encode (snapshot);
 
-  if (!inf_job_store_put_inputs (self->driver->job_store, run->id_text, bytes, error))
+  if (!inf_job_store_put_inputs (self->driver->job_store, id, bytes, error))
     return FALSE;
   InfStorePins *pins = inf_store_pins_new (self->driver->context->store);
   inf_job_snapshot_pin (snapshot, pins);
-  inf_result_writer_set_inputs (self->driver->result_writer, run->id_text, pins);
+  inf_result_writer_set_inputs (self->driver->result_writer, id, pins);
   return TRUE;
 }
 
@@ -201,7 +201,7 @@ inf_array_inputs_give (InfArrayInputs *self, InfRun *batch, const GArray *positi
   subset.project_files = NULL;
   subset.task_values = NULL;
   subset.task_paths = (char *[]){ NULL };
-  return save_snapshot (self, batch, &subset, error);
+  return save_snapshot (self, batch->id_text, &subset, error);
 }
 
 /* Returns what it costs to give the outputs in @changes (of #InfChange) to later batches. */
@@ -219,7 +219,7 @@ inf_array_inputs_count_changes (const GPtrArray *changes)
 gboolean
 inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch, GError **error)
 {
-  InfJobSnapshot *repaired = load_snapshot (self->driver, batch, error);
+  InfJobSnapshot *repaired = load_snapshot (self->driver, batch->id_text, error);
 
   if (!repaired)
     return FALSE;
@@ -231,5 +231,5 @@ inf_array_inputs_adopt_software (InfArrayInputs *self, const InfRun *batch, GErr
   inf_set_strv (&repaired->task_paths, g_strdupv (old->task_paths));
   self->snapshot = repaired;
   inf_job_adopt_software (self->array, batch);
-  return save_snapshot (self, &self->array->run, repaired, error);
+  return save_snapshot (self, self->array->id_text, repaired, error);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/driver/inf-driver.h"
+#include "grid/submit/driver/inf-job-driver.h"
 #include "grid/submit/inputs/inf-snapshot.h"
 
 /* The snapshot of an array, divided into the files of each task and those that all tasks need. */

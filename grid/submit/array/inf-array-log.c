@@ -16,7 +16,7 @@
 static char *
 dup_kept_path (const InfJob *array, guint batch)
 {
-  return g_strdup_printf ("%s" INF_JOB_LOG_BATCHES_SUFFIX "/%u", array->run.log.path, batch);
+  return g_strdup_printf ("%s" INF_JOB_LOG_BATCHES_SUFFIX "/%u", array->log.path, batch);
 }
 
 static gboolean
@@ -37,8 +37,8 @@ inf_array_log_init (InfArrayLog *self, InfJob *job, InfJobLog *log, const InfTas
     if (has_ended_in_attempt (self, i) && table->rows[i].batch > 0)
       is_resumed = TRUE;
   if (!is_resumed)
-    job->run.log.start_bytes = inf_job_log_get_size_bytes (log);
-  inf_job_log_replay_from (log, job->run.log.start_bytes);
+    job->log.start_bytes = inf_job_log_get_size_bytes (log);
+  inf_job_log_replay_from (log, job->log.start_bytes);
 }
 
 /* A typo gives all tasks the same traceback. So the standard error of a task is left out if it has
@@ -93,7 +93,7 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
       gboolean is_intact = inf_batch_report_read_output (path, &self->offset, row->log_end_bytes,
                                                          copy_output, self);
       if (!is_intact || inf_job_log_is_truncated (self->log))
-        inf_run_mark_log_truncated (&self->job->run);
+        self->job->log.is_truncated = TRUE;
       else if (g_get_monotonic_time () >= self->deadline_us)
         return TRUE;
     }
@@ -109,7 +109,7 @@ link_durably (const char *from, const char *to)
 
   if (g_mkdir_with_parents (dir, 0700) != 0)
     return FALSE;
-  /* An earlier checkpoint of the batch may have made the link. */
+  /* An earlier savepoint of the batch may have made the link. */
   if (link (from, to) != 0 && errno != EEXIST)
     return FALSE;
   if (!inf_fd_sync_path (to) || !inf_fd_sync_path (dir))

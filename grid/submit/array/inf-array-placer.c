@@ -200,7 +200,7 @@ avoid_silent_hosts (InfArrayPlacer *self, InfScheduleJob *job)
 static void
 set_refusers (InfArrayPlacer *self, InfScheduleJob *job)
 {
-  const GPtrArray *hosts = self->array->run.hosts;
+  const GPtrArray *hosts = self->array->tasks.hosts;
   GHashTableIter iter;
   gpointer peer_id;
   Refusal *refusal;

@@ -8,7 +8,7 @@
  * InfArrayPlacer:
  * @mean_us: the mean running time of the tasks that have ended, or 0
  * @longest_us: the longest one, or 0
- * @problem: (nullable): why the last batch that delivered nothing has failed
+ * @problem: (nullable): why the last batch that committed no task has failed
  * @n_failures: how often in a row transfers or checks have failed
  *
  * Chooses the hosts of an array's batches, and divides its credits among them.

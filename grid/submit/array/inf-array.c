@@ -6,17 +6,17 @@
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 
-/* The array delivers the checkpoints of a running batch, and its final outputs, in these steps:
+/* The array accepts the savepoints of a running batch, and its final outputs, in these steps:
  *
  *   save the log ──▶ commit the new tasks with their changes ──▶ merge those
  *
- * The commit decides that a checkpoint counts, and is on disk before any output is copied. A merge
- * is repeated after a restart. There is one delivery at a time, so two batches can never commit the
- * same task. */
+ * The commit decides that a savepoint counts, and is on disk before any output is copied. A merge
+ * is repeated after a restart. There is one acceptance at a time, so two batches can never commit
+ * the same task. */
 
 #define UPDATE_INTERVAL_MS 500
 #define DELIVERY_RETRY_US (5 * G_TIME_SPAN_SECOND)
-/* Starting batches faster than they are delivered would fill the disks. */
+/* Starting batches faster than they are accepted would fill the disks. */
 #define MAX_UNDELIVERED 64
 /* Limits the outputs that are sent back with each batch, unless the user asked for one at a time.
  */
@@ -30,7 +30,7 @@ struct _InfArray
 {
   GObject parent;
 
-  InfJobRunner *runner;
+  InfActiveJob *active;
   InfJobDriver *driver;
   InfJob *job;
   InfTaskTable *table;    /* NULL until it is needed, or if it is damaged */
@@ -46,7 +46,7 @@ struct _InfArray
   guint n_delivering;   /* its ended tasks whose records the saved log has */
   gboolean is_merging;
   gboolean must_merge;    /* the job store may have changes that the result lacks */
-  GError *delivery_error; /* why the last delivery has failed, or NULL */
+  GError *delivery_error; /* why the last acceptance has failed, or NULL */
   gint64 delivery_retry_us;
 };
 
@@ -63,7 +63,7 @@ inf_array_finalize (GObject *object)
   g_clear_pointer (&self->table, inf_task_table_free);
   g_clear_pointer (&self->inputs, inf_array_inputs_free);
   g_clear_error (&self->delivery_error);
-  g_object_unref (self->runner);
+  g_object_unref (self->active);
   G_OBJECT_CLASS (inf_array_parent_class)->finalize (object);
 }
 
@@ -73,10 +73,6 @@ inf_array_class_init (InfArrayClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_array_finalize;
   g_signal_new ("slice-ended", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
                 0);
-  g_signal_new ("batch-added", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
-                1, INF_TYPE_JOB_RUNNER);
-  g_signal_new ("batch-removed", INF_TYPE_ARRAY, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 1, INF_TYPE_JOB_RUNNER);
 }
 
 static void
@@ -107,7 +103,7 @@ send_event (InfArray *self, InfJobEventType type)
 static void
 send_failure (InfArray *self, InfJobEventType type, InfError code, const InfCause *cause)
 {
-  InfJobEvent event = { .type = type, .no_hosts = { .code = code, .cause = cause } };
+  InfJobEvent event = { .type = type, .problem = { .code = code, .cause = cause } };
 
   inf_job_driver_handle (self->driver, &event);
 }
@@ -115,7 +111,7 @@ send_failure (InfArray *self, InfJobEventType type, InfError code, const InfCaus
 static void
 fail (InfArray *self, const char *message)
 {
-  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_FAILED,
+  send_failure (self, INF_JOB_EVENT_TASKS_FAILED, INF_ERROR_FAILED,
                 &(InfCause){ .code = INF_CAUSE_NODE_FAILED, .detail = message });
 }
 
@@ -123,7 +119,7 @@ fail (InfArray *self, const char *message)
 gboolean
 inf_array_awaits_tasks (const InfJob *job)
 {
-  return job->is_held && inf_held_spec_lists_tasks_later (job->spec);
+  return job->awaits_release && inf_held_spec_lists_tasks_later (job->spec);
 }
 
 /* Returns: (nullable): the tasks, or %NULL if there are none yet, or if they cannot be read, which
@@ -131,7 +127,7 @@ inf_array_awaits_tasks (const InfJob *job)
 InfTaskTable *
 inf_array_get_table (InfArray *self)
 {
-  InfJobLog *log = inf_job_program_get_log (self->runner->program);
+  InfJobLog *log = self->active->streams->log;
   g_autoptr (GError) error = NULL;
 
   if (self->table || inf_array_awaits_tasks (self->job))
@@ -153,28 +149,6 @@ load_inputs (InfArray *self, GError **error)
   if (!self->inputs)
     self->inputs = inf_array_inputs_load (self->driver, error);
   return self->inputs != NULL;
-}
-
-/* Sums up the batches' hosts and funding in the array's own run.
- * @added: (nullable): a batch that is not in the list yet */
-static void
-update_run_totals (InfArray *self, InfRun *added)
-{
-  const InfPeerId *own = inf_keypair_get_peer_id (self->driver->context->keypair);
-  g_autoptr (GPtrArray) runs = g_ptr_array_new ();
-  gint64 funded_us = 0;
-
-  for (guint i = 0; i < self->batches->len; i++)
-    {
-      const InfBatch *batch = self->batches->pdata[i];
-
-      g_ptr_array_add (runs, batch->run);
-      if (inf_batch_is_working (batch) && !inf_run_get_host (batch->run, own))
-        funded_us = MAX (funded_us, batch->run->funded_us);
-    }
-  if (added)
-    g_ptr_array_add (runs, added);
-  inf_run_sum_batches (&self->job->run, runs, funded_us);
 }
 
 /* Puts the @reported row into @rows if that task has come further than they show. A result replaces
@@ -280,9 +254,12 @@ refresh (InfArray *self)
   inf_array_show_reports (self, rows);
   inf_task_table_summarize (self->table, rows, &self->job->tasks.counts);
   estimate_times (self, rows);
-  update_run_totals (self, NULL);
-  if (self->delivery_error)
-    inf_run_set_blocked (&self->job->run, self->delivery_error->message);
+  inf_job_update_task_hosts (self->job);
+  inf_job_set_blocked (self->job, self->delivery_error ? self->delivery_error->message : NULL);
+  /* Hosts show the progress of the whole array. */
+  for (guint i = 0; i < self->batches->len; i++)
+    inf_run_set_progress (((InfBatch *)self->batches->pdata[i])->run,
+                          inf_job_get_task_progress (self->job));
 }
 
 /* @user_data: (transfer full): the runner of a removed batch */
@@ -365,13 +342,10 @@ remove_batch (InfArray *self, InfBatch *batch)
   InfRun *run = batch->run;
 
   if (inf_retry_policy_is_fatal (run))
-    send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, run->error_code, run->cause);
+    send_failure (self, INF_JOB_EVENT_TASKS_FAILED, run->error_code, run->cause);
   if (batch->n_committed > 0)
-    {
-      inf_run_copy_not_found_warnings (&self->job->run, run);
-      inf_run_add_missed (&self->job->run, run->missed_paths, run->missed_software);
-    }
-  if (!inf_job_store_remove_run (self->driver->job_store, self->job, run, NULL))
+    inf_notices_copy_not_found (&self->job->notices, &run->notices);
+  if (!inf_active_job_end_run (self->active, runner))
     return FALSE;
   blame_last_task (self, batch);
   inf_batch_report_discard (&batch->report, batch->n_committed);
@@ -380,7 +354,6 @@ remove_batch (InfArray *self, InfBatch *batch)
   inf_array_placer_note_end (&self->placer, batch);
   inf_job_runner_suspend (runner);
   g_ptr_array_remove (self->batches, batch);
-  g_signal_emit_by_name (self, "batch-removed", runner);
   inf_job_driver_notify_slots (self->driver);
   inf_db_when_saved (on_removal_saved, g_steal_pointer (&runner));
   return TRUE;
@@ -397,7 +370,7 @@ note_merged (InfArray *self)
 }
 
 /* @self: (transfer full)
- * @error: (transfer full) (nullable): why the delivery must be tried again */
+ * @error: (transfer full) (nullable): why the acceptance must be tried again */
 static void
 end_delivery (InfArray *self, GError *error)
 {
@@ -462,7 +435,7 @@ carries_over (InfArray *self)
   return !self->job->tasks.is_parallel;
 }
 
-/* Commits the tasks that are being delivered. Stops the array instead if their outputs would not
+/* Commits the tasks that are being accepted. Stops the array instead if their outputs would not
  * fit into the result. */
 static gboolean
 commit_tasks (InfArray *self, GError **error)
@@ -496,7 +469,7 @@ commit_tasks (InfArray *self, GError **error)
   return TRUE;
 }
 
-/* Commits the new tasks of the batch that is being delivered, now that their log is on disk. */
+/* Commits the new tasks of the batch that is being accepted, now that their log is on disk. */
 static void
 commit_after_log_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -527,7 +500,7 @@ is_delivering (InfArray *self)
   return self->delivering || self->is_merging;
 }
 
-/* Completes an interrupted delivery, or else starts one for the oldest batch that has results. */
+/* Completes an interrupted acceptance, or else starts one for the oldest batch that has results. */
 static void
 deliver_next (InfArray *self)
 {
@@ -567,7 +540,7 @@ count_committed (const InfTaskTable *table, InfArrayTaskState state)
   return n;
 }
 
-/* Tasks that are only reported count too, while they can be expected to be delivered. */
+/* Tasks that are only reported count too, while they can be expected to be accepted. */
 static guint
 count_failed (InfArray *self)
 {
@@ -608,7 +581,7 @@ is_stopping (const InfJob *job)
   return job->outcome != INF_JOB_OUTCOME_NONE;
 }
 
-/* Returns whether the ended tasks of @batch can be expected to be delivered soon. */
+/* Returns whether the ended tasks of @batch can be expected to be accepted soon. */
 static gboolean
 expects_delivery (InfArray *self, const InfBatch *batch)
 {
@@ -617,7 +590,7 @@ expects_delivery (InfArray *self, const InfBatch *batch)
   return !inf_bad_hosts_holds_back (self->placer.bad_hosts, batch);
 }
 
-/* Returns whether the tasks that await delivery may fill the result, judging by the earlier ones.
+/* Returns whether the tasks that await acceptance may fill the result, judging by the earlier ones.
  */
 static gboolean
 is_near_output_limit (InfArray *self)
@@ -667,7 +640,7 @@ typedef enum
   WORK_HALT,          /* see inf_batch_halt() */
 } WorkLimit;
 
-/* Updates the controls of a working @batch, and downloads its checkpoint if that is due. */
+/* Updates the controls of a working @batch, and downloads its savepoint if that is due. */
 static void
 continue_batch (InfArray *self, InfBatch *batch, WorkLimit limit)
 {
@@ -701,7 +674,7 @@ are_reports_current (InfArray *self)
 static WorkLimit
 choose_work_limit (InfArray *self)
 {
-  /* The array fails only once the failures are delivered, because added software may cure them. */
+  /* The array fails only once the failures are accepted, because added software may cure them. */
   if (has_too_many_fails (self) || is_stopping (self->job))
     return WORK_HALT;
   if (is_near_output_limit (self))
@@ -739,16 +712,16 @@ check_max_fails (InfArray *self)
 
   if (max_fails == 0 || count_committed (self->table, INF_ARRAY_TASK_FAILED) < max_fails)
     return;
-  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED,
+  send_failure (self, INF_JOB_EVENT_TASKS_FAILED, INF_ERROR_JOB_FAILED,
                 &(InfCause){ .code = INF_CAUSE_TOO_MANY_FAILS, .found = max_fails });
 }
 
-/* Fails the array once the tasks that were running have failed too, and are delivered. Those on a
+/* Fails the array once the tasks that were running have failed too, and are accepted. Those on a
  * silent host may still succeed. */
 static void
 check_first_fails (InfArray *self)
 {
-  const GPtrArray *hosts = self->job->run.hosts;
+  const GPtrArray *hosts = self->job->tasks.hosts;
 
   if (self->batches->len > 0 || !has_only_fails (self))
     return;
@@ -756,22 +729,35 @@ check_first_fails (InfArray *self)
   /* With only one host, that may be at fault. */
   if (hosts->len == 1)
     cause.host = ((const InfJobHost *)hosts->pdata[0])->name;
-  send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, INF_ERROR_JOB_FAILED, &cause);
+  send_failure (self, INF_JOB_EVENT_TASKS_FAILED, INF_ERROR_JOB_FAILED, &cause);
 }
 
 /* Copies the output of committed tasks to the array's log. Returns whether more is waiting. */
 static gboolean
 advance_log (InfArray *self, gboolean is_over)
 {
-  /* During a delivery, the table may have rows that a power failure would undo. */
+  /* During an acceptance, the table may have rows that a power failure would undo. */
   if (is_delivering (self))
     return FALSE;
 
-  guint64 log_bytes = inf_job_program_get_log_size_bytes (self->runner->program);
+  guint64 log_bytes = inf_job_streams_get_log_size_bytes (self->active->streams);
   gboolean has_more = inf_array_log_advance (&self->log, is_over);
-  if (inf_job_program_get_log_size_bytes (self->runner->program) > log_bytes)
+  if (inf_job_streams_get_log_size_bytes (self->active->streams) > log_bytes)
     inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
   return has_more;
+}
+
+/* Gives up the stored runs of an array whose tasks cannot be read. */
+static void
+abandon_runs (InfArray *self)
+{
+  g_autoptr (GPtrArray) runners = inf_active_job_list_runners (self->active);
+
+  for (guint i = 0; i < runners->len; i++)
+    {
+      inf_job_runner_suspend (runners->pdata[i]);
+      inf_active_job_end_run (self->active, runners->pdata[i]);
+    }
 }
 
 static void
@@ -781,11 +767,12 @@ update (gpointer array)
   InfJob *job = self->job;
 
   self->timer = 0;
-  if (self->driver->is_suspended || job->state != INF_JOB_RUNNING)
+  if (self->driver->is_suspended || job->stage != INF_JOB_STAGE_ACTIVE)
     return;
   if (!inf_array_get_table (self))
     {
-      send_event (self, INF_JOB_EVENT_ARRAY_ENDED);
+      abandon_runs (self);
+      send_event (self, INF_JOB_EVENT_TASKS_ENDED);
       return;
     }
   self->timer = g_timeout_add_once (UPDATE_INTERVAL_MS, update, self);
@@ -801,14 +788,14 @@ update (gpointer array)
   gboolean is_over = self->batches->len == 0 && (is_stopping (job) || !has_pending);
   control_batches (self);
 
-  inf_job_runner_log_suspension (self->runner);
+  inf_active_job_log_suspension (self->active);
   gboolean has_more_output = advance_log (self, is_over);
   deliver_next (self);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
   if (has_more_output)
     update_soon (self);
   else if (is_over && !inf_job_driver_is_waiting (self->driver))
-    send_event (self, INF_JOB_EVENT_ARRAY_ENDED);
+    send_event (self, INF_JOB_EVENT_TASKS_ENDED);
 }
 
 /* Gives later batches the software that @batch has added or upgraded. */
@@ -830,14 +817,14 @@ adopt_software (InfArray *self, const InfRun *batch, const InfJobEvent *event)
   if (!load_inputs (self, &error) || !inf_array_inputs_adopt_software (self->inputs, batch, &error))
     fail (self, error->message);
   else if (event->added.items)
-    inf_job_program_announce (self->runner->program, message);
+    inf_job_streams_announce (self->active->streams, message);
   else
-    inf_job_program_announce (self->runner->program,
+    inf_job_streams_announce (self->active->streams,
                               "system packages have changed; later tasks use the new versions");
 }
 
 static void
-on_batch_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
+on_batch_handled (InfRunDriver *driver, const InfJobEvent *event, InfArray *self)
 {
   if (self->driver->is_suspended)
     return;
@@ -847,52 +834,33 @@ on_batch_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self
     update_soon (self);
 }
 
-/* @plan: (nullable): the hosts of a new batch */
 static InfBatch *
-add_batch (InfArray *self, InfRun *run, InfPlan *plan)
+add_batch (InfArray *self, InfJobRunner *runner)
 {
-  InfJobDriver *driver = inf_job_driver_new (self->driver->context, self->driver->job_store,
-                                             self->driver->result_writer, self->job, run);
-  InfJobRunner *runner = inf_job_runner_new (driver, NULL);
+  InfBatch *batch = inf_batch_new (g_object_ref (runner), self->job, self->table);
 
-  g_assert (self->table != NULL);
-  g_signal_emit_by_name (self, "batch-added", runner);
-  if (plan)
-    inf_job_leaser_follow_plan (runner->leaser, plan);
-  else
-    inf_job_driver_begin (runner->driver, INF_JOB_EVENT_RESTARTED);
   g_signal_connect_object (runner->driver, "handled", G_CALLBACK (on_batch_handled), self, 0);
-  update_run_totals (self, run);
-
-  InfBatch *batch = inf_batch_new (runner, self->job, self->table);
-  if (inf_job_has_old_result (self->job) && !plan)
-    inf_batch_discard (batch);
   g_ptr_array_add (self->batches, batch);
   return batch;
 }
 
-/* Adds the stored batches. Call this after the job's first event, before the main loop runs again.
+/* Adds the stored batches. Call this after inf_active_job_begin(), before the main loop runs again.
  */
 void
 inf_array_resume (InfArray *self)
 {
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GPtrArray) runs = inf_job_store_list_runs (self->driver->job_store, self->job, &error);
+  const GPtrArray *runners = self->active->runners;
 
-  if (!runs)
-    {
-      fail (self, error->message);
-      return;
-    }
-  if (runs->len == 0 || !inf_array_get_table (self))
+  if (runners->len == 0 || !inf_array_get_table (self))
     return;
   self->must_merge = TRUE;
-  for (guint i = 0; i < runs->len; i++)
+  for (guint i = 0; i < runners->len; i++)
     {
-      InfRun *run = runs->pdata[i];
+      InfBatch *batch = add_batch (self, runners->pdata[i]);
 
-      self->job->tasks.n_batches = MAX (self->job->tasks.n_batches, run->batch.number);
-      add_batch (self, run, NULL);
+      self->job->tasks.n_batches = MAX (self->job->tasks.n_batches, batch->run->batch.number);
+      if (self->job->has_old_result)
+        inf_batch_discard (batch);
     }
 }
 
@@ -946,7 +914,7 @@ start_batch (InfArray *self, InfPlan *plan, const GArray *positions, gint64 limi
   if (!inf_job_store_put (self->driver->job_store, self->job, error)
       || !inf_array_inputs_give (self->inputs, run, positions, error))
     return FALSE;
-  const InfBatch *batch = add_batch (self, run, plan);
+  const InfBatch *batch = add_batch (self, inf_active_job_start_run (self->active, run, plan));
   for (guint i = 0; i < positions->len; i++)
     self->table->rows[g_array_index (positions, guint32, i)].host = batch->host;
   return TRUE;
@@ -965,7 +933,7 @@ inf_array_is_working (InfArray *self)
 gboolean
 inf_array_is_starting (InfArray *self)
 {
-  gboolean is_ready = self->job->state != INF_JOB_PLANNING;
+  gboolean is_ready = inf_job_get_state (self->job) != INF_JOB_PLANNING;
 
   for (guint i = 0; i < self->batches->len; i++)
     {
@@ -998,12 +966,12 @@ inf_array_wants_hosts (InfArray *self)
 {
   if (inf_job_driver_wants_hosts (self->driver))
     return TRUE;
-  if (self->job->state != INF_JOB_RUNNING || is_stopping (self->job))
+  if (self->job->stage != INF_JOB_STAGE_ACTIVE || is_stopping (self->job))
     return FALSE;
   return !self->driver->is_suspended && !inf_job_driver_is_waiting (self->driver);
 }
 
-/* Returns whether no batch may start until more results are delivered. */
+/* Returns whether no batch may start until more results are accepted. */
 static gboolean
 must_await_delivery (InfArray *self)
 {
@@ -1057,9 +1025,9 @@ explain_wait (InfArray *self, InfPlan *refusal)
       = { .code = INF_CAUSE_NO_OTHER_HOSTS, .first = self->placer.problem, .then = refusal->cause };
   gboolean is_busy = refusal->code == INF_ERROR_BUSY;
 
-  if (job->state != INF_JOB_RUNNING)
+  if (job->stage != INF_JOB_STAGE_ACTIVE)
     {
-      inf_job_leaser_follow_plan (self->runner->leaser, refusal);
+      inf_active_job_follow_plan (self->active, refusal);
       return;
     }
 
@@ -1071,7 +1039,7 @@ explain_wait (InfArray *self, InfPlan *refusal)
   if (is_busy || self->batches->len > 0 || may_retry)
     send_failure (self, INF_JOB_EVENT_NO_HOSTS, refusal->code, cause);
   else
-    send_failure (self, INF_JOB_EVENT_ARRAY_FAILED, refusal->code, cause);
+    send_failure (self, INF_JOB_EVENT_TASKS_FAILED, refusal->code, cause);
 }
 
 static gboolean
@@ -1133,7 +1101,7 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   if (!inf_array_get_table (self))
     return FALSE;
   refresh (self);
-  if (self->job->state == INF_JOB_RUNNING && must_await_delivery (self))
+  if (self->job->stage == INF_JOB_STAGE_ACTIVE && must_await_delivery (self))
     return FALSE;
   inf_task_pool_init (&pool, self->table, self->batches, self->placer.mean_us);
   g_autoptr (GPtrArray) plans
@@ -1142,8 +1110,8 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   if (plans->len == 0 && refusal && !self->lacks_slots && !inf_array_is_working (self))
     inf_bad_hosts_abandon_trials (self->placer.bad_hosts);
   gboolean is_waiting = plans->len == 0 && pool.n_wanted > 0 && are_all_silent (self);
-  if (!is_waiting && (self->job->state != INF_JOB_RUNNING || self->job->cause))
-    send_event (self, INF_JOB_EVENT_ARRAY_STARTED);
+  if (!is_waiting && (self->job->stage != INF_JOB_STAGE_ACTIVE || self->job->cause))
+    send_event (self, INF_JOB_EVENT_TASKS_STARTED);
   else if (is_waiting && refusal)
     explain_wait (self, refusal);
 
@@ -1199,12 +1167,13 @@ static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
 {
   /* These events change nothing for the batches. */
-  if (event->type == INF_JOB_EVENT_BLOCKED || event->type == INF_JOB_EVENT_REPORTED)
+  if (event->type == INF_JOB_EVENT_BLOCKED || event->type == INF_JOB_EVENT_PLANNED
+      || event->type == INF_JOB_EVENT_RUN_ENDED)
     return;
   if (event->type == INF_JOB_EVENT_NO_HOSTS && !is_stopping (self->job))
     return;
   /* The counts of an array that is not running are shown too. */
-  if (self->job->state != INF_JOB_RUNNING && inf_array_get_table (self))
+  if (self->job->stage != INF_JOB_STAGE_ACTIVE && inf_array_get_table (self))
     {
       refresh (self);
       inf_job_store_put (driver->job_store, self->job, NULL);
@@ -1212,15 +1181,15 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfArray *self)
   update_soon (self);
 }
 
-/* @runner: of an array, before its first event */
+/* @active: an array, before its first event */
 InfArray *
-inf_array_new (InfJobRunner *runner)
+inf_array_new (InfActiveJob *active)
 {
   InfArray *self = g_object_new (INF_TYPE_ARRAY, NULL);
 
-  self->runner = g_object_ref (runner);
-  self->driver = runner->driver;
-  self->job = runner->driver->job;
+  self->active = g_object_ref (active);
+  self->driver = active->driver;
+  self->job = active->job;
   inf_array_placer_init (&self->placer, self->job, self->batches);
   g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);
   return self;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/plan/inf-schedule.h"
-#include "grid/submit/run/inf-runner.h"
+#include "grid/submit/run/inf-active-job.h"
 #include "grid/submit/task/inf-task-table.h"
 
 #define INF_TYPE_ARRAY (inf_array_get_type ())
@@ -13,12 +13,10 @@ G_DECLARE_FINAL_TYPE (InfArray, inf_array, INF, ARRAY, GObject)
  * Runs the tasks of an active job array in batches.
  *
  * Signals:
- * `batch-added` (InfJobRunner *runner): emitted before the batch's first event
- * `batch-removed` (InfJobRunner *runner)
  * `slice-ended`: a batch is about to give up its slots
  */
 
-InfArray *inf_array_new (InfJobRunner *runner);
+InfArray *inf_array_new (InfActiveJob *active);
 void inf_array_resume (InfArray *self);
 
 gboolean inf_array_is_working (InfArray *self);

@@ -112,12 +112,12 @@ start_trial (InfBadHosts *self, const InfTaskTable *table, guint number)
 static void
 drop (InfBadHosts *self, guint number)
 {
-  const InfJobHost *host = self->array->run.hosts->pdata[number - 1];
+  const InfJobHost *host = self->array->tasks.hosts->pdata[number - 1];
 
   g_assert (get_host (self, number)->standing == ON_TRIAL);
   get_host (self, number)->standing = DROPPED;
   inf_retry_policy_drop_host (self->array, host->name);
-  inf_run_add_dropped_host (&self->array->run, host);
+  inf_notices_add_dropped_host (&self->array->notices, host);
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];
@@ -209,7 +209,7 @@ inf_bad_hosts_update (InfBadHosts *self, const InfTaskTable *table, const InfTas
 
   gboolean has_success = update_hosts (self, table, rows);
   self->can_compare = has_success;
-  for (guint number = 1; number <= job->run.hosts->len; number++)
+  for (guint number = 1; number <= job->tasks.hosts->len; number++)
     {
       const Host *host = get_host (self, number);
 

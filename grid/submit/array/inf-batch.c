@@ -19,7 +19,7 @@
 #define MAX_SLICE_US (45 * G_TIME_SPAN_SECOND)
 /* Missing software is only searched for at the end of a batch, so that should come soon. */
 #define MISSING_SOFTWARE_SLICE_US (5 * G_TIME_SPAN_SECOND)
-/* The pause before the next checkpoint is downloaded. It is longer if the last merge was slow. */
+/* The pause before the next savepoint is downloaded. It is longer if the last merge was slow. */
 #define DOWNLOAD_PAUSE_US (3 * G_TIME_SPAN_SECOND)
 #define PAUSE_PER_MERGE_TIME 10
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
@@ -31,7 +31,7 @@
 
 /* Returns how many ended tasks the outputs in @statement, a signed #InfLeaseOutputs, cover. That is
  * 0 if the batch's report does not confirm them.
- * @is_final: whether @statement may describe the final outputs, and not only a checkpoint */
+ * @is_final: whether @statement may describe the final outputs, and not only a savepoint */
 static guint
 count_tasks_in_statement (const InfBatch *self, GBytes *statement, gboolean is_final)
 {
@@ -45,7 +45,7 @@ count_tasks_in_statement (const InfBatch *self, GBytes *statement, gboolean is_f
   return is_final && self->report.is_done ? self->report.ended->len : 0;
 }
 
-/* Returns how many ended tasks the downloaded checkpoint covers. There must be one. */
+/* Returns how many ended tasks the downloaded savepoint covers. There must be one. */
 static guint
 count_downloaded_tasks (const InfBatch *self)
 {
@@ -76,9 +76,9 @@ find_host_number (const InfRun *run, const InfJob *array)
 
   if (run->hosts->len == 0)
     return 0;
-  for (guint i = 0; i < array->run.hosts->len; i++)
+  for (guint i = 0; i < array->tasks.hosts->len; i++)
     {
-      const InfJobHost *host = array->run.hosts->pdata[i];
+      const InfJobHost *host = array->tasks.hosts->pdata[i];
 
       if (inf_run_get_host (run, &host->peer_id) == run->hosts->pdata[0])
         number = i + 1;
@@ -214,7 +214,7 @@ count_final_tasks (const InfBatch *self)
   return statement ? count_tasks_in_statement (self, statement, TRUE) : 0;
 }
 
-/* Returns whether another batch has delivered one of its uncommitted tasks. */
+/* Returns whether another batch has committed one of its uncommitted tasks. */
 static gboolean
 has_duplicate (const InfBatch *self, const InfTaskTable *table)
 {
@@ -252,7 +252,7 @@ may_commit_more (const InfBatch *self, const InfTaskTable *table)
 {
   const InfBatchReport *report = &self->report;
 
-  /* The outputs don't show which task wrote them, so a task that another batch has delivered cannot
+  /* The outputs don't show which task wrote them, so a task that another batch has committed cannot
    * be left out. None of the uncommitted tasks can be committed then. */
   if (report->is_invalid || has_duplicate (self, table) || !is_useful (self, table))
     return FALSE;
@@ -389,7 +389,7 @@ inf_batch_count_failed (const InfBatch *self, guint start, guint end)
 static gboolean
 may_lack_software (const InfBatch *self)
 {
-  InfJobLog *log = inf_job_program_get_log (self->runner->program);
+  InfJobLog *log = self->runner->streams->log;
   gboolean has_succeeded = self->report.n_failed == 0;
 
   if (inf_run_may_lack_missed (self->run))
@@ -451,7 +451,7 @@ on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
     g_clear_object (&self->download);
 }
 
-/* Starts to download the latest checkpoint of a working batch, if that is due. */
+/* Starts to download the latest savepoint of a working batch, if that is due. */
 void
 inf_batch_download (InfBatch *self)
 {
@@ -462,7 +462,7 @@ inf_batch_download (InfBatch *self)
   guint n_present = self->downloaded ? count_downloaded_tasks (self) : self->n_committed;
   if (self->report.n_saved <= n_present || g_get_monotonic_time () < self->next_download_us)
     return;
-  /* The last checkpoint must be delivered first. */
+  /* The last savepoint must be accepted first. */
   if (inf_batch_must_merge (self) || inf_batch_count_acceptable (self) > 0)
     return;
 
@@ -479,7 +479,7 @@ inf_batch_download (InfBatch *self)
  * inf_batch_count_acceptable:
  * @self: just updated
  *
- * Decides whether the downloaded checkpoint, or the final outputs, can be accepted now.
+ * Decides whether the downloaded savepoint, or the final outputs, can be accepted now.
  *
  * Returns: how many ended tasks would then be committed in all; 0 to wait
  */
@@ -625,7 +625,7 @@ inf_batch_set_contended (InfBatch *self, gboolean is_contended)
 }
 
 /* Returns whether it should end after its running task. A slice ends if others wait for its slots,
- * or if only its end can deliver results or find missing software. */
+ * or if only its end can return results or find missing software. */
 static gboolean
 is_slice_over (const InfBatch *self)
 {
@@ -648,13 +648,13 @@ is_slice_over (const InfBatch *self)
   else if (!is_contended && can_save)
     return FALSE;
   return run->state == INF_JOB_RUNNING
-         && inf_job_driver_get_time_in_state_us (self->runner->driver) - run->suspension.total_us
+         && inf_run_driver_get_time_in_state_us (self->runner->driver) - run->suspension.total_us
                 >= slice_us;
 }
 
 /* The array controls a working batch through the length of its list (n_allowed), which only ever
  * shrinks, and the places to skip. Skipping the running task interrupts it. The host then returns
- * to its last checkpoint, and repeats the tasks that have ended since: the unsaved ones.
+ * to its last savepoint, and repeats the tasks that have ended since: the unsaved ones.
  *
  *   WORKING ──inf_batch_halt(), with unsaved tasks──▶ FINISHING
  *      │ inf_batch_halt(), without                        │ HALT_GRACE_US has passed
@@ -667,7 +667,7 @@ is_slice_over (const InfBatch *self)
  *
  * An array that is stopping calls inf_batch_stop() instead of entering HALTED. */
 
-/* Returns whether a halt would leave the batch time to deliver its unsaved tasks (FINISHING). */
+/* Returns whether a halt would leave the batch time to save its unsaved tasks (FINISHING). */
 gboolean
 inf_batch_may_finish (const InfBatch *self)
 {
@@ -728,7 +728,7 @@ send_controls (InfBatch *self, const InfTaskTable *table, guint max_length)
   controls->n_allowed = n_allowed;
   controls->ends_slice = is_slice_over (self);
   if (is_shorter)
-    inf_job_driver_save (self->runner->driver, NULL);
+    inf_run_driver_save (self->runner->driver, NULL);
 
   gboolean skips_same = old_skipped && g_bytes_equal (old_skipped, controls->skipped);
   gboolean has_changed = is_shorter || (skipped->len > 0 && !skips_same);
@@ -767,13 +767,13 @@ inf_batch_halt (InfBatch *self, const InfTaskTable *table)
     inf_batch_update_controls (self, table);
 }
 
-/* Ends the batch early. It still delivers the tasks that are saved, unless it is discarded. With
+/* Ends the batch early. It still returns the tasks that are saved, unless it is discarded. With
  * @is_final, it does not wait for a silent host. This may be called repeatedly. */
 void
 inf_batch_stop (InfBatch *self, gboolean is_final)
 {
   const InfRun *run = self->run;
-  InfJobDriver *driver = self->runner->driver;
+  InfRunDriver *driver = self->runner->driver;
 
   if (inf_batch_is_over (self) || run->state == INF_JOB_SETTLING
       || run->in_state.phase == INF_JOB_PHASE_STOPPING)
@@ -783,7 +783,7 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   gboolean is_discarded = self->verdict == INF_BATCH_DISCARDED;
   if (has_silent_host && (is_discarded || is_final))
     {
-      inf_job_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_WAIT_EXPIRED });
+      inf_run_driver_handle (driver, &(InfJobEvent){ .type = INF_JOB_EVENT_WAIT_EXPIRED });
       return;
     }
 
@@ -797,5 +797,5 @@ inf_batch_stop (InfBatch *self, gboolean is_final)
   /* A run that is already ending is left to download its outputs, unless nobody wants them. */
   gboolean is_ending = run->state > INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE;
   if (is_discarded || !is_ending)
-    inf_job_driver_cancel (driver, NULL);
+    inf_run_driver_cancel (driver, NULL);
 }

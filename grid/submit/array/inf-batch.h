@@ -43,7 +43,7 @@ typedef struct
   /*< private >*/
   InfJobState state; /* of the run, at the last update */
   gboolean is_contended;
-  GCancellable *download;   /* NULL unless a checkpoint is being downloaded */
+  GCancellable *download;   /* NULL unless a savepoint is being downloaded */
   GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */
   InfJobPart checkpoint;    /* describes @downloaded, and owns only its outputs */
   gint64 downloaded_us;

@@ -14,7 +14,7 @@
  * None of this affects correctness: if two batches finish a task, the later one is discarded. */
 
 #define MAX_SILENCE_US (20 * G_TIME_SPAN_SECOND)
-/* Repeating one task discards all undelivered ones of its batch, so an older batch, which has more
+/* Repeating one task discards all uncommitted ones of its batch, so an older batch, which has more
  * to lose, may be silent for longer: by its age divided by this. */
 #define AGE_PER_DELAY 10
 /* Less work is not worth a lease, and could be started before the victim learns of the theft. */
@@ -84,7 +84,7 @@ add_claims (InfTaskPool *self, const InfBatch *batch, guint8 *claims)
     }
   if (running)
     add_claim (claims, running->position, claim);
-  /* Once the slow task is done elsewhere, an honest host skips it and delivers the others. */
+  /* Once the slow task is done elsewhere, an honest host skips it and returns the others. */
   if (claim == CLAIM_SLOW && running && inf_task_table_is_pending (self->table, running->position))
     claim = CLAIM_FIRM;
   for (guint i = 0; i < batch->report.ended->len; i++)
@@ -226,9 +226,9 @@ is_cached (const InfTaskPool *self, guint position, const InfPeerId *host)
   const InfJob *array = self->table->job;
   guint number = self->table->rows[position].host;
 
-  if (!array->spec->each || number == 0 || number > array->run.hosts->len)
+  if (!array->spec->each || number == 0 || number > array->tasks.hosts->len)
     return FALSE;
-  const InfJobHost *last = array->run.hosts->pdata[number - 1];
+  const InfJobHost *last = array->tasks.hosts->pdata[number - 1];
   return inf_peer_id_equal (&last->peer_id, host);
 }
 

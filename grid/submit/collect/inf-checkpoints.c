@@ -11,7 +11,7 @@ struct _InfJobCheckpoints
 {
   GObject parent;
 
-  InfJobDriver *driver;
+  InfRunDriver *driver;
   InfCheckpointFiles *latest; /* lets the host leave out unchanged files */
   gboolean is_serving;
   guint n_failures;
@@ -41,7 +41,7 @@ inf_job_checkpoints_init (InfJobCheckpoints *self)
 }
 
 InfJobCheckpoints *
-inf_job_checkpoints_new (InfJobDriver *driver)
+inf_job_checkpoints_new (InfRunDriver *driver)
 {
   InfJobCheckpoints *self = g_object_new (INF_TYPE_JOB_CHECKPOINTS, NULL);
 
@@ -86,7 +86,7 @@ is_new (InfJobCheckpoints *self, const InfCheckpoint *checkpoint)
 static gboolean
 record (InfJobCheckpoints *self, const InfCheckpointFiles *files, GError **error)
 {
-  InfJob *job = inf_job_driver_sync_clock (self->driver);
+  InfJob *job = inf_job_driver_sync_clock (self->driver->job_driver);
   InfRun *run = self->driver->run;
   gint64 began_unix_us = MAX (run->state_times[INF_JOB_LAUNCHING].began_unix_us,
                               run->state_times[INF_JOB_RUNNING].began_unix_us);
@@ -97,8 +97,8 @@ record (InfJobCheckpoints *self, const InfCheckpointFiles *files, GError **error
   inf_job_set_checkpoint_time (
       job, MIN (began_unix_us + (gint64)files->checkpoint->run_us, g_get_real_time ()));
   /* If this fails, the time is saved with the job's next change. */
-  inf_job_driver_save (self->driver, NULL);
-  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
+  inf_run_driver_save (self->driver, NULL);
+  inf_run_driver_notify (self->driver);
   return TRUE;
 }
 
@@ -148,10 +148,11 @@ receive (GTask *task, const InfPeerId *source, GBytes *statement, InfFilesProgre
 static void
 set_warning (InfJobCheckpoints *self, const char *warning)
 {
-  if (!get_first_host (self) || g_strcmp0 (warning, self->driver->run->checkpoint_warning) == 0)
+  if (!get_first_host (self)
+      || g_strcmp0 (warning, self->driver->run->program.checkpoint_warning) == 0)
     return;
   inf_run_set_checkpoint_warning (self->driver->run, warning);
-  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
+  inf_run_driver_notify (self->driver);
 }
 
 static void
@@ -216,7 +217,7 @@ on_progress (const InfFetchProgress *progress, gpointer task)
 
   /* Each report restarts the timeout for collecting. */
   if (progress->got_bytes != *got_bytes)
-    inf_job_driver_handle (self->driver,
+    inf_run_driver_handle (self->driver,
                            &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
                                            .transfer.text = "downloading the checkpoint" });
   *got_bytes = progress->got_bytes;

@@ -7,7 +7,7 @@ G_DECLARE_FINAL_TYPE (InfJobCheckpoints, inf_job_checkpoints, INF, JOB_CHECKPOIN
 
 /* Downloads the copies of a job's checkpoint files, and keeps the latest of each attempt. */
 
-InfJobCheckpoints *inf_job_checkpoints_new (InfJobDriver *driver);
+InfJobCheckpoints *inf_job_checkpoints_new (InfRunDriver *driver);
 void inf_job_checkpoints_serve_offer (InfJobCheckpoints *self, InfRpcCall *call);
 void inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *client,
                                         GAsyncReadyCallback callback, gpointer user_data);

@@ -19,10 +19,9 @@
 
 typedef struct
 {
-  InfJobDriver *driver;
+  InfRunDriver *driver;
   InfJobHosts *hosts;
   InfJobCheckpoints *checkpoints;
-  guint run_number;
   InfLeaseClient *client;
   InfFileList *outputs; /* NULL until downloaded */
   GAsyncResult *result; /* keeps the downloaded files in the store */
@@ -49,11 +48,10 @@ static void
 retry_later (Collector *self, char *text)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
-                        .run_number = self->run_number,
                         .transfer.text = text,
                         .transfer.is_blocked = TRUE };
 
-  inf_job_driver_handle (self->driver, &event);
+  inf_run_driver_handle (self->driver, &event);
   g_timeout_add_once (RETRY_MS, collect, self);
   g_free (text);
 }
@@ -67,7 +65,7 @@ should_wait_for_space (Collector *self, const GError *error)
          || (inf_lease_client_get_statement (self->client)
              && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
              && self->driver->run->state == INF_JOB_COLLECTING
-             && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US);
+             && inf_run_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US);
 }
 
 /* Returns whether the result is complete without this collector's host. The shared folder is on the
@@ -93,7 +91,7 @@ retry_checkpoint (Collector *self, const GError *error)
 {
   const InfRun *run = self->driver->run;
 
-  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_COLLECTING)
+  if (!inf_run_driver_is_at (self->driver, INF_JOB_COLLECTING)
       || !inf_job_spec_resumes (run->job->spec) || run->outcome != INF_JOB_OUTCOME_RETRY
       || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID)
       || (inf_error_is_not_found (error) && !inf_lease_client_get_statement (self->client))
@@ -116,7 +114,6 @@ collect_failed (Collector *self, const GError *error)
   InfJobEvent event = {
     .type = inf_lease_client_get_statement (self->client) ? INF_JOB_EVENT_COLLECT_FAILED
                                                           : INF_JOB_EVENT_LISTING_FAILED,
-    .run_number = self->run_number,
     .host = inf_lease_client_get_host_id (self->client),
     .failure.code = code == INF_ERROR_TIMED_OUT ? INF_ERROR_UNREACHABLE : code,
     .failure.message = error->message,
@@ -130,8 +127,7 @@ collect_failed (Collector *self, const GError *error)
 
   if ((is_away || is_deleted) && is_result_complete (self))
     {
-      inf_job_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, self->run_number, event.host,
-                            NULL);
+      inf_run_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, event.host, NULL);
       collector_free (self);
       return;
     }
@@ -145,10 +141,9 @@ collect_failed (Collector *self, const GError *error)
       = inf_gossip_count_others (self->driver->context->gossip) > 0 ? self->n_tries + 1 : 0;
   if (is_away
       && (self->n_tries < MIN_TRIES
-          || inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US))
+          || inf_run_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US))
     {
-      inf_job_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, self->run_number, event.host,
-                            NULL);
+      inf_run_driver_reply (self->driver, INF_JOB_EVENT_HOST_SILENT, event.host, NULL);
       g_timeout_add_once (RETRY_MS, collect, self);
       return;
     }
@@ -161,7 +156,7 @@ collect_failed (Collector *self, const GError *error)
     }
   if (retry_checkpoint (self, error))
     return;
-  inf_job_driver_handle (self->driver, &event);
+  inf_run_driver_handle (self->driver, &event);
   collector_free (self);
 }
 
@@ -194,9 +189,8 @@ record_outputs (Collector *self)
     }
   if (is_added)
     note_cached_outputs (self, id);
-  inf_job_driver_reply (self->driver,
-                        is_added ? INF_JOB_EVENT_COLLECTED : INF_JOB_EVENT_COLLECT_FAILED,
-                        self->run_number, id, error);
+  inf_run_driver_reply (
+      self->driver, is_added ? INF_JOB_EVENT_COLLECTED : INF_JOB_EVENT_COLLECT_FAILED, id, error);
   collector_free (self);
 }
 
@@ -247,8 +241,8 @@ report_host_stop (Collector *self)
         .exceeded_memory_bytes = inf_lease_client_get_fault (self->client)->exceeded_memory_bytes },
   };
 
-  if (event.loss.detail && self->run_number == self->driver->run->number)
-    inf_job_driver_handle (self->driver, &event);
+  if (event.loss.detail)
+    inf_run_driver_handle (self->driver, &event);
 }
 
 /* Returns: (transfer full) (element-type InfLeaseClient): the hosts that can still list outputs */
@@ -275,7 +269,7 @@ on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
   Collector *self = user_data;
   g_autoptr (GPtrArray) clients = NULL;
 
-  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_COLLECTING))
+  if (!inf_run_driver_is_at (self->driver, INF_JOB_COLLECTING))
     {
       collector_free (self);
       return;
@@ -297,7 +291,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       collect_failed (self, error);
       return;
     }
-  inf_job_driver_notify_slots (self->driver);
+  inf_job_driver_notify_slots (self->driver->job_driver);
   report_host_stop (self);
   inf_lookup_reader_run_async (self->driver, self->client, self->driver->cancellable,
                                on_lookups_read, self);
@@ -309,7 +303,7 @@ collect (gpointer user_data)
 {
   Collector *self = user_data;
 
-  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_COLLECTING))
+  if (!inf_run_driver_is_at (self->driver, INF_JOB_COLLECTING))
     collector_free (self);
   else if (self->outputs)
     record_outputs (self);
@@ -321,24 +315,23 @@ collect (gpointer user_data)
 
 /* Performs %INF_JOB_ACTION_COLLECT for @host. */
 void
-inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint run_number,
-                         const InfJobHost *host)
+inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, const InfJobHost *host)
 {
-  InfJobDriver *driver = hosts->driver;
+  InfRunDriver *driver = hosts->driver;
   InfLeaseClient *client = inf_job_hosts_need_client (hosts, host);
 
   /* The outputs may have been collected before this node restarted. */
   if (inf_result_writer_has_outputs (driver->result_writer, driver->run, host))
-    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, run_number, &host->peer_id, NULL);
+    inf_run_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, &host->peer_id, NULL);
   else if (!client || !inf_lease_client_get_lease (client))
-    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, run_number, &host->peer_id,
+    inf_run_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, &host->peer_id,
                                 g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
                                              "the lease was lost when this node restarted"));
   else
     {
       Collector *self = g_new (Collector, 1);
 
-      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints), run_number,
+      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints),
                            g_object_ref (client) };
       collect (self);
     }

@@ -2,5 +2,5 @@
 
 #include "grid/submit/collect/inf-checkpoints.h"
 
-void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints, guint run_number,
+void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
                               const InfJobHost *host);

@@ -22,7 +22,6 @@ typedef struct
 typedef struct
 {
   GTask *task; /* its source object is the driver */
-  guint run_number;
   InfJobState state;
   guint timer;
 } Reading;
@@ -63,7 +62,7 @@ add_to_run (InfRun *run, const InfMissed *missed)
 {
   g_auto (InfBatchReport) report = { 0 };
 
-  inf_run_add_missed (run, missed->paths, missed->software);
+  inf_notices_add_missed (&run->notices, missed->paths, missed->software);
   if (!missed->software[0] || !run->batch.positions)
     return;
   inf_batch_report_update (&report, &run->batch, run->log.path);
@@ -74,13 +73,13 @@ static void
 on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Reading *reading = user_data;
-  InfJobDriver *driver = g_task_get_source_object (reading->task);
+  InfRunDriver *driver = g_task_get_source_object (reading->task);
   g_autoptr (InfMissed) missed = g_task_propagate_pointer (G_TASK (result), NULL);
 
   /* Without a result, the timer has fired. */
   if (missed)
     g_source_remove (reading->timer);
-  if (missed && inf_job_driver_is_at (driver, reading->run_number, reading->state))
+  if (missed && inf_run_driver_is_at (driver, reading->state))
     add_to_run (driver->run, missed);
   finish (reading);
 }
@@ -96,12 +95,11 @@ static void
 on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Reading *reading = user_data;
-  InfJobDriver *driver = g_task_get_source_object (reading->task);
+  InfRunDriver *driver = g_task_get_source_object (reading->task);
   g_autoptr (GBytes) lookups
       = inf_lease_client_read_finish (INF_LEASE_CLIENT (source), result, NULL);
 
-  if (!lookups || g_bytes_get_size (lookups) == 0
-      || !inf_job_driver_is_at (driver, reading->run_number, reading->state))
+  if (!lookups || g_bytes_get_size (lookups) == 0 || !inf_run_driver_is_at (driver, reading->state))
     {
       finish (reading);
       return;
@@ -128,17 +126,16 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
  * @client: of a host of the driver's run, which is running or collecting
  * @callback: gets a #GTask that succeeds unless it is cancelled
  *
- * Calls inf_run_add_missed(), unless the run has left its state meanwhile.
+ * Adds the missed paths to the notices of the run, unless that has left its state meanwhile.
  */
 void
-inf_lookup_reader_run_async (InfJobDriver *driver, InfLeaseClient *client,
+inf_lookup_reader_run_async (InfRunDriver *driver, InfLeaseClient *client,
                              GCancellable *cancellable, GAsyncReadyCallback callback,
                              gpointer user_data)
 {
   Reading *reading = g_new0 (Reading, 1);
 
   reading->task = g_task_new (driver, cancellable, callback, user_data);
-  reading->run_number = driver->run->number;
   reading->state = driver->run->state;
   inf_lease_client_read_lookups_async (client, cancellable, on_downloaded, reading);
 }

@@ -188,7 +188,7 @@ examine (Search *search, const char *lookup)
     return;
   if (S_ISREG (info.stx_mode) && inf_path_is_in_system (path) && add_if_packaged (search, path))
     return;
-  if (search->paths->len == INF_RUN_MAX_MISSED_PATHS
+  if (search->paths->len == INF_NOTICES_MAX_MISSED_PATHS
       || g_ptr_array_find_with_equal_func (search->paths, path, g_str_equal, NULL))
     return;
   g_autofree char *real = inf_path_resolve (path);
@@ -204,8 +204,9 @@ examine (Search *search, const char *lookup)
  *
  * Blocks, and is thread-safe.
  *
- * Returns: (transfer full): at most %INF_RUN_MAX_MISSED_PATHS paths, and %INF_MISSING_MAX_REPORTS
- * items of software. Hidden inputs and outputs of the job may still be among the paths
+ * Returns: (transfer full): at most %INF_NOTICES_MAX_MISSED_PATHS paths, and
+ * %INF_MISSING_MAX_REPORTS items of software. Hidden inputs and outputs of the job may still be
+ * among the paths
  */
 InfMissed *
 inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,

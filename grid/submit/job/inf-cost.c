@@ -27,16 +27,6 @@ add (guint64 a, guint64 b)
   return (guint64)MIN ((Wide)a + b, G_MAXINT64);
 }
 
-static guint64
-sum_spent (GPtrArray *hosts)
-{
-  guint64 sum = 0;
-
-  for (guint i = 0; i < hosts->len; i++)
-    sum += ((InfJobHost *)hosts->pdata[i])->spent_ucredits;
-  return sum;
-}
-
 /**
  * inf_job_get_spent_ucredits:
  *
@@ -45,26 +35,11 @@ sum_spent (GPtrArray *hosts)
 guint64
 inf_job_get_spent_ucredits (const InfJob *job)
 {
-  return sum_spent (job->run.hosts) + sum_spent (job->past_hosts);
-}
-
-static gboolean
-is_listed (GPtrArray *listed, const InfJobHost *host)
-{
-  for (guint i = 0; i < listed->len; i++)
-    if (inf_peer_id_equal (&((InfJobHost *)listed->pdata[i])->peer_id, &host->peer_id))
-      return TRUE;
-  return FALSE;
-}
-
-static guint64
-sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
-{
+  g_autoptr (GPtrArray) hosts = inf_job_list_leased_hosts (job);
   guint64 sum = 0;
 
   for (guint i = 0; i < hosts->len; i++)
-    if (inf_peer_id_equal (&((InfJobHost *)hosts->pdata[i])->peer_id, peer_id))
-      sum += ((InfJobHost *)hosts->pdata[i])->spent_ucredits;
+    sum += ((const InfJobHost *)hosts->pdata[i])->spent_ucredits;
   return sum;
 }
 
@@ -72,20 +47,29 @@ sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
 guint64
 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
 {
-  return sum_spent_on (job->run.hosts, peer_id) + sum_spent_on (job->past_hosts, peer_id);
+  g_autoptr (GPtrArray) hosts = inf_job_list_leased_hosts (job);
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+
+      if (inf_peer_id_equal (&host->peer_id, peer_id))
+        sum += host->spent_ucredits;
+    }
+  return sum;
 }
 
 /* Returns the rate of @host, or its mean over the paid time if other attempts had other rates. */
 guint64
 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host)
 {
+  g_autoptr (GPtrArray) hosts = inf_job_list_leased_hosts (job);
   double paid_s = 0;
 
-  for (guint i = 0; i < job->run.hosts->len + job->past_hosts->len; i++)
+  for (guint i = 0; i < hosts->len; i++)
     {
-      const InfJobHost *other = i < job->run.hosts->len
-                                    ? job->run.hosts->pdata[i]
-                                    : job->past_hosts->pdata[i - job->run.hosts->len];
+      const InfJobHost *other = hosts->pdata[i];
 
       if (other->price_ucredits > 0 && inf_peer_id_equal (&other->peer_id, &host->peer_id))
         paid_s += (double)other->spent_ucredits / (double)other->price_ucredits;
@@ -93,28 +77,6 @@ inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host)
   if (paid_s <= 0)
     return host->price_ucredits;
   return (guint64)((double)inf_job_get_spent_on_ucredits (job, &host->peer_id) / paid_s + 0.5);
-}
-
-/**
- * inf_job_list_paid_hosts:
- *
- * Returns: (transfer container) (element-type InfJobHost): each current host, and each earlier host
- *   that was paid. Their inf_job_get_spent_on_ucredits() add up to inf_job_get_spent_ucredits()
- */
-GPtrArray *
-inf_job_list_paid_hosts (const InfJob *job)
-{
-  GPtrArray *listed = g_ptr_array_new ();
-
-  for (guint i = 0; i < job->run.hosts->len; i++)
-    g_ptr_array_add (listed, job->run.hosts->pdata[i]);
-  for (guint i = 0; i < job->past_hosts->len; i++)
-    {
-      InfJobHost *host = job->past_hosts->pdata[i];
-      if (host->spent_ucredits > 0 && !is_listed (listed, host))
-        g_ptr_array_add (listed, host);
-    }
-  return listed;
 }
 
 /**
@@ -155,28 +117,46 @@ sum_owed (GPtrArray *hosts)
   return sum;
 }
 
+/* The batches of an array share its budget, so each one claims its whole time limit. */
+static guint64
+get_claim_ucredits (const InfRun *run, const InfJobHost *host)
+{
+  gboolean is_open = host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED;
+
+  if (is_open && inf_run_is_batch (run))
+    return inf_job_host_get_cost_ucredits (host, run->limit_us);
+  return MAX (host->spent_ucredits, host->promised_ucredits);
+}
+
+static guint64
+get_owed_ucredits (const InfJob *job)
+{
+  guint64 sum = sum_owed (job->past_hosts);
+
+  for (guint i = 0; i < job->runs->len; i++)
+    {
+      const InfRun *run = job->runs->pdata[i];
+
+      for (guint k = 0; k < run->hosts->len; k++)
+        sum = add (sum, get_claim_ucredits (run, run->hosts->pdata[k]));
+    }
+  return sum;
+}
+
 /* Allows the job to cost @quote_ucredits more than it already owes. */
 void
 inf_job_renew_quote (InfJob *job, guint64 quote_ucredits)
 {
-  job->max_cost_ucredits = inf_credits_round_up (
-      add (add (sum_owed (job->past_hosts), sum_owed (job->run.hosts)), quote_ucredits));
+  job->max_cost_ucredits = inf_credits_round_up (add (get_owed_ucredits (job), quote_ucredits));
 }
 
 /* Returns the part of the maximum cost that is neither paid nor promised. */
 guint64
 inf_job_get_budget_ucredits (const InfJob *job)
 {
-  guint64 owed_ucredits = add (sum_owed (job->past_hosts), sum_owed (job->run.hosts));
+  guint64 owed_ucredits = get_owed_ucredits (job);
 
   return job->max_cost_ucredits - MIN (owed_ucredits, job->max_cost_ucredits);
-}
-
-/* Vouchers count whole milliseconds. */
-guint64
-inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us)
-{
-  return scale (host->price_ucredits, scale ((guint64)time_us, 1, 1000), 1000);
 }
 
 /* Returns the cost of the hosts until the time limit. */
@@ -195,8 +175,10 @@ void
 inf_job_scale_quote (InfJob *job, guint64 old_limit_us)
 {
   guint64 scaled = scale (job->max_cost_ucredits, job->spec->time_limit_us, old_limit_us);
-  guint64 needed = add (sum_owed (job->past_hosts), inf_run_get_max_cost_ucredits (&job->run));
+  guint64 needed = sum_owed (job->past_hosts);
 
+  for (guint i = 0; i < job->runs->len; i++)
+    needed = add (needed, inf_run_get_max_cost_ucredits (job->runs->pdata[i]));
   job->max_cost_ucredits = inf_credits_round_up (MAX (scaled, needed));
 }
 
@@ -213,7 +195,7 @@ gint64
 inf_run_find_top_up_us (const InfRun *run, guint64 available_ucredits)
 {
   gint64 limit_us = run->limit_us, funded_us = run->funded_us;
-  guint64 rate_ucredits = inf_run_get_price_ucredits (run);
+  guint64 rate_ucredits = inf_job_host_sum_prices (run->hosts);
 
   if (run->state != INF_JOB_RUNNING || run->outcome != INF_JOB_OUTCOME_NONE || funded_us >= limit_us
       || rate_ucredits == 0 || available_ucredits <= run->hosts->len)
@@ -240,33 +222,6 @@ inf_run_find_top_up_us (const InfRun *run, guint64 available_ucredits)
   return is_due && new_us >= MIN (funded_us + MIN_TOP_UP_US, limit_us) ? new_us : 0;
 }
 
-/* Returns whether the job waits for more credits when they run out, instead of failing. */
-gboolean
-inf_job_pauses_for_credits (const InfJob *job)
-{
-  return inf_job_is_prepaid (job) && inf_job_spec_resumes (job->spec);
-}
-
-/**
- * inf_run_get_price_ucredits:
- *
- * Returns: the combined price of the leased hosts, in micro-credits per second
- */
-guint64
-inf_run_get_price_ucredits (const InfRun *run)
-{
-  guint64 price_ucredits = 0;
-
-  for (guint i = 0; i < run->hosts->len; i++)
-    {
-      const InfJobHost *host = run->hosts->pdata[i];
-      if (host->lease >= INF_JOB_LEASE_HELD
-          && !g_uint64_checked_add (&price_ucredits, price_ucredits, host->price_ucredits))
-        return G_MAXUINT64;
-    }
-  return price_ucredits;
-}
-
 static void
 prune_past_hosts (InfJob *job)
 {
@@ -281,15 +236,12 @@ prune_past_hosts (InfJob *job)
     }
 }
 
-/* Keeps the lease of @host, which has no bill yet, and warns once for all those of its node. */
+/* Warns once for all leases of the node of @host that have no bill. */
 static void
-add_unbilled (InfJob *job, const InfJobHost *host, guint batch)
+warn_of_missing_bill (InfJob *job, const InfJobHost *host)
 {
-  InfJobHost *unbilled = inf_record_copy (&inf_job_host_type, host);
-  guint64 reserved_ucredits = host->spent_ucredits;
+  guint64 reserved_ucredits = 0;
 
-  unbilled->run_number = batch;
-  g_ptr_array_add (job->past_hosts, unbilled);
   for (guint i = 0; i < job->past_hosts->len; i++)
     {
       const InfJobHost *other = job->past_hosts->pdata[i];
@@ -298,16 +250,21 @@ add_unbilled (InfJob *job, const InfJobHost *host, guint batch)
         reserved_ucredits
             += other->promised_ucredits - MIN (other->spent_ucredits, other->promised_ucredits);
     }
-  inf_run_remove_missing_bill (&job->run, host);
-  inf_run_add_missing_bill (&job->run, host, reserved_ucredits);
+  inf_notices_set_missing_bill (&job->notices, host, reserved_ucredits);
 }
 
-/* An array has too many runs to list all their hosts. */
+/* An array has too many runs to list all their hosts. It has one entry for each node, and one for
+ * each lease that has no bill yet. */
 static void
-add_to_totals (InfJob *job, InfJobHost *host, guint batch)
+add_batch_host (InfJob *job, const InfJobHost *host, guint batch)
 {
   if (host->promised_ucredits > 0)
-    add_unbilled (job, host, batch);
+    {
+      InfJobHost *unbilled = inf_record_copy (&inf_job_host_type, host);
+
+      unbilled->run_number = batch;
+      g_ptr_array_add (job->past_hosts, unbilled);
+    }
   else if (host->spent_ucredits > 0)
     {
       InfJobHost *total = inf_job_host_get_total (job->past_hosts, host);
@@ -315,32 +272,13 @@ add_to_totals (InfJob *job, InfJobHost *host, guint batch)
       total->spent_ucredits += host->spent_ucredits;
       total->price_ucredits = host->price_ucredits;
     }
-  inf_job_host_set_paid (host, 0);
 }
 
-/* Adds the time for which the job's ended run has run to that of the earlier ones. */
-void
-inf_job_take_running_time (InfJob *job)
-{
-  gint64 run_us = 0;
-
-  for (guint i = 0; i < job->run.hosts->len; i++)
-    {
-      const InfJobHost *host = job->run.hosts->pdata[i];
-
-      run_us = MAX (run_us, host->run_us);
-    }
-  job->earlier_us = MIN (job->earlier_us + run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
-}
-
-/* Moves the cost and resource use of the ended @run to @job. A second call has no effect. */
+/* Adds the cost and resource use of @run, which is leaving the job's runs, to the past ones. */
 void
 inf_job_take_cost (InfJob *job, InfRun *run)
 {
-  if (!inf_run_is_batch (run))
-    inf_job_take_running_time (job);
   inf_resource_use_add (&job->resources, &run->resources);
-  run->resources = (InfResourceUse){ 0 };
   for (guint i = 0; i < run->hosts->len; i++)
     {
       InfJobHost *host = run->hosts->pdata[i];
@@ -348,9 +286,11 @@ inf_job_take_cost (InfJob *job, InfRun *run)
       /* Only a held lease is needed, and these would fill the record after many runs. */
       g_clear_pointer (&host->signed_lease, g_bytes_unref);
       if (inf_run_is_batch (run))
-        add_to_totals (job, host, run->batch.number);
+        add_batch_host (job, host, run->batch.number);
       else
-        g_ptr_array_add (job->past_hosts, g_ptr_array_steal_index (run->hosts, i--));
+        g_ptr_array_add (job->past_hosts, inf_record_ref (host));
+      if (host->promised_ucredits > 0)
+        warn_of_missing_bill (job, host);
     }
   prune_past_hosts (job);
 }

@@ -1,9 +1,9 @@
 #include "grid/submit/job/inf-event.h"
 
 static const char *const action_texts[] = {
-  "plan",    "lease",      "stage",         "check",        "launch",   "start-meter",
-  "attach",  "stop-meter", "terminate",     "stop-program", "collect",  "settle",
-  "release", "abandon",    "find-software", "save",         "finished",
+  "lease",      "stage",         "check",        "launch",  "start-meter", "attach",
+  "stop-meter", "terminate",     "stop-program", "collect", "settle",      "release",
+  "abandon",    "find-software", "end-run",      "plan",    "save",        "finished",
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);
@@ -14,12 +14,11 @@ G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);
  * Returns: (transfer full): an action with an empty list of hosts
  */
 InfJobAction *
-inf_job_action_new (InfJobActionType type, guint run_number)
+inf_job_action_new (InfJobActionType type)
 {
   InfJobAction *action = g_new0 (InfJobAction, 1);
 
   action->type = type;
-  action->run_number = run_number;
   action->hosts = inf_record_list_new ();
   return action;
 }
@@ -38,12 +37,6 @@ inf_job_action_type_to_text (InfJobActionType type)
 {
   g_return_val_if_fail ((guint)type < G_N_ELEMENTS (action_texts), NULL);
   return action_texts[type];
-}
-
-gboolean
-inf_job_event_is_reply (const InfJobEvent *event)
-{
-  return event->type >= INF_JOB_EVENT_PLANNED;
 }
 
 /* Returns whether #InfJobEvent.failure is set. */

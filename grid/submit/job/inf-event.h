@@ -9,10 +9,10 @@
 
 #include <glib.h>
 
+typedef struct _InfRun InfRun;
+
 /**
  * InfJobActionType:
- * @INF_JOB_ACTION_PLAN: choose hosts, except those for which inf_job_is_excluded() is true; reply
- *   PLANNED or NO_HOSTS
  * @INF_JOB_ACTION_LEASE: request a lease from each host; reply LEASED or LEASE_REFUSED for each
  * @INF_JOB_ACTION_STAGE: send the program and inputs to each host; reply STAGED or STAGE_FAILED for
  *   each
@@ -39,12 +39,16 @@
  * @INF_JOB_ACTION_FIND_SOFTWARE: search this node for #InfRun.missing, and add it to the job
  *   if inf_retry_policy_can_add_software(), or else replace its outdated packages;
  *   reply SOFTWARE_ADDED or SOFTWARE_NOT_ADDED
+ * @INF_JOB_ACTION_END_RUN: the run has ended; send RUN_ENDED to its job
+ * @INF_JOB_ACTION_PLAN: choose hosts, except those for which inf_job_is_excluded() is true; reply
+ *   PLANNED or NO_HOSTS
  * @INF_JOB_ACTION_SAVE: write the result to the local disk; reply SAVED or SAVE_FAILED
  * @INF_JOB_ACTION_FINISHED: the job has reached its final state; no reply
+ *
+ * The last three are the actions of a job, and the others are those of a run.
  */
 typedef enum
 {
-  INF_JOB_ACTION_PLAN,
   INF_JOB_ACTION_LEASE,
   INF_JOB_ACTION_STAGE,
   INF_JOB_ACTION_CHECK,
@@ -59,39 +63,49 @@ typedef enum
   INF_JOB_ACTION_RELEASE,
   INF_JOB_ACTION_ABANDON,
   INF_JOB_ACTION_FIND_SOFTWARE,
+  INF_JOB_ACTION_END_RUN,
+  INF_JOB_ACTION_PLAN,
   INF_JOB_ACTION_SAVE,
   INF_JOB_ACTION_FINISHED,
 } InfJobActionType;
 
 /**
  * InfJobAction:
- * @run_number: the number of the job's current plan (choice of hosts); must be copied into every
- * event that replies to this action
  * @hosts: (element-type InfJobHost): the hosts to act on, ordered by index; may be empty
  */
 typedef struct
 {
   InfJobActionType type;
-  guint run_number;
   GPtrArray *hosts;
 } InfJobAction;
 
 /* A comment starts with the members of #InfJobEvent that the type uses, if any. */
 typedef enum
 {
-  INF_JOB_EVENT_SUBMITTED,        /* the job was created and stored */
-  INF_JOB_EVENT_RESTARTED,        /* the node started and found the job unfinished */
-  INF_JOB_EVENT_NODE_STOPPING,    /* reason: the node will resume the job when it restarts */
-  INF_JOB_EVENT_NODE_FAILED,      /* reason: a local failure, such as a full disk */
+  /* For jobs and runs. */
+  INF_JOB_EVENT_SUBMITTED,        /* it was created and stored */
+  INF_JOB_EVENT_RESTARTED,        /* the node started and found it unfinished */
   INF_JOB_EVENT_CANCEL_REQUESTED, /* reason */
-  INF_JOB_EVENT_SAVE_REQUESTED,   /* the user retries saving a finished job's result */
   INF_JOB_EVENT_RETRY_REQUESTED,  /* the user wants another attempt */
-  INF_JOB_EVENT_EXTENDED,         /* limit_us: the job has leases and credits for a new limit */
-  INF_JOB_EVENT_TICK,             /* #InfJob.deadline_us has passed */
-  INF_JOB_EVENT_HOSTS_FOUND,      /* a queued job can be planned again */
-  INF_JOB_EVENT_NO_HOSTS,         /* no_hosts: why there is no plan, also while the job is queued */
-  INF_JOB_EVENT_TRANSFER_PROGRESS, /* transfer: restarts the timeout of the job's state */
-  INF_JOB_EVENT_BLOCKED,           /* reason: NULL if the job is no longer blocked */
+  INF_JOB_EVENT_TICK,             /* its deadline has passed */
+  INF_JOB_EVENT_BLOCKED,          /* reason: NULL if it is no longer blocked */
+
+  /* For jobs. */
+  INF_JOB_EVENT_DEPENDENCY, /* problem: why a held job waits or fails; no cause releases it */
+  INF_JOB_EVENT_NO_HOSTS,   /* problem: why there is no plan, also while the job is queued */
+  INF_JOB_EVENT_PLANNED,    /* run: it has hosts, and joins the job's runs unless it is refused */
+  INF_JOB_EVENT_RUN_ENDED,  /* run */
+  INF_JOB_EVENT_TASKS_STARTED,  /* an array no longer waits for hosts */
+  INF_JOB_EVENT_TASKS_FAILED,   /* problem: why no more tasks may start */
+  INF_JOB_EVENT_TASKS_ENDED,    /* no task will start, and all runs have ended */
+  INF_JOB_EVENT_EXTENDED,       /* limit_us: the job has leases and credits for a new limit */
+  INF_JOB_EVENT_SAVE_REQUESTED, /* the user retries saving a finished job's result */
+  INF_JOB_EVENT_SAVED,          /* the result is on disk */
+
+  /* For runs. */
+  INF_JOB_EVENT_NODE_STOPPING,     /* reason: the node will resume the job when it restarts */
+  INF_JOB_EVENT_NODE_FAILED,       /* reason: a local failure, such as a full disk */
+  INF_JOB_EVENT_TRANSFER_PROGRESS, /* transfer: restarts the timeout of the run's state */
   INF_JOB_EVENT_REPORTED,          /* report: the program printed report lines */
   INF_JOB_EVENT_USAGE,             /* host, usage */
   INF_JOB_EVENT_SPENT,             /* host, spent */
@@ -103,13 +117,8 @@ typedef enum
   INF_JOB_EVENT_PAID_TIME_OVER,    /* limit_us: the funded time that a host enforced */
   INF_JOB_EVENT_TOPPED_UP,         /* limit_us: credits are reserved for this running time */
   INF_JOB_EVENT_OUT_OF_CREDITS,    /* reason */
-  INF_JOB_EVENT_DEPENDENCY,    /* no_hosts: why a held job waits or fails; no cause releases it */
-  INF_JOB_EVENT_ARRAY_STARTED, /* an array's first task is running */
-  INF_JOB_EVENT_ARRAY_FAILED,  /* no_hosts: why it must start no more tasks */
-  INF_JOB_EVENT_ARRAY_ENDED,   /* its last batch is gone */
 
-  /* Replies to actions. */
-  INF_JOB_EVENT_PLANNED,            /* plan */
+  /* Replies to the actions of a run. */
   INF_JOB_EVENT_LEASED,             /* host, lease */
   INF_JOB_EVENT_STAGED,             /* host */
   INF_JOB_EVENT_CHECKED,            /* host */
@@ -121,7 +130,6 @@ typedef enum
   INF_JOB_EVENT_SETTLED,            /* host, paid_ucredits */
   INF_JOB_EVENT_SOFTWARE_ADDED,     /* added */
   INF_JOB_EVENT_SOFTWARE_NOT_ADDED, /* not_added */
-  INF_JOB_EVENT_SAVED,              /* the result is on disk */
 
   /* Replies to actions that failed. All of them use `failure`. */
   INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, /* no host can run the program; no lease was requested */
@@ -132,7 +140,7 @@ typedef enum
   INF_JOB_EVENT_LISTING_FAILED,       /* host: it did not list its outputs, so a retry can help */
   INF_JOB_EVENT_COLLECT_FAILED,       /* host */
   INF_JOB_EVENT_SETTLE_FAILED,        /* host */
-  INF_JOB_EVENT_SAVE_FAILED,
+  INF_JOB_EVENT_SAVE_FAILED,          /* for the job */
 } InfJobEventType;
 
 /* How a job lost a host, from the least to the most severe. */
@@ -176,8 +184,6 @@ typedef struct
 /**
  * InfJobEvent:
  * @type: selects the member of the union
- * @run_number: the run of the action that this event replies to, or 0 for unsolicited events such
- * as a cancel or progress. It identifies stale replies from earlier runs
  * @host: (nullable): the host concerned
  *
  * Texts are one-line messages for the user, or %NULL. The caller owns all fields. The job copies
@@ -186,11 +192,11 @@ typedef struct
 typedef struct
 {
   InfJobEventType type;
-  guint run_number;
   const InfPeerId *host;
   union
   {
     const char *reason;
+    InfRun *run;
     guint64 limit_us;
     guint64 paid_ucredits;
     int release_order;
@@ -206,12 +212,7 @@ typedef struct
     {
       InfError code;
       const InfCause *cause;
-    } no_hosts;
-    struct
-    {
-      GPtrArray *hosts; /* of InfJobHost, starting with that of rank 0 */
-      gint64 funded_us;
-    } plan;
+    } problem;
     struct
     {
       const guint8 *id;
@@ -261,10 +262,9 @@ typedef struct
   InfResourceUse resources; /* SETTLED */
 } InfJobEvent;
 
-InfJobAction *inf_job_action_new (InfJobActionType type, guint run_number);
+InfJobAction *inf_job_action_new (InfJobActionType type);
 void inf_job_action_free (InfJobAction *action);
 
-gboolean inf_job_event_is_reply (const InfJobEvent *event);
 gboolean inf_job_event_is_failure (const InfJobEvent *event);
 InfError inf_job_event_code_for (const GError *error);
 const char *inf_job_action_type_to_text (InfJobActionType type);

@@ -1,8 +1,6 @@
 #include "grid/submit/job/inf-job-private.h"
 
 #include "common/inf-base32.h"
-#include "common/inf-wire.h"
-#include "common/record/inf-message.h"
 
 #include <string.h>
 
@@ -84,22 +82,23 @@ static const InfField run_fields[] = {
   { "newer-checkpoint", INF_BOOLEAN (InfRun, has_newer_checkpoint) },
   { "checkpoint-run-us", INF_INT64 (InfRun, checkpoint_run_us) },
   { "outdated-packages", INF_BOOLEAN (InfRun, has_outdated_packages) },
-  { "exit-status", INF_INT32 (InfRun, exit_status), .initial = -1 },
-  { "progress", INF_DOUBLE (InfRun, progress), .initial = -1 },
-  { "progress-text", INF_STRING (InfRun, progress_text), .flags = UNSET },
-  { "summary", INF_STRING (InfRun, summary), .flags = UNSET },
-  { "answer", INF_STRING (InfRun, answer), .flags = UNSET },
-  { "answer-label", INF_STRING (InfRun, answer_label), .flags = UNSET },
-  { "checkpoint-warning", INF_STRING (InfRun, checkpoint_warning), .flags = UNSET },
-  { "notice", INF_STRING (InfRun, notice), .flags = UNSET },
+  { "exit-status", INF_INT32 (InfRun, program.exit_status), .initial = -1 },
+  { "progress", INF_DOUBLE (InfRun, program.progress), .initial = -1 },
+  { "progress-text", INF_STRING (InfRun, program.progress_text), .flags = UNSET },
+  { "summary", INF_STRING (InfRun, program.summary), .flags = UNSET },
+  { "answer", INF_STRING (InfRun, program.answer), .flags = UNSET },
+  { "answer-label", INF_STRING (InfRun, program.answer_label), .flags = UNSET },
+  { "checkpoint-warning", INF_STRING (InfRun, program.checkpoint_warning), .flags = UNSET },
+  { "notice", INF_STRING (InfRun, notices.text), .flags = UNSET },
   { "number", INF_UINT32 (InfRun, batch.number) },
   { "positions", INF_BYTES (InfRun, batch.positions), .flags = UNSET },
   { "task-limit-us", INF_UINT64 (InfRun, batch.task_limit_us) },
   { "turn-us", INF_INT64 (InfRun, batch.expected_slice_us) },
   { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
-  { "workflow", INF_RECORD (InfRun, workflow, inf_step_counts_type), .flags = INF_FIELD_OPTIONAL },
-  { "missed-paths", INF_STRV (InfRun, missed_paths), .flags = INF_FIELD_OPTIONAL },
-  { "missed-software", INF_STRV (InfRun, missed_software), .flags = INF_FIELD_OPTIONAL },
+  { "workflow", INF_RECORD (InfRun, program.workflow, inf_step_counts_type),
+    .flags = INF_FIELD_OPTIONAL },
+  { "missed-paths", INF_STRV (InfRun, notices.missed_paths), .flags = INF_FIELD_OPTIONAL },
+  { "missed-software", INF_STRV (InfRun, notices.missed_software), .flags = INF_FIELD_OPTIONAL },
   { "failed-early", INF_BOOLEAN (InfRun, has_failed_early), .flags = INF_FIELD_OPTIONAL },
   { "suspension", INF_ENUM (InfRun, suspension.reason, inf_suspension_reason_names),
     .flags = INF_FIELD_OPTIONAL },
@@ -158,10 +157,31 @@ static const InfField delivery_fields[] = {
 const InfRecordType inf_job_delivery_type
     = { "saved delivery", INF_FIELDS (InfJobDelivery, delivery_fields) };
 
+static const InfField ending_fields[] = {
+  { "run", INF_UINT32 (InfJobEnding, run_number) },
+  { "run-us", INF_INT64 (InfJobEnding, run_us) },
+  { "suspended-us", INF_INT64 (InfJobEnding, suspended_us) },
+  { "failed-exit", INF_BOOLEAN (InfJobEnding, has_failed_exit) },
+  { "over-limit", INF_BOOLEAN (InfJobEnding, is_over_limit) },
+  { "exit-status", INF_INT32 (InfJobEnding, program.exit_status), .initial = -1 },
+  { "progress", INF_DOUBLE (InfJobEnding, program.progress), .initial = -1 },
+  { "progress-text", INF_STRING (InfJobEnding, program.progress_text), .flags = UNSET },
+  { "workflow", INF_RECORD (InfJobEnding, program.workflow, inf_step_counts_type) },
+  { "summary", INF_STRING (InfJobEnding, program.summary), .flags = UNSET },
+  { "answer", INF_STRING (InfJobEnding, program.answer), .flags = UNSET },
+  { "answer-label", INF_STRING (InfJobEnding, program.answer_label), .flags = UNSET },
+  { "checkpoint-warning", INF_STRING (InfJobEnding, program.checkpoint_warning), .flags = UNSET },
+};
+
+const InfRecordType inf_job_ending_type
+    = { "job ending", INF_FIELDS (InfJobEnding, ending_fields) };
+
+/* inf-decode.c fills these by name from the records of earlier releases. */
 static const InfField fields[] = {
   { "id", INF_FIXED_BYTES (InfJob, id) },
   { "name", INF_STRING (InfJob, name) },
-  { "state", INF_UINT32 (InfJob, state), .max = INF_JOB_N_STATES - 1 },
+  { "stage", INF_UINT32 (InfJob, stage), .max = INF_JOB_STAGE_ENDED },
+  { "queued", INF_BOOLEAN (InfJob, is_queued) },
   { "attempt", INF_UINT32 (InfJob, attempt), .initial = 1 },
   { "refusals", INF_UINT32 (InfJob, retries.refusals) },
   { "avoids-submitter", INF_BOOLEAN (InfJob, avoids_submitter) },
@@ -177,35 +197,34 @@ static const InfField fields[] = {
   { "reason", INF_STRING (InfJob, reason), .flags = UNSET },
   { "problem-code", INF_UINT32 (InfJob, retries.problem_code), .max = INF_N_ERRORS - 1 },
   { "problem", INF_CAUSE (InfJob, retries.problem) },
-  { "run", INF_RECORD (InfJob, run, inf_run_type) },
+  { "runs", INF_UINT32 (InfJob, n_runs) },
+  { "ending", INF_RECORD (InfJob, ending, inf_job_ending_type) },
+  { "notices", INF_RECORD (InfJob, notices, inf_notices_type) },
+  { "log-path", INF_STRING (InfJob, log.path), .flags = UNSET },
+  { "log-start", INF_UINT64 (InfJob, log.start_bytes) },
+  { "log-truncated", INF_BOOLEAN (InfJob, log.is_truncated) },
   { "max-cost", INF_UINT64 (InfJob, max_cost_ucredits), .max = G_MAXINT64 },
   { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
   { "kept-us", INF_INT64 (InfJob, kept_us), .max = INF_JOB_SPEC_MAX_TIME_US },
-  { "dropped", INF_UINT32 (InfJob, retries.unused) },
   { "failures", INF_UINT32 (InfJob, retries.n_failures) },
-  { "earlier-results", INF_UINT32 (InfJob, n_earlier_results) },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
   { "added", INF_STRV (InfJob, added) },
   { "save-error", INF_STRING (InfJob, save_error), .flags = UNSET },
-  { "held", INF_BOOLEAN (InfJob, is_held) },
+  { "held", INF_BOOLEAN (InfJob, awaits_release) },
   { "array", INF_RECORD (InfJob, tasks.counts, inf_array_view_type) },
   { "batches", INF_UINT32 (InfJob, tasks.n_batches) },
   { "merged-outputs", INF_UINT32 (InfJob, n_merged_outputs) },
   { "parallel", INF_BOOLEAN (InfJob, tasks.is_parallel) },
   { "uses-mpi", INF_BOOLEAN (InfJob, uses_mpi) },
   { "resources", INF_RECORD (InfJob, resources, inf_resource_use_type) },
-  { "task-reasons", INF_STRV (InfJob, tasks.unused) },
+  { "task-hosts", INF_LIST (InfJob, tasks.hosts, inf_job_host_type) },
   { "outcome", INF_UINT32 (InfJob, outcome), .max = INF_JOB_OUTCOME_QUEUE },
   { "delivery", INF_RECORD (InfJob, delivery, inf_job_delivery_type) },
-  { "reopened-round", INF_UINT32 (InfJob, unused), .flags = INF_FIELD_OPTIONAL },
-  { "dropped-hosts", INF_STRV (InfJob, retries.dropped), .flags = INF_FIELD_OPTIONAL },
-  { "read-stdin", INF_BOOLEAN (InfJob, has_read_stdin), .flags = INF_FIELD_OPTIONAL },
-  { "earlier-us", INF_INT64 (InfJob, earlier_us), .max = INF_JOB_SPEC_MAX_TIME_US,
-    .flags = INF_FIELD_OPTIONAL },
-  { "steps-summary", INF_RECORD (InfJob, tasks.steps, inf_array_view_type),
-    .flags = INF_FIELD_OPTIONAL },
-  { "old-release", INF_BOOLEAN (InfJob, is_from_old_release), .initial = TRUE,
-    .flags = INF_FIELD_OPTIONAL },
+  { "dropped-hosts", INF_STRV (InfJob, retries.dropped) },
+  { "read-stdin", INF_BOOLEAN (InfJob, has_read_stdin) },
+  { "earlier-us", INF_INT64 (InfJob, earlier_us), .max = INF_JOB_SPEC_MAX_TIME_US },
+  { "steps-summary", INF_RECORD (InfJob, tasks.steps, inf_array_view_type) },
+  { "old-result", INF_BOOLEAN (InfJob, has_old_result) },
 };
 
 static gboolean
@@ -219,14 +238,16 @@ check_job (gpointer record, GError **error)
   return inf_field_reject (error, "'software-retries' must be less than 'attempt'");
 }
 
-static void
-init_unsaved (InfJob *job, const InfJobSpec *spec)
+/* Completes a new or decoded job. */
+void
+inf_job_init_unsaved (InfJob *job, const InfJobSpec *spec)
 {
   job->id_text = inf_base32_encode (job->id, sizeof job->id);
   job->spec = inf_job_spec_ref (spec);
   job->findings = inf_job_findings_new ();
   job->deadline_us = G_MAXINT64;
-  inf_run_attach (&job->run, job, job->id);
+  job->runs = inf_record_list_new ();
+  job->ended_runs = inf_record_list_new ();
   job->retries.busy_hosts = g_ptr_array_new_with_free_func (g_free);
 }
 
@@ -236,139 +257,14 @@ clear_unsaved (gpointer record)
   InfJob *job = record;
 
   g_free (job->id_text);
+  g_free (job->blocked_reason);
+  g_clear_pointer (&job->runs, g_ptr_array_unref);
+  g_clear_pointer (&job->ended_runs, g_ptr_array_unref);
   inf_job_spec_unref (job->spec);
   inf_job_findings_unref (job->findings);
   g_clear_pointer (&job->retries.busy_hosts, g_ptr_array_unref);
 }
 
 const InfRecordType inf_job_type
-    = { "saved job", INF_FIELDS (InfJob, fields), .max_size_bytes = MAX_SIZE_BYTES,
+    = { "stored job", INF_FIELDS (InfJob, fields), .max_size_bytes = MAX_SIZE_BYTES,
         .check = check_job, .clear = clear_unsaved };
-
-InfJob *
-inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, const InfJobSpec *spec)
-{
-  InfJob *job = inf_record_new (&inf_job_type);
-
-  memcpy (job->id, id, sizeof job->id);
-  inf_set_string (&job->name, g_strdup (name));
-  job->is_from_old_release = FALSE;
-  init_unsaved (job, spec);
-  return job;
-}
-
-/* Release 0.9.0 had one record for jobs and runs. These are its fields, with its nested "run" and
- * "batch" in line. Each goes to the current fields of the same name. */
-#define OLD_RECORD_NAME "job record"
-#define OLD_RUN_INDEX 19
-#define OLD_BATCH_INDEX 40
-static const char old_fields[]
-    = "id name state attempt round refusals avoids-submitter submitted-unix ended-unix steps "
-      "hosts past-hosts excluded error-code cause reason problem-code problem phase outcome "
-      "metered failed-exit uses-retry newer-checkpoint checkpoint-run-us outdated-packages "
-      "exit-status progress progress-text summary answer answer-label checkpoint-warning notice "
-      "max-cost top-up-us log-path log-start funded-us checkpoint-unix kept-us failures "
-      "earlier-results software-retries missing added save-error copied-to lost-outputs "
-      "export-notice export-errors undelivered withheld held array-id array-name number positions"
-      " task-limit-us turn-us allowed array batches merged-outputs parallel log-truncated "
-      "uses-mpi resources task-reasons conflict withholds-data";
-
-static gboolean
-set_by_name (const InfRecordType *type, gpointer record, const char *name, GVariant *value)
-{
-  const InfField *field = record ? inf_record_find_field (type, name) : NULL;
-
-  return !field || inf_field_set (field, record, value, NULL);
-}
-
-static gboolean
-read_old_tuple (GVariant *tuple, char ***name, InfJob *job, InfRun *run)
-{
-  gboolean ok = g_variant_is_of_type (tuple, G_VARIANT_TYPE_TUPLE);
-
-  for (gsize i = 0; ok && **name && i < g_variant_n_children (tuple); i++)
-    {
-      g_autoptr (GVariant) value = g_variant_get_child_value (tuple, i);
-
-      if (i == OLD_RUN_INDEX || i == OLD_BATCH_INDEX)
-        ok = read_old_tuple (value, name, job, run);
-      else
-        ok = set_by_name (&inf_job_type, job, **name, value)
-             && set_by_name (&inf_job_delivery_type, job ? &job->delivery : NULL, **name, value)
-             && set_by_name (&inf_run_type, run, *(*name)++, value);
-    }
-  return ok;
-}
-
-/* @job: (nullable). Returns: whether @bytes are a valid record of release 0.9.0 */
-static gboolean
-read_old_record (GBytes *bytes, InfJob *job, InfRun *run)
-{
-  gsize size_bytes;
-  const char *data = g_bytes_get_data (bytes, &size_bytes), *end = data + size_bytes;
-  const char *type = data + sizeof OLD_RECORD_NAME, *nul = memchr (type, '\0', end - type);
-
-  if (!nul || !g_variant_type_string_is_valid (type)
-      || !g_variant_type_is_definite (G_VARIANT_TYPE (type)))
-    return FALSE;
-  g_autoptr (GVariant) body = inf_wire_read_variant (G_VARIANT_TYPE (type), nul + 1, end - nul - 1);
-  g_auto (GStrv) names = g_strsplit (old_fields, " ", -1);
-  char **name = names;
-  return body && read_old_tuple (body, &name, job, run)
-         && g_variant_n_children (body) > OLD_BATCH_INDEX && check_run (run, NULL);
-}
-
-static gboolean
-is_old (GBytes *bytes)
-{
-  return inf_message_has_type (&(InfRecordType){ OLD_RECORD_NAME }, bytes);
-}
-
-static InfJob *
-decode_old_job (GBytes *bytes, const InfJobSpec *spec)
-{
-  g_autoptr (InfJob) job = is_old (bytes) ? inf_record_new (&inf_job_type) : NULL;
-
-  if (!job || !read_old_record (bytes, job, &job->run))
-    return NULL;
-  job->run.limit_us = MAX ((gint64)spec->time_limit_us - job->kept_us, G_TIME_SPAN_SECOND);
-  if (job->tasks.counts.n_tasks > 0)
-    job->run.state = INF_JOB_QUEUED;
-  return g_steal_pointer (&job);
-}
-
-/* Returns: (transfer full) (nullable): a batch of @job, unless @bytes are corrupt */
-InfRun *
-inf_run_decode (GBytes *bytes, const InfJob *job)
-{
-  g_autoptr (InfRun) run = is_old (bytes) ? inf_record_new (&inf_run_type)
-                                          : inf_message_decode (&inf_run_type, bytes, NULL);
-
-  if (!run || (is_old (bytes) && !read_old_record (bytes, NULL, run)) || !run->batch.positions)
-    return NULL;
-  run->limit_us = run->limit_us ?: run->funded_us;
-  inf_run_attach (run, job, run->id);
-  return g_steal_pointer (&run);
-}
-
-/**
- * inf_job_decode:
- * @bytes: untrusted; a message of the type inf_job_type
- * @error: #INF_ERROR_CORRUPT
- *
- * Returns: (transfer full) (nullable): the job. Send %INF_JOB_EVENT_RESTARTED to resume an
- *   unfinished one
- */
-InfJob *
-inf_job_decode (GBytes *bytes, const InfJobSpec *spec, GError **error)
-{
-  g_autoptr (GError) problem = NULL;
-  InfJob *job = decode_old_job (bytes, spec) ?: inf_message_decode (&inf_job_type, bytes, &problem);
-
-  if (job)
-    init_unsaved (job, spec);
-  else
-    g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt: %s",
-                 problem->message);
-  return job;
-}

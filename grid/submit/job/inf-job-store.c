@@ -12,7 +12,7 @@
  * own table, so that a new job never reuses the result folder of a removed one. */
 
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, findings, record, name"
+#define COLUMNS "spec, findings, record, name, id, finished"
 
 struct _InfJobStore
 {
@@ -27,7 +27,8 @@ struct _InfJobStore
   "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"                                \
   "CREATE INDEX jobs_by_state ON jobs (state, submitted_unix_us);"                                 \
   "CREATE INDEX jobs_by_delivery ON jobs (undelivered, submitted_unix_us);"
-/* The runs that have their own id. A removed one stays, without a record, if a bill is missing. */
+/* The current runs. That of a plain job has the job's id. A removed batch stays, without a record,
+ * if a bill is missing. */
 #define RUNS_TABLE                                                                                 \
   "CREATE TABLE runs (id TEXT PRIMARY KEY NOT NULL, job TEXT NOT NULL, record BLOB);"
 #define SAMPLES_TABLE "CREATE TABLE samples (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
@@ -35,7 +36,7 @@ struct _InfJobStore
 #define CHANGES_TABLE                                                                              \
   "CREATE TABLE changes ("                                                                         \
   "  sequence INTEGER PRIMARY KEY AUTOINCREMENT, job TEXT NOT NULL, record BLOB NOT NULL);"
-#define AND_RUNS " UNION ALL SELECT id FROM runs WHERE record NOT NULL"
+#define AND_RUNS " UNION ALL SELECT id FROM runs WHERE record NOT NULL AND id != job"
 
 static const char tables[]
     = "CREATE TABLE jobs ("
@@ -163,33 +164,22 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
 }
 
 static gboolean
-delete_outputs (InfJobStore *store, InfRun *run, GError **error)
+delete_outputs (InfJobStore *store, const char *id, GError **error)
 {
-  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1",
-                         INF_DB_TEXT (run->id_text))
+  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1", INF_DB_TEXT (id))
          && inf_db_execute (store->db, error, "DELETE FROM changes WHERE job = ?1",
-                            INF_DB_TEXT (run->id_text));
+                            INF_DB_TEXT (id));
 }
 
 static gboolean
-delete_inputs (InfJobStore *store, InfRun *run, GError **error)
+delete_inputs (InfJobStore *store, const char *id, GError **error)
 {
-  inf_db_execute (store->db, NULL, "DELETE FROM samples WHERE job = ?1",
-                  INF_DB_TEXT (run->id_text));
-  return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
-                         INF_DB_TEXT (run->id_text));
+  inf_db_execute (store->db, NULL, "DELETE FROM samples WHERE job = ?1", INF_DB_TEXT (id));
+  return inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1", INF_DB_TEXT (id));
 }
 
-/**
- * inf_job_store_put:
- * @error: as for inf_db_fail()
- *
- * Inserts or updates @job atomically.
- *
- * Returns: whether the job was written
- */
-gboolean
-inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
+static gboolean
+write_job (InfJobStore *store, const InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) findings = inf_message_encode (&inf_job_findings_type, job->findings);
@@ -205,15 +195,81 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
              "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
              "needs_inputs = ?12, needs_parts = ?13, findings = ?14",
              INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
-             INF_DB_TEXT (inf_job_state_to_text (job->state)),
+             INF_DB_TEXT (inf_job_state_to_text (inf_job_get_state (job))),
              INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
              INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
              INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
              INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),
              INF_DB_BYTES (findings))
-         && (inf_job_needs_inputs (job) || delete_inputs (store, &job->run, error))
-         && (inf_job_needs_outputs (job) || delete_outputs (store, &job->run, error));
+         && (inf_job_needs_inputs (job) || delete_inputs (store, job->id_text, error))
+         && (inf_job_needs_outputs (job) || delete_outputs (store, job->id_text, error));
+}
+
+static gboolean
+write_run (InfJobStore *store, const InfRun *run, GError **error)
+{
+  g_autoptr (GBytes) record = inf_message_encode (&inf_run_type, run);
+
+  return inf_db_execute (
+      store->db, error,
+      "INSERT INTO runs VALUES (?1, ?2, ?3) ON CONFLICT (id) DO UPDATE SET record = ?3",
+      INF_DB_TEXT (run->id_text), INF_DB_TEXT (run->job->id_text), INF_DB_BYTES (record));
+}
+
+static gboolean
+has_own_id (const InfRun *run)
+{
+  return !g_str_equal (run->id_text, run->job->id_text);
+}
+
+/* A run that shares the job's id also shares its inputs, and the job keeps its outputs. */
+static gboolean
+delete_run (InfJobStore *store, const InfRun *run, GError **error)
+{
+  gboolean is_unbilled = FALSE;
+
+  if (has_own_id (run))
+    {
+      if (!delete_inputs (store, run->id_text, error)
+          || !delete_outputs (store, run->id_text, error))
+        return FALSE;
+      for (guint i = 0; i < run->hosts->len; i++)
+        is_unbilled |= ((const InfJobHost *)run->hosts->pdata[i])->promised_ucredits > 0;
+    }
+  return inf_db_execute (store->db, error,
+                         is_unbilled ? "UPDATE runs SET record = NULL WHERE id = ?1"
+                                     : "DELETE FROM runs WHERE id = ?1",
+                         INF_DB_TEXT (run->id_text));
+}
+
+static gboolean
+write_job_and_run (InfJobStore *store, const InfJob *job, GError **error)
+{
+  const InfRun *run = inf_job_get_run (job);
+
+  for (guint i = 0; i < job->ended_runs->len; i++)
+    if (!delete_run (store, job->ended_runs->pdata[i], error))
+      return FALSE;
+  return write_job (store, job, error) && (!run || write_run (store, run, error));
+}
+
+/**
+ * inf_job_store_put:
+ * @error: as for inf_db_fail()
+ *
+ * Inserts or updates @job, and the run of a plain job. Removes the job's ended runs, and empties
+ * that list. Either all of this happens, or nothing.
+ */
+gboolean
+inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
+{
+  gboolean is_written = inf_db_begin (store->db, error) && write_job_and_run (store, job, error);
+
+  if (!inf_db_end (store->db, is_written, error))
+    return FALSE;
+  g_ptr_array_set_size (job->ended_runs, 0);
+  return TRUE;
 }
 
 typedef struct
@@ -222,6 +278,9 @@ typedef struct
   GBytes *findings;
   GBytes *record;
   char *name;
+  char *id;
+  gboolean is_finished;
+  GPtrArray *runs; /* of GBytes; NULL if the job has finished */
 } Row;
 
 static void
@@ -232,8 +291,25 @@ row_free (gpointer data)
   g_clear_pointer (&row->spec, g_bytes_unref);
   g_clear_pointer (&row->findings, g_bytes_unref);
   g_clear_pointer (&row->record, g_bytes_unref);
+  g_clear_pointer (&row->runs, g_ptr_array_unref);
   g_free (row->name);
+  g_free (row->id);
   g_free (row);
+}
+
+static void
+decode_runs (const GPtrArray *records, InfJob *job)
+{
+  for (guint i = 0; i < records->len; i++)
+    {
+      InfRun *run = inf_run_decode (records->pdata[i], job);
+
+      if (run)
+        g_ptr_array_add (job->runs, run);
+      else
+        g_warning ("job %s: the record of a run is corrupt", job->name);
+    }
+  inf_job_update_task_hosts (job);
 }
 
 static InfJob *
@@ -255,6 +331,8 @@ decode_columns (const Row *row, GError **error)
   InfJob *job = inf_job_decode (row->record, spec, error);
   if (job)
     inf_job_set_findings (job, findings);
+  if (job && job->stage == INF_JOB_STAGE_ACTIVE && row->runs)
+    decode_runs (row->runs, job);
   return job;
 }
 
@@ -300,23 +378,48 @@ inf_job_rows_free (InfJobRows *rows)
     g_ptr_array_unref ((GPtrArray *)rows);
 }
 
+static gboolean
+read_runs (InfJobStore *store, Row *row, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT record FROM runs WHERE job = ?1 AND length (record) ORDER BY rowid",
+      INF_DB_TEXT (row->id));
+  GBytes *record;
+
+  row->runs = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
+  while (inf_db_next (&query, INF_DB_INTO (record)))
+    g_ptr_array_add (row->runs, record);
+  return !query.has_failed;
+}
+
 /* Reads all rows of @query, which must select COLUMNS. */
 static InfJobRows *
-read_rows (InfDbQuery *query)
+read_rows (InfJobStore *store, InfDbQuery *query, GError **error)
 {
   g_autoptr (GPtrArray) rows = g_ptr_array_new_with_free_func (row_free);
-  Row row;
+  Row row = { 0 };
 
   while (inf_db_next (query, INF_DB_INTO (row.spec), INF_DB_INTO (row.findings),
-                      INF_DB_INTO (row.record), INF_DB_INTO (row.name)))
+                      INF_DB_INTO (row.record), INF_DB_INTO (row.name), INF_DB_INTO (row.id),
+                      INF_DB_INTO (row.is_finished)))
     g_ptr_array_add (rows, g_memdup2 (&row, sizeof row));
-  return query->has_failed ? NULL : (InfJobRows *)g_steal_pointer (&rows);
+  if (query->has_failed)
+    return NULL;
+
+  for (guint i = 0; i < rows->len; i++)
+    {
+      Row *job = rows->pdata[i];
+
+      if (!job->is_finished && !read_runs (store, job, error))
+        return NULL;
+    }
+  return (InfJobRows *)g_steal_pointer (&rows);
 }
 
 static GPtrArray *
-read_jobs (InfDbQuery *query)
+read_jobs (InfJobStore *store, InfDbQuery *query, GError **error)
 {
-  g_autoptr (InfJobRows) rows = read_rows (query);
+  g_autoptr (InfJobRows) rows = read_rows (store, query, error);
   GPtrArray *jobs;
 
   if (!rows)
@@ -392,7 +495,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
                       "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1)) "
                       "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
                       INF_DB_TEXT (text));
-  g_autoptr (GPtrArray) jobs = read_jobs (&query);
+  g_autoptr (GPtrArray) jobs = read_jobs (store, &query, error);
   if (!jobs)
     return NULL;
   if (jobs->len == 0)
@@ -446,7 +549,7 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
     return NULL;
   g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql, INF_DB_TEXT (filter),
                                             INF_DB_INT (limit), INF_DB_INT (offset));
-  return read_rows (&query);
+  return read_rows (store, &query, error);
 }
 
 /**
@@ -463,61 +566,21 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
                           job->name);
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
-         && delete_inputs (store, &job->run, error) && delete_outputs (store, &job->run, error)
+         && delete_inputs (store, job->id_text, error)
+         && delete_outputs (store, job->id_text, error)
          && inf_job_store_remove_tasks (store, job, error);
 }
 
-/* Inserts or updates a run from inf_run_new_batch(). The error is as for inf_db_fail(). */
+/* Inserts or updates @run, unless it has left the runs of @job. The run of a plain job also changes
+ * the job, so both are written. The error is as for inf_db_fail(). */
 gboolean
-inf_job_store_put_run (InfJobStore *store, const InfRun *run, GError **error)
+inf_job_store_put_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error)
 {
-  g_autoptr (GBytes) record = inf_message_encode (&inf_run_type, run);
-
-  return inf_db_execute (
-      store->db, error,
-      "INSERT INTO runs VALUES (?1, ?2, ?3) ON CONFLICT (id) DO UPDATE SET record = ?3",
-      INF_DB_TEXT (run->id_text), INF_DB_TEXT (run->job->id_text), INF_DB_BYTES (record));
-}
-
-/* Returns: (transfer full) (nullable) (element-type InfRun): those of @job, oldest first */
-GPtrArray *
-inf_job_store_list_runs (InfJobStore *store, const InfJob *job, GError **error)
-{
-  g_auto (InfDbQuery) query = inf_db_query (
-      store->db, error, "SELECT record FROM runs WHERE job = ?1 AND length (record) ORDER BY rowid",
-      INF_DB_TEXT (job->id_text));
-  g_autoptr (GPtrArray) runs = inf_record_list_new ();
-
-  for (GBytes *record; inf_db_next (&query, INF_DB_INTO (record)); g_bytes_unref (record))
-    {
-      InfRun *run = inf_run_decode (record, job);
-
-      if (run)
-        g_ptr_array_add (runs, run);
-      else
-        g_warning ("job %s: the record of a run is corrupt", job->name);
-    }
-  return query.has_failed ? NULL : g_steal_pointer (&runs);
-}
-
-/* Removes @run and moves its cost to @job, atomically. The error is as for inf_db_fail(). */
-gboolean
-inf_job_store_remove_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error)
-{
-  gboolean is_unbilled = FALSE;
-
-  inf_job_take_cost (job, run);
-  for (guint i = 0; i < job->past_hosts->len; i++)
-    is_unbilled |= ((InfJobHost *)job->past_hosts->pdata[i])->run_number == run->batch.number;
-
-  gboolean is_written
-      = inf_db_begin (store->db, error) && inf_job_store_put (store, job, error)
-        && delete_inputs (store, run, error) && delete_outputs (store, run, error)
-        && inf_db_execute (store->db, error,
-                           is_unbilled ? "UPDATE runs SET record = NULL WHERE id = ?1"
-                                       : "DELETE FROM runs WHERE id = ?1",
-                           INF_DB_TEXT (run->id_text));
-  return inf_db_end (store->db, is_written, error);
+  if (!g_ptr_array_find (job->runs, run, NULL))
+    return TRUE;
+  if (has_own_id (run))
+    return write_run (store, run, error);
+  return inf_job_store_put (store, job, error);
 }
 
 /* Returns: (transfer full): the id of the job that records the cost of the leases of @job_id */

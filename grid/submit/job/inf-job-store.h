@@ -35,7 +35,7 @@ typedef struct _InfJobRows InfJobRows;
  * @INF_JOB_PART_INTERRUPTED: output files whose checkpoint files may be half-written
  * @INF_JOB_PART_COPY: the latest copy of the first host's checkpoint files, made while the program
  *   ran. The host may have another part in the same run. For a batch, its last committed
- *   checkpoint
+ *   savepoint
  */
 typedef enum
 {
@@ -49,7 +49,7 @@ typedef enum
  * InfJobPart:
  * @job_id: the id of the run, as text
  * @host: the host that produced the files
- * @run_number: the number of the plan (choice of hosts) in which the files were produced
+ * @run_number: the number of the run that produced the files
  * @outputs: an encoded #InfFileList; the contents are in the object store
  * @statement: the host's signed list of outputs, or its signed checkpoint
  *
@@ -126,9 +126,7 @@ gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array,
                                      const InfTaskRecord *record, GError **error);
 gboolean inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error);
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
-gboolean inf_job_store_put_run (InfJobStore *store, const InfRun *run, GError **error);
-GPtrArray *inf_job_store_list_runs (InfJobStore *store, const InfJob *job, GError **error);
-gboolean inf_job_store_remove_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error);
+gboolean inf_job_store_put_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error);
 char *inf_job_store_dup_payer_id (InfJobStore *store, const char *job_id);
 
 guint inf_job_rows_get_n (const InfJobRows *rows);

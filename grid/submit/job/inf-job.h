@@ -33,7 +33,7 @@ typedef struct
   guint refusals;
   guint n_failures; /* the retries used since the last newer checkpoint */
   char **dropped;   /* the names of the hosts that cannot run the program */
-  guint unused;     /* keeps the place of a count that 0.10.0 saved */
+  guint n_upgrades; /* the searches for upgraded packages since the last launch; not saved */
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;
@@ -45,14 +45,38 @@ typedef struct
   InfArrayView counts;
   InfArrayView steps; /* of a workflow */
   guint n_batches;
-  char **unused;        /* keeps the place of a list that 0.10.0 saved */
+  GPtrArray *hosts;     /* of InfJobHost: each node that has had a batch; see #InfTaskRow */
   gboolean is_parallel; /* it has had several batches at once */
 } InfJobTasks;
 
+/* See the diagram in inf-job.c. Users see the finer #InfJobState. */
+typedef enum
+{
+  INF_JOB_STAGE_HELD,
+  INF_JOB_STAGE_WAITING,
+  INF_JOB_STAGE_ACTIVE,
+  INF_JOB_STAGE_SAVING,
+  INF_JOB_STAGE_ENDED,
+} InfJobStage;
+
+/* How the job's work has ended. It is empty until then, and again before another run. */
+typedef struct
+{
+  guint run_number; /* of the run that has ended a plain job, or 0 */
+  gint64 run_us;
+  gint64 suspended_us;
+  gboolean has_failed_exit; /* see #InfRun */
+  gboolean is_over_limit;   /* likewise */
+  InfProgramStatus program;
+} InfJobEnding;
+
 /**
  * InfJob:
- * @run: the current or last run. An array has many at once, so this one only sums them up, and is
- *   never active
+ * @runs: (element-type InfRun): those whose end the job has not handled yet, oldest first. Only an
+ *   ACTIVE job has any, and a plain one has exactly one then
+ * @ended_runs: (element-type InfRun): those that the job store has yet to remove; not saved
+ * @outcome: in an ACTIVE job, it means that no more runs will start
+ * @notices: any module may add to them
  *
  * What the user has submitted. Outside grid/submit/job/, the fields are read-only unless their type
  * names a writer. Texts are %NULL if unset.
@@ -66,42 +90,46 @@ struct _InfJob
   const InfJobSpec *spec;
   const InfJobFindings *findings;
   InfJobTasks tasks;
-  InfRun run;
+  GPtrArray *runs;
+  GPtrArray *ended_runs;
+  guint n_runs; /* the number of a plain job's latest run */
+  InfLogState log;
   gint64 submitted_unix_us;
-  gint64 ended_unix_us;    /* when the job first reached SAVING or a final state, or 0 */
+  gint64 ended_unix_us;    /* when the job first reached SAVING or ENDED, or 0 */
   gboolean uses_mpi;       /* its program is known to load MPI; set while leasing */
   gboolean has_read_stdin; /* its program has got input, which is not stored */
 
-  /* While @run is active, these follow it. */
-  InfJobState state;
-  InfStateTimes state_times[INF_JOB_N_ACTIVE_STATES];
-  gint64 deadline_us;
+  InfJobStage stage;
+  gboolean is_queued; /* it is WAITING, and has found no hosts at its first try */
+  InfStateTimes state_times[INF_JOB_N_ACTIVE_STATES]; /* without those of @runs */
+  gint64 deadline_us;   /* the monotonic time at which a TICK is due, or G_MAXINT64 for never */
+  char *blocked_reason; /* why this node keeps the job from going on; not saved */
   InfJobOutcome outcome;
   InfError error_code; /* for `reason`; a program or host failure is INF_ERROR_JOB_FAILED */
   InfCause *cause;     /* why the job waits, has failed or was cancelled, or NULL */
   char *reason;        /* @cause in words */
+  InfJobEnding ending;
+  InfNotices notices;
 
-  gboolean is_held;          /* it waits for other jobs, and not for hosts yet */
+  gboolean awaits_release;   /* its dependencies have not released it, even if it has ENDED */
   gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */
   gint64 queue_deadline_us;  /* monotonic; 0 until this attempt is queued; not saved */
 
   guint attempt;
   InfJobRetries retries;
   guint n_software_retries;
-  guint unused;              /* keeps the place of a number that 0.11.0 saved */
   char **added;              /* the software that those have added */
   gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
   gint64 kept_us;            /* the running time in the checkpoint that this attempt starts from */
 
   guint64 max_cost_ucredits; /* the bills and open vouchers of all runs never exceed this */
-  GPtrArray *past_hosts;     /* of InfJobHost: the cost of earlier runs */
+  GPtrArray *past_hosts;     /* of InfJobHost: the cost of the ended runs */
   InfResourceUse resources;  /* of those runs */
-  gint64 earlier_us;         /* their running time */
+  gint64 earlier_us;         /* their running time, without that of @ending */
 
-  char *save_error;             /* why the result was not saved */
-  guint n_earlier_results;      /* those that an old release has saved before a retry */
-  guint n_merged_outputs;       /* the files that are lost if its result folder is deleted */
-  gboolean is_from_old_release; /* 0.11.0 or earlier, whose results cannot be continued */
+  char *save_error;        /* why the result was not saved */
+  guint n_merged_outputs;  /* the files that are lost if its result folder is deleted */
+  gboolean has_old_result; /* from 0.11.0 or earlier, so that no run may add to it */
   InfJobDelivery delivery;
 };
 
@@ -113,18 +141,22 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name,
 void inf_job_set_spec (InfJob *job, const InfJobSpec *spec);
 void inf_job_set_findings (InfJob *job, const InfJobFindings *findings);
 gboolean inf_job_is_array (const InfJob *job);
+InfRun *inf_job_get_run (const InfJob *job);
+InfJobState inf_job_get_state (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
 gint64 inf_job_get_advance_us (const InfJob *job);
 gboolean inf_job_is_prepaid (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
-void inf_job_set_save_error (InfJob *job, const char *text);
-GPtrArray *inf_job_list_last_hosts (const InfJob *job);
 void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
+char *inf_job_explain_cause (const InfCause *cause);
 char *inf_job_id_to_slurm (const char *id_text);
 gint64 inf_job_get_time_left_us (const InfJob *job);
 void inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter);
 void inf_job_set_merged_outputs (InfJob *job, guint n_outputs);
 void inf_job_set_program (InfJob *job, const InfObject *program);
+void inf_job_set_blocked (InfJob *job, const char *reason);
+double inf_job_get_task_progress (const InfJob *job);
+void inf_job_update_task_hosts (InfJob *job);
 void inf_job_note_read_stdin (InfJob *job);
 gboolean inf_job_needs_stdin (const InfJob *job);
 void inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi);
@@ -136,22 +168,20 @@ GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const Inf
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 guint64 inf_job_get_mean_rate_ucredits (const InfJob *job, const InfJobHost *host);
-GPtrArray *inf_job_list_paid_hosts (const InfJob *job);
 guint64 inf_job_spec_quote (const InfJobSpec *spec, guint64 rate_ucredits, gint64 time_us);
 void inf_job_renew_quote (InfJob *job, guint64 quote_ucredits);
 guint64 inf_job_get_budget_ucredits (const InfJob *job);
 gboolean inf_job_pauses_for_credits (const InfJob *job);
-void inf_job_take_running_time (InfJob *job);
-void inf_job_take_cost (InfJob *job, InfRun *run);
 
 gboolean inf_job_needs_inputs (const InfJob *job);
 gboolean inf_job_needs_outputs (const InfJob *job);
-gboolean inf_job_has_old_result (const InfJob *job);
 const char *inf_job_check_retry (const InfJob *job);
 
 gboolean inf_job_waits_for_hosts (const InfJob *job);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 void inf_job_adopt_software (InfJob *job, const InfRun *run);
+
+GPtrArray *inf_job_list_leased_hosts (const InfJob *job);
 
 InfJob *inf_job_decode (GBytes *bytes, const InfJobSpec *spec, GError **error);
 

@@ -67,3 +67,49 @@ inf_job_host_set_paid (InfJobHost *host, guint64 ucredits)
   host->spent_ucredits = ucredits;
   host->promised_ucredits = 0;
 }
+
+/* Returns: (transfer none): the entry of @totals for the node of @host, which is added if needed */
+InfJobHost *
+inf_job_host_get_total (GPtrArray *totals, const InfJobHost *host)
+{
+  for (guint i = 0; i < totals->len; i++)
+    {
+      InfJobHost *total = totals->pdata[i];
+
+      if (total->run_number == 0 && inf_peer_id_equal (&total->peer_id, &host->peer_id))
+        return total;
+    }
+  InfJobHost *total = inf_job_host_new (&host->peer_id, host->name, 0, 0);
+  total->lease = INF_JOB_LEASE_CLOSED;
+  total->address = g_strdup (host->address);
+  total->cores = host->cores;
+  g_ptr_array_add (totals, total);
+  return total;
+}
+
+/* Returns the cost of @time_us, capped at G_MAXINT64. Vouchers count whole milliseconds. */
+guint64
+inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us)
+{
+  __extension__ typedef unsigned __int128 Wide;
+  Wide time_ms = ((guint64)time_us + 999) / 1000;
+
+  return (guint64)MIN ((host->price_ucredits * time_ms + 999) / 1000, G_MAXINT64);
+}
+
+/* Returns the combined price of the leased ones among @hosts, in micro-credits per second. */
+guint64
+inf_job_host_sum_prices (const GPtrArray *hosts)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+
+      if (host->lease >= INF_JOB_LEASE_HELD
+          && !g_uint64_checked_add (&sum, sum, host->price_ucredits))
+        return G_MAXUINT64;
+    }
+  return sum;
+}

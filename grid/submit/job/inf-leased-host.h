@@ -64,8 +64,7 @@ typedef struct
  * @spent_ucredits: the amount paid to the host
  * @promised_ucredits: the most that the host's vouchers allow it to bill; 0 once it is paid
  * @attempt: the number of the attempt that used the host
- * @run_number: the number of the plan that chose the host; a job gets a new plan after each refusal
- * or retry
+ * @run_number: the number of the run that used the host
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
@@ -107,5 +106,8 @@ InfJobHost *inf_job_host_new (const InfPeerId *peer_id, const char *name, guint 
                               guint64 price_ucredits);
 void inf_job_host_set_paid (InfJobHost *host, guint64 ucredits);
 void inf_job_host_reset_state (InfJobHost *host);
+guint64 inf_job_host_get_cost_ucredits (const InfJobHost *host, gint64 time_us);
+guint64 inf_job_host_sum_prices (const GPtrArray *hosts);
+InfJobHost *inf_job_host_get_total (GPtrArray *totals, const InfJobHost *host);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_record_unref)

@@ -20,16 +20,18 @@
 static guint
 count_used_retries (const InfJob *job)
 {
-  return job->run.has_newer_checkpoint && job->attempt <= MAX_RESETTING_ATTEMPT
-             ? 0
-             : job->retries.n_failures;
+  const InfRun *run = inf_job_get_run (job);
+
+  if (run && run->has_newer_checkpoint && job->attempt <= MAX_RESETTING_ATTEMPT)
+    return 0;
+  return job->retries.n_failures;
 }
 
 /* Returns whether the job would be retried if this attempt failed and no more files arrived. */
 gboolean
-inf_retry_policy_has_retries_left (const InfRun *run)
+inf_retry_policy_has_retries_left (const InfJob *job)
 {
-  return !inf_run_is_batch (run) && count_used_retries (run->job) < run->job->spec->retries;
+  return !inf_job_is_array (job) && count_used_retries (job) < job->spec->retries;
 }
 
 static gboolean
@@ -121,34 +123,20 @@ inf_retry_policy_drop_host (InfJob *job, const char *name)
   inf_job_set_avoids_submitter (job, FALSE);
 }
 
-/* Returns whether the job is being retried without a user who waits for it. */
-gboolean
-inf_job_is_requeued (const InfJob *job)
-{
-  return !job->spec->is_attached && job->attempt > 1;
-}
-
-/* Returns whether the job stays queued even if the grid has too few suitable hosts. */
-gboolean
-inf_job_waits_for_hosts (const InfJob *job)
-{
-  return job->spec->wait_for_hosts || inf_job_is_requeued (job);
-}
-
 static void
-keep_checkpoint (InfJob *job)
+keep_checkpoint (InfJob *job, InfRun *run)
 {
-  const InfJobHost *first = job->run.hosts->pdata[0];
+  const InfJobHost *first = run->hosts->pdata[0];
   /* A suspension may also have come after the checkpoint. The job gets the benefit of the doubt. */
-  gint64 run_us = MAX (job->run.checkpoint_run_us, 0) - job->run.suspension.total_us;
+  gint64 run_us = MAX (run->checkpoint_run_us, 0) - run->suspension.total_us;
 
   job->retries.n_failures = count_used_retries (job);
   job->kept_us
       = MIN (job->kept_us + CLAMP (run_us, 0, first->run_us), (gint64)job->spec->time_limit_us);
-  inf_run_set_newer_checkpoint (&job->run, FALSE, 0);
+  inf_run_set_newer_checkpoint (run, FALSE, 0);
   /* This job would run out of hosts, because it does not get them back by being queued. */
   for (guint i = job->retries.excluded->len; job->spec->is_attached && i-- > 0;)
-    if (!inf_run_get_host (&job->run, job->retries.excluded->pdata[i]))
+    if (!inf_run_get_host (run, job->retries.excluded->pdata[i]))
       g_ptr_array_remove_index (job->retries.excluded, i);
 }
 
@@ -196,26 +184,29 @@ note_faults (InfJob *job, const InfRun *run)
                          inf_peer_id_copy (&host->peer_id));
     }
   job->retries.refusals += run->is_refused;
+  /* Before the launch, a run searches only for upgraded packages. */
+  if (run->state_times[INF_JOB_LAUNCHING].began_unix_us != 0)
+    job->retries.n_upgrades = 0;
+  else if (run->has_tried_missed)
+    job->retries.n_upgrades++;
   if (run->problem)
     set_problem (job, run->problem_code, run->problem);
 }
 
 /* Counts the ended run of a plain job. Returns: how the job continues */
 InfJobOutcome
-inf_retry_policy_end_run (InfJob *job)
+inf_retry_policy_end_run (InfJob *job, InfRun *run)
 {
-  const InfRun *run = &job->run;
-
   note_faults (job, run);
   inf_job_adopt_software (job, run);
   if (run->has_newer_checkpoint && run->hosts->len > 0)
-    keep_checkpoint (job);
+    keep_checkpoint (job, run);
   if (run->outcome != INF_JOB_OUTCOME_RETRY)
     return run->outcome;
   if (run->unfit_host)
     inf_retry_policy_drop_host (job, run->unfit_host);
   gboolean uses_retry = run->uses_retry && !is_retry_free (run);
-  if (uses_retry && !inf_retry_policy_has_retries_left (run))
+  if (uses_retry && !inf_retry_policy_has_retries_left (run->job))
     return INF_JOB_OUTCOME_FAILED;
   job->retries.n_failures += uses_retry;
   job->retries.refusals = 0;
@@ -242,6 +233,7 @@ inf_retry_policy_restore (InfJob *job)
   if (!inf_job_is_finished (job))
     return;
   job->retries.refusals = 0;
+  job->retries.n_upgrades = 0;
   g_ptr_array_set_size (job->retries.excluded, 0);
   inf_set_strv (&job->retries.dropped, g_new0 (char *, 1));
   set_problem (job, INF_ERROR_FAILED, NULL);
@@ -252,7 +244,7 @@ gboolean
 inf_retry_policy_may_retry (const InfRun *run)
 {
   /* The files that are still to be downloaded may reset the count. */
-  return inf_retry_policy_has_retries_left (run) || is_retry_free (run)
+  return inf_retry_policy_has_retries_left (run->job) || is_retry_free (run)
          || (is_repeatable (run) && inf_job_spec_resumes (run->job->spec));
 }
 
@@ -305,7 +297,7 @@ inf_retry_policy_get_problem (const InfRun *run)
   return run->outcome == INF_JOB_OUTCOME_REPLAN ? run->problem : run->cause;
 }
 
-/* Returns why an array should avoid @host for a while, after @run has delivered nothing. */
+/* Returns why an array should avoid @host for a while, after @run has committed no task. */
 InfJobFault
 inf_retry_policy_judge_host (const InfRun *run, const InfJobHost *host)
 {

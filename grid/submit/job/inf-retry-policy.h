@@ -13,8 +13,8 @@ typedef enum
   INF_N_TASK_STOPS,
 } InfTaskStop;
 
-gboolean inf_retry_policy_has_retries_left (const InfRun *run);
-InfJobOutcome inf_retry_policy_end_run (InfJob *job);
+gboolean inf_retry_policy_has_retries_left (const InfJob *job);
+InfJobOutcome inf_retry_policy_end_run (InfJob *job, InfRun *run);
 void inf_retry_policy_note_queued (InfJob *job);
 void inf_retry_policy_restore (InfJob *job);
 gboolean inf_retry_policy_wants_other_host (const InfRun *run, int wait_status);

@@ -1,6 +1,6 @@
 #include "grid/lease/inf-lease-times.h"
 #include "grid/software/inf-missing.h"
-#include "grid/submit/job/inf-job-private.h"
+#include "grid/submit/job/inf-run-private.h"
 
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -28,10 +28,12 @@ is_contact_lost (InfError code)
 }
 
 static void
-finish_run (InfJobTransition *transition)
+finish_run (InfRunTransition *transition)
 {
-  if (!inf_run_transition_find_software (transition))
-    inf_run_transition_enter (transition, INF_RUN_ENDED, 0);
+  if (inf_run_transition_find_software (transition))
+    return;
+  inf_run_transition_enter (transition, INF_RUN_ENDED, 0);
+  inf_run_transition_act (transition, INF_JOB_ACTION_END_RUN);
 }
 
 static gboolean
@@ -41,15 +43,15 @@ is_open (const InfJobHost *host)
 }
 
 static void
-abandon (InfJobTransition *transition, InfJobHost *host)
+abandon (InfRunTransition *transition, InfJobHost *host)
 {
   g_assert (is_open (host));
   host->lease = INF_JOB_LEASE_CLOSED;
-  inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, transition->run->number, host);
+  inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, host);
 }
 
 static void
-finish_run_when_settled (InfJobTransition *transition)
+finish_run_when_settled (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
 
@@ -62,7 +64,7 @@ finish_run_when_settled (InfJobTransition *transition)
 /* Closes every lease that a host has granted or may have granted. If there is no such lease, the
  * run ends at once. */
 void
-inf_run_transition_settle (InfJobTransition *transition)
+inf_run_transition_settle (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
   InfJobActionType type = run->is_metered ? INF_JOB_ACTION_SETTLE : INF_JOB_ACTION_RELEASE;
@@ -85,7 +87,7 @@ inf_run_transition_settle (InfJobTransition *transition)
       if (!is_open (host))
         continue;
       host->lease = INF_JOB_LEASE_CLOSING;
-      inf_run_transition_act_on (transition, type, run->number, host);
+      inf_run_transition_act_on (transition, type, host);
     }
   finish_run_when_settled (transition);
 }
@@ -106,7 +108,7 @@ wants_outputs (const InfRun *run)
 }
 
 static void
-settle_when_collected (InfJobTransition *transition)
+settle_when_collected (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
 
@@ -119,7 +121,7 @@ settle_when_collected (InfJobTransition *transition)
 
 /* Starts downloading the output files, even if the program failed. */
 void
-inf_run_transition_collect (InfJobTransition *transition)
+inf_run_transition_collect (InfRunTransition *transition)
 {
   inf_run_transition_enter (transition, INF_JOB_COLLECTING, COLLECT_IDLE_TIMEOUT_US);
   if (wants_outputs (transition->run))
@@ -129,7 +131,7 @@ inf_run_transition_collect (InfJobTransition *transition)
 
 /* Stops paying all hosts, including lost ones. */
 static void
-stop_meter (InfJobTransition *transition)
+stop_meter (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
 
@@ -139,13 +141,13 @@ stop_meter (InfJobTransition *transition)
     {
       InfJobHost *host = run->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD)
-        inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, run->number, host);
+        inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, host);
     }
 }
 
 /* Stops the program on all hosts. This is the first phase of COLLECTING. */
 void
-inf_run_transition_stop_program (InfJobTransition *transition)
+inf_run_transition_stop_program (InfRunTransition *transition)
 {
   inf_run_transition_enter (transition, INF_JOB_COLLECTING, STOP_TIMEOUT_US);
   transition->run->in_state.phase = INF_JOB_PHASE_STOPPING;
@@ -156,7 +158,7 @@ inf_run_transition_stop_program (InfJobTransition *transition)
 /* Records how the attempt ends (@outcome), sends SIGTERM to the program and gives it a grace
  * period to exit. Hosts are still paid during that period. */
 void
-inf_run_transition_terminate (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
+inf_run_transition_terminate (InfRunTransition *transition, InfJobOutcome outcome, InfError code,
                               const InfCause *cause)
 {
   InfRun *run = transition->run;
@@ -172,7 +174,7 @@ inf_run_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
 /* Handles an event between SIGTERM and the forced stop. The run is still RUNNING, but how the
  * attempt ends is already decided. */
 void
-inf_run_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
+inf_run_transition_in_grace (InfRunTransition *transition, InfJobHost *host,
                              const InfJobEvent *event)
 {
   InfRun *run = transition->run;
@@ -181,7 +183,7 @@ inf_run_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
-      run->exit_status = event->exit.wait_status;
+      run->program.exit_status = event->exit.wait_status;
       stop_meter (transition);
       inf_run_transition_collect (transition);
       return;
@@ -205,7 +207,7 @@ inf_run_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
 /* Records how the attempt ends (@outcome) and starts whatever cleanup the current state
  * requires. */
 void
-inf_run_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
+inf_run_transition_end (InfRunTransition *transition, InfJobOutcome outcome, InfError code,
                         const InfCause *cause)
 {
   InfRun *run = transition->run;
@@ -246,7 +248,7 @@ inf_run_note_failure (InfRun *run, InfJobHost *host)
 /* Fails the attempt, and retries if any retries are left. @host is the host at fault, or NULL if
  * this node is. */
 void
-inf_run_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
+inf_run_transition_fail (InfRunTransition *transition, InfJobHost *host, InfError code,
                          const InfCause *cause)
 {
   inf_run_transition_end (transition, inf_run_note_failure (transition->run, host), code, cause);
@@ -254,7 +256,7 @@ inf_run_transition_fail (InfJobTransition *transition, InfJobHost *host, InfErro
 
 /* Fails the attempt of a launched program because this node is shutting down. */
 void
-inf_run_transition_interrupt (InfJobTransition *transition, const InfCause *cause)
+inf_run_transition_interrupt (InfRunTransition *transition, const InfCause *cause)
 {
   InfRun *run = transition->run;
 
@@ -308,12 +310,12 @@ blame_failed_step (const InfJob *job, InfCause *cause)
 
 /* Handles a program that exited without being asked to. */
 void
-inf_run_transition_exited (InfJobTransition *transition, const InfJobEvent *event)
+inf_run_transition_exited (InfRunTransition *transition, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
   InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
 
-  run->exit_status = event->exit.wait_status;
+  run->program.exit_status = event->exit.wait_status;
   if (event->exit.missing && inf_job_spec_can_add_software (run->job->spec))
     inf_run_set_missing (run, event->exit.missing);
   else if (event->exit.missing && g_strv_contains (event->exit.missing, INF_MISSING_COPY_ITEM))
@@ -321,13 +323,13 @@ inf_run_transition_exited (InfJobTransition *transition, const InfJobEvent *even
   if (event->exit.wait_status == 0)
     {
       run->outcome = INF_JOB_OUTCOME_DONE;
-      run->progress = 1;
+      run->program.progress = 1;
       if (event->exit.is_aborted)
         {
           g_autofree char *notice = g_strconcat ("Warning: ", event->exit.detail, NULL);
-          inf_run_set_notice (run, notice);
+          inf_notices_add (&run->notices, notice);
         }
-      inf_run_add_not_found (run, event->exit.missing);
+      inf_notices_add_not_found (&run->notices, event->exit.missing);
     }
   else if (host)
     {
@@ -356,7 +358,7 @@ inf_run_transition_exited (InfJobTransition *transition, const InfJobEvent *even
 /* Reports the loss of @host as the reason why the job failed. Used when the host is lost after
  * the program has ended. */
 static void
-blame (InfJobTransition *transition, InfJobHost *host, InfCause cause, gboolean is_final)
+blame (InfRunTransition *transition, InfJobHost *host, InfCause cause, gboolean is_final)
 {
   InfRun *run = transition->run;
 
@@ -374,7 +376,7 @@ blame (InfJobTransition *transition, InfJobHost *host, InfCause cause, gboolean 
 }
 
 static void
-collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text,
+collect_failed (InfRunTransition *transition, InfJobHost *host, InfError code, const char *text,
                 gboolean is_host_fault)
 {
   InfRun *run = transition->run;
@@ -391,7 +393,7 @@ collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, c
 }
 
 static void
-collecting_deadline (InfJobTransition *transition)
+collecting_deadline (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
 
@@ -407,7 +409,7 @@ collecting_deadline (InfJobTransition *transition)
 }
 
 static void
-lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
+lost_in_collecting (InfRunTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   gboolean was_collected = is_collected (host);
 
@@ -421,7 +423,7 @@ lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJob
 }
 
 void
-inf_run_transition_in_collecting (InfJobTransition *transition, InfJobHost *host,
+inf_run_transition_in_collecting (InfRunTransition *transition, InfJobHost *host,
                                   const InfJobEvent *event)
 {
   InfRun *run = transition->run;
@@ -432,7 +434,7 @@ inf_run_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
     case INF_JOB_EVENT_PROGRAM_EXITED:
       if (run->in_state.phase != INF_JOB_PHASE_STOPPING)
         return;
-      run->exit_status = event->exit.wait_status;
+      run->program.exit_status = event->exit.wait_status;
       inf_run_transition_collect (transition);
       return;
     case INF_JOB_EVENT_COLLECTED:
@@ -472,7 +474,7 @@ inf_run_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
 }
 
 static void
-lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
+lost_in_settling (InfRunTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   inf_job_host_note_loss (host, loss->kind);
   blame (transition, host, inf_run_describe_loss (transition->run, host, loss), FALSE);
@@ -481,7 +483,7 @@ lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobLo
 }
 
 static void
-settling_deadline (InfJobTransition *transition)
+settling_deadline (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
 
@@ -497,7 +499,7 @@ settling_deadline (InfJobTransition *transition)
  * its bill covers the whole run. The result is at most the time that has passed, so that the user
  * can see if a bill is too high. */
 static gint64
-get_billed_us (const InfJobTransition *transition, const InfJobHost *host, guint64 paid_ucredits)
+get_billed_us (const InfRunTransition *transition, const InfJobHost *host, guint64 paid_ucredits)
 {
   double billed_us = (double)paid_ucredits * G_USEC_PER_SEC / host->price_ucredits;
   gint64 began_unix_us = transition->run->state_times[INF_JOB_RUNNING].began_unix_us;
@@ -508,10 +510,10 @@ get_billed_us (const InfJobTransition *transition, const InfJobHost *host, guint
 
 /* Handles a host's reply about its lease during SETTLING. */
 static void
-handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+handle_lease_reply (InfRunTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   if (event->type == INF_JOB_EVENT_LEASED)
-    inf_run_transition_late_reply (transition, transition->run->hosts, event);
+    inf_run_transition_late_reply (transition, event);
   if (host->lease != INF_JOB_LEASE_CLOSING)
     return;
   if (event->type == INF_JOB_EVENT_SETTLED)
@@ -529,7 +531,7 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
 }
 
 void
-inf_run_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
+inf_run_transition_in_settling (InfRunTransition *transition, InfJobHost *host,
                                 const InfJobEvent *event)
 {
   g_assert (transition->run->state == INF_JOB_SETTLING);
@@ -577,7 +579,7 @@ has_final_outcome (const InfRun *run)
 /* Cancels the run. A run that has already failed or completed keeps that outcome, but stops
  * waiting for the program or its outputs. */
 void
-inf_run_transition_cancel (InfJobTransition *transition, const char *text)
+inf_run_transition_cancel (InfRunTransition *transition, const char *text)
 {
   InfRun *run = transition->run;
   InfJobOutcome outcome = run->outcome;
@@ -607,7 +609,7 @@ inf_run_transition_cancel (InfJobTransition *transition, const char *text)
 
 /* Ends the attempt that waits for a silent host, whose lease is closed when it returns. */
 void
-inf_run_transition_give_up_host (InfJobTransition *transition, gboolean uses_retry)
+inf_run_transition_give_up_host (InfRunTransition *transition, gboolean uses_retry)
 {
   InfRun *run = transition->run;
   InfJobHost *host = inf_run_get_silent_host (run);

@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-job-private.h"
+#include "grid/submit/job/inf-run-private.h"
 
 #include <string.h>
 
@@ -22,35 +22,48 @@ add_planned_host (InfRun *run, const InfJobHost *planned)
   g_ptr_array_add (run->hosts, host);
 }
 
-/* @hosts: (nullable) (element-type InfJobHost): from a plan */
+/**
+ * inf_run_set_plan:
+ * @run: a new run
+ * @hosts: (element-type InfJobHost): starting with that of rank 0; the run copies them
+ * @funded_us: the running time that the credits cover
+ */
 void
-inf_run_set_hosts (InfRun *run, const GPtrArray *hosts)
+inf_run_set_plan (InfRun *run, const GPtrArray *hosts, gint64 funded_us)
 {
-  g_ptr_array_set_size (run->hosts, 0);
-  for (guint i = 0; hosts && i < hosts->len; i++)
+  for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
+
       if (!inf_run_get_host (run, &host->peer_id))
         add_planned_host (run, host);
     }
+  run->funded_us = funded_us;
+  run->top_up_us = funded_us < run->limit_us ? funded_us : 0;
 }
 
+/* Makes a planned run active, so that it can be stored. Its first event requests the leases. */
 void
-inf_run_transition_start (InfJobTransition *transition, gint64 funded_us)
+inf_run_begin (InfRun *run, gint64 now_us, gint64 unix_us)
 {
-  InfRun *run = transition->run;
+  InfRunTransition transition = { .run = run, .now_us = now_us, .unix_us = unix_us };
 
-  run->funded_us = funded_us;
-  run->top_up_us = run->funded_us < run->limit_us ? run->funded_us : 0;
-  inf_run_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
-  for (guint i = 0; i < run->hosts->len; i++)
-    inf_run_transition_act_on (transition, INF_JOB_ACTION_LEASE, run->number, run->hosts->pdata[i]);
+  inf_run_transition_enter (&transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
+}
+
+static void
+request_leases (InfRunTransition *transition)
+{
+  const GPtrArray *hosts = transition->run->hosts;
+
+  for (guint i = 0; i < hosts->len; i++)
+    inf_run_transition_act_on (transition, INF_JOB_ACTION_LEASE, hosts->pdata[i]);
 }
 
 /* Moves on once every host has replied to its lease request. If even one host refused, all
  * leases are released. */
 static void
-finish_leasing (InfJobTransition *transition)
+finish_leasing (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
   gboolean all_held = TRUE;
@@ -89,7 +102,7 @@ is_clear_refusal (InfError code)
 }
 
 static void
-refused (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text)
+refused (InfRunTransition *transition, InfJobHost *host, InfError code, const char *text)
 {
   InfRun *run = transition->run;
   const InfCause cause = { INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text };
@@ -105,7 +118,7 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
 }
 
 static void
-leasing_deadline (InfJobTransition *transition)
+leasing_deadline (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
 
@@ -118,12 +131,15 @@ leasing_deadline (InfJobTransition *transition)
 }
 
 void
-inf_run_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
+inf_run_transition_in_leasing (InfRunTransition *transition, InfJobHost *host,
                                const InfJobEvent *event)
 {
   g_assert (transition->run->state == INF_JOB_LEASING);
   switch (event->type)
     {
+    case INF_JOB_EVENT_SUBMITTED:
+      request_leases (transition);
+      return;
     case INF_JOB_EVENT_PROGRAM_INCOMPATIBLE:
       g_ptr_array_set_size (transition->run->hosts, 0);
       inf_run_transition_end (

@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-job-private.h"
+#include "grid/submit/job/inf-run-private.h"
 
 #include "grid/software/inf-missing.h"
 
@@ -15,37 +15,6 @@ inf_run_set_missing (InfRun *run, const char *const *missing)
   inf_set_strv (&run->missing, missing ? g_strdupv ((char **)missing) : g_new0 (char *, 1));
 }
 
-static void
-add_distinct (char ***list, char **items, guint max_items)
-{
-  g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
-  guint n_items = g_strv_length (*list);
-
-  g_strv_builder_addv (all, (const char **)*list);
-  for (; *items && n_items < max_items; items++)
-    if (!g_strv_contains ((const char *const *)*list, *items))
-      {
-        g_strv_builder_add (all, *items);
-        n_items++;
-      }
-  inf_set_strv (list, g_strv_builder_end (all));
-}
-
-/* Adds the members of an #InfMissed, for as long as the run has space for them. */
-void
-inf_run_add_missed (InfRun *run, char **paths, char **software)
-{
-  add_distinct (&run->missed_paths, paths, INF_RUN_MAX_MISSED_PATHS);
-  add_distinct (&run->missed_software, software, INF_MISSING_MAX_REPORTS);
-}
-
-/* @paths: those that the outcome names */
-void
-inf_run_set_missed_paths (InfRun *run, char **paths)
-{
-  inf_set_strv (&run->missed_paths, g_strdupv (paths));
-}
-
 void
 inf_run_set_failed_early (InfRun *run, gboolean has_failed_early)
 {
@@ -55,16 +24,17 @@ inf_run_set_failed_early (InfRun *run, gboolean has_failed_early)
 /* Healthy programs look for optional commands too, so such a lookup is weak evidence. It justifies
  * a retry only after a failure, and only if little work is lost.
  *
- * Returns: whether the run is to be retried with its #InfRun.missed_software, if that can be added
- */
+ * Returns: whether the run is to be retried with its missed software, if that can be added */
 gboolean
 inf_run_may_lack_missed (const InfRun *run)
 {
   const InfJobSpec *spec = run->job->spec;
   gboolean has_program_failed = run->outcome == INF_JOB_OUTCOME_FAILED && run->has_failed_exit;
-  gboolean has_step_failed = run->outcome == INF_JOB_OUTCOME_DONE && run->workflow.n_failed > 0;
+  gboolean has_step_failed
+      = run->outcome == INF_JOB_OUTCOME_DONE && run->program.workflow.n_failed > 0;
 
-  if (!run->missed_software[0] || run->has_tried_missed || !inf_job_spec_can_add_software (spec))
+  if (!run->notices.missed_software[0] || run->has_tried_missed
+      || !inf_job_spec_can_add_software (spec))
     return FALSE;
   if (!inf_retry_policy_can_add_software (run))
     return FALSE;
@@ -78,7 +48,7 @@ inf_run_may_lack_missed (const InfRun *run)
 
 /* Returns: whether the attempt's outcome depends on a search, which has then been started */
 gboolean
-inf_run_transition_find_software (InfJobTransition *transition)
+inf_run_transition_find_software (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
   gboolean has_ended
@@ -112,7 +82,7 @@ software_added (InfRun *run, const InfJobEvent *event)
   inf_run_set_cause (
       run, INF_ERROR_JOB_FAILED,
       &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
-                   .missing = run->missing[0] ? run->missing : run->missed_software });
+                   .missing = run->missing[0] ? run->missing : run->notices.missed_software });
 }
 
 /* @advice: (nullable)
@@ -148,7 +118,7 @@ software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
 
 /* Returns: whether the search has ended */
 gboolean
-inf_run_transition_in_finding_software (InfJobTransition *transition, const InfJobEvent *event)
+inf_run_transition_in_finding_software (InfRunTransition *transition, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
 

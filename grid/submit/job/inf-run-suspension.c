@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-job-private.h"
+#include "grid/submit/job/inf-run-private.h"
 
 /* The part of the state machine that follows a suspension. The run stays RUNNING, and its deadline
  * moves by the suspended time.
@@ -10,50 +10,10 @@
 /* In the job's network. */
 #define FIRST_HOST_INDEX 2
 
-static gboolean
-is_suspendable (const InfRun *run)
-{
-  return run->state == INF_JOB_RUNNING && run->outcome == INF_JOB_OUTCOME_NONE;
-}
-
-/* Returns: (nullable): the host with the last known reason, even if the run is ending */
-static InfJobHost *
-get_last_host (const InfRun *run)
-{
-  const InfRunSuspension *suspension = &run->suspension;
-
-  if (suspension->reason == INF_SUSPENSION_NONE || suspension->host_position >= run->hosts->len)
-    return NULL;
-  return run->hosts->pdata[suspension->host_position];
-}
-
-/* Returns: (nullable): the host for which the run is suspended */
-InfJobHost *
-inf_run_get_suspended_host (const InfRun *run)
-{
-  return is_suspendable (run) ? get_last_host (run) : NULL;
-}
-
-/* Returns whether the last news of @host (nullable) is that it goes to sleep. */
-gboolean
-inf_run_is_host_asleep (const InfRun *run, const InfJobHost *host)
-{
-  return host && host == get_last_host (run) && run->suspension.reason == INF_SUSPENSION_ASLEEP;
-}
-
 static gint64
 get_passed_us (const InfRun *run, gint64 unix_us)
 {
   return MAX (unix_us - run->state_times[INF_JOB_RUNNING].began_unix_us, 0);
-}
-
-/* Returns how long the program of a RUNNING run has run, without its suspensions. */
-gint64
-inf_run_get_running_us (const InfRun *run, gint64 unix_us)
-{
-  if (inf_run_get_suspended_host (run))
-    return run->suspension.worked_us;
-  return MAX (get_passed_us (run, unix_us) - run->suspension.total_us, 0);
 }
 
 static void
@@ -77,7 +37,7 @@ count_time (InfRun *run, gint64 now_us)
 }
 
 static void
-take_report (InfJobTransition *transition, const InfSuspensionReport *report)
+take_report (InfRunTransition *transition, const InfSuspensionReport *report)
 {
   InfRun *run = transition->run;
   InfRunSuspension *suspension = &run->suspension;
@@ -104,12 +64,12 @@ forget_unless_asleep (InfRun *run)
 
 /* Updates the suspension and the deadline. Call this before @event is handled. */
 void
-inf_run_transition_note_suspension (InfJobTransition *transition, const InfJobEvent *event)
+inf_run_transition_note_suspension (InfRunTransition *transition, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
   const InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
 
-  if (!is_suspendable (run))
+  if (!inf_run_is_suspendable (run))
     return;
   switch (event->type)
     {
@@ -132,30 +92,14 @@ inf_run_transition_note_suspension (InfJobTransition *transition, const InfJobEv
     }
 }
 
-/* Returns: a cause that borrows from @run, which must have a reason */
-static InfCause
-describe_reason (const InfRun *run)
-{
-  static const InfCauseCode codes[] = {
-    [INF_SUSPENSION_PAUSED] = INF_CAUSE_HOST_PAUSED,
-    [INF_SUSPENSION_HOURS] = INF_CAUSE_HOST_OUTSIDE_HOURS,
-    [INF_SUSPENSION_BATTERY] = INF_CAUSE_HOST_ON_BATTERY,
-    [INF_SUSPENSION_IN_USE] = INF_CAUSE_HOST_IN_USE,
-    [INF_SUSPENSION_ASLEEP] = INF_CAUSE_HOST_ASLEEP,
-  };
-
-  g_assert (run->suspension.reason < G_N_ELEMENTS (codes));
-  return (InfCause){ codes[run->suspension.reason], .host = get_last_host (run)->name };
-}
-
 /* Ends the attempt like an owner's stop. The program gets its usual notice, unless the host is
  * silent. */
 static void
-leave_host (InfJobTransition *transition, InfCauseCode code)
+leave_host (InfRunTransition *transition, InfCauseCode code)
 {
   InfRun *run = transition->run;
   InfJobHost *host = inf_run_get_suspended_host (run);
-  InfCause reason = describe_reason (run);
+  InfCause reason = inf_run_describe_suspension_reason (run);
   const InfCause cause = { code, .first = &reason };
 
   run->is_reclaimed = TRUE;
@@ -172,7 +116,7 @@ leave_host (InfJobTransition *transition, InfCauseCode code)
 
 /* Ends the attempt of a suspended run, so that the job continues on other hosts. */
 void
-inf_run_transition_move (InfJobTransition *transition)
+inf_run_transition_move (InfRunTransition *transition)
 {
   g_assert (inf_run_get_suspended_host (transition->run) != NULL);
   leave_host (transition, INF_CAUSE_MOVED);
@@ -180,7 +124,7 @@ inf_run_transition_move (InfJobTransition *transition)
 
 /* Returns: whether the run has been suspended for too long, and is now ending */
 gboolean
-inf_run_transition_expire_suspension (InfJobTransition *transition)
+inf_run_transition_expire_suspension (InfRunTransition *transition)
 {
   const InfRun *run = transition->run;
 
@@ -190,47 +134,14 @@ inf_run_transition_expire_suspension (InfJobTransition *transition)
   return TRUE;
 }
 
-/* Counts the suspended slots among the @batches (of #InfRun) of an array. @sum must have their
- * hosts, and gets the reason of one of them. */
-void
-inf_run_sum_suspensions (InfRun *sum, GPtrArray *batches)
-{
-  InfRunSuspension *all = &sum->suspension;
-
-  *all = (InfRunSuspension){ 0 };
-  for (guint i = 0; i < batches->len; i++)
-    {
-      const InfRun *batch = batches->pdata[i];
-      const InfJobHost *host = inf_run_get_suspended_host (batch);
-      guint n_slots = 0;
-
-      for (guint k = 0; inf_run_uses_leases (batch) && k < batch->hosts->len; k++)
-        n_slots += ((const InfJobHost *)batch->hosts->pdata[k])->slots;
-      all->n_all_slots += n_slots;
-      if (!host)
-        continue;
-      all->n_slots += n_slots;
-      all->reason = batch->suspension.reason;
-      g_ptr_array_find (sum->hosts, inf_job_host_get_total (sum->hosts, host), &all->host_position);
-    }
-}
-
-/* Returns: (transfer full) (nullable): why the run, or a part of the array that it sums up, is
- *   suspended, and when it moves; %NULL if nothing is suspended */
+/* Returns: (transfer full) (nullable): why the run is suspended, and when it moves */
 InfCause *
 inf_run_describe_suspension (const InfRun *run, gint64 unix_us)
 {
-  const InfRunSuspension *suspension = &run->suspension;
-  gboolean is_array = suspension->n_slots > 0 && run->job->state == INF_JOB_RUNNING;
-
-  if (!is_array && !inf_run_get_suspended_host (run))
+  if (!inf_run_get_suspended_host (run))
     return NULL;
-  InfCause reason = describe_reason (run);
-  if (is_array)
-    return inf_cause_copy (&(InfCause){ INF_CAUSE_SLOTS_SUSPENDED, .first = &reason,
-                                        .found = suspension->n_slots,
-                                        .requested = suspension->n_all_slots });
 
+  InfCause reason = inf_run_describe_suspension_reason (run);
   InfCause cause = { INF_CAUSE_SUSPENDED, .first = &reason };
   InfCause move = { INF_CAUSE_MOVES_WHEN_FREE };
   gint64 delay_us = 0;

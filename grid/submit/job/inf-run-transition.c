@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-job-private.h"
+#include "grid/submit/job/inf-run-private.h"
 
 #include "common/inf-sanitize.h"
 
@@ -24,29 +24,6 @@ inf_run_set_problem (InfRun *run, InfError code, const InfCause *cause)
   inf_record_unref (run->problem);
   run->problem = inf_cause_copy (cause);
   run->problem_code = code;
-}
-
-void
-inf_state_times_advance (InfStateTimes *state_times, InfJobState from, InfJobState to,
-                         gint64 unix_us)
-{
-  if (from < INF_JOB_N_ACTIVE_STATES)
-    state_times[from].ended_unix_us = unix_us;
-  if (to < INF_JOB_N_ACTIVE_STATES)
-    state_times[to] = (InfStateTimes){ .began_unix_us = unix_us };
-}
-
-/* See inf_job_shift_times(). */
-void
-inf_state_times_shift (InfStateTimes *state_times, gint64 jump_us)
-{
-  for (guint i = 0; i < INF_JOB_N_ACTIVE_STATES; i++)
-    {
-      if (state_times[i].began_unix_us != 0)
-        state_times[i].began_unix_us += jump_us;
-      if (state_times[i].ended_unix_us != 0)
-        state_times[i].ended_unix_us += jump_us;
-    }
 }
 
 /* A host that stopped the job can still send the output files, so it stays in contact. */
@@ -120,7 +97,7 @@ record_end_of_run (InfRun *run, gint64 unix_us)
 
 /* Enters @state and sets its deadline to @timeout_us from now. */
 void
-inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us)
+inf_run_transition_enter (InfRunTransition *transition, InfJobState state, gint64 timeout_us)
 {
   InfRun *run = transition->run;
 
@@ -130,12 +107,7 @@ inf_run_transition_enter (InfJobTransition *transition, InfJobState state, gint6
   inf_state_times_advance (run->state_times, run->state, state, transition->unix_us);
   run->state = state;
   run->deadline_us = state < INF_RUN_ENDED ? transition->now_us + timeout_us : G_MAXINT64;
-  inf_run_reset_state (run);
-}
 
-void
-inf_run_reset_state (InfRun *run)
-{
   g_free (run->in_state.status);
   run->in_state = (InfJobStateData){ INF_JOB_PHASE_MAIN };
   for (guint i = 0; i < run->hosts->len; i++)
@@ -144,7 +116,7 @@ inf_run_reset_state (InfRun *run)
 
 /* Records transfer progress and restarts the timeout of the run's current state. */
 void
-inf_run_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
+inf_run_transition_note_progress (InfRunTransition *transition, const InfJobEvent *event,
                                   gint64 timeout_us)
 {
   InfRun *run = transition->run;
@@ -167,28 +139,26 @@ inf_run_are_hosts_ready (const InfRun *run)
   return TRUE;
 }
 
-/* Adds an action that concerns no particular host to the actions that inf_job_handle() returns. */
+/* Adds an action that concerns no particular host to the actions that inf_run_handle() returns. */
 void
-inf_run_transition_act (InfJobTransition *transition, InfJobActionType type)
+inf_run_transition_act (InfRunTransition *transition, InfJobActionType type)
 {
-  g_ptr_array_add (transition->actions, inf_job_action_new (type, transition->run->number));
+  g_ptr_array_add (transition->actions, inf_job_action_new (type));
 }
 
-/* Adds an action for @host to the actions that inf_job_handle() returns. If the previous action
- * has the same @type and @run_number, @host is added to that action instead. */
+/* Adds an action for @host to the actions that inf_run_handle() returns. If the previous action
+ * has the same @type, @host is added to that action instead. */
 void
-inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint run_number,
-                           InfJobHost *host)
+inf_run_transition_act_on (InfRunTransition *transition, InfJobActionType type, InfJobHost *host)
 {
   InfJobAction *action = NULL;
 
   if (transition->actions->len > 0)
     action = transition->actions->pdata[transition->actions->len - 1];
-  gboolean can_join = action && action->type == type && action->run_number == run_number
-                      && action->hosts->len > 0;
+  gboolean can_join = action && action->type == type && action->hosts->len > 0;
   if (!can_join)
     {
-      action = inf_job_action_new (type, run_number);
+      action = inf_job_action_new (type);
       g_ptr_array_add (transition->actions, action);
     }
   g_ptr_array_add (action->hosts, inf_record_ref (host));
@@ -196,7 +166,7 @@ inf_run_transition_act_on (InfJobTransition *transition, InfJobActionType type, 
 
 /* Emits an action for every host that holds a lease and is not lost. */
 void
-inf_run_transition_act_on_held (InfJobTransition *transition, InfJobActionType type)
+inf_run_transition_act_on_held (InfRunTransition *transition, InfJobActionType type)
 {
   InfRun *run = transition->run;
 
@@ -204,50 +174,29 @@ inf_run_transition_act_on_held (InfJobTransition *transition, InfJobActionType t
     {
       InfJobHost *host = run->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD && host->contact == INF_JOB_CONTACT_OK)
-        inf_run_transition_act_on (transition, type, run->number, host);
+        inf_run_transition_act_on (transition, type, host);
     }
 }
 
-static InfJobHost *
-find_past_host (GPtrArray *hosts, const InfJobEvent *event)
-{
-  for (guint i = 0; i < hosts->len; i++)
-    {
-      InfJobHost *host = hosts->pdata[i];
-      if (host->run_number == event->run_number && inf_peer_id_equal (&host->peer_id, event->host))
-        return host;
-    }
-  return NULL;
-}
-
-static void
-release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJobEvent *event)
-{
-  g_autoptr (InfJobHost) host
-      = found ? inf_record_ref (found) : inf_job_host_new (event->host, "", 0, 0);
-
-  if (event->lease.id)
-    memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
-  host->lease = INF_JOB_LEASE_CLOSING;
-  inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->run_number, host);
-}
-
-/* Handles a reply from a host that the job no longer uses. A lease that was granted too late is
+/* Handles a reply from a host that the run no longer uses. A lease that was granted too late is
  * released, and the confirmation of that release is recorded. All other late replies are
  * ignored. */
 void
-inf_run_transition_late_reply (InfJobTransition *transition, GPtrArray *hosts,
-                               const InfJobEvent *event)
+inf_run_transition_late_reply (InfRunTransition *transition, const InfJobEvent *event)
 {
-  if (!event->host)
-    return;
-  InfJobHost *host = find_past_host (hosts, event);
-  if (event->type == INF_JOB_EVENT_LEASED)
-    release_late_lease (transition, host, event);
+  InfJobHost *host = event->host ? inf_run_get_host (transition->run, event->host) : NULL;
+
+  if (host && event->type == INF_JOB_EVENT_LEASED)
+    {
+      if (event->lease.id)
+        memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
+      host->lease = INF_JOB_LEASE_CLOSING;
+      inf_run_transition_act_on (transition, INF_JOB_ACTION_RELEASE, host);
+    }
   if (!host || host->lease != INF_JOB_LEASE_CLOSING)
     return;
   if (event->type == INF_JOB_EVENT_SETTLED || event->type == INF_JOB_EVENT_SETTLE_FAILED)
     host->lease = INF_JOB_LEASE_CLOSED;
   if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
-    inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, event->run_number, host);
+    inf_run_transition_act_on (transition, INF_JOB_ACTION_ABANDON, host);
 }

@@ -1,4 +1,4 @@
-#include "grid/submit/job/inf-job-private.h"
+#include "grid/submit/job/inf-run-private.h"
 
 #include "common/inf-sanitize.h"
 
@@ -42,7 +42,7 @@ is_in_grace (const InfRun *run)
 }
 
 static void
-begin_state (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
+begin_state (InfRunTransition *transition, InfJobState state, gint64 timeout_us,
              InfJobActionType type)
 {
   inf_run_transition_enter (transition, state, timeout_us);
@@ -58,7 +58,7 @@ get_run_timeout_us (const InfRun *run)
 }
 
 static void
-finish_state (InfJobTransition *transition)
+finish_state (InfRunTransition *transition)
 {
   switch (transition->run->state)
     {
@@ -79,7 +79,7 @@ finish_state (InfJobTransition *transition)
 }
 
 static void
-host_ready (InfJobTransition *transition, InfJobHost *host)
+host_ready (InfRunTransition *transition, InfJobHost *host)
 {
   if (!host)
     return;
@@ -99,7 +99,7 @@ use_free_run (InfRun *run)
 }
 
 static void
-fail_state (InfJobTransition *transition, InfJobHost *host, InfJobEventType type, InfError code,
+fail_state (InfRunTransition *transition, InfJobHost *host, InfJobEventType type, InfError code,
             const char *message)
 {
   static const InfCauseCode codes[INF_JOB_N_ACTIVE_STATES] = {
@@ -147,7 +147,7 @@ first_unready (const InfRun *run)
 }
 
 static void
-time_out_state (InfJobTransition *transition)
+time_out_state (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
   InfJobHost *host = first_unready (run);
@@ -170,7 +170,7 @@ time_out_state (InfJobTransition *transition)
 }
 
 static void
-host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
+host_lost (InfRunTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   if (!host || host->contact != INF_JOB_CONTACT_OK)
     return;
@@ -180,8 +180,7 @@ host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *los
     inf_run_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_JOB_FAILED, &cause);
   else if (loss->has_survivors && transition->run->state == INF_JOB_RUNNING)
     {
-      inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, transition->run->number,
-                                 host);
+      inf_run_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, host);
       inf_run_transition_terminate (transition, inf_run_note_failure (transition->run, host),
                                     INF_ERROR_JOB_FAILED, &cause);
     }
@@ -210,7 +209,7 @@ is_reply_for_state (InfJobState state, InfJobEventType type)
 }
 
 static void
-handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+handle_reply (InfRunTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   switch (event->type)
     {
@@ -240,7 +239,7 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
 /* Handles an event in STAGING, CHECKING, LAUNCHING or RUNNING, where any failure ends the
  * attempt. */
 static void
-handle_in_leased_state (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+handle_in_leased_state (InfRunTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
 
@@ -272,7 +271,7 @@ handle_in_leased_state (InfJobTransition *transition, InfJobHost *host, const In
 /* Resumes a run after a node restart. Only a prepaid program may still be running, and earlier
  * requests may or may not have taken effect. */
 static void
-restarted (InfJobTransition *transition)
+restarted (InfRunTransition *transition)
 {
   InfRun *run = transition->run;
   const InfCause cause = { INF_CAUSE_RESTARTED, .phase = inf_job_state_to_text (run->state) };
@@ -313,10 +312,10 @@ restarted (InfJobTransition *transition)
     }
 }
 
-/* Prepares a job for a node shutdown. A job that has not launched is planned again after the
- * restart, and a running program is terminated. Collecting, settling and saving resume later. */
+/* Prepares a run for a node shutdown. If it has not launched, its job is planned again after the
+ * restart. A running program is terminated. Collecting and settling resume later. */
 static void
-node_stopping (InfJobTransition *transition, const char *text)
+node_stopping (InfRunTransition *transition, const char *text)
 {
   const InfCause cause = { INF_CAUSE_NODE_STOPPED, .detail = text };
 
@@ -337,7 +336,7 @@ node_stopping (InfJobTransition *transition, const char *text)
 }
 
 static void
-out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
+out_of_credits (InfRunTransition *transition, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
   /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
@@ -373,7 +372,7 @@ paid_time_over (InfRun *run, guint64 funded_us)
 }
 
 static void
-node_failed (InfJobTransition *transition, const char *text)
+node_failed (InfRunTransition *transition, const char *text)
 {
   /* Choosing hosts again is safe: the program has not run yet, and no new leases are requested
    * until the job can be saved to disk. */
@@ -394,10 +393,10 @@ record_answer (InfRun *run, const char *text)
   g_autofree char *line = inf_sanitize_line (text, -1, MAX_PROGRESS_BYTES);
   const char *space = strchr (line, ' ');
 
-  g_free (run->answer);
-  g_free (run->answer_label);
-  run->answer = space ? g_strndup (line, (gsize)(space - line)) : g_strdup (line);
-  run->answer_label = space ? g_strchug (g_strdup (space)) : NULL;
+  g_free (run->program.answer);
+  g_free (run->program.answer_label);
+  run->program.answer = space ? g_strndup (line, (gsize)(space - line)) : g_strdup (line);
+  run->program.answer_label = space ? g_strchug (g_strdup (space)) : NULL;
 }
 
 static void
@@ -436,14 +435,14 @@ record_report (InfRun *run, const InfJobEvent *event)
   if (event->report.answer)
     record_answer (run, event->report.answer);
   if (event->report.summary)
-    inf_set_string (&run->summary,
+    inf_set_string (&run->program.summary,
                     inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
   if (!event->report.text)
     return;
-  run->workflow = event->report.counts;
+  run->program.workflow = event->report.counts;
   if (has_started && has_fraction)
-    run->progress = event->report.fraction;
-  inf_set_string (&run->progress_text,
+    run->program.progress = event->report.fraction;
+  inf_set_string (&run->program.progress_text,
                   inf_sanitize_line (event->report.text, -1, MAX_PROGRESS_BYTES));
 }
 
@@ -468,8 +467,15 @@ record_status (InfRun *run, const InfJobEvent *event, gint64 now_us)
     record_report (run, event);
 }
 
+/* A tick counts only once the deadline has passed. */
+static gboolean
+is_early_tick (const InfRunTransition *transition, const InfJobEvent *event)
+{
+  return event->type == INF_JOB_EVENT_TICK && transition->now_us < transition->run->deadline_us;
+}
+
 static void
-handle_in_state (InfJobTransition *transition, const InfJobEvent *event)
+handle_in_state (InfRunTransition *transition, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
   InfJobHost *host = event->host ? inf_run_get_host (run, event->host) : NULL;
@@ -491,9 +497,9 @@ handle_in_state (InfJobTransition *transition, const InfJobEvent *event)
     }
 }
 
-/* Handles an event that is due, while the run is active. */
-void
-inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *event)
+/* Handles an event while the run is active. */
+static void
+dispatch (InfRunTransition *transition, const InfJobEvent *event)
 {
   InfRun *run = transition->run;
 
@@ -506,7 +512,7 @@ inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *ev
   if (counts_time)
     has_expired = inf_run_transition_expire_suspension (transition);
   /* A suspension may have moved the deadline. */
-  if (has_expired || !inf_run_transition_is_due (transition, run->deadline_us, event))
+  if (has_expired || is_early_tick (transition, event))
     return;
   if (event->type == INF_JOB_EVENT_HOST_LOST)
     {
@@ -519,6 +525,9 @@ inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *ev
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:
       inf_run_transition_cancel (transition, event->reason);
+      return;
+    case INF_JOB_EVENT_RETRY_REQUESTED:
+      inf_run_transition_give_up_host (transition, FALSE);
       return;
     case INF_JOB_EVENT_WAIT_EXPIRED:
       if (inf_run_get_suspended_host (run))
@@ -553,8 +562,8 @@ inf_run_transition_dispatch (InfJobTransition *transition, const InfJobEvent *ev
 }
 
 /* @reason: (nullable): %NULL if the run is no longer blocked */
-void
-inf_run_set_blocked (InfRun *run, const char *reason)
+static void
+set_blocked (InfRun *run, const char *reason)
 {
   inf_set_string (&run->in_state.status,
                   reason ? inf_sanitize_line (reason, -1, MAX_PROGRESS_BYTES) : NULL);
@@ -563,35 +572,20 @@ inf_run_set_blocked (InfRun *run, const char *reason)
   run->in_state.is_overdue = FALSE;
 }
 
-/* A tick counts only once the deadline has passed, and a reply only in its own run. */
-gboolean
-inf_run_transition_is_due (InfJobTransition *transition, gint64 deadline_us,
-                           const InfJobEvent *event)
-{
-  if (event->type == INF_JOB_EVENT_TICK)
-    return transition->now_us >= deadline_us;
-  return event->run_number == transition->run->number
-         || (event->run_number == 0 && !inf_job_event_is_reply (event));
-}
-
-/* Like inf_job_handle(), for a run from inf_run_new_batch() or inf_run_decode(). */
+/* Like inf_job_handle(), for a run that has been in #InfJob.runs. */
 GPtrArray *
 inf_run_handle (InfRun *run, gint64 now_us, gint64 unix_us, const InfJobEvent *event)
 {
-  InfJobTransition transition = { NULL, run, now_us, unix_us };
+  InfRunTransition transition = { .run = run, .now_us = now_us, .unix_us = unix_us };
 
   transition.actions = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_action_free);
   if (event->type == INF_JOB_EVENT_BLOCKED)
-    inf_run_set_blocked (run, event->reason);
-  else if (event->type == INF_JOB_EVENT_PLANNED && run->state < INF_JOB_LEASING)
-    {
-      inf_run_set_hosts (run, event->plan.hosts);
-      inf_run_transition_start (&transition, event->plan.funded_us);
-    }
-  else if (inf_run_is_active (run)
-           && inf_run_transition_is_due (&transition, run->deadline_us, event))
-    inf_run_transition_dispatch (&transition, event);
-  else
-    inf_run_transition_late_reply (&transition, run->hosts, event);
+    set_blocked (run, event->reason);
+  else if (!inf_run_is_active (run) && event->type == INF_JOB_EVENT_RESTARTED)
+    inf_run_transition_act (&transition, INF_JOB_ACTION_END_RUN);
+  else if (!inf_run_is_active (run))
+    inf_run_transition_late_reply (&transition, event);
+  else if (!is_early_tick (&transition, event))
+    dispatch (&transition, event);
   return transition.actions;
 }

@@ -4,6 +4,8 @@
 #include "grid/lease/inf-lease-times.h"
 #include "grid/submit/job/inf-event.h"
 #include "grid/submit/job/inf-leased-host.h"
+#include "grid/submit/job/inf-notices.h"
+#include "grid/submit/job/inf-state-times.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-array-view.h"
 #include "libinfinity/views/inf-cause.h"
@@ -15,21 +17,7 @@
 /* The state of a run whose leases are closed. Its outputs remain to be saved. */
 #define INF_RUN_ENDED INF_JOB_SAVING
 
-/* More than an outcome names, because some may turn out to be outputs of the job. */
-#define INF_RUN_MAX_MISSED_PATHS 64
-
 typedef struct _InfJob InfJob;
-
-/**
- * InfStateTimes:
- * @began_unix_us: when the state was last entered, or 0 if never
- * @ended_unix_us: when it was last left, or 0 if it has not been left yet
- */
-typedef struct
-{
-  gint64 began_unix_us;
-  gint64 ended_unix_us;
-} InfStateTimes;
 
 /* How a run or a job has ended. With the last three, a run leaves its tasks to another one. */
 typedef enum
@@ -70,8 +58,6 @@ typedef struct
   gint64 worked_us;  /* the running time before the last suspension */
   gint64 left_us;    /* see #InfSuspension */
   gint64 counted_us; /* the monotonic time up to which @total_us is counted, or 0 */
-  guint n_slots;     /* only for the sum of an array: its suspended slots */
-  guint n_all_slots; /* likewise, with those that are not suspended */
 } InfRunSuspension;
 
 /**
@@ -105,25 +91,40 @@ typedef struct
 
 #define INF_JOB_BATCH_MAX_SKIPPED 1024
 
+/* What is saved about a log. Written by the module that fills the log. */
 typedef struct
 {
   char *path;
   guint64 start_bytes;   /* where this attempt's output starts */
   gboolean is_truncated; /* it lacks some output */
-} InfRunLog;
+} InfLogState;
+
+/* What a program has told the user about its work, and how it has exited. */
+typedef struct
+{
+  int exit_status; /* its wait status, or -1 until it exits */
+  double progress; /* from 0 to 1, or -1 if the program has printed none */
+  char *progress_text;
+  InfStepCounts workflow;
+  char *summary;
+  char *answer; /* its short result, such as a number */
+  char *answer_label;
+  char *checkpoint_warning; /* why the latest checkpoint is incomplete or out of date */
+} InfProgramStatus;
 
 /**
  * InfRun:
  * @job: must outlive the run
  * @id: names the run on its hosts, and its files in the job store. Successive runs of a plain job
- *   share the job's id and log, and @number tells them apart
+ *   share the job's id, and @number tells them apart
  * @batch: written by grid/submit/array/; empty if the run has the only task of a plain job
- * @log: written by the module that fills the log
+ * @log: of a batch. The runs of a plain job write to the job's log
+ * @notices: any module may add to them
  *
  * One set of leases that works on some of a job's tasks. It never chooses other hosts: it ends with
  * an outcome. Outside inf-run*.c, the other fields are read-only. Texts are %NULL if unset.
  */
-typedef struct
+struct _InfRun
 {
   const InfJob *job;
   guint8 id[INF_JOB_ID_SIZE_BYTES];
@@ -131,7 +132,8 @@ typedef struct
   guint number;
   guint attempt;
   InfJobBatch batch;
-  InfRunLog log;
+  InfLogState log;
+  InfNotices notices;
 
   InfJobState state;
   InfJobStateData in_state;
@@ -164,38 +166,27 @@ typedef struct
   guint n_software_retries;
   gboolean has_outdated_packages; /* a host needs files that an upgrade has replaced */
 
-  /* What the program did not find, although this node has it; see #InfMissed. */
-  char **missed_paths;
-  char **missed_software;
-  gboolean has_failed_early; /* see inf_batch_report_has_failed_early(); needs @missed_software */
-  gboolean has_tried_missed; /* the search for @missed_software has ended; not saved */
+  /* These two concern #InfNotices.missed_software. */
+  gboolean has_failed_early; /* see inf_batch_report_has_failed_early() */
+  gboolean has_tried_missed; /* the search for it has ended; not saved */
 
   gboolean has_newer_checkpoint;
   gint64 checkpoint_run_us; /* the running time that this checkpoint holds, or 0 if unknown */
-  int exit_status;          /* the program's wait status, or -1 until it exits */
-  double progress;          /* from 0 to 1, or -1 if the program has reported none */
-  char *progress_text;
-  InfStepCounts workflow;
-  char *summary;
-  char *answer; /* the short result that the program reported, such as a number */
-  char *answer_label;
-  char *checkpoint_warning; /* why the latest checkpoint is incomplete or out of date */
-  char *notice;             /* messages about the result, one per line */
-} InfRun;
+  InfProgramStatus program;
+};
 
 gint64 inf_run_find_top_up_us (const InfRun *run, guint64 available_ucredits);
-guint64 inf_run_get_price_ucredits (const InfRun *run);
 
 InfRun *inf_run_decode (GBytes *bytes, const InfJob *job);
 
-void inf_run_set_blocked (InfRun *run, const char *reason);
 GPtrArray *inf_run_handle (InfRun *run, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 
+InfRun *inf_run_new (const InfJob *job);
 InfRun *inf_run_new_batch (const guint8 id[INF_JOB_ID_SIZE_BYTES], const InfJob *array,
                            guint number, const GArray *positions, gint64 limit_us);
+void inf_run_set_plan (InfRun *run, const GPtrArray *hosts, gint64 funded_us);
 gboolean inf_run_is_active (const InfRun *run);
 char *inf_run_get_array_id (const InfRun *run);
-int inf_run_get_exit_code (const InfRun *run);
 gboolean inf_run_is_batch (const InfRun *run);
 gboolean inf_run_is_detached (const InfRun *run);
 gboolean inf_run_waits_for_outputs (const InfRun *run);
@@ -203,31 +194,22 @@ InfJobHost *inf_run_get_host (const InfRun *run, const InfPeerId *peer_id);
 const char *inf_run_get_progress_text (const InfRun *run);
 gboolean inf_run_is_blocked (const InfRun *run);
 double inf_run_get_transfer_progress (const InfRun *run);
+void inf_run_set_progress (InfRun *run, double progress);
 void inf_run_set_checkpoint_warning (InfRun *run, const char *text);
-void inf_run_mark_log_truncated (InfRun *run);
-void inf_run_set_notice (InfRun *run, const char *notice);
-void inf_run_add_not_found (InfRun *run, const char *const *items);
-void inf_run_add_missed (InfRun *run, char **paths, char **software);
-void inf_run_set_missed_paths (InfRun *run, char **paths);
 void inf_run_set_failed_early (InfRun *run, gboolean has_failed_early);
 gboolean inf_run_may_lack_missed (const InfRun *run);
-void inf_run_add_dropped_host (InfRun *run, const InfJobHost *host);
-void inf_run_add_no_internet (InfRun *run);
-void inf_run_copy_not_found_warnings (InfRun *sum, const InfRun *batch);
-void inf_run_add_missing_bill (InfRun *run, const InfJobHost *host, guint64 reserved_ucredits);
-void inf_run_remove_missing_bill (InfRun *run, const InfJobHost *host);
 gboolean inf_run_uses_leases (const InfRun *run);
 InfJobHost *inf_run_get_silent_host (const InfRun *run);
 InfCause *inf_run_describe_silence (const InfRun *run, const InfJobHost *host);
 void inf_run_set_newer_checkpoint (InfRun *run, gboolean is_newer, gint64 run_us);
 void inf_run_adopt_duration (InfRun *run, gint64 limit_us);
-void inf_run_sum_batches (InfRun *sum, GPtrArray *batches, gint64 funded_us);
 
 InfJobHost *inf_run_get_suspended_host (const InfRun *run);
 gboolean inf_run_is_host_asleep (const InfRun *run, const InfJobHost *host);
 gint64 inf_run_get_running_us (const InfRun *run, gint64 unix_us);
 InfCause *inf_run_describe_suspension (const InfRun *run, gint64 unix_us);
+InfCause inf_run_describe_suspension_reason (const InfRun *run);
 
-void inf_state_times_shift (InfStateTimes *state_times, gint64 jump_us);
+int inf_program_status_get_exit_code (const InfProgramStatus *program);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRun, inf_record_unref)

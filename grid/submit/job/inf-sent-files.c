@@ -274,7 +274,7 @@ inf_sent_files_note_software (InfSentFiles *self, const InfPeerId *host, const I
   update_host (self, host, files, since_unix_hours);
 }
 
-/* @sample: of inputs that @host has staged, or of outputs that it has delivered */
+/* @sample: of inputs that @host has staged, or of outputs that it has returned */
 void
 inf_sent_files_note_data (InfSentFiles *self, const InfPeerId *host, InfFileSample *sample,
                           gint64 now_unix_us)

@@ -141,7 +141,7 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
 /**
  * inf_lease_client_close_finish:
  * @ret_paid_ucredits: (out): the final amount; unchanged on failure
- * @error: set if the settlement could not be recorded or delivered
+ * @error: set if the settlement could not be recorded or sent
  */
 gboolean
 inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,

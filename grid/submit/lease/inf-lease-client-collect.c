@@ -28,7 +28,7 @@ typedef struct
   InfLeaseOutputs *outputs; /* the host's reply */
   GPtrArray *all_clients;   /* InfLeaseClient for each of the job's hosts */
   gint64 deadline_us;       /* monotonic time limit for other hosts' lists */
-  gboolean is_running;      /* the files are a checkpoint of a running batch */
+  gboolean is_running;      /* the files are a savepoint of a running batch */
   GBytes *statement;
   InfStorePins *synced;
   gboolean has_match;
@@ -103,7 +103,7 @@ choose (gpointer data, InfCopy *copy, GError **ret_error)
       return FALSE;
     }
   collect->has_match = inf_output_filter_has_match (collect->spec, all);
-  /* Until all hosts have delivered, the job can still be requeued, and then needs every file. */
+  /* Until all outputs are here, the job can still be requeued, and then needs every file. */
   collect->wanted
       = inf_output_filter_apply (collect->spec, collect->findings, all, !collect->spec->requeue);
   if (collect->spec->outputs[0] && !collect->has_match
@@ -205,7 +205,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
  * @client: a client whose host has stopped the job
  * @spec: selects the wanted outputs
  * @all_clients: (element-type InfLeaseClient) (nullable): all of the job's clients that are
- *   collecting; %NULL to get the last checkpoint of a batch that keeps running
+ *   collecting; %NULL to get the last savepoint of a batch that keeps running
  * @cancellable: (nullable)
  *
  * Downloads the wanted output files into the store. They stay pinned as long as the #GAsyncResult
@@ -249,7 +249,7 @@ inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result, G
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
-/* Returns: (transfer none): the signed #InfLeaseOutputs of a checkpoint that was downloaded */
+/* Returns: (transfer none): the signed #InfLeaseOutputs of a savepoint that was downloaded */
 GBytes *
 inf_lease_client_get_checkpoint (GAsyncResult *result)
 {

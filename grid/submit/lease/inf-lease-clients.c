@@ -51,7 +51,7 @@ report_suspension (InfJobHosts *self)
   if (first)
     is_new = inf_lease_client_take_suspension (first, &event.suspension);
   if (is_new)
-    inf_job_driver_handle (self->driver, &event);
+    inf_run_driver_handle (self->driver, &event);
 }
 
 /* Passes the cost and running time so far to the job, and the job's figure to the balance. */
@@ -64,7 +64,7 @@ report_spent (InfJobHosts *self, const InfJobHost *host)
     return;
   guint64 spent_ucredits = MAX (host->spent_ucredits, inf_lease_client_get_spent_ucredits (client));
   inf_lease_client_show_spent (client, spent_ucredits);
-  inf_job_driver_handle (self->driver,
+  inf_run_driver_handle (self->driver,
                          &(InfJobEvent){
                              .type = INF_JOB_EVENT_SPENT,
                              .host = &host->peer_id,
@@ -96,7 +96,7 @@ save_host_reports (InfJobHosts *self)
       host->seen_unix_us = seen_unix_us;
     }
   if (has_changed && !self->driver->is_suspended)
-    inf_job_driver_save (self->driver, NULL);
+    inf_run_driver_save (self->driver, NULL);
 }
 
 /* Returns: (nullable): the client of @host, if it can be sent messages about its lease */
@@ -122,7 +122,8 @@ inf_job_hosts_send_status (InfJobHosts *self)
       InfLeaseClient *client = get_reachable_client (self, run->hosts->pdata[i]);
 
       if (client)
-        inf_lease_client_send_status (client, run->progress, text, i == 0 ? controls : NULL);
+        inf_lease_client_send_status (client, run->program.progress, text,
+                                      i == 0 ? controls : NULL);
     }
 }
 
@@ -172,7 +173,7 @@ follow_state (InfJobHosts *self)
 }
 
 InfJobHosts *
-inf_job_hosts_new (InfJobDriver *driver)
+inf_job_hosts_new (InfRunDriver *driver)
 {
   InfJobHosts *self = g_object_new (INF_TYPE_JOB_HOSTS, NULL);
 
@@ -205,7 +206,7 @@ inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
   /* A host's last report may have announced its sleep. */
   if (event->type == INF_JOB_EVENT_HOST_LOST)
     report_suspension (self);
-  inf_job_driver_handle (self->driver, &extended);
+  inf_run_driver_handle (self->driver, &extended);
 }
 
 /**
@@ -230,7 +231,7 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
     return;
   const InfJobHost *host = inf_run_get_host (self->driver->run, peer_id);
   event.loss.has_survivors = host && host != self->driver->run->hosts->pdata[0];
-  if (host && !inf_job_driver_is_waiting (self->driver))
+  if (host && !inf_run_driver_is_resuming (self->driver))
     inf_job_hosts_report (self, &event);
 }
 
@@ -256,7 +257,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
       /* After an upgrade of either node, the host's replies may be unreadable. */
       int order = is_online ? inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS) : 0;
 
-      if (!inf_job_driver_tolerates_outage (self->driver) && !is_online)
+      if (!inf_run_driver_tolerates_outage (self->driver) && !is_online)
         inf_job_hosts_report_loss (self, &host->peer_id, TRUE, NULL);
       else if (!event.host)
         event = (InfJobEvent){ .type = INF_JOB_EVENT_HOST_SILENT,
@@ -264,7 +265,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
                                .release_order = order };
     }
   if (self->driver->run->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
-    inf_job_driver_handle (self->driver, &event);
+    inf_run_driver_handle (self->driver, &event);
 }
 
 static void
@@ -280,7 +281,7 @@ report_progress (InfJobHosts *self, const char *text, double fraction)
   while (self->driver->run->state == INF_JOB_STAGING
          && g_hash_table_iter_next (&iter, NULL, &client))
     inf_lease_client_send_keepalive (client);
-  inf_job_driver_handle (self->driver, &event);
+  inf_run_driver_handle (self->driver, &event);
 }
 
 /**
@@ -340,7 +341,7 @@ inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
 static void
 on_payment_failed (InfLeaseClient *client, const char *reason, InfJobHosts *self)
 {
-  inf_job_driver_handle (self->driver,
+  inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED, .reason = reason });
 }
 
@@ -356,7 +357,7 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
   };
 
   if (self->driver->run->state == INF_JOB_RUNNING)
-    inf_job_driver_handle (self->driver, &event);
+    inf_run_driver_handle (self->driver, &event);
 }
 
 static void
@@ -376,7 +377,7 @@ inf_job_hosts_add (InfJobHosts *self, InfLeaseClient *client)
                         client);
 }
 
-/* Forgets the clients, before the job chooses new hosts. */
+/* Forgets the clients, when the run has ended. */
 void
 inf_job_hosts_clear (InfJobHosts *self)
 {

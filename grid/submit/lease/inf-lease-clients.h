@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/driver/inf-driver.h"
+#include "grid/submit/driver/inf-run-driver.h"
 #include "grid/submit/lease/inf-lease-client.h"
 
 #define INF_TYPE_JOB_HOSTS (inf_job_hosts_get_type ())
@@ -9,21 +9,21 @@ G_DECLARE_FINAL_TYPE (InfJobHosts, inf_job_hosts, INF, JOB_HOSTS, GObject)
 /**
  * InfJobHosts:
  *
- * The lease clients of a job's current hosts. Reports their progress, cost and outages to the job,
- * and the job's status to them. The fields are read-only.
+ * The lease clients of a run's hosts. Reports their progress, cost and outages to the run,
+ * and the run's status to them. The fields are read-only.
  */
 struct _InfJobHosts
 {
   GObject parent;
 
-  InfJobDriver *driver;
+  InfRunDriver *driver;
 
   /*< private >*/
   GHashTable *clients; /* InfPeerId → InfLeaseClient */
   guint status_timer;  /* runs while the job is leasing or running */
 };
 
-InfJobHosts *inf_job_hosts_new (InfJobDriver *driver);
+InfJobHosts *inf_job_hosts_new (InfRunDriver *driver);
 void inf_job_hosts_add (InfJobHosts *self, InfLeaseClient *client);
 void inf_job_hosts_clear (InfJobHosts *self);
 

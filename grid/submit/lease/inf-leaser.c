@@ -19,7 +19,6 @@ inf_job_leaser_finalize (GObject *object)
 
   inf_record_unref (self->software);
   inf_plan_unref (self->plan);
-  g_free (self->wait_reason);
   g_object_unref (self->hosts);
   g_object_unref (self->driver);
   G_OBJECT_CLASS (inf_job_leaser_parent_class)->finalize (object);
@@ -36,20 +35,19 @@ inf_job_leaser_init (InfJobLeaser *self)
 {
 }
 
-/* The context of an asynchronous call. Its reply may arrive in a later run. */
+/* The context of an asynchronous call. Its reply may arrive after the run has ended. */
 typedef struct
 {
   InfJobLeaser *leaser;
-  guint run_number;
   InfLeaseClient *client; /* NULL if the call concerns no host */
 } Call;
 
 static Call *
-call_new (InfJobLeaser *self, guint run_number, InfLeaseClient *client)
+call_new (InfJobLeaser *self, InfLeaseClient *client)
 {
   Call *call = g_new (Call, 1);
 
-  *call = (Call){ g_object_ref (self), run_number, client ? g_object_ref (client) : NULL };
+  *call = (Call){ g_object_ref (self), client ? g_object_ref (client) : NULL };
   return call;
 }
 
@@ -66,7 +64,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Call, call_free)
 static void
 call_fail (Call *call, InfJobEventType type, const GError *error)
 {
-  inf_job_driver_reply (call->leaser->driver, type, call->run_number,
+  inf_run_driver_reply (call->leaser->driver, type,
                         call->client ? inf_lease_client_get_host_id (call->client) : NULL, error);
 }
 
@@ -80,65 +78,6 @@ planned_host (InfJobLeaser *self, const InfPeerId *id)
         return host;
     }
   return NULL;
-}
-
-static InfJobHost *
-make_job_host (InfJobLeaser *self, const InfPlanHost *planned)
-{
-  InfJobHost *host
-      = inf_job_host_new (&planned->id, planned->name, planned->slots, planned->price_ucredits);
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->driver->context->gossip, &planned->id);
-  g_autoptr (GSocketConnectable) address
-      = info && info->addresses[0] ? g_network_address_parse (info->addresses[0], 0, NULL) : NULL;
-
-  if (info)
-    host->cores = info->cores;
-  if (address)
-    host->address = g_strdup (g_network_address_get_hostname (G_NETWORK_ADDRESS (address)));
-  return host;
-}
-
-/**
- * inf_job_leaser_follow_plan:
- * @self: inf_job_driver_wants_hosts() must be true
- *
- * Leases the hosts of @plan, or reports why the plan is impossible.
- */
-void
-inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
-{
-  gboolean is_queued = self->driver->job->state == INF_JOB_QUEUED;
-  gboolean has_new_reason = g_strcmp0 (plan->reason, self->wait_reason) != 0;
-
-  inf_set_string (&self->wait_reason, g_strdup (plan->reason));
-  if (!inf_plan_is_possible (plan))
-    {
-      InfJobEvent event = {
-        .type = INF_JOB_EVENT_NO_HOSTS,
-        .run_number = self->driver->run->number,
-        .no_hosts.code = plan->code,
-        .no_hosts.cause = plan->cause,
-      };
-
-      if (!is_queued || has_new_reason)
-        inf_job_driver_handle (self->driver, &event);
-      return;
-    }
-  if (is_queued)
-    inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_HOSTS_FOUND });
-
-  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_PLANNED,
-    .run_number = self->driver->run->number,
-    .plan.hosts = hosts,
-    .plan.funded_us = plan->funded_us,
-  };
-  for (guint i = 0; i < plan->hosts->len; i++)
-    g_ptr_array_add (hosts, make_job_host (self, plan->hosts->pdata[i]));
-  inf_plan_unref (self->plan);
-  self->plan = inf_plan_ref (plan);
-  inf_job_driver_handle (self->driver, &event);
 }
 
 /* Reserves the credits for a granted lease before the job continues, so that another job cannot
@@ -176,43 +115,42 @@ accept_grant (gpointer user_data)
   InfJobLeaser *self = call->leaser;
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_LEASED,
-                        .run_number = call->run_number,
                         .host = inf_lease_client_get_host_id (call->client),
                         .lease = { NULL } };
 
-  if (inf_job_driver_is_at (self->driver, call->run_number, INF_JOB_LEASING))
+  if (inf_run_driver_is_at (self->driver, INF_JOB_LEASING))
     inf_run_adopt_duration (
         self->driver->run, inf_lease_get_time_limit_us (inf_lease_client_get_lease (call->client)));
-  if (call->run_number != self->driver->run->number || self->driver->is_suspended
+  if (!inf_run_is_active (self->driver->run) || self->driver->is_suspended
       || escrow (self, call->client, &error))
     {
       InfLease *lease = inf_lease_client_get_lease (call->client);
       InfJobHost *host = inf_run_get_host (self->driver->run, event.host);
 
       /* A host may sign a lower rate than it announced. */
-      if (host && host->run_number == call->run_number)
+      if (host)
         host->price_ucredits = inf_lease_get_terms (lease)->price_ucredits;
       event.lease.id = inf_lease_get_terms (lease)->lease_id;
       event.lease.signed_lease = inf_lease_get_bytes (lease);
-      inf_job_driver_handle (self->driver, &event);
+      inf_run_driver_handle (self->driver, &event);
       return G_SOURCE_REMOVE;
     }
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE) && inf_db_is_disk_full ())
     {
-      inf_job_driver_watch_disk (self->driver);
+      inf_run_driver_watch_disk (self->driver);
       return G_SOURCE_CONTINUE;
     }
   InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .reason = error->message };
   inf_lease_client_decline (call->client);
   /* The host is not at fault if this node lacks the credits or cannot write its ledger. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
-    inf_job_driver_handle (
+    inf_run_driver_handle (
         self->driver,
         &(InfJobEvent){ .type = INF_JOB_EVENT_OUT_OF_CREDITS,
                         .reason = "not enough credits: another job has reserved them" });
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
            || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
-    inf_job_driver_handle (self->driver, &failed);
+    inf_run_driver_handle (self->driver, &failed);
   else
     call_fail (call, INF_JOB_EVENT_LEASE_REFUSED, error);
   return G_SOURCE_REMOVE;
@@ -223,7 +161,7 @@ accept_grant (gpointer user_data)
 static gboolean
 retry_grant (gpointer user_data)
 {
-  InfJobDriver *driver = ((Call *)user_data)->leaser->driver;
+  InfRunDriver *driver = ((Call *)user_data)->leaser->driver;
 
   return !driver->is_suspended && driver->run->state == INF_JOB_LEASING && accept_grant (user_data);
 }
@@ -242,15 +180,15 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-lease_one (InfJobLeaser *self, guint run_number, const InfJobHost *host)
+lease_one (InfJobLeaser *self, const InfJobHost *host)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
   g_autoptr (InfLeaseRequest) request = inf_record_new (&inf_lease_request_type);
 
   if (!info)
     {
-      inf_job_driver_reply_later (
-          self->driver, INF_JOB_EVENT_LEASE_REFUSED, run_number, &host->peer_id,
+      inf_run_driver_reply_later (
+          self->driver, INF_JOB_EVENT_LEASE_REFUSED, &host->peer_id,
           g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no longer in the grid"));
       return;
     }
@@ -259,7 +197,7 @@ lease_one (InfJobLeaser *self, guint run_number, const InfJobHost *host)
   inf_job_hosts_add (self->hosts, client);
   inf_job_planner_fill_request (self->driver->context, self->driver->run, host, request);
   inf_lease_client_request_async (client, request, self->driver->cancellable, on_leased,
-                                  call_new (self, run_number, client));
+                                  call_new (self, client));
 }
 
 static void
@@ -270,7 +208,7 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
   GPtrArray *hosts = self->driver->run->hosts;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_job_driver_is_at (self->driver, call->run_number, INF_JOB_LEASING))
+  if (!inf_run_driver_is_at (self->driver, INF_JOB_LEASING))
     return;
   g_clear_pointer (&self->software, inf_record_unref);
   gboolean uses_mpi = FALSE;
@@ -281,11 +219,11 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   inf_job_set_uses_mpi (self->driver->job, uses_mpi);
   for (guint i = 0; i < hosts->len; i++)
-    lease_one (self, call->run_number, hosts->pdata[i]);
+    lease_one (self, hosts->pdata[i]);
 }
 
 static void
-request_leases (InfJobLeaser *self, const InfJobAction *action)
+request_leases (InfJobLeaser *self)
 {
   GError *error = NULL;
   g_autoptr (GBytes) snapshot
@@ -293,10 +231,9 @@ request_leases (InfJobLeaser *self, const InfJobAction *action)
 
   if (snapshot)
     inf_job_needs_find_async (self->driver->job->spec, self->driver->context->store, snapshot,
-                              on_needs_found, call_new (self, action->run_number, NULL));
+                              on_needs_found, call_new (self, NULL));
   else
-    inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE,
-                                action->run_number, NULL, error);
+    inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, NULL, error);
 }
 
 static void
@@ -332,12 +269,11 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Call) call = user_data;
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_SETTLED,
-                        .run_number = call->run_number,
                         .host = inf_lease_client_get_host_id (call->client),
                         .resources = inf_lease_client_get_resource_use (call->client) };
 
   if (inf_lease_client_close_finish (call->client, result, &event.paid_ucredits, &error))
-    inf_job_driver_handle (call->leaser->driver, &event);
+    inf_run_driver_handle (call->leaser->driver, &event);
   else
     call_fail (call, INF_JOB_EVENT_SETTLE_FAILED, error);
 }
@@ -370,35 +306,29 @@ find_holder (InfJobLeaser *self, const InfJobHost *host)
 }
 
 static void
-close_one (InfJobLeaser *self, const InfJobAction *action, const InfJobHost *host)
+close_one (InfJobLeaser *self, const InfJobHost *host)
 {
   InfLeaseClient *client = find_holder (self, host);
 
   if (client)
     {
-      inf_lease_client_close_async (client, on_closed, call_new (self, action->run_number, client));
+      inf_lease_client_close_async (client, on_closed, call_new (self, client));
       return;
     }
   if (has_lease_id (host))
     inf_lease_client_release (self->driver->context, &host->peer_id, host->lease_id);
   else
     inf_lease_client_release_unknown (self->driver->context, &host->peer_id, self->driver->run->id);
-  inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, action->run_number,
-                              &host->peer_id, NULL);
+  inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_SETTLED, &host->peer_id, NULL);
 }
 
 /* Settling without a bill would cost the whole prepayment, so it stays reserved until
  * #InfSettlementSender reaches the host. */
 static void
-note_open_prepayment (InfRun *run, const InfJobHost *host, InfLeaseClient *client)
+leave_reserved (InfLeaseClient *client, const InfJobHost *host)
 {
-  guint64 price_ucredits
-      = inf_lease_get_terms (inf_lease_client_get_lease (client))->price_ucredits;
-
   inf_lease_client_show_spent (client, host->spent_ucredits);
   inf_lease_client_stop_paying (client);
-  inf_run_add_missing_bill (run, host,
-                            inf_price_cost (price_ucredits, inf_price_served_ms (run->funded_us)));
 }
 
 static void
@@ -416,24 +346,24 @@ abandon (InfJobLeaser *self, const InfJobAction *action)
       if (!client)
         continue;
       if (inf_lease_client_is_prepaid (client) && !inf_lease_client_is_stopped (client))
-        note_open_prepayment (self->driver->run, host, client);
+        leave_reserved (client, host);
       else if (inf_lease_client_close_locally (client, &paid, &error))
         inf_job_host_set_paid (action->hosts->pdata[i], paid);
       else
         g_warning ("cannot close the lease with %s locally: %s", host->name, error->message);
     }
-  if (!inf_job_driver_save (self->driver, &store_error))
+  if (!inf_run_driver_save (self->driver, &store_error))
     g_warning ("cannot write job %s to the job store: %s", self->driver->job->name,
                store_error->message);
 }
 
 static void
-on_action (InfJobDriver *driver, const InfJobAction *action, InfJobLeaser *self)
+on_action (InfRunDriver *driver, const InfJobAction *action, InfJobLeaser *self)
 {
   switch (action->type)
     {
     case INF_JOB_ACTION_LEASE:
-      request_leases (self, action);
+      request_leases (self);
       break;
     case INF_JOB_ACTION_START_METER:
       start_meter (self, action);
@@ -444,7 +374,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobLeaser *self)
     case INF_JOB_ACTION_SETTLE:
     case INF_JOB_ACTION_RELEASE:
       for (guint i = 0; i < action->hosts->len; i++)
-        close_one (self, action, action->hosts->pdata[i]);
+        close_one (self, action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_ABANDON:
       abandon (self, action);
@@ -454,13 +384,15 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobLeaser *self)
     }
 }
 
+/* @plan: (nullable): that of a new run */
 InfJobLeaser *
-inf_job_leaser_new (InfJobHosts *hosts)
+inf_job_leaser_new (InfJobHosts *hosts, InfPlan *plan)
 {
   InfJobLeaser *self = g_object_new (INF_TYPE_JOB_LEASER, NULL);
 
   self->driver = g_object_ref (hosts->driver);
   self->hosts = g_object_ref (hosts);
+  self->plan = plan ? inf_plan_ref (plan) : NULL;
   g_signal_connect_object (self->driver, "action", G_CALLBACK (on_action), self, 0);
   return self;
 }

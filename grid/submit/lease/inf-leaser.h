@@ -12,10 +12,10 @@ G_DECLARE_FINAL_TYPE (InfJobLeaser, inf_job_leaser, INF, JOB_LEASER, GObject)
  * @software: (nullable): the job's environment; set before the leases are requested
  * @needs_mpi: whether even a single process may load MPI; set with @software
  *
- * Requests, pays for and closes a job's leases. The fields are read-only.
+ * Requests, pays for and closes a run's leases. The fields are read-only.
  *
  * The leaser takes its actions directly from the driver, and its pending requests keep both alive.
- * It can therefore release a lease that is granted after the job has finished.
+ * It can therefore release a lease that is granted after the run has ended.
  */
 struct _InfJobLeaser
 {
@@ -25,11 +25,9 @@ struct _InfJobLeaser
   gboolean needs_mpi;
 
   /*< private >*/
-  InfJobDriver *driver;
+  InfRunDriver *driver;
   InfJobHosts *hosts;
-  char *wait_reason; /* why the last plan was impossible, or NULL */
   InfPlan *plan;
 };
 
-InfJobLeaser *inf_job_leaser_new (InfJobHosts *hosts);
-void inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan);
+InfJobLeaser *inf_job_leaser_new (InfJobHosts *hosts, InfPlan *plan);

@@ -183,7 +183,7 @@ void
 inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report, gboolean has_lost_data,
                              gboolean has_conflict)
 {
-  job->delivery.has_lost_outputs = has_lost_data || has_conflict || job->run.log.is_truncated;
+  job->delivery.has_lost_outputs = has_lost_data || has_conflict || job->log.is_truncated;
   job->delivery.had_conflict
       = has_conflict || (report && report->paths[INF_EXPORT_CONFLICT]->len > 0);
 }

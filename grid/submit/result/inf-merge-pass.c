@@ -1,5 +1,6 @@
 #include "grid/submit/result/inf-merge-pass.h"
 
+#include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/result/inf-delivery.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-notice.h"
@@ -42,12 +43,13 @@ describe_job (const InfJob *job)
 {
   const InfJobSpec *spec = job->spec;
   const InfJobFindings *findings = job->findings;
+  g_autoptr (GPtrArray) hosts = inf_job_list_hosts (job);
   InfJobState state = inf_job_get_end_state (job);
   InfResultManifest *manifest = inf_result_manifest_new (
       job->id_text, job->name, inf_job_state_to_text (state), spec->program);
 
   manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
-  manifest->summary = g_strdup (job->run.summary);
+  manifest->summary = g_strdup (job->ending.program.summary);
   if (inf_object_is_known (&findings->program))
     manifest->program_sha256 = inf_sha256_to_hex (findings->program.id.bytes);
   inf_set_strv (&manifest->args, g_strdupv (spec->args));
@@ -62,7 +64,7 @@ describe_job (const InfJob *job)
   manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_workflow = spec->is_workflow;
   manifest->has_script_outputs = spec->has_script_outputs;
-  manifest->nodes = job->run.hosts->len;
+  manifest->nodes = hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
   manifest->started_unix_us = job->state_times[INF_JOB_RUNNING].began_unix_us;
@@ -88,13 +90,13 @@ open_content (const InfObject *object, gboolean *ret_is_verified, gpointer store
 static void
 add_abandoned_outputs (GString *notice, const InfJob *job)
 {
-  const InfRun *run = &job->run;
+  g_autoptr (GPtrArray) hosts = inf_job_list_hosts (job);
 
-  if (!run->is_metered || !job->cause || *job->cause->host)
+  if (job->ending.run_number == 0 || !job->cause || *job->cause->host)
     return;
-  for (guint i = 0; i < run->hosts->len && (i == 0 || job->spec->separate_folders); i++)
+  for (guint i = 0; i < hosts->len && (i == 0 || job->spec->separate_folders); i++)
     {
-      const InfJobHost *host = run->hosts->pdata[i];
+      const InfJobHost *host = hosts->pdata[i];
 
       if (host->run_us > 0 && !host->has_sent_outputs)
         inf_result_notice_add (notice,
@@ -130,12 +132,12 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   };
   self->is_final = is_final;
   self->encoded_snapshot = snapshot ? g_bytes_ref (snapshot) : NULL;
-  self->log_path = g_strdup (job->run.log.path);
+  self->log_path = g_strdup (job->log.path);
   self->is_at_limit
       = inf_job_get_end_state (job) == INF_JOB_FAILED
-        && (job->run.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
-  self->notice = g_string_new (job->run.notice);
-  self->missed_paths = g_strdupv (job->run.missed_paths);
+        && (job->ending.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
+  self->notice = g_string_new (job->notices.text);
+  self->missed_paths = g_strdupv (job->notices.missed_paths);
   add_abandoned_outputs (self->notice, job);
   return self;
 }
@@ -317,12 +319,12 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
     }
 
   g_autoptr (GString) notice = g_string_new (self->notice->str);
-  if (job->run.log.is_truncated)
+  if (job->log.is_truncated)
     inf_result_notice_add (notice, "Error: some of the program's printed output was lost, because "
                                    "the log reached 256 MiB or could not be written. Write large "
                                    "output to a file.");
-  inf_run_set_notice (&job->run, notice->len > 0 ? notice->str : NULL);
-  inf_run_set_missed_paths (&job->run, self->missed_paths);
+  inf_set_string (&job->notices.text, notice->len > 0 ? g_strdup (notice->str) : NULL);
+  inf_set_strv (&job->notices.missed_paths, g_strdupv (self->missed_paths));
   inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);
   if (self->report)
     inf_job_delivery_update (self->report, job, TRUE);

@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-/* A run downloads a list of outputs from each host, and may download checkpoints before that. The
- * job store has those lists as parts. What counts is decided once, when the run has ended or a
- * batch has saved some tasks:
+/* A run downloads a list of outputs from each host, and may download checkpoints or savepoints
+ * before that. The job store has those lists as parts. What counts is decided once, when the run
+ * has ended or a batch has saved some tasks:
  *
  *   parts ──▶ changes ──▶ the result
  *                └──────▶ the snapshot of later runs, as far as the files carry over
@@ -122,16 +122,16 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Downloads, downloads_clear)
 
 /* @hosts: (element-type InfJobHost): may include those of other runs */
 static gboolean
-downloads_load (Downloads *self, InfJobStore *store, const InfRun *run, guint run_number,
-                const GPtrArray *hosts, GError **error)
+downloads_load (Downloads *self, InfJobStore *store, const InfJob *job, const char *run_id,
+                guint run_number, const GPtrArray *hosts, GError **error)
 {
-  self->spec = run->job->spec;
+  self->spec = job->spec;
   self->hosts = g_ptr_array_new ();
   for (guint i = 0; i < hosts->len; i++)
     if (((InfJobHost *)hosts->pdata[i])->run_number == run_number)
       g_ptr_array_add (self->hosts, hosts->pdata[i]);
 
-  self->parts = inf_job_store_list_parts (store, run->id_text, error);
+  self->parts = inf_job_store_list_parts (store, run_id, error);
   if (!self->parts)
     return FALSE;
   for (guint i = self->parts->len; i-- > 0;)
@@ -297,7 +297,9 @@ inf_run_outputs_review (InfJobStore *store, InfRun *run, GError **error)
   gboolean is_newer = FALSE;
   gint64 run_us = 0;
 
-  if (!snapshot || !downloads_load (&downloads, store, run, run->number, run->hosts, error))
+  if (!snapshot
+      || !downloads_load (&downloads, store, run->job, run->id_text, run->number, run->hosts,
+                          error))
     return FALSE;
   Checkpoint checkpoint = choose_checkpoint (&downloads, &snapshot->has_complete_checkpoint);
   g_autoptr (GPtrArray) changes = list_changes (&downloads, checkpoint, error);
@@ -355,13 +357,11 @@ carry_over (InfJobCommit *commit, InfJobSnapshot *snapshot, const GPtrArray *cha
 static InfChangeKind
 judge_end (const InfJob *job, gboolean is_last)
 {
-  const InfRun *run = &job->run;
-
   if (!is_last)
     return INF_CHANGE_INTERRUPTED;
   if (job->outcome == INF_JOB_OUTCOME_DONE)
     return INF_CHANGE_FINISHED;
-  if (run->has_failed_exit || run->error_code == INF_ERROR_BAD_DATA)
+  if (job->ending.has_failed_exit || job->error_code == INF_ERROR_BAD_DATA)
     return INF_CHANGE_FAILED;
   return inf_job_spec_resumes (job->spec) ? INF_CHANGE_INTERRUPTED : INF_CHANGE_FAILED;
 }
@@ -370,12 +370,13 @@ judge_end (const InfJob *job, gboolean is_last)
 static guint
 find_ended_run (const InfJob *job, const GPtrArray *parts)
 {
+  const InfRun *current = inf_job_get_run (job);
   guint found = 0;
 
   for (guint i = 0; i < parts->len; i++)
     {
       guint number = ((const InfJobPart *)parts->pdata[i])->run_number;
-      gboolean has_ended = number < job->run.number || !inf_run_is_active (&job->run);
+      gboolean has_ended = !current || number < current->number;
 
       if (has_ended && (found == 0 || number < found))
         found = number;
@@ -387,14 +388,14 @@ static gboolean
 decide_run (InfJobCommit *commit, InfJobStore *store, GError **error)
 {
   const InfJob *job = commit->job;
-  gboolean is_last = commit->run_number == job->run.number;
+  gboolean is_last = commit->run_number == job->ending.run_number;
   /* If the list of inputs is lost, the outputs are still saved. */
   g_autoptr (InfJobSnapshot) snapshot = load_snapshot (store, job->id_text, NULL);
   gboolean has_complete = snapshot && snapshot->has_complete_checkpoint;
   g_auto (Downloads) downloads = { 0 };
 
-  if (!downloads_load (&downloads, store, &job->run, commit->run_number,
-                       is_last ? job->run.hosts : job->past_hosts, error))
+  if (!downloads_load (&downloads, store, job, job->id_text, commit->run_number, job->past_hosts,
+                       error))
     return FALSE;
   /* A run that is repeated from the start leaves nothing. */
   if (downloads.hosts->len == 0 || (!is_last && !inf_job_spec_resumes (job->spec)))
@@ -416,7 +417,7 @@ decide_run (InfJobCommit *commit, InfJobStore *store, GError **error)
     }
 
   /* All that a failed program wrote stays for a retry, even if the project does not send it. */
-  gboolean has_failed = is_last && job->run.has_failed_exit;
+  gboolean has_failed = is_last && job->ending.has_failed_exit;
   if (!snapshot || job->outcome == INF_JOB_OUTCOME_DONE)
     return TRUE;
   if (!has_failed && !inf_job_spec_resumes (job->spec))
@@ -505,7 +506,7 @@ subtract_missing (const InfFileList *all, const InfFileList *base, InfFileList *
       = MAX (changes->n_missing, all->n_missing - MIN (base->n_missing, all->n_missing));
 }
 
-/* Leaves in @change only what has happened since @base, an earlier checkpoint of its batch. */
+/* Leaves in @change only what has happened since @base, an earlier savepoint of its batch. */
 static void
 subtract (InfChange *change, const InfFileList *base, const InfTree *inputs)
 {
@@ -575,7 +576,9 @@ inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch, const Inf
   g_autoptr (InfFileList) base = NULL;
   g_auto (Downloads) downloads = { 0 };
 
-  if (!inputs || !downloads_load (&downloads, store, batch, batch->number, batch->hosts, error))
+  if (!inputs
+      || !downloads_load (&downloads, store, batch->job, batch->id_text, batch->number,
+                          batch->hosts, error))
     return NULL;
   if (downloads.copy)
     {

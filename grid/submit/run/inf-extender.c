@@ -1,11 +1,8 @@
 #include "grid/submit/run/inf-extender.h"
 
 #include "common/inf-sanitize.h"
-#include "grid/lease/inf-price.h"
 #include "grid/submit/plan/inf-plan-maker.h"
-#include "libinfinity/spec/inf-time-limit.h"
-
-#include <string.h>
+#include "grid/submit/run/inf-funding.h"
 
 /* An extension applies on all hosts or on none:
  *
@@ -14,10 +11,7 @@
  *                                └──────▶ restore the leases ◀─┘
  *
  * A longer lease costs nothing until the job's limit is raised. A crash in between is therefore
- * harmless, and so is a lease that cannot be restored.
- *
- * A top-up only reserves credits and renews the vouchers, because the leases already last until
- * the time limit. */
+ * harmless, and so is a lease that cannot be restored. */
 
 #define POLL_MS 100
 #define MAX_REFUSAL_BYTES 512
@@ -26,12 +20,9 @@ struct _InfJobExtender
 {
   GObject parent;
 
-  InfJobHosts *hosts;
-  InfJobDriver *driver; /* owned by @hosts */
-  InfJobProgram *program;
+  InfJobDriver *driver;
+  InfJobHosts *hosts; /* of the job's run, or NULL */
   gboolean is_extending;
-  guint warned_run_number; /* the run and the limit of the last warning */
-  guint64 warned_limit_us;
 };
 
 G_DEFINE_FINAL_TYPE (InfJobExtender, inf_job_extender, G_TYPE_OBJECT)
@@ -40,8 +31,8 @@ typedef struct
 {
   InfJobExtender *extender;
   guint64 limit_us;
-  guint run_number;
-  GPtrArray *clients; /* of InfLeaseClient; NULL until the hosts are asked */
+  InfRun *run;        /* NULL until its hosts are asked */
+  GPtrArray *clients; /* of InfLeaseClient; likewise */
   guint n_pending;
   GCancellable *cancellable; /* withdraws the requests */
   guint timer;
@@ -54,6 +45,7 @@ extension_free (gpointer data)
   Extension *extension = data;
 
   g_clear_pointer (&extension->clients, g_ptr_array_unref);
+  inf_record_unref (extension->run);
   g_object_unref (extension->cancellable);
   g_free (extension);
 }
@@ -84,16 +76,9 @@ check_wanted (GTask *task, GError **error)
     return inf_error_set (error, INF_ERROR_REFUSED, "this node is shutting down");
   if (!inf_job_can_extend (driver->job))
     return inf_error_set (error, INF_ERROR_INVALID, "the job is already ending");
-  if (extension->clients
-      && (driver->run->number != extension->run_number || !inf_run_uses_leases (driver->run)))
+  if (extension->run && !inf_run_uses_leases (extension->run))
     return inf_error_set (error, INF_ERROR_FAILED, "the job is moving to other hosts; try again");
   return TRUE;
-}
-
-static const InfLeaseTerms *
-get_terms (InfLeaseClient *client)
-{
-  return inf_lease_get_terms (inf_lease_client_get_lease (client));
 }
 
 /* Returns: how long the current attempt may run with the new limit */
@@ -107,33 +92,11 @@ get_duration_us (const Extension *extension)
 static gint64
 get_extended_funding_us (const Extension *extension)
 {
-  const InfRun *run = extension->extender->driver->run;
+  const InfRun *run = extension->run;
 
   if (run->funded_us < run->limit_us)
     return run->funded_us;
   return get_duration_us (extension);
-}
-
-/* Returns: (transfer full) (element-type InfLedgerEscrow): the credits that the paid leases need */
-static GArray *
-list_escrows (GPtrArray *clients, gint64 funded_us)
-{
-  GArray *escrows = g_array_new (FALSE, FALSE, sizeof (InfLedgerEscrow));
-
-  for (guint i = 0; i < clients->len; i++)
-    {
-      InfLeaseClient *client = clients->pdata[i];
-      InfLedgerEscrow escrow = {
-        .amount_ucredits
-        = inf_price_cost (get_terms (client)->price_ucredits, inf_price_served_ms (funded_us)),
-        .lease = inf_lease_get_bytes (inf_lease_client_get_lease (client)),
-      };
-
-      memcpy (escrow.lease_id, get_terms (client)->lease_id, sizeof escrow.lease_id);
-      if (escrow.amount_ucredits > 0)
-        g_array_append_val (escrows, escrow);
-    }
-  return escrows;
 }
 
 static void
@@ -148,30 +111,14 @@ raise_limit (const Extension *extension)
 }
 
 static gboolean
-reserve (InfJobExtender *self, GPtrArray *clients, gint64 funded_us, GError **error)
-{
-  g_autoptr (GArray) escrows = list_escrows (clients, funded_us);
-
-  return inf_ledger_raise_escrows (self->driver->context->ledger,
-                                   (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
-                                   g_get_real_time (), error);
-}
-
-static void
-renew_vouchers (InfJobExtender *self, GPtrArray *clients)
-{
-  for (guint i = 0; i < clients->len; i++)
-    inf_lease_client_extend_payment (clients->pdata[i], self->driver->run->funded_us);
-}
-
-static gboolean
 commit (const Extension *extension, GError **error)
 {
-  if (!reserve (extension->extender, extension->clients, get_extended_funding_us (extension),
-                error))
+  InfLedger *ledger = extension->extender->driver->context->ledger;
+
+  if (!inf_funding_reserve (ledger, extension->clients, get_extended_funding_us (extension), error))
     return FALSE;
   raise_limit (extension);
-  renew_vouchers (extension->extender, extension->clients);
+  inf_funding_renew_vouchers (extension->run, extension->clients);
   return TRUE;
 }
 
@@ -223,7 +170,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer task)
       && commit (extension, &extension->error))
     complete (task);
   else
-    ask_hosts (task, extension->extender->driver->run->limit_us, NULL, on_restored);
+    ask_hosts (task, extension->run->limit_us, NULL, on_restored);
 }
 
 /* Finds the job's leases and checks the balance, so that no host is asked in vain. */
@@ -231,9 +178,9 @@ static gboolean
 prepare (Extension *extension, GError **error)
 {
   InfJobExtender *self = extension->extender;
-  const InfRun *run = self->driver->run;
+  InfRun *run = self->hosts->driver->run;
 
-  extension->run_number = run->number;
+  extension->run = inf_record_ref (run);
   extension->clients = g_ptr_array_new_with_free_func (g_object_unref);
   for (guint i = 0; i < run->hosts->len; i++)
     {
@@ -244,12 +191,9 @@ prepare (Extension *extension, GError **error)
         return inf_error_set (error, INF_ERROR_FAILED, "the lease with %s is lost", host->name);
       g_ptr_array_add (extension->clients, g_object_ref (client));
     }
-  g_autoptr (GArray) escrows
-      = list_escrows (extension->clients, get_extended_funding_us (extension));
   g_autoptr (GError) shortage = NULL;
-  if (inf_ledger_can_raise_escrows (self->driver->context->ledger,
-                                    (InfLedgerEscrow *)(gpointer)escrows->data, escrows->len,
-                                    &shortage))
+  if (inf_funding_can_reserve (self->driver->context->ledger, extension->clients,
+                               get_extended_funding_us (extension), &shortage))
     return TRUE;
   g_autoptr (InfCause) forecast = inf_job_planner_forecast_credits (self->driver->context);
   g_autofree char *outlook = forecast && shortage->code == INF_ERROR_NO_CREDITS
@@ -264,8 +208,7 @@ static gboolean
 advance (gpointer task)
 {
   Extension *extension = g_task_get_task_data (task);
-  InfJobDriver *driver = extension->extender->driver;
-  InfJobState state = driver->run->state;
+  InfRunDriver *driver = extension->extender->hosts ? extension->extender->hosts->driver : NULL;
 
   if (extension->n_pending > 0)
     {
@@ -276,10 +219,9 @@ advance (gpointer task)
   if (!check_wanted (task, &extension->error))
     complete (task);
   /* The leases are being requested with the old limit, or restored after a restart. */
-  else if (state == INF_JOB_LEASING
-           || (state > INF_JOB_LEASING && inf_job_driver_is_waiting (driver)))
+  else if (driver && (driver->run->state == INF_JOB_LEASING || inf_run_driver_is_resuming (driver)))
     return G_SOURCE_CONTINUE;
-  else if (!inf_run_uses_leases (driver->run))
+  else if (!driver || !inf_run_uses_leases (driver->run))
     {
       raise_limit (extension);
       complete (task);
@@ -348,62 +290,12 @@ inf_job_extender_extend_finish (GAsyncResult *result, GError **error)
 }
 
 static void
-top_up (InfJobExtender *self)
-{
-  const InfRun *run = self->driver->run;
-  gint64 funded_us
-      = inf_run_find_top_up_us (run, inf_ledger_get_balance (self->driver->context->ledger));
-  g_autoptr (GError) error = NULL;
-
-  if (funded_us == 0)
-    return;
-  g_autoptr (GPtrArray) clients = g_ptr_array_new_with_free_func (g_object_unref);
-  for (guint i = 0; i < run->hosts->len; i++)
-    {
-      InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, run->hosts->pdata[i]);
-
-      /* A voucher for a lost host would only lock up more credits. */
-      if (!client || inf_lease_client_get_outage_us (client) > 0)
-        return;
-      g_ptr_array_add (clients, g_object_ref (client));
-    }
-  if (!reserve (self, clients, funded_us, &error))
-    {
-      g_debug ("cannot top up job %s yet: %s", run->job->name, error->message);
-      return;
-    }
-  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TOPPED_UP,
-                                                       .limit_us = (guint64)funded_us });
-  renew_vouchers (self, clients);
-}
-
-/* A running job handles an event at least once a second, so this needs no timer. */
-static void
-on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobExtender *self)
-{
-  const InfRun *run = driver->run;
-
-  if (event->type == INF_JOB_EVENT_SPENT)
-    top_up (self);
-  if ((self->warned_run_number == run->number
-       && self->warned_limit_us == run->job->spec->time_limit_us)
-      || !inf_job_is_near_time_limit (run->job))
-    return;
-  self->warned_run_number = run->number;
-  self->warned_limit_us = run->job->spec->time_limit_us;
-  g_autofree char *warning = inf_time_limit_format_warning (
-      run->job->name, run->job->spec->time_limit_us,
-      run->job->kept_us + inf_run_get_running_us (run, g_get_real_time ()));
-  inf_job_program_announce (self->program, warning);
-}
-
-static void
 inf_job_extender_finalize (GObject *object)
 {
   InfJobExtender *self = INF_JOB_EXTENDER (object);
 
-  g_object_unref (self->program);
-  g_object_unref (self->hosts);
+  g_clear_object (&self->hosts);
+  g_object_unref (self->driver);
   G_OBJECT_CLASS (inf_job_extender_parent_class)->finalize (object);
 }
 
@@ -419,13 +311,17 @@ inf_job_extender_init (InfJobExtender *self)
 }
 
 InfJobExtender *
-inf_job_extender_new (InfJobHosts *hosts, InfJobProgram *program)
+inf_job_extender_new (InfJobDriver *driver)
 {
   InfJobExtender *self = g_object_new (INF_TYPE_JOB_EXTENDER, NULL);
 
-  self->hosts = g_object_ref (hosts);
-  self->driver = hosts->driver;
-  self->program = g_object_ref (program);
-  g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);
+  self->driver = g_object_ref (driver);
   return self;
+}
+
+/* @hosts: (nullable): those of the job's run, or %NULL once that has ended */
+void
+inf_job_extender_set_hosts (InfJobExtender *self, InfJobHosts *hosts)
+{
+  g_set_object (&self->hosts, hosts);
 }

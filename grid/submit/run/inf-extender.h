@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/run/inf-program.h"
+#include "grid/submit/lease/inf-lease-clients.h"
 
 #define INF_TYPE_JOB_EXTENDER (inf_job_extender_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobExtender, inf_job_extender, INF, JOB_EXTENDER, GObject)
@@ -8,10 +8,11 @@ G_DECLARE_FINAL_TYPE (InfJobExtender, inf_job_extender, INF, JOB_EXTENDER, GObje
 /**
  * InfJobExtender:
  *
- * Raises a job's time limit, and writes a warning to its log when the limit is near.
+ * Raises the time limit of a plain job.
  */
 
-InfJobExtender *inf_job_extender_new (InfJobHosts *hosts, InfJobProgram *program);
+InfJobExtender *inf_job_extender_new (InfJobDriver *driver);
+void inf_job_extender_set_hosts (InfJobExtender *self, InfJobHosts *hosts);
 void inf_job_extender_extend_async (InfJobExtender *self, guint64 extra_us,
                                     GCancellable *cancellable, GAsyncReadyCallback callback,
                                     gpointer user_data);

@@ -17,10 +17,9 @@ struct _InfJobLauncher
 {
   GObject parent;
 
-  InfJobDriver *driver;
+  InfRunDriver *driver;
   InfSoftware *software; /* NULL if the job uses the hosts' software */
   gboolean needs_mpi;
-  guint run_number;
 
   GTask *run;                /* NULL unless the program is running */
   GCancellable *cancellable; /* cancelled when the run ends */
@@ -62,6 +61,8 @@ inf_job_launcher_class_init (InfJobLauncherClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_job_launcher_finalize;
   g_signal_new ("output", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 2, G_TYPE_BYTES, G_TYPE_BOOLEAN);
+  g_signal_new ("output-lost", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
   g_signal_new ("event", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
@@ -86,14 +87,13 @@ inf_job_launcher_init (InfJobLauncher *self)
  * Returns: (transfer full): a launcher for the job's current attempt
  */
 InfJobLauncher *
-inf_job_launcher_new (InfJobDriver *driver, InfSoftware *software, gboolean needs_mpi)
+inf_job_launcher_new (InfRunDriver *driver, InfSoftware *software, gboolean needs_mpi)
 {
   InfJobLauncher *self = g_object_new (INF_TYPE_JOB_LAUNCHER, NULL);
 
   self->driver = g_object_ref (driver);
   self->software = software ? inf_record_ref (software) : NULL;
   self->needs_mpi = needs_mpi;
-  self->run_number = driver->run->number;
   return self;
 }
 
@@ -157,7 +157,7 @@ on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher
   else if (frame->type == INF_SPOOL_STDERR)
     emit_output (self, inf_mpiexec_output_feed (self->filter, data), TRUE);
   else if (frame->type == INF_SPOOL_TRUNCATED)
-    inf_run_mark_log_truncated (self->driver->run);
+    g_signal_emit_by_name (self, "output-lost");
   else if (frame->type == INF_SPOOL_EXIT && frame->size_bytes == 1)
     self->exit_status = frame->data[0];
 }
@@ -300,7 +300,6 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!channel)
     {
       const InfJobEvent event = { .type = INF_JOB_EVENT_LAUNCH_FAILED,
-                                  .run_number = self->run_number,
                                   .host = &step->host,
                                   .failure = { inf_job_event_code_for (error), error->message } };
 
@@ -309,9 +308,7 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   else if (--self->n_starting == 0)
     {
-      g_signal_emit_by_name (
-          self, "event",
-          &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .run_number = self->run_number });
+      g_signal_emit_by_name (self, "event", &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED });
       follow (self, self->clients, FALSE);
     }
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/software/inf-software.h"
-#include "grid/submit/driver/inf-driver.h"
+#include "grid/submit/driver/inf-run-driver.h"
 #include "grid/submit/job/inf-job.h"
 #include "grid/submit/lease/inf-lease-client.h"
 
@@ -14,7 +14,7 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * InfJobLauncher:
  *
  * Runs one attempt of a job: the job's command on the first host, and a step server on each of the
- * others. A channel to each host delivers the command. The output and the exit status come from the
+ * others. A channel to each host carries the command. The output and the exit status come from the
  * hosts' spools.
  *
  * Signals:
@@ -22,10 +22,12 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * `output` (GBytes *data, gboolean is_error): the program wrote to standard output or, if is_error
  * is set, to standard error
  *
+ * `output-lost`: the host has dropped some of that output
+ *
  * `event` (const InfJobEvent *event): all hosts have started, or one host failed or was lost
  */
 
-InfJobLauncher *inf_job_launcher_new (InfJobDriver *driver, InfSoftware *software,
+InfJobLauncher *inf_job_launcher_new (InfRunDriver *driver, InfSoftware *software,
                                       gboolean needs_mpi);
 
 void inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboolean has_stdin,

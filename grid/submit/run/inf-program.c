@@ -10,8 +10,6 @@
 #include "grid/submit/stage/inf-software-repair.h"
 #include "grid/submit/task/inf-batch-report.h"
 
-#include <errno.h>
-#include <glib/gstdio.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -25,23 +23,21 @@ struct _InfJobProgram
   GObject parent;
 
   InfJobHosts *hosts;
-  InfJobDriver *driver;
+  InfRunDriver *driver;
   InfJob *job;
   InfRun *run;
-  InfJobLog *log;  /* the job's log; NULL if it could not be opened */
-  InfJobStdin *in; /* NULL if the program has no standard input */
+  InfJobStreams *streams;
+  InfJobLog *log;      /* that of @streams, or NULL */
+  InfStepTable *steps; /* likewise */
 
   /* The latest progress, summary and answer texts; NULL once the job has them. */
   char *step;
   char *summary;
   char *answer;
   double fraction;
-  InfStepTable *steps; /* NULL unless the job is a workflow */
   gboolean has_new_steps;
   guint lines_timer;
 
-  /* The following fields are reset whenever the job chooses new hosts. */
-  guint run_number; /* of the launcher */
   InfJobLauncher *launcher;
   InfJobNetMember *net_member;
   gboolean is_running;
@@ -58,13 +54,11 @@ inf_job_program_finalize (GObject *object)
 {
   InfJobProgram *self = INF_JOB_PROGRAM (object);
 
-  g_clear_pointer (&self->log, inf_job_log_close);
   g_clear_handle_id (&self->lines_timer, g_source_remove);
-  g_clear_pointer (&self->steps, inf_step_table_free);
   g_free (self->step);
   g_free (self->summary);
   g_free (self->answer);
-  inf_job_program_close_stdin (self);
+  g_object_unref (self->streams);
   g_object_unref (self->hosts);
   G_OBJECT_CLASS (inf_job_program_parent_class)->finalize (object);
 }
@@ -80,38 +74,11 @@ inf_job_program_init (InfJobProgram *self)
 {
 }
 
-/* Returns: (transfer none) (nullable): the log, unless it could not be opened */
-InfJobLog *
-inf_job_program_get_log (InfJobProgram *self)
-{
-  return self->log;
-}
-
-/* Returns: (transfer none) (nullable): the steps, if the job is a workflow */
-InfStepTable *
-inf_job_program_get_steps (InfJobProgram *self)
-{
-  return self->steps;
-}
-
 /* Returns: (transfer none) (nullable): this node in the network of the current attempt */
 InfJobNetMember *
 inf_job_program_get_net_member (InfJobProgram *self)
 {
   return self->net_member;
-}
-
-/* Returns: whether another attempt would get the same standard input */
-gboolean
-inf_job_program_can_repeat_stdin (InfJobProgram *self)
-{
-  return self->in ? !inf_job_stdin_is_consumed (self->in) : !inf_job_needs_stdin (self->job);
-}
-
-guint64
-inf_job_program_get_log_size_bytes (InfJobProgram *self)
-{
-  return self->log ? inf_job_log_get_size_bytes (self->log) : 0;
 }
 
 /* Passes the pending report lines to the job. */
@@ -121,7 +88,7 @@ flush_lines (InfJobProgram *self)
   g_autofree char *step = g_steal_pointer (&self->step);
   g_autofree char *summary = g_steal_pointer (&self->summary);
   g_autofree char *answer = g_steal_pointer (&self->answer);
-  InfStepCounts counts = self->run->workflow;
+  InfStepCounts counts = self->run->program.workflow;
 
   g_clear_handle_id (&self->lines_timer, g_source_remove);
   if (self->has_new_steps)
@@ -133,7 +100,7 @@ flush_lines (InfJobProgram *self)
       self->has_new_steps = FALSE;
     }
   if (step || summary || answer)
-    inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
+    inf_run_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
                                                          .report = { step, self->fraction, summary,
                                                                      answer, counts } });
 }
@@ -149,10 +116,8 @@ on_lines_timer (gpointer user_data)
 /* A program may print millions of report lines. Only the last one of each kind in an interval is
  * passed to the job. */
 static void
-on_line (const InfProgressLine *line, gpointer user_data)
+on_line (InfJobStreams *streams, const InfProgressLine *line, InfJobProgram *self)
 {
-  InfJobProgram *self = user_data;
-
   switch (line->kind)
     {
     case INF_PROGRESS_FRACTION:
@@ -178,65 +143,29 @@ on_line (const InfProgressLine *line, gpointer user_data)
     self->lines_timer = g_timeout_add_once (LINES_INTERVAL_MS, on_lines_timer, self);
 }
 
-/* Writes one line for the user between the program's output. */
-void
-inf_job_program_announce (InfJobProgram *self, const char *message)
-{
-  if (!self->log || inf_run_is_batch (self->run))
-    return;
-  guint64 before_bytes = inf_job_log_get_size_bytes (self->log);
-  inf_job_log_announce (self->log, message);
-  /* The line must not count as the program's output when that is replayed. */
-  self->run->log.start_bytes += inf_job_log_get_size_bytes (self->log) - before_bytes;
-  inf_job_driver_save (self->driver, NULL);
-  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
-}
-
-/* Opens the log at @path, creating its directory. */
-static gboolean
-open_log (InfJobProgram *self, const char *path, GError **error)
-{
-  g_autofree char *dir = g_path_get_dirname (path);
-
-  if (g_mkdir_with_parents (dir, 0700) != 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", dir);
-  self->log = inf_job_log_open (path, on_line, self, error);
-  if (self->log)
-    inf_set_string (&self->run->log.path, g_strdup (path));
-  if (self->log && inf_job_log_is_truncated (self->log))
-    inf_run_mark_log_truncated (self->run);
-  return self->log != NULL;
-}
-
-/**
- * inf_job_program_new:
- * @log_path: the job's log. The program can still run if it cannot be opened
- * @in: (nullable) (transfer full): the program's standard input
- *
- * Returns: (transfer full): the program. Call inf_job_program_reset() before releasing it
- */
+/* Returns: (transfer full): the program. Call inf_job_program_reset() before releasing it */
 InfJobProgram *
-inf_job_program_new (InfJobHosts *hosts, const char *log_path, InfJobStdin *in)
+inf_job_program_new (InfJobHosts *hosts, InfJobStreams *streams)
 {
   InfJobProgram *self = g_object_new (INF_TYPE_JOB_PROGRAM, NULL);
-  g_autoptr (GError) error = NULL;
 
   self->hosts = g_object_ref (hosts);
   self->driver = hosts->driver;
   self->job = hosts->driver->job;
   self->run = hosts->driver->run;
-  self->in = in;
-  if (self->job->spec->is_workflow)
-    self->steps = inf_step_table_load (self->driver->job_store, self->job);
-  if (!open_log (self, log_path, &error))
-    g_warning ("cannot open the log of job %s: %s", self->job->name, error->message);
+  self->streams = g_object_ref (streams);
+  self->log = streams->log;
+  self->steps = streams->steps;
   return self;
 }
 
-void
-inf_job_program_close_stdin (InfJobProgram *self)
+static void
+mark_log_truncated (InfJobProgram *self)
 {
-  g_clear_pointer (&self->in, inf_job_stdin_free);
+  if (self->streams->log_state->is_truncated)
+    return;
+  self->streams->log_state->is_truncated = TRUE;
+  inf_run_driver_save (self->driver, NULL);
 }
 
 static void
@@ -274,8 +203,8 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
   if (self->log && loss >= 0 && !self->is_stopping)
     inf_job_log_get_epilogue (self->log)->has_lost_daemon = TRUE;
   if (!self->log || inf_job_log_is_truncated (self->log))
-    inf_run_mark_log_truncated (self->run);
-  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
+    mark_log_truncated (self);
+  inf_job_streams_notify_log (self->streams);
 }
 
 /**
@@ -291,11 +220,13 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
   g_autoptr (GError) error = NULL;
 
-  self->run_number = self->run->number;
   if (self->steps)
     inf_step_table_begin_attempt (self->steps);
+  g_signal_connect_object (self->streams, "line", G_CALLBACK (on_line), self, 0);
   self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
+  g_signal_connect_object (self->launcher, "output-lost", G_CALLBACK (mark_log_truncated), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
   self->net_member = inf_job_net_join (self->driver->context->net, self->run->id,
                                        INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);
@@ -343,12 +274,12 @@ has_failed (InfJobProgram *self, int wait_status)
   g_auto (InfBatchReport) tasks = { 0 };
 
   if (inf_run_is_batch (self->run))
-    inf_batch_report_update (&tasks, &self->run->batch, self->run->log.path);
+    inf_batch_report_update (&tasks, &self->run->batch, self->streams->log_state->path);
   return wait_status != 0 || tasks.n_failed > 0;
 }
 
 static void
-report_exit (InfJobProgram *self, guint run_number, int wait_status)
+report_exit (InfJobProgram *self, int wait_status)
 {
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
@@ -360,7 +291,6 @@ report_exit (InfJobProgram *self, guint run_number, int wait_status)
   g_auto (GStrv) missing = reports ? inf_missing_reports_list (reports, !may_be_cause) : NULL;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
-    .run_number = run_number,
     .exit.wait_status = wait_status,
     .exit.detail = text,
     .exit.error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
@@ -369,7 +299,7 @@ report_exit (InfJobProgram *self, guint run_number, int wait_status)
   };
 
   /* Typed input counts only once there was some. A retry without it could give a wrong result. */
-  if (self->in && inf_job_stdin_is_consumed (self->in))
+  if (self->streams->in && inf_job_stdin_is_consumed (self->streams->in))
     inf_job_note_read_stdin (self->job);
   if (inf_run_uses_leases (self->run) && !self->driver->is_suspended
       && inf_retry_policy_wants_other_host (self->run, wait_status))
@@ -382,24 +312,22 @@ report_exit (InfJobProgram *self, guint run_number, int wait_status)
         event.exit.unfit_host = host;
     }
   flush_lines (self);
-  if (self->steps && run_number == self->run_number)
+  if (self->steps && self->launcher)
     inf_step_table_end_attempt (self->steps);
   inf_job_hosts_report_end (self->hosts);
-  if (may_be_cause && reports->needs_internet && !self->job->spec->internet
-      && run_number == self->run->number)
-    inf_run_add_no_internet (self->run);
-  if (missing && run_number == self->run->number && self->run->state <= INF_JOB_RUNNING)
+  if (may_be_cause && reports->needs_internet && !self->job->spec->internet)
+    inf_notices_add_no_internet (&self->run->notices);
+  if (missing && self->run->state <= INF_JOB_RUNNING)
     inf_software_repair_learn (self->driver->context, self->run, event.exit.missing);
-  inf_job_driver_handle (self->driver, &event);
+  inf_run_driver_handle (self->driver, &event);
 }
 
 /* The state of stopping the program. Replies from the launcher and from the
- * hosts arrive in any order, possibly after the job has chosen new hosts. Each pending reply
+ * hosts arrive in any order, possibly after the run has ended. Each pending reply
  * holds a reference. */
 struct _Stop
 {
   InfJobProgram *program;
-  guint run_number;
   guint pending;
   int wait_status;
 };
@@ -418,7 +346,6 @@ stop_new (InfJobProgram *self)
   Stop *stop = g_rc_box_new0 (Stop);
 
   stop->program = g_object_ref (self);
-  stop->run_number = self->run->number;
   stop->wait_status = SIGTERM;
   return stop;
 }
@@ -446,7 +373,7 @@ stop_reply_received (Stop *stop)
   if (--stop->pending > 0 || stop->program->stop != stop)
     return;
   g_clear_pointer (&stop->program->stop, stop_unref);
-  report_exit (stop->program, stop->run_number, stop->wait_status);
+  report_exit (stop->program, stop->wait_status);
 }
 
 static void
@@ -465,7 +392,7 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       inf_job_log_end_output (self->log);
       if (inf_job_log_is_truncated (self->log))
-        inf_run_mark_log_truncated (self->run);
+        mark_log_truncated (self);
       self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
     }
   /* mpiexec 5.0 exits with status 0 when it loses a host. */
@@ -478,9 +405,9 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
       stop_reply_received (self->stop);
     }
   else if (ran)
-    report_exit (self, self->run_number, wait_status);
+    report_exit (self, wait_status);
   else
-    inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->run_number, NULL, error);
+    inf_run_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, NULL, error);
 }
 
 /* Opens the standard input of rank 0. It is not sent through mpiexec, which reads ahead without
@@ -489,16 +416,16 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 open_stdin (InfJobProgram *self, GError **error)
 {
-  if (!self->in && !inf_job_needs_stdin (self->job))
+  if (!self->streams->in && !inf_job_needs_stdin (self->job))
     return TRUE;
-  if (!self->in)
+  if (!self->streams->in)
     return inf_error_set (
         error, INF_ERROR_FAILED,
         "the job's standard input was lost when this node restarted; submit the job again");
   if (!self->net_member)
     return inf_error_set (error, INF_ERROR_FAILED,
                           "cannot send standard input: the job network is not available");
-  int fd = inf_job_stdin_open (self->in, error);
+  int fd = inf_job_stdin_open (self->streams->in, error);
   if (fd >= 0)
     inf_job_net_member_offer_stdin (self->net_member, fd);
   return fd >= 0;
@@ -513,8 +440,7 @@ inf_job_program_launch (InfJobProgram *self)
 
   if (!open_stdin (self, &error))
     {
-      inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->run_number, NULL,
-                            error);
+      inf_run_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, NULL, error);
       return;
     }
   for (guint i = 0; i < hosts->len; i++)
@@ -523,10 +449,10 @@ inf_job_program_launch (InfJobProgram *self)
     inf_job_log_begin_attempt (self->log);
   /* A program that starts over prints the lost output again. */
   if (self->log && !inf_job_spec_resumes (self->job->spec))
-    self->run->log.is_truncated = inf_job_log_is_truncated (self->log);
-  self->run->log.start_bytes = inf_job_program_get_log_size_bytes (self);
+    self->streams->log_state->is_truncated = inf_job_log_is_truncated (self->log);
+  self->streams->log_state->start_bytes = inf_job_streams_get_log_size_bytes (self->streams);
   self->is_running = TRUE;
-  inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
+  inf_job_launcher_run_async (self->launcher, clients, self->streams->in != NULL, on_program_ended,
                               g_object_ref (self));
 }
 
@@ -541,17 +467,17 @@ inf_job_program_attach (InfJobProgram *self)
     g_ptr_array_add (clients, inf_job_hosts_need_client (self->hosts, hosts->pdata[i]));
   if (g_ptr_array_find (clients, NULL, NULL))
     {
-      inf_job_driver_handle (
+      inf_run_driver_handle (
           self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED,
                                         .reason = "a lease was lost when this node restarted" });
       return;
     }
   inf_job_program_prepare (self, NULL, FALSE);
   if (self->log)
-    inf_job_log_replay_from (self->log, self->run->log.start_bytes);
+    inf_job_log_replay_from (self->log, self->streams->log_state->start_bytes);
   /* The host sends this attempt's output again. */
   if (self->log && (self->run->attempt == 1 || !inf_job_spec_resumes (self->job->spec)))
-    self->run->log.is_truncated = inf_job_log_is_truncated (self->log);
+    self->streams->log_state->is_truncated = inf_job_log_is_truncated (self->log);
   self->is_running = TRUE;
   inf_job_launcher_attach_async (self->launcher, clients, on_program_ended, g_object_ref (self));
 }
@@ -565,9 +491,9 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
   /* If the request failed, there is nothing to wait for on that host. */
   if (!inf_lease_client_call_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
-  /* The requests of an earlier run are cancelled, and the reset has cleared their count. */
+  /* When the run has ended, the requests are cancelled, and the reset has cleared their count. */
   if (self->n_terminating > 0 && --self->n_terminating == 0)
-    inf_job_driver_reply (self->driver, INF_JOB_EVENT_TERMINATED, self->run_number, NULL, NULL);
+    inf_run_driver_reply (self->driver, INF_JOB_EVENT_TERMINATED, NULL, NULL);
 }
 
 /**
@@ -649,19 +575,17 @@ inf_job_program_stop (InfJobProgram *self)
 void
 inf_job_program_reset (InfJobProgram *self)
 {
-  if (self->steps)
-    inf_step_table_end_attempt (self->steps);
-  self->has_new_steps = FALSE;
+  g_clear_handle_id (&self->lines_timer, g_source_remove);
   g_clear_pointer (&self->stop, stop_unref);
   g_clear_pointer (&self->net_member, inf_job_net_member_leave);
-  if (self->launcher)
-    {
-      g_signal_handlers_disconnect_by_data (self->launcher, self);
-      inf_job_launcher_detach (self->launcher);
-      g_clear_object (&self->launcher);
-    }
-  self->is_stopping = FALSE;
-  self->is_running = FALSE;
-  self->has_lost_daemon = FALSE;
   self->n_terminating = 0;
+  if (!self->launcher)
+    return;
+
+  if (self->steps)
+    inf_step_table_end_attempt (self->steps);
+  g_signal_handlers_disconnect_by_data (self->streams, self);
+  g_signal_handlers_disconnect_by_data (self->launcher, self);
+  inf_job_launcher_detach (self->launcher);
+  g_clear_object (&self->launcher);
 }

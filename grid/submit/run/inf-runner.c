@@ -1,7 +1,9 @@
 #include "grid/submit/run/inf-runner.h"
 
 #include "grid/submit/collect/inf-collector.h"
+#include "grid/submit/run/inf-funding.h"
 #include "grid/submit/stage/inf-software-repair.h"
+#include "libinfinity/spec/inf-time-limit.h"
 
 #define SEARCH_RETRY_MS 2000
 /* Ends the loop if a file never matches its hash, as on a failing disk. */
@@ -22,11 +24,11 @@ inf_job_runner_finalize (GObject *object)
 {
   InfJobRunner *self = INF_JOB_RUNNER (object);
 
-  if (!inf_job_is_finished (self->driver->job))
+  if (inf_run_is_active (self->driver->run))
     inf_job_runner_suspend (self);
   stop_staging (self);
   inf_job_program_reset (self->program);
-  g_object_unref (self->extender);
+  g_object_unref (self->streams);
   g_object_unref (self->program);
   g_object_unref (self->leaser);
   g_object_unref (self->checkpoints);
@@ -49,9 +51,8 @@ inf_job_runner_init (InfJobRunner *self)
 static void
 report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wrong)
 {
-  inf_job_driver_handle (self->driver,
+  inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
-                                         .run_number = self->driver->run->number,
                                          .not_added.advice = advice,
                                          .not_added.is_result_wrong = is_result_wrong });
 }
@@ -61,7 +62,7 @@ static gboolean
 retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
 {
   InfJobStore *store = self->driver->job_store;
-  InfJobLog *log = inf_job_program_get_log (self->program);
+  InfJobLog *log = self->streams->log;
   g_autofree char *message = g_strconcat ("retrying with the missing ", repair->description, NULL);
   g_autofree char *changes = g_strconcat (
       "system packages changed after the job was submitted; using the new versions: ",
@@ -78,15 +79,14 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
       && !inf_job_store_remove_last_parts (store, self->driver->run, error))
     return FALSE;
   if (repair->changes)
-    inf_job_program_announce (self->program, changes);
+    inf_job_streams_announce (self->streams, changes);
   if (repair->added && keeps_files)
-    inf_job_program_announce (self->program, message);
+    inf_job_streams_announce (self->streams, message);
   else if (log && repair->added)
     inf_job_log_announce_retry (log, message);
-  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
-  inf_job_driver_handle (self->driver,
+  inf_job_streams_notify_log (self->streams);
+  inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_ADDED,
-                                         .run_number = self->driver->run->number,
                                          .added.description = repair->description,
                                          .added.items = (const char *const *)repair->added });
   return TRUE;
@@ -106,8 +106,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (g_error_matches (error, INF_ERROR, INF_ERROR_BUSY))
     {
-      inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
-                                                           .run_number = self->driver->run->number,
+      inf_run_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
                                                            .transfer.text = error->message,
                                                            .transfer.is_blocked = TRUE });
       g_timeout_add_once (SEARCH_RETRY_MS, search_software, g_object_ref (self));
@@ -132,7 +131,7 @@ static const char *
 check_retry (InfJobRunner *self)
 {
   if (self->driver->run->has_outdated_packages)
-    return self->n_upgrades > MAX_UPGRADES_PER_LAUNCH
+    return self->driver->job->retries.n_upgrades >= MAX_UPGRADES_PER_LAUNCH
                ? "their files keep changing or cannot be read; verify or reinstall them"
                : NULL;
   if (!inf_retry_policy_can_add_software (self->driver->run))
@@ -140,7 +139,7 @@ check_retry (InfJobRunner *self)
                ? "a workflow is retried at most 20 times, and after its first minute only if it "
                  "fails"
                : "a job is retried only in its first minute, and at most ten times";
-  if (!inf_job_program_can_repeat_stdin (self->program))
+  if (!inf_job_streams_can_repeat_stdin (self->streams, self->driver->job))
     return "the job cannot be retried, because its standard input cannot be read again";
   return NULL;
 }
@@ -156,47 +155,28 @@ search_software (gpointer runner)
                                g_object_ref (self));
 }
 
+/* Actions wait while the job store cannot be written. By the time they are performed, the run may
+ * be in another state. */
 static void
-on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  InfJobRunner *self = INF_JOB_RUNNER (source);
-  g_autoptr (GError) error = NULL;
-
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
-    g_message ("%s", error->message);
-  inf_job_driver_reply (self->driver, error ? INF_JOB_EVENT_SAVE_FAILED : INF_JOB_EVENT_SAVED,
-                        self->driver->run->number, NULL, error);
-}
-
-/* Actions wait while the job store cannot be written. By the time they are performed, the job may
- * have been cancelled, or have chosen other hosts. */
-static void
-on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
+on_action (InfRunDriver *driver, const InfJobAction *action, InfJobRunner *self)
 {
   switch (action->type)
     {
-    case INF_JOB_ACTION_PLAN:
-      inf_job_program_reset (self->program);
-      stop_staging (self);
-      inf_job_hosts_clear (self->hosts);
-      break;
     case INF_JOB_ACTION_STAGE:
-      self->staging
-          = inf_input_staging_start (self->hosts, action->run_number, self->leaser->software);
+      self->staging = inf_input_staging_start (self->hosts, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:
-      if (!inf_job_driver_is_at (driver, action->run_number, INF_JOB_CHECKING))
+      if (!inf_run_driver_is_at (driver, INF_JOB_CHECKING))
         break;
       inf_job_program_prepare (self->program, self->leaser->software, self->leaser->needs_mpi);
       inf_input_staging_check (self->staging, action);
       break;
     case INF_JOB_ACTION_LAUNCH:
-      self->n_upgrades = 0;
-      if (inf_job_driver_is_at (driver, action->run_number, INF_JOB_LAUNCHING))
+      if (inf_run_driver_is_at (driver, INF_JOB_LAUNCHING))
         inf_job_program_launch (self->program);
       break;
     case INF_JOB_ACTION_ATTACH:
-      if (inf_job_driver_is_at (driver, action->run_number, INF_JOB_RUNNING))
+      if (inf_run_driver_is_at (driver, INF_JOB_RUNNING))
         inf_job_program_attach (self->program);
       break;
     case INF_JOB_ACTION_TERMINATE:
@@ -207,25 +187,18 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       break;
     case INF_JOB_ACTION_COLLECT:
       for (guint i = 0; i < action->hosts->len; i++)
-        inf_job_collector_start (self->hosts, self->checkpoints, action->run_number,
-                                 action->hosts->pdata[i]);
+        inf_job_collector_start (self->hosts, self->checkpoints, action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
       if (driver->run->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
         break;
       self->search = inf_copy_watch_new (self->hosts, "reading files");
-      self->n_upgrades += driver->run->has_outdated_packages;
       search_software (g_object_ref (self));
       break;
-    case INF_JOB_ACTION_SAVE:
-      inf_result_writer_save (self->driver->result_writer, driver->job,
-                              g_task_new (self, NULL, on_saved, NULL));
-      break;
-    case INF_JOB_ACTION_FINISHED:
+    case INF_JOB_ACTION_END_RUN:
       inf_job_program_reset (self->program);
-      /* Close standard input, so that a process writing to the pipe gets EPIPE. */
-      inf_job_program_close_stdin (self->program);
       stop_staging (self);
+      inf_job_hosts_clear (self->hosts);
       break;
     default: /* the leaser's actions */
       break;
@@ -239,47 +212,43 @@ log_failed_attempt (InfJobRunner *self)
   const InfRun *run = self->driver->run;
 
   if (run->job->spec->is_attached || run->state != INF_JOB_SETTLING
-      || run->outcome != INF_JOB_OUTCOME_RETRY || !run->job->reason
+      || run->outcome != INF_JOB_OUTCOME_RETRY || !run->cause
       || inf_cause_is (run->cause, INF_CAUSE_MISSING_SOFTWARE) || run->missing[0]
-      || self->logged_attempt == run->attempt)
+      || self->has_logged_failure)
     return;
   const char *verb = inf_cause_is (run->cause, INF_CAUSE_MOVED) ? "ended" : "failed";
-  g_autofree char *message
-      = g_strdup_printf ("attempt %u %s: %s", run->attempt, verb, run->job->reason);
-  self->logged_attempt = run->attempt;
-  inf_job_program_announce (self->program, message);
+  g_autofree char *reason = inf_job_explain_cause (run->cause);
+  g_autofree char *message = g_strdup_printf ("attempt %u %s: %s", run->attempt, verb, reason);
+  self->has_logged_failure = TRUE;
+  inf_job_streams_announce (self->streams, message);
 }
 
-/* Writes a line to the log if the job has been suspended or has resumed since the last call. A job
- * with a terminal shows that there. */
-void
-inf_job_runner_log_suspension (InfJobRunner *self)
-{
-  const InfRun *run = self->driver->run;
-  gboolean is_suspended = inf_run_get_suspended_host (run) || run->suspension.n_slots > 0;
-
-  if (run->job->spec->is_attached || is_suspended == self->has_logged_suspension)
-    return;
-  /* Nobody knows whether the job has resumed on a silent host. */
-  if (!is_suspended && run->in_state.silent_host)
-    return;
-  self->has_logged_suspension = is_suspended;
-  g_autoptr (InfCause) cause = inf_run_describe_suspension (run, g_get_real_time ());
-  g_autofree char *message = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
-  if (message)
-    inf_job_program_announce (self->program, message);
-  else if (run->state == INF_JOB_RUNNING && !run->cause)
-    inf_job_program_announce (self->program, "resumed");
-}
-
-/* Stops reading files when the job no longer needs them. */
 static void
-on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
+warn_of_time_limit (InfJobRunner *self)
+{
+  const InfJob *job = self->driver->job;
+  const InfRun *run = self->driver->run;
+
+  if (self->warned_limit_us == job->spec->time_limit_us || run->state != INF_JOB_RUNNING
+      || !inf_job_is_near_time_limit (job))
+    return;
+  self->warned_limit_us = job->spec->time_limit_us;
+  g_autofree char *warning = inf_time_limit_format_warning (
+      job->name, job->spec->time_limit_us,
+      job->kept_us + inf_run_get_running_us (run, g_get_real_time ()));
+  inf_job_streams_announce (self->streams, warning);
+}
+
+/* A running program causes an event at least once a second, so this needs no timer. */
+static void
+on_handled (InfRunDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 {
   log_failed_attempt (self);
-  inf_job_runner_log_suspension (self);
-  if (event->type == INF_JOB_EVENT_RETRY_REQUESTED)
-    inf_job_program_announce (self->program, "retrying at the user's request");
+  warn_of_time_limit (self);
+  if (event->type == INF_JOB_EVENT_SPENT)
+    inf_funding_top_up (self->hosts);
+
+  /* Stop reading files when the run no longer needs them. */
   if (self->staging && driver->run->state != INF_JOB_STAGING)
     inf_input_staging_stop_sending (self->staging);
   if (driver->run->in_state.phase != INF_JOB_PHASE_FINDING_SOFTWARE)
@@ -289,56 +258,31 @@ on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 /**
  * inf_job_runner_new:
  * @driver: (transfer full): one that has not begun
- * @in: (nullable) (transfer full): the program's standard input
+ * @plan: (nullable): that of a new run
  *
- * Returns: (transfer full): a runner; start it with inf_job_driver_begin()
+ * Returns: (transfer full): a runner; start it with inf_run_driver_begin()
  */
 InfJobRunner *
-inf_job_runner_new (InfJobDriver *driver, InfJobStdin *in)
+inf_job_runner_new (InfRunDriver *driver, InfJobStreams *streams, InfPlan *plan)
 {
   InfJobRunner *self = g_object_new (INF_TYPE_JOB_RUNNER, NULL);
-  g_autofree char *log_path = inf_job_runner_dup_log_path (driver->context, driver->run);
 
   self->driver = driver;
   self->hosts = inf_job_hosts_new (self->driver);
-  self->leaser = inf_job_leaser_new (self->hosts);
-  self->program = inf_job_program_new (self->hosts, log_path, in);
-  self->extender = inf_job_extender_new (self->hosts, self->program);
+  self->leaser = inf_job_leaser_new (self->hosts, plan);
+  self->program = inf_job_program_new (self->hosts, streams);
+  self->streams = g_object_ref (streams);
   self->checkpoints = inf_job_checkpoints_new (self->driver);
   g_signal_connect_object (self->driver, "action", G_CALLBACK (on_action), self, 0);
   g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);
   return self;
 }
 
-char *
-inf_job_runner_dup_log_path (const InfJobContext *context, const InfRun *run)
-{
-  g_autofree char *file = g_strconcat (run->id_text, ".log", NULL);
-
-  return g_build_filename (context->state_dir, "logs", file, NULL);
-}
-
-/* Like inf_job_driver_suspend(), but also stops reading files. */
+/* Like inf_run_driver_suspend(), but also stops reading files. */
 void
 inf_job_runner_suspend (InfJobRunner *self)
 {
-  inf_job_driver_suspend (self->driver);
+  inf_run_driver_suspend (self->driver);
   stop_staging (self);
   g_clear_pointer (&self->search, inf_copy_watch_free);
-}
-
-/**
- * inf_job_runner_find_job:
- * @runners: (element-type utf8 InfJobRunner): by job id
- *
- * Works like inf_job_store_get(), but prefers the job of a runner, which may be newer.
- */
-InfJob *
-inf_job_runner_find_job (GHashTable *runners, InfJobStore *store, const char *text, GError **error)
-{
-  g_autoptr (InfJob) stored = inf_job_store_get (store, text, error);
-  InfJobRunner *runner = stored ? g_hash_table_lookup (runners, stored->id_text) : NULL;
-
-  return runner ? inf_record_ref (inf_job_driver_sync_clock (runner->driver))
-                : g_steal_pointer (&stored);
 }

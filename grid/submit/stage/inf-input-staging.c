@@ -18,9 +18,8 @@ struct _InfInputStaging
 {
   GObject parent;
 
-  InfJobDriver *driver;
+  InfRunDriver *driver;
   InfJobHosts *hosts;
-  guint run_number;
   InfSoftware *software;          /* NULL if the job has none */
   InfCopyWatch *watch;            /* exists while this node hashes or packs files */
   InfStagedFiles *staged;         /* the files for hosts to download; NULL until hashed */
@@ -68,7 +67,7 @@ static void
 on_upload_failed (InfTreeUpload *upload, const GError *error, InfInputStaging *self)
 {
   if (upload == self->input_upload || upload == self->software_upload)
-    inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->run_number, NULL, error);
+    inf_run_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, NULL, error);
 }
 
 static void
@@ -131,8 +130,8 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   /* Later jobs would reuse a damaged copy in this node's cache, and fail too. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT) && self->staged)
     inf_store_pins_mark_unverified (self->staged->pins);
-  inf_job_driver_reply (self->driver, is_staged ? INF_JOB_EVENT_STAGED : INF_JOB_EVENT_STAGE_FAILED,
-                        self->run_number, inf_lease_client_get_host_id (client), error);
+  inf_run_driver_reply (self->driver, is_staged ? INF_JOB_EVENT_STAGED : INF_JOB_EVENT_STAGE_FAILED,
+                        inf_lease_client_get_host_id (client), error);
 }
 
 static void
@@ -182,12 +181,12 @@ static gboolean
 wait_for_space (InfInputStaging *self, const GError *error)
 {
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-      || !inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_STAGING)
+      || !inf_run_driver_is_at (self->driver, INF_JOB_STAGING)
       || !inf_job_waits_for_hosts (self->driver->job)
-      || inf_job_driver_get_time_in_state_us (self->driver) >= MAX_DISK_WAIT_US)
+      || inf_run_driver_get_time_in_state_us (self->driver) >= MAX_DISK_WAIT_US)
     return FALSE;
   g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
-  inf_job_driver_handle (self->driver,
+  inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .reason = text });
   return TRUE;
 }
@@ -228,7 +227,7 @@ retry_hashing (gpointer user_data)
 {
   g_autoptr (InfInputStaging) self = user_data;
 
-  if (inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_STAGING))
+  if (inf_run_driver_is_at (self->driver, INF_JOB_STAGING))
     hash_files (self);
 }
 
@@ -239,7 +238,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   g_clear_pointer (&self->watch, inf_copy_watch_free);
-  if (!inf_job_driver_is_at (self->driver, self->run_number, INF_JOB_STAGING))
+  if (!inf_run_driver_is_at (self->driver, INF_JOB_STAGING))
     return;
   self->staged = inf_job_stager_hash_finish (result, &error);
   if (self->staged && inf_object_is_known (&self->staged->builtin))
@@ -249,7 +248,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (wait_for_space (self, error))
     g_timeout_add_once (RETRY_MS, retry_hashing, g_object_ref (self));
   else
-    inf_job_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->run_number, NULL, error);
+    inf_run_driver_reply (self->driver, INF_JOB_EVENT_STAGE_FAILED, NULL, error);
 }
 
 static void
@@ -264,8 +263,7 @@ hash_files (InfInputStaging *self)
     snapshot = inf_job_store_get_inputs (self->driver->job_store, run->id_text, &error);
   if (!snapshot)
     {
-      inf_job_driver_reply_later (self->driver, INF_JOB_EVENT_STAGE_FAILED, self->run_number, NULL,
-                                  error);
+      inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_STAGE_FAILED, NULL, error);
       return;
     }
   self->watch = inf_copy_watch_new (self->hosts, "reading files");
@@ -280,13 +278,12 @@ hash_files (InfInputStaging *self)
  * Performs %INF_JOB_ACTION_STAGE.
  */
 InfInputStaging *
-inf_input_staging_start (InfJobHosts *hosts, guint run_number, InfSoftware *software)
+inf_input_staging_start (InfJobHosts *hosts, InfSoftware *software)
 {
   InfInputStaging *self = g_object_new (INF_TYPE_INPUT_STAGING, NULL);
 
   self->driver = g_object_ref (hosts->driver);
   self->hosts = g_object_ref (hosts);
-  self->run_number = run_number;
   self->software = software ? inf_record_ref (software) : NULL;
   hash_files (self);
   return self;
@@ -302,13 +299,13 @@ report_unreachable (InfInputStaging *self, const InfPeerId *host, const InfLease
       = g_strdup_printf ("cannot reach %s: ", other ? other->name : "the submitter");
   g_autofree char *text = g_strconcat (g_str_has_prefix (checked->reason, prefix) ? "" : prefix,
                                        checked->reason, NULL);
-  InfJobEvent event = { INF_JOB_EVENT_CHECK_FAILED, self->run_number, host,
-                        .failure = { INF_ERROR_UNREACHABLE, text } };
+  InfJobEvent event
+      = { INF_JOB_EVENT_CHECK_FAILED, host, .failure = { INF_ERROR_UNREACHABLE, text } };
 
   if (other)
-    event = (InfJobEvent){ INF_JOB_EVENT_HOSTS_PARTITIONED, self->run_number, host,
+    event = (InfJobEvent){ INF_JOB_EVENT_HOSTS_PARTITIONED, host,
                            .partition = { &checked->unreachable, text } };
-  inf_job_driver_handle (self->driver, &event);
+  inf_run_driver_handle (self->driver, &event);
 }
 
 static void
@@ -323,9 +320,8 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   if (checked && checked->has_unreachable)
     report_unreachable (self, host, checked);
   else
-    inf_job_driver_reply (self->driver,
-                          checked ? INF_JOB_EVENT_CHECKED : INF_JOB_EVENT_CHECK_FAILED,
-                          self->run_number, host, error);
+    inf_run_driver_reply (
+        self->driver, checked ? INF_JOB_EVENT_CHECKED : INF_JOB_EVENT_CHECK_FAILED, host, error);
 }
 
 /* Performs %INF_JOB_ACTION_CHECK. */

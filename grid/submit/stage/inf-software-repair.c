@@ -429,11 +429,11 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  *   this reason
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
- * Searches this node for #InfRun.missing, then for #InfRun.missed_software, or for the job's
+ * Searches this node for #InfRun.missing, then for #InfNotices.missed_software, or for the job's
  * upgraded packages, in a thread. Does not change the job.
  */
 void
-inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, InfCopy *copy,
+inf_software_repair_async (InfRunDriver *driver, const char *no_retry_reason, InfCopy *copy,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
@@ -454,7 +454,7 @@ inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, In
     .findings = inf_job_findings_ref (run->job->findings),
     .snapshot = snapshot,
     .missing = g_strdupv ((char **)run->missing),
-    .missed = inf_run_may_lack_missed (run) ? g_strdupv (run->missed_software) : NULL,
+    .missed = inf_run_may_lack_missed (run) ? g_strdupv (run->notices.missed_software) : NULL,
     .added_earlier = g_strdupv ((char **)run->added),
     .is_upgrade = run->has_outdated_packages,
     .no_retry_reason = no_retry_reason,

@@ -3,7 +3,7 @@
 #include "common/inf-copy.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/inf-job-context.h"
-#include "grid/submit/driver/inf-driver.h"
+#include "grid/submit/driver/inf-run-driver.h"
 
 /**
  * InfSoftwareRepair:
@@ -30,7 +30,7 @@ typedef struct
   gboolean is_installed;
 } InfSoftwareRepair;
 
-void inf_software_repair_async (InfJobDriver *driver, const char *no_retry_reason, InfCopy *copy,
+void inf_software_repair_async (InfRunDriver *driver, const char *no_retry_reason, InfCopy *copy,
                                 GAsyncReadyCallback callback, gpointer user_data);
 InfSoftwareRepair *inf_software_repair_finish (GAsyncResult *result, GError **error);
 void inf_software_repair_free (InfSoftwareRepair *repair);

@@ -19,7 +19,7 @@ typedef struct
  * @next_place: the place in the list after the last task that has started
  * @interrupted_us: the longest running time of a task that was interrupted
  * @is_done: whether the job folder has the work of exactly the tasks in @ended
- * @n_saved: how many of them were ended when the runner last requested a checkpoint
+ * @n_saved: how many of them were ended when the runner last requested a savepoint
  * @n_discarded: the tasks that were interrupted, or dropped from @ended; they took @discarded_us
  * @is_invalid: whether the host broke the protocol
  *

@@ -1,5 +1,6 @@
 #include "grid/submit/task/inf-task-table.h"
 
+#include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/task/inf-task-lines.h"
 #include "grid/submit/task/inf-task-summary.h"
 
@@ -318,7 +319,7 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
 static char *
 get_host_name (const InfTaskTable *table, const InfTaskRow *row)
 {
-  const GPtrArray *hosts = table->job->run.hosts;
+  const GPtrArray *hosts = table->job->tasks.hosts;
 
   if (row->state == INF_ARRAY_TASK_QUEUED || row->host == 0 || row->host > hosts->len)
     return NULL;
@@ -372,15 +373,15 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
 }
 
 static InfArrayTaskState
-get_only_task_state (const InfJob *job)
+get_only_task_state (InfJobState state)
 {
-  if (job->state < INF_JOB_RUNNING)
+  if (state < INF_JOB_RUNNING)
     return INF_ARRAY_TASK_QUEUED;
-  if (job->state < INF_JOB_DONE)
+  if (state < INF_JOB_DONE)
     return INF_ARRAY_TASK_RUNNING;
-  if (job->state == INF_JOB_DONE)
+  if (state == INF_JOB_DONE)
     return INF_ARRAY_TASK_DONE;
-  if (job->state == INF_JOB_FAILED)
+  if (state == INF_JOB_FAILED)
     return INF_ARRAY_TASK_FAILED;
   return INF_ARRAY_TASK_CANCELLED;
 }
@@ -390,23 +391,25 @@ GPtrArray *
 inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
                         guint *ret_total)
 {
-  InfArrayTaskView view = { .index = INF_TASK_ONLY_INDEX,
-                            .state = get_only_task_state (job),
-                            .exit_status = inf_run_get_exit_code (&job->run) };
+  g_auto (InfJobStatus) status = { 0 };
   GPtrArray *list = inf_record_list_new ();
 
-  if (job->run.hosts->len > 0)
+  inf_job_status_init (&status, job, g_get_real_time ());
+  InfArrayTaskView view = { .index = INF_TASK_ONLY_INDEX,
+                            .state = get_only_task_state (status.state),
+                            .exit_status = inf_program_status_get_exit_code (&status.program) };
+  if (status.hosts->len > 0)
     {
-      const InfJobHost *host = job->run.hosts->pdata[0];
+      const InfJobHost *host = status.hosts->pdata[0];
 
       view.host = host->name;
       view.run_us = host->run_us ?: host->served_us;
     }
-  if (job->state == INF_JOB_FAILED && !job->run.has_failed_exit)
+  if (status.state == INF_JOB_FAILED && !job->ending.has_failed_exit)
     view.reason = job->reason;
-  if (job->state == INF_JOB_FAILED)
+  if (status.state == INF_JOB_FAILED)
     view.cause = job->cause;
-  view.answer = job->run.answer;
+  view.answer = status.program.answer;
 
   *ret_total = inf_task_state_matches (view.state, state) ? 1 : 0;
   if (offset < *ret_total && limit > 0)

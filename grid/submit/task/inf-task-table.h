@@ -9,7 +9,7 @@
 /**
  * InfTaskRow:
  * @position: in the array, from 0
- * @batch: the number of the batch that delivered the task, or 0
+ * @batch: the number of the batch that committed the task, or 0
  * @attempt: the array's attempt in which the task ended
  * @log_start_bytes: where its output records start in the batch's log
  * @log_end_bytes: where they end; 0 if it printed nothing

@@ -1,5 +1,6 @@
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-task-pool.h"
+#include "grid/submit/job/inf-job-status.h"
 #include "tests/isolated-dirs.h"
 
 #include <string.h>
@@ -202,16 +203,80 @@ test_limit_counts_running_batches (Fixture *f, gconstpointer indices)
 }
 
 static void
+send (Fixture *f, InfJobEventType type, InfRun *run)
+{
+  g_ptr_array_unref (inf_job_handle (f->array, 1, 1, &(InfJobEvent){ type, .run = run }));
+}
+
+/* Like add_batch(), but the batch becomes a stored run of the active array. */
+static InfRun *
+start_batch (Fixture *f, guint32 first, guint32 last)
+{
+  InfRun *run = add_batch (f, first, last, "")->run;
+
+  f->array->stage = INF_JOB_STAGE_ACTIVE;
+  send (f, INF_JOB_EVENT_PLANNED, run);
+  g_assert_true (inf_job_store_put (f->store, f->array, NULL));
+  g_assert_true (inf_job_store_put_run (f->store, f->array, run, NULL));
+  return run;
+}
+
+static void
+end_batch (Fixture *f, InfRun *run)
+{
+  run->state = INF_RUN_ENDED;
+  send (f, INF_JOB_EVENT_RUN_ENDED, run);
+  g_assert_true (inf_job_store_put (f->store, f->array, NULL));
+}
+
+static void
+assert_totals (const InfJob *array, guint n_slots, guint64 price_ucredits, guint64 spent_ucredits)
+{
+  g_auto (InfJobStatus) status;
+
+  inf_job_status_init (&status, array, 1);
+  g_assert_cmpint (status.state, ==, INF_JOB_RUNNING);
+  g_assert_cmpuint (status.hosts->len, ==, 1);
+  const InfJobHost *total = status.hosts->pdata[0];
+  g_assert_cmpuint (total->slots, ==, n_slots);
+  g_assert_cmpuint (status.price_ucredits, ==, price_ucredits);
+  g_assert_cmpuint (inf_job_get_spent_ucredits (array), ==, spent_ucredits);
+  g_assert_cmpuint (inf_job_get_spent_on_ucredits (array, &total->peer_id), ==, spent_ucredits);
+}
+
+static void
+test_status_sums_the_batches (Fixture *f, gconstpointer indices)
+{
+  InfRun *runs[] = { start_batch (f, 0, 1), start_batch (f, 2, 3) };
+
+  for (guint i = 0; i < G_N_ELEMENTS (runs); i++)
+    {
+      InfJobHost *host = runs[i]->hosts->pdata[0];
+
+      runs[i]->state = INF_JOB_RUNNING;
+      host->lease = INF_JOB_LEASE_HELD;
+      host->spent_ucredits = 100 * (i + 1);
+    }
+  inf_job_update_task_hosts (f->array);
+  assert_totals (f->array, 2, 2000, 300);
+  end_batch (f, runs[0]);
+  assert_totals (f->array, 2, 1000, 300);
+  end_batch (f, runs[1]);
+  g_autoptr (InfJob) stored = inf_job_store_get (f->store, "sim-1", NULL);
+  assert_totals (stored, 2, 0, 300);
+  g_assert_cmpuint (stored->past_hosts->len, ==, 1);
+}
+
+static void
 test_missing_bill_counts_until_it_arrives (Fixture *f, gconstpointer indices)
 {
-  InfRun *batch = add_batch (f, 0, 1, "")->run;
+  InfRun *batch = start_batch (f, 0, 1);
   InfJobHost *host = batch->hosts->pdata[0];
 
   f->array->max_cost_ucredits = 1000;
   host->spent_ucredits = 100;
   host->promised_ucredits = 700;
-  g_assert_true (inf_job_store_put_run (f->store, batch, NULL));
-  g_assert_true (inf_job_store_remove_run (f->store, f->array, batch, NULL));
+  end_batch (f, batch);
   g_assert_cmpuint (inf_job_get_budget_ucredits (f->array), ==, 300);
 
   g_autofree char *payer = inf_job_store_dup_payer_id (f->store, batch->id_text);
@@ -226,20 +291,19 @@ test_missing_bill_counts_until_it_arrives (Fixture *f, gconstpointer indices)
 static void
 test_run_is_stored_until_removed (Fixture *f, gconstpointer indices)
 {
-  InfRun *run = add_batch (f, 1, 2, "")->run;
+  InfRun *run = start_batch (f, 1, 2);
 
-  g_assert_true (inf_job_store_put_run (f->store, run, NULL));
   g_assert_null (inf_job_store_get (f->store, run->id_text, NULL));
-  g_autoptr (GPtrArray) runs = inf_job_store_list_runs (f->store, f->array, NULL);
-  g_assert_cmpuint (runs->len, ==, 1);
-  const InfRun *read = runs->pdata[0];
+  g_autoptr (InfJob) before = inf_job_store_get (f->store, "sim-1", NULL);
+  g_assert_cmpuint (before->runs->len, ==, 1);
+  const InfRun *read = before->runs->pdata[0];
   g_assert_cmpstr (read->id_text, ==, run->id_text);
   g_assert_cmpint (read->limit_us, ==, G_TIME_SPAN_DAY);
   g_assert_true (g_bytes_equal (read->batch.positions, run->batch.positions));
 
-  g_assert_true (inf_job_store_remove_run (f->store, f->array, run, NULL));
-  g_autoptr (GPtrArray) left = inf_job_store_list_runs (f->store, f->array, NULL);
-  g_assert_cmpuint (left->len, ==, 0);
+  end_batch (f, run);
+  g_autoptr (InfJob) after = inf_job_store_get (f->store, "sim-1", NULL);
+  g_assert_cmpuint (after->runs->len, ==, 0);
 }
 
 static void
@@ -247,12 +311,13 @@ test_refused_run_ends (Fixture *f, gconstpointer indices)
 {
   InfRun *run = add_batch (f, 0, 1, "")->run;
   InfJobHost *host = run->hosts->pdata[0];
-  const InfJobEvent event = { INF_JOB_EVENT_LEASE_REFUSED, run->number, &host->peer_id,
-                              .failure = { INF_ERROR_REFUSED, "no" } };
+  const InfJobEvent event
+      = { INF_JOB_EVENT_LEASE_REFUSED, &host->peer_id, .failure = { INF_ERROR_REFUSED, "no" } };
 
   run->state = INF_JOB_LEASING;
   g_autoptr (GPtrArray) actions = inf_run_handle (run, 1, 1, &event);
-  g_assert_cmpuint (actions->len, ==, 0);
+  g_assert_cmpuint (actions->len, ==, 1);
+  g_assert_cmpint (((InfJobAction *)actions->pdata[0])->type, ==, INF_JOB_ACTION_END_RUN);
   g_assert_false (inf_run_is_active (run));
   g_assert_false (inf_retry_policy_is_fatal (run));
   g_assert_cmpint (inf_retry_policy_judge_host (run, host), ==, INF_JOB_FAULT_FAILED);
@@ -285,6 +350,7 @@ main (int argc, char **argv)
   add_test ("limit-counts-running-batches", "1-100%2", test_limit_counts_running_batches);
   add_test ("missing-bill-counts-until-it-arrives", "1-2",
             test_missing_bill_counts_until_it_arrives);
+  add_test ("status-sums-the-batches", "1-4", test_status_sums_the_batches);
   add_test ("run-is-stored-until-removed", "1-4", test_run_is_stored_until_removed);
   add_test ("refused-run-ends", "1-4", test_refused_run_ends);
   add_test ("crashing-task-fails-only-alone", "1-4", test_crashing_task_fails_only_alone);

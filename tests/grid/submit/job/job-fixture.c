@@ -29,37 +29,127 @@ job_fixture_init (JobFixture *fixture, guint nodes, guint retries, gboolean wait
   fixture->job = inf_job_new (id, "taskadd-1", spec, START_UNIX_US);
 }
 
+static void
+clear_status (JobFixture *fixture)
+{
+  if (fixture->status.hosts)
+    inf_job_status_clear (&fixture->status);
+  fixture->status = (InfJobStatus){ 0 };
+}
+
 void
 job_fixture_clear (JobFixture *fixture)
 {
+  clear_status (fixture);
+  g_clear_pointer (&fixture->run, inf_record_unref);
   g_clear_pointer (&fixture->job, inf_record_unref);
   g_clear_pointer (&fixture->actions, g_free);
 }
 
-static char *
-actions_to_text (GPtrArray *actions)
+/* Returns: (transfer none): what users see now; valid until the next event or call */
+const InfJobStatus *
+job_fixture_get_status (JobFixture *fixture)
 {
-  GString *text = g_string_new (NULL);
+  clear_status (fixture);
+  inf_job_status_init (&fixture->status, fixture->job, START_UNIX_US + fixture->now_us);
+  return &fixture->status;
+}
+
+static void
+append_action (GString *text, const InfJobAction *action)
+{
+  g_string_append_printf (text, "%s%s", text->len > 0 ? ", " : "",
+                          inf_job_action_type_to_text (action->type));
+  for (guint i = 0; i < action->hosts->len; i++)
+    g_string_append_printf (text, " %s", ((InfJobHost *)action->hosts->pdata[i])->name);
+}
+
+static void
+send_to_job (JobFixture *fixture, const InfJobEvent *event, GString *text)
+{
+  g_autoptr (GPtrArray) actions
+      = inf_job_handle (fixture->job, fixture->now_us, START_UNIX_US + fixture->now_us, event);
+
+  for (guint i = 0; i < actions->len; i++)
+    append_action (text, actions->pdata[i]);
+}
+
+static void
+send_to_run (JobFixture *fixture, const InfJobEvent *event, GString *text)
+{
+  if (!fixture->run)
+    return;
+  g_autoptr (GPtrArray) actions
+      = inf_run_handle (fixture->run, fixture->now_us, START_UNIX_US + fixture->now_us, event);
 
   for (guint i = 0; i < actions->len; i++)
     {
       const InfJobAction *action = actions->pdata[i];
-      g_string_append_printf (text, "%s%s", i ? ", " : "",
-                              inf_job_action_type_to_text (action->type));
-      for (guint j = 0; j < action->hosts->len; j++)
-        g_string_append_printf (text, " %s", ((InfJobHost *)action->hosts->pdata[j])->name);
+
+      if (action->type == INF_JOB_ACTION_END_RUN && !fixture->holds_end_run)
+        send_to_job (fixture, &(InfJobEvent){ INF_JOB_EVENT_RUN_ENDED, .run = fixture->run }, text);
+      else
+        append_action (text, action);
     }
-  return g_string_free (text, FALSE);
 }
 
+static void
+offer_run (JobFixture *fixture, const InfJobEvent *event, GString *text)
+{
+  send_to_job (fixture, event, text);
+  if (!g_ptr_array_find (fixture->job->runs, event->run, NULL))
+    return;
+  g_clear_pointer (&fixture->run, inf_record_unref);
+  fixture->run = inf_record_ref (event->run);
+  send_to_run (fixture, &(InfJobEvent){ INF_JOB_EVENT_SUBMITTED }, text);
+}
+
+static void
+route (JobFixture *fixture, const InfJobEvent *event, GString *text)
+{
+  gboolean has_run = fixture->job->runs->len > 0;
+
+  switch (event->type)
+    {
+    case INF_JOB_EVENT_PLANNED:
+      offer_run (fixture, event, text);
+      return;
+    case INF_JOB_EVENT_RESTARTED:
+    case INF_JOB_EVENT_RETRY_REQUESTED:
+      send_to_job (fixture, event, text);
+      if (has_run)
+        send_to_run (fixture, event, text);
+      return;
+    case INF_JOB_EVENT_CANCEL_REQUESTED:
+      if (has_run)
+        send_to_run (fixture, event, text);
+      send_to_job (fixture, event, text);
+      return;
+    case INF_JOB_EVENT_TICK:
+    case INF_JOB_EVENT_BLOCKED:
+      if (has_run)
+        send_to_run (fixture, event, text);
+      else
+        send_to_job (fixture, event, text);
+      return;
+    default:
+      if (event->type <= INF_JOB_EVENT_SAVED || event->type == INF_JOB_EVENT_SAVE_FAILED)
+        send_to_job (fixture, event, text);
+      else
+        send_to_run (fixture, event, text);
+      return;
+    }
+}
+
+/* Sends @event to the job, its run or both. Returns: (transfer none): the actions of both */
 const char *
 job_fixture_send (JobFixture *fixture, InfJobEvent event)
 {
-  g_autoptr (GPtrArray) actions
-      = inf_job_handle (fixture->job, fixture->now_us, START_UNIX_US + fixture->now_us, &event);
+  GString *text = g_string_new (NULL);
 
+  route (fixture, &event, text);
   g_free (fixture->actions);
-  fixture->actions = actions_to_text (actions);
+  fixture->actions = g_string_free (text, FALSE);
   return fixture->actions;
 }
 
@@ -68,7 +158,7 @@ job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *ho
                        const char *text)
 {
   InfPeerId id = job_fixture_peer (host ? host : "");
-  InfJobEvent event = { type, fixture->job->run.number, host ? &id : NULL, .exit = { 0 } };
+  InfJobEvent event = { type, host ? &id : NULL, .exit = { 0 } };
 
   if (type == INF_JOB_EVENT_LEASED)
     event.lease.id = (const guint8 *)"the lease of it.";
@@ -102,26 +192,25 @@ job_fixture_plan (JobFixture *fixture, const char *names)
 {
   g_auto (GStrv) words = g_strsplit (names, " ", -1);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
+  g_autoptr (InfRun) run = inf_run_new (fixture->job);
 
   for (char **word = words; *word; word++)
     {
       InfPeerId id = job_fixture_peer (*word);
       g_ptr_array_add (hosts, inf_job_host_new (&id, *word, 2, 10));
     }
-  return job_fixture_send (fixture,
-                           (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
-                                          .run_number = fixture->job->run.number,
-                                          .plan.hosts = hosts,
-                                          .plan.funded_us = inf_job_get_time_left_us (fixture->job)
-                                                            / (fixture->is_underfunded ? 2 : 1) });
+  inf_run_set_plan (run, hosts, run->limit_us / (fixture->is_underfunded ? 2 : 1));
+  return job_fixture_send (fixture, (InfJobEvent){ INF_JOB_EVENT_PLANNED, .run = run });
 }
 
 /* Advances the clock to the current state's deadline. */
 const char *
 job_fixture_expire (JobFixture *fixture)
 {
-  g_assert_cmpint (fixture->job->deadline_us, <, G_MAXINT64);
-  fixture->now_us = fixture->job->deadline_us;
+  const InfRun *run = inf_job_get_run (fixture->job);
+
+  fixture->now_us = run ? run->deadline_us : fixture->job->deadline_us;
+  g_assert_cmpint (fixture->now_us, <, G_MAXINT64);
   return job_fixture_emit (fixture, INF_JOB_EVENT_TICK, NULL);
 }
 
@@ -147,10 +236,10 @@ job_fixture_advance (JobFixture *fixture, InfJobState state)
     { INF_JOB_SAVING, INF_JOB_EVENT_SAVED, FALSE },
   };
 
-  for (guint i = 0; fixture->job->state != state; i++)
+  for (guint i = 0; inf_job_get_state (fixture->job) != state; i++)
     {
       g_assert_cmpuint (i, <, G_N_ELEMENTS (steps));
-      if (fixture->job->state != steps[i].state)
+      if (inf_job_get_state (fixture->job) != steps[i].state)
         continue;
       fixture->now_us += 10;
       if (steps[i].type == INF_JOB_EVENT_PLANNED)
@@ -162,7 +251,7 @@ job_fixture_advance (JobFixture *fixture, InfJobState state)
     }
 }
 
-/* Simulates a node restart: reloads the job from its stored form and resets the monotonic clock. */
+/* Simulates a node restart: reloads the job and its run, and resets the monotonic clock. */
 void
 job_fixture_restart (JobFixture *fixture)
 {
@@ -171,6 +260,15 @@ job_fixture_restart (JobFixture *fixture)
   InfJob *job = inf_job_decode (record, fixture->job->spec, &error);
 
   g_assert_no_error (error);
+  g_clear_pointer (&fixture->run, inf_record_unref);
+  if (inf_job_get_run (fixture->job))
+    {
+      g_autoptr (GBytes) run = inf_message_encode (&inf_run_type, inf_job_get_run (fixture->job));
+
+      fixture->run = inf_run_decode (run, job);
+      g_assert_nonnull (fixture->run);
+      g_ptr_array_add (job->runs, inf_record_ref (fixture->run));
+    }
   inf_record_unref (fixture->job);
   fixture->job = job;
   fixture->now_us = 5;

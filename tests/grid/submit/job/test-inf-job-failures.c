@@ -10,9 +10,8 @@ impossible (JobFixture *f)
                            .remedy = INF_REMEDY_NODES, .value = 1 };
 
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
-                                             .run_number = f->job->run.number,
-                                             .no_hosts.code = INF_ERROR_NO_HOSTS,
-                                             .no_hosts.cause = &cause });
+                                             .problem.code = INF_ERROR_NO_HOSTS,
+                                             .problem.cause = &cause });
 }
 
 static void
@@ -40,7 +39,7 @@ test_array_fails_before_it_starts (void)
   inf_job_set_spec (f.job, spec);
   job_fixture_advance (&f, INF_JOB_PLANNING);
   const InfJobEvent failure
-      = { INF_JOB_EVENT_ARRAY_FAILED, .no_hosts = { INF_ERROR_FAILED, &cause } };
+      = { INF_JOB_EVENT_TASKS_FAILED, .problem = { INF_ERROR_FAILED, &cause } };
   assert_actions (job_fixture_send (&f, failure), "finished");
   assert_state (&f, "failed");
 }
@@ -56,7 +55,8 @@ test_waits_for_hosts_when_asked_to (void)
   assert_state (&f, "queued");
   assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->deadline_us, >, f.now_us + 6 * G_TIME_SPAN_DAY);
-  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL), "plan");
+  assert_actions (job_fixture_plan (&f, "oak ash"), "lease oak ash");
+  assert_reason (&f, NULL);
 }
 
 static void
@@ -101,19 +101,19 @@ test_invented_checkpoints_end (void)
   spec->requeue = TRUE;
   spec->time_limit_us = INF_JOB_SPEC_MAX_TIME_US;
   inf_job_set_spec (f.job, spec);
-  while (f.job->state < INF_JOB_SAVING && f.job->attempt < 2000)
+  while (inf_job_get_state (f.job) < INF_JOB_SAVING && f.job->attempt < 2000)
     {
       job_fixture_advance (&f, INF_JOB_RUNNING);
       f.now_us += G_TIME_SPAN_SECOND;
       job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "ash", NULL);
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-      inf_run_set_newer_checkpoint (&f.job->run, TRUE, G_TIME_SPAN_DAY);
+      inf_run_set_newer_checkpoint (f.run, TRUE, G_TIME_SPAN_DAY);
       job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "oak");
       job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
     }
   job_fixture_restart (&f);
   g_assert_cmpuint (f.job->attempt, ==, 1002);
-  g_assert_cmpuint (f.job->past_hosts->len, ==, 2 * 1001);
+  g_assert_cmpuint (f.job->past_hosts->len, ==, 2 * 1002);
   g_assert_cmpint (f.job->kept_us, >=, 1002 * G_TIME_SPAN_SECOND);
   g_assert_cmpint (f.job->kept_us, <, G_TIME_SPAN_HOUR);
 }
@@ -148,14 +148,13 @@ test_queued_job_reports_the_refusal (void)
   InfUnusableHost oak = { "oak", &mismatch };
   g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
   const InfCause cause = { INF_CAUSE_TOO_MANY_RANKS, .requested = 1, .unusable = unusable };
-  InfJobEvent event = { .type = INF_JOB_EVENT_NO_HOSTS, .no_hosts.cause = &cause };
+  InfJobEvent event = { .type = INF_JOB_EVENT_NO_HOSTS, .problem.cause = &cause };
 
   g_ptr_array_add (unusable, &oak);
   job_fixture_init (&f, 1, 0, TRUE);
   job_fixture_emit (&f, INF_JOB_EVENT_SUBMITTED, NULL);
   job_fixture_plan (&f, "oak");
   job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED, "disk full");
-  event.run_number = f.job->run.number;
   for (guint i = 0; i < 2; i++)
     {
       job_fixture_send (&f, event);
@@ -207,8 +206,7 @@ test_late_lease_is_released (void)
   g_auto (JobFixture) f;
   InfPeerId oak = job_fixture_peer ("oak");
   const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES] = "late lease";
-  InfJobEvent late
-      = { .type = INF_JOB_EVENT_LEASED, .run_number = 1, .host = &oak, .lease.id = lease_id };
+  InfJobEvent late = { .type = INF_JOB_EVENT_LEASED, .host = &oak, .lease.id = lease_id };
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_LEASING);
@@ -300,8 +298,7 @@ test_costs_by_host_add_up_after_a_retry (void)
   job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_send (
-      &f, (InfJobEvent){
-              .type = INF_JOB_EVENT_SETTLED, .run_number = 1, .host = &ash, .paid_ucredits = 30 });
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SETTLED, .host = &ash, .paid_ucredits = 30 });
   job_fixture_plan (&f, "ash elm");
   g_autoptr (GPtrArray) paid = inf_job_list_paid_hosts (f.job);
   g_autoptr (GString) text = g_string_new (NULL);
@@ -323,9 +320,8 @@ test_failed_program_is_blamed_on_the_host_that_died (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .run_number = 1,
-                                       .exit.wait_status = 1 << 8 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .exit.wait_status = 1 << 8 });
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
   assert_actions (job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL), "abandon oak, settle ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
@@ -341,9 +337,8 @@ test_host_stops_the_job_after_the_program_exited (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .run_number = 1,
-                                       .exit.wait_status = 1 << 8 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .exit.wait_status = 1 << 8 });
   job_fixture_lose (&f, INF_JOB_LOSS_STOPPED, "oak", "paused");
   job_fixture_advance (&f, INF_JOB_FAILED);
   assert_reason (&f, "host oak stopped the job (paused)");
@@ -387,7 +382,6 @@ test_collect_error_on_host_fails_the_attempt (void)
   job_fixture_advance (&f, INF_JOB_COLLECTING);
   assert_actions (
       job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_LISTING_FAILED,
-                                           .run_number = 1,
                                            .host = &oak,
                                            .failure.code = INF_ERROR_TOO_LARGE,
                                            .failure.message = "ring.txt: the disk is full" }),
@@ -461,7 +455,7 @@ test_every_step_has_a_deadline (void)
       job_fixture_advance (&f, state);
       assert_actions (job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_TICK }), "");
       job_fixture_expire (&f);
-      while (f.job->state != INF_JOB_SAVING)
+      while (inf_job_get_state (f.job) != INF_JOB_SAVING)
         job_fixture_expire (&f);
       job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
       assert_state (&f, "failed");
@@ -486,12 +480,12 @@ test_progress_prevents_timeout (void)
           job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
                                                .transfer.text = "1 of 9 MB" });
           job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL);
-          g_assert_cmpint (f.job->state, ==, steps[i]);
+          g_assert_cmpint (inf_job_get_state (f.job), ==, steps[i]);
         }
-      g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, "1 of 9 MB");
+      g_assert_cmpstr (inf_run_get_progress_text (f.run), ==, "1 of 9 MB");
       job_fixture_expire (&f);
-      g_assert_cmpint (f.job->state, !=, steps[i]);
-      g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, NULL);
+      g_assert_cmpint (inf_job_get_state (f.job), !=, steps[i]);
+      g_assert_cmpstr (inf_run_get_progress_text (f.run), ==, NULL);
     }
 }
 
@@ -575,7 +569,7 @@ test_shutdown_has_a_short_grace_period (void)
         job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
       job_fixture_emit (&f, INF_JOB_EVENT_NODE_STOPPING, NULL);
       assert_state (&f, "running");
-      g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 10 * G_USEC_PER_SEC);
+      g_assert_cmpint (f.run->deadline_us, ==, f.now_us + 10 * G_USEC_PER_SEC);
       assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL),
                       "stop-meter oak ash, stop-program");
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
@@ -631,7 +625,6 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
   f->now_us += run_us;
   job_fixture_send (f,
                     (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                   .run_number = f->job->run.number,
                                    .exit.wait_status = status,
                                    .exit.missing = (const char *const[]){ "command bc", NULL } });
   job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "oak");
@@ -643,9 +636,8 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
 static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
-  InfJobEvent added = { type, f->job->run.number,
-                        .added = { (const char *const *)f->job->run.missing, "use --with" } };
-  InfJobEvent not_added = { type, f->job->run.number, .not_added = { "use --with", is_installed } };
+  InfJobEvent added = { type, .added = { (const char *const *)f->run->missing, "use --with" } };
+  InfJobEvent not_added = { type, .not_added = { "use --with", is_installed } };
 
   return job_fixture_send (f, type == INF_JOB_EVENT_SOFTWARE_ADDED ? added : not_added);
 }
@@ -661,13 +653,13 @@ test_software_retries_are_separate (void)
       assert_actions (exit_with_missing (&f, 127 << 8, G_USEC_PER_SEC), "find-software");
       job_fixture_restart (&f);
       assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL), "find-software");
-      g_assert_true (inf_retry_policy_can_add_software (&f.job->run));
+      g_assert_true (inf_retry_policy_can_add_software (f.run));
       assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "plan");
     }
   g_assert_cmpstr (f.job->added[0], ==, "command bc");
 
   job_fixture_advance (&f, INF_JOB_STAGING);
-  g_assert_false (inf_retry_policy_can_add_software (&f.job->run));
+  g_assert_false (inf_retry_policy_can_add_software (f.run));
   job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
 }
@@ -701,7 +693,7 @@ test_late_failure_gets_advice (void)
 
   init_own_program (&f, 0);
   exit_with_missing (&f, 127 << 8, G_TIME_SPAN_MINUTE + 1);
-  g_assert_false (inf_retry_policy_can_add_software (&f.job->run));
+  g_assert_false (inf_retry_policy_can_add_software (f.run));
   assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
   assert_reason (&f, "the program exited with status 127; use --with");
 }

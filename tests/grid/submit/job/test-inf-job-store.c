@@ -1,7 +1,10 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
+#include "common/inf-wire.h"
 #include "common/record/inf-message.h"
 #include "grid/submit/job/inf-job-store.h"
+#include "tests/grid/submit/job/job-fixture.h"
 
 #include <glib/gstdio.h>
 #include <signal.h>
@@ -112,8 +115,8 @@ test_job_survives_reopening (Fixture *f, gconstpointer data)
 
   send (job, INF_JOB_EVENT_SUBMITTED);
   put (f, job);
-  job->run.log.path = g_strdup ("/some/log.txt");
-  inf_run_mark_log_truncated (&job->run);
+  job->log.path = g_strdup ("/some/log.txt");
+  job->log.is_truncated = TRUE;
   put (f, job);
   inf_job_store_unref (f->store);
   open_store (f);
@@ -122,9 +125,9 @@ test_job_survives_reopening (Fixture *f, gconstpointer data)
   g_autoptr (GBytes) one = inf_message_encode (&inf_job_type, job);
   g_autoptr (GBytes) two = inf_message_encode (&inf_job_type, again);
   g_assert_true (g_bytes_equal (one, two));
-  g_assert_cmpint (again->state, ==, INF_JOB_PLANNING);
-  g_assert_cmpstr (again->run.log.path, ==, "/some/log.txt");
-  g_assert_true (again->run.log.is_truncated);
+  g_assert_cmpint (inf_job_get_state (again), ==, INF_JOB_PLANNING);
+  g_assert_cmpstr (again->log.path, ==, "/some/log.txt");
+  g_assert_true (again->log.is_truncated);
 }
 
 static void
@@ -263,7 +266,7 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
   g_assert_cmpint (found->host.bytes[0], ==, 9);
 
   send (job, INF_JOB_EVENT_CANCEL_REQUESTED);
-  inf_job_set_save_error (job, "the disk is full");
+  job->save_error = g_strdup ("the disk is full");
   put (f, job);
   g_clear_pointer (&f->store, inf_job_store_unref);
   open_store (f);
@@ -271,7 +274,7 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
   g_autoptr (InfJob) again = inf_job_store_get (f->store, "a", &error);
   g_assert_cmpstr (again->save_error, ==, "the disk is full");
 
-  inf_job_set_save_error (job, NULL);
+  g_clear_pointer (&job->save_error, g_free);
   put (f, job);
   g_assert_cmpuint (count_parts (f, job), ==, 0);
 }
@@ -285,7 +288,7 @@ test_removes_parts_with_the_job (Fixture *f, gconstpointer data)
   InfJobPart part = { .job_id = (char *)id, .outputs = list, .statement = list };
 
   send (job, INF_JOB_EVENT_CANCEL_REQUESTED);
-  inf_job_set_save_error (job, "the disk is full");
+  job->save_error = g_strdup ("the disk is full");
   put (f, job);
   g_assert_true (inf_job_store_put_part (f->store, &part, NULL));
   g_assert_true (inf_job_store_put_inputs (f->store, id, list, NULL));
@@ -342,7 +345,7 @@ test_survives_a_crash (Fixture *f, gconstpointer data)
   open_store (f);
   assert_listed (f, INF_JOB_FILTER_ACTIVE, 0, 9, 1, "a ");
   g_autoptr (InfJob) job = inf_job_store_get (f->store, "a", NULL);
-  g_assert_cmpint (job->state, ==, INF_JOB_PLANNING);
+  g_assert_cmpint (inf_job_get_state (job), ==, INF_JOB_PLANNING);
 }
 
 static void
@@ -419,6 +422,203 @@ test_opens_when_it_cannot_write (Fixture *f, gconstpointer data)
   g_assert_null (inf_job_store_get_inputs (f->store, "orphan", NULL));
 }
 
+/* Replaces the job of @j with the stored one, as a restart does. */
+static void
+load (Fixture *f, JobFixture *j, const char *name)
+{
+  g_autoptr (GError) error = NULL;
+
+  job_fixture_clear (j);
+  j->job = inf_job_store_get (f->store, name, &error);
+  g_assert_no_error (error);
+  if (inf_job_get_run (j->job))
+    j->run = inf_record_ref (inf_job_get_run (j->job));
+}
+
+/* The program may have run, and its hosts are unknown. */
+static void
+test_corrupt_run_fails_the_job (Fixture *f, gconstpointer data)
+{
+  g_auto (JobFixture) j;
+
+  job_fixture_init (&j, 2, 3, TRUE);
+  job_fixture_advance (&j, INF_JOB_RUNNING);
+  put (f, j.job);
+  run_sql (f, "UPDATE runs SET record = x'00112233'");
+  open_store (f);
+  g_test_expect_message (G_LOG_DOMAIN, G_LOG_LEVEL_WARNING, "*the record of a run is corrupt");
+  load (f, &j, "taskadd-1");
+  g_test_assert_expected_messages ();
+  assert_actions (job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL), "finished");
+  assert_state (&j, "failed");
+  g_assert_cmpint (j.job->error_code, ==, INF_ERROR_CORRUPT);
+}
+
+/* Returns: (transfer full): the first value that @sql selects */
+static GBytes *
+select_bytes (Fixture *f, const char *sql)
+{
+  sqlite3 *db;
+  sqlite3_stmt *statement;
+
+  g_clear_pointer (&f->store, inf_job_store_unref);
+  g_assert_cmpint (sqlite3_open (f->path, &db), ==, SQLITE_OK);
+  g_assert_cmpint (sqlite3_prepare_v2 (db, sql, -1, &statement, NULL), ==, SQLITE_OK);
+  g_assert_cmpint (sqlite3_step (statement), ==, SQLITE_ROW);
+  gconstpointer data = sqlite3_column_blob (statement, 0);
+  GBytes *bytes = g_bytes_new (data, (gsize)sqlite3_column_bytes (statement, 0));
+  sqlite3_finalize (statement);
+  sqlite3_close (db);
+  open_store (f);
+  return bytes;
+}
+
+static void
+test_removes_ended_run_with_the_update (Fixture *f, gconstpointer data)
+{
+  g_auto (JobFixture) j;
+  g_auto (JobFixture) stored = { 0 };
+
+  job_fixture_init (&j, 2, 0, FALSE);
+  job_fixture_advance (&j, INF_JOB_SETTLING);
+  put (f, j.job);
+  job_fixture_advance (&j, INF_JOB_SAVING);
+  /* The missing name fails the update, after the run has been deleted. */
+  char *name = g_steal_pointer (&j.job->name);
+  g_assert_false (inf_job_store_put (f->store, j.job, NULL));
+  j.job->name = name;
+  g_assert_cmpuint (j.job->ended_runs->len, ==, 1);
+  load (f, &stored, "taskadd-1");
+  assert_state (&stored, "settling");
+
+  put (f, j.job);
+  g_assert_cmpuint (j.job->ended_runs->len, ==, 0);
+  load (f, &stored, "taskadd-1");
+  assert_state (&stored, "saving");
+  g_autoptr (GBytes) n_runs = select_bytes (f, "SELECT count (*) FROM runs");
+  g_assert_cmpmem (g_bytes_get_data (n_runs, NULL), g_bytes_get_size (n_runs), "0", 1);
+}
+
+/* Opens the job store that release 0.11.0 has left on the submitter. */
+static void
+open_released_store (Fixture *f)
+{
+  g_autofree char *archive
+      = g_test_build_filename (G_TEST_DIST, "upgrade/releases/0.11.0/oak.tar.xz", NULL);
+  const char *argv[] = {
+    "tar", "-xf", archive, "--no-same-owner", "--strip-components=1", "infinity/jobs.db", NULL
+  };
+  int status;
+
+  g_clear_pointer (&f->store, inf_job_store_unref);
+  g_assert_true (g_spawn_sync (f->dir, (char **)argv, NULL, G_SPAWN_SEARCH_PATH, NULL, NULL, NULL,
+                               NULL, &status, NULL));
+  g_assert_cmpint (status, ==, 0);
+  open_store (f);
+  g_autofree char *backups = g_build_filename (f->dir, "backups", NULL);
+  g_assert_true (inf_tree_remove (backups, NULL));
+}
+
+typedef struct
+{
+  const char *name;
+  InfJobStage stage;
+  const char *state;
+  const char *hosts;
+  guint64 spent_ucredits;
+  int exit_status;
+} OldJob;
+
+/* Checks the job in its old form, and again after it has been stored in the current one. */
+static void
+assert_old_job (Fixture *f, const OldJob *wanted)
+{
+  for (guint i = 0; i < 2; i++)
+    {
+      g_auto (JobFixture) j = { 0 };
+      g_autoptr (GString) hosts = g_string_new (NULL);
+
+      load (f, &j, wanted->name);
+      const InfJobStatus *status = job_fixture_get_status (&j);
+      for (guint k = 0; k < status->hosts->len; k++)
+        g_string_append_printf (hosts, "%s ", ((InfJobHost *)status->hosts->pdata[k])->name);
+      g_assert_cmpint (j.job->stage, ==, wanted->stage);
+      g_assert_cmpuint (j.job->runs->len, ==, wanted->stage == INF_JOB_STAGE_ACTIVE);
+      assert_state (&j, wanted->state);
+      g_assert_cmpstr (hosts->str, ==, wanted->hosts);
+      g_assert_cmpuint (inf_job_get_spent_ucredits (j.job), ==, wanted->spent_ucredits);
+      g_assert_cmpint (status->program.exit_status, ==, wanted->exit_status);
+      put (f, j.job);
+    }
+}
+
+static void
+test_reads_released_jobs (Fixture *f, gconstpointer data)
+{
+  open_released_store (f);
+  assert_old_job (f, &(OldJob){ "single-1", INF_JOB_STAGE_ENDED, "done", "elm ", 11000, 0 });
+  assert_old_job (f, &(OldJob){ "sweep-1", INF_JOB_STAGE_ENDED, "done", "elm ", 41500, 0 });
+  assert_old_job (f, &(OldJob){ "queued-1", INF_JOB_STAGE_WAITING, "queued", "", 0, -1 });
+}
+
+/* Returns: (transfer full): the fields of @message, which follow its name and their type */
+static GVariant *
+read_fields (GBytes *message)
+{
+  const char *name = g_bytes_get_data (message, NULL);
+  const char *type = name + strlen (name) + 1;
+  const char *body = type + strlen (type) + 1;
+
+  return inf_wire_read_variant (G_VARIANT_TYPE (type), body,
+                                g_bytes_get_size (message) - (gsize)(body - name));
+}
+
+/* The recording has no running job, so this puts @run into the record of its queued one. */
+static void
+start_released_job (Fixture *f, const InfRun *run)
+{
+  const gsize state_index = 2, run_index = 16;
+  g_autoptr (GBytes) record = select_bytes (f, "SELECT record FROM jobs WHERE name = 'queued-1'");
+  g_autoptr (GVariant) queued = read_fields (record);
+  g_autoptr (GBytes) run_record = inf_message_encode (&inf_run_type, run);
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, G_VARIANT_TYPE_TUPLE);
+  for (gsize i = 0; i < g_variant_n_children (queued); i++)
+    {
+      g_autoptr (GVariant) value
+          = i == run_index ? read_fields (run_record) : g_variant_get_child_value (queued, i);
+
+      g_variant_builder_add_value (&builder,
+                                   i == state_index ? g_variant_new_uint32 (run->state) : value);
+    }
+  g_autoptr (GVariant) running = g_variant_ref_sink (g_variant_builder_end (&builder));
+  const guint8 *body = g_variant_get_data (running);
+  g_autoptr (GString) sql = g_string_new (NULL);
+
+  g_string_printf (sql, "UPDATE jobs SET record = CAST ('saved job' || x'00' || '%s' || x'00",
+                   g_variant_get_type_string (running));
+  for (gsize i = 0; i < g_variant_get_size (running); i++)
+    g_string_append_printf (sql, "%02x", body[i]);
+  g_string_append (sql, "' AS BLOB) WHERE name = 'queued-1'");
+  run_sql (f, sql->str);
+  open_store (f);
+}
+
+static void
+test_reads_released_running_job (Fixture *f, gconstpointer data)
+{
+  g_auto (JobFixture) j;
+  const InfPeerId oak = job_fixture_peer ("oak");
+
+  job_fixture_init (&j, 2, 0, FALSE);
+  job_fixture_advance (&j, INF_JOB_RUNNING);
+  job_fixture_send (&j, (InfJobEvent){ INF_JOB_EVENT_SPENT, &oak, .spent.ucredits = 40 });
+  open_released_store (f);
+  start_released_job (f, j.run);
+  assert_old_job (f, &(OldJob){ "queued-1", INF_JOB_STAGE_ACTIVE, "running", "oak ash ", 40, -1 });
+}
+
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
 int
@@ -439,5 +639,9 @@ main (int argc, char **argv)
   ADD ("/job-store/damaged-row", test_one_damaged_row_hides_no_other);
   ADD ("/job-store/newer-version", test_leaves_a_newer_store_alone);
   ADD ("/job-store/full-disk", test_opens_when_it_cannot_write);
+  ADD ("/job-store/corrupt-run", test_corrupt_run_fails_the_job);
+  ADD ("/job-store/removes-ended-run", test_removes_ended_run_with_the_update);
+  ADD ("/job-store/released-jobs", test_reads_released_jobs);
+  ADD ("/job-store/released-running-job", test_reads_released_running_job);
   return g_test_run ();
 }

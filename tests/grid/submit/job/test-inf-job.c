@@ -1,6 +1,7 @@
 #include "tests/grid/submit/job/job-fixture.h"
 
 #include <signal.h>
+#include <string.h>
 
 /* Tests jobs that succeed, and jobs that the program or the user ends. */
 
@@ -65,11 +66,10 @@ test_counts_spent_credits (void)
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 70);
   job_fixture_advance (&f, INF_JOB_SETTLING);
   job_fixture_send (
-      &f, (InfJobEvent){
-              .type = INF_JOB_EVENT_SETTLED, .run_number = 1, .host = &oak, .paid_ucredits = 35 });
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SETTLED, .host = &oak, .paid_ucredits = 35 });
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 65);
   /* The bill is for 3.5 s, which is longer than the job has existed. */
-  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->run_us, <, f.now_us);
+  g_assert_cmpint (inf_run_get_host (f.run, &oak)->run_us, <, f.now_us);
 }
 
 static void
@@ -96,9 +96,9 @@ test_open_voucher_counts_until_billed (void)
   job_fixture_init (&f, 2, 2, FALSE);
   inf_job_renew_quote (f.job, 100000);
   job_fixture_advance (&f, INF_JOB_LEASING);
-  g_assert_cmpuint (inf_run_get_price_ucredits (&f.job->run), ==, 0);
+  g_assert_cmpuint (job_fixture_get_status (&f)->price_ucredits, ==, 0);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpuint (inf_run_get_price_ucredits (&f.job->run), ==, 20);
+  g_assert_cmpuint (job_fixture_get_status (&f)->price_ucredits, ==, 20);
   job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
@@ -107,7 +107,6 @@ test_open_voucher_counts_until_billed (void)
   g_assert_cmpuint (f.job->cause->free_ucredits, ==, 100000 - 36000);
 
   inf_job_host_set_paid (f.job->past_hosts->pdata[0], 40);
-  job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL);
   g_assert_cmpstr (job_fixture_plan (&f, "ash elm"), ==, "lease ash elm");
 }
 
@@ -119,14 +118,13 @@ test_late_top_up_is_no_time_limit (void)
   job_fixture_init (&f, 2, 0, FALSE);
   f.is_underfunded = TRUE;
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  ((InfJobHost *)f.job->run.hosts->pdata[0])->served_us = 1;
-  g_assert_cmpint (
-      inf_run_find_top_up_us (&f.job->run, 3600 * inf_run_get_price_ucredits (&f.job->run)), ==,
-      G_TIME_SPAN_HOUR);
+  ((InfJobHost *)f.run->hosts->pdata[0])->served_us = 1;
+  g_assert_cmpint (inf_run_find_top_up_us (f.run, 3600 * inf_job_host_sum_prices (f.run->hosts)),
+                   ==, G_TIME_SPAN_HOUR);
   job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_TOPPED_UP, .limit_us = G_TIME_SPAN_HOUR });
   job_fixture_send (
       &f, (InfJobEvent){ INF_JOB_EVENT_PAID_TIME_OVER, .limit_us = G_TIME_SPAN_HOUR / 2 });
-  g_assert_true (inf_cause_is (f.job->cause, INF_CAUSE_OUT_OF_CREDITS));
+  g_assert_true (inf_cause_is (f.run->cause, INF_CAUSE_OUT_OF_CREDITS));
 }
 
 static void
@@ -139,11 +137,11 @@ test_reports_progress_and_summary (void)
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
                                        .report.fraction = 0.25,
                                        .report.text = "adding\033[2J\n" });
-  g_assert_cmpfloat (f.job->run.progress, ==, 0.25);
-  g_assert_cmpstr (inf_run_get_progress_text (&f.job->run), ==, "adding [2J");
+  g_assert_cmpfloat (job_fixture_get_status (&f)->program.progress, ==, 0.25);
+  g_assert_cmpstr (inf_run_get_progress_text (f.run), ==, "adding [2J");
   job_fixture_send (&f,
                     (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.summary = "sum has 7 digits" });
-  g_assert_cmpstr (f.job->run.summary, ==, "sum has 7 digits");
+  g_assert_cmpstr (job_fixture_get_status (&f)->program.summary, ==, "sum has 7 digits");
 }
 
 static void
@@ -154,26 +152,26 @@ test_reports_answer_and_usage (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpfloat (f.job->run.progress, ==, -1);
+  g_assert_cmpfloat (job_fixture_get_status (&f)->program.progress, ==, -1);
   job_fixture_send (
       &f, (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .usage.cpu_milli = 1900 });
-  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->in_state.cpu_milli, ==, 1900);
+  g_assert_cmpint (inf_run_get_host (f.run, &oak)->in_state.cpu_milli, ==, 1900);
   for (guint i = 1; i <= 2; i++)
     {
       f.now_us += G_TIME_SPAN_MINUTE / 2;
       job_fixture_emit (&f, INF_JOB_EVENT_USAGE, "oak");
-      g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->in_state.is_idle, ==, i == 2);
+      g_assert_cmpint (inf_run_get_host (f.run, &oak)->in_state.is_idle, ==, i == 2);
     }
   job_fixture_send (
       &f, (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.answer = "5050 Sum of 100 integers" });
   f.now_us += G_USEC_PER_SEC;
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->in_state.cpu_milli, ==, -1);
+  g_assert_cmpint (inf_run_get_host (f.run, &oak)->in_state.cpu_milli, ==, -1);
 
   job_fixture_restart (&f);
-  g_assert_cmpstr (f.job->run.answer, ==, "5050");
-  g_assert_cmpstr (f.job->run.answer_label, ==, "Sum of 100 integers");
-  g_assert_cmpint (inf_run_get_host (&f.job->run, &oak)->run_us, >=, G_USEC_PER_SEC);
+  g_assert_cmpstr (job_fixture_get_status (&f)->program.answer, ==, "5050");
+  g_assert_cmpstr (job_fixture_get_status (&f)->program.answer_label, ==, "Sum of 100 integers");
+  g_assert_cmpint (inf_run_get_host (f.run, &oak)->run_us, >=, G_USEC_PER_SEC);
 }
 
 static void
@@ -185,7 +183,6 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
   job_fixture_init (&f, 2, 3, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .run_number = 1,
                                        .exit.wait_status = status,
                                        .exit.detail = words });
   assert_actions (f.actions, "stop-meter oak ash, collect oak ash");
@@ -198,7 +195,7 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
   assert_reason (&f, reason);
   assert_cause (&f, cause);
   g_assert_cmpint (f.job->error_code, ==, (int)code);
-  g_assert_cmpint (f.job->run.exit_status, ==, status);
+  g_assert_cmpint (job_fixture_get_status (&f)->program.exit_status, ==, status);
 }
 
 static void
@@ -217,18 +214,18 @@ test_has_no_exit_status_until_the_program_exits (void)
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 1, FALSE);
-  g_assert_cmpint (f.job->run.exit_status, ==, -1);
+  g_assert_cmpint (job_fixture_get_status (&f)->program.exit_status, ==, -1);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (f.job->run.exit_status, ==, -1);
+  g_assert_cmpint (job_fixture_get_status (&f)->program.exit_status, ==, -1);
 
   /* A retry discards the status of the failed attempt. */
   job_fixture_lose (&f, INF_JOB_LOSS_UNREACHABLE, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-  g_assert_cmpint (f.job->run.exit_status, ==, 0);
+  g_assert_cmpint (job_fixture_get_status (&f)->program.exit_status, ==, 0);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
   assert_state (&f, "planning");
-  g_assert_cmpint (f.job->run.exit_status, ==, -1);
+  g_assert_cmpint (job_fixture_get_status (&f)->program.exit_status, ==, -1);
 }
 
 static void
@@ -255,9 +252,9 @@ test_time_limit_stops_the_program (void)
   spec->time_limit_us = 1500000;
   inf_job_set_spec (f.job, spec);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1500000 + 2 * G_TIME_SPAN_MINUTE);
+  g_assert_cmpint (f.run->deadline_us, ==, f.now_us + 1500000 + 2 * G_TIME_SPAN_MINUTE);
   assert_actions (job_fixture_expire (&f), "terminate oak ash");
-  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
+  g_assert_cmpint (f.run->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
   assert_actions (job_fixture_expire (&f), "stop-meter oak ash, stop-program");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect oak ash");
   job_fixture_advance (&f, INF_JOB_FAILED);
@@ -328,7 +325,7 @@ test_cancelled_program_has_time_to_end (void)
       job_fixture_init (&f, 2, 3, FALSE);
       job_fixture_advance (&f, INF_JOB_RUNNING);
       job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
-      g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
+      g_assert_cmpint (f.run->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
       if (i == 0)
         job_fixture_expire (&f);
       else if (i == 1)
@@ -418,9 +415,8 @@ test_failed_job_keeps_its_own_reason (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                       .run_number = 1,
-                                       .exit.wait_status = 7 << 8 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .exit.wait_status = 7 << 8 });
   job_fixture_advance (&f, INF_JOB_SAVING);
   job_fixture_emit_text (&f, INF_JOB_EVENT_SAVE_FAILED, NULL, INF_ERROR_FAILED, disk_full_error);
   assert_state (&f, "failed");
@@ -438,6 +434,76 @@ test_cancel_of_a_cancelled_job_cuts_collecting_short (void)
   job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL), "settle oak ash");
+}
+
+/* Ends a run that has lost oak, so that another attempt is due. The job does not know it yet. */
+static void
+end_run_unheard (JobFixture *f)
+{
+  job_fixture_init (f, 2, 1, FALSE);
+  job_fixture_advance (f, INF_JOB_RUNNING);
+  job_fixture_lose (f, INF_JOB_LOSS_DEAD, "oak", NULL);
+  job_fixture_emit (f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  f->holds_end_run = TRUE;
+  assert_actions (job_fixture_emit (f, INF_JOB_EVENT_SETTLED, "ash"), "end-run");
+  f->holds_end_run = FALSE;
+  assert_state (f, "settling");
+}
+
+static void
+test_cancel_after_the_run_prevents_the_next (void)
+{
+  for (gboolean restarts = FALSE; restarts <= TRUE; restarts++)
+    {
+      g_auto (JobFixture) f;
+
+      end_run_unheard (&f);
+      assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL), "");
+      if (restarts)
+        {
+          job_fixture_restart (&f);
+          job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL);
+        }
+      else
+        job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_RUN_ENDED, .run = f.run });
+      assert_actions (f.actions, "save");
+      job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
+      assert_state (&f, "cancelled");
+      assert_reason (&f, "cancelled by the submitter");
+    }
+}
+
+static void
+test_restart_after_the_run_ends_it_once (void)
+{
+  g_auto (JobFixture) f;
+
+  end_run_unheard (&f);
+  job_fixture_restart (&f);
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL), "plan");
+  g_autoptr (InfRun) first = inf_record_ref (f.run);
+  job_fixture_plan (&f, "ash elm");
+  assert_actions (job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_RUN_ENDED, .run = first }),
+                  "");
+  assert_state (&f, "leasing");
+  g_assert_cmpuint (f.job->attempt, ==, 2);
+  g_assert_cmpuint (f.job->past_hosts->len, ==, 2);
+}
+
+static void
+test_missing_bill_outlasts_the_attempt (void)
+{
+  g_auto (JobFixture) f;
+
+  end_run_unheard (&f);
+  inf_notices_add (&f.run->notices, "Warning: obsolete.");
+  job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_RUN_ENDED, .run = f.run });
+  job_fixture_plan (&f, "ash elm");
+  job_fixture_restart (&f);
+  const char *text = job_fixture_get_status (&f)->notices.text;
+  g_assert_nonnull (text);
+  g_assert_true (g_str_has_prefix (text, "Warning: oak has not sent its bill; "));
+  g_assert_null (strchr (text, '\n'));
 }
 
 int
@@ -467,5 +533,9 @@ main (int argc, char **argv)
   g_test_add_func ("/job/failed-with-save-error", test_failed_job_keeps_its_own_reason);
   g_test_add_func ("/job/cancel-twice", test_cancel_of_a_cancelled_job_cuts_collecting_short);
   g_test_add_func ("/job/reports-answer-and-usage", test_reports_answer_and_usage);
+  g_test_add_func ("/job/cancel-after-the-run", test_cancel_after_the_run_prevents_the_next);
+  g_test_add_func ("/job/restart-after-the-run", test_restart_after_the_run_ends_it_once);
+  g_test_add_func ("/job/missing-bill-outlasts-the-attempt",
+                   test_missing_bill_outlasts_the_attempt);
   return g_test_run ();
 }

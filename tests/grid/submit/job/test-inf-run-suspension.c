@@ -32,7 +32,7 @@ get_move_delay_us (JobFixture *f)
 {
   gint64 delay_us = -1;
 
-  inf_retry_policy_plans_move (&f->job->run, &delay_us);
+  inf_retry_policy_plans_move (f->run, &delay_us);
   return delay_us;
 }
 
@@ -57,16 +57,16 @@ test_deadline_stands_still (void)
   g_auto (JobFixture) f;
 
   start (&f, 0);
-  gint64 deadline_us = f.job->deadline_us;
+  gint64 deadline_us = f.run->deadline_us;
   suspend (&f, INF_SUSPENSION_BATTERY);
-  g_autoptr (InfCause) cause = inf_run_describe_suspension (&f.job->run, 0);
+  g_autoptr (InfCause) cause = inf_run_describe_suspension (f.run, 0);
   g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
   g_assert_cmpstr (text, ==, "suspended: ash is on battery");
   gint64 suspended_at_us = f.now_us;
   assert_actions (job_fixture_expire (&f), "");
   gint64 total_us = f.now_us - suspended_at_us;
   report (&f, (InfSuspension){ 0 }, total_us, 10 * MINUTE);
-  g_assert_cmpint (f.job->deadline_us, ==, deadline_us + total_us);
+  g_assert_cmpint (f.run->deadline_us, ==, deadline_us + total_us);
   assert_actions (job_fixture_expire (&f), "terminate oak ash");
 }
 
@@ -78,9 +78,9 @@ test_report_is_bounded (void)
   start (&f, 1);
   f.now_us += MINUTE;
   report (&f, (InfSuspension){ INF_SUSPENSION_PAUSED, 99 }, G_MAXINT64, G_MAXINT64);
-  g_assert_cmpstr (inf_run_get_suspended_host (&f.job->run)->name, ==, "oak");
-  g_assert_cmpint (f.job->run.suspension.total_us, ==, MINUTE);
-  g_assert_cmpint (f.job->run.suspension.worked_us, ==, MINUTE);
+  g_assert_cmpstr (inf_run_get_suspended_host (f.run)->name, ==, "oak");
+  g_assert_cmpint (f.run->suspension.total_us, ==, MINUTE);
+  g_assert_cmpint (f.run->suspension.worked_us, ==, MINUTE);
 }
 
 static void
@@ -114,7 +114,7 @@ test_move_uses_no_retry (void)
   g_assert_cmpuint (f.job->attempt, ==, 2);
   g_assert_cmpuint (f.job->retries.n_failures, ==, 0);
   g_assert_false (inf_job_is_excluded (f.job, &ash));
-  g_assert_cmpint (f.job->run.suspension.total_us, ==, 0);
+  g_assert_cmpint (job_fixture_get_status (&f)->suspended_us, ==, 0);
 }
 
 /* The host claims that no time has passed. */
@@ -165,7 +165,7 @@ test_restart_remembers_only_sleep (void)
       report (&f, (InfSuspension){ reason, ASH }, 0, 10 * MINUTE);
       job_fixture_restart (&f);
       job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL);
-      g_assert_cmpint (f.job->run.suspension.total_us, ==, 3 * MINUTE);
+      g_assert_cmpint (f.run->suspension.total_us, ==, 3 * MINUTE);
       g_assert_cmpint (get_move_delay_us (&f), ==,
                        reason == INF_SUSPENSION_ASLEEP ? 7 * MINUTE : -1);
     }

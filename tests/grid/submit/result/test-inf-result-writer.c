@@ -102,8 +102,9 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
   file->object.id = object;
-  g_assert_true (inf_result_writer_add_outputs (
-      f->writer, &job->run, inf_run_get_host (&job->run, &id), outputs, statement, &error));
+  g_assert_true (inf_result_writer_add_outputs (f->writer, inf_job_get_run (job),
+                                                inf_run_get_host (inf_job_get_run (job), &id),
+                                                outputs, statement, &error));
   inf_store_unpin (f->store, &object);
 }
 
@@ -153,11 +154,10 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
       job_fixture_advance (&j, state);
       g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
       restart (f);
+      InfRun *run = j.run;
+      g_assert_true (inf_result_writer_has_outputs (f->writer, run, inf_run_get_host (run, &oak)));
+      g_assert_false (inf_result_writer_has_outputs (f->writer, run, inf_run_get_host (run, &ash)));
       job_fixture_restart (&j);
-      g_assert_true (inf_result_writer_has_outputs (f->writer, &j.job->run,
-                                                    inf_run_get_host (&j.job->run, &oak)));
-      g_assert_false (inf_result_writer_has_outputs (f->writer, &j.job->run,
-                                                     inf_run_get_host (&j.job->run, &ash)));
       job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL);
       job_fixture_advance (&j, INF_JOB_SAVING);
       keep (f, j.job, &error);
@@ -232,11 +232,10 @@ test_result_without_outputs (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  inf_result_writer_add_outputs (f->writer, &j.job->run, inf_run_get_host (&j.job->run, &oak), none,
-                                 statement, &error);
+  inf_result_writer_add_outputs (f->writer, j.run, inf_run_get_host (j.run, &oak), none, statement,
+                                 &error);
   g_assert_no_error (error);
-  g_assert_true (
-      inf_result_writer_has_outputs (f->writer, &j.job->run, inf_run_get_host (&j.job->run, &oak)));
+  g_assert_true (inf_result_writer_has_outputs (f->writer, j.run, inf_run_get_host (j.run, &oak)));
   job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (keep (f, j.job, NULL));
 }
@@ -255,8 +254,7 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
   job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");
-  g_assert_false (
-      inf_result_writer_has_outputs (f->writer, &j.job->run, inf_run_get_host (&j.job->run, &oak)));
+  g_assert_false (inf_result_writer_has_outputs (f->writer, j.run, inf_run_get_host (j.run, &oak)));
 }
 
 /* The tests of arrays run in the fixture's folder, with the destination "to". A list of files is
@@ -370,7 +368,7 @@ commit_batch (Fixture *f, guint number, const char *inputs, const char *outputs)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_SAVING);
-  j.job->run.batch.number = number;
+  j.run->batch.number = number;
   g_autoptr (GPtrArray) writers = inf_record_list_new ();
   for (guint i = 0; f->has_failed_task && i < made->files->len; i++)
     {
@@ -383,10 +381,10 @@ commit_batch (Fixture *f, guint number, const char *inputs, const char *outputs)
   if (f->removed)
     g_ptr_array_add (made->removed, g_strdup (g_steal_pointer (&f->removed)));
   g_autoptr (GBytes) bytes = put_snapshot (f, j.job->id_text, sent);
-  g_assert_true (inf_result_writer_add_outputs (f->writer, &j.job->run, j.job->run.hosts->pdata[0],
-                                                made, bytes, NULL));
+  g_assert_true (
+      inf_result_writer_add_outputs (f->writer, j.run, j.run->hosts->pdata[0], made, bytes, NULL));
 
-  InfRun batch = j.job->run;
+  InfRun batch = *j.run;
   batch.job = f->array;
   g_autoptr (InfJobCommit) commit
       = inf_run_outputs_decide_tasks (f->job_store, &batch, NULL, writers, FALSE, NULL);
@@ -434,7 +432,7 @@ finish_array (Fixture *f, const char *files)
 {
   g_auto (GStrv) words = g_strsplit (files, " ", -1);
 
-  inf_run_set_notice (&f->array->run, NULL);
+  g_clear_pointer (&f->array->notices.text, g_free);
   g_assert_true (keep (f, f->array, NULL));
   g_assert_null (f->array->delivery.undelivered[0]);
   assert_files ("results/sim-1", files);
@@ -520,7 +518,7 @@ test_merge_conflicts (Fixture *f, gconstpointer data)
   finish_array (
       f,
       "from-tasks/log.txt=1 a=1 run.sh=1 from-oak-1/log.txt=2 from-oak-1/a/a=2 from-oak-1/b/b=2");
-  g_assert_nonnull (strstr (f->array->run.notice, "{}"));
+  g_assert_nonnull (strstr (f->array->notices.text, "{}"));
   g_assert_cmpstr (f->array->delivery.withheld[0], ==, "run.sh");
   g_assert_true (f->array->delivery.has_lost_outputs);
 }
@@ -539,7 +537,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   assert_files ("to", "t=1\n2\n a=whole");
   finish_array (f, "t=1\n2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half from-attempt1/t=1\n");
-  g_assert_nonnull (strstr (f->array->run.notice, ": a, t. The old versions"));
+  g_assert_nonnull (strstr (f->array->notices.text, ": a, t. The old versions"));
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
@@ -570,8 +568,8 @@ test_shared_files_are_named (Fixture *f, gconstpointer data)
   restart (f);
   finish_array (f, "t=h\n1\n2\n same=ok empty=");
   assert_files ("to", "t=h\n1\n2\n");
-  g_assert_nonnull (strstr (f->array->run.notice, "combined in: t. "));
-  g_assert_nonnull (strstr (f->array->run.notice, "kept: same. "));
+  g_assert_nonnull (strstr (f->array->notices.text, "combined in: t. "));
+  g_assert_nonnull (strstr (f->array->notices.text, "kept: same. "));
 }
 
 static void
@@ -587,8 +585,8 @@ test_write_modes_survive_a_restart (Fixture *f, gconstpointer data)
                    "from-oak-4/s.log=4");
   shell ("test $(ls to | wc -l) = 4");
   g_assert_false (f->array->delivery.had_conflict);
-  g_assert_nonnull (strstr (f->array->run.notice, "same line in: a.csv. "));
-  g_assert_nonnull (strstr (f->array->run.notice, "delivered: s.log. "));
+  g_assert_nonnull (strstr (f->array->notices.text, "same line in: a.csv. "));
+  g_assert_nonnull (strstr (f->array->notices.text, "delivered: s.log. "));
 }
 
 /* "b" comes back, and "c" has changed since the batch that removes it started. */
@@ -647,7 +645,7 @@ test_batch_without_a_match (Fixture *f, gconstpointer data)
   merge (f, 3, "", "c=3 c.dat=3");
   merge (f, 4, "", "d=4");
   finish_array (f, "a=1 c.dat=3");
-  g_assert_null (f->array->run.notice);
+  g_assert_null (f->array->notices.text);
   shell ("test $(ls to | wc -l) = 2");
 }
 

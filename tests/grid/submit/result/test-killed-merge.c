@@ -61,8 +61,8 @@ record_outputs (Node *node, InfJob *job, const char *files)
 
   if (!begin_step (node))
     return;
-  inf_result_writer_add_outputs (node->writer, &job->run, job->run.hosts->pdata[0], list, statement,
-                                 &error);
+  inf_result_writer_add_outputs (node->writer, inf_job_get_run (job),
+                                 inf_job_get_run (job)->hosts->pdata[0], list, statement, &error);
   g_assert_no_error (error);
   end_step (node);
 }
@@ -76,7 +76,7 @@ record_checkpoint (Node *node, InfJob *job, const char *files)
 
   if (!begin_step (node))
     return;
-  inf_result_writer_set_checkpoint (node->writer, &job->run, list, statement, &error);
+  inf_result_writer_set_checkpoint (node->writer, inf_job_get_run (job), list, statement, &error);
   g_assert_no_error (error);
   end_step (node);
 }
@@ -87,7 +87,7 @@ commit_tasks (Node *node, InfJob *array, InfJob *batch, const InfJobPart *checkp
 {
   g_autoptr (GPtrArray) writers = g_ptr_array_new ();
   g_autoptr (GError) error = NULL;
-  InfRun run = batch->run;
+  InfRun run = *inf_job_get_run (batch);
 
   if (!begin_step (node))
     return;
@@ -135,10 +135,10 @@ merge_checkpoint (Node *node, InfJob *array, InfJob *batch, const char *files)
   g_autoptr (InfFileList) list = store_files (node, files, TRUE);
   g_autoptr (GBytes) outputs = inf_file_list_encode (list);
   g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
-  const InfJobHost *host = batch->run.hosts->pdata[0];
-  const InfJobPart part = { .job_id = batch->run.id_text,
+  const InfJobHost *host = inf_job_get_run (batch)->hosts->pdata[0];
+  const InfJobPart part = { .job_id = inf_job_get_run (batch)->id_text,
                             .host = host->peer_id,
-                            .run_number = batch->run.number,
+                            .run_number = inf_job_get_run (batch)->number,
                             .outputs = outputs,
                             .statement = statement,
                             .kind = INF_JOB_PART_COPY };
@@ -435,8 +435,8 @@ run_plain_job (Node *node)
   /* The program fails in the second. */
   job_fixture_advance (&j, INF_JOB_RUNNING);
   merge (node, j.job);
-  job_fixture_send (&j, (InfJobEvent){ INF_JOB_EVENT_PROGRAM_EXITED, j.job->run.number,
-                                       .exit.wait_status = W_EXITCODE (1, 0) });
+  job_fixture_send (
+      &j, (InfJobEvent){ INF_JOB_EVENT_PROGRAM_EXITED, .exit.wait_status = W_EXITCODE (1, 0) });
   record_outputs (node, j.job,
                   "table.csv=h\n1\n new.csv=1\n input=new edited=job out/sum=half latest@out");
   job_fixture_advance (&j, INF_JOB_SAVING);
@@ -465,7 +465,7 @@ start_batch (Node *node, guint8 number, const char *inputs)
   g_auto (JobFixture) j = { .job = create_job (spec, number) };
 
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  j.job->run.batch.number = number;
+  j.run->batch.number = number;
   record_inputs (node, j.job, inputs);
   return g_steal_pointer (&j.job);
 }

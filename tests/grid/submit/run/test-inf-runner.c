@@ -16,16 +16,20 @@ test_stale_action_is_skipped (gconstpointer type)
 
   job_fixture_init (&f, 2, 1, FALSE);
   job_fixture_advance (&f, INF_JOB_CHECKING);
-  InfJobAction *action = inf_job_action_new (GPOINTER_TO_INT (type), f.job->run.number);
+  InfJobAction *action = inf_job_action_new (GPOINTER_TO_INT (type));
+  g_autoptr (InfRun) run = inf_record_ref (f.run);
   job_fixture_emit (&f, INF_JOB_EVENT_CHECK_FAILED, "oak");
   assert_actions (job_fixture_expire (&f), "abandon oak ash, plan");
   job_fixture_plan (&f, "ash elm");
 
-  InfJobRunner *runner
-      = inf_job_runner_new (inf_job_driver_new (shared, store, NULL, f.job, NULL), NULL);
+  InfJobDriver *driver = inf_job_driver_new (shared, store, NULL, f.job);
+  InfJobStreams *streams = inf_job_streams_new (driver, NULL);
+  InfJobRunner *runner = inf_job_runner_new (inf_run_driver_new (driver, run), streams, NULL);
   g_signal_emit_by_name (runner->driver, "action", action);
   assert_state (&f, "leasing");
   g_object_unref (runner);
+  g_object_unref (streams);
+  g_object_unref (driver);
   inf_job_store_unref (store);
   inf_job_action_free (action);
   g_atomic_rc_box_release (shared);

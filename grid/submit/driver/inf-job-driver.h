@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/inf-job-context.h"
+#include "grid/submit/driver/inf-driver-loop.h"
 #include "grid/submit/job/inf-job.h"
 #include "grid/submit/result/inf-result-writer.h"
 
@@ -15,12 +16,9 @@ typedef enum
 
 /**
  * InfJobDriver:
- * @drives_job: whether events go to @job, which passes them to its successive runs in @run.
- *   Otherwise they go only to @run
- * @cancellable: for new calls to the hosts; cancelled when the job no longer needs their replies
  * @is_suspended: whether events are ignored until the node restarts
  *
- * Connects a state machine to the main loop and the job store. The fields are read-only.
+ * Connects the state machine of a job to the main loop and the job store. The fields are read-only.
  *
  * Signals:
  * `action` (const InfJobAction *action): the job is stored, and the action must be performed
@@ -39,45 +37,26 @@ struct _InfJobDriver
   InfJobStore *job_store;
   InfResultWriter *result_writer; /* borrowed from the queue */
   InfJob *job;
-  InfRun *run;
-  gboolean drives_job;
-  GCancellable *cancellable;
   gboolean is_suspended;
 
   /*< private >*/
-  guint timer;
-  guint restart_timer; /* runs while a resumed job waits for gossip to find its hosts */
+  InfDriverLoop loop;
   gint64 boot_unix_us; /* boot time, used to detect wall clock changes */
-
-  GPtrArray *waiting_actions; /* InfJobAction items to perform once the job is saved */
-  guint store_timer;
-  gboolean was_log_truncated; /* when the job was last saved */
-  gboolean is_flushing;
-  gboolean must_flush_again;
-  guint disk_timer;
-  gboolean is_disk_full; /* whether the job was last told the disk is full */
-
-  guint notify_timer; /* limits the rate of notifications; stops after a quiet interval */
+  guint notify_timer;  /* limits the rate of notifications; stops after a quiet interval */
   InfJobChange changes;
   InfJobState announced_state;
 };
 
 InfJobDriver *inf_job_driver_new (InfJobContext *context, InfJobStore *job_store,
-                                  InfResultWriter *result_writer, InfJob *job, InfRun *run);
+                                  InfResultWriter *result_writer, InfJob *job);
 gboolean inf_job_driver_save (InfJobDriver *self, GError **error);
 InfJob *inf_job_driver_sync_clock (InfJobDriver *self);
-gint64 inf_job_driver_get_time_in_state_us (InfJobDriver *self);
-gboolean inf_job_driver_is_at (InfJobDriver *self, guint run_number, InfJobState state);
+gint64 inf_job_driver_get_age_us (InfJobDriver *self, const InfStateTimes *times);
+gboolean inf_job_driver_knows_hosts (InfJobDriver *self, const GPtrArray *hosts);
 gboolean inf_job_driver_is_waiting (InfJobDriver *self);
 gboolean inf_job_driver_wants_hosts (InfJobDriver *self);
-gboolean inf_job_driver_tolerates_outage (InfJobDriver *self);
 
 void inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event);
-void inf_job_driver_reply (InfJobDriver *self, InfJobEventType type, guint run_number,
-                           const InfPeerId *host, const GError *error);
-void inf_job_driver_reply_later (InfJobDriver *self, InfJobEventType type, guint run_number,
-                                 const InfPeerId *host, GError *error);
-void inf_job_driver_watch_disk (InfJobDriver *self);
 void inf_job_driver_notify (InfJobDriver *self, InfJobChange kind);
 void inf_job_driver_notify_slots (InfJobDriver *self);
 

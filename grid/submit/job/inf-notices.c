@@ -1,0 +1,151 @@
+#include "grid/submit/job/inf-notices.h"
+
+#include "common/inf-credits.h"
+#include "grid/software/inf-missing.h"
+
+#include <string.h>
+
+#define MISSING_BILL_TEXT " has not sent its bill; "
+#define NOT_FOUND_PREFIX "Warning: the job did not find the "
+#define MAX_NOT_FOUND_BYTES 1024
+
+static const InfField fields[] = {
+  { "text", INF_STRING (InfNotices, text), .flags = INF_FIELD_NULLABLE },
+  { "missed-paths", INF_STRV (InfNotices, missed_paths) },
+  { "missed-software", INF_STRV (InfNotices, missed_software) },
+};
+
+const InfRecordType inf_notices_type = { "job notices", INF_FIELDS (InfNotices, fields) };
+
+/* Adds @line to the text, unless it is there. */
+void
+inf_notices_add (InfNotices *self, const char *line)
+{
+  if (!self->text)
+    self->text = g_strdup (line);
+  else if (!strstr (self->text, line))
+    inf_set_string (&self->text, g_strjoin ("\n", self->text, line, NULL));
+}
+
+static char **
+list_lines (const InfNotices *self)
+{
+  return g_strsplit (self->text ?: "", "\n", -1);
+}
+
+static void
+add_distinct (char ***list, char **items, guint max_items)
+{
+  g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
+  guint n_items = g_strv_length (*list);
+
+  g_strv_builder_addv (all, (const char **)*list);
+  for (; *items && n_items < max_items; items++)
+    if (!g_strv_contains ((const char *const *)*list, *items))
+      {
+        g_strv_builder_add (all, *items);
+        n_items++;
+      }
+  inf_set_strv (list, g_strv_builder_end (all));
+}
+
+/* Adds the members of an #InfMissed, for as long as there is space for them. */
+void
+inf_notices_add_missed (InfNotices *self, char **paths, char **software)
+{
+  add_distinct (&self->missed_paths, paths, INF_NOTICES_MAX_MISSED_PATHS);
+  add_distinct (&self->missed_software, software, INF_MISSING_MAX_REPORTS);
+}
+
+void
+inf_notices_add_all (InfNotices *self, const InfNotices *other)
+{
+  if (other->text)
+    inf_notices_add (self, other->text);
+  inf_notices_add_missed (self, other->missed_paths, other->missed_software);
+}
+
+/* Forgets what a new attempt makes obsolete. A bill is still missing then. */
+void
+inf_notices_reset (InfNotices *self)
+{
+  g_auto (GStrv) lines = list_lines (self);
+
+  inf_record_clear (&inf_notices_type, self);
+  inf_record_init (&inf_notices_type, self);
+  for (char **line = lines; *line; line++)
+    if (strstr (*line, MISSING_BILL_TEXT))
+      inf_notices_add (self, *line);
+}
+
+/* @items: (nullable): software that a program has reported as missing, although it succeeded */
+void
+inf_notices_add_not_found (InfNotices *self, const char *const *items)
+{
+  for (InfMissing missing; items && *items && inf_missing_from_text (*items, &missing); items++)
+    {
+      g_autofree char *label = inf_missing_describe (&missing);
+      g_autofree char *line = g_strconcat (NOT_FOUND_PREFIX, label, ".", NULL);
+
+      if (missing.kind != INF_MISSING_COPY)
+        inf_notices_add (self, line);
+    }
+}
+
+/* Explains why a program that has failed could not look up a host name. */
+void
+inf_notices_add_no_internet (InfNotices *self)
+{
+  inf_notices_add (
+      self, NOT_FOUND_PREFIX
+      "server that it tried to reach, because jobs have no internet access. Request it "
+      "with --internet, or send the downloaded files with --with.");
+}
+
+void
+inf_notices_add_dropped_host (InfNotices *self, const InfJobHost *host)
+{
+  g_autofree char *text = g_strdup_printf ("Warning: %s failed every task, so its tasks ran again "
+                                           "on other hosts. To avoid it, use --exclude %s.",
+                                           host->name, host->name);
+
+  inf_notices_add (self, text);
+}
+
+/* Copies what @other says about missing files, software and servers. */
+void
+inf_notices_copy_not_found (InfNotices *self, const InfNotices *other)
+{
+  g_auto (GStrv) lines = list_lines (other);
+
+  for (char **line = lines; *line && strlen (self->text ?: "") < MAX_NOT_FOUND_BYTES; line++)
+    if (g_str_has_prefix (*line, NOT_FOUND_PREFIX))
+      inf_notices_add (self, *line);
+  inf_notices_add_missed (self, other->missed_paths, other->missed_software);
+}
+
+void
+inf_notices_remove_missing_bill (InfNotices *self, const InfJobHost *host)
+{
+  g_autofree char *prefix = g_strconcat ("Warning: ", host->name, MISSING_BILL_TEXT, NULL);
+  g_auto (GStrv) lines = list_lines (self);
+
+  g_clear_pointer (&self->text, g_free);
+  for (char **line = lines; *line; line++)
+    if (!g_str_has_prefix (*line, prefix))
+      inf_notices_add (self, *line);
+}
+
+/* @reserved_ucredits: for all leases of that node that have no bill, beyond their known cost */
+void
+inf_notices_set_missing_bill (InfNotices *self, const InfJobHost *host, guint64 reserved_ucredits)
+{
+  g_autofree char *amount = inf_credits_format ((gint64)reserved_ucredits);
+  g_autofree char *line = g_strdup_printf (
+      "Warning: %s" MISSING_BILL_TEXT
+      "%s %s will stay reserved until it does, or for a week after the time limit.",
+      host->name, amount, inf_credits_get_unit (amount));
+
+  inf_notices_remove_missing_bill (self, host);
+  inf_notices_add (self, line);
+}

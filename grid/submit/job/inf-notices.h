@@ -1,0 +1,36 @@
+#pragma once
+
+#include "grid/submit/job/inf-leased-host.h"
+
+/* More than an outcome names, because some may turn out to be outputs of the job. */
+#define INF_NOTICES_MAX_MISSED_PATHS 64
+
+/**
+ * InfNotices:
+ * @text: (nullable): messages about the result, one per line
+ * @missed_paths: what the program did not find, although this node has it; see #InfMissed
+ * @missed_software: likewise
+ *
+ * What the user should hear about a run or a job, besides its outcome.
+ */
+typedef struct
+{
+  char *text;
+  char **missed_paths;
+  char **missed_software;
+} InfNotices;
+
+extern const InfRecordType inf_notices_type;
+
+void inf_notices_add (InfNotices *self, const char *line);
+void inf_notices_add_all (InfNotices *self, const InfNotices *other);
+void inf_notices_reset (InfNotices *self);
+
+void inf_notices_add_missed (InfNotices *self, char **paths, char **software);
+void inf_notices_add_not_found (InfNotices *self, const char *const *items);
+void inf_notices_add_no_internet (InfNotices *self);
+void inf_notices_copy_not_found (InfNotices *self, const InfNotices *other);
+void inf_notices_add_dropped_host (InfNotices *self, const InfJobHost *host);
+void inf_notices_set_missing_bill (InfNotices *self, const InfJobHost *host,
+                                   guint64 reserved_ucredits);
+void inf_notices_remove_missing_bill (InfNotices *self, const InfJobHost *host);
