@@ -4,7 +4,7 @@
 #include "common/inf-clock.h"
 #include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-host-offers.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
 
 /* Assigns hosts to this node's jobs by running the scheduler over the queue (a pass). A pass
@@ -272,7 +272,7 @@ add_leases (InfDispatcher *self, InfSchedule *schedule, Entry *entry, InfJobRunn
     {
       const InfJobHost *host = run->hosts->pdata[i];
 
-      if (!inf_job_hosts_holds_slots (runner->hosts, host))
+      if (!inf_lease_clients_holds_slots (runner->hosts, host))
         continue;
       inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
                               inf_job_spec_get_memory_bytes (spec, host->slots), left_us);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inf-queue.h"
+#include "grid/submit/inf-job-queue.h"
 
 #define INF_TYPE_SETTLEMENT_SENDER (inf_settlement_sender_get_type ())
 G_DECLARE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, INF, SETTLEMENT_SENDER, GObject)

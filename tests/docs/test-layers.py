@@ -57,6 +57,17 @@ try:
 except graphlib.CycleError as error:
     problems.append(f"these files call each other in a cycle: {' -> '.join(reversed(error.args[1]))}")
 
+# A header of grid/submit that declares structs is named like one of them: inf-job-queue.h declares InfJobQueue.
+# The file's name may be a plural, and a struct of options may extend it.
+STRUCT = re.compile(r"^(?:G_DECLARE_\w+ \(|(?:typedef )?struct _|typedef struct\n\{.*?^\} )(Inf\w+)",
+                    re.MULTILINE | re.DOTALL)
+for path in (ROOT / "grid/submit").rglob("*.h"):
+    structs = set(STRUCT.findall(path.read_text(encoding="utf-8")))
+    wanted = path.stem.title().replace("-", "")
+    is_named = structs & {wanted, wanted.removesuffix("s"), wanted + "Options"}
+    if structs and not is_named and not path.stem.endswith("-private"):
+        problems.append(f"{path.relative_to(ROOT)} declares {', '.join(sorted(structs))}, but not {wanted}")
+
 names = collections.Counter(path.name for path in [*sources, *(ROOT / "tests").rglob("*.[ch]")])
 problems += [f"{count} files are named {name}" for name, count in names.items() if count > 1]
 

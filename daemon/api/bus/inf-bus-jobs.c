@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/submit/job/inf-job-status.h"
-#include "grid/submit/run/inf-log-file.h"
+#include "grid/submit/run/inf-job-log.h"
 #include "libinfinity/spec/inf-host-slots.h"
 
 #include <gio/gunixfdlist.h>

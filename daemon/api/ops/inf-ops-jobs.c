@@ -604,7 +604,7 @@ static void
 on_files_listed (GObject *source, GAsyncResult *result, gpointer op)
 {
   GError *error = NULL;
-  GVariant *files = inf_job_files_list_finish (result, &error);
+  GVariant *files = inf_host_files_list_finish (result, &error);
 
   inf_op_return (op, files, error);
 }
@@ -617,14 +617,14 @@ inf_ops_list_job_files (InfOp *op, const char *text, GError **error)
   InfJobRunner *runner = find_runner (op->node, text, error);
 
   if (runner)
-    inf_job_files_list_async (runner->hosts, on_files_listed, op);
+    inf_host_files_list_async (runner->hosts, on_files_listed, op);
 }
 
 static void
 on_file_read (GObject *source, GAsyncResult *result, gpointer op)
 {
   GError *error = NULL;
-  g_autoptr (GBytes) bytes = inf_job_files_read_finish (result, &error);
+  g_autoptr (GBytes) bytes = inf_host_files_read_finish (result, &error);
 
   inf_op_return (op, bytes ? inf_wire_variant_from_bytes (bytes) : NULL, error);
 }
@@ -650,7 +650,7 @@ inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char
   if (runner
       && (!*host
           || inf_node_name_resolve (inf_node_get_account (op->node)->membership, host, &id, error)))
-    inf_job_files_read_async (runner->hosts, *host ? &id : NULL, file, offset, on_file_read, op);
+    inf_host_files_read_async (runner->hosts, *host ? &id : NULL, file, offset, on_file_read, op);
 }
 
 void

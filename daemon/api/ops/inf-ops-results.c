@@ -1,5 +1,5 @@
 #include "daemon/api/ops/inf-ops.h"
-#include "grid/submit/result/inf-delivery.h"
+#include "grid/submit/result/inf-job-delivery.h"
 
 #include <sys/statvfs.h>
 

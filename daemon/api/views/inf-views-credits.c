@@ -1,7 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-base32.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 static GVariant *
 describe_transaction (InfNode *node, const InfTransaction *transaction)

@@ -2,7 +2,7 @@
 
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
-#include "grid/submit/inputs/inf-needs.h"
+#include "grid/submit/inputs/inf-job-needs.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "libinfinity/spec/inf-job-folder.h"
 

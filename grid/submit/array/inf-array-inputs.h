@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/submit/driver/inf-job-driver.h"
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 
 /* The snapshot of an array, divided into the files of each task and those that all tasks need. */
 typedef struct _InfArrayInputs InfArrayInputs;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/run/inf-log-file.h"
+#include "grid/submit/run/inf-job-log.h"
 #include "grid/submit/task/inf-task-table.h"
 
 /* Copies the output of an array's tasks to its log, whole and in task order. The fields are

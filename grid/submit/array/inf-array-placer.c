@@ -3,7 +3,7 @@
 #include "common/inf-backoff.h"
 #include "grid/lease/inf-lease-times.h"
 #include "grid/lease/inf-price.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 /* How long a slot starts new tasks while the submitter is off. */
 #define MAX_UNATTENDED_US (12 * G_TIME_SPAN_HOUR)

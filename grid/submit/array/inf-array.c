@@ -1010,7 +1010,7 @@ count_releasing_slots (InfArray *self)
 
       if (!has_ended_early || !batch->is_current || inf_batch_is_over (batch))
         continue;
-      if (inf_job_hosts_holds_slots (batch->runner->hosts, batch->run->hosts->pdata[0]))
+      if (inf_lease_clients_holds_slots (batch->runner->hosts, batch->run->hosts->pdata[0]))
         n++;
     }
   return n;

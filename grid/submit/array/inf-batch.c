@@ -5,7 +5,7 @@
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/collect/inf-lookup-reader.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/result/inf-run-outputs.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -284,7 +284,7 @@ get_client (const InfBatch *self)
 {
   if (self->run->state != INF_JOB_RUNNING)
     return NULL;
-  return inf_job_hosts_get_client (self->runner->hosts, self->run->hosts->pdata[0]);
+  return inf_lease_clients_get_client (self->runner->hosts, self->run->hosts->pdata[0]);
 }
 
 /* Returns a number that changes when a task starts or ends, and when the runner is done. */
@@ -638,7 +638,8 @@ is_slice_over (const InfBatch *self)
 
   for (guint i = 0; i < run->hosts->len; i++)
     {
-      InfLeaseClient *client = inf_job_hosts_get_client (self->runner->hosts, run->hosts->pdata[i]);
+      InfLeaseClient *client
+          = inf_lease_clients_get_client (self->runner->hosts, run->hosts->pdata[i]);
 
       if (client && inf_lease_client_is_contended (client))
         is_contended = TRUE;
@@ -733,7 +734,7 @@ send_controls (InfBatch *self, const InfTaskTable *table, guint max_length)
   gboolean skips_same = old_skipped && g_bytes_equal (old_skipped, controls->skipped);
   gboolean has_changed = is_shorter || (skipped->len > 0 && !skips_same);
   if (has_changed && self->run->state == INF_JOB_RUNNING)
-    inf_job_hosts_send_status (self->runner->hosts);
+    inf_lease_clients_send_status (self->runner->hosts);
 }
 
 /* Tells the task runner which tasks are no longer wanted, and whether its slice is over. */

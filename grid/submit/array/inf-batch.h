@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/run/inf-runner.h"
+#include "grid/submit/run/inf-job-runner.h"
 #include "grid/submit/task/inf-batch-report.h"
 
 typedef enum

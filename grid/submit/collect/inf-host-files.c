@@ -31,7 +31,7 @@ file_request_free (gpointer data)
 }
 
 static GTask *
-file_request_new (InfJobHosts *self, const InfPeerId *host, const char *path, guint64 offset,
+file_request_new (InfLeaseClients *self, const InfPeerId *host, const char *path, guint64 offset,
                   GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (self, self->driver->cancellable, callback, user_data);
@@ -49,9 +49,9 @@ file_request_new (InfJobHosts *self, const InfPeerId *host, const char *path, gu
 /* Returns: (nullable): the client for @host, or %NULL if it has no lease, is lost, or mounts
  *   the folder of another host */
 static InfLeaseClient *
-find_client (InfJobHosts *self, const InfJobHost *host)
+find_client (InfLeaseClients *self, const InfJobHost *host)
 {
-  InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+  InfLeaseClient *client = inf_lease_clients_get_client (self, host);
 
   if (!self->driver->job->spec->separate_folders && host != self->driver->run->hosts->pdata[0])
     return NULL;
@@ -120,12 +120,12 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_job_files_list_async:
+ * inf_host_files_list_async:
  *
  * Lists the job's files on all hosts.
  */
 void
-inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpointer user_data)
+inf_host_files_list_async (InfLeaseClients *self, GAsyncReadyCallback callback, gpointer user_data)
 {
   GPtrArray *hosts = self->driver->run->hosts;
   g_autoptr (GTask) task = file_request_new (self, NULL, "", 0, callback, user_data);
@@ -147,7 +147,7 @@ inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpoin
 
 /* Returns: (transfer full) (nullable): a list of #InfJobFileView */
 GVariant *
-inf_job_files_list_finish (GAsyncResult *result, GError **error)
+inf_host_files_list_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }
@@ -178,7 +178,7 @@ static void
 try_next_host (GTask *task)
 {
   g_autoptr (GTask) owned = task;
-  InfJobHosts *self = g_task_get_source_object (task);
+  InfLeaseClients *self = g_task_get_source_object (task);
   FileRequest *request = g_task_get_task_data (task);
   GPtrArray *hosts = self->driver->run->hosts;
 
@@ -196,15 +196,15 @@ try_next_host (GTask *task)
 }
 
 /**
- * inf_job_files_read_async:
+ * inf_host_files_read_async:
  * @host: (nullable): %NULL for the first host that has the file
  * @path: as for inf_job_spec_to_job_path()
  *
  * Reads one chunk of a file, starting at @offset.
  */
 void
-inf_job_files_read_async (InfJobHosts *self, const InfPeerId *host, const char *path,
-                          guint64 offset, GAsyncReadyCallback callback, gpointer user_data)
+inf_host_files_read_async (InfLeaseClients *self, const InfPeerId *host, const char *path,
+                           guint64 offset, GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = file_request_new (self, host, path, offset, callback, user_data);
   const FileRequest *request = g_task_get_task_data (task);
@@ -218,7 +218,7 @@ inf_job_files_read_async (InfJobHosts *self, const InfPeerId *host, const char *
 
 /* Returns: (transfer full) (nullable): the chunk, which is empty at the end of the file */
 GBytes *
-inf_job_files_read_finish (GAsyncResult *result, GError **error)
+inf_host_files_read_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }

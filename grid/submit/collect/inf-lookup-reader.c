@@ -50,15 +50,15 @@ static void
 search_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   const Query *query = task_data;
-  InfMissed *missed
-      = inf_missed_find (query->lookups, query->spec, query->findings,
-                         query->context->software_finder, query->launched_unix_us, cancellable);
+  InfMissedPaths *missed = inf_missed_paths_find (query->lookups, query->spec, query->findings,
+                                                  query->context->software_finder,
+                                                  query->launched_unix_us, cancellable);
 
-  g_task_return_pointer (task, missed, (GDestroyNotify)inf_missed_free);
+  g_task_return_pointer (task, missed, (GDestroyNotify)inf_missed_paths_free);
 }
 
 static void
-add_to_run (InfRun *run, const InfMissed *missed)
+add_to_run (InfRun *run, const InfMissedPaths *missed)
 {
   g_auto (InfBatchReport) report = { 0 };
 
@@ -74,7 +74,7 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Reading *reading = user_data;
   InfRunDriver *driver = g_task_get_source_object (reading->task);
-  g_autoptr (InfMissed) missed = g_task_propagate_pointer (G_TASK (result), NULL);
+  g_autoptr (InfMissedPaths) missed = g_task_propagate_pointer (G_TASK (result), NULL);
 
   /* Without a result, the timer has fired. */
   if (missed)

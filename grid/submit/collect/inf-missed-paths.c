@@ -35,7 +35,7 @@ typedef struct
 } Search;
 
 void
-inf_missed_free (InfMissed *missed)
+inf_missed_paths_free (InfMissedPaths *missed)
 {
   g_strfreev (missed->paths);
   g_strfreev (missed->software);
@@ -197,7 +197,7 @@ examine (Search *search, const char *lookup)
 }
 
 /**
- * inf_missed_find:
+ * inf_missed_paths_find:
  * @lookups: untrusted; the text of an #InfLookupTable
  * @launched_unix_us: when the job started on that host
  * @cancellable: (nullable): ends the search early
@@ -208,9 +208,10 @@ examine (Search *search, const char *lookup)
  * %INF_MISSING_MAX_REPORTS items of software. Hidden inputs and outputs of the job may still be
  * among the paths
  */
-InfMissed *
-inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
-                 InfSoftwareFinder *finder, gint64 launched_unix_us, GCancellable *cancellable)
+InfMissedPaths *
+inf_missed_paths_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
+                       InfSoftwareFinder *finder, gint64 launched_unix_us,
+                       GCancellable *cancellable)
 {
   g_autoptr (GPtrArray) search_dirs = g_ptr_array_new_with_free_func (g_free);
   Search search = {
@@ -244,7 +245,7 @@ inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *
       start += length + 1;
     }
 
-  InfMissed *missed = g_new0 (InfMissed, 1);
+  InfMissedPaths *missed = g_new0 (InfMissedPaths, 1);
   missed->paths = (char **)g_ptr_array_free (search.paths, FALSE);
   missed->software = (char **)g_ptr_array_free (search.software, FALSE);
   return missed;

@@ -4,7 +4,7 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 /**
- * InfMissed:
+ * InfMissedPaths:
  * @paths: the user's files and folders; absolute, valid UTF-8, in the order of the lookups
  * @software: the commands, headers and libraries of packages, as items for inf_missing_from_text()
  *
@@ -14,11 +14,11 @@ typedef struct
 {
   char **paths;
   char **software;
-} InfMissed;
+} InfMissedPaths;
 
-InfMissed *inf_missed_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFindings *findings,
-                            InfSoftwareFinder *finder, gint64 launched_unix_us,
-                            GCancellable *cancellable);
-void inf_missed_free (InfMissed *missed);
+InfMissedPaths *inf_missed_paths_find (GBytes *lookups, const InfJobSpec *spec,
+                                       const InfJobFindings *findings, InfSoftwareFinder *finder,
+                                       gint64 launched_unix_us, GCancellable *cancellable);
+void inf_missed_paths_free (InfMissedPaths *missed);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMissed, inf_missed_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMissedPaths, inf_missed_paths_free)

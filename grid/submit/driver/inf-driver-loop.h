@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/job/inf-event.h"
+#include "grid/submit/job/inf-job-event.h"
 
 #include <glib-object.h>
 

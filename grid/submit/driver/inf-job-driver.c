@@ -1,7 +1,7 @@
 #include "grid/submit/driver/inf-job-driver.h"
 
 #include "common/inf-clock.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 /* A program may print millions of lines, so notifications are combined. */
 #define NOTIFY_INTERVAL_MS 100

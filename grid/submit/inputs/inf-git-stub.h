@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 
 extern const InfRecordType inf_git_stub_type;
 

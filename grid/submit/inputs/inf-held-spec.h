@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 
 gboolean inf_held_spec_reads_later (const InfJobSpec *spec);
 gboolean inf_held_spec_lists_tasks_later (const InfJobSpec *spec);

@@ -8,7 +8,7 @@
 #include "grid/detect/inf-file-tree.h"
 #include "grid/detect/inf-input-filter.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
-#include "grid/submit/inputs/inf-layout.h"
+#include "grid/submit/inputs/inf-job-layout.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"

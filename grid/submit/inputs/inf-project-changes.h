@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "results/inf-result-manifest.h"
 
 void inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,

@@ -12,7 +12,7 @@
 /* How long a prepaid job waits for a host that may have its result. */
 #define INF_JOB_RESULT_TIMEOUT_US (7 * G_TIME_SPAN_DAY)
 
-/* What became of a job's downloaded output files. Written by inf-delivery.c. */
+/* What became of a job's downloaded output files. Written by inf-job-delivery.c. */
 typedef struct
 {
   char *copied_to;           /* a directory besides the result folder */

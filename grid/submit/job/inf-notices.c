@@ -49,7 +49,7 @@ add_distinct (char ***list, char **items, guint max_items)
   inf_set_strv (list, g_strv_builder_end (all));
 }
 
-/* Adds the members of an #InfMissed, for as long as there is space for them. */
+/* Adds the members of an #InfMissedPaths, for as long as there is space for them. */
 void
 inf_notices_add_missed (InfNotices *self, char **paths, char **software)
 {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/submit/job/inf-leased-host.h"
+#include "grid/submit/job/inf-job-host.h"
 
 /* More than an outcome names, because some may turn out to be outputs of the job. */
 #define INF_NOTICES_MAX_MISSED_PATHS 64
@@ -8,7 +8,7 @@
 /**
  * InfNotices:
  * @text: (nullable): messages about the result, one per line
- * @missed_paths: what the program did not find, although this node has it; see #InfMissed
+ * @missed_paths: what the program did not find, although this node has it; see #InfMissedPaths
  * @missed_software: likewise
  *
  * What the user should hear about a run or a job, besides its outcome.

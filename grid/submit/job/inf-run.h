@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-times.h"
-#include "grid/submit/job/inf-event.h"
-#include "grid/submit/job/inf-leased-host.h"
+#include "grid/submit/job/inf-job-event.h"
+#include "grid/submit/job/inf-job-host.h"
 #include "grid/submit/job/inf-notices.h"
 #include "grid/submit/job/inf-state-times.h"
 #include "libinfinity/spec/inf-job-spec.h"

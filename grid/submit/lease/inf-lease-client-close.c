@@ -4,7 +4,7 @@
 #include "common/inf-error.h"
 #include "grid/credits/inf-ledger-core-time.h"
 #include "grid/lease/inf-voucher.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 /* Closes a lease on the submitter's side: determines the final amount, records it in the ledger,
  * and notifies the host. */

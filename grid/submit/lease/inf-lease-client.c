@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-owned-id.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
 

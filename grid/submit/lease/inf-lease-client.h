@@ -3,7 +3,7 @@
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-lease.h"
-#include "grid/submit/job/inf-event.h"
+#include "grid/submit/job/inf-job-event.h"
 
 #include <gio/gio.h>
 

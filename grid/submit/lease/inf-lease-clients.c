@@ -2,8 +2,8 @@
 
 #include "common/inf-db.h"
 #include "grid/runtime/mpi/inf-launch.h"
-#include "grid/submit/lease/inf-launch-command.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/lease/inf-lease-command.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <string.h>
 
@@ -11,27 +11,27 @@
 /* Timers in seconds fire together, so the costs of all jobs and the balance change at once. */
 #define STATUS_INTERVAL_S 1
 
-G_DEFINE_FINAL_TYPE (InfJobHosts, inf_job_hosts, G_TYPE_OBJECT)
+G_DEFINE_FINAL_TYPE (InfLeaseClients, inf_lease_clients, G_TYPE_OBJECT)
 
 static void
-inf_job_hosts_finalize (GObject *object)
+inf_lease_clients_finalize (GObject *object)
 {
-  InfJobHosts *self = INF_JOB_HOSTS (object);
+  InfLeaseClients *self = INF_LEASE_CLIENTS (object);
 
   g_clear_handle_id (&self->status_timer, g_source_remove);
   g_hash_table_unref (self->clients);
   g_object_unref (self->driver);
-  G_OBJECT_CLASS (inf_job_hosts_parent_class)->finalize (object);
+  G_OBJECT_CLASS (inf_lease_clients_parent_class)->finalize (object);
 }
 
 static void
-inf_job_hosts_class_init (InfJobHostsClass *klass)
+inf_lease_clients_class_init (InfLeaseClientsClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_job_hosts_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_lease_clients_finalize;
 }
 
 static void
-inf_job_hosts_init (InfJobHosts *self)
+inf_lease_clients_init (InfLeaseClients *self)
 {
   self->clients
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_object_unref);
@@ -39,14 +39,14 @@ inf_job_hosts_init (InfJobHosts *self)
 
 /* This is not called for each reply, so that a host cannot keep the job store and the log busy. */
 static void
-report_suspension (InfJobHosts *self)
+report_suspension (InfLeaseClients *self)
 {
   const InfRun *run = self->driver->run;
   InfJobEvent event = { .type = INF_JOB_EVENT_SUSPENSION };
 
   if (run->state != INF_JOB_RUNNING)
     return;
-  InfLeaseClient *first = inf_job_hosts_get_client (self, run->hosts->pdata[0]);
+  InfLeaseClient *first = inf_lease_clients_get_client (self, run->hosts->pdata[0]);
   gboolean is_new = FALSE;
   if (first)
     is_new = inf_lease_client_take_suspension (first, &event.suspension);
@@ -56,9 +56,9 @@ report_suspension (InfJobHosts *self)
 
 /* Passes the cost and running time so far to the job, and the job's figure to the balance. */
 static void
-report_spent (InfJobHosts *self, const InfJobHost *host)
+report_spent (InfLeaseClients *self, const InfJobHost *host)
 {
-  InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+  InfLeaseClient *client = inf_lease_clients_get_client (self, host);
 
   if (!client || host->lease != INF_JOB_LEASE_HELD || host->contact != INF_JOB_CONTACT_OK)
     return;
@@ -76,7 +76,7 @@ report_spent (InfJobHosts *self, const InfJobHost *host)
 /* A host's network use and the time of its last report must outlast a crash of this node. The time
  * is shown to the minute. */
 static void
-save_host_reports (InfJobHosts *self)
+save_host_reports (InfLeaseClients *self)
 {
   InfRun *run = self->driver->run;
   gboolean has_changed = FALSE;
@@ -84,7 +84,7 @@ save_host_reports (InfJobHosts *self)
   for (guint i = 0; i < run->hosts->len; i++)
     {
       InfJobHost *host = run->hosts->pdata[i];
-      InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+      InfLeaseClient *client = inf_lease_clients_get_client (self, host);
       gint64 seen_unix_us = client ? inf_lease_client_get_seen_unix_us (client) : 0;
 
       if (client && run->hosts->len > 1 && run->is_metered)
@@ -101,21 +101,21 @@ save_host_reports (InfJobHosts *self)
 
 /* Returns: (nullable): the client of @host, if it can be sent messages about its lease */
 static InfLeaseClient *
-get_reachable_client (InfJobHosts *self, const InfJobHost *host)
+get_reachable_client (InfLeaseClients *self, const InfJobHost *host)
 {
   return host->contact == INF_JOB_CONTACT_OK && host->lease == INF_JOB_LEASE_HELD
                  && !self->driver->is_suspended
-             ? inf_job_hosts_get_client (self, host)
+             ? inf_lease_clients_get_client (self, host)
              : NULL;
 }
 
 /* Sends a running job's progress and a batch's controls now, as also happens once a second. */
 void
-inf_job_hosts_send_status (InfJobHosts *self)
+inf_lease_clients_send_status (InfLeaseClients *self)
 {
   InfRun *run = self->driver->run;
   const char *text = inf_run_is_blocked (run) ? NULL : inf_run_get_progress_text (run);
-  g_autoptr (GBytes) controls = inf_job_command_encode_controls (run);
+  g_autoptr (GBytes) controls = inf_lease_command_encode_controls (run);
 
   for (guint i = 0; run->state == INF_JOB_RUNNING && i < run->hosts->len; i++)
     {
@@ -130,11 +130,11 @@ inf_job_hosts_send_status (InfJobHosts *self)
 static gboolean
 on_status_timer (gpointer user_data)
 {
-  g_autoptr (InfJobHosts) self = g_object_ref (user_data);
+  g_autoptr (InfLeaseClients) self = g_object_ref (user_data);
 
   report_suspension (self);
   GPtrArray *hosts = self->driver->run->hosts;
-  inf_job_hosts_send_status (self);
+  inf_lease_clients_send_status (self);
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -149,13 +149,13 @@ on_status_timer (gpointer user_data)
         report_spent (self, host);
     }
   if (self->driver->run->state == INF_JOB_RUNNING)
-    inf_job_hosts_check_outages (self);
+    inf_lease_clients_check_outages (self);
   return G_SOURCE_CONTINUE;
 }
 
 /* Starts or stops the periodic messages to the hosts, according to the job's state. */
 static void
-follow_state (InfJobHosts *self)
+follow_state (InfLeaseClients *self)
 {
   InfJobState state = self->driver->run->state;
   GHashTableIter iter;
@@ -172,10 +172,10 @@ follow_state (InfJobHosts *self)
     self->status_timer = g_timeout_add_seconds (STATUS_INTERVAL_S, on_status_timer, self);
 }
 
-InfJobHosts *
-inf_job_hosts_new (InfRunDriver *driver)
+InfLeaseClients *
+inf_lease_clients_new (InfRunDriver *driver)
 {
-  InfJobHosts *self = g_object_new (INF_TYPE_JOB_HOSTS, NULL);
+  InfLeaseClients *self = g_object_new (INF_TYPE_LEASE_CLIENTS, NULL);
 
   self->driver = g_object_ref (driver);
   g_signal_connect_object (driver, "handled", G_CALLBACK (follow_state), self, G_CONNECT_SWAPPED);
@@ -184,7 +184,7 @@ inf_job_hosts_new (InfRunDriver *driver)
 
 /* Passes the last reports to the job, because its program has ended. */
 void
-inf_job_hosts_report_end (InfJobHosts *self)
+inf_lease_clients_report_end (InfLeaseClients *self)
 {
   GPtrArray *hosts = self->driver->run->hosts;
 
@@ -195,7 +195,7 @@ inf_job_hosts_report_end (InfJobHosts *self)
 
 /* Passes an event about a host to the job. Fills in whether a lost host was unpaid. */
 void
-inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
+inf_lease_clients_report (InfLeaseClients *self, const InfJobEvent *event)
 {
   InfLeaseClient *client = event->host ? g_hash_table_lookup (self->clients, event->host) : NULL;
   InfLease *lease = client ? inf_lease_client_get_lease (client) : NULL;
@@ -210,14 +210,14 @@ inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
 }
 
 /**
- * inf_job_hosts_report_loss:
+ * inf_lease_clients_report_loss:
  * @peer_id: ignored unless it is one of the job's hosts
  * @is_dead: %TRUE if the peer is dead, %FALSE if only the link was lost
  * @detail: (nullable): how the loss was detected
  */
 void
-inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean is_dead,
-                           const char *detail)
+inf_lease_clients_report_loss (InfLeaseClients *self, const InfPeerId *peer_id, gboolean is_dead,
+                               const char *detail)
 {
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_LOST,
@@ -232,13 +232,13 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
   const InfJobHost *host = inf_run_get_host (self->driver->run, peer_id);
   event.loss.has_survivors = host && host != self->driver->run->hosts->pdata[0];
   if (host && !inf_run_driver_is_resuming (self->driver))
-    inf_job_hosts_report (self, &event);
+    inf_lease_clients_report (self, &event);
 }
 
 /* Reports which host is unresponsive, and marks hosts as dead when waiting for them is
  * pointless. The job waits for the lease's grace period, unless it is terminating anyway. */
 void
-inf_job_hosts_check_outages (InfJobHosts *self)
+inf_lease_clients_check_outages (InfLeaseClients *self)
 {
   GPtrArray *hosts = self->driver->run->hosts;
   InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED };
@@ -246,7 +246,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+      InfLeaseClient *client = inf_lease_clients_get_client (self, host);
       gint64 outage_us = client ? inf_lease_client_get_outage_us (client) : 0;
 
       if (outage_us < MIN_REPORTED_OUTAGE_US || host->contact == INF_JOB_CONTACT_DEAD)
@@ -258,7 +258,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
       int order = is_online ? inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS) : 0;
 
       if (!inf_run_driver_tolerates_outage (self->driver) && !is_online)
-        inf_job_hosts_report_loss (self, &host->peer_id, TRUE, NULL);
+        inf_lease_clients_report_loss (self, &host->peer_id, TRUE, NULL);
       else if (!event.host)
         event = (InfJobEvent){ .type = INF_JOB_EVENT_HOST_SILENT,
                                .host = &host->peer_id,
@@ -269,7 +269,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
 }
 
 static void
-report_progress (InfJobHosts *self, const char *text, double fraction)
+report_progress (InfLeaseClients *self, const char *text, double fraction)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
                         .transfer.text = text,
@@ -285,14 +285,14 @@ report_progress (InfJobHosts *self, const char *text, double fraction)
 }
 
 /**
- * inf_job_hosts_report_progress:
+ * inf_lease_clients_report_progress:
  * @local_text: (nullable): the progress on this node, which is reported until a transfer starts
  *
  * Reports the combined transfer progress of all hosts. Each report is shown to the user and
  * restarts the timeout of the job's current state.
  */
 void
-inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
+inf_lease_clients_report_progress (InfLeaseClients *self, const char *local_text)
 {
   gboolean is_download = self->driver->run->state == INF_JOB_COLLECTING;
   GPtrArray *hosts = self->driver->run->hosts;
@@ -303,7 +303,7 @@ inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+      InfLeaseClient *client = inf_lease_clients_get_client (self, host);
       const InfLeaseProgress *progress = client ? inf_lease_client_get_progress (client) : NULL;
 
       if (!progress || progress->size_bytes == 0)
@@ -339,14 +339,14 @@ inf_job_hosts_report_progress (InfJobHosts *self, const char *local_text)
 }
 
 static void
-on_payment_failed (InfLeaseClient *client, const char *reason, InfJobHosts *self)
+on_payment_failed (InfLeaseClient *client, const char *reason, InfLeaseClients *self)
 {
   inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED, .reason = reason });
 }
 
 static void
-on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
+on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfLeaseClients *self)
 {
   InfJobEvent event = {
     .type = INF_JOB_EVENT_USAGE,
@@ -361,14 +361,14 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
 }
 
 static void
-on_progress (InfLeaseClient *client, InfJobHosts *self)
+on_progress (InfLeaseClient *client, InfLeaseClients *self)
 {
-  inf_job_hosts_report_progress (self, NULL);
+  inf_lease_clients_report_progress (self, NULL);
 }
 
 /* @client: (transfer full): replaces any client for the same host */
 void
-inf_job_hosts_add (InfJobHosts *self, InfLeaseClient *client)
+inf_lease_clients_add (InfLeaseClients *self, InfLeaseClient *client)
 {
   g_signal_connect_object (client, "payment-failed", G_CALLBACK (on_payment_failed), self, 0);
   g_signal_connect_object (client, "usage", G_CALLBACK (on_usage), self, 0);
@@ -379,14 +379,14 @@ inf_job_hosts_add (InfJobHosts *self, InfLeaseClient *client)
 
 /* Forgets the clients, when the run has ended. */
 void
-inf_job_hosts_clear (InfJobHosts *self)
+inf_lease_clients_clear (InfLeaseClients *self)
 {
   g_hash_table_remove_all (self->clients);
 }
 
 /* Returns: (transfer none) (nullable): the client for @host */
 InfLeaseClient *
-inf_job_hosts_get_client (InfJobHosts *self, const InfJobHost *host)
+inf_lease_clients_get_client (InfLeaseClients *self, const InfJobHost *host)
 {
   return g_hash_table_lookup (self->clients, &host->peer_id);
 }
@@ -394,7 +394,7 @@ inf_job_hosts_get_client (InfJobHosts *self, const InfJobHost *host)
 /* Returns whether the credit reservation @held belongs to the lease of @host. The ledger is
  * written before the job, so after a crash the saved job may lack the lease id. */
 static gboolean
-is_lease_of (InfJobHosts *self, const InfJobHost *host, const InfLedgerEscrow *held)
+is_lease_of (InfLeaseClients *self, const InfJobHost *host, const InfLedgerEscrow *held)
 {
   static const guint8 unknown[sizeof held->lease_id];
 
@@ -407,7 +407,7 @@ is_lease_of (InfJobHosts *self, const InfJobHost *host, const InfLedgerEscrow *h
 /* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
  * credits, and the lease contains the host's key. The job also stores free leases. */
 static InfLeaseClient *
-restore_client (InfJobHosts *self, const InfJobHost *host)
+restore_client (InfLeaseClients *self, const InfJobHost *host)
 {
   g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->driver->context->ledger, NULL);
   g_autoptr (InfLease) lease = NULL;
@@ -430,35 +430,35 @@ restore_client (InfJobHosts *self, const InfJobHost *host)
   InfLeaseClient *client
       = inf_lease_client_new_held (self->driver->context, &inf_lease_get_terms (lease)->host,
                                    host->name, lease, signed_ucredits);
-  inf_job_hosts_add (self, client);
+  inf_lease_clients_add (self, client);
   return client;
 }
 
 /**
- * inf_job_hosts_need_client:
+ * inf_lease_clients_need_client:
  *
- * Like inf_job_hosts_get_client(), but also restores a lease from before a node restart.
+ * Like inf_lease_clients_get_client(), but also restores a lease from before a node restart.
  *
  * Returns: (transfer none) (nullable): the client, or %NULL if no lease with @host is known
  */
 InfLeaseClient *
-inf_job_hosts_need_client (InfJobHosts *self, const InfJobHost *host)
+inf_lease_clients_need_client (InfLeaseClients *self, const InfJobHost *host)
 {
-  InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+  InfLeaseClient *client = inf_lease_clients_get_client (self, host);
 
   return client ? client : restore_client (self, host);
 }
 
 /**
- * inf_job_hosts_holds_slots:
+ * inf_lease_clients_holds_slots:
  *
  * Returns: whether the job holds or has requested slots on @host. The slots are already free while
  *   the outputs are downloading
  */
 gboolean
-inf_job_hosts_holds_slots (InfJobHosts *self, const InfJobHost *host)
+inf_lease_clients_holds_slots (InfLeaseClients *self, const InfJobHost *host)
 {
-  InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+  InfLeaseClient *client = inf_lease_clients_get_client (self, host);
 
   return host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED
          && !(client && inf_lease_client_is_stopped (client));
@@ -467,7 +467,7 @@ inf_job_hosts_holds_slots (InfJobHosts *self, const InfJobHost *host)
 /* Returns: (transfer full) (element-type InfParticipant): the nodes of the job's virtual
  *   network: this node, and then the hosts, which must all have leases */
 GPtrArray *
-inf_job_hosts_list_participants (InfJobHosts *self)
+inf_lease_clients_list_participants (InfLeaseClients *self)
 {
   GPtrArray *participants = inf_record_list_new ();
   GPtrArray *hosts = self->driver->run->hosts;
@@ -479,7 +479,7 @@ inf_job_hosts_list_participants (InfJobHosts *self)
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+      InfLeaseClient *client = inf_lease_clients_get_client (self, host);
       g_ptr_array_add (
           participants,
           inf_participant_new (host->index, inf_lease_client_get_host_key (client), host->slots));

@@ -3,7 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-protocol.h"
-#include "grid/submit/plan/inf-plan-maker.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 /* Tracks this node's entries on the waitlists of hosts, and the slots that each host offers. */
 

@@ -1,7 +1,7 @@
 #include "grid/submit/result/inf-merge-pass.h"
 
 #include "grid/submit/job/inf-job-status.h"
-#include "grid/submit/result/inf-delivery.h"
+#include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-notice.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/job/inf-job.h"
 #include "results/inf-result-merger.h"
 

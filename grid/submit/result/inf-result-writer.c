@@ -3,9 +3,9 @@
 #include "common/inf-blocking.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "grid/submit/result/inf-delivery.h"
+#include "grid/submit/result/inf-job-delivery.h"
+#include "grid/submit/result/inf-job-pins.h"
 #include "grid/submit/result/inf-merge-pass.h"
-#include "grid/submit/result/inf-pins.h"
 #include "grid/submit/result/inf-run-outputs.h"
 
 /* Takes each job's outputs from their download to its result:

@@ -3,7 +3,7 @@
 #include "discovery/identity/inf-signed.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease.h"
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/submit/run/inf-extender.h"
-#include "grid/submit/run/inf-runner.h"
+#include "grid/submit/run/inf-job-extender.h"
+#include "grid/submit/run/inf-job-runner.h"
 
 #define INF_TYPE_ACTIVE_JOB (inf_active_job_get_type ())
 G_DECLARE_FINAL_TYPE (InfActiveJob, inf_active_job, INF, ACTIVE_JOB, GObject)

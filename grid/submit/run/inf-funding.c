@@ -61,7 +61,7 @@ inf_funding_renew_vouchers (const InfRun *run, GPtrArray *clients)
 /* Funds more of the run's time, if that is due and possible. This only reserves credits and renews
  * the vouchers, because the leases already last until the time limit. */
 void
-inf_funding_top_up (InfJobHosts *hosts)
+inf_funding_top_up (InfLeaseClients *hosts)
 {
   const InfRun *run = hosts->driver->run;
   InfLedger *ledger = hosts->driver->context->ledger;
@@ -73,7 +73,7 @@ inf_funding_top_up (InfJobHosts *hosts)
   g_autoptr (GPtrArray) clients = g_ptr_array_new_with_free_func (g_object_unref);
   for (guint i = 0; i < run->hosts->len; i++)
     {
-      InfLeaseClient *client = inf_job_hosts_get_client (hosts, run->hosts->pdata[i]);
+      InfLeaseClient *client = inf_lease_clients_get_client (hosts, run->hosts->pdata[i]);
 
       /* A voucher for a lost host would only lock up more credits. */
       if (!client || inf_lease_client_get_outage_us (client) > 0)

@@ -10,4 +10,4 @@ gboolean inf_funding_can_reserve (InfLedger *ledger, GPtrArray *clients, gint64 
 gboolean inf_funding_reserve (InfLedger *ledger, GPtrArray *clients, gint64 funded_us,
                               GError **error);
 void inf_funding_renew_vouchers (const InfRun *run, GPtrArray *clients);
-void inf_funding_top_up (InfJobHosts *hosts);
+void inf_funding_top_up (InfLeaseClients *hosts);

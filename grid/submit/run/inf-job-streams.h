@@ -1,8 +1,8 @@
 #pragma once
 
 #include "grid/submit/driver/inf-run-driver.h"
-#include "grid/submit/run/inf-log-file.h"
-#include "grid/submit/run/inf-stdin.h"
+#include "grid/submit/run/inf-job-log.h"
+#include "grid/submit/run/inf-job-stdin.h"
 #include "grid/submit/task/inf-step-table.h"
 
 #define INF_TYPE_JOB_STREAMS (inf_job_streams_get_type ())

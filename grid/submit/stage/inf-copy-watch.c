@@ -6,7 +6,7 @@ static gboolean
 on_timer (gpointer user_data)
 {
   InfCopyWatch *watch = user_data;
-  g_autoptr (InfJobHosts) hosts = g_object_ref (watch->hosts);
+  g_autoptr (InfLeaseClients) hosts = g_object_ref (watch->hosts);
   guint64 done_bytes, total_bytes;
 
   inf_copy_get_progress (watch->copy, &done_bytes, &total_bytes);
@@ -15,7 +15,7 @@ on_timer (gpointer user_data)
   watch->reported_bytes = done_bytes;
   g_autofree char *done = g_format_size_full (done_bytes, G_FORMAT_SIZE_IEC_UNITS);
   g_autofree char *text = g_strdup_printf ("%s: %s", watch->label, done);
-  inf_job_hosts_report_progress (hosts, text);
+  inf_lease_clients_report_progress (hosts, text);
   return G_SOURCE_CONTINUE;
 }
 
@@ -25,7 +25,7 @@ on_timer (gpointer user_data)
  * @label: a static text such as "reading files"
  */
 InfCopyWatch *
-inf_copy_watch_new (InfJobHosts *hosts, const char *label)
+inf_copy_watch_new (InfLeaseClients *hosts, const char *label)
 {
   InfCopyWatch *watch = g_new (InfCopyWatch, 1);
 

@@ -14,11 +14,11 @@ typedef struct
   InfCopy *copy;
 
   /*< private >*/
-  InfJobHosts *hosts;
+  InfLeaseClients *hosts;
   const char *label;
   guint64 reported_bytes;
   guint timer;
 } InfCopyWatch;
 
-InfCopyWatch *inf_copy_watch_new (InfJobHosts *hosts, const char *label);
+InfCopyWatch *inf_copy_watch_new (InfLeaseClients *hosts, const char *label);
 void inf_copy_watch_free (InfCopyWatch *watch);

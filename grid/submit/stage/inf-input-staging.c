@@ -4,7 +4,7 @@
 #include "common/inf-error.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/stage/inf-copy-watch.h"
-#include "grid/submit/stage/inf-stager.h"
+#include "grid/submit/stage/inf-staged-files.h"
 #include "grid/submit/stage/inf-tree-upload.h"
 
 #include <string.h>
@@ -19,7 +19,7 @@ struct _InfInputStaging
   GObject parent;
 
   InfRunDriver *driver;
-  InfJobHosts *hosts;
+  InfLeaseClients *hosts;
   InfSoftware *software;          /* NULL if the job has none */
   InfCopyWatch *watch;            /* exists while this node hashes or packs files */
   InfStagedFiles *staged;         /* the files for hosts to download; NULL until hashed */
@@ -137,7 +137,7 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *host)
 {
-  InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
+  InfLeaseClient *client = inf_lease_clients_get_client (self->hosts, host);
   const InfJobSpec *spec = self->driver->job->spec;
   const char *user
       = g_environ_getenv (spec->env, "USER") ?: g_environ_getenv (spec->software_env, "USER");
@@ -209,7 +209,7 @@ start_upload (InfInputStaging *self, InfTree *tree, InfSoftware *software)
 static void
 send_files (InfInputStaging *self)
 {
-  g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
+  g_autoptr (GPtrArray) participants = inf_lease_clients_list_participants (self->hosts);
   GPtrArray *hosts = self->driver->run->hosts;
 
   self->watch = inf_copy_watch_new (self->hosts, "packing files");
@@ -240,7 +240,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_clear_pointer (&self->watch, inf_copy_watch_free);
   if (!inf_run_driver_is_at (self->driver, INF_JOB_STAGING))
     return;
-  self->staged = inf_job_stager_hash_finish (result, &error);
+  self->staged = inf_staged_files_hash_finish (result, &error);
   if (self->staged && inf_object_is_known (&self->staged->builtin))
     inf_job_set_program (self->driver->job, &self->staged->builtin);
   if (self->staged)
@@ -267,8 +267,8 @@ hash_files (InfInputStaging *self)
       return;
     }
   self->watch = inf_copy_watch_new (self->hosts, "reading files");
-  inf_job_stager_hash_async (context, run->job->spec, snapshot, self->watch->copy,
-                             self->driver->cancellable, on_hashed, g_object_ref (self));
+  inf_staged_files_hash_async (context, run->job->spec, snapshot, self->watch->copy,
+                               self->driver->cancellable, on_hashed, g_object_ref (self));
 }
 
 /**
@@ -278,7 +278,7 @@ hash_files (InfInputStaging *self)
  * Performs %INF_JOB_ACTION_STAGE.
  */
 InfInputStaging *
-inf_input_staging_start (InfJobHosts *hosts, InfSoftware *software)
+inf_input_staging_start (InfLeaseClients *hosts, InfSoftware *software)
 {
   InfInputStaging *self = g_object_new (INF_TYPE_INPUT_STAGING, NULL);
 
@@ -329,6 +329,7 @@ void
 inf_input_staging_check (InfInputStaging *self, const InfJobAction *action)
 {
   for (guint i = 0; i < action->hosts->len; i++)
-    inf_lease_client_check_async (inf_job_hosts_get_client (self->hosts, action->hosts->pdata[i]),
-                                  self->driver->cancellable, on_checked, g_object_ref (self));
+    inf_lease_client_check_async (
+        inf_lease_clients_get_client (self->hosts, action->hosts->pdata[i]),
+        self->driver->cancellable, on_checked, g_object_ref (self));
 }

@@ -14,7 +14,7 @@ G_DECLARE_FINAL_TYPE (InfInputStaging, inf_input_staging, INF, INPUT_STAGING, GO
  * can reach each other. It keeps the files in the store until it is finalized.
  */
 
-InfInputStaging *inf_input_staging_start (InfJobHosts *hosts, InfSoftware *software);
+InfInputStaging *inf_input_staging_start (InfLeaseClients *hosts, InfSoftware *software);
 void inf_input_staging_stop_sending (InfInputStaging *self);
 void inf_input_staging_check (InfInputStaging *self, const InfJobAction *action);
 void inf_input_staging_serve_pack (InfInputStaging *self, InfRpcCall *call,

@@ -6,8 +6,8 @@
 #include "grid/detect/inf-learned-software.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan.h"
-#include "grid/submit/inputs/inf-snapshot.h"
-#include "grid/submit/inputs/inf-software-search.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
+#include "grid/submit/inputs/inf-job-software.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 

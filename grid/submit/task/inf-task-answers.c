@@ -17,8 +17,8 @@ parse_number (const char *text, double *ret_number)
 static int
 compare_values (gconstpointer a, gconstpointer b)
 {
-  const InfTaskPoint *first = a;
-  const InfTaskPoint *second = b;
+  const InfTaskAnswer *first = a;
+  const InfTaskAnswer *second = b;
 
   if (first->value == second->value)
     return 0;
@@ -29,7 +29,7 @@ compare_values (gconstpointer a, gconstpointer b)
 static GArray *
 decimate (const GArray *all)
 {
-  const InfTaskPoint *points = (const InfTaskPoint *)all->data;
+  const InfTaskAnswer *points = (const InfTaskAnswer *)all->data;
   GArray *kept = g_array_new (FALSE, FALSE, sizeof *points);
   guint64 n_groups = INF_ARRAY_MAX_POINTS / 2;
 
@@ -57,18 +57,18 @@ decimate (const GArray *all)
  * inf_task_answers_list_points:
  * @rows: from inf_task_table_list_rows()
  *
- * Returns: (transfer full) (element-type InfTaskPoint): at most %INF_ARRAY_MAX_POINTS of the done
+ * Returns: (transfer full) (element-type InfTaskAnswer): at most %INF_ARRAY_MAX_POINTS of the done
  *   tasks whose value and answer are numbers, sorted by value. Unless there are none, an array of
  *   indices adds its first and last one with the answer NaN, so that a plot can span them
  */
 GArray *
 inf_task_answers_list_points (const InfTaskTable *table, const InfTaskRow **rows)
 {
-  g_autoptr (GArray) points = g_array_new (FALSE, FALSE, sizeof (InfTaskPoint));
+  g_autoptr (GArray) points = g_array_new (FALSE, FALSE, sizeof (InfTaskAnswer));
 
   for (guint i = 0; i < table->n_tasks; i++)
     {
-      InfTaskPoint point = { .value = inf_task_table_get_index (table, i) };
+      InfTaskAnswer point = { .value = inf_task_table_get_index (table, i) };
 
       if (rows[i]->state != INF_ARRAY_TASK_DONE || !parse_number (rows[i]->line, &point.answer))
         continue;
@@ -82,8 +82,8 @@ inf_task_answers_list_points (const InfTaskTable *table, const InfTaskRow **rows
   GArray *listed = points->len > INF_ARRAY_MAX_POINTS ? decimate (points) : g_array_ref (points);
   if (table->values || listed->len == 0)
     return listed;
-  InfTaskPoint first = { inf_task_table_get_index (table, 0), NAN };
-  InfTaskPoint last = { inf_task_table_get_index (table, table->n_tasks - 1), NAN };
+  InfTaskAnswer first = { inf_task_table_get_index (table, 0), NAN };
+  InfTaskAnswer last = { inf_task_table_get_index (table, table->n_tasks - 1), NAN };
   g_array_prepend_val (listed, first);
   g_array_append_val (listed, last);
   return listed;

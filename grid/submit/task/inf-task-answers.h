@@ -7,6 +7,6 @@ typedef struct
 {
   double value;
   double answer;
-} InfTaskPoint;
+} InfTaskAnswer;
 
 GArray *inf_task_answers_list_points (const InfTaskTable *table, const InfTaskRow **rows);

@@ -1,7 +1,7 @@
 subdir('job')
 
-foreach path : ['run/inf-log-file', 'inputs/inf-snapshot',
-    'run/inf-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
+foreach path : ['run/inf-job-log', 'inputs/inf-job-snapshot',
+    'run/inf-job-stdin', 'stage/inf-tree-upload', 'plan/inf-plan', 'plan/inf-schedule',
     'array/inf-array', 'job/inf-sent-files']
   name = fs.name(path)
   test(name,
@@ -9,8 +9,8 @@ foreach path : ['run/inf-log-file', 'inputs/inf-snapshot',
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-test('inf-runner',
-  executable('test-inf-runner', 'run/test-inf-runner.c', link_with: job_fixture_lib,
+test('inf-job-runner',
+  executable('test-inf-job-runner', 'run/test-inf-job-runner.c', link_with: job_fixture_lib,
     dependencies: grid_submit_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 

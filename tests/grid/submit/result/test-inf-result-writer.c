@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/files/inf-owner-files.h"
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/result/inf-result-writer.h"
 #include "grid/submit/result/inf-run-outputs.h"
 #include "tests/grid/submit/job/job-fixture.h"

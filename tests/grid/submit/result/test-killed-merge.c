@@ -1,6 +1,6 @@
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
-#include "grid/submit/inputs/inf-snapshot.h"
+#include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/result/inf-result-writer.h"
 #include "grid/submit/result/inf-run-outputs.h"
 #include "libinfinity/spec/inf-job-name.h"
