@@ -149,7 +149,7 @@ inf_export_item_is_to_be_written (const InfExportItem *item)
 
 /* Gives up on @item. Takes @error, which goes into @report if it is the first. */
 void
-inf_export_item_fail (InfExportItem *item, InfExportReport *report, GError *error)
+inf_export_item_fail (InfExportItem *item, InfExportSummary *report, GError *error)
 {
   g_assert (error != NULL);
   item->decision

@@ -37,4 +37,4 @@ gboolean inf_export_items_select (GPtrArray *items, const char *result_name, cha
                                   GError **error);
 
 gboolean inf_export_item_is_to_be_written (const InfExportItem *item);
-void inf_export_item_fail (InfExportItem *item, InfExportReport *report, GError *error);
+void inf_export_item_fail (InfExportItem *item, InfExportSummary *report, GError *error);

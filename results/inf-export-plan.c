@@ -10,7 +10,7 @@
 struct _InfExportPlan
 {
   const InfResultManifest *manifest;
-  InfExportReport *report;
+  InfExportSummary *report;
   GPtrArray *items;        /* an #InfExportItem for each output */
   InfDestination *chosen;  /* the directory that the user chose */
   GPtrArray *destinations; /* all of them, starting with @chosen */
@@ -51,7 +51,7 @@ open_chosen_directory (InfExportPlan *self, gboolean is_automatic, GError **erro
 {
   const GPtrArray *folders = self->manifest->folders;
   const InfResultFolder *project = inf_result_folders_get_project (folders);
-  InfExportReport *report = self->report;
+  InfExportSummary *report = self->report;
   InfDestination *chosen = self->chosen;
   g_autofree char *path = g_canonicalize_filename (report->directory, NULL);
 

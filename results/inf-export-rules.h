@@ -1,6 +1,6 @@
 #pragma once
 
-#include "results/inf-export-report.h"
+#include "results/inf-export-summary.h"
 #include "results/inf-output-rule.h"
 #include "results/inf-result-manifest.h"
 
@@ -83,7 +83,7 @@ typedef struct
   InfExportNote note;
   gboolean is_executable;        /* whether the written file gets execute permission */
   gboolean may_have_lost_update; /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
-  gboolean withholds_data;       /* see #InfExportReport */
+  gboolean withholds_data;       /* see #InfExportSummary */
   gboolean enables_link;         /* otherwise a written link is disabled */
 } InfExportDecision;
 

@@ -11,13 +11,13 @@
 #define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
 
 /* Returns: (transfer full): an empty report for copying the result @name to @to_dir */
-InfExportReport *
-inf_results_new_report (InfResults *results, const char *name, const char *to_dir)
+InfExportSummary *
+inf_results_new_summary (InfResults *results, const char *name, const char *to_dir)
 {
   g_autofree char *folder = inf_results_get_path (results, name);
   g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
 
-  return inf_export_report_new (name, to_dir, backup);
+  return inf_export_summary_new (name, to_dir, backup);
 }
 
 /* Returns: the descriptor of the result's folder, which holds its lock, or -1 */
@@ -85,7 +85,7 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   for (char **path = manifest->sent_paths; *path; path++)
     g_hash_table_add (self->writable, g_strdup (*path));
 
-  self->report = inf_results_new_report (results, manifest->job_name, request->to_dir);
+  self->report = inf_results_new_summary (results, manifest->job_name, request->to_dir);
   self->report->job_id = g_strdup (manifest->job_id);
   self->report->is_partial = self->names[0] != NULL;
 
@@ -103,7 +103,7 @@ inf_export_session_free (InfExportSession *self)
   g_free (self->staging_name);
   g_clear_pointer (&self->journal, inf_record_unref);
   g_hash_table_unref (self->writable);
-  inf_export_report_free (self->report);
+  inf_export_summary_free (self->report);
   inf_fd_clear (&self->result_fd);
   g_free (self);
 }

@@ -33,13 +33,14 @@ typedef struct
   InfAppendJournal *journal;
   InfProvenance *provenance;
   GHashTable *writable;
-  InfExportReport *report;
+  InfExportSummary *report;
 } InfExportSession;
 
 InfExportSession *inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
                                            const InfExportRequest *request, GError **error);
 void inf_export_session_free (InfExportSession *self);
 
-InfExportReport *inf_results_new_report (InfResults *results, const char *name, const char *to_dir);
+InfExportSummary *inf_results_new_summary (InfResults *results, const char *name,
+                                           const char *to_dir);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportSession, inf_export_session_free)

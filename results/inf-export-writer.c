@@ -444,7 +444,7 @@ put_output (InfExportWriter *self, const InfExportItem *item, const char *path, 
 static gboolean
 put_beside (InfExportWriter *self, const InfExportItem *item, GError **error)
 {
-  InfExportReport *report = self->session->report;
+  InfExportSummary *report = self->session->report;
   g_autofree char *beside = choose_path_beside (self, item);
 
   if (!put_output (self, item, beside, error))

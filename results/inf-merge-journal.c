@@ -4,7 +4,7 @@
 #include "common/inf-fd.h"
 #include "common/record/inf-message.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "results/inf-export-report.h"
+#include "results/inf-export-summary.h"
 
 #include <errno.h>
 #include <fcntl.h>

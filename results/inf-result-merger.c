@@ -773,7 +773,7 @@ only_adds_lines (const Addition *addition)
 }
 
 static gboolean
-follows_own_checkpoint (const Addition *addition)
+follows_own_savepoint (const Addition *addition)
 {
   const Output *old = addition->old;
 
@@ -1192,7 +1192,7 @@ add_file (InfResultMerger *self, const InfTreeEntry *file, GError **error)
   addition.own_copy = addition.previous ? find_own_copy (self, file->path) : NULL;
   addition.version = examine (fd, file, addition.input);
   addition.has_lines = only_adds_lines (&addition);
-  addition.follows_own = follows_own_checkpoint (&addition);
+  addition.follows_own = follows_own_savepoint (&addition);
   addition.is_reread = is_reread (self, &addition);
   return merge_file (self, &addition, error);
 }
@@ -1487,7 +1487,7 @@ remove_destination (InfResultMerger *self, GError **error)
 /* Hashes the appended files among @outputs, copies all to any destination, and commits their new
  * state. */
 static gboolean
-export_outputs (InfResultMerger *self, InfTree *outputs, InfExportReport **report, GError **error)
+export_outputs (InfResultMerger *self, InfTree *outputs, InfExportSummary **report, GError **error)
 {
   for (guint i = 0; i < outputs->len; i++)
     {
@@ -1502,10 +1502,10 @@ export_outputs (InfResultMerger *self, InfTree *outputs, InfExportReport **repor
     {
       if (!create_destination (self, error))
         return FALSE;
-      inf_export_report_free (*report);
+      inf_export_summary_free (*report);
       *report = inf_results_export_merged (self->results, self->manifest, outputs,
                                            self->job.spec->to, self->job.spec->replaces);
-      if (!inf_export_report_is_complete (*report) && !remove_destination (self, error))
+      if (!inf_export_summary_is_complete (*report) && !remove_destination (self, error))
         return FALSE;
     }
   return outputs->len == 0 || record_outputs (self, outputs, error);
@@ -1519,7 +1519,7 @@ export_outputs (InfResultMerger *self, InfTree *outputs, InfExportReport **repor
  * Copies the committed outputs that are due to the job's destination.
  */
 gboolean
-inf_result_merger_export (InfResultMerger *self, InfExportReport **report, GError **error)
+inf_result_merger_export (InfResultMerger *self, InfExportSummary **report, GError **error)
 {
   g_autoptr (InfTree) outputs = list_changed (self);
 
@@ -1549,7 +1549,7 @@ drop_unwanted (InfResultMerger *self)
 
 /* Adds the notes of the outputs that were @exported earlier to @report. */
 static void
-add_earlier_notes (InfExportReport *report, const InfTree *exported)
+add_earlier_notes (InfExportSummary *report, const InfTree *exported)
 {
   for (guint i = 0; i < exported->len; i++)
     {
@@ -1670,7 +1670,7 @@ list_hosts (InfResultMerger *self)
  */
 gboolean
 inf_result_merger_complete (InfResultMerger *self, const InfTree *project, const InfTree *inputs,
-                            InfExportReport **report, GError **error)
+                            InfExportSummary **report, GError **error)
 {
   g_autoptr (InfTree) rest = g_ptr_array_new ();
   g_autoptr (InfTree) exported = g_ptr_array_new ();

@@ -41,9 +41,10 @@ gboolean inf_result_merger_open (InfResultMerger *self, const InfMergeJob *job, 
 void inf_result_merger_close (InfResultMerger *self);
 
 gboolean inf_result_merger_merge (InfResultMerger *self, const InfChange *change, GError **error);
-gboolean inf_result_merger_export (InfResultMerger *self, InfExportReport **report, GError **error);
+gboolean inf_result_merger_export (InfResultMerger *self, InfExportSummary **report,
+                                   GError **error);
 gboolean inf_result_merger_complete (InfResultMerger *self, const InfTree *project,
-                                     const InfTree *inputs, InfExportReport **report,
+                                     const InfTree *inputs, InfExportSummary **report,
                                      GError **error);
 
 const InfTree *inf_result_merger_read (InfResultMerger *self, const char *name, GError **error);

@@ -458,7 +458,7 @@ needs_separator (const GPtrArray *files)
  *
  * Appends an `infinity results` command line that repeats the export. */
 static void
-append_command (GString *text, const InfExportReport *report, gboolean force,
+append_command (GString *text, const InfExportSummary *report, gboolean force,
                 const GPtrArray *files)
 {
   g_string_append (text, "infinity results");
@@ -492,7 +492,7 @@ append_outside_argument (GString *text, const GPtrArray *paths)
 }
 
 static void
-append_failure_remedy (GString *text, const InfExportReport *report)
+append_failure_remedy (GString *text, const InfExportSummary *report)
 {
   const GPtrArray *paths = report->paths[INF_EXPORT_FAILED];
 
@@ -509,7 +509,7 @@ append_failure_remedy (GString *text, const InfExportReport *report)
 }
 
 static void
-append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
+append_remedy (GString *text, const InfExportSummary *report, InfExportNote note)
 {
   const GPtrArray *paths = report->paths[note];
 
@@ -558,7 +558,7 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
 }
 
 static void
-add_deletions (GString *notice, const InfExportReport *report)
+add_deletions (GString *notice, const InfExportSummary *report)
 {
   guint n = report->deleted->len;
   g_autofree char *deleted = g_strdup_printf ("The job deleted %u earlier output%s in %s", n,
@@ -573,7 +573,7 @@ add_deletions (GString *notice, const InfExportReport *report)
 }
 
 static void
-add_links (GString *notice, const InfExportReport *report)
+add_links (GString *notice, const InfExportSummary *report)
 {
   for (guint i = 0; i < report->enabled_links->len; i++)
     {
@@ -591,7 +591,7 @@ add_links (GString *notice, const InfExportReport *report)
 
 /* Returns: (transfer full): the start of the message about the outputs with @note */
 static char *
-format_heading (const InfExportReport *report, InfExportNote note)
+format_heading (const InfExportSummary *report, InfExportNote note)
 {
   static const char *const headings[INF_EXPORT_N_NOTES] = {
     [INF_EXPORT_NOT_EXECUTABLE] = "Warning: files were copied without execute permission to",
@@ -618,7 +618,7 @@ format_heading (const InfExportReport *report, InfExportNote note)
 /* Returns: (transfer full): the messages about the outputs with a note from @first to @last, with
  * the command that resolves a conflict */
 char *
-inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
+inf_result_notice_format_export (const InfExportSummary *report, InfExportNote first,
                                  InfExportNote last)
 {
   GString *notice = g_string_new (NULL);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "results/inf-export-report.h"
+#include "results/inf-export-summary.h"
 #include "results/inf-result-manifest.h"
 
 /* A notice warns the submitter about anything unexpected in a result. It has one message per
@@ -15,5 +15,5 @@ void inf_result_notice_add_limit (GString *notice, const InfResultManifest *mani
 gboolean inf_result_notice_add_merged (GString *notice, const InfResultManifest *manifest,
                                        const char *folder);
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);
-char *inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
+char *inf_result_notice_format_export (const InfExportSummary *report, InfExportNote first,
                                        InfExportNote last);

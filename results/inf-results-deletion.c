@@ -19,7 +19,7 @@
 typedef struct
 {
   const InfResultManifest *manifest;
-  InfExportReport *report;
+  InfExportSummary *report;
   InfProvenance *provenance;
   int result_fd;
   gboolean may_delete; /* otherwise the files are only reported */
@@ -176,7 +176,7 @@ back_up_deletable (const Deletion *self, const GPtrArray *removed, InfTree *back
 static void
 delete_in_directory (const Deletion *self, const GPtrArray *removed)
 {
-  InfExportReport *report = self->report;
+  InfExportSummary *report = self->report;
   g_autoptr (InfTree) backups = inf_tree_new ();
   g_autoptr (InfTree) saved = back_up_deletable (self, removed, backups);
 
@@ -219,7 +219,7 @@ open_directory (const Deletion *self, const char *path)
 
 /* Returns: (transfer full): an input folder, or %NULL → the removed paths in that directory */
 static GHashTable *
-group_removed (const InfResultManifest *manifest, const InfExportReport *report)
+group_removed (const InfResultManifest *manifest, const InfExportSummary *report)
 {
   GHashTable *groups = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)g_ptr_array_unref);
 
@@ -239,11 +239,11 @@ group_removed (const InfResultManifest *manifest, const InfExportReport *report)
 /* Returns whether the job succeeded and all its data is in the destination. Otherwise a file that
  * it deleted may be the only copy of some data. */
 static gboolean
-has_delivered_everything (const InfResultManifest *manifest, const InfExportReport *report)
+has_delivered_everything (const InfResultManifest *manifest, const InfExportSummary *report)
 {
   if (!g_str_equal (manifest->state, "done") || manifest->n_missing > manifest->n_harmless)
     return FALSE;
-  return inf_export_report_is_complete (report) && !report->withholds_data;
+  return inf_export_summary_is_complete (report) && !report->withholds_data;
 }
 
 /**
@@ -255,7 +255,7 @@ has_delivered_everything (const InfResultManifest *manifest, const InfExportRepo
  */
 void
 inf_results_apply_deletions (InfResults *results, const InfResultManifest *manifest,
-                             InfExportReport *report)
+                             InfExportSummary *report)
 {
   g_autoptr (GHashTable) groups = group_removed (manifest, report);
   inf_autofd int result_fd = inf_results_open_folder (results, report->name, NULL);

@@ -81,7 +81,7 @@ static void
 fail_export (Export *export)
 {
   const InfDestination *destination = export->destination;
-  InfExportReport *report = export->session->report;
+  InfExportSummary *report = export->session->report;
   gboolean is_gone = destination->fd < 0;
 
   g_assert (destination->error != NULL);
@@ -158,7 +158,7 @@ follow_link (const InfDestination *destination, const InfExportItem *item)
 static void
 report_link (Export *export, const InfExportItem *item)
 {
-  InfExportReport *report = export->session->report;
+  InfExportSummary *report = export->session->report;
 
   if (item->decision.enables_link)
     {
@@ -173,7 +173,7 @@ report_link (Export *export, const InfExportItem *item)
 static void
 report_item (Export *export, const InfExportItem *item)
 {
-  InfExportReport *report = export->session->report;
+  InfExportSummary *report = export->session->report;
   gboolean equals_input
       = item->input && inf_object_equal (&item->input->object, &item->output.entry.object);
 
@@ -237,7 +237,7 @@ run_exports (InfExportSession *session, InfExportPlan *plan, GError **error)
   return TRUE;
 }
 
-static InfExportReport *
+static InfExportSummary *
 export_result (InfResults *results, const InfResultManifest *manifest,
                const InfExportRequest *request, GError **error)
 {
@@ -271,7 +271,7 @@ export_result (InfResults *results, const InfResultManifest *manifest,
  *
  * Returns: (transfer full) (nullable): a report of what was replaced or left out
  */
-InfExportReport *
+InfExportSummary *
 inf_results_export (InfResults *results, const char *name, const char *const *outputs,
                     const char *to_dir, gboolean force, InfCopy *copy, GError **error)
 {
@@ -282,7 +282,7 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
   if (!manifest)
     return NULL;
 
-  InfExportReport *report = export_result (results, manifest, &request, error);
+  InfExportSummary *report = export_result (results, manifest, &request, error);
   if (report && !report->is_partial)
     inf_results_apply_deletions (results, manifest, report);
   return report;
@@ -299,17 +299,17 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
  *
  * Returns: (transfer full): the report, which also has any error
  */
-InfExportReport *
+InfExportSummary *
 inf_results_export_merged (InfResults *results, const InfResultManifest *manifest, InfTree *outputs,
                            const char *to_dir, gboolean force)
 {
   const InfExportRequest request = { .to_dir = to_dir, .force = force, .merged_outputs = outputs };
   GError *error = NULL;
-  InfExportReport *report = export_result (results, manifest, &request, &error);
+  InfExportSummary *report = export_result (results, manifest, &request, &error);
 
   if (report)
     return report;
-  report = inf_results_new_report (results, manifest->job_name, to_dir);
+  report = inf_results_new_summary (results, manifest->job_name, to_dir);
   report->error = error;
   for (guint i = 0; i < outputs->len; i++)
     {

@@ -7,5 +7,5 @@ InfResultManifestOutput *inf_results_write (int dir_fd, InfResultManifest *manif
                                             const InfResultManifestHost *host,
                                             const InfTreeEntry *file, const char *result_path,
                                             int fd, gboolean is_verified, GError **error);
-InfExportReport *inf_results_export_merged (InfResults *results, const InfResultManifest *manifest,
-                                            InfTree *outputs, const char *to_dir, gboolean force);
+InfExportSummary *inf_results_export_merged (InfResults *results, const InfResultManifest *manifest,
+                                             InfTree *outputs, const char *to_dir, gboolean force);

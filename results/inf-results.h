@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "libinfinity/views/inf-result-view.h"
-#include "results/inf-export-report.h"
+#include "results/inf-export-summary.h"
 #include "results/inf-provenance.h"
 #include "results/inf-result-manifest.h"
 
@@ -34,11 +34,11 @@ guint64 inf_results_get_total_bytes (InfResults *results);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);
 int inf_results_open_output (InfResults *results, const char *name, const char *path,
                              guint64 *ret_size_bytes, GError **error);
-InfExportReport *inf_results_export (InfResults *results, const char *name,
-                                     const char *const *outputs, const char *to_dir, gboolean force,
-                                     InfCopy *copy, GError **error);
+InfExportSummary *inf_results_export (InfResults *results, const char *name,
+                                      const char *const *outputs, const char *to_dir,
+                                      gboolean force, InfCopy *copy, GError **error);
 void inf_results_apply_deletions (InfResults *results, const InfResultManifest *manifest,
-                                  InfExportReport *report);
+                                  InfExportSummary *report);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResults, inf_results_unref)

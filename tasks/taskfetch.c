@@ -26,7 +26,7 @@ typedef struct
   InfFetcher *fetcher;
   bool is_over;
   bool is_last_sent;
-  InfFetchReport report;
+  InfFetchStatus report;
   uint32_t *message;
   size_t capacity;
   MPI_Request request;
@@ -119,8 +119,8 @@ receive_work (Worker *self)
 static bool
 send_report (Worker *self, const InfBuiltinError *error)
 {
-  const size_t header = sizeof (InfFetchReport) / sizeof (uint32_t);
-  InfFetchReport report = { .n_delayed = inf_fetcher_get_n_delayed (self->fetcher),
+  const size_t header = sizeof (InfFetchStatus) / sizeof (uint32_t);
+  InfFetchStatus report = { .n_delayed = inf_fetcher_get_n_delayed (self->fetcher),
                             .n_failed = (uint32_t)inf_fetcher_get_totals (self->fetcher)->n_failed,
                             .must_stop = error->status != INF_BUILTIN_OK,
                             .is_last = self->is_over };

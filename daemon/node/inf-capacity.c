@@ -114,7 +114,7 @@ on_load_timer (gpointer user_data)
 static void
 on_probed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfSandboxReport) found = inf_machine_probe_again_finish (result);
+  g_autoptr (InfSandboxSupport) found = inf_machine_probe_again_finish (result);
   InfCapacity *self = user_data;
 
   if (!found)

@@ -151,7 +151,7 @@ inf_machine_measure_processor (const InfMachine *machine)
 }
 
 static char *
-describe_blocked_reason (const InfSandboxReport *report)
+describe_blocked_reason (const InfSandboxSupport *report)
 {
   for (guint i = 0; i < report->capabilities->len; i++)
     {
@@ -165,7 +165,7 @@ describe_blocked_reason (const InfSandboxReport *report)
 
 /* Logs each missing capability, why it is needed and how to fix it. */
 static void
-log_missing_capabilities (const InfSandboxReport *report)
+log_missing_capabilities (const InfSandboxSupport *report)
 {
   for (guint i = 0; i < report->capabilities->len; i++)
     {
@@ -200,7 +200,7 @@ inf_machine_probe (InfMachine *machine, const char *local_dir)
 static void
 probe_in_thread (GTask *task, gpointer source, gpointer dir, GCancellable *cancellable)
 {
-  g_task_return_pointer (task, inf_sandbox_probe (dir), (GDestroyNotify)inf_sandbox_report_free);
+  g_task_return_pointer (task, inf_sandbox_probe (dir), (GDestroyNotify)inf_sandbox_support_free);
 }
 
 /* Tests the sandbox again in a thread, because the machine can change. For example, a new mount
@@ -216,7 +216,7 @@ inf_machine_probe_again_async (const InfMachine *machine, GCancellable *cancella
 }
 
 /* Returns: (transfer full) (nullable): a report without Open MPI, or %NULL if it was cancelled */
-InfSandboxReport *
+InfSandboxSupport *
 inf_machine_probe_again_finish (GAsyncResult *result)
 {
   return g_task_propagate_pointer (G_TASK (result), NULL);
@@ -228,7 +228,7 @@ inf_machine_clear (InfMachine *machine)
   g_clear_pointer (&machine->arch, g_free);
   g_clear_pointer (&machine->probe_dir, g_free);
   g_clear_pointer (&machine->os, g_free);
-  g_clear_pointer (&machine->report, inf_sandbox_report_free);
+  g_clear_pointer (&machine->report, inf_sandbox_support_free);
   g_clear_pointer (&machine->blocked_reason, g_free);
 }
 

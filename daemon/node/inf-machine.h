@@ -24,7 +24,7 @@ typedef struct
   guint64 memory_bytes;
   char *arch;
   char *os;
-  InfSandboxReport *report;
+  InfSandboxSupport *report;
   char *blocked_reason;
   char *probe_dir;
 } InfMachine;
@@ -34,7 +34,7 @@ void inf_machine_confine (InfMachine *machine, const char *cgroup_dir);
 void inf_machine_probe (InfMachine *machine, const char *local_dir);
 void inf_machine_probe_again_async (const InfMachine *machine, GCancellable *cancellable,
                                     GAsyncReadyCallback callback, gpointer user_data);
-InfSandboxReport *inf_machine_probe_again_finish (GAsyncResult *result);
+InfSandboxSupport *inf_machine_probe_again_finish (GAsyncResult *result);
 void inf_machine_clear (InfMachine *machine);
 
 InfProcessor inf_machine_measure_processor (const InfMachine *machine);

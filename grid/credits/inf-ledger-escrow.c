@@ -10,7 +10,7 @@
  *
  *   escrow ──▶ OPEN ──note_signed──▶ OPEN, up to `signed` of it promised
  *               │                     │
- *               └──── settle_paid ────┴──▶ CLOSED ──settlement_delivered──▶ confirmed by the host
+ *               └──── settle_paid ────┴──▶ CLOSED ──settlement_confirmed──▶ confirmed by the host
  */
 
 typedef struct
@@ -331,12 +331,12 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
 }
 
 /**
- * inf_ledger_settlement_delivered:
+ * inf_ledger_settlement_confirmed:
  * @lease_id: a lease whose settlement the host has confirmed
  * @error: #INF_ERROR_FAILED
  */
 gboolean
-inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease_id, GError **error)
+inf_ledger_settlement_confirmed (InfLedger *ledger, const guint8 *lease_id, GError **error)
 {
   return inf_db_execute (ledger->db, error,
                          "UPDATE escrows SET delivered = 1 WHERE lease = ?1 AND delivered = 0",

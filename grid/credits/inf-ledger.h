@@ -193,7 +193,7 @@ gboolean inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id,
                                  guint64 cumulative_ucredits, GError **error);
 gboolean inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amount_ucredits,
                                  gint64 now_unix_us, GError **error);
-gboolean inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease_id,
+gboolean inf_ledger_settlement_confirmed (InfLedger *ledger, const guint8 *lease_id,
                                           GError **error);
 GPtrArray *inf_ledger_list_escrows (InfLedger *ledger, GError **error);
 GPtrArray *inf_ledger_list_settlements (InfLedger *ledger, GError **error);

@@ -96,7 +96,7 @@ evict_oldest (const char *dir_path)
 
 /**
  * inf_learned_software_add:
- * @items: from inf_missing_reports_list(). They replace the oldest ones if the list is full
+ * @items: from inf_missing_messages_list(). They replace the oldest ones if the list is full
  * @error: a #GFileError
  *
  * Blocks, and is thread-safe.

@@ -323,7 +323,7 @@ inf_host_lease_runs_tasks (InfHostLease *lease)
 
 /* Returns whether the outputs of a stopped lease are those of its task runner's last savepoint. */
 gboolean
-inf_host_lease_has_only_checkpoint (InfHostLease *lease)
+inf_host_lease_has_only_savepoint (InfHostLease *lease)
 {
   return inf_host_lease_runs_tasks (lease)
          && (lease->drops_folder

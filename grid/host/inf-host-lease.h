@@ -51,7 +51,7 @@ const InfLeaseTerms *inf_host_lease_get_terms (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
 const char *inf_host_lease_get_array_id (InfHostLease *lease);
 gboolean inf_host_lease_runs_tasks (InfHostLease *lease);
-gboolean inf_host_lease_has_only_checkpoint (InfHostLease *lease);
+gboolean inf_host_lease_has_only_savepoint (InfHostLease *lease);
 void inf_host_lease_set_contended (InfHostLease *lease, gboolean is_contended);
 gboolean inf_host_lease_is_contended (InfHostLease *lease);
 const char *inf_host_lease_get_job_name (InfHostLease *lease);

@@ -271,7 +271,7 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_stop, inf_lease_serve_stop, self },
     { &inf_method_lease_outputs, inf_lease_serve_outputs, self },
     { &inf_method_lease_lookups, inf_lease_serve_lookups, self },
-    { &inf_method_lease_checkpoint, inf_lease_serve_checkpoint, self },
+    { &inf_method_lease_savepoint, inf_lease_serve_savepoint, self },
   };
   const CheckpointMethod checkpoint_methods[] = {
     { &inf_method_checkpoint_request, inf_lease_checkpoints_serve_request, self },

@@ -509,7 +509,7 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer call)
   if (inf_lease_files_is_staged (inf_host_lease_get_parts (lease)->files))
     inf_lease_collector_run_async (
         inf_host_lease_get_parts (lease)->collector, inf_host_lease_get_discarded (lease),
-        inf_host_lease_is_end_confirmed (lease), inf_host_lease_has_only_checkpoint (lease),
+        inf_host_lease_is_end_confirmed (lease), inf_host_lease_has_only_savepoint (lease),
         on_collected, pending_new (lease, call));
   else
     inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
@@ -522,7 +522,7 @@ inf_lease_serve_outputs (InfHostLease *lease, InfRpcCall *call)
 }
 
 void
-inf_lease_serve_checkpoint (InfHostLease *lease, InfRpcCall *call)
+inf_lease_serve_savepoint (InfHostLease *lease, InfRpcCall *call)
 {
   InfLeaseCollector *collector = inf_host_lease_get_parts (lease)->collector;
 

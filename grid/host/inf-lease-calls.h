@@ -17,6 +17,6 @@ void inf_lease_serve_notice (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_outputs (InfHostLease *lease, InfRpcCall *call);
-void inf_lease_serve_checkpoint (InfHostLease *lease, InfRpcCall *call);
+void inf_lease_serve_savepoint (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_close (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming);

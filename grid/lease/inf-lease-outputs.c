@@ -20,7 +20,7 @@ static const InfField outputs_fields[] = {
   { "end-confirmed", INF_BOOLEAN (InfLeaseOutputs, is_end_confirmed) },
   { "checkpoint", INF_BYTES (InfLeaseOutputs, checkpoint), .max = INF_CHECKPOINT_MAX_SIZE_BYTES,
     .flags = INF_FIELD_NULLABLE },
-  { "is-checkpoint", INF_BOOLEAN (InfLeaseOutputs, is_checkpoint), .flags = INF_FIELD_OPTIONAL },
+  { "is-checkpoint", INF_BOOLEAN (InfLeaseOutputs, is_savepoint), .flags = INF_FIELD_OPTIONAL },
   { "tasks", INF_UINT32 (InfLeaseOutputs, n_tasks), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_outputs_type

@@ -13,7 +13,7 @@
  * @is_end_confirmed: whether this is the job's first host, and all the others have reported to it
  *   that they ran the job to its end
  * @checkpoint: (nullable): the latest signed #InfCheckpoint that this host has
- * @is_checkpoint: whether the files are those of a batch after its first @n_tasks ended tasks
+ * @is_savepoint: whether the files are those of a batch after its first @n_tasks ended tasks
  *
  * The reply to `lease.outputs`. The host signs it, so that a result can be traced back to the host.
  */
@@ -25,7 +25,7 @@ typedef struct
   gboolean is_interrupted;
   gboolean is_end_confirmed;
   GBytes *checkpoint;
-  gboolean is_checkpoint;
+  gboolean is_savepoint;
   guint n_tasks;
 } InfLeaseOutputs;
 

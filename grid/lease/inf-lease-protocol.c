@@ -70,7 +70,7 @@ const InfRpcMethod inf_method_lease_outputs
     = { "lease.outputs", &inf_lease_ref_type, &inf_lease_data_type, 0, INF_RPC_DURABLE };
 
 /* The same for the last savepoint of a batch, which keeps running. */
-const InfRpcMethod inf_method_lease_checkpoint
+const InfRpcMethod inf_method_lease_savepoint
     = { "lease.checkpoint", &inf_lease_ref_type, &inf_lease_data_type, 60000 };
 
 /* The reply holds the paths that the job has not found so far; see inf-lookup-table.h. */

@@ -15,7 +15,7 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request, inf_m
     inf_method_lease_prepare, inf_method_lease_progress, inf_method_lease_check,
     inf_method_lease_pay, inf_method_job_status, inf_method_lease_browse,
     inf_method_lease_terminate, inf_method_lease_stop, inf_method_lease_outputs,
-    inf_method_lease_checkpoint, inf_method_lease_lookups, inf_method_lease_close,
+    inf_method_lease_savepoint, inf_method_lease_lookups, inf_method_lease_close,
     inf_method_host_ping, inf_method_lease_notice;
 extern const InfRpcMethod inf_method_lease_extend;
 extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;

@@ -107,7 +107,7 @@ is_valid (InfMissingKind kind, const char *name)
 
 /**
  * inf_missing_from_text:
- * @text: untrusted; an item from inf_missing_reports_list(), such as "python numpy"
+ * @text: untrusted; an item from inf_missing_messages_list(), such as "python numpy"
  *
  * Returns: whether @text is valid
  */
@@ -147,7 +147,7 @@ inf_missing_describe (const InfMissing *missing)
 }
 
 static void
-add_report (InfMissingReports *reports, InfMissingKind kind, const char *name, gboolean is_error)
+add_report (InfMissingMessages *reports, InfMissingKind kind, const char *name, gboolean is_error)
 {
   for (guint i = 0; i < reports->n_items; i++)
     if (reports->items[i].kind == kind && g_str_equal (reports->items[i].name, name))
@@ -156,7 +156,7 @@ add_report (InfMissingReports *reports, InfMissingKind kind, const char *name, g
         return;
       }
   /* Warnings leave space for the error that usually follows them. */
-  if (!is_valid (kind, name) || reports->n_items >= INF_MISSING_MAX_REPORTS / (is_error ? 1u : 2u))
+  if (!is_valid (kind, name) || reports->n_items >= INF_MISSING_MAX_MESSAGES / (is_error ? 1u : 2u))
     return;
 
   InfMissing *missing = &reports->items[reports->n_items];
@@ -180,7 +180,7 @@ match_message (gsize index, const char *line)
 /* Python raises the same exception for a missing data file, so the traceback has to show that it
  * was starting a process. */
 static void
-read_python_traceback (InfMissingReports *reports, const char *line)
+read_python_traceback (InfMissingMessages *reports, const char *line)
 {
   static const char exception[] = "FileNotFoundError: [Errno 2] No such file or directory: ";
 
@@ -199,7 +199,7 @@ read_python_traceback (InfMissingReports *reports, const char *line)
     }
 }
 
-/* Returns FALSE if inf_missing_reports_add_line() would ignore every line of @text. */
+/* Returns FALSE if inf_missing_messages_add_line() would ignore every line of @text. */
 gboolean
 inf_missing_has_keyword (const char *text, gsize size_bytes)
 {
@@ -212,11 +212,11 @@ inf_missing_has_keyword (const char *text, gsize size_bytes)
 }
 
 /**
- * inf_missing_reports_add_line:
+ * inf_missing_messages_add_line:
  * @line: an untrusted line of a job's output, without its newline
  */
 void
-inf_missing_reports_add_line (InfMissingReports *reports, const char *line)
+inf_missing_messages_add_line (InfMissingMessages *reports, const char *line)
 {
   read_python_traceback (reports, line);
   reports->needs_internet |= has_failed_lookup (line, strlen (line));
@@ -235,13 +235,13 @@ inf_missing_reports_add_line (InfMissingReports *reports, const char *line)
 }
 
 /**
- * inf_missing_reports_list:
+ * inf_missing_messages_list:
  * @only_errors: whether to leave out messages that programs also print about optional features
  *
- * Returns: (transfer full): up to %INF_MISSING_MAX_REPORTS items for inf_missing_from_text()
+ * Returns: (transfer full): up to %INF_MISSING_MAX_MESSAGES items for inf_missing_from_text()
  */
 char **
-inf_missing_reports_list (const InfMissingReports *reports, gboolean only_errors)
+inf_missing_messages_list (const InfMissingMessages *reports, gboolean only_errors)
 {
   char **texts = g_new0 (char *, reports->n_items + 1), **next = texts;
 

@@ -3,7 +3,7 @@
 #include <glib.h>
 
 #define INF_MISSING_MAX_NAME_BYTES 200
-#define INF_MISSING_MAX_REPORTS 16
+#define INF_MISSING_MAX_MESSAGES 16
 /* The only item of the kind %INF_MISSING_COPY. */
 #define INF_MISSING_COPY_ITEM "copy device"
 
@@ -33,7 +33,7 @@ typedef struct
 } InfMissing;
 
 /**
- * InfMissingReports:
+ * InfMissingMessages:
  * @needs_internet: whether a program could not look up a host name
  *
  * Collects the missing software that one attempt's output reports. All zero when empty.
@@ -43,16 +43,16 @@ typedef struct
   gboolean needs_internet;
 
   /*< private >*/
-  InfMissing items[INF_MISSING_MAX_REPORTS];
-  gboolean is_error[INF_MISSING_MAX_REPORTS]; /* %FALSE if the message may be only a warning */
+  InfMissing items[INF_MISSING_MAX_MESSAGES];
+  gboolean is_error[INF_MISSING_MAX_MESSAGES]; /* %FALSE if the message may be only a warning */
   guint n_items;
   gboolean is_in_subprocess_traceback;
-} InfMissingReports;
+} InfMissingMessages;
 
 gboolean inf_missing_from_text (const char *text, InfMissing *ret_missing);
 char *inf_missing_to_text (InfMissingKind kind, const char *name);
 char *inf_missing_describe (const InfMissing *missing);
 
 gboolean inf_missing_has_keyword (const char *text, gsize size_bytes);
-void inf_missing_reports_add_line (InfMissingReports *reports, const char *line);
-char **inf_missing_reports_list (const InfMissingReports *reports, gboolean only_errors);
+void inf_missing_messages_add_line (InfMissingMessages *reports, const char *line);
+char **inf_missing_messages_list (const InfMissingMessages *reports, gboolean only_errors);

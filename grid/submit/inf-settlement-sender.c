@@ -53,7 +53,7 @@ inf_settlement_sender_init (InfSettlementSender *self)
 {
 }
 
-static void deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id);
+static void send_all_to (InfSettlementSender *self, const InfPeerId *peer_id);
 
 static gboolean
 on_retry_timer (gpointer user_data)
@@ -61,14 +61,14 @@ on_retry_timer (gpointer user_data)
   InfSettlementSender *self = user_data;
 
   self->retry_timer = 0;
-  deliver_all_to (self, NULL);
+  send_all_to (self, NULL);
   return G_SOURCE_REMOVE;
 }
 
 /* A timer is needed because a host may restart without gossip noticing, or be unreachable just
  * after it rejoins. */
 static void
-deliver_later (InfSettlementSender *self)
+send_later (InfSettlementSender *self)
 {
   if (self->retry_timer > 0)
     return;
@@ -80,42 +80,42 @@ typedef struct
 {
   InfSettlementSender *sender;
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
-} Delivery;
+} Sending;
 
 static void
-on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Delivery *delivery = user_data;
+  Sending *sending = user_data;
   g_autoptr (GError) error = NULL;
 
   if (!inf_rpc_call_finish (result, NULL, &error)
-      || !inf_ledger_settlement_delivered (delivery->sender->context->ledger, delivery->lease_id,
+      || !inf_ledger_settlement_confirmed (sending->sender->context->ledger, sending->lease_id,
                                            &error))
     {
-      g_debug ("cannot deliver a settlement: %s", error->message);
+      g_debug ("cannot send a settlement: %s", error->message);
       /* If the host refused for a reason other than a full disk, retry only when it reconnects. */
       if (inf_error_is_unreachable (error)
           || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)
           || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
-        deliver_later (delivery->sender);
+        send_later (sending->sender);
     }
-  g_object_unref (delivery->sender);
-  g_free (delivery);
+  g_object_unref (sending->sender);
+  g_free (sending);
 }
 
 static void
-deliver (InfSettlementSender *self, const InfLedgerSettlement *settlement)
+send_settlement (InfSettlementSender *self, const InfLedgerSettlement *settlement)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &settlement->host);
-  Delivery *delivery;
+  Sending *sending;
 
   if (!info)
     return;
-  delivery = g_new0 (Delivery, 1);
-  delivery->sender = g_object_ref (self);
-  memcpy (delivery->lease_id, settlement->lease_id, sizeof delivery->lease_id);
+  sending = g_new0 (Sending, 1);
+  sending->sender = g_object_ref (self);
+  memcpy (sending->lease_id, settlement->lease_id, sizeof sending->lease_id);
   inf_rpc_call_async (self->context->links, &settlement->host, &inf_method_lease_close,
-                      settlement->lease_id, NULL, on_delivered, delivery);
+                      settlement->lease_id, NULL, on_sent, sending);
 }
 
 static gboolean
@@ -278,13 +278,13 @@ on_abandoned_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       record_late_payment (self, terms, paid_ucredits, FALSE);
       memcpy (settlement.lease_id, terms->lease_id, sizeof settlement.lease_id);
-      deliver (self, &settlement);
+      send_settlement (self, &settlement);
       return;
     }
   /* The host has lost the lease. */
   if (inf_error_is_not_found (error))
     settle_without_bill (self, terms, NULL);
-  deliver_later (self);
+  send_later (self);
 }
 
 static gboolean
@@ -347,7 +347,7 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
                                    g_object_ref (self));
     }
   if (is_last_call)
-    deliver_later (self);
+    send_later (self);
   else if (!peer_id)
     self->last_call_end_us = 0;
 }
@@ -361,7 +361,7 @@ on_overdue_timer (gpointer user_data)
 
 /* Resends unconfirmed `lease.close` calls to @peer_id, or to all live hosts if @peer_id is NULL. */
 static void
-deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
+send_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
 {
   g_autoptr (GPtrArray) settlements = inf_ledger_list_settlements (self->context->ledger, NULL);
 
@@ -370,7 +370,7 @@ deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
       const InfLedgerSettlement *settlement = settlements->pdata[i];
       if (peer_id ? inf_peer_id_equal (&settlement->host, peer_id)
                   : is_peer_alive (self, &settlement->host))
-        deliver (self, settlement);
+        send_settlement (self, settlement);
     }
   close_abandoned (self, peer_id);
 }
@@ -380,7 +380,7 @@ deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
 static void
 on_link_up (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
 {
-  deliver_all_to (user_data, peer_id);
+  send_all_to (user_data, peer_id);
 }
 
 static void
@@ -389,7 +389,7 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   InfSettlementSender *self = user_data;
 
   self->n_retries = 0;
-  deliver_all_to (self, peer_id);
+  send_all_to (self, peer_id);
 }
 
 static gboolean
@@ -412,7 +412,7 @@ on_run_ended (InfJobQueue *jobs, const InfRun *run, InfSettlementSender *self)
       lacks_bill |= host->contact != INF_JOB_CONTACT_OK || host->promised_ucredits > 0;
     }
   if (lacks_bill || has_settlements (self))
-    deliver_later (self);
+    send_later (self);
 }
 
 /**
@@ -474,7 +474,7 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
                                        lease, held->signed_ucredits);
       if (inf_lease_client_is_prepaid (client)
           || inf_lease_client_close_locally (client, &paid_ucredits, &error))
-        deliver_later (self);
+        send_later (self);
       else
         g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
     }

@@ -18,7 +18,7 @@ typedef struct
 {
   uint32_t n_assigned; /* unfinished URLs */
   uint32_t n_total;    /* URLs assigned so far */
-  InfFetchReport report;
+  InfFetchStatus report;
   bool is_end_sent;
   MPI_Request request; /* tracks the last message sent to this rank */
   bool is_idle;        /* that message has been sent, so @message can be filled again */
@@ -47,7 +47,7 @@ struct InfFetchDispatcher
 static bool
 receive_report (InfFetchDispatcher *self)
 {
-  const int header = sizeof (InfFetchReport) / sizeof (uint32_t);
+  const int header = sizeof (InfFetchStatus) / sizeof (uint32_t);
   MPI_Status status;
   Worker *worker;
   int has_message, n;

@@ -8,7 +8,7 @@
  * WORK, from rank 0: for each URL an InfFetchWork, the URL and its file name. An empty message ends
  * the run, and the worker abandons its remaining URLs.
  *
- * DONE, to rank 0: an InfFetchReport, followed by the site index of each finished URL.
+ * DONE, to rank 0: an InfFetchStatus, followed by the site index of each finished URL.
  *
  * LINES, to rank 0: a piece of the rank's output file, when the files are merged.
  *
@@ -35,4 +35,4 @@ typedef struct
   uint32_t n_failed;  /* total URLs that were not fetched */
   uint32_t must_stop; /* set if the rank cannot write a file */
   uint32_t is_last;   /* set in the rank's final report */
-} InfFetchReport;
+} InfFetchStatus;

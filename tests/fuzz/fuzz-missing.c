@@ -9,12 +9,12 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   g_autofree char *output = g_strndup ((const char *)data, size);
   g_auto (GStrv) lines = g_strsplit (output ? output : "", "\n", 0);
-  InfMissingReports reports = { 0 };
+  InfMissingMessages reports = { 0 };
 
   for (char **line = lines; *line; line++)
-    inf_missing_reports_add_line (&reports, *line);
+    inf_missing_messages_add_line (&reports, *line);
 
-  g_auto (GStrv) items = inf_missing_reports_list (&reports, FALSE);
+  g_auto (GStrv) items = inf_missing_messages_list (&reports, FALSE);
   for (char **item = items; *item; item++)
     {
       InfMissing missing;

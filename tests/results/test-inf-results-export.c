@@ -21,7 +21,7 @@ typedef struct
   InfResultManifest *manifest;
   InfResultManifestHost *host;
   ResultBuilder *builder;
-  InfExportReport *report; /* of the last export */
+  InfExportSummary *report; /* of the last export */
 } Fixture;
 
 static void
@@ -53,7 +53,7 @@ tear_down (Fixture *f, gconstpointer data)
   inf_results_unref (f->results);
   g_assert_no_errno (g_chdir ("/"));
   g_assert_true (inf_tree_remove (f->dir, NULL));
-  inf_export_report_free (f->report);
+  inf_export_summary_free (f->report);
   inf_record_unref (f->manifest);
   g_free (f->dir);
 }
@@ -126,7 +126,7 @@ static void export(Fixture *f, const char *name, gboolean force)
   g_autoptr (GError) error = NULL;
 
   g_assert_true (inf_results_finish (f->results, "job", f->manifest, NULL));
-  inf_export_report_free (f->report);
+  inf_export_summary_free (f->report);
   f->report = inf_results_export (f->results, "job", names, "to", force, NULL, &error);
   g_assert_no_error (error);
 }
@@ -255,7 +255,7 @@ test_programs_are_not_replaced (Fixture *f, gconstpointer data)
       assert_noted (f, INF_EXPORT_PROTECTED, "Makefile model.py script solver tool");
       assert_noted (f, INF_EXPORT_REBUILT, "library");
       assert_content ("to/model.py", "old");
-      g_assert_false (inf_export_report_is_complete (f->report));
+      g_assert_false (inf_export_summary_is_complete (f->report));
     }
   export(f, "model.py", FALSE);
   assert_content ("to/model.py", "old");
@@ -291,11 +291,11 @@ test_only_conflicts_are_left_out (Fixture *f, gconstpointer data)
   assert_noted (f, INF_EXPORT_CONFLICT, "differs");
   assert_content ("to/differs", "own");
   assert_content ("to/fresh", "new");
-  g_assert_false (inf_export_report_is_complete (f->report));
+  g_assert_false (inf_export_summary_is_complete (f->report));
   export(f, NULL, TRUE);
   assert_content ("to/differs", "new");
   assert_content ("to/a.pyc", "own");
-  g_assert_true (inf_export_report_is_complete (f->report));
+  g_assert_true (inf_export_summary_is_complete (f->report));
 }
 
 static void
@@ -335,7 +335,7 @@ test_wildcards_name_nothing_dangerous (Fixture *f, gconstpointer data)
       assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
       assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit");
       assert_noted (f, INF_EXPORT_NOT_EXECUTABLE, "out/tool");
-      g_assert_true (inf_export_report_is_complete (f->report));
+      g_assert_true (inf_export_summary_is_complete (f->report));
       g_assert_false (g_file_test ("to/.git", G_FILE_TEST_EXISTS));
       assert_disabled ("to/out/link", "x");
       g_assert_false (is_executable ("to/out/tool"));
@@ -481,7 +481,8 @@ test_only_lines_are_appended (Fixture *f, gconstpointer data)
   assert_content ("to/table", "n\n2\n1\n");
   /* Neither moving the directory nor sorting the file makes the row arrive again. */
   g_assert_no_errno (g_rename ("to", "moved"));
-  inf_export_report_free (inf_results_export (f->results, "job", NULL, "moved", FALSE, NULL, NULL));
+  inf_export_summary_free (
+      inf_results_export (f->results, "job", NULL, "moved", FALSE, NULL, NULL));
   g_assert_no_errno (g_rename ("moved", "to"));
   assert_content ("to/table", "n\n2\n1\n");
   write_local ("table", "n\n1\n2\n", 0644);
@@ -495,10 +496,11 @@ test_other_directories_do_not_count (Fixture *f, gconstpointer data)
 {
   add_extended (f, "table", "n\n", "n\n1\n");
   g_assert_true (inf_results_finish (f->results, "job", f->manifest, NULL));
-  inf_export_report_free (inf_results_export (f->results, "job", NULL, "other", FALSE, NULL, NULL));
+  inf_export_summary_free (
+      inf_results_export (f->results, "job", NULL, "other", FALSE, NULL, NULL));
   assert_content ("other/table", "n\n1\n");
   write_local ("table", "n\n1\n", 0644);
-  inf_export_report_free (inf_results_export (f->results, "job", NULL, "to", FALSE, NULL, NULL));
+  inf_export_summary_free (inf_results_export (f->results, "job", NULL, "to", FALSE, NULL, NULL));
   assert_content ("to/table", "n\n1\n1\n");
 }
 
@@ -507,11 +509,11 @@ export_in_thread (gpointer name)
 {
   g_autoptr (InfResults) results = inf_results_new (".", NULL);
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfExportReport) report
+  g_autoptr (InfExportSummary) report
       = inf_results_export (results, name, NULL, "to", FALSE, NULL, &error);
 
   g_assert_no_error (error);
-  g_assert_true (inf_export_report_is_complete (report));
+  g_assert_true (inf_export_summary_is_complete (report));
   return NULL;
 }
 

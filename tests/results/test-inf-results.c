@@ -138,10 +138,10 @@ assert_checks (Fixture *f, const char *wanted)
 static gboolean export(Fixture *f, const char *const *outputs, const char *to, gboolean force,
                        InfCopy *copy, GError **error)
 {
-  g_autoptr (InfExportReport) report
+  g_autoptr (InfExportSummary) report
       = inf_results_export (f->results, "job-1", outputs, to, force, copy, error);
 
-  return report && inf_export_report_is_complete (report);
+  return report && inf_export_summary_is_complete (report);
 }
 
 static void
@@ -316,7 +316,7 @@ test_verified_outputs_are_not_hashed (Fixture *f, gconstpointer data)
   g_assert_false (export(f, NULL, to, FALSE, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
   assert_checks (f, "a changed, ");
-  g_autoptr (InfExportReport) report
+  g_autoptr (InfExportSummary) report
       = inf_results_export_merged (f->results, f->manifest, f->manifest->outputs, to, FALSE);
   assert_content (f, "to/a", "one");
 }
@@ -326,7 +326,7 @@ test_changed_new_output_is_not_exported (Fixture *f, gconstpointer data)
 {
   g_autofree char *a = g_build_filename (f->dir, "job-1", "a", NULL);
   g_autofree char *to = g_build_filename (f->dir, "to", NULL);
-  g_autoptr (InfExportReport) report = NULL;
+  g_autoptr (InfExportSummary) report = NULL;
   g_autoptr (InfTree) none = inf_tree_new ();
 
   add (f, f->oak, "a", "one");
@@ -340,7 +340,7 @@ test_changed_new_output_is_not_exported (Fixture *f, gconstpointer data)
 
   f->builder->spec->to = g_strdup (to);
   g_assert_true (inf_result_merger_complete (f->builder->merger, none, none, &report, NULL));
-  g_assert_false (inf_export_report_is_complete (report));
+  g_assert_false (inf_export_summary_is_complete (report));
   g_assert_false (g_file_test (to, G_FILE_TEST_EXISTS));
 }
 

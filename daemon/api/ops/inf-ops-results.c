@@ -11,7 +11,7 @@ typedef struct
   const char *to;             /* the target folder */
   const char *const *outputs; /* the output files to copy */
   gboolean force;
-  InfExportReport *report;
+  InfExportSummary *report;
 } Request;
 
 static gboolean
@@ -67,14 +67,14 @@ export_in_thread (InfOp *op, GError **error)
   request->report
       = inf_results_export (inf_node_get_storage (op->node)->results, request->name,
                             request->outputs, request->to, request->force, op->copy, error);
-  return request->report && inf_op_set_value (op, inf_export_report_to_variant (request->report));
+  return request->report && inf_op_set_value (op, inf_export_summary_to_variant (request->report));
 }
 
 /* Records in the result's job, if that still exists, which outputs have now been delivered. */
 static gboolean
 update_job (InfOp *op, GError **error)
 {
-  g_autoptr (InfExportReport) report = ((Request *)op->data)->report;
+  g_autoptr (InfExportSummary) report = ((Request *)op->data)->report;
   InfJobStore *store = inf_node_get_storage (op->node)->job_store;
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
   g_autoptr (InfJob) job = inf_job_store_get (store, report->job_id, NULL);

@@ -7,7 +7,7 @@
 GPtrArray *
 inf_view_list_capabilities (InfNode *node)
 {
-  InfSandboxReport *report = inf_node_get_machine (node)->report;
+  InfSandboxSupport *report = inf_node_get_machine (node)->report;
   GPtrArray *list = inf_record_list_new ();
 
   for (guint i = 0; report && i < report->capabilities->len; i++)

@@ -61,7 +61,7 @@ load_tasks_in_thread (gpointer data, GError **error)
   g_autoptr (InfCheckpoint) checkpoint
       = statement ? inf_signed_decode (&inf_checkpoint_type, statement, NULL) : NULL;
 
-  run->outputs->is_checkpoint = TRUE;
+  run->outputs->is_savepoint = TRUE;
   if (checkpoint)
     {
       run->outputs->list = checkpoint->list;
@@ -134,11 +134,11 @@ inf_lease_collector_cancel (InfLeaseCollector *self)
  * @self: the collector of a lease whose files are staged
  * @discarded: (nullable): the files that were lost with the sandbox's temporary directory
  * @is_end_confirmed: see #InfLeaseOutputs
- * @is_checkpoint: likewise; the lease may then be running
+ * @is_savepoint: likewise; the lease may then be running
  */
 void
 inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *discarded,
-                               gboolean is_end_confirmed, gboolean is_checkpoint,
+                               gboolean is_end_confirmed, gboolean is_savepoint,
                                GAsyncReadyCallback callback, gpointer user_data)
 {
   Run *run = g_new0 (Run, 1);
@@ -156,9 +156,9 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
   run->outputs->is_end_confirmed = is_end_confirmed;
   for (; discarded && *discarded; discarded++)
     inf_file_list_add_missing (run->outputs->files, *discarded, INF_MISSING_TEMPORARY);
-  inf_blocking_run (is_checkpoint ? load_tasks_in_thread : collect_in_thread, run, NULL,
+  inf_blocking_run (is_savepoint ? load_tasks_in_thread : collect_in_thread, run, NULL,
                     on_collected, run);
-  self->needs_folder |= !is_checkpoint;
+  self->needs_folder |= !is_savepoint;
 }
 
 /* Returns: (transfer full) (nullable): the signed #InfLeaseOutputs */

@@ -10,7 +10,7 @@ InfLeaseCollector *inf_lease_collector_new (InfJobContext *context, InfLease *le
 void inf_lease_collector_free (InfLeaseCollector *collector);
 
 void inf_lease_collector_run_async (InfLeaseCollector *collector, const char *const *discarded,
-                                    gboolean is_end_confirmed, gboolean is_checkpoint,
+                                    gboolean is_end_confirmed, gboolean is_savepoint,
                                     GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_lease_collector_run_finish (GAsyncResult *result, GError **error);
 

@@ -90,7 +90,7 @@ inf_lease_pace_end (InfLeasePace *self)
 }
 
 static InfCheckpointFiles *
-make_checkpoint (InfLeaseTasks *self)
+make_savepoint (InfLeaseTasks *self)
 {
   const InfCheckpointFiles files
       = { NULL, inf_record_new (&inf_checkpoint_type), inf_file_list_new (),
@@ -182,7 +182,7 @@ on_pause_over (gpointer user_data)
   self->timer = 0;
   if (self->state->phase != INF_BATCH_PHASE_SAVING)
     return;
-  self->next = make_checkpoint (self);
+  self->next = make_savepoint (self);
   inf_blocking_run (copy_in_thread, self, NULL, on_copied, g_object_ref (self));
 }
 
@@ -224,7 +224,7 @@ inf_lease_tasks_new (InfJobContext *context, InfLeaseFiles *files, InfLeaseCheck
   self->checkpoints = g_object_ref (checkpoints);
   self->state_fd = g_steal_fd (&fd);
   self->state = state;
-  self->latest = make_checkpoint (self);
+  self->latest = make_savepoint (self);
   state->can_save = has_one_host (self) || inf_lease_files_get_prepare (files)->shares_folder;
   g_signal_connect_object (spool, "written", G_CALLBACK (on_report_written), self, 0);
   return self;

@@ -207,14 +207,14 @@ find_version (GError **error)
  * Looks for Open MPI on this machine. Blocks for a few tens of milliseconds.
  */
 void
-inf_open_mpi_probe (InfSandboxReport *report)
+inf_open_mpi_probe (InfSandboxSupport *report)
 {
   g_autoptr (GError) error = NULL;
   char *version = find_version (&error);
   g_autofree char *found = g_strdup_printf ("Open MPI %s", version ? version : "");
 
-  inf_sandbox_report_add (report, "open-mpi", version != NULL, FALSE,
-                          version ? found : error->message, WHY, "sudo apt install openmpi-bin");
+  inf_sandbox_support_add (report, "open-mpi", version != NULL, FALSE,
+                           version ? found : error->message, WHY, "sudo apt install openmpi-bin");
   g_free (report->open_mpi_version);
   report->open_mpi_version = version ? version : g_strdup ("");
 }

@@ -24,4 +24,4 @@ extern const InfOpenMpi inf_open_mpi_5;
 
 const InfOpenMpi *inf_open_mpi_find (const char *version);
 char **inf_open_mpi_build_env (const InfOpenMpi *mpi);
-void inf_open_mpi_probe (InfSandboxReport *report);
+void inf_open_mpi_probe (InfSandboxSupport *report);

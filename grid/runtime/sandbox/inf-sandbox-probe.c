@@ -42,14 +42,14 @@ capability_free (gpointer data)
 }
 
 /**
- * inf_sandbox_report_new:
+ * inf_sandbox_support_new:
  *
  * Returns: (transfer full): an empty report
  */
-InfSandboxReport *
-inf_sandbox_report_new (void)
+InfSandboxSupport *
+inf_sandbox_support_new (void)
 {
-  InfSandboxReport *report = g_new0 (InfSandboxReport, 1);
+  InfSandboxSupport *report = g_new0 (InfSandboxSupport, 1);
 
   report->capabilities = g_ptr_array_new_with_free_func (capability_free);
   report->can_sandbox = TRUE;
@@ -58,7 +58,7 @@ inf_sandbox_report_new (void)
 }
 
 void
-inf_sandbox_report_free (InfSandboxReport *report)
+inf_sandbox_support_free (InfSandboxSupport *report)
 {
   if (!report)
     return;
@@ -68,14 +68,15 @@ inf_sandbox_report_free (InfSandboxReport *report)
 }
 
 /**
- * inf_sandbox_report_add:
+ * inf_sandbox_support_add:
  *
  * Appends a test result; see #InfSandboxCapability for the parameters. @found is joined into one
  * line, and @remedy is ignored if @works, or if it needs apt on a system without it.
  */
 void
-inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works, gboolean needed,
-                        const char *found, const char *purpose, const char *remedy)
+inf_sandbox_support_add (InfSandboxSupport *report, const char *name, gboolean works,
+                         gboolean needed, const char *found, const char *purpose,
+                         const char *remedy)
 {
   InfSandboxCapability *capability = g_new0 (InfSandboxCapability, 1);
 
@@ -93,10 +94,10 @@ inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean wor
 }
 
 static void
-add_finding (InfSandboxReport *report, const char *name, gboolean works, gboolean needed,
+add_finding (InfSandboxSupport *report, const char *name, gboolean works, gboolean needed,
              const char *found, const char *purpose, const char *remedy)
 {
-  inf_sandbox_report_add (report, name, works, needed, found, purpose, remedy);
+  inf_sandbox_support_add (report, name, works, needed, found, purpose, remedy);
   report->can_sandbox &= works || !needed;
 }
 
@@ -169,7 +170,7 @@ inf_sandbox_has_kernel_tls (void)
 }
 
 static gboolean
-probe_helper (InfSandboxReport *report, const char *layer_dir)
+probe_helper (InfSandboxSupport *report, const char *layer_dir)
 {
   g_autofree char *helper = inf_paths_helper ("infinity-sandbox");
   const char *argv[] = { helper, "--self-test", layer_dir, NULL };
@@ -286,7 +287,7 @@ try_sandbox (GError **error)
 }
 
 static void
-probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
+probe_bubblewrap (InfSandboxSupport *report, gboolean helper_works)
 {
   g_autofree char *program = inf_portable_find_bubblewrap ();
   const char *argv[] = { program, "--version", NULL };
@@ -313,10 +314,10 @@ probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
  *
  * Returns: (transfer full): the test results
  */
-InfSandboxReport *
+InfSandboxSupport *
 inf_sandbox_probe (const char *state_dir)
 {
-  InfSandboxReport *report = inf_sandbox_report_new ();
+  InfSandboxSupport *report = inf_sandbox_support_new ();
   g_autofree char *layer_dir = g_build_filename (state_dir, "overlay-probe-XXXXXX", NULL);
   gboolean has_layer_dir = g_mkdtemp (layer_dir) != NULL;
 

@@ -26,7 +26,7 @@ typedef struct
 } InfSandboxCapability;
 
 /**
- * InfSandboxReport:
+ * InfSandboxSupport:
  * @capabilities: (element-type InfSandboxCapability): the result of each test
  * @can_sandbox: whether this machine can run untrusted jobs
  * @can_share_folder: whether it can mount another host's /job
@@ -44,14 +44,14 @@ typedef struct
   gboolean can_mount_inputs;
   gboolean can_guard_sockets;
   char *open_mpi_version;
-} InfSandboxReport;
+} InfSandboxSupport;
 
-InfSandboxReport *inf_sandbox_probe (const char *state_dir);
+InfSandboxSupport *inf_sandbox_probe (const char *state_dir);
 gboolean inf_sandbox_has_kernel_tls (void);
-InfSandboxReport *inf_sandbox_report_new (void);
-void inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works,
-                             gboolean needed, const char *found, const char *purpose,
-                             const char *remedy);
-void inf_sandbox_report_free (InfSandboxReport *report);
+InfSandboxSupport *inf_sandbox_support_new (void);
+void inf_sandbox_support_add (InfSandboxSupport *report, const char *name, gboolean works,
+                              gboolean needed, const char *found, const char *purpose,
+                              const char *remedy);
+void inf_sandbox_support_free (InfSandboxSupport *report);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxReport, inf_sandbox_report_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxSupport, inf_sandbox_support_free)

@@ -81,9 +81,9 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
 {
   const GPtrArray *hosts = batch->run->hosts;
   const InfCause *cause = inf_retry_policy_get_problem (batch->run);
-  gboolean has_delivered = batch->n_committed > 0 && !batch->report.is_invalid;
+  gboolean has_committed = batch->n_committed > 0 && !batch->report.is_invalid;
 
-  if (has_delivered)
+  if (has_committed)
     self->n_failures = 0;
   if (inf_cause_is (cause, INF_CAUSE_OUT_OF_CREDITS))
     self->unfunded_us = MAX (self->unfunded_us, batch->report.interrupted_us);
@@ -92,7 +92,7 @@ inf_array_placer_note_end (InfArrayPlacer *self, const InfBatch *batch)
       const InfJobHost *host = hosts->pdata[i];
       InfJobFault fault = inf_retry_policy_judge_host (batch->run, host);
 
-      if (has_delivered)
+      if (has_committed)
         g_hash_table_remove (self->refusals, &host->peer_id);
       else if (batch->report.is_invalid)
         avoid (self, &host->peer_id, INF_ERROR_REFUSED);

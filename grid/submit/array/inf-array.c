@@ -15,9 +15,9 @@
  * the same task. */
 
 #define UPDATE_INTERVAL_MS 500
-#define DELIVERY_RETRY_US (5 * G_TIME_SPAN_SECOND)
+#define ACCEPT_RETRY_US (5 * G_TIME_SPAN_SECOND)
 /* Starting batches faster than they are accepted would fill the disks. */
-#define MAX_UNDELIVERED 64
+#define MAX_UNACCEPTED 64
 /* Limits the outputs that are sent back with each batch, unless the user asked for one at a time.
  */
 #define MAX_CARRIED_BYTES ((guint64)256 * 1024 * 1024)
@@ -42,12 +42,12 @@ struct _InfArray
   gboolean lacks_slots;
   guint64 carried_bytes; /* of the outputs that have become inputs of later batches */
 
-  InfBatch *delivering; /* or NULL */
-  guint n_delivering;   /* its ended tasks whose records the saved log has */
+  InfBatch *accepting; /* or NULL */
+  guint n_accepting;   /* its ended tasks whose records the saved log has */
   gboolean is_merging;
-  gboolean must_merge;    /* the job store may have changes that the result lacks */
-  GError *delivery_error; /* why the last acceptance has failed, or NULL */
-  gint64 delivery_retry_us;
+  gboolean must_merge;  /* the job store may have changes that the result lacks */
+  GError *accept_error; /* why the last acceptance has failed, or NULL */
+  gint64 accept_retry_us;
 };
 
 G_DEFINE_FINAL_TYPE (InfArray, inf_array, G_TYPE_OBJECT)
@@ -62,7 +62,7 @@ inf_array_finalize (GObject *object)
   inf_array_placer_clear (&self->placer);
   g_clear_pointer (&self->table, inf_task_table_free);
   g_clear_pointer (&self->inputs, inf_array_inputs_free);
-  g_clear_error (&self->delivery_error);
+  g_clear_error (&self->accept_error);
   g_object_unref (self->active);
   G_OBJECT_CLASS (inf_array_parent_class)->finalize (object);
 }
@@ -255,7 +255,7 @@ refresh (InfArray *self)
   inf_task_table_summarize (self->table, rows, &self->job->tasks.counts);
   estimate_times (self, rows);
   inf_job_update_task_hosts (self->job);
-  inf_job_set_blocked (self->job, self->delivery_error ? self->delivery_error->message : NULL);
+  inf_job_set_blocked (self->job, self->accept_error ? self->accept_error->message : NULL);
   /* Hosts show the progress of the whole array. */
   for (guint i = 0; i < self->batches->len; i++)
     inf_run_set_progress (((InfBatch *)self->batches->pdata[i])->run,
@@ -372,19 +372,19 @@ note_merged (InfArray *self)
 /* @self: (transfer full)
  * @error: (transfer full) (nullable): why the acceptance must be tried again */
 static void
-end_delivery (InfArray *self, GError *error)
+end_acceptance (InfArray *self, GError *error)
 {
   /* A cancelled array must end anyway. Its changes stay, and are merged when it is saved. */
   if (error && self->job->outcome == INF_JOB_OUTCOME_CANCELLED)
     {
       note_merged (self);
-      if (self->delivering)
-        inf_batch_discard (self->delivering);
+      if (self->accepting)
+        inf_batch_discard (self->accepting);
     }
-  g_clear_error (&self->delivery_error);
-  self->delivery_error = error;
-  self->delivery_retry_us = error ? g_get_monotonic_time () + DELIVERY_RETRY_US : 0;
-  self->delivering = NULL;
+  g_clear_error (&self->accept_error);
+  self->accept_error = error;
+  self->accept_retry_us = error ? g_get_monotonic_time () + ACCEPT_RETRY_US : 0;
+  self->accepting = NULL;
   self->is_merging = FALSE;
   update_soon (self);
   g_object_unref (self);
@@ -398,7 +398,7 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (g_task_propagate_boolean (G_TASK (result), &error))
     note_merged (self);
-  end_delivery (self, error);
+  end_acceptance (self, error);
 }
 
 /* @self: (transfer full) */
@@ -440,9 +440,9 @@ carries_over (InfArray *self)
 static gboolean
 commit_tasks (InfArray *self, GError **error)
 {
-  InfBatch *batch = self->delivering;
+  InfBatch *batch = self->accepting;
   g_autoptr (InfJobCommit) outputs
-      = inf_batch_decide (batch, self->table, self->n_delivering, carries_over (self), error);
+      = inf_batch_decide (batch, self->table, self->n_accepting, carries_over (self), error);
   g_autoptr (GError) problem = NULL;
 
   if (!outputs)
@@ -455,7 +455,7 @@ commit_tasks (InfArray *self, GError **error)
                   "as a new array, or write fewer files");
       return TRUE;
     }
-  if (!inf_batch_accept (batch, self->table, self->n_delivering, outputs, error))
+  if (!inf_batch_accept (batch, self->table, self->n_accepting, outputs, error))
     return FALSE;
 
   self->must_merge = TRUE;
@@ -474,16 +474,16 @@ static void
 commit_after_log_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfArray *self = user_data;
-  InfBatch *batch = self->delivering;
+  InfBatch *batch = self->accepting;
   GError *error = NULL;
 
-  g_assert (self->n_delivering > 0);
+  g_assert (self->n_accepting > 0);
   gboolean is_log_saved = g_task_propagate_boolean (G_TASK (result), &error);
   if (is_log_saved && !self->driver->is_suspended)
     {
       inf_batch_update (batch, self->table);
       /* The saved log may lack the records of tasks that have become acceptable since. */
-      if (inf_batch_count_acceptable (batch) == self->n_delivering)
+      if (inf_batch_count_acceptable (batch) == self->n_accepting)
         commit_tasks (self, &error);
       /* After a restart, the stored counts are shown until the node has connected. */
       inf_job_driver_save (self->driver, NULL);
@@ -491,20 +491,20 @@ commit_after_log_saved (GObject *source, GAsyncResult *result, gpointer user_dat
   if (self->must_merge)
     start_merge (self);
   else
-    end_delivery (self, error);
+    end_acceptance (self, error);
 }
 
 static gboolean
-is_delivering (InfArray *self)
+is_accepting (InfArray *self)
 {
-  return self->delivering || self->is_merging;
+  return self->accepting || self->is_merging;
 }
 
 /* Completes an interrupted acceptance, or else starts one for the oldest batch that has results. */
 static void
-deliver_next (InfArray *self)
+accept_next (InfArray *self)
 {
-  if (is_delivering (self) || g_get_monotonic_time () < self->delivery_retry_us)
+  if (is_accepting (self) || g_get_monotonic_time () < self->accept_retry_us)
     return;
   if (self->must_merge)
     {
@@ -518,10 +518,10 @@ deliver_next (InfArray *self)
 
       if (inf_bad_hosts_holds_back (self->placer.bad_hosts, batch))
         continue;
-      self->n_delivering = inf_batch_count_acceptable (batch);
-      if (self->n_delivering > 0)
+      self->n_accepting = inf_batch_count_acceptable (batch);
+      if (self->n_accepting > 0)
         {
-          self->delivering = batch;
+          self->accepting = batch;
           inf_array_log_save_async (self->job, batch->run, commit_after_log_saved,
                                     g_object_ref (self));
           return;
@@ -583,7 +583,7 @@ is_stopping (const InfJob *job)
 
 /* Returns whether the ended tasks of @batch can be expected to be accepted soon. */
 static gboolean
-expects_delivery (InfArray *self, const InfBatch *batch)
+expects_acceptance (InfArray *self, const InfBatch *batch)
 {
   if (batch->verdict == INF_BATCH_DISCARDED || inf_batch_is_silent (batch))
     return FALSE;
@@ -604,7 +604,7 @@ is_near_output_limit (InfArray *self)
       const InfBatch *batch = self->batches->pdata[i];
 
       n_merged_tasks -= batch->n_committed - batch->n_merged_tasks;
-      if (expects_delivery (self, batch))
+      if (expects_acceptance (self, batch))
         n_awaited_tasks += batch->report.ended->len - batch->n_merged_tasks;
     }
   if (n_awaited_tasks == 0)
@@ -621,7 +621,7 @@ is_removable (InfArray *self, const InfBatch *batch)
 {
   if (batch->verdict == INF_BATCH_OPEN || !inf_batch_is_over (batch))
     return FALSE;
-  return batch != self->delivering && !inf_batch_must_merge (batch);
+  return batch != self->accepting && !inf_batch_must_merge (batch);
 }
 
 static gboolean
@@ -737,7 +737,7 @@ static gboolean
 advance_log (InfArray *self, gboolean is_over)
 {
   /* During an acceptance, the table may have rows that a power failure would undo. */
-  if (is_delivering (self))
+  if (is_accepting (self))
     return FALSE;
 
   guint64 log_bytes = inf_job_streams_get_log_size_bytes (self->active->streams);
@@ -790,7 +790,7 @@ update (gpointer array)
 
   inf_active_job_log_suspension (self->active);
   gboolean has_more_output = advance_log (self, is_over);
-  deliver_next (self);
+  accept_next (self);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_PROPERTIES);
   if (has_more_output)
     update_soon (self);
@@ -973,25 +973,25 @@ inf_array_wants_hosts (InfArray *self)
 
 /* Returns whether no batch may start until more results are accepted. */
 static gboolean
-must_await_delivery (InfArray *self)
+must_await_acceptance (InfArray *self)
 {
   /* Tasks that run one after another need the outputs of all earlier ones. */
-  guint max_undelivered = self->job->tasks.is_parallel ? MAX_UNDELIVERED : 0;
-  guint n_undelivered = 0;
+  guint max_unaccepted = self->job->tasks.is_parallel ? MAX_UNACCEPTED : 0;
+  guint n_unaccepted = 0;
 
-  if (self->delivery_error || inf_db_is_disk_full ())
+  if (self->accept_error || inf_db_is_disk_full ())
     return TRUE;
   if (is_near_output_limit (self) || has_too_many_fails (self) || has_only_fails (self))
     return TRUE;
   for (guint i = 0; i < self->batches->len; i++)
     {
       const InfBatch *batch = self->batches->pdata[i];
-      gboolean has_finished = !inf_batch_is_working (batch) && expects_delivery (self, batch);
+      gboolean has_finished = !inf_batch_is_working (batch) && expects_acceptance (self, batch);
 
       if (has_finished || inf_batch_must_merge (batch))
-        n_undelivered++;
+        n_unaccepted++;
     }
-  return n_undelivered > max_undelivered;
+  return n_unaccepted > max_unaccepted;
 }
 
 /* Counts the batches that have ended before the end of their list, but still hold their slots.
@@ -1101,7 +1101,7 @@ inf_array_place (InfArray *self, InfSchedule *schedule, InfScheduleJob *job)
   if (!inf_array_get_table (self))
     return FALSE;
   refresh (self);
-  if (self->job->stage == INF_JOB_STAGE_ACTIVE && must_await_delivery (self))
+  if (self->job->stage == INF_JOB_STAGE_ACTIVE && must_await_acceptance (self))
     return FALSE;
   inf_task_pool_init (&pool, self->table, self->batches, self->placer.mean_us);
   g_autoptr (GPtrArray) plans

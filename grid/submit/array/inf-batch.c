@@ -40,7 +40,7 @@ count_tasks_in_statement (const InfBatch *self, GBytes *statement, gboolean is_f
 
   if (!outputs)
     return 0;
-  if (outputs->is_checkpoint)
+  if (outputs->is_savepoint)
     return outputs->n_tasks <= self->report.n_saved ? outputs->n_tasks : 0;
   return is_final && self->report.is_done ? self->report.ended->len : 0;
 }
@@ -50,7 +50,7 @@ static guint
 count_downloaded_tasks (const InfBatch *self)
 {
   g_assert (self->downloaded != NULL);
-  return count_tasks_in_statement (self, self->checkpoint.statement, FALSE);
+  return count_tasks_in_statement (self, self->savepoint.statement, FALSE);
 }
 
 /* Restores the number of committed tasks after a restart. */
@@ -119,7 +119,7 @@ inf_batch_free (InfBatch *self)
   g_cancellable_cancel (self->download);
   g_clear_object (&self->download);
   g_clear_object (&self->downloaded);
-  g_bytes_unref (self->checkpoint.outputs);
+  g_bytes_unref (self->savepoint.outputs);
   inf_batch_report_clear (&self->report);
   g_array_unref (self->positions);
   g_object_unref (self->runner);
@@ -396,7 +396,7 @@ may_lack_software (const InfBatch *self)
     return TRUE;
   if (!log)
     return FALSE;
-  g_auto (GStrv) missing = inf_missing_reports_list (inf_job_log_get_missing (log), has_succeeded);
+  g_auto (GStrv) missing = inf_missing_messages_list (inf_job_log_get_missing (log), has_succeeded);
   return missing && missing[0] && inf_job_spec_can_add_software (self->run->job->spec);
 }
 
@@ -418,19 +418,19 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!files)
     return;
   g_set_object (&self->downloaded, result);
-  g_bytes_unref (self->checkpoint.outputs);
-  self->checkpoint = (InfJobPart){
+  g_bytes_unref (self->savepoint.outputs);
+  self->savepoint = (InfJobPart){
     .job_id = self->run->id_text,
     .host = *inf_lease_client_get_host_id (INF_LEASE_CLIENT (source)),
     .run_number = self->run->number,
     .outputs = inf_file_list_encode (files),
-    .statement = inf_lease_client_get_checkpoint (result),
+    .statement = inf_lease_client_get_savepoint (result),
     .kind = INF_JOB_PART_COPY,
   };
 }
 
 static void
-download_checkpoint (InfBatch *self, InfLeaseClient *client)
+download_savepoint (InfBatch *self, InfLeaseClient *client)
 {
   inf_lease_client_collect_async (client, self->run->job->spec, self->run->job->findings, NULL,
                                   self->download, on_downloaded, self);
@@ -446,7 +446,7 @@ on_lookups_read (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   InfLeaseClient *client = get_client (self);
   if (client)
-    download_checkpoint (self, client);
+    download_savepoint (self, client);
   else
     g_clear_object (&self->download);
 }
@@ -472,7 +472,7 @@ inf_batch_download (InfBatch *self)
     inf_lookup_reader_run_async (self->runner->driver, client, self->download, on_lookups_read,
                                  self);
   else
-    download_checkpoint (self, client);
+    download_savepoint (self, client);
 }
 
 /**
@@ -565,9 +565,9 @@ inf_batch_decide (InfBatch *self, const InfTaskTable *table, guint n_tasks, gboo
                   GError **error)
 {
   g_autoptr (GPtrArray) writers = list_writers (self, table, n_tasks);
-  const InfJobPart *checkpoint = inf_batch_is_over (self) ? NULL : &self->checkpoint;
+  const InfJobPart *savepoint = inf_batch_is_over (self) ? NULL : &self->savepoint;
 
-  return inf_run_outputs_decide_tasks (self->runner->driver->job_store, self->run, checkpoint,
+  return inf_run_outputs_decide_tasks (self->runner->driver->job_store, self->run, savepoint,
                                        writers, carries_over, error);
 }
 

@@ -45,7 +45,7 @@ typedef struct
   gboolean is_contended;
   GCancellable *download;   /* NULL unless a savepoint is being downloaded */
   GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */
-  InfJobPart checkpoint;    /* describes @downloaded, and owns only its outputs */
+  InfJobPart savepoint;     /* describes @downloaded, and owns only its outputs */
   gint64 downloaded_us;
   gint64 next_download_us;
   gint64 updated_us;

@@ -50,7 +50,7 @@ add_software (Search *search, InfMissingKind kind, const char *name)
 
   if (!item || g_ptr_array_find_with_equal_func (search->software, item, g_str_equal, NULL))
     return;
-  if (search->software->len == INF_MISSING_MAX_REPORTS)
+  if (search->software->len == INF_MISSING_MAX_MESSAGES)
     g_ptr_array_remove_index (search->software, 0);
   g_ptr_array_add (search->software, g_steal_pointer (&item));
 }
@@ -205,7 +205,7 @@ examine (Search *search, const char *lookup)
  * Blocks, and is thread-safe.
  *
  * Returns: (transfer full): at most %INF_NOTICES_MAX_MISSED_PATHS paths, and
- * %INF_MISSING_MAX_REPORTS items of software. Hidden inputs and outputs of the job may still be
+ * %INF_MISSING_MAX_MESSAGES items of software. Hidden inputs and outputs of the job may still be
  * among the paths
  */
 InfMissedPaths *

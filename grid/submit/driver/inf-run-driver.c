@@ -179,7 +179,7 @@ typedef struct
 } Reply;
 
 static gboolean
-deliver_reply (gpointer user_data)
+send_reply (gpointer user_data)
 {
   g_autofree Reply *reply = user_data;
 
@@ -204,7 +204,7 @@ inf_run_driver_reply_later (InfRunDriver *self, InfJobEventType type, const InfP
   Reply *reply = g_new (Reply, 1);
 
   *reply = (Reply){ g_object_ref (self), type, host ? inf_peer_id_copy (host) : NULL, error };
-  g_idle_add_full (G_PRIORITY_DEFAULT, deliver_reply, reply, NULL);
+  g_idle_add_full (G_PRIORITY_DEFAULT, send_reply, reply, NULL);
 }
 
 static gboolean

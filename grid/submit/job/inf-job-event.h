@@ -179,7 +179,7 @@ typedef struct
   InfSuspension current;
   gint64 total_us;  /* of all suspensions */
   gint64 served_us; /* the running time */
-} InfSuspensionReport;
+} InfSuspensionStatus;
 
 /**
  * InfJobEvent:
@@ -202,7 +202,7 @@ typedef struct
     int release_order;
     InfJobLoss loss;
     InfJobExit exit;
-    InfSuspensionReport suspension;
+    InfSuspensionStatus suspension;
     struct
     {
       InfError code;

@@ -916,8 +916,8 @@ write_commit (InfJobStore *store, InfJobCommit *commit, const InfTaskRecord *tas
     return FALSE;
   if (tasks && !inf_job_store_append_tasks (store, job, tasks, error))
     return FALSE;
-  if (commit->checkpoint)
-    return inf_job_store_put_part (store, commit->checkpoint, error);
+  if (commit->savepoint)
+    return inf_job_store_put_part (store, commit->savepoint, error);
   return remove_parts (store, commit->run_id, commit->run_number, error);
 }
 

@@ -70,11 +70,11 @@ typedef struct
  * InfJobCommit:
  * @run_id: with @run_number, selects the parts that the commit replaces
  * @changes: (element-type InfChange): the outputs that count
- * @checkpoint: (nullable): the part to keep, if the run goes on
+ * @savepoint: (nullable): the part to keep, if the run goes on
  * @snapshot: (nullable): the job's encoded inputs, with the outputs that carry over
  * @has_too_many_files: whether @snapshot is left out because it would exceed the limit
  *
- * What has been decided about the outputs of a run. The first two members and @checkpoint are
+ * What has been decided about the outputs of a run. The first two members and @savepoint are
  * borrowed.
  */
 typedef struct
@@ -83,7 +83,7 @@ typedef struct
   const char *run_id;
   guint run_number;
   GPtrArray *changes;
-  const InfJobPart *checkpoint;
+  const InfJobPart *savepoint;
   GBytes *snapshot;
   gboolean has_too_many_files;
 } InfJobCommit;

@@ -22,7 +22,7 @@ typedef struct
   char *export_errors;       /* likewise, about @undelivered */
   char **undelivered;        /* the outputs that the copy failed to deliver */
   char **withheld;           /* those that it left out for safety */
-  gboolean withholds_data;   /* see #InfExportReport */
+  gboolean withholds_data;   /* see #InfExportSummary */
 } InfJobDelivery;
 
 /* What a job has learned from its failed runs. Written by inf-retry-policy.c. */

@@ -54,7 +54,7 @@ void
 inf_notices_add_missed (InfNotices *self, char **paths, char **software)
 {
   add_distinct (&self->missed_paths, paths, INF_NOTICES_MAX_MISSED_PATHS);
-  add_distinct (&self->missed_software, software, INF_MISSING_MAX_REPORTS);
+  add_distinct (&self->missed_software, software, INF_MISSING_MAX_MESSAGES);
 }
 
 void

@@ -37,7 +37,7 @@ count_time (InfRun *run, gint64 now_us)
 }
 
 static void
-take_report (InfRunTransition *transition, const InfSuspensionReport *report)
+take_report (InfRunTransition *transition, const InfSuspensionStatus *report)
 {
   InfRun *run = transition->run;
   InfRunSuspension *suspension = &run->suspension;

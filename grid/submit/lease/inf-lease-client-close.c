@@ -67,7 +67,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_lease_client_take_reply (task, result, NULL))
     return;
   if (inf_lease_get_terms (self->lease)->price_ucredits > 0
-      && !inf_ledger_settlement_delivered (self->context->ledger,
+      && !inf_ledger_settlement_confirmed (self->context->ledger,
                                            inf_lease_client_get_lease_id (self), &error))
     g_warning ("%s", error->message);
   g_task_return_boolean (task, TRUE);

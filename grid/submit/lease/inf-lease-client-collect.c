@@ -232,7 +232,7 @@ inf_lease_client_collect_async (InfLeaseClient *client, const InfJobSpec *spec,
   if (all_clients)
     inf_lease_client_start_polling (client);
   inf_lease_client_call (task,
-                         all_clients ? &inf_method_lease_outputs : &inf_method_lease_checkpoint,
+                         all_clients ? &inf_method_lease_outputs : &inf_method_lease_savepoint,
                          inf_lease_client_get_lease_id (client), on_outputs);
 }
 
@@ -251,7 +251,7 @@ inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result, G
 
 /* Returns: (transfer none): the signed #InfLeaseOutputs of a savepoint that was downloaded */
 GBytes *
-inf_lease_client_get_checkpoint (GAsyncResult *result)
+inf_lease_client_get_savepoint (GAsyncResult *result)
 {
   return ((Collect *)g_task_get_task_data (G_TASK (result)))->statement;
 }

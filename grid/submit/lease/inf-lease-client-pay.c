@@ -187,14 +187,14 @@ note_suspension (InfLeaseClient *self, const InfLeaseFollowed *reply)
 
 /* Returns: whether the host has reported since the last call, so that @ret_report is set */
 gboolean
-inf_lease_client_take_suspension (InfLeaseClient *client, InfSuspensionReport *ret_report)
+inf_lease_client_take_suspension (InfLeaseClient *client, InfSuspensionStatus *ret_report)
 {
   InfLeasePayments *payments = &client->payments;
 
   if (!payments->has_new_report)
     return FALSE;
   payments->has_new_report = FALSE;
-  *ret_report = (InfSuspensionReport){ payments->suspension, payments->suspended_us,
+  *ret_report = (InfSuspensionStatus){ payments->suspension, payments->suspended_us,
                                        (gint64)payments->served_ms * 1000 };
   return TRUE;
 }

@@ -63,7 +63,7 @@ void inf_lease_client_terminate_async (InfLeaseClient *client, gboolean has_lost
 void inf_lease_client_start_paying (InfLeaseClient *client, gint64 funded_us, gint64 now_us);
 void inf_lease_client_extend_payment (InfLeaseClient *client, gint64 funded_us);
 void inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply);
-gboolean inf_lease_client_take_suspension (InfLeaseClient *client, InfSuspensionReport *ret_report);
+gboolean inf_lease_client_take_suspension (InfLeaseClient *client, InfSuspensionStatus *ret_report);
 InfNetworkUse inf_lease_client_get_network_use (InfLeaseClient *client);
 InfResourceUse inf_lease_client_get_resource_use (InfLeaseClient *client);
 gint64 inf_lease_client_get_served_us (InfLeaseClient *client);
@@ -84,7 +84,7 @@ gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
 const InfHostFault *inf_lease_client_get_fault (InfLeaseClient *client);
-GBytes *inf_lease_client_get_checkpoint (GAsyncResult *result);
+GBytes *inf_lease_client_get_savepoint (GAsyncResult *result);
 gboolean inf_lease_client_has_caught_up (InfLeaseClient *client);
 gboolean inf_lease_client_is_contended (InfLeaseClient *client);
 

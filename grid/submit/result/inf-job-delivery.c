@@ -50,7 +50,7 @@ inf_job_delivery_is_visible (const InfJob *job, const char *path)
 /* Returns: (transfer full): the outputs with a note from @first to @last, in the form of
  *   InfJob.undelivered. Visible ones come first, so that hidden ones cannot displace them */
 static char **
-list_pending (const InfJob *job, const InfExportReport *report, InfExportNote first,
+list_pending (const InfJob *job, const InfExportSummary *report, InfExportNote first,
               InfExportNote last)
 {
   g_autoptr (GPtrArray) visible = g_ptr_array_new (), hidden = g_ptr_array_new ();
@@ -97,7 +97,7 @@ inf_job_delivery_list_pending (const InfJob *job)
 
 /* Removes the delivered outputs from @pending. Returns whether that emptied it. */
 static gboolean
-remove_delivered (const InfExportReport *report, char **pending, gboolean is_all_delivered)
+remove_delivered (const InfExportSummary *report, char **pending, gboolean is_all_delivered)
 {
   guint n_left = 0, i;
 
@@ -129,7 +129,7 @@ remove_delivered (const InfExportReport *report, char **pending, gboolean is_all
  * Returns: whether @job may have changed
  */
 gboolean
-inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first)
+inf_job_delivery_update (const InfExportSummary *report, InfJob *job, gboolean is_first)
 {
   g_auto (GStrv) withheld = list_pending (job, report, INF_EXPORT_REBUILT, INF_EXPORT_REFUSED);
   g_auto (GStrv) undelivered = list_pending (job, report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED);
@@ -170,17 +170,17 @@ inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is
 
 /* Records the first problems of a job that is still running. Its last report replaces them. */
 void
-inf_job_delivery_update_early (const InfExportReport *report, InfJob *job)
+inf_job_delivery_update_early (const InfExportSummary *report, InfJob *job)
 {
   if (!job->delivery.undelivered[0]
-      && (!job->delivery.withheld[0] || !inf_export_report_is_complete (report)))
+      && (!job->delivery.withheld[0] || !inf_export_summary_is_complete (report)))
     inf_job_delivery_update (report, job, TRUE);
 }
 
 /* @report: (nullable): of the first copy
  * @has_conflict: between the job's tasks */
 void
-inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report, gboolean has_lost_data,
+inf_job_delivery_set_losses (InfJob *job, const InfExportSummary *report, gboolean has_lost_data,
                              gboolean has_conflict)
 {
   job->delivery.has_lost_outputs = has_lost_data || has_conflict || job->log.is_truncated;

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "grid/submit/job/inf-job.h"
-#include "results/inf-export-report.h"
+#include "results/inf-export-summary.h"
 
-gboolean inf_job_delivery_update (const InfExportReport *report, InfJob *job, gboolean is_first);
-void inf_job_delivery_update_early (const InfExportReport *report, InfJob *job);
-void inf_job_delivery_set_losses (InfJob *job, const InfExportReport *report,
+gboolean inf_job_delivery_update (const InfExportSummary *report, InfJob *job, gboolean is_first);
+void inf_job_delivery_update_early (const InfExportSummary *report, InfJob *job);
+void inf_job_delivery_set_losses (InfJob *job, const InfExportSummary *report,
                                   gboolean has_lost_data, gboolean has_conflict);
 
 gboolean inf_job_delivery_is_visible (const InfJob *job, const char *path);

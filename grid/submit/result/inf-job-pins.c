@@ -215,9 +215,9 @@ inf_job_pins_apply_commit (InfJobPins *self, const InfJobCommit *commit)
 
   pin_changes (self, job_id, commit->changes);
   pin_snapshot (self, job_id, commit->snapshot);
-  if (commit->checkpoint)
+  if (commit->savepoint)
     {
-      pin_part (self, commit->checkpoint);
+      pin_part (self, commit->savepoint);
       return;
     }
 

@@ -157,7 +157,7 @@ inf_merge_pass_free (gpointer pass)
   g_bytes_unref (self->encoded_snapshot);
   inf_record_unref (self->snapshot);
   g_free (self->log_path);
-  inf_export_report_free (self->report);
+  inf_export_summary_free (self->report);
   g_string_free (self->notice, TRUE);
   g_strfreev (self->missed_paths);
   g_free (self);

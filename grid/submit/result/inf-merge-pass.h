@@ -26,9 +26,9 @@ typedef struct
   gboolean is_final;
   GBytes *encoded_snapshot; /* NULL if it was lost */
   InfJobSnapshot *snapshot;
-  char *log_path;          /* NULL if the program never ran */
-  gboolean is_at_limit;    /* a limit has stopped the program */
-  InfExportReport *report; /* of the last export, or NULL */
+  char *log_path;           /* NULL if the program never ran */
+  gboolean is_at_limit;     /* a limit has stopped the program */
+  InfExportSummary *report; /* of the last export, or NULL */
   gboolean has_lost_data;
   gboolean has_conflict; /* between the job's tasks */
   GString *notice;

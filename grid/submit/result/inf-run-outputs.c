@@ -560,7 +560,7 @@ describe_tasks (InfChange *change, const InfRun *batch, const InfTree *inputs,
 
 /**
  * inf_run_outputs_decide_tasks:
- * @checkpoint: (nullable): the files of the tasks that are being committed, or %NULL for the final
+ * @savepoint: (nullable): the files of the tasks that are being committed, or %NULL for the final
  *   outputs. It must outlive the result
  * @writers: (element-type InfFileWriters): from the batch's report
  * @carries_over: whether later batches start with these outputs
@@ -568,7 +568,7 @@ describe_tasks (InfChange *change, const InfRun *batch, const InfTree *inputs,
  * Returns: (transfer full) (nullable): what @batch has changed since its last commit
  */
 InfJobCommit *
-inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch, const InfJobPart *checkpoint,
+inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch, const InfJobPart *savepoint,
                               GPtrArray *writers, gboolean carries_over, GError **error)
 {
   g_autoptr (InfJobCommit) commit = inf_job_commit_new (batch->job, batch->id_text, batch->number);
@@ -588,8 +588,8 @@ inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch, const Inf
     }
 
   g_autoptr (GPtrArray) changes
-      = checkpoint ? inf_record_list_new () : list_changes (&downloads, USE_OUTPUTS, error);
-  if (!changes || (checkpoint && !add_change (&downloads, checkpoint, 0, changes, error)))
+      = savepoint ? inf_record_list_new () : list_changes (&downloads, USE_OUTPUTS, error);
+  if (!changes || (savepoint && !add_change (&downloads, savepoint, 0, changes, error)))
     return NULL;
   for (guint i = 0; i < changes->len; i++)
     {
@@ -597,11 +597,11 @@ inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch, const Inf
 
       describe_tasks (change, batch, inputs->files->files, base, writers);
       /* Each statement lists all files so far, so keeping all would take quadratic space. */
-      if (checkpoint)
+      if (savepoint)
         g_clear_pointer (&change->statement, g_bytes_unref);
       g_ptr_array_add (commit->changes, inf_record_ref (change));
     }
-  commit->checkpoint = checkpoint;
+  commit->savepoint = savepoint;
 
   if (!carries_over)
     return g_steal_pointer (&commit);

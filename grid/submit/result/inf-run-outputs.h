@@ -12,5 +12,5 @@ gboolean inf_run_outputs_review (InfJobStore *store, InfRun *run, GError **error
 gboolean inf_run_outputs_decide_ended (InfJobStore *store, const InfJob *job,
                                        InfJobCommit **ret_commit, GError **error);
 InfJobCommit *inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch,
-                                            const InfJobPart *checkpoint, GPtrArray *writers,
+                                            const InfJobPart *savepoint, GPtrArray *writers,
                                             gboolean carries_over, GError **error);

@@ -36,7 +36,7 @@ struct _InfJobLog
   int switches_fd;
   guint64 n_switches;
   InfEpilogue epilogue;
-  InfMissingReports missing;
+  InfMissingMessages missing;
   GString *output;               /* the start of this attempt's standard output */
   GString *repeatable;           /* the failed attempt's output until this one differs, or NULL */
   InfProgressParser *parsers[2]; /* line parsers for stdout and stderr */
@@ -50,7 +50,7 @@ take_line (InfJobLog *log, const InfProgressLine *line, gboolean is_error)
   if (line->kind == INF_PROGRESS_PLAIN)
     {
       inf_epilogue_add_line (&log->epilogue, line->text, is_error);
-      inf_missing_reports_add_line (&log->missing, line->text);
+      inf_missing_messages_add_line (&log->missing, line->text);
     }
   else
     log->func (line, log->user_data);
@@ -246,7 +246,7 @@ void
 inf_job_log_begin_attempt (InfJobLog *log)
 {
   inf_epilogue_clear (&log->epilogue);
-  log->missing = (InfMissingReports){ 0 };
+  log->missing = (InfMissingMessages){ 0 };
   g_string_truncate (log->output, 0);
   log->n_replayed_bytes = 0;
   if (!log->is_truncated || get_used_bytes (log) > MAX_LOG_BYTES)
@@ -291,7 +291,7 @@ inf_job_log_announce_retry (InfJobLog *log, const char *message)
 }
 
 /* Returns: (transfer none): the software that the current attempt has reported as missing */
-const InfMissingReports *
+const InfMissingMessages *
 inf_job_log_get_missing (const InfJobLog *log)
 {
   return &log->missing;

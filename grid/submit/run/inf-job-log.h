@@ -21,7 +21,7 @@ void inf_job_log_scan_errors (InfJobLog *log, GBytes *data);
 gboolean inf_job_log_is_truncated (const InfJobLog *log);
 guint64 inf_job_log_get_size_bytes (const InfJobLog *log);
 InfEpilogue *inf_job_log_get_epilogue (InfJobLog *log);
-const InfMissingReports *inf_job_log_get_missing (const InfJobLog *log);
+const InfMissingMessages *inf_job_log_get_missing (const InfJobLog *log);
 
 void inf_job_log_begin_attempt (InfJobLog *log);
 void inf_job_log_announce (InfJobLog *log, const char *message);

@@ -285,10 +285,10 @@ report_exit (InfJobProgram *self, int wait_status)
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
   g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
                                                 find_failed_host (self->run, epilogue));
-  const InfMissingReports *reports = self->log ? inf_job_log_get_missing (self->log) : NULL;
+  const InfMissingMessages *reports = self->log ? inf_job_log_get_missing (self->log) : NULL;
   gboolean may_be_cause = reports && (reports->n_items > 0 || reports->needs_internet)
                           && has_failed (self, wait_status);
-  g_auto (GStrv) missing = reports ? inf_missing_reports_list (reports, !may_be_cause) : NULL;
+  g_auto (GStrv) missing = reports ? inf_missing_messages_list (reports, !may_be_cause) : NULL;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .exit.wait_status = wait_status,

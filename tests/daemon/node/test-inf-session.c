@@ -23,7 +23,7 @@ typedef struct
   char *dir;
   InfMachine machine;
   InfSettings settings;
-  InfSandboxReport report;
+  InfSandboxSupport report;
   InfStorage *storage;
   InfSessionParts parts;
   InfSession *session;
@@ -64,7 +64,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->settings.port = 0;
   fixture->settings.hosting = TRUE;
   g_strlcpy (fixture->settings.offers, "true", sizeof fixture->settings.offers);
-  fixture->report = (InfSandboxReport){ .can_sandbox = TRUE };
+  fixture->report = (InfSandboxSupport){ .can_sandbox = TRUE };
   fixture->report.open_mpi_version = g_strdup ("4.1.4");
   fixture->machine.report = &fixture->report;
   make_parts (fixture);

@@ -343,7 +343,7 @@ world_deliver (World *world)
           end_service (world, deal);
           if (!is_lost (world))
             g_assert_true (
-                inf_ledger_settlement_delivered (world->peers[i].ledger, open->lease_id, NULL));
+                inf_ledger_settlement_confirmed (world->peers[i].ledger, open->lease_id, NULL));
         }
       for (guint j = 0; j < N_PEERS; j++)
         exchange_total (world, &world->peers[i], &world->peers[j]);

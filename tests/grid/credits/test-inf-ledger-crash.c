@@ -46,7 +46,7 @@ do_step (InfLedger *ledger, guint step)
     case 8:
       return inf_ledger_end_all_claims (ledger, 6, NULL);
     case 9:
-      return inf_ledger_settlement_delivered (ledger, fixture_lease_id (1), NULL);
+      return inf_ledger_settlement_confirmed (ledger, fixture_lease_id (1), NULL);
     default:
       g_assert_not_reached ();
     }

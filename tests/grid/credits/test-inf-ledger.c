@@ -216,7 +216,7 @@ test_settlement_is_kept_until_delivered (Fixture *f, gconstpointer data)
   g_assert_cmpuint (before->len, ==, 1);
   const InfLedgerSettlement *open = g_ptr_array_index (before, 0);
   g_assert_cmpmem (open->lease_id, 16, LEASE (1), 16);
-  g_assert_true (inf_ledger_settlement_delivered (f->ledger, LEASE (1), NULL));
+  g_assert_true (inf_ledger_settlement_confirmed (f->ledger, LEASE (1), NULL));
   fixture_reopen (f);
   g_autoptr (GPtrArray) after = inf_ledger_list_settlements (f->ledger, NULL);
   g_assert_cmpuint (after->len, ==, 0);

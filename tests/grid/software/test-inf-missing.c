@@ -4,12 +4,12 @@ static void
 assert_reports (const char *output, gboolean only_errors, const char *expected)
 {
   g_auto (GStrv) lines = g_strsplit (output, "\n", 0);
-  InfMissingReports reports = { 0 };
+  InfMissingMessages reports = { 0 };
 
   for (char **line = lines; *line; line++)
-    inf_missing_reports_add_line (&reports, *line);
+    inf_missing_messages_add_line (&reports, *line);
 
-  g_auto (GStrv) items = inf_missing_reports_list (&reports, only_errors);
+  g_auto (GStrv) items = inf_missing_messages_list (&reports, only_errors);
   g_autofree char *found = g_strjoinv (", ", items);
   g_assert_cmpstr (found, ==, expected);
 }
@@ -91,18 +91,18 @@ test_paths_are_ignored (void)
 static void
 test_warnings_leave_space_for_errors (void)
 {
-  InfMissingReports reports = { 0 };
+  InfMissingMessages reports = { 0 };
 
   for (guint i = 0; i < 1000; i++)
     {
       g_autofree char *line = g_strdup_printf (
           i < 500 ? "warning: No module named 'm%u'" : "sh: 1: c%u: not found", i);
 
-      inf_missing_reports_add_line (&reports, line);
+      inf_missing_messages_add_line (&reports, line);
     }
 
-  g_auto (GStrv) items = inf_missing_reports_list (&reports, FALSE);
-  g_assert_cmpuint (g_strv_length (items), ==, INF_MISSING_MAX_REPORTS);
+  g_auto (GStrv) items = inf_missing_messages_list (&reports, FALSE);
+  g_assert_cmpuint (g_strv_length (items), ==, INF_MISSING_MAX_MESSAGES);
   g_assert_true (g_strv_contains ((const char *const *)items, "command c500"));
 }
 

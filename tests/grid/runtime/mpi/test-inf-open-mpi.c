@@ -8,7 +8,7 @@ static void
 assert_found (const char *printed, const char *daemon, const char *version, const char *found)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfSandboxReport) report = inf_sandbox_report_new ();
+  g_autoptr (InfSandboxSupport) report = inf_sandbox_support_new ();
   g_autofree char *path = g_strdup (g_getenv ("PATH"));
   g_autofree char *dir = g_dir_make_tmp ("infinity-open-mpi-XXXXXX", &error);
   g_autofree char *mpiexec = g_build_filename (dir, "mpiexec", NULL);

@@ -278,7 +278,7 @@ count_is_reached (gpointer data)
 static const InfOpenMpi *
 find_open_mpi (void)
 {
-  g_autoptr (InfSandboxReport) report = inf_sandbox_report_new ();
+  g_autoptr (InfSandboxSupport) report = inf_sandbox_support_new ();
 
   inf_open_mpi_probe (report);
   return inf_open_mpi_find (report->open_mpi_version);

@@ -346,7 +346,7 @@ test_a_job_is_never_root_outside (void)
 static void
 test_probe_reports_capabilities (void)
 {
-  g_autoptr (InfSandboxReport) report = inf_sandbox_probe (g_get_tmp_dir ());
+  g_autoptr (InfSandboxSupport) report = inf_sandbox_probe (g_get_tmp_dir ());
 
   g_assert_cmpuint (report->capabilities->len, ==, 7);
   for (guint i = 0; i < report->capabilities->len; i++)
@@ -370,7 +370,7 @@ test_probe_detects_missing_bubblewrap (void)
   g_autofree char *path = g_strdup (g_getenv ("PATH"));
 
   g_setenv ("PATH", "/nowhere", TRUE);
-  g_autoptr (InfSandboxReport) report = inf_sandbox_probe (g_get_tmp_dir ());
+  g_autoptr (InfSandboxSupport) report = inf_sandbox_probe (g_get_tmp_dir ());
   g_setenv ("PATH", path, TRUE);
   g_assert_false (report->can_sandbox);
   for (guint i = 0; i < report->capabilities->len; i++)

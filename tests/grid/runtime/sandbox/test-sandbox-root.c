@@ -21,7 +21,7 @@ typedef struct
   InfSandbox *sandbox;
 } Fixture;
 
-static InfSandboxReport *report;
+static InfSandboxSupport *report;
 
 /* Runs a script outside the sandbox, in the test's directory. */
 static void
@@ -512,7 +512,7 @@ test_mounts_work_on_the_shared_folder (Fixture *fixture, gconstpointer data)
 static void
 test_probe_tests_the_cache_file_system (void)
 {
-  g_autoptr (InfSandboxReport) other = inf_sandbox_probe ("/proc");
+  g_autoptr (InfSandboxSupport) other = inf_sandbox_probe ("/proc");
 
   g_assert_true (other->can_sandbox);
   g_assert_false (other->can_overlay);
@@ -551,6 +551,6 @@ main (int argc, char **argv)
   g_test_add_func ("/root/probe-tests-the-cache-file-system",
                    test_probe_tests_the_cache_file_system);
   int status = g_test_run ();
-  inf_sandbox_report_free (report);
+  inf_sandbox_support_free (report);
   return status;
 }

@@ -440,9 +440,9 @@ finish_array (Fixture *f, const char *files)
   g_assert_cmpuint (checks->len, ==, g_strv_length (words));
   for (guint i = 0; i < checks->len; i++)
     g_assert_cmpint (((InfOutputCheckView *)checks->pdata[i])->state, ==, INF_RESULT_VERIFIED);
-  g_autoptr (InfExportReport) report
+  g_autoptr (InfExportSummary) report
       = inf_results_export (f->results, "sim-1", NULL, "to", FALSE, NULL, NULL);
-  g_assert_true (inf_export_report_is_complete (report));
+  g_assert_true (inf_export_summary_is_complete (report));
   g_assert_cmpuint (report->paths[INF_EXPORT_APPENDED]->len, ==, 0);
 }
 

@@ -38,7 +38,7 @@ typedef enum
 } InfExportNote;
 
 /**
- * InfExportReport:
+ * InfExportSummary:
  * @name: the result's name
  * @directory: the directory that the outputs were copied to
  * @backup_directory: the directory that holds the old versions of replaced files
@@ -71,17 +71,17 @@ typedef struct
   gboolean withholds_data;
   char *first_beside;
   GError *error;
-} InfExportReport;
+} InfExportSummary;
 
-InfExportReport *inf_export_report_new (const char *name, const char *directory,
-                                        const char *backup_directory);
-void inf_export_report_free (InfExportReport *report);
+InfExportSummary *inf_export_summary_new (const char *name, const char *directory,
+                                          const char *backup_directory);
+void inf_export_summary_free (InfExportSummary *report);
 
 void inf_export_links_add (GPtrArray *links, const char *job_path, const char *target);
 void inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link);
 const char *inf_export_get_shown_path (const char *job_path);
 
-gboolean inf_export_report_is_complete (const InfExportReport *report);
-GVariant *inf_export_report_to_variant (const InfExportReport *report);
+gboolean inf_export_summary_is_complete (const InfExportSummary *report);
+GVariant *inf_export_summary_to_variant (const InfExportSummary *report);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportReport, inf_export_report_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportSummary, inf_export_summary_free)

@@ -1,4 +1,4 @@
-#include "results/inf-export-report.h"
+#include "results/inf-export-summary.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-notice.h"
@@ -6,10 +6,10 @@
 
 #include <string.h>
 
-InfExportReport *
-inf_export_report_new (const char *name, const char *directory, const char *backup_directory)
+InfExportSummary *
+inf_export_summary_new (const char *name, const char *directory, const char *backup_directory)
 {
-  InfExportReport *report = g_new0 (InfExportReport, 1);
+  InfExportSummary *report = g_new0 (InfExportSummary, 1);
 
   report->name = g_strdup (name);
   report->directory = g_strdup (directory);
@@ -24,7 +24,7 @@ inf_export_report_new (const char *name, const char *directory, const char *back
 }
 
 void
-inf_export_report_free (InfExportReport *report)
+inf_export_summary_free (InfExportSummary *report)
 {
   if (!report)
     return;
@@ -74,13 +74,13 @@ inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link)
 }
 
 /**
- * inf_export_report_is_complete:
+ * inf_export_summary_is_complete:
  *
  * Returns: whether the destination has all outputs, apart from those withheld for safety or
  *   outside the job's folders
  */
 gboolean
-inf_export_report_is_complete (const InfExportReport *report)
+inf_export_summary_is_complete (const InfExportSummary *report)
 {
   for (guint i = INF_EXPORT_CONFLICT; i < INF_EXPORT_N_NOTES; i++)
     if (report->paths[i]->len > 0)
@@ -90,12 +90,12 @@ inf_export_report_is_complete (const InfExportReport *report)
 
 /* Returns: (transfer floating): an #InfExportView */
 GVariant *
-inf_export_report_to_variant (const InfExportReport *report)
+inf_export_summary_to_variant (const InfExportSummary *report)
 {
   g_autofree char *notice
       = inf_result_notice_format_export (report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
   const InfExportView view = {
-    .is_complete = inf_export_report_is_complete (report),
+    .is_complete = inf_export_summary_is_complete (report),
     .notice = notice,
     .replaced = (char **)report->paths[INF_EXPORT_REPLACED]->pdata,
     .appended = (char **)report->paths[INF_EXPORT_APPENDED]->pdata,
