@@ -955,6 +955,9 @@ builds_on_old (const Addition *addition, gboolean continues_old)
 {
   if (addition->file->write_mode == INF_WRITE_REPLACED || addition->fd < 0)
     return FALSE;
+  /* Other jobs may have put their lines between those of the earlier attempt. */
+  if (addition->is_reread)
+    return addition->input != NULL;
   return continues_old || inf_result_file_starts_with (addition->fd, &addition->old->entry.object);
 }
 
@@ -1000,7 +1003,8 @@ prepare_replacement (InfResultMerger *self, Addition *addition, InfResultMergeSt
 
   if (!is_equal && !back_up (self, old, error))
     return FALSE;
-  merge.replaces_attempt |= !is_equal && !old->merge.is_interrupted;
+  gboolean only_appends = addition->is_reread && addition->has_lines;
+  merge.replaces_attempt |= !is_equal && !old->merge.is_interrupted && !only_appends;
   set_input (self, addition);
   if (addition->is_reread)
     {
@@ -1658,6 +1662,17 @@ list_hosts (InfResultMerger *self)
     }
 }
 
+/* Returns whether a failed program of an earlier attempt wrote @output, and the user's own file was
+ * kept instead. That conflict was reported then, and must not fail the retry. */
+static gboolean
+is_past_conflict (InfResultMerger *self, const Output *output)
+{
+  const InfResultMergeState *merge = &output->merge;
+
+  return merge->note == INF_EXPORT_CONFLICT && merge->is_only_from_failed_tasks
+         && merge->attempt < self->manifest->attempt;
+}
+
 /**
  * inf_result_merger_complete:
  * @project: the files that the job last read from the project
@@ -1688,6 +1703,8 @@ inf_result_merger_complete (InfResultMerger *self, const InfTree *project, const
     {
       Output *output = self->manifest->outputs->pdata[i];
 
+      if (is_past_conflict (self, output))
+        continue;
       if (output->merge.state == INF_OUTPUT_EXPORTED)
         g_ptr_array_add (exported, output);
       else if (self->job.spec->to || !inf_object_is_known (&output->entry.object))

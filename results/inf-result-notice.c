@@ -298,7 +298,7 @@ has_finished_work (const InfResultManifestOutput *output)
 static gboolean
 replaces_attempt (const InfResultManifestOutput *output)
 {
-  return output->merge.replaces_attempt;
+  return output->merge.replaces_attempt && is_data (output);
 }
 
 typedef gboolean (*OutputFilter) (const InfResultManifestOutput *output);

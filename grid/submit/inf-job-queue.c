@@ -25,13 +25,11 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-merger.h"
-#include "results/inf-result-notice.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
 
 #define MAX_RESUMED 10000
-#define MAX_FAILED_OUTPUTS 100
 /* How long a shutdown waits for programs to stop and outputs to download. Unfinished work
  * resumes after the restart. */
 #define STOP_TIMEOUT_S 20
@@ -565,18 +563,6 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
   return g_steal_pointer (&snapshot);
 }
 
-static void
-note_failed_outputs (InfJobFindings *findings, const InfResultManifest *result)
-{
-  g_autoptr (GPtrArray) paths = inf_result_notice_list_failed (result);
-  g_autoptr (GStrvBuilder) first = g_strv_builder_new ();
-
-  for (guint i = 0; i < MIN (paths->len, MAX_FAILED_OUTPUTS); i++)
-    g_strv_builder_add (first, paths->pdata[i]);
-  inf_set_strv (&findings->failed_outputs, g_strv_builder_end (first));
-  findings->n_failed_outputs = paths->len;
-}
-
 /* Returns: (transfer full): the snapshot for a retry, which has the same tasks */
 static InfJobSnapshot *
 read_project_again (Submission *retry, GError **error)
@@ -597,7 +583,6 @@ read_project_again (Submission *retry, GError **error)
   /* The job may have saved no result, or the user may have removed it. */
   if (!result)
     result = inf_record_new (&inf_result_manifest_type);
-  note_failed_outputs (findings, result);
 
   /* An upload has no project. */
   findings->is_refreshed = spec->working_dir != NULL;

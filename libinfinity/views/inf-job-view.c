@@ -2,7 +2,7 @@
 
 #include <glib/gi18n.h>
 
-#define MAX_NAMED_OUTPUTS 3
+#define MAX_NAMED_OUTPUTS 10
 
 static const InfField usage_fields[] = {
   { "id", INF_STRING (InfUsageView, id), .help = "The host's peer id" },
@@ -181,7 +181,8 @@ static const InfField job_fields[] = {
   { "changed-count", INF_UINT32 (InfJobView, n_changed), .flags = INF_FIELD_OPTIONAL,
     .help = "The number of all such inputs" },
   { "failed-outputs", INF_STRV (InfJobView, failed_outputs), .flags = INF_FIELD_OPTIONAL,
-    .help = "The first 100 files that failed tasks had written or appended to before that retry" },
+    .help
+    = "The first 100 files that failed tasks wrote or appended to, once an attempt has ended" },
   { "failed-output-count", INF_UINT32 (InfJobView, n_failed_outputs), .flags = INF_FIELD_OPTIONAL,
     .help = "The number of all such files" },
   { "command", INF_STRING (InfJobView, command), .help = "The command line, quoted for a shell" },

@@ -4,7 +4,6 @@
 usage: test-retry.py BUILD-DIR [CASE…]"""
 
 import collections
-import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -22,8 +21,8 @@ echo "row $code" >>t.csv
 exit $code"""
 BOTH_STAY = "The program wrote to 2 files before it failed or was stopped. They stay as they are: partial.txt, t.csv"
 # The kinds differ in whether a retry writes the same log, which the last of these lines counts.
-LOG_NAME = re.compile(r"slurm-\d+\.out, ")
 OWN_LINES = "Retrying ", "Job NAME-1 finished after ", "Workflow: 1 restart", "The job changed "
+ONE_STAYS = "The program wrote to 1 file before it failed or was stopped. It stays as it is: partial.txt"
 OTHER_JOB = "infinity run -q --no-software --input . --to . /bin/sh -c 'echo other >>t.csv'"
 
 # The shell commands that the user types before the job and before its retry, and the table at the end.
@@ -62,11 +61,15 @@ def read_project(grid):
 
 def check_story(grid, job, story):
     """Retries the job, and checks all that must be the same for every kind. Returns what the user was told."""
-    done = retry(grid, job)
-    assert done.status == 0, done
-    expect(done.announcement[0], BOTH_STAY)
     view = grid.query(f"job show {job}")
     expect((view["failed-outputs"], view["failed-output-count"]), (["partial.txt", "t.csv"], 2))
+    done = retry(grid, job)
+    assert done.status == 0, done
+    has_old_table = story is not STORIES["deleted"]
+    expect(done.announcement[0], BOTH_STAY if has_old_table else ONE_STAYS)
+    named = "partial.txt, t.csv" if has_old_table else "partial.txt"
+    assert f"failed tasks wrote or appended to these files: {named}." in "".join(done.outcome), done
+    expect("The retry replaced" in "".join(done.outcome), not has_old_table)
     expect(read_project(grid), {"job.sh": f"#!/bin/sh\n{SCRIPT}\n", "code": "0\n", "partial.txt": "half\n",
                                 "t.csv": story.table})
     grid.type(f"infinity results --verify {job}")
@@ -74,7 +77,7 @@ def check_story(grid, job, story):
     old_files = grid.type(f'cd "$INFINITY_HOME/results/{job}"; find from-* -type f ! -name "slurm-*"')
     expect(old_files, "from-attempt1/t.csv\n")
     told = "\n".join(done.announcement + done.outcome).replace(job.removesuffix("-1"), "NAME")
-    return [line for line in LOG_NAME.sub("", told).splitlines() if not line.startswith(OWN_LINES)]
+    return [line for line in told.splitlines() if not line.startswith(OWN_LINES)]
 
 
 def all_kinds_keep_their_files(grid):
@@ -86,6 +89,22 @@ def all_kinds_keep_their_files(grid):
             grid.type(story.between)
             told[kind] = check_story(grid, job, story)
             expect((kind, told[kind]), (kind, told["plain"]))
+
+
+def files_are_named_without_a_result(grid):
+    for kind, options in KINDS.items():
+        job = fail(grid, f"removed-{kind}", options)
+        grid.type(f"infinity results rm {job}")
+        expect(retry(grid, job).announcement[0], BOTH_STAY)
+
+
+def old_conflict_does_not_fail_the_retry(grid):
+    """An ignored file is not sent, so the failed attempt cannot replace it."""
+    for kind, options in KINDS.items():
+        job = fail(grid, f"mine-{kind}", options, before="echo mine >partial.txt; echo partial.txt >.infinityignore")
+        done = retry(grid, job)
+        assert done.status == 0, done
+        expect(grid.read("partial.txt"), "mine\n")
 
 
 def fail_with_unsent_table(grid, name, place, options):
@@ -152,6 +171,7 @@ def restored_file_is_not_removed_again(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [all_kinds_keep_their_files, unsent_table_keeps_its_rows, unsent_table_keeps_other_rows,
+    run_cases({"all": [all_kinds_keep_their_files, files_are_named_without_a_result,
+                       old_conflict_does_not_fail_the_retry, unsent_table_keeps_its_rows, unsent_table_keeps_other_rows,
                        finished_rows_arrive_once_elsewhere, user_decides_on_checkpoints,
                        restored_file_is_not_removed_again]}, n_hosts=2)

@@ -129,13 +129,32 @@ list_carried (const Comparison *self, const InfFileList *files, gboolean is_modi
   return carried;
 }
 
+/* Takes the files that the user has deleted out of the job's failed outputs. */
+static void
+drop_deleted_outputs (const InfJobSpec *spec, const InfTree *inputs, InfJobFindings *findings)
+{
+  g_autoptr (GStrvBuilder) left = g_strv_builder_new ();
+
+  for (char **path = findings->failed_outputs; *path; path++)
+    {
+      g_autofree char *local = spec->to ? inf_job_path_to_absolute (spec->to, *path) : NULL;
+
+      if (!local || inf_tree_lookup (inputs, *path) || g_file_test (local, G_FILE_TEST_EXISTS))
+        g_strv_builder_add (left, *path);
+      else
+        findings->n_failed_outputs--;
+    }
+  inf_set_strv (&findings->failed_outputs, g_strv_builder_end (left));
+}
+
 /**
  * inf_project_changes_find:
  * @snapshot: of the project as it is now. It receives the outputs that @old has carried over,
  *   except at the paths that have changed
  * @old: the job's previous snapshot
  * @outputs: (element-type InfResultManifestOutput): the job's result, with the state of each output
- * @findings: receives the first of the changed files, and their number
+ * @findings: receives the first of the changed files, and their number. It loses the failed
+ *   outputs that are gone
  *
  * Blocks.
  */
@@ -164,4 +183,5 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   g_autoptr (InfFileList) carried = list_carried (&comparison, old->files, findings->n_changed > 0);
   if (carried->files->len + carried->removed->len > 0)
     inf_job_snapshot_add_outputs (snapshot, carried);
+  drop_deleted_outputs (spec, snapshot->files->files, findings);
 }

@@ -6,6 +6,7 @@
 #include "results/inf-result-notice.h"
 
 /* A host can name any path, so it must not be able to suggest a long list to send. */
+#define MAX_FAILED_OUTPUTS 100
 #define MAX_NAMED_MISSED_PATHS 3
 
 /* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
@@ -303,6 +304,21 @@ inf_merge_pass_run (gpointer pass, GError **error)
   inf_result_merger_close (self->merger);
 }
 
+/* The job keeps these names for a retry, because the user may remove the result before that. */
+static void
+note_failed_outputs (InfJob *job, const InfResultManifest *manifest)
+{
+  g_autoptr (GPtrArray) paths = inf_result_notice_list_failed (manifest);
+  g_autoptr (InfJobFindings) findings = inf_job_findings_copy (job->findings);
+  g_autoptr (GStrvBuilder) first = g_strv_builder_new ();
+
+  for (guint i = 0; i < MIN (paths->len, MAX_FAILED_OUTPUTS); i++)
+    g_strv_builder_add (first, paths->pdata[i]);
+  inf_set_strv (&findings->failed_outputs, g_strv_builder_end (first));
+  findings->n_failed_outputs = paths->len;
+  inf_job_set_findings (job, findings);
+}
+
 /* Tells @job what the successful pass has delivered. */
 void
 inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
@@ -325,6 +341,7 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
                                    "output to a file.");
   inf_set_string (&job->notices.text, notice->len > 0 ? g_strdup (notice->str) : NULL);
   inf_set_strv (&job->notices.missed_paths, g_strdupv (self->missed_paths));
+  note_failed_outputs (job, manifest);
   inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);
   if (self->report)
     inf_job_delivery_update (self->report, job, TRUE);
