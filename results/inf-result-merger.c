@@ -476,13 +476,6 @@ examine (int fd, const InfTreeEntry *entry, const InfTreeEntry *input)
   return version;
 }
 
-/* Returns: (transfer full): the path of @job_path in the user's folder */
-static char *
-locate (InfResultMerger *self, const char *job_path)
-{
-  return inf_job_path_to_absolute (inf_job_spec_get_project_dir (self->job.spec), job_path);
-}
-
 /* Returns whether @job_path is in a folder such as "runs/1" that was not sent. Programs take the
  * first free number, so such a folder has unrelated data in each batch. */
 static gboolean
@@ -559,9 +552,9 @@ find_own_copy (InfResultMerger *self, const char *job_path)
   return copy && copy->merge.run_number == self->change->run_number ? copy : NULL;
 }
 
-/* Takes an output in a host's folder out of the result's list. */
+/* Takes an output out of the result's list, although the job has not removed it. */
 static void
-drop_other_version (InfResultMerger *self, const Output *output)
+unlist_output (InfResultMerger *self, const Output *output)
 {
   g_autofree char *removal = g_strconcat (RESULT_PATH_MARK, output->entry.path, NULL);
 
@@ -577,7 +570,7 @@ remove_own_copy (InfResultMerger *self, const char *job_path)
   if (!copy)
     return;
   unlink_output (self, copy);
-  drop_other_version (self, copy);
+  unlist_output (self, copy);
 }
 
 static gboolean
@@ -586,15 +579,75 @@ is_from_earlier_attempt (InfResultMerger *self, const Output *output)
   return output->merge.attempt < self->change->attempt;
 }
 
-/* Returns whether an earlier attempt has delivered @output to the project. */
+static gboolean
+was_delivered_earlier (InfResultMerger *self, const Output *output)
+{
+  return self->job.spec->to && is_from_earlier_attempt (self, output)
+         && output->merge.state == INF_OUTPUT_EXPORTED;
+}
+
 static gboolean
 was_delivered_to_project (InfResultMerger *self, const Output *output)
 {
-  const char *to = self->job.spec->to;
+  return was_delivered_earlier (self, output)
+         && inf_result_folders_is_project_path (self->manifest->folders, self->job.spec->to);
+}
 
-  if (!is_from_earlier_attempt (self, output) || output->merge.state != INF_OUTPUT_EXPORTED)
+/* Returns whether an earlier attempt has left @output without finishing its work on it. */
+static gboolean
+is_left_unfinished (InfResultMerger *self, const Output *output)
+{
+  return is_from_earlier_attempt (self, output)
+         && (output->merge.is_interrupted || output->merge.is_only_from_failed_tasks);
+}
+
+/* Backs up @output, and removes the folders in the result that this leaves empty. */
+static gboolean
+retire (InfResultMerger *self, const Output *output, GError **error)
+{
+  g_autofree char *folder = g_strdup (output->entry.path);
+
+  if (!back_up (self, output, error))
     return FALSE;
-  return to && inf_result_folders_is_project_path (self->manifest->folders, to);
+  unlist_output (self, output);
+  for (char *slash; (slash = strrchr (folder, '/'));)
+    {
+      *slash = '\0';
+      inf_result_file_unlink (self->dir_fd, folder, AT_REMOVEDIR);
+    }
+  return TRUE;
+}
+
+/* Retires the unfinished outputs that are in the way of @file at @path, because one of the two
+ * needs a folder where the other has a file. */
+static gboolean
+retire_obstacles (InfResultMerger *self, const InfTreeEntry *file, const char *path, GError **error)
+{
+  const InfTree *outputs = self->manifest->outputs;
+  gboolean is_folder = file->kind == INF_ENTRY_DIRECTORY;
+  g_autofree char *below = g_strconcat (path, "/", NULL);
+
+  for (const char *slash = strchr (below, '/'); slash; slash = strchr (slash + 1, '/'))
+    {
+      g_autofree char *prefix = g_strndup (below, (gsize)(slash - below));
+      const Output *output = find (self, prefix);
+      gboolean needs_folder = is_folder || slash[1] != '\0';
+
+      if (output && (output->entry.kind == INF_ENTRY_DIRECTORY) != needs_folder
+          && is_left_unfinished (self, output) && !retire (self, output, error))
+        return FALSE;
+    }
+
+  guint index = inf_tree_search (outputs, below);
+  while (!is_folder && index < outputs->len
+         && g_str_has_prefix (inf_tree_get (outputs, index)->path, below))
+    {
+      if (!is_left_unfinished (self, outputs->pdata[index]))
+        break;
+      if (!retire (self, outputs->pdata[index], error))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 /* Backs up the versions of the change's files that the other hosts of an unfinished attempt have
@@ -610,19 +663,15 @@ retire_other_versions (InfResultMerger *self, GError **error)
     {
       const Output *output = outputs->pdata[index];
       const char *path = output->entry.path;
-      gboolean is_unfinished
-          = output->merge.is_interrupted || output->merge.is_only_from_failed_tasks;
 
-      if (!is_unfinished || !is_from_earlier_attempt (self, output)
-          || g_str_has_prefix (path, INF_RESULT_PATH_TASKS)
+      if (!is_left_unfinished (self, output) || g_str_has_prefix (path, INF_RESULT_PATH_TASKS)
           || !inf_tree_lookup (self->change->files->files, inf_result_path_get_job_path (path)))
         {
           index++;
           continue;
         }
-      if (!back_up (self, output, error))
+      if (!retire (self, output, error))
         return FALSE;
-      drop_other_version (self, output);
     }
   return TRUE;
 }
@@ -790,10 +839,10 @@ is_reread (InfResultMerger *self, const Addition *addition)
 {
   struct stat info;
 
-  if (!has_counterpart (addition) || !was_delivered_to_project (self, addition->old))
+  if (!has_counterpart (addition) || !was_delivered_earlier (self, addition->old))
     return FALSE;
   if (addition->input)
-    return TRUE;
+    return was_delivered_to_project (self, addition->old);
 
   /* The user has either deleted the file, or does not send it. */
   g_autofree char *local = inf_job_path_to_absolute (self->job.spec->to, addition->file->path);
@@ -998,6 +1047,11 @@ prepare_replacement (InfResultMerger *self, Addition *addition, InfResultMergeSt
         addition->version.mode
             = inf_output_rule_chain (old->entry.write_mode, addition->version.mode);
       *ret_merge = merge;
+      /* No export backs up a version that only the result has. */
+      gboolean is_only_copy = is_from_earlier_attempt (self, old) && !old->merge.is_interrupted
+                              && old->merge.state != INF_OUTPUT_EXPORTED;
+      if (is_only_copy && !is_equal && !addition->has_lines)
+        return back_up (self, old, error);
       return TRUE;
     }
 
@@ -1008,7 +1062,7 @@ prepare_replacement (InfResultMerger *self, Addition *addition, InfResultMergeSt
   set_input (self, addition);
   if (addition->is_reread)
     {
-      g_autofree char *local = locate (self, addition->file->path);
+      g_autofree char *local = inf_job_path_to_absolute (self->job.spec->to, addition->file->path);
 
       g_hash_table_add (self->reread, inf_path_resolve (local));
     }
@@ -1177,9 +1231,11 @@ add_file (InfResultMerger *self, const InfTreeEntry *file, GError **error)
     .input = inf_tree_lookup (change->inputs->files, file->path),
     .previous = inf_tree_lookup (change->previous->files, file->path),
     .path = path,
-    .old = find (self, path),
   };
 
+  if (change->attempt > 1 && !retire_obstacles (self, file, path, error))
+    return FALSE;
+  addition.old = find (self, path);
   if (is_redundant (self, &addition))
     return TRUE;
   if (file->kind == INF_ENTRY_FILE)
@@ -1662,15 +1718,17 @@ list_hosts (InfResultMerger *self)
     }
 }
 
-/* Returns whether a failed program of an earlier attempt wrote @output, and the user's own file was
- * kept instead. That conflict was reported then, and must not fail the retry. */
+/* Returns whether only a failed program of an earlier attempt wrote @output, and the export refused
+ * it. The user was told then, and it must not fail the retry. */
 static gboolean
-is_past_conflict (InfResultMerger *self, const Output *output)
+was_refused_earlier (InfResultMerger *self, const Output *output)
 {
   const InfResultMergeState *merge = &output->merge;
 
-  return merge->note == INF_EXPORT_CONFLICT && merge->is_only_from_failed_tasks
-         && merge->attempt < self->manifest->attempt;
+  if (!merge->is_only_from_failed_tasks || merge->attempt >= self->manifest->attempt)
+    return FALSE;
+  return merge->state != INF_OUTPUT_EXPORTED && merge->note != INF_EXPORT_NO_NOTE
+         && merge->note != INF_EXPORT_FAILED;
 }
 
 /**
@@ -1703,7 +1761,7 @@ inf_result_merger_complete (InfResultMerger *self, const InfTree *project, const
     {
       Output *output = self->manifest->outputs->pdata[i];
 
-      if (is_past_conflict (self, output))
+      if (was_refused_earlier (self, output))
         continue;
       if (output->merge.state == INF_OUTPUT_EXPORTED)
         g_ptr_array_add (exported, output);

@@ -580,9 +580,6 @@ read_project_again (Submission *retry, GError **error)
     return NULL;
   /* These must stay until the new snapshot is on disk. */
   inf_job_snapshot_pin (old, retry->pins);
-  /* The job may have saved no result, or the user may have removed it. */
-  if (!result)
-    result = inf_record_new (&inf_result_manifest_type);
 
   /* An upload has no project. */
   findings->is_refreshed = spec->working_dir != NULL;
@@ -601,7 +598,8 @@ read_project_again (Submission *retry, GError **error)
     }
   snapshot->has_complete_checkpoint = old->has_complete_checkpoint;
   snapshot->first_attempt = retry->job->attempt + 1;
-  inf_project_changes_find (snapshot, old, spec, result->outputs, findings);
+  /* The job may have saved no result, or the user may have removed it. */
+  inf_project_changes_find (snapshot, old, spec, result ? result->outputs : NULL, findings);
   return snapshot;
 }
 

@@ -170,8 +170,58 @@ def restored_file_is_not_removed_again(grid):
     expect(grid.read("seen"), "new\n")
 
 
+def retry_sees_the_project_as_it_is(grid):
+    """The failed attempt does something, the user does something, and the retry writes what it sees."""
+    remove_result = "infinity results rm $JOB"
+    for name, options, before, failure, between, seen in (
+            ("deleted", "", "echo old >f", "rm f", "true", "old"),
+            ("refused", "", "echo mine >f.sh", "echo planted >f.sh", "true", "mine"),
+            ("refused-removed", "--requeue", "echo mine >f.sh", "echo planted >f.sh", remove_result, "mine"),
+            ("planted", "", "true", "echo planted >f.sh", "true", "none"),
+            ("cleaned", "", "true", "echo half >f", f"rm f; {remove_result}", "none"),
+            ("ignored", "--checkpoint-files f", "echo f >.infinityignore", "echo half >f", "echo mine >f", "none")):
+        script = f"[ $(cat code) = 0 ] || {{ {failure}; exit 1; }}; (cat f || cat f.sh || echo none) >seen"
+        job = fail(grid, f"sees-{name}", options, script, before)
+        grid.type(f"JOB={job}; {between}")
+        done = retry(grid, job)
+        expect((name, done.status, grid.read("seen")), (name, 0, f"{seen}\n"))
+
+
+def deleted_output_is_made_again_elsewhere(grid):
+    job = fail(grid, "again", "--to ../again.out", "[ -e f ] || echo same >f; exit $(cat code)")
+    grid.type("rm ../again.out/f")
+    expect((retry(grid, job).status, grid.read("../again.out/f")), (0, "same\n"))
+
+
+def rows_of_other_hosts_stay(grid):
+    script = "#SBATCH --time=2\nsrun sh -c 'echo $SLURM_PROCID.$(cat code) >>t.csv'; exit $(cat code)"
+    job = fail(grid, "apart", "--nodes 2 -n 2 --separate-folders", script, "echo header >t.csv")
+    expect(retry(grid, job).status, 0)
+    expect(sorted(grid.read("t.csv").split()), ["0.0", "0.1", "1.0", "1.1", "header"])
+
+
+def file_and_folder_change_places(grid):
+    as_file, as_folder = "echo $(cat code) >x", "mkdir -p x/y; echo $(cat code) >x/y/z"
+    for name, first, second, path in ("to-folder", as_file, as_folder, "x/y/z"), ("to-file", as_folder, as_file, "x"):
+        job = fail(grid, name, "", f"[ $(cat code) = 0 ] || {{ {first}; exit 1; }}; {second}")
+        grid.type("rm -r x")
+        done = retry(grid, job)
+        assert done.status == 0, done
+        expect(grid.read(path), "0\n")
+        grid.type(f"infinity results --verify {job}")
+
+
+def withheld_file_is_backed_up(grid):
+    for kind, options in KINDS.items():
+        job = fail(grid, f"hidden-{kind}", options, "cat code >.hidden; exit $(cat code)")
+        expect(retry(grid, job).status, 0)
+        expect(grid.type(f'cat "$INFINITY_HOME/results/{job}/from-attempt1/.hidden"'), "1\n")
+
+
 if __name__ == "__main__":
     run_cases({"all": [all_kinds_keep_their_files, files_are_named_without_a_result,
                        old_conflict_does_not_fail_the_retry, unsent_table_keeps_its_rows, unsent_table_keeps_other_rows,
                        finished_rows_arrive_once_elsewhere, user_decides_on_checkpoints,
-                       restored_file_is_not_removed_again]}, n_hosts=2)
+                       restored_file_is_not_removed_again, retry_sees_the_project_as_it_is,
+                       deleted_output_is_made_again_elsewhere, rows_of_other_hosts_stay,
+                       file_and_folder_change_places, withheld_file_is_backed_up]}, n_hosts=3)

@@ -1,9 +1,12 @@
 #include "grid/submit/inputs/inf-project-changes.h"
 
+#include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
+
+#include <fcntl.h>
 
 /* A retry reads the project as it is. This file finds out what has changed there since the job last
  * read it, apart from the job's own outputs. The user hears of those changes, and they take
@@ -13,6 +16,8 @@
 
 typedef struct
 {
+  const InfJobSpec *spec;
+  const InfTree *outputs; /* of the job's result, or NULL if that is gone */
   const char *project_dir;
   const InfTree *before; /* the project when the job last read it */
   const InfTree *now;
@@ -25,7 +30,7 @@ list_delivered (const InfJobSpec *spec, const InfTree *outputs, guint first_atte
 {
   GHashTable *delivered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
-  for (guint i = 0; spec->to && i < outputs->len; i++)
+  for (guint i = 0; spec->to && outputs && i < outputs->len; i++)
     {
       InfResultManifestOutput *output = outputs->pdata[i];
 
@@ -97,6 +102,47 @@ list_changed (const Comparison *self, GPtrArray *paths)
   g_ptr_array_sort (paths, compare_paths);
 }
 
+/* Returns whether the job's destination still has @version of the output at @job_path. */
+static gboolean
+is_at_destination (const Comparison *self, const char *job_path, const InfTreeEntry *version)
+{
+  g_autofree char *local = inf_job_path_to_absolute (self->spec->to, job_path);
+  g_autofree char *folder = g_path_get_dirname (local);
+  g_autofree char *name = g_path_get_basename (local);
+  inf_autofd int folder_fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  InfTreeEntry expected = *version;
+
+  expected.path = name;
+  return inf_result_file_check (folder_fd, &expected, NULL) == INF_RESULT_VERIFIED;
+}
+
+/* Returns whether the retry gets the earlier output @file, although the project does not send it.
+ * What the user has done with the delivered file decides. */
+static gboolean
+may_carry (const Comparison *self, const InfTreeEntry *file)
+{
+  g_autofree char *path = inf_result_path_from_job_path (file->path);
+  gboolean is_checkpoint = inf_job_spec_is_checkpoint_file (self->spec, file->path);
+
+  if (!self->spec->to)
+    return TRUE;
+  if (!self->outputs)
+    return is_at_destination (self, file->path, file);
+
+  const InfResultManifestOutput *output = (gconstpointer)inf_tree_lookup (self->outputs, path);
+  if (!output)
+    return is_checkpoint || !inf_tree_lookup (self->now, file->path);
+  /* The export has refused it. A job that resumes needs it, but not in place of the user's file. */
+  if (output->merge.state != INF_OUTPUT_EXPORTED)
+    return is_checkpoint
+           || (inf_job_spec_resumes (self->spec) && !inf_tree_lookup (self->now, file->path));
+  /* The last complete checkpoint stands in for a half-written one that was delivered. Otherwise a
+   * difference means that @file lacks what other hosts have added. */
+  if (!is_checkpoint && !inf_result_file_equal (file, &output->entry))
+    return FALSE;
+  return is_at_destination (self, file->path, &output->entry);
+}
+
 /* @files: what the job's next run would have started with
  * @is_modified: whether anything in the project has changed
  * Returns: (transfer full): the outputs and removals among @files that the project lacks */
@@ -111,7 +157,7 @@ list_carried (const Comparison *self, const InfFileList *files, gboolean is_modi
 
       if (inf_result_file_equal (file, inf_tree_lookup (self->before, file->path))
           || inf_result_file_equal (file, inf_tree_lookup (self->now, file->path))
-          || has_changed (self, file->path))
+          || has_changed (self, file->path) || !may_carry (self, file))
         continue;
       /* A workflow's queue has the old scripts of its steps, so its command must run again. */
       if (is_modified && inf_workflow_file_is_queue (file->path))
@@ -119,11 +165,13 @@ list_carried (const Comparison *self, const InfFileList *files, gboolean is_modi
       inf_tree_add (carried->files, file);
       inf_file_list_copy_parent_times (carried, files, file->path);
     }
+  /* A job that has not succeeded deletes nothing in the project, but a checkpoint must be whole. */
   for (guint i = 0; i < self->before->len; i++)
     {
       const char *path = inf_tree_get (self->before, i)->path;
 
-      if (!inf_tree_lookup (files->files, path) && !has_changed (self, path))
+      if (inf_job_spec_is_checkpoint_file (self->spec, path)
+          && !inf_tree_lookup (files->files, path) && !has_changed (self, path))
         g_ptr_array_add (carried->removed, g_strdup (path));
     }
   return carried;
@@ -152,7 +200,8 @@ drop_deleted_outputs (const InfJobSpec *spec, const InfTree *inputs, InfJobFindi
  * @snapshot: of the project as it is now. It receives the outputs that @old has carried over,
  *   except at the paths that have changed
  * @old: the job's previous snapshot
- * @outputs: (element-type InfResultManifestOutput): the job's result, with the state of each output
+ * @outputs: (nullable) (element-type InfResultManifestOutput): the job's result, with the state of
+ *   each output
  * @findings: receives the first of the changed files, and their number. It loses the failed
  *   outputs that are gone
  *
@@ -166,6 +215,8 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   g_autoptr (InfFileList) before = inf_job_snapshot_list_project (old);
   g_autoptr (GPtrArray) changed = g_ptr_array_new_null_terminated (1, NULL, TRUE);
   const Comparison comparison = {
+    .spec = spec,
+    .outputs = outputs,
     .project_dir = inf_job_spec_get_project_dir (spec),
     .before = before->files,
     .now = snapshot->files->files,
