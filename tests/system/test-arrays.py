@@ -180,7 +180,7 @@ def fix_and_retry(grid):
         grid.write("in/00", "")
         grid.write("in/07", "y\n")
         printed = grid.type(f"infinity job retry fix{name}-1 2>&1; infinity job wait fix{name}-1")
-        assert "wrote to 6 files before it failed or was stopped. They stay as they are: in/06, in/07, new, …\n" in printed, printed
+        assert "They stay as they are: in/06, in/07, new, out/6/a, out/7/a, rows\n" in printed, printed
         assert "Changed files: in/00, in/07, task\nFinished tasks used the old files" in printed, printed
         expect(sorted(map(int, grid.read("rows").split())), sorted(numbers(0, 12) + [6, 7]))
         expect(sorted(map(int, grid.read("new").split())), sorted(numbers(1, 12) + [6, 7]))

@@ -126,8 +126,10 @@ may_carry (const Comparison *self, const InfTreeEntry *file)
 
   if (!self->spec->to)
     return TRUE;
+  /* Only the result says which files were delivered. Comparing any others would let a host test
+   * its guesses about the user's files. */
   if (!self->outputs)
-    return is_at_destination (self, file->path, file);
+    return FALSE;
 
   const InfResultManifestOutput *output = (gconstpointer)inf_tree_lookup (self->outputs, path);
   if (!output)
@@ -165,13 +167,13 @@ list_carried (const Comparison *self, const InfFileList *files, gboolean is_modi
       inf_tree_add (carried->files, file);
       inf_file_list_copy_parent_times (carried, files, file->path);
     }
-  /* A job that has not succeeded deletes nothing in the project, but a checkpoint must be whole. */
+  /* A job that has not succeeded deletes nothing in the project, but may resume without a file. */
   for (guint i = 0; i < self->before->len; i++)
     {
       const char *path = inf_tree_get (self->before, i)->path;
 
-      if (inf_job_spec_is_checkpoint_file (self->spec, path)
-          && !inf_tree_lookup (files->files, path) && !has_changed (self, path))
+      if (inf_job_spec_carries_over (self->spec, path) && !inf_tree_lookup (files->files, path)
+          && !has_changed (self, path))
         g_ptr_array_add (carried->removed, g_strdup (path));
     }
   return carried;

@@ -298,7 +298,7 @@ test_retry_names_failed_outputs (InfClientFixture *fixture, gconstpointer data)
       fixture->node, "Jobs1.Retry",
       g_variant_new_parsed ("({'state': <'queued'>, 'failed-output-count': <@u 120>,"
                             " 'failed-outputs': <['<b>.txt', 'out/temperatures-0001.csv',"
-                            " 'out/temperatures-0002.csv', 'unnamed']>},)"));
+                            " 'out/temperatures-0002.csv', 'last']>},)"));
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
   inf_client_fixture_check_narrow (fixture);
   inf_gui_test_click (fixture->root, "Re_try");
@@ -307,7 +307,7 @@ test_retry_names_failed_outputs (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (dialog, "wrote to 120 files"));
   g_assert_true (inf_gui_test_shows (dialog, "They stay as they are: <b>.txt, "
                                              "out/temperatures-0001.csv, "
-                                             "out/temperatures-0002.csv, …"));
+                                             "out/temperatures-0002.csv, last, …"));
   inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-job-failed-outputs");
   inf_gui_test_click (dialog, "_Close");
 }

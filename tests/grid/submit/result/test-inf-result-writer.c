@@ -537,7 +537,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   assert_files ("to", "t=1\n2\n a=whole");
   finish_array (f, "t=1\n2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half from-attempt1/t=1\n");
-  g_assert_nonnull (strstr (f->array->notices.text, ": a, t. The old versions"));
+  g_assert_nonnull (strstr (f->array->notices.text, ": a. The old versions"));
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
