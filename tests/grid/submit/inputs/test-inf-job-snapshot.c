@@ -654,6 +654,7 @@ test_outputs_replace_inputs (void)
     g_string_append_printf (found, " %s", inf_tree_get (snapshot.files->files, i)->path);
   g_assert_cmpstr (found->str, ==, " a/b c k/e/pt n/e/w same");
   inf_file_list_unref (snapshot.files);
+  g_bytes_unref (snapshot.project_files);
 }
 
 int
