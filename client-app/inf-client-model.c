@@ -1,6 +1,6 @@
 #include "client-app/inf-client-model.h"
 
-#include "widgets/inf-message-text.h"
+#include "common/inf-hint.h"
 
 /**
  * InfClientModel:
@@ -155,7 +155,7 @@ inf_client_model_show_error (InfClientModel *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   inf_client_model_show_toast (self, error->message);
 }
 

@@ -5,6 +5,7 @@
 #include "cli/job/inf-array-report.h"
 #include "cli/job/inf-report.h"
 #include "common/inf-credits.h"
+#include "common/inf-display.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/spec/inf-job-name.h"
 
@@ -46,7 +47,7 @@ has_outputs (const char *result)
 static char *
 format_folder (const char *path)
 {
-  g_autofree char *abbreviated = inf_job_report_abbreviate_path (path);
+  g_autofree char *abbreviated = inf_display_path (path);
 
   return inf_text_make_safe (abbreviated);
 }

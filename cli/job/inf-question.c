@@ -7,6 +7,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-report.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -24,7 +25,7 @@
 static char *
 show_path (const char *path)
 {
-  g_autofree char *abbreviated = inf_job_report_abbreviate_path (path);
+  g_autofree char *abbreviated = inf_display_path (path);
 
   return inf_sanitize_path (abbreviated);
 }

@@ -4,6 +4,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-array-report.h"
+#include "common/inf-display.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -13,9 +14,6 @@
 #include <string.h>
 
 /* Formats jobs and plans as messages and as table columns. */
-
-#define MAX_CHANGED 10
-#define MAX_SKIPPED 30
 
 /* Returns: (transfer full): a text such as "1,448 credits" */
 char *
@@ -272,7 +270,7 @@ format_plan (const InfPlanView *plan, gboolean shows_slots)
         inf_set_string (&hosts[i], g_strdup_printf ("%s (%u slot%s)", hosts[i], host->slots,
                                                     host->slots == 1 ? "" : "s"));
     }
-  g_autofree char *names = shows_slots ? g_strjoinv (", ", hosts) : inf_cause_format_names (hosts);
+  g_autofree char *names = shows_slots ? g_strjoinv (", ", hosts) : inf_display_strv (hosts);
   return g_strconcat (names, ", ", rate, NULL);
 }
 
@@ -295,7 +293,7 @@ append_missed_line (GString *text, char **paths, const char *option)
   g_string_append (text, "The job looked for ");
   for (char **path = paths; *path; path++)
     {
-      g_autofree char *abbreviated = inf_job_report_abbreviate_path (*path);
+      g_autofree char *abbreviated = inf_display_path (*path);
       g_autofree char *safe = inf_text_make_safe (abbreviated);
 
       g_string_append_printf (text, "%s, ", safe);
@@ -332,7 +330,7 @@ void
 inf_job_report_retry (const InfJobView *job)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
-  g_autofree char *changed = inf_job_view_join_skipped (job->changed, job->n_changed, MAX_CHANGED);
+  g_autofree char *changed = inf_display_names ((const char *const *)job->changed, job->n_changed);
   g_autofree char *failed_outputs = inf_job_view_describe_failed_outputs (job);
 
   if (failed_outputs)
@@ -350,11 +348,11 @@ inf_job_report_retry (const InfJobView *job)
     inf_terminal_message ("It starts once its dependencies are met.");
   else if (!job->is_refreshed)
     inf_terminal_message ("It keeps its earlier input files. To change them, submit a new job.");
-  else if (!changed)
+  else if (!*changed)
     inf_terminal_message ("No input files have changed.");
   else
     inf_terminal_message ("Changed files: %s", changed);
-  if (changed && job->array.n_done > 0)
+  if (*changed && job->array.n_done > 0)
     inf_terminal_message ("Finished tasks used the old files. The list of tasks stays the same.");
   inf_job_report_skipped (job);
 }
@@ -372,7 +370,7 @@ print_headline (const InfJobView *job)
   g_autoptr (GString) text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
   g_autofree char *spent = inf_job_report_format_credits (job->spent);
-  g_autofree char *hosts = inf_cause_format_names (job->hosts);
+  g_autofree char *hosts = inf_display_strv (job->hosts);
   const char *preposition = job->state == INF_JOB_DONE      ? "in"
                             : job->state == INF_JOB_RUNNING ? "for"
                                                             : "after";
@@ -387,15 +385,6 @@ print_headline (const InfJobView *job)
   g_autofree char *safe = inf_text_make_safe (text->str);
   inf_terminal_print (safe);
   inf_terminal_print ("\n");
-}
-
-/* Returns: (transfer full): @path with "~" for the home directory */
-char *
-inf_job_report_abbreviate_path (const char *path)
-{
-  const char *below = *path ? inf_path_get_below (path, g_get_home_dir ()) : NULL;
-
-  return below ? g_build_filename ("~", below, NULL) : g_strdup (path);
 }
 
 static char *
@@ -430,8 +419,7 @@ static char *
 format_outputs (const InfJobView *job, const InfResultView *result)
 {
   gboolean is_copied = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE;
-  g_autofree char *folder
-      = inf_job_report_abbreviate_path (is_copied ? job->copied_to : job->result);
+  g_autofree char *folder = inf_display_path (is_copied ? job->copied_to : job->result);
   guint n_files = result->outputs->len;
   guint64 size_bytes = 0;
 
@@ -483,7 +471,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("Error:", inf_array_report_error (job));
   print_field ("Lost:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
-  print_field ("Folder:", inf_job_report_abbreviate_path (job->folder));
+  print_field ("Folder:", inf_display_path (job->folder));
   print_field ("Git HEAD:", g_strdup (job->git_head));
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
@@ -530,7 +518,7 @@ static char *
 format_inputs (const InfPlanView *plan)
 {
   g_autofree char *amount = inf_job_report_describe_files (plan->n_input_files, plan->input_bytes);
-  g_autofree char *project = inf_job_report_abbreviate_path (plan->project ?: "");
+  g_autofree char *project = inf_display_path (plan->project ?: "");
   g_autofree char *safe_project = inf_text_make_safe (project);
 
   if (plan->sends_no_files)
@@ -747,9 +735,9 @@ void
 inf_job_report_skipped (const InfJobView *job)
 {
   g_autofree char *names
-      = inf_job_view_join_skipped (job->skipped, job->n_skipped_named, MAX_SKIPPED);
+      = inf_display_names ((const char *const *)job->skipped, job->n_skipped_named);
 
-  if (names)
+  if (*names)
     inf_terminal_message (
         "Skipped %s, which the job names; to send a skipped path, add it with --input.", names);
   if (job->script_notice)

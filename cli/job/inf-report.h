@@ -11,7 +11,6 @@ char *inf_job_report_explain_plan (const InfPlanView *plan);
 char *inf_job_report_format_credits (guint64 ucredits);
 void inf_job_report_append_missed (GString *text, const InfJobView *job, gboolean names_software);
 
-char *inf_job_report_abbreviate_path (const char *path);
 char *inf_job_report_describe_files (guint n_files, guint64 size_bytes);
 void inf_job_report_software_warnings (const InfSoftwareView *software);
 void inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software);

@@ -3,6 +3,7 @@
 #include "client-app/jobs/inf-extend-dialog.h"
 #include "client-app/submit/inf-offer-dialog.h"
 #include "client-app/submit/inf-submit-call.h"
+#include "common/inf-display.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-result-view.h"
 #include "widgets/inf-message-dialog.h"
@@ -171,13 +172,13 @@ report_retry (InfJobActions *self, GVariant *reply)
 
   if (!job || job->state == INF_JOB_SAVING)
     return;
-  g_autofree char *names = inf_job_view_join_skipped (job->changed, job->n_changed, 3);
+  g_autofree char *names = inf_display_names ((const char *const *)job->changed, job->n_changed);
   g_autofree char *message
-      = !names ? g_strdup (_ ("Retrying with the same files"))
-               : g_strdup_printf (job->array.n_done > 0
-                                      ? _ ("Changed files: %s. Finished tasks used the old files.")
-                                      : _ ("Changed files: %s"),
-                                  names);
+      = !*names ? g_strdup (_ ("Retrying with the same files"))
+                : g_strdup_printf (job->array.n_done > 0
+                                       ? _ ("Changed files: %s. Finished tasks used the old files.")
+                                       : _ ("Changed files: %s"),
+                                   names);
   inf_client_model_show_toast (self->model, message);
 
   /* A toast would cut off the names, and disappear before the user has checked the files. */

@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-client-log.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/views/inf-report-filter.h"
-#include "widgets/inf-message-text.h"
 
 #include <gio/gunixfdlist.h>
 #include <gio/gunixinputstream.h>
@@ -41,7 +41,7 @@ end_read (InfClientLog *self, GError *error, gboolean has_data)
   self->is_reading = FALSE;
   if (error)
     {
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       inf_log_view_set_error (self->view, error->message);
     }
   else if (has_data || self->has_grown)

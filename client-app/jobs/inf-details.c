@@ -2,7 +2,7 @@
 
 #include "client-app/submit/inf-offer-text.h"
 #include "common/inf-error.h"
-#include "widgets/inf-message-text.h"
+#include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -278,7 +278,7 @@ format_warning (const InfJobView *job)
                                : NULL;
 
   if (cause)
-    return inf_message_text_adapt (cause);
+    return inf_hint_remove (cause);
   g_autoptr (GString) text = g_string_new (NULL);
 
   if (inf_cause_is (job->cause, INF_CAUSE_HOST_SILENT))
@@ -305,7 +305,7 @@ format_warning (const InfJobView *job)
                             _ ("Almost no processor time on %s for over a minute. A node may be "
                                "busy, or the program may be waiting."),
                             idle->str);
-  return inf_message_text_adapt (g_strchug (text->str));
+  return inf_hint_remove (g_strchug (text->str));
 }
 
 /* "1 h 31 min, 94 % of 8 cores", or "" if unknown */
@@ -460,7 +460,7 @@ append_cause (GString *text, InfJobItem *job, const InfCause *first)
     append_line (text, inf_cause_explain (job->view.cause, INF_CAUSE_STYLE_SUMMARY));
   if (!*detail || is_in_headline)
     return;
-  g_autofree char *adapted = inf_message_text_adapt (detail);
+  g_autofree char *adapted = inf_hint_remove (detail);
   /* Translators: %s is the error from a host or program */
   append_line (text, g_strdup_printf (_ ("Details: %s"), adapted));
 }
@@ -499,7 +499,7 @@ format_advice (InfJobItem *item, const InfCause *first, const Remedy *remedy)
     append_line (text, g_strdup (_ (remedy->advice)));
   if (g_str_equal (remedy->action, "job.retry-with-more"))
     append_line (text, format_higher_limit (item));
-  append_line (text, inf_message_text_adapt (job->script_notice));
+  append_line (text, inf_hint_remove (job->script_notice));
   append_missed (text, job->missed_paths);
   if (inf_job_view_has_failure (job))
     append_missed (text, job->missed_software);
@@ -604,9 +604,9 @@ derive (gpointer item)
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
   g_autofree char *checkpoint = format_checkpoint (&job->view, self->now_unix);
-  self->checkpoint = inf_message_text_adapt (checkpoint);
+  self->checkpoint = inf_hint_remove (checkpoint);
   g_autofree char *network = inf_network_use_describe (job->view.usage, job->view.is_unencrypted);
-  self->network = inf_message_text_adapt (job->view.uses_mpi ? network : "");
+  self->network = inf_hint_remove (job->view.uses_mpi ? network : "");
   self->nodes_heading = job->is_active || !*job->cost
                             ? g_strdup (_ ("Nodes"))
                             /* Translators: %s is a cost, such as “2.4 credits” */

@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-job-item.h"
 
 #include "client-app/jobs/inf-node-usage.h"
-#include "widgets/inf-message-text.h"
+#include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -111,7 +111,7 @@ inf_job_item_format_reason (InfJobItem *self)
         && job->array.n_running + job->array.n_done + job->array.n_failed == 0;
 
   if (is_array_starting && !has_cause && *job->progress_text)
-    return inf_message_text_adapt (job->progress_text);
+    return inf_hint_remove (job->progress_text);
   if (job->array.n_tasks > 0 && !is_queued
       && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
     return format_counts (&job->array);
@@ -137,13 +137,13 @@ inf_job_item_format_reason (InfJobItem *self)
       g_autofree char *text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE);
 
       if (text)
-        return inf_message_text_adapt (text);
+        return inf_hint_remove (text);
     }
   gboolean has_progress = self->is_active && !(is_queued && *job->reason);
   /* Only a program that runs has a progress text of its own. */
   if (has_progress && job->state == INF_JOB_RUNNING && !job->is_blocked)
     return g_strdup (job->progress_text);
-  return inf_message_text_adapt (has_progress ? job->progress_text : job->reason);
+  return inf_hint_remove (has_progress ? job->progress_text : job->reason);
 }
 
 /* Returns: (transfer none) (nullable): what has made the job fail. For an array that has ended

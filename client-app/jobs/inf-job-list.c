@@ -1,10 +1,10 @@
 #include "client-app/jobs/inf-job-list.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/spec/inf-builtin.h"
 #include "libinfinity/views/inf-result-view.h"
-#include "widgets/inf-message-text.h"
 
 /* Jobs per call; more would stall the main loop. */
 #define PAGE 200
@@ -193,7 +193,7 @@ fail_loading (InfJobList *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   inf_set_string (&self->error, g_strdup (error->message));
   g_clear_pointer (&self->unseen, g_hash_table_unref);
   g_signal_emit_by_name (self, "loaded");

@@ -7,10 +7,10 @@
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-result-download.h"
 #include "client-app/jobs/inf-result-panel.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-closures.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-property.h"
 
 #include <glib/gi18n.h>
@@ -56,7 +56,7 @@ G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
 static char *
 choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
 {
-  return inf_message_text_adapt (*of_job ? of_job : of_result);
+  return inf_hint_remove (*of_job ? of_job : of_result);
 }
 
 /* The results come first, unless the tasks have a plot, or an error to read. */

@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-hint.h"
 #include "common/inf-picture-name.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <gio/gunixoutputstream.h>
@@ -113,7 +113,7 @@ inf_output_item_open (gpointer item, GCancellable *cancellable, GError **error)
   g_autoptr (GOutputStream) stream = g_unix_output_stream_new (fd, FALSE);
   if (copy_parts (self, stream, self->view->size_bytes, cancellable, error))
     return inf_untrusted_file_new_take (g_steal_fd (&fd), self->view->name, error);
-  inf_message_text_adapt_error (*error);
+  inf_hint_remove_from_error (*error);
   return NULL;
 }
 

@@ -1,8 +1,8 @@
 #include "client-app/jobs/inf-result-panel.h"
 
 #include "client-app/jobs/inf-output-item.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
-#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -97,7 +97,7 @@ on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   if (error)
-    inf_message_text_adapt_error (error);
+    inf_hint_remove_from_error (error);
   inf_set_string (&self->error, error ? g_strdup (error->message) : NULL);
   inf_item_update (self, reply);
   if (!reply)

@@ -12,6 +12,7 @@
 #include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
@@ -19,7 +20,6 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-file-prompt.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -351,7 +351,7 @@ on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       g_autofree char *markup = g_markup_escape_text (error->message, -1);
       adw_status_page_set_description (self->error_page, markup);
       gtk_stack_set_visible_child_name (self->stack, "error");
@@ -827,7 +827,7 @@ on_workflow_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 show_refusal (InfClientSubmit *self, GError *error)
 {
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   gtk_label_set_text (self->refusal_label, error->message);
   gtk_widget_set_visible (self->workflow_button, FALSE);
   gtk_widget_set_visible (self->refusal, TRUE);

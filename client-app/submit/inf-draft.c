@@ -2,13 +2,13 @@
 
 #include "client-app/submit/inf-draft-field.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -339,7 +339,7 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
         spec->kind = INF_PROGRAM_INSTALLED;
       if (!inf_activation_pass_variables (spec, (const char *const *)self->form->environment,
                                           &error))
-        add_error (self, "env", inf_message_text_adapt (error->message));
+        add_error (self, "env", inf_hint_remove (error->message));
       return;
     }
   if (!*prefix)
@@ -348,7 +348,7 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
     return;
   if (!inf_activation_put (spec, (const char *const *)self->form->environment, &error))
     add_error (self, error->code == INF_ERROR_DENIED ? "env" : "activate",
-               inf_message_text_adapt (error->message));
+               inf_hint_remove (error->message));
   else if (*program && !inf_activation_resolve_programs (spec, NULL))
     add_error (self, strchr (spec->program, '/') ? NULL : "program",
                g_strdup (_ ("Program not found. Check its name and the environment.")));
@@ -429,7 +429,7 @@ build_spec (InfJobDraft *self)
   inf_set_strv (&spec->args, g_strv_builder_end (args));
   write_project (self, spec);
   if (!self->problem && !inf_record_validate (&inf_job_spec_type, spec, &error))
-    add_error (self, NULL, inf_message_text_adapt (error->message));
+    add_error (self, NULL, inf_hint_remove (error->message));
   return is_checked && !self->problem ? g_steal_pointer (&spec) : NULL;
 }
 
@@ -900,7 +900,7 @@ inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *prob
   g_autofree char *current = inf_job_draft_dup_program (self);
   if (!g_str_equal (current, path))
     set_program (self, path);
-  inf_set_string (&self->form->script_problem, inf_message_text_adapt (problem));
+  inf_set_string (&self->form->script_problem, inf_hint_remove (problem));
   update (self);
 }
 

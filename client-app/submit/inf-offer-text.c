@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-offer-text.h"
 
+#include "common/inf-display.h"
 #include "common/inf-sanitize.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -17,8 +18,7 @@
 char *
 inf_offer_text_format_path (const char *path)
 {
-  const char *below = *path == '/' ? inf_path_get_below (path, g_get_home_dir ()) : NULL;
-  g_autofree char *abbreviated = below ? g_build_filename ("~", below, NULL) : g_strdup (path);
+  g_autofree char *abbreviated = inf_display_path (path);
 
   return inf_sanitize_path (abbreviated);
 }

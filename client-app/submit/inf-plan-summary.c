@@ -1,9 +1,9 @@
 #include "client-app/submit/inf-plan-summary.h"
 
 #include "client-app/submit/inf-draft-field.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -294,7 +294,7 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   text->n_nodes = MAX (spec->nodes, 1);
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
-  g_autofree char *detail = inf_message_text_adapt (translated ?: plan->reason);
+  g_autofree char *detail = inf_hint_remove (translated ?: plan->reason);
   text->detail = detail;
   text->button = button.label;
   text->button_field = button.field;

@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-planner.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-peer-view.h"
-#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -102,7 +102,7 @@ finish_query (InfPlanner *self)
 static void
 fail_query (InfPlanner *self, GError *error)
 {
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   if (self->request)
     inf_plan_summary_set_message (self->summary, _ ("The job cannot run"), error->message, "");
   finish_query (self);

@@ -1,9 +1,9 @@
 #include "client-app/submit/inf-software-row.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -117,7 +117,7 @@ show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
   g_autoptr (GString) warnings = g_string_new (NULL);
   for (char **warning = preview->software.warnings; *warning; warning++)
     {
-      g_autofree char *line = inf_message_text_adapt (*warning);
+      g_autofree char *line = inf_hint_remove (*warning);
 
       g_string_append_printf (warnings, "%s%s", warnings->len > 0 ? "\n" : "", line);
     }
@@ -155,7 +155,7 @@ on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_
   g_autoptr (GVariant) dict = reply ? g_variant_get_child_value (reply, 0) : NULL;
   if (!reply)
     {
-      self->problem = inf_message_text_adapt (error->message);
+      self->problem = inf_hint_remove (error->message);
       show_status (self, self->problem, TRUE);
     }
   else

@@ -1,12 +1,11 @@
 #include "client-app/submit/inf-submit-call.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 
 #include <glib/gi18n.h>
 
 /* A toast has one line. */
-#define MAX_NAMED 4
-
 /**
  * inf_submit_call_begin:
  * @model: infinityd must be running
@@ -53,8 +52,8 @@ inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error)
       return NULL;
     }
   g_variant_get (reply, "(&s^a&su)", &id, &paths, &n_skipped);
-  g_autofree char *names = inf_job_view_join_skipped ((char **)paths, n_skipped, MAX_NAMED);
-  if (names)
+  g_autofree char *names = inf_display_names ((const char *const *)paths, n_skipped);
+  if (*names)
     {
       g_autofree char *message = g_strdup_printf (
           ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", n_skipped), n_skipped, names);

@@ -11,7 +11,6 @@
  * as {name}. Only the apps select a text domain, so other programs get the English text. */
 
 #define MAX_DEPTH 6
-#define MAX_NAMED_HOSTS 3
 
 static const char *const remedy_names[]
     = { "",        "slots",         "nodes", "ranks",    "max-price", "memory", "separate-folders",
@@ -432,25 +431,6 @@ static char *
 format_more (guint n)
 {
   return g_strdup_printf (ngettext ("and %u more", "and %u more", n), n);
-}
-
-/* Returns: (transfer full): a text such as "elm and oak" or "ash, elm, oak and 2 more" */
-char *
-inf_cause_format_names (char **names)
-{
-  guint n_names = g_strv_length (names);
-  guint n_leading = n_names > MAX_NAMED_HOSTS ? MAX_NAMED_HOSTS : n_names - 1;
-  g_autoptr (GString) leading = g_string_new (NULL);
-
-  if (n_names < 2)
-    return g_strjoinv ("", names);
-  for (guint i = 0; i < n_leading; i++)
-    g_string_append_printf (leading, "%s%s", i ? ", " : "", names[i]);
-  if (n_names <= MAX_NAMED_HOSTS)
-    /* Translators: a list of node names, and the last name */
-    return g_strdup_printf (_ ("%s and %s"), leading->str, names[n_leading]);
-  g_autofree char *more = format_more (n_names - n_leading);
-  return g_strconcat (leading->str, " ", more, NULL);
 }
 
 static char *

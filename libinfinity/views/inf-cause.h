@@ -199,7 +199,6 @@ extern const InfFieldType inf_field_cause;
 
 GVariant *inf_cause_to_variant (const InfCause *cause);
 InfCause *inf_cause_from_variant (GVariant *value);
-char *inf_cause_format_names (char **names);
 char *inf_cause_format_time (gint64 unix_us);
 InfCause *inf_cause_copy (const InfCause *cause);
 gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);

@@ -1,8 +1,8 @@
 #include "libinfinity/views/inf-job-view.h"
 
-#include <glib/gi18n.h>
+#include "common/inf-display.h"
 
-#define MAX_NAMED_OUTPUTS 10
+#include <glib/gi18n.h>
 
 static const InfField usage_fields[] = {
   { "id", INF_STRING (InfUsageView, id), .help = "The host's peer id" },
@@ -271,18 +271,6 @@ inf_job_view_has_failure (const InfJobView *job)
   return job->state == INF_JOB_FAILED || job->array.n_failed > 0 || job->workflow.n_failed > 0;
 }
 
-/* Returns: (transfer full) (nullable): the first few of @n_paths skipped inputs, for a message */
-char *
-inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named)
-{
-  GString *text = g_string_new (NULL);
-  guint i;
-
-  for (i = 0; i < MIN (n_paths, max_named) && paths[i]; i++)
-    g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", paths[i]);
-  return g_string_free (g_string_append (text, i < n_paths ? ", …" : ""), n_paths == 0);
-}
-
 /* Returns: (transfer full) (nullable): the warning for a job that has just been retried. Its file
  *   names come from hosts, and are not escaped */
 char *
@@ -292,8 +280,7 @@ inf_job_view_describe_failed_outputs (const InfJobView *job)
 
   if (n_files == 0)
     return NULL;
-  g_autofree char *names
-      = inf_job_view_join_skipped (job->failed_outputs, n_files, MAX_NAMED_OUTPUTS);
+  g_autofree char *names = inf_display_names ((const char *const *)job->failed_outputs, n_files);
   return g_strdup_printf (
       ngettext ("The program wrote to %u file before it failed or was stopped. "
                 "It stays as it is: %s",

@@ -144,7 +144,6 @@ extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_sta
 
 const InfArrayView *inf_job_view_get_tasks (const InfJobView *job);
 gboolean inf_job_view_has_failure (const InfJobView *job);
-char *inf_job_view_join_skipped (char **paths, guint n_paths, guint max_named);
 char *inf_job_view_describe_failed_outputs (const InfJobView *job);
 char *inf_job_view_describe_workflow (const InfJobView *job);
 gint64 inf_job_view_get_run_us (const InfJobView *job);

@@ -1,5 +1,6 @@
 #include "libinfinity/views/inf-network-use.h"
 
+#include "common/inf-display.h"
 #include "libinfinity/views/inf-job-view.h"
 
 #include <glib/gi18n.h>
@@ -66,7 +67,7 @@ inf_network_use_describe (GPtrArray *usage, gboolean is_unencrypted)
           hosts[n++] = ((InfUsageView *)usage->pdata[i])->name;
       if (!hosts[0])
         continue;
-      g_autofree char *names = inf_cause_format_names ((char **)hosts);
+      g_autofree char *names = inf_display_strv ((char **)hosts);
       g_string_append (text, reason == all.reason ? ": " : "; ");
       /* Translators: a list of node names, and why their connections are forwarded */
       g_string_append_printf (text, _ ("on %s, %s"), names, _ (explanations[reason]));

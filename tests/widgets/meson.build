@@ -1,6 +1,6 @@
 # Tests that need no display.
 foreach path : ['../libinfinity/client/inf-item',
-    'inf-message-text', 'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
+    'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'plot/inf-axis', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-csv', 'preview/inf-preview-kind']
   name = fs.name(path)

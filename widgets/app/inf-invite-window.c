@@ -1,5 +1,6 @@
 #include "widgets/app/inf-invite-window.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-member-view.h"
@@ -7,7 +8,6 @@
 #include "widgets/app/inf-sharing-switch.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -60,7 +60,7 @@ show_error (InfInviteWindow *self, GError *error)
   /* After cancellation, the window may already be destroyed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   error->message[0] = g_ascii_toupper (error->message[0]);
   gtk_label_set_text (self->error, error->message);
   gtk_stack_set_visible_child_name (self->stack, "form");

@@ -1,6 +1,7 @@
 #include "widgets/app/inf-main-window.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-paths.h"
 #include "widgets/app/inf-gate.h"
 #include "widgets/app/inf-invite-window.h"
@@ -13,7 +14,6 @@
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-credits-button.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 #include "widgets/log/inf-log-window.h"
 
@@ -204,7 +204,7 @@ on_connected (GObject *node, GAsyncResult *result, gpointer user_data)
   if (inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (node), result, &error)
       || !get_private (self)->service)
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   inf_main_window_show_toast (self, error->message);
 }
 
@@ -370,7 +370,7 @@ on_signed_out (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_dbus_identity1_call_lock_finish (INF_DBUS_IDENTITY1 (source), result, &error)
       || !get_private (self)->service)
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   if (g_error_matches (error, INF_ERROR, INF_ERROR_REFUSED))
     inf_leave_confirm (GTK_WINDOW (self), _ ("Sign Out While Jobs Are Running?"), error->message,
                        sign_out);

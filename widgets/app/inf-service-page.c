@@ -1,7 +1,7 @@
 #include "widgets/app/inf-service-page.h"
 
+#include "common/inf-hint.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -27,7 +27,7 @@ G_DEFINE_FINAL_TYPE (InfServicePage, inf_service_page, ADW_TYPE_BIN)
 static void
 show_down (InfServicePage *self)
 {
-  g_autofree char *problem = inf_message_text_adapt (inf_service_get_error_message (self->service));
+  g_autofree char *problem = inf_hint_remove (inf_service_get_error_message (self->service));
 
   adw_status_page_set_title (self->down, problem ? _ ("Could Not Start Infinity")
                                                  : _ ("Infinity Is Not Running"));

@@ -1,13 +1,13 @@
 #include "widgets/app/inf-settings-window.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-keyring.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-message-dialog.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 #include "widgets/inf-ui-format.h"
 
@@ -67,7 +67,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (reply || !self->service)
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   show_toast (self, error->message);
 }
 
@@ -201,7 +201,7 @@ on_exported (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (!data)
     {
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       show_toast (self, error->message);
       return;
     }
@@ -279,7 +279,7 @@ on_left (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_dbus_node1_call_leave_grid_finish (INF_DBUS_NODE1 (source), result, &error)
       || !self->service)
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
     {
       show_toast (self, error->message);

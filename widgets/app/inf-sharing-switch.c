@@ -1,9 +1,9 @@
 #include "widgets/app/inf-sharing-switch.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/host/inf-settings.h"
 #include "widgets/app/inf-login-start.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 
 #include <adwaita.h>
@@ -45,7 +45,7 @@ on_policy_set (GObject *host, GAsyncResult *result, gpointer user_data)
   if (!error || !toasts)
     return;
   show_policy (GTK_SWITCH (toggle));
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   g_autofree char *message = g_markup_escape_text (error->message, -1);
   message[0] = g_ascii_toupper (message[0]);
   inf_toast_show (ADW_TOAST_OVERLAY (toasts), adw_toast_new (message));

@@ -1,13 +1,13 @@
 #include "widgets/app/inf-sign-in.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-keyring.h"
 #include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -416,7 +416,7 @@ describe_error (const char *page, const char *method, GError *error)
   if (g_strcmp0 (page, "grid") != 0 && g_strcmp0 (page, "share") != 0
       && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
     return _ ("Incorrect passphrase.");
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   return error->message;
 }
 

@@ -1,7 +1,7 @@
 #include "widgets/app/inf-warnings-window.h"
 
+#include "common/inf-hint.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -86,7 +86,7 @@ fill_list (InfWarningsWindow *self)
   for (guint i = 0; i < warnings->len; i++)
     {
       const InfWarning *warning = warnings->pdata[i];
-      g_autofree char *text = inf_message_text_adapt (warning->text);
+      g_autofree char *text = inf_hint_remove (warning->text);
       /* The apps do what our own commands do, but they cannot administer the system. */
       const char *fix = g_str_has_prefix (warning->fix, "infinity ") ? "" : warning->fix;
 

@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
-#include "widgets/inf-message-text.h"
 
 /* Each refresh queries every node in the grid, so refresh only while the list is visible. */
 #define REFRESH_S 10
@@ -152,7 +152,7 @@ should_report (GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return FALSE;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   return TRUE;
 }
 

@@ -1,9 +1,9 @@
 #include "widgets/files/inf-file-browser.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-keyed-list.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-file-view.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -141,7 +141,7 @@ finish_call (GObject *proxy, GAsyncResult *result, GVariant **ret_reply, char **
 
   *ret_reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, &error);
   if (error)
-    inf_message_text_adapt_error (error);
+    inf_hint_remove_from_error (error);
   *ret_message = error ? g_strdup (error->message) : NULL;
   return !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED);
 }

@@ -1,5 +1,6 @@
 #include "widgets/files/inf-files-page.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-peer-view.h"
 #include "widgets/files/inf-file-browser.h"
@@ -9,7 +10,6 @@
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-list-view.h"
 #include "widgets/inf-message-dialog.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -73,7 +73,7 @@ show_message (InfFilesPage *self, const char *text)
 static void
 show_error (InfFilesPage *self, GError *error)
 {
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   show_message (self, error->message);
 }
 

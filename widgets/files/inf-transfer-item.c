@@ -1,6 +1,6 @@
 #include "widgets/files/inf-transfer-item.h"
 
-#include "widgets/inf-message-text.h"
+#include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -70,7 +70,7 @@ static char *
 format_status (const InfTransferItem *self)
 {
   g_autofree char *size = inf_ui_format_size (self->view.size_bytes);
-  g_autofree char *message = inf_message_text_adapt (self->view.message);
+  g_autofree char *message = inf_hint_remove (self->view.message);
 
   switch (self->view.state)
     {

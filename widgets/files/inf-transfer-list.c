@@ -1,9 +1,9 @@
 #include "widgets/files/inf-transfer-list.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "widgets/inf-file-prompt.h"
-#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -283,7 +283,7 @@ on_reply (GObject *proxy, GAsyncResult *result, gpointer user_data)
 
   if (reply)
     return;
-  inf_message_text_adapt_error (error);
+  inf_hint_remove_from_error (error);
   g_signal_emit (self, error_signal, 0, error->message);
 }
 

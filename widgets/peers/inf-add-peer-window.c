@@ -1,8 +1,8 @@
 #include "widgets/peers/inf-add-peer-window.h"
 
+#include "common/inf-hint.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
-#include "widgets/inf-message-text.h"
 
 #include <glib/gi18n.h>
 
@@ -49,7 +49,7 @@ check_error (InfAddPeerWindow *self, GError *error)
 {
   if (error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     {
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       error->message[0] = g_ascii_toupper (error->message[0]);
       show_error (self, error->message);
     }

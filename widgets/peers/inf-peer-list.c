@@ -1,6 +1,6 @@
 #include "widgets/peers/inf-peer-list.h"
 
-#include "widgets/inf-message-text.h"
+#include "common/inf-hint.h"
 
 #include <glib/gi18n.h>
 
@@ -196,7 +196,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_clear_pointer (&self->error, g_free);
   if (error)
     {
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       self->error = g_markup_escape_text (error->message, -1);
       inf_keyed_list_replace (INF_KEYED_LIST (self), NULL);
     }

@@ -1,10 +1,10 @@
 #include "widgets/peers/inf-peer-window.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/views/host/inf-remote.h"
 #include "libinfinity/views/inf-member-view.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
-#include "widgets/inf-message-text.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-toast.h"
 #include "widgets/inf-ui-format.h"
@@ -174,7 +174,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   else
     {
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       /* Translators: a node's name, an error message */
       message = g_strdup_printf (_ ("Could not remove %s: %s"), name, error->message);
     }
@@ -216,7 +216,7 @@ on_appointed (GObject *source, GAsyncResult *result, gpointer user_data)
     message = g_strdup_printf (_ ("%s is now an administrator"), name);
   else
     {
-      inf_message_text_adapt_error (error);
+      inf_hint_remove_from_error (error);
       /* Translators: a node's name, an error message */
       message = g_strdup_printf (_ ("Could not appoint %s: %s"), name, error->message);
     }

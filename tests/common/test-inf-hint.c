@@ -1,4 +1,4 @@
-#include "widgets/inf-message-text.h"
+#include "common/inf-hint.h"
 
 #include <string.h>
 
@@ -26,7 +26,7 @@ test_advice_is_left_out (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_autofree char *text = inf_message_text_adapt (cases[i][0]);
+      g_autofree char *text = inf_hint_remove (cases[i][0]);
 
       g_assert_cmpstr (text, ==, cases[i][1]);
     }
@@ -65,7 +65,7 @@ check_file (const char *path)
       if (!g_regex_match_simple (OPTION_OR_COMMAND, message, G_REGEX_RAW, 0))
         continue;
       n_messages++;
-      g_autofree char *text = inf_message_text_adapt (message);
+      g_autofree char *text = inf_hint_remove (message);
       if (!is_exempt (path, text) && g_regex_match_simple (OPTION_OR_COMMAND, text, G_REGEX_RAW, 0))
         {
           g_test_message ("%s: the apps would show \"%s\"", path, text);

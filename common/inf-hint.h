@@ -1,0 +1,14 @@
+#pragma once
+
+#include <glib.h>
+
+/* Starts a line of advice for the command line, as in Git:
+ *
+ *   "cannot send '%s': it is private" INF_HINT "name it with --input"
+ *
+ * A message that an app may show names an option or a command only in such a line. */
+#define INF_HINT_PREFIX "hint: "
+#define INF_HINT "\n" INF_HINT_PREFIX
+
+char *inf_hint_remove (const char *message);
+void inf_hint_remove_from_error (GError *error);
