@@ -438,8 +438,15 @@
       <arg name="copy" type="s" direction="in"/>
       <arg name="preview" type="a{sv}" direction="out"/>
     </method>
-    <!-- Saves the user's approval of OFFERS, which come from Preview, for all jobs of the project
-         of SPEC. Submit fails with NeedsApproval while a job has an offer that is not approved. -->
+    <!-- Returns the paths of the job's remedy, if that sends more. A host has named them, so ask the
+         user before you pass them to Approve. OFFERS are views "offer". -->
+    <method name="ListMissing">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="offers" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Saves the user's approval of OFFERS, which come from Preview or ListMissing, for all jobs of
+         the project of SPEC. Submit fails with NeedsApproval while a job has an offer that is not
+         approved. -->
     <method name="Approve">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="offers" type="aa{sv}" direction="in"/>

@@ -41,6 +41,7 @@ cli_src = files(
   'job/inf-local-path.c',
   'job/inf-outcome.c',
   'job/inf-question.c',
+  'job/inf-remedy-hint.c',
   'job/inf-report.c',
   'job/inf-request.c',
   'job/inf-review.c',

@@ -12,6 +12,7 @@
 #include "cli/job/inf-log-reader.h"
 #include "cli/job/inf-outcome.h"
 #include "cli/job/inf-question.h"
+#include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-watch.h"
 #include "common/inf-error.h"
@@ -35,8 +36,25 @@ static char *opt_state;
 static gboolean opt_follow;
 static char *opt_tail;
 static gboolean opt_failed;
+static gboolean opt_send_missing;
 static char *opt_host;
 static InfRecordOptions limit_options = { &inf_job_limits_type };
+
+/* The list shows a job's condition as its state, but infinityd selects only by the state. */
+static gboolean
+selects_condition (void)
+{
+  return opt_state && g_strv_contains (inf_job_condition_names + 1, opt_state);
+}
+
+static gboolean
+is_selected (GVariant *row)
+{
+  const char *condition = "";
+
+  g_variant_lookup (row, "condition", "&s", &condition);
+  return !selects_condition () || g_str_equal (condition, opt_state);
+}
 
 static const char *
 choose_filter (GError **error)
@@ -48,11 +66,14 @@ choose_filter (GError **error)
                                     : "use either --all or --state");
       return NULL;
     }
+  if (selects_condition ())
+    return "active";
   if (opt_state && !g_strv_contains (inf_job_state_names, opt_state))
     {
-      g_autofree char *known = g_strjoinv (", ", (char **)inf_job_state_names);
+      g_autofree char *states = g_strjoinv (", ", (char **)inf_job_state_names);
+      g_autofree char *conditions = g_strjoinv (", ", (char **)inf_job_condition_names + 1);
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "unknown job state '%s'; valid states: %s", opt_state, known);
+                   "unknown job state '%s'; valid states: %s, %s", opt_state, states, conditions);
       return NULL;
     }
   if (opt_state)
@@ -86,7 +107,8 @@ list_rows (InfDBusJobs1 *jobs, const char *array, const char *filter, GError **e
       for (gsize i = 0; i < n_rows; i++)
         {
           g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
-          g_variant_builder_add_value (&builder, job);
+          if (is_selected (job))
+            g_variant_builder_add_value (&builder, job);
         }
       if (n_rows == 0)
         break;
@@ -343,14 +365,18 @@ print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
 {
   g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, error);
 
-  if (job && job->state == INF_JOB_CANCELLED)
-    inf_terminal_message ("Cancelled job %s.", name);
-  else if (job)
+  if (!job)
+    return;
+  g_autofree char *tasks = inf_array_report_progress (job);
+  g_autofree char *hint = inf_remedy_hint_for_job (job);
+  if (job->state != INF_JOB_CANCELLED)
     inf_terminal_message ("Job %s was not cancelled: its state is '%s'.", name,
-                          inf_job_state_to_text (job->state));
-  if (job && job->state == INF_JOB_CANCELLED)
-    inf_array_report_failures (job);
-  if (job && *job->notice)
+                          inf_job_view_get_state_name (job));
+  else if (job->array.n_tasks > 0)
+    inf_terminal_message ("Cancelled job %s. Tasks: %s.%s", name, tasks, hint);
+  else
+    inf_terminal_message ("Cancelled job %s.%s", name, hint);
+  if (*job->notice)
     inf_terminal_message ("%s", job->notice);
 }
 
@@ -524,17 +550,69 @@ retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **er
   return after && after->can_retry && !*after->save_error;
 }
 
+static InfJobSpec *
+fetch_spec (InfDBusJobs1 *jobs, const char *job, GError **error)
+{
+  g_autoptr (GVariant) dictionary = NULL;
+
+  if (!inf_dbus_jobs1_call_get_spec_sync (jobs, job, &dictionary, NULL, error))
+    return NULL;
+  return inf_job_spec_from_dictionary (dictionary, error);
+}
+
 /* Like inf_job_question_resolve(), for the failed retry of @job. */
 static gboolean
 approve_retry (InfDBusJobs1 *jobs, const char *job, GError **error)
 {
-  g_autoptr (GVariant) dictionary = NULL;
-
-  if (!g_error_matches (*error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL)
-      || !inf_dbus_jobs1_call_get_spec_sync (jobs, job, &dictionary, NULL, NULL))
+  if (!g_error_matches (*error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
     return FALSE;
-  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (dictionary, NULL);
+  g_autoptr (InfJobSpec) spec = fetch_spec (jobs, job, NULL);
   return spec && inf_job_question_resolve (spec, error);
+}
+
+static gboolean
+submit_again (InfDBusJobs1 *jobs, InfJobSpec *spec, GVariant *limits, GError **error)
+{
+  g_autoptr (GVariant) reply = NULL;
+  const char *id;
+
+  g_variant_lookup (limits, "time-limit-us", "t", &spec->time_limit_us);
+  g_variant_lookup (limits, "memory-bytes", "t", &spec->memory_bytes);
+  spec->wait_for_hosts = TRUE;
+  do
+    reply = inf_copy_call (
+        jobs, "Submit", g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
+        TRUE, error);
+  while (!reply && inf_job_question_resolve (spec, error));
+  if (!reply)
+    return FALSE;
+
+  g_variant_get_child (reply, 0, "&s", &id);
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, id, error);
+  if (job)
+    inf_terminal_message ("Submitted the job again, as %s.", job->name);
+  return job != NULL;
+}
+
+/* Asks about the paths that the job @name has missed. A job that cannot be retried, as after its
+ * success, is submitted again.
+ *
+ * Returns: whether to go on with the retry */
+static gboolean
+send_missing (InfDBusJobs1 *jobs, const char *name, GVariant *limits, int *ret_status,
+              GError **error)
+{
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, error);
+  g_autoptr (InfJobSpec) spec = job ? fetch_spec (jobs, job->id, error) : NULL;
+
+  *ret_status = INF_EXIT_FAILURE;
+  if (!spec || !inf_job_question_approve_missing (spec, job->id, error))
+    return FALSE;
+  if (job->remedy.is_retry)
+    return TRUE;
+  if (submit_again (jobs, spec, limits, error))
+    *ret_status = INF_EXIT_SUCCESS;
+  return FALSE;
 }
 
 static int
@@ -559,6 +637,8 @@ run_retry (char **arguments, GError **error)
       return INF_EXIT_FAILURE;
     }
   int status;
+  if (opt_send_missing && !send_missing (jobs, name, limits, &status, error))
+    return status;
   if (!retry_saving (jobs, name, &status, error))
     return status;
   if (!confirm_discard (jobs, name, TRUE))
@@ -708,6 +788,12 @@ static const GOptionEntry cancel_options[] = {
   { "all", 0, 0, G_OPTION_ARG_NONE, &opt_all, "Cancel all active jobs of this node", NULL },
   G_OPTION_ENTRY_NULL,
 };
+static const GOptionEntry retry_options[] = {
+  { "send-missing", 0, 0, G_OPTION_ARG_NONE, &opt_send_missing,
+    "Ask whether to send the paths that the job lacked; a successful job is submitted again",
+    NULL },
+  G_OPTION_ENTRY_NULL,
+};
 static const GOptionEntry get_options[] = {
   { "host", 0, 0, G_OPTION_ARG_STRING, &opt_host,
     "Read the file from host NAME (default: the first host that has it)", "NAME" },
@@ -776,6 +862,7 @@ const InfCommand inf_commands_jobs[] = {
       "not run again.",
     .examples = "infinity job retry melt-1\n"
                 "infinity job retry --time-limit 2h --memory 8G sim-1",
+    .options = retry_options,
     .record_options = &limit_options,
     OPTIONAL_JOB_ARGUMENT,
     .run = run_retry },

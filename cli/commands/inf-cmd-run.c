@@ -10,6 +10,7 @@
 #include "cli/job/inf-input-options.h"
 #include "cli/job/inf-outcome.h"
 #include "cli/job/inf-question.h"
+#include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-request.h"
 #include "cli/job/inf-review.h"
@@ -362,7 +363,9 @@ check_plan (InfJobSpec *spec, GError **error)
   if (!plan->is_possible && (!spec->wait_for_hosts || spec->no_wait))
     {
       g_autofree char *reason = inf_job_report_explain_plan (plan);
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
+      g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);
+
+      inf_error_set (error, INF_ERROR_NO_HOSTS, "%s%s", reason, hint);
       return NULL;
     }
   spec->has_max_cost = !plan->lists_tasks_later;
@@ -569,8 +572,9 @@ await_hosts (InfDBusJobs1 *jobs, const char *id, GError **error)
       if (job->started_unix != 0 || (job->state >= INF_JOB_STAGING && job->state <= INF_JOB_RUNNING)
           || job->state == INF_JOB_DONE)
         return TRUE;
+      g_autofree char *hint = inf_remedy_hint_for_job (job);
       if (*job->failure)
-        return inf_error_set (error, INF_ERROR_NO_HOSTS, "%s", job->reason);
+        return inf_error_set (error, INF_ERROR_NO_HOSTS, "%s%s", job->reason, hint);
       g_usleep (100 * G_TIME_SPAN_MILLISECOND);
     }
   return inf_dbus_jobs1_call_cancel_sync (jobs, id, NULL, error)

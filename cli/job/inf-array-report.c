@@ -1,7 +1,5 @@
 #include "cli/job/inf-array-report.h"
 
-#include "cli/inf-terminal.h"
-#include "cli/inf-text.h"
 #include "common/inf-quantity.h"
 
 static char *
@@ -43,62 +41,4 @@ inf_array_report_progress (const InfJobView *job)
   if (job->state == INF_JOB_RUNNING && array->left_us > 0)
     g_string_append_printf (text, ", %s left", left);
   return g_string_free (text, FALSE);
-}
-
-/* Returns @error in short. An error line says more than the exit status. */
-static char *
-explain_error (const InfCause *error)
-{
-  if (*error->detail)
-    return g_strdup (error->detail);
-  if (error->code == INF_CAUSE_EXITED)
-    return g_strdup_printf ("exit status %d", error->status);
-  return inf_cause_explain (error, INF_CAUSE_STYLE_MESSAGE);
-}
-
-/* Returns: (transfer full) (nullable): the most common error of an array's tasks, such as "3 tasks
- *   failed like sim-1_7: no such file". It is not safe to print yet */
-char *
-inf_array_report_error (const InfJobView *job)
-{
-  const InfArrayView *array = &job->array;
-
-  if (!job->is_array || !array->error)
-    return NULL;
-  g_autofree char *error = explain_error (array->error);
-  if (array->n_errors == 1)
-    return g_strdup_printf ("%s_%u failed: %s", job->name, array->error_index, error);
-  return g_strdup_printf ("%u tasks failed like %s_%u: %s", array->n_errors, job->name,
-                          array->error_index, error);
-}
-
-/* If a finished @job has failed or cancelled tasks, prints their most common error, the counts and
- * what to do next. */
-void
-inf_array_report_failures (const InfJobView *job)
-{
-  if (job->array.n_failed + job->array.n_cancelled == 0)
-    return;
-  g_autofree char *name = inf_text_make_safe (job->name);
-  g_autofree char *error = inf_array_report_error (job);
-  g_autofree char *counts = inf_array_report_progress (job);
-  g_autoptr (GString) text = g_string_new (NULL);
-
-  if (error)
-    {
-      g_autofree char *safe = inf_text_make_safe (error);
-
-      g_string_append_printf (text, "%s\n", safe);
-    }
-  g_string_append_printf (text, "Tasks: %s. See 'infinity job tasks %s%s'.", counts, name,
-                          job->array.n_failed > 0 ? " --failed" : "");
-  /* These errors end with the command that raises their limit. */
-  if (!inf_cause_is (job->array.error, INF_CAUSE_OUT_OF_MEMORY)
-      && !inf_cause_is (job->array.error, INF_CAUSE_TIME_LIMIT))
-    g_string_append_printf (text, "\nRun the %s tasks with 'infinity job retry %s'.",
-                            job->array.n_failed == 0      ? "cancelled"
-                            : job->array.n_cancelled == 0 ? "failed"
-                                                          : "failed and cancelled",
-                            name);
-  inf_terminal_message_wrapped (text->str);
 }

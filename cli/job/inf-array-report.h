@@ -6,5 +6,3 @@
 extern const InfColumn inf_array_task_columns[];
 
 char *inf_array_report_progress (const InfJobView *job);
-char *inf_array_report_error (const InfJobView *job);
-void inf_array_report_failures (const InfJobView *job);

@@ -48,6 +48,10 @@ describe_reason (const InfOfferView *offer)
       return g_strdup ("the whole folder, because the job names many paths in it");
     case INF_OFFER_SOFTWARE:
       return g_strdup ("software that the job uses, also private files");
+    case INF_OFFER_REPORTED:
+      return g_strdup ("named by a host");
+    case INF_OFFER_REPORTED_SOFTWARE:
+      return g_strdup ("software named by a host, also private files");
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)
@@ -124,7 +128,7 @@ format_options (const InfJobSpec *spec, const GPtrArray *offers)
   for (guint i = 0; i < offers->len; i++)
     {
       const InfOfferView *offer = offers->pdata[i];
-      gboolean is_software = offer->kind == INF_OFFER_SOFTWARE;
+      gboolean is_software = inf_offer_view_is_software (offer);
 
       append_option (options, is_software ? "--with" : "--input", offer->path);
       names_project |= g_str_equal (offer->path, project);
@@ -179,8 +183,8 @@ needs_offer (const InfJobSpec *spec, const GPtrArray *offers)
 }
 
 /* @offers: those that are not approved */
-static gboolean
-refuse (const InfJobSpec *spec, const GPtrArray *offers, const char *reason, GError **error)
+static void
+suggest_options (const InfJobSpec *spec, const GPtrArray *offers)
 {
   g_autofree char *options = format_options (spec, offers);
   g_autofree char *safe_options = inf_text_make_safe (options);
@@ -198,7 +202,33 @@ refuse (const InfJobSpec *spec, const GPtrArray *offers, const char *reason, GEr
   inf_terminal_message ("To send them, submit with:%s", safe_options);
   if (!needs_offer (spec, offers))
     inf_terminal_message ("To do without them, submit with:%s", safe_others);
-  return inf_error_set (error, INF_ERROR_DENIED, "nothing was submitted, because %s", reason);
+}
+
+static gboolean
+refuse (InfAnswer answer, GError **error)
+{
+  static const char *const reasons[] = {
+    [INF_ANSWER_NO] = "you did not approve these paths",
+    [INF_ANSWER_TOO_LONG] = "a path that needs your approval does not fit on the screen; enlarge "
+                            "the terminal, or see it with --dry-run",
+    [INF_ANSWER_NO_TERMINAL] = "there is no terminal to ask on",
+  };
+
+  return inf_error_set (error, INF_ERROR_DENIED, "nothing was submitted, because %s",
+                        reasons[answer]);
+}
+
+static InfAnswer
+ask (const InfJobSpec *spec, const GPtrArray *offers)
+{
+  g_autofree char *name = inf_job_spec_base_name (spec);
+  g_autofree char *heading = g_strdup_printf (
+      "%s would also get these. Its hosts can read them, and change their data.", name);
+  g_autofree char *list = inf_job_question_list_offers (offers, FALSE);
+  g_auto (GStrv) items = g_strsplit (g_strchomp (list), "\n", -1);
+
+  return inf_paged_question_ask (heading, items,
+                                 "Send them, now and for later jobs of this project?");
 }
 
 static gboolean
@@ -241,26 +271,33 @@ inf_job_question_resolve (const InfJobSpec *spec, GError **error)
       return FALSE;
     }
 
-  g_autofree char *name = inf_job_spec_base_name (spec);
-  g_autofree char *heading = g_strdup_printf (
-      "%s would also get these. Its hosts can read them, and change their data.", name);
-  g_autofree char *list = inf_job_question_list_offers (offers, FALSE);
-  g_auto (GStrv) items = g_strsplit (g_strchomp (list), "\n", -1);
-  const char *question = "Send them, now and for later jobs of this project?";
+  InfAnswer answer = ask (spec, offers);
+  if (answer == INF_ANSWER_YES)
+    return save_approval (spec, offers, error);
+  if (answer != INF_ANSWER_TOO_LONG)
+    suggest_options (spec, offers);
+  return refuse (answer, error);
+}
 
-  switch (inf_paged_question_ask (heading, items, question))
-    {
-    case INF_ANSWER_YES:
-      return save_approval (spec, offers, error);
-    case INF_ANSWER_NO:
-      return refuse (spec, offers, "you did not approve these paths", error);
-    case INF_ANSWER_TOO_LONG:
-      return inf_error_set (
-          error, INF_ERROR_DENIED,
-          "nothing was submitted, because a path that needs your approval does "
-          "not fit on the screen; enlarge the terminal, or see it with --dry-run");
-    case INF_ANSWER_NO_TERMINAL:
-    default:
-      return refuse (spec, offers, "there is no terminal to ask on", error);
-    }
+/**
+ * inf_job_question_approve_missing:
+ * @job: the name of the job of @spec
+ * @error: %INF_ERROR_DENIED if the user says no, or cannot be asked; or that of Jobs1.ListMissing
+ *
+ * Asks about the paths that a host has named for @job, and saves a yes. A refusal names no option,
+ * because pasting that would send those paths without the question.
+ */
+gboolean
+inf_job_question_approve_missing (const InfJobSpec *spec, const char *job, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+  g_autoptr (GVariant) list = NULL;
+
+  if (!jobs || !inf_dbus_jobs1_call_list_missing_sync (jobs, job, &list, NULL, error))
+    return FALSE;
+  g_autoptr (GPtrArray) offers = inf_record_list_from_variant (&inf_offer_view_type, list, error);
+  if (!offers)
+    return FALSE;
+  InfAnswer answer = ask (spec, offers);
+  return answer == INF_ANSWER_YES ? save_approval (spec, offers, error) : refuse (answer, error);
 }

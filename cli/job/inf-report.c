@@ -4,7 +4,9 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-array-report.h"
+#include "cli/job/inf-remedy-hint.h"
 #include "common/inf-display.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -28,9 +30,15 @@ inf_job_report_format_credits (guint64 ucredits)
 static char *
 format_elapsed (gconstpointer record)
 {
-  gint64 elapsed_us = inf_job_view_get_elapsed_us (record);
+  gint64 elapsed_us = ((const InfJobView *)record)->elapsed_us;
 
   return elapsed_us > 0 ? inf_quantity_format_duration (elapsed_us) : NULL;
+}
+
+static char *
+format_state (gconstpointer record)
+{
+  return g_strdup (inf_job_view_get_state_name (record));
 }
 
 static char *
@@ -94,17 +102,33 @@ format_reason (gconstpointer record)
 {
   const InfJobView *job = record;
 
-  if (job->is_blocked && !*job->reason)
-    return g_strdup (job->progress_text);
-  if (job->delivery == INF_DELIVERY_COMPLETE && !*job->reason && job->array.n_failed > 0)
-    return g_strdup_printf ("%u failed so far", job->array.n_failed);
-  if (job->delivery == INF_DELIVERY_COMPLETE && !*job->reason && job->workflow.n_failed > 0)
-    return g_strdup_printf ("%u failed", job->workflow.n_failed);
-  if (job->delivery == INF_DELIVERY_COMPLETE)
+  if (job->delivery != INF_DELIVERY_COMPLETE)
+    return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
+                                                               : "outputs not delivered",
+                        *job->reason ? "; " : "", job->reason, NULL);
+  if (job->condition == INF_JOB_CONDITION_SUSPENDED)
+    return inf_cause_explain_suspension (job->cause, INF_CAUSE_STYLE_MESSAGE);
+  if (*job->reason)
     return g_strdup (job->reason);
-  return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
-                                                             : "outputs not delivered",
-                      *job->reason ? "; " : "", job->reason, NULL);
+  if (job->is_blocked)
+    return g_strdup (job->progress_text);
+  if (job->array.n_failed > 0)
+    return g_strdup_printf ("%u failed so far", job->array.n_failed);
+  if (job->workflow.n_failed > 0)
+    return g_strdup_printf ("%u failed", job->workflow.n_failed);
+  return inf_cause_explain (job->restart_cause, INF_CAUSE_STYLE_MESSAGE);
+}
+
+/* Returns the most common error of an array's tasks, unless the job's reason has it. */
+static char *
+format_task_error (const InfJobView *job)
+{
+  const InfArrayView *array = &job->array;
+  g_autofree char *error = inf_cause_explain (array->error, INF_CAUSE_STYLE_MESSAGE);
+
+  if (!error || (job->cause && inf_cause_is (job->cause->then, INF_CAUSE_TASK_FAILED)))
+    return NULL;
+  return g_strdup_printf ("task %s_%u: %s", job->name, array->error_index, error);
 }
 
 /* The list has no space for more than the job that a queued job waits for. */
@@ -170,7 +194,7 @@ const InfColumn inf_job_columns[] = {
   { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
   { "name", "NAME", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT, .is_extra = TRUE },
-  { "state", "STATE", INF_CELL_TEXT },
+  { "state", "STATE", INF_CELL_TEXT, .format_record = format_state },
   { "progress", "PROGRESS", INF_CELL_PERCENT, .format_record = format_progress, .rank = 1 },
   { "elapsed", "TIME", INF_CELL_NUMBER, .format_record = format_elapsed, .rank = 2 },
   { "hosts", "HOSTS", INF_CELL_NODES, .rank = 3 },
@@ -282,38 +306,6 @@ inf_job_report_explain_plan (const InfPlanView *plan)
   return inf_cause_explain (plan->cause, INF_CAUSE_STYLE_DETAILED) ?: g_strdup (plan->reason);
 }
 
-/* Adds a line about @paths, unless there are none. @option would send them. */
-static void
-append_missed_line (GString *text, char **paths, const char *option)
-{
-  if (!paths[0])
-    return;
-  if (text->len > 0)
-    g_string_append_c (text, '\n');
-  g_string_append (text, "The job looked for ");
-  for (char **path = paths; *path; path++)
-    {
-      g_autofree char *abbreviated = inf_display_path (*path);
-      g_autofree char *safe = inf_text_make_safe (abbreviated);
-
-      g_string_append_printf (text, "%s, ", safe);
-    }
-  if (paths[1])
-    g_string_append_printf (text, "which were not sent. If it should have them, use %s.", option);
-  else
-    g_string_append_printf (text, "which was not sent. If it should have it, use %s.", option);
-}
-
-/* Adds lines about the paths that @job looked for in vain. Healthy jobs look for optional software
- * too, so that is not always worth a line. */
-void
-inf_job_report_append_missed (GString *text, const InfJobView *job, gboolean names_software)
-{
-  append_missed_line (text, job->missed_paths, "--input");
-  if (names_software)
-    append_missed_line (text, job->missed_software, "--with");
-}
-
 /* Prints the limit of a job that has just been extended by @extra_us. */
 void
 inf_job_report_extension (const InfJobView *job, guint64 extra_us)
@@ -371,11 +363,10 @@ print_headline (const InfJobView *job)
   g_autofree char *elapsed = format_elapsed (job);
   g_autofree char *spent = inf_job_report_format_credits (job->spent);
   g_autofree char *hosts = inf_display_strv (job->hosts);
-  const char *preposition = job->state == INF_JOB_DONE      ? "in"
-                            : job->state == INF_JOB_RUNNING ? "for"
-                                                            : "after";
+  gboolean is_running = job->state == INF_JOB_RUNNING && job->condition == INF_JOB_CONDITION_NONE;
+  const char *preposition = job->state == INF_JOB_DONE ? "in" : is_running ? "for" : "after";
 
-  g_string_printf (text, "%s: %s", job->name, inf_job_state_to_text (job->state));
+  g_string_printf (text, "%s: %s", job->name, inf_job_view_get_state_name (job));
   if (elapsed)
     g_string_append_printf (text, " %s %s", preposition, elapsed);
   if (*hosts)
@@ -460,15 +451,16 @@ format_discarded (const InfArrayView *array)
 void
 inf_job_report_details (const InfJobView *job, const InfResultView *result)
 {
-  g_autoptr (GString) notice = g_string_new (job->notice);
+  g_autofree char *hint = inf_remedy_hint_for_job (job);
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   g_autoptr (GVariant) row = g_variant_ref_sink (inf_record_to_variant (&inf_job_view_type, job));
 
   print_headline (job);
   print_field ("Reason:", format_reason (job));
+  print_field ("Remedy:", g_strdup (*hint ? hint + strlen (INF_HINT) : ""));
   print_field ("Tasks:", job->is_array ? inf_array_report_progress (job) : NULL);
   print_field ("Workflow:", inf_job_view_describe_workflow (job));
-  print_field ("Error:", inf_array_report_error (job));
+  print_field ("Error:", format_task_error (job));
   print_field ("Lost:", format_discarded (&job->array));
   print_field ("Command:", g_strdup (*job->command ? job->command : job->program));
   print_field ("Folder:", inf_display_path (job->folder));
@@ -476,8 +468,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
-  inf_job_report_append_missed (notice, job, TRUE);
-  g_auto (GStrv) warnings = g_strsplit (notice->str, "\n", -1);
+  g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
   /* Each warning may end with a command to paste, so it gets a line of its own. */
   for (guint i = 0; warnings[i]; i++)
     {
@@ -605,13 +596,14 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
   g_autofree char *inputs = format_inputs (plan);
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
+  g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);
   gboolean is_array = plan->n_tasks > 0;
 
   if (plan->is_possible)
     inf_terminal_message ("Would run %s%s%s.%s", is_array ? "" : "on ", text,
                           plan->is_busy ? ", when other jobs end" : "", inputs);
   else
-    inf_terminal_message ("The job cannot start now: %s.%s", text, inputs);
+    inf_terminal_message ("The job cannot start now: %s.%s%s", text, inputs, hint);
   inf_terminal_message ("Time limit: %s%s. It costs at most %s %s.", limit,
                         is_array ? " per task" : "", most,
                         plan->lists_tasks_later ? "per task" : "in total");
@@ -693,15 +685,16 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   g_autofree char *reason = inf_text_make_safe (job->reason);
   g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
   g_autofree char *inputs = format_inputs (plan);
+  g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);
   InfPlanView without_hosts = *plan;
 
   without_hosts.is_busy = TRUE;
   g_autofree char *estimate = format_rate (&without_hosts);
   if (!plan->is_possible)
-    inf_terminal_message ("Submitted %s. Waiting for %s: %s.%s", name,
+    inf_terminal_message ("Submitted %s. Waiting for %s: %s.%s%s", name,
                           inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_CREDITS) ? "credits"
                                                                                 : "hosts",
-                          plan->reason, inputs);
+                          plan->reason, inputs, hint);
   else if (has_dependencies || plan->is_busy)
     inf_terminal_message ("Submitted %s to run after %s%s %s.%s", name,
                           has_dependencies ? "its dependencies" : "other jobs",

@@ -9,7 +9,6 @@ extern const InfColumn inf_job_columns[];
 
 char *inf_job_report_explain_plan (const InfPlanView *plan);
 char *inf_job_report_format_credits (guint64 ucredits);
-void inf_job_report_append_missed (GString *text, const InfJobView *job, gboolean names_software);
 
 char *inf_job_report_describe_files (guint n_files, guint64 size_bytes);
 void inf_job_report_software_warnings (const InfSoftwareView *software);

@@ -2,6 +2,7 @@
 
 #include "cli/inf-text.h"
 #include "cli/job/inf-array-report.h"
+#include "cli/job/inf-remedy-hint.h"
 #include "common/inf-quantity.h"
 
 /* Describes an active job: the status line for a terminal, and the messages about retries and
@@ -13,7 +14,7 @@
 
 struct _InfJobStatus
 {
-  char *end_reason;  /* why the attempt is ending, or NULL */
+  guint attempt;     /* at the last update, or 0 */
   char *wait_reason; /* why the job waits, as last printed; NULL if it doesn't */
   gint64 wait_reported_us;
   gboolean is_suspended;
@@ -37,7 +38,6 @@ inf_job_status_new (void)
 void
 inf_job_status_free (InfJobStatus *status)
 {
-  g_free (status->end_reason);
   g_free (status->wait_reason);
   g_free (status);
 }
@@ -53,22 +53,18 @@ get_wait_reason (const InfJobView *job)
   return job->state == INF_JOB_QUEUED ? job->reason : "";
 }
 
-/* Returns a "Retrying" message that says why the last attempt ended, or NULL. If no retry
- * follows, the job's final summary gives the reason instead. */
+/* Returns why the job has just started another attempt, or NULL. */
 static char *
 describe_retry (InfJobStatus *status, const InfJobView *job)
 {
-  g_autofree char *reason = g_steal_pointer (&status->end_reason);
+  gboolean is_new = status->attempt > 0 && job->attempt > status->attempt;
 
-  if (job->state == INF_JOB_COLLECTING || job->state == INF_JOB_SETTLING
-      || job->state == INF_JOB_SAVING)
-    {
-      /* A retry that adds software is announced in the job's log. */
-      if (!job->cause || !job->cause->missing[0])
-        status->end_reason = inf_text_make_safe (job->reason);
-      return NULL;
-    }
-  return reason && *reason ? g_strdup_printf ("Retrying: %s.", reason) : NULL;
+  status->attempt = job->attempt;
+  /* A retry that adds software is announced in the job's log. */
+  if (!is_new || !job->restart_cause || inf_cause_get_root (job->restart_cause)->missing[0])
+    return NULL;
+  g_autofree char *text = inf_cause_explain (job->restart_cause, INF_CAUSE_STYLE_SENTENCE);
+  return inf_text_make_safe (text);
 }
 
 static char *
@@ -78,7 +74,7 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
   gboolean is_queued = job->state == INF_JOB_QUEUED;
   gboolean was_suspended = status->is_suspended;
 
-  status->is_suspended = inf_cause_is (job->cause, INF_CAUSE_SUSPENDED);
+  status->is_suspended = job->condition == INF_JOB_CONDITION_SUSPENDED;
   /* The start and the end of a suspension are reported at once. */
   if (status->is_suspended != was_suspended)
     g_clear_pointer (&status->wait_reason, g_free);
@@ -98,13 +94,12 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
     return NULL;
   inf_set_string (&status->wait_reason, g_strdup (reason));
   status->wait_reported_us = now_us;
-  if (inf_cause_is_suspension (job->cause))
-    return g_strdup_printf ("%c%s.", g_ascii_toupper (*reason), reason + 1);
-  if (g_str_has_prefix (reason, "waiting "))
-    return g_strdup_printf ("W%s.", reason + 1);
+  g_autofree char *hint = inf_remedy_hint_for_job (job);
+  if (inf_cause_is_suspension (job->cause) || g_str_has_prefix (reason, "waiting "))
+    return g_strdup_printf ("%c%s.%s", g_ascii_toupper (*reason), reason + 1, hint);
   if (is_queued && inf_cause_is (job->cause, INF_CAUSE_TOO_FEW_CREDITS))
-    return g_strdup_printf ("Waiting for credits: %s.", reason);
-  return g_strdup_printf ("Waiting%s: %s.", is_queued ? " for hosts" : "", reason);
+    return g_strdup_printf ("Waiting for credits: %s.%s", reason, hint);
+  return g_strdup_printf ("Waiting%s: %s.%s", is_queued ? " for hosts" : "", reason, hint);
 }
 
 /**
@@ -170,6 +165,13 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
   double fraction
       = job->state == INF_JOB_RUNNING && !*wait_reason ? job->progress : job->transfer_progress;
 
+  if (job->condition == INF_JOB_CONDITION_SUSPENDED)
+    {
+      g_autofree char *detail = inf_cause_explain_suspension (job->cause, INF_CAUSE_STYLE_MESSAGE);
+
+      inf_progress_update (progress, "Suspended", INF_PROGRESS_UNKNOWN, detail);
+      return;
+    }
   if (job->is_array && job->state == INF_JOB_RUNNING)
     {
       const InfArrayView *array = &job->array;
@@ -181,15 +183,6 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
       inf_progress_update (progress, labels[job->state], n_ended / MAX (array->n_tasks, 1), counts);
       return;
     }
-  if (inf_cause_is (job->cause, INF_CAUSE_SUSPENDED))
-    {
-      InfCause why = *(job->cause->first ?: job->cause);
-
-      why.then = job->cause->then;
-      g_autofree char *detail = inf_cause_explain (&why, INF_CAUSE_STYLE_MESSAGE);
-      inf_progress_update (progress, "Suspended", INF_PROGRESS_UNKNOWN, detail);
-      return;
-    }
   if (*wait_reason || job->state != INF_JOB_RUNNING)
     {
       const char *detail = get_transfer_detail (job) ?: wait_reason;
@@ -198,8 +191,7 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
                            fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN, detail);
       return;
     }
-  gint64 elapsed_s
-      = MAX (g_get_real_time () - job->started_unix - job->suspended_us, 0) / G_USEC_PER_SEC;
+  gint64 elapsed_s = job->elapsed_us / G_USEC_PER_SEC;
   g_autofree char *spent = inf_credits_format ((gint64)MIN (job->spent, (guint64)G_MAXINT64));
   g_autofree char *detail = g_strdup_printf (
       "%" G_GINT64_FORMAT ":%02d:%02d  %s %s  %s", elapsed_s / 3600, (int)(elapsed_s / 60 % 60),

@@ -150,7 +150,7 @@ static void
 warn_of_time_limit (InfJobWatch *watch)
 {
   g_autofree char *name = inf_text_make_safe (watch->job->name);
-  gint64 ran_us = g_get_real_time () - watch->job->started_unix - watch->job->suspended_us;
+  gint64 ran_us = inf_job_view_get_attempt_us (watch->job);
   g_autofree char *warning = inf_time_limit_format_warning (name, watch->job->time_limit_us,
                                                             watch->job->kept_us + ran_us);
 

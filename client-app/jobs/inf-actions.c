@@ -98,6 +98,7 @@ typedef struct
   char *retried_id;    /* NULL for a new submission */
   InfJobSpec *spec;    /* NULL until a retry needs approval */
   InfJobLimits limits; /* of a retry */
+  InfJobItem *job;     /* while its remedy waits for the spec; otherwise NULL */
 } Start;
 
 static void
@@ -106,6 +107,7 @@ start_free (Start *start)
   g_object_unref (start->actions);
   g_free (start->retried_id);
   inf_record_unref (start->spec);
+  g_clear_object (&start->job);
   g_free (start);
 }
 
@@ -335,14 +337,6 @@ activate_retry (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 }
 
 static void
-activate_retry_with_more (GSimpleAction *action, GVariant *parameter, gpointer user_data)
-{
-  InfJobActions *self = user_data;
-
-  retry (self, self->job, inf_job_item_get_higher_limits (self->job));
-}
-
-static void
 on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (Start) start = user_data;
@@ -370,21 +364,35 @@ call_submit (Start *start)
 }
 
 static void
-use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean submits)
+edit (InfJobActions *self, const InfJobSpec *spec)
+{
+  gtk_widget_activate_action_variant (self->widget, "win.submit-again",
+                                      inf_job_spec_to_dictionary (spec));
+}
+
+static InfJobSpec *
+finish_get_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result)
 {
   g_autoptr (GVariant) reply = finish_call (self, proxy, result);
   g_autoptr (GVariant) dictionary = reply ? g_variant_get_child_value (reply, 0) : NULL;
-  g_autoptr (InfJobSpec) spec = reply ? inf_reply_decode (&inf_job_spec_type, dictionary) : NULL;
 
-  if (!spec || !self->widget)
+  return reply && self->widget ? inf_reply_decode (&inf_job_spec_type, dictionary) : NULL;
+}
+
+static void
+on_spec_to_submit (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfJobActions) self = user_data;
+  g_autoptr (InfJobSpec) spec = finish_get_spec (self, proxy, result);
+
+  if (!spec)
     return;
   /* Standard input is not stored, so such a job opens in the form, which explains that. */
-  if (!submits || spec->needs_stdin)
+  if (spec->needs_stdin)
     {
-      gtk_widget_activate_action_variant (self->widget, "win.submit-again", dictionary);
+      edit (self, spec);
       return;
     }
-  spec->is_attached = FALSE;
   Start *start = g_new0 (Start, 1);
   start->actions = g_object_ref (self);
   start->spec = g_steal_pointer (&spec);
@@ -392,17 +400,40 @@ use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean su
 }
 
 static void
-on_spec_to_submit (GObject *proxy, GAsyncResult *result, gpointer self)
+on_spec_to_edit (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
-  use_spec (self, proxy, result, TRUE);
-  g_object_unref (self);
+  g_autoptr (InfJobActions) self = user_data;
+  g_autoptr (InfJobSpec) spec = finish_get_spec (self, proxy, result);
+
+  if (spec)
+    edit (self, spec);
 }
 
+/* Asks about the paths of the remedy, or opens the form with its setting. */
 static void
-on_spec_to_edit (GObject *proxy, GAsyncResult *result, gpointer self)
+on_spec_to_remedy (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
-  use_spec (self, proxy, result, FALSE);
-  g_object_unref (self);
+  g_autoptr (Start) start = user_data;
+  InfJobActions *self = start->actions;
+  const InfJobView *job = &start->job->view;
+  const char *key;
+  g_autoptr (GVariant) value = inf_remedy_get_setting (&job->remedy, &key);
+
+  start->spec = finish_get_spec (self, proxy, result);
+  if (!start->spec || !inf_client_model_is_up (self->model))
+    return;
+  if (inf_remedy_sends_more (&job->remedy))
+    {
+      const InfJobSpec *spec = start->spec;
+
+      start->retried_id = job->remedy.is_retry ? g_strdup (job->id) : NULL;
+      inf_offer_dialog_begin_missing (self->widget, self->model, spec, job->id, on_answered,
+                                      g_steal_pointer (&start));
+      return;
+    }
+  if (value)
+    inf_field_set (inf_record_find_field (&inf_job_spec_type, key), start->spec, value, NULL);
+  edit (self, start->spec);
 }
 
 static void
@@ -421,6 +452,36 @@ activate_edit (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 
   call (self, inf_service_get_jobs (get_service (self)), "GetSpec", self->job->view.id,
         on_spec_to_edit);
+}
+
+/* A job without a remedy runs again. */
+static void
+activate_remedy (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  InfJobActions *self = user_data;
+  const InfRemedy *remedy = &self->job->view.remedy;
+  InfDBusJobs1 *jobs = inf_service_get_jobs (get_service (self));
+
+  if (!jobs)
+    return;
+  if (inf_remedy_needs_edit (remedy) || inf_remedy_sends_more (remedy))
+    {
+      Start *start = g_new0 (Start, 1);
+
+      start->actions = g_object_ref (self);
+      start->job = g_object_ref (self->job);
+      inf_dbus_jobs1_call_get_spec (jobs, self->job->view.id,
+                                    inf_client_model_get_cancellable (self->model),
+                                    on_spec_to_remedy, start);
+    }
+  else if (remedy->code == INF_REMEDY_MEMORY)
+    retry (self, self->job, (InfJobLimits){ .memory_bytes = remedy->value });
+  else if (remedy->code == INF_REMEDY_TIME_LIMIT)
+    retry (self, self->job, (InfJobLimits){ .time_limit_us = remedy->value });
+  else if (remedy->is_retry)
+    activate_retry (action, parameter, self);
+  else
+    activate_run_again (action, parameter, self);
 }
 
 static void
@@ -442,7 +503,7 @@ update_enabled (InfJobActions *self)
   enable (self, "extend", is_active && job->view.can_extend);
   enable (self, "remove", job && !is_active);
   enable (self, "retry", exists && job->view.can_retry);
-  enable (self, "retry-with-more", exists && !is_active && job->view.can_retry);
+  enable (self, "remedy", exists);
   enable (self, "run-again", exists);
   enable (self, "edit", exists);
 }
@@ -468,13 +529,10 @@ static void
 inf_job_actions_init (InfJobActions *self)
 {
   static const GActionEntry entries[] = {
-    { "cancel", activate_cancel },
-    { "edit", activate_edit },
-    { "remove", activate_remove },
-    { "run-again", activate_run_again },
-    { "extend", activate_extend },
-    { "retry", activate_retry },
-    { "retry-with-more", activate_retry_with_more },
+    { "cancel", activate_cancel }, { "edit", activate_edit },
+    { "remove", activate_remove }, { "run-again", activate_run_again },
+    { "extend", activate_extend }, { "retry", activate_retry },
+    { "remedy", activate_remedy },
   };
 
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);

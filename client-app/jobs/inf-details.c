@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-details.h"
 
-#include "client-app/submit/inf-offer-text.h"
-#include "common/inf-error.h"
+#include "client-app/submit/inf-remedy-text.h"
+#include "common/inf-display.h"
 #include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
 
@@ -55,6 +55,7 @@ struct _InfJobDetails
   char *action;
   char *action_label;
   char **action_classes;
+  gboolean has_remedy;
   gboolean offers_edit;
   char *delivery;
   gboolean offers_download;
@@ -78,95 +79,12 @@ static const struct
   { NC_ ("state", "Download"), INF_JOB_CANCELLED },
 };
 
-typedef struct
-{
-  InfError failure;
-  const char *action;
-  const char *advice;
-  gboolean offers_edit; /* besides the action, because the mistake may be in the command */
-} Remedy;
-
-static const Remedy remedies[] = {
-  { INF_ERROR_NO_HOSTS, "job.edit",
-    N_ ("Request fewer nodes or cores, or raise the maximum price.") },
-  { INF_ERROR_NO_CREDITS, "job.edit",
-    N_ ("Request fewer nodes or a shorter time limit, or earn credits by sharing this node.") },
-  { INF_ERROR_BAD_DATA, "job.edit", N_ ("Correct the input file, or choose another one.") },
-  { INF_ERROR_JOB_FAILED, "job.edit", N_ ("Check the end of the output for error messages.") },
-  { INF_ERROR_TOO_LARGE, "job.edit", N_ ("Use smaller input files, or nodes with higher limits.") },
-  { INF_ERROR_UNSUPPORTED, "job.edit", N_ ("Choose different nodes or a different program.") },
-  { INF_ERROR_NOT_FOUND, "job.edit", N_ ("A file or program no longer exists. Select it again.") },
-  { INF_ERROR_EXPIRED, "job.edit", N_ ("Increase the time limit or the number of nodes.") },
-  { INF_ERROR_INVALID, "job.edit", N_ ("Correct the job’s settings.") },
-};
-
-/* @cause: the job has exceeded its memory or time limit */
-static Remedy
-find_limit_remedy (InfJobItem *job, const InfCause *cause)
-{
-  InfJobLimits limits = inf_job_item_get_higher_limits (job);
-  gboolean can_raise = limits.memory_bytes > 0 || limits.time_limit_us > 0;
-  Remedy remedy
-      = { .action = can_raise && job->view.can_retry ? "job.retry-with-more" : "job.edit" };
-
-  if (!can_raise && cause->code == INF_CAUSE_OUT_OF_MEMORY)
-    remedy.advice = N_ ("No node offers more memory. Use smaller inputs, or more nodes.");
-  return remedy;
-}
-
-/* Returns whether the job's own code has failed, as after a typo. */
-static gboolean
-is_program_error (const InfCause *cause)
-{
-  return inf_cause_is (cause, INF_CAUSE_EXITED) || inf_cause_is (cause, INF_CAUSE_KILLED)
-         || inf_cause_is (cause, INF_CAUSE_STEP_FAILED);
-}
-
-/* Returns the one action to offer for a job that has ended. */
-static Remedy
-find_remedy (InfJobItem *job)
-{
-  InfError failure = INF_ERROR_FAILED;
-  const InfCause *first = inf_job_item_get_first_cause (job);
-  const char *again = job->view.can_retry ? "job.retry" : "job.run-again";
-
-  if (job->is_removed)
-    return (Remedy){ failure, "", N_ ("The job was removed, but its output files were kept.") };
-  if (*job->view.save_error)
-    return (Remedy){
-      failure, "job.retry",
-      N_ ("The output files are not lost. Free some disk space, then press Save Result.")
-    };
-  if (inf_cause_is (job->view.cause, INF_CAUSE_DEPENDENCY_FAILED))
-    return (Remedy){ failure, again, N_ ("Check the outcome of that job first.") };
-  for (const InfCause *cause = job->view.cause; cause; cause = cause->then)
-    if (cause->remedy == INF_REMEDY_NETWORK)
-      return (Remedy){ failure, again,
-                       N_ ("A router or firewall probably blocks the connection. Open or forward "
-                           "the port of one node and set its public address, or use a VPN.") };
-  if (inf_cause_is (first, INF_CAUSE_OUT_OF_MEMORY) || inf_cause_is (first, INF_CAUSE_TIME_LIMIT))
-    return find_limit_remedy (job, first);
-  if (is_program_error (first) && job->view.can_retry)
-    return (Remedy){ failure, "job.retry", N_ ("Fix your files and retry, or edit the command."),
-                     .offers_edit = TRUE };
-  if (inf_job_item_get_lost_host (job) || (job->view.is_array && job->view.can_retry))
-    return (Remedy){ failure, again, NULL };
-  if (job->view.state == INF_JOB_FAILED)
-    inf_error_code_parse (job->view.failure, &failure);
-  if (failure == INF_ERROR_JOB_FAILED && job->view.cause && *job->view.cause->error_line)
-    return (Remedy){ failure, "job.edit", NULL };
-  for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
-    if (remedies[i].failure == failure)
-      return remedies[i];
-  return (Remedy){ failure, again, NULL };
-}
-
 /* "Running · 3 nodes" or "Finished in 0.8 s" */
 static char *
 format_subtitle (const InfJobView *job, const char *state)
 {
   guint n_nodes = g_strv_length (job->hosts);
-  gint64 took_us = inf_job_view_get_elapsed_us (job);
+  gint64 took_us = job->elapsed_us;
   g_autofree char *took = inf_ui_format_run_time (took_us);
 
   if (job->state == INF_JOB_DONE && job->delivery == INF_DELIVERY_COMPLETE && took_us > 0)
@@ -195,19 +113,22 @@ list_states (const InfJobView *job, int side, const char *mark)
   return g_string_free (text, FALSE);
 }
 
-/* "4 seconds elapsed · about 2 seconds left" */
+/* "4 seconds elapsed · about 2 seconds left", or "" until the job has run */
 static char *
-format_time (const InfJobView *job, double fraction, gint64 now_unix)
+format_time (const InfJobView *job, double fraction)
 {
-  gint64 ran_us = now_unix - job->started_unix - job->suspended_us;
+  gint64 ran_us = inf_job_view_get_attempt_us (job);
   double remaining_us
       = job->is_array ? job->array.left_us : ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
-  g_autofree char *elapsed = inf_ui_format_duration (now_unix - job->submitted_unix);
+  g_autofree char *elapsed = inf_ui_format_duration (job->elapsed_us);
+  gboolean is_advancing = job->state == INF_JOB_RUNNING && !job->is_blocked
+                          && job->condition == INF_JOB_CONDITION_NONE;
+  gboolean has_estimate = ran_us >= MIN_RUN_US && (fraction >= MIN_PROGRESS || job->is_array)
+                          && remaining_us >= G_TIME_SPAN_SECOND && remaining_us <= MAX_REMAINING_US;
 
-  if (job->state != INF_JOB_RUNNING || job->is_blocked || job->started_unix <= 0
-      || inf_cause_is (job->cause, INF_CAUSE_SUSPENDED) || ran_us < MIN_RUN_US
-      || (fraction < MIN_PROGRESS && !job->is_array) || remaining_us < G_TIME_SPAN_SECOND
-      || remaining_us > MAX_REMAINING_US)
+  if (job->elapsed_us == 0)
+    return g_strdup ("");
+  if (!is_advancing || !has_estimate)
     /* Translators: %s is a duration */
     return g_strdup_printf (_ ("%s elapsed"), elapsed);
   g_autofree char *remaining = inf_ui_format_duration (remaining_us);
@@ -241,11 +162,10 @@ format_prepayment (const InfJobView *job)
 
 /* "1 hour · 12 minutes left" */
 static char *
-format_time_limit (const InfJobView *job, gint64 now_unix)
+format_time_limit (const InfJobView *job)
 {
   gint64 limit_us = (gint64)MIN (job->time_limit_us, G_MAXINT64 / 2);
-  gint64 ran_us = now_unix - job->started_unix - job->suspended_us;
-  gint64 left_us = limit_us - job->kept_us - ran_us;
+  gint64 left_us = limit_us - job->kept_us - inf_job_view_get_attempt_us (job);
   g_autofree char *limit = inf_ui_format_duration (limit_us);
   g_autofree char *left = inf_ui_format_duration (
       left_us > 2 * G_TIME_SPAN_MINUTE ? left_us - left_us % G_TIME_SPAN_MINUTE : left_us);
@@ -267,45 +187,56 @@ format_checkpoint (const InfJobView *job, gint64 now_unix)
   return g_strconcat (age, *job->checkpoint_warning ? " · " : "", job->checkpoint_warning, NULL);
 }
 
-/* Returns "" unless a running job needs attention. */
-static char *
-format_warning (const InfJobView *job)
+/* Takes @line, which may be %NULL or empty. */
+static void
+append_line (GString *text, char *line)
 {
-  g_autoptr (GString) idle = g_string_new (NULL);
-  /* A running array can be out of hosts or credits for a while. */
-  g_autofree char *cause = job->is_array && job->state == INF_JOB_RUNNING
-                               ? inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)
-                               : NULL;
+  if (line && *line)
+    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", line);
+  g_free (line);
+}
 
-  if (cause)
-    return inf_hint_remove (cause);
-  g_autoptr (GString) text = g_string_new (NULL);
+static char *
+format_idle_nodes (const InfJobView *job)
+{
+  g_autoptr (GPtrArray) idle = g_ptr_array_new_null_terminated (1, NULL, TRUE);
 
-  if (inf_cause_is (job->cause, INF_CAUSE_HOST_SILENT))
-    /* Translators: %s is a node name */
-    g_string_printf (text, _ ("%s is not responding."), job->cause->host);
-  else if (job->is_array && job->is_blocked)
-    /* Translators: %s is the reason */
-    g_string_printf (text, _ ("No task is running: %s."), job->progress_text);
-  if (job->attempt > 1)
-    g_string_append_printf (g_string_append_c (text, ' '),
-                            _ ("The job is being retried (attempt %u)."), job->attempt);
-  if (job->is_near_time_limit)
-    g_string_append_printf (text, " %s", _ ("The job is near its time limit."));
   for (guint i = 0; i < job->usage->len; i++)
     {
       const InfUsageView *usage = job->usage->pdata[i];
 
       if (usage->is_idle)
-        g_string_append_printf (idle, "%s%s", idle->len ? ", " : "", usage->name);
+        g_ptr_array_add (idle, (char *)usage->name);
     }
-  if (idle->len > 0)
-    g_string_append_printf (g_string_append_c (text, ' '),
-                            /* Translators: %s is a list of node names */
-                            _ ("Almost no processor time on %s for over a minute. A node may be "
-                               "busy, or the program may be waiting."),
-                            idle->str);
-  return inf_hint_remove (g_strchug (text->str));
+  if (idle->len == 0)
+    return NULL;
+  g_autofree char *names = inf_display_strv ((char **)idle->pdata);
+  /* Translators: %s is a list of node names */
+  return g_strdup_printf (_ ("Almost no processor time on %s for over a minute. A node may be "
+                             "busy, or the program may be waiting."),
+                          names);
+}
+
+/* Returns "" unless an active job needs attention. */
+static char *
+format_warning (const InfJobView *job)
+{
+  GString *text = g_string_new (NULL);
+  /* The message of a running array has its counts. It can lack hosts or credits for a while. */
+  gboolean is_running_array
+      = job->is_array && job->state == INF_JOB_RUNNING && job->condition == INF_JOB_CONDITION_NONE;
+
+  if (is_running_array && job->cause)
+    append_line (text, inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE));
+  else if (is_running_array && job->is_blocked)
+    /* Translators: %s is the reason */
+    g_string_printf (text, _ ("No task is running: %s."), job->progress_text);
+  append_line (text, inf_cause_explain (job->restart_cause, INF_CAUSE_STYLE_SUMMARY));
+  if (job->is_near_time_limit)
+    append_line (text, g_strdup (_ ("The job is near its time limit.")));
+  append_line (text, format_idle_nodes (job));
+  append_line (text, inf_remedy_text_describe (&job->remedy));
+  return g_string_free (text, FALSE);
 }
 
 /* "1 h 31 min, 94 % of 8 cores", or "" if unknown */
@@ -354,7 +285,7 @@ format_computing (const InfJobView *job)
   if (job->state != INF_JOB_DONE || job->cpu_us < G_TIME_SPAN_SECOND || n_nodes == 0)
     return g_strdup ("");
   g_autofree char *cpu = format_rounded (MIN (job->cpu_us, G_MAXINT64 / 2));
-  gint64 took_us = inf_job_view_get_elapsed_us (job);
+  gint64 took_us = job->elapsed_us;
   /* The subtitle rounds seconds down too. */
   g_autofree char *took = format_rounded (took_us - took_us % G_TIME_SPAN_SECOND);
   if (job->cpu_us <= (guint64)MAX (took_us, 0) || g_str_equal (cpu, took))
@@ -376,149 +307,24 @@ format_delivery (const InfJobView *job)
              : g_strdup ("");
 }
 
-/* A host has made this list, so the page offers no button that would send @paths. */
-static void
-append_missed (GString *text, char **paths)
-{
-  if (!paths || !paths[0])
-    return;
-  g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  for (char **path = paths; *path; path++)
-    g_ptr_array_add (names, inf_offer_text_format_path (*path));
-  g_autofree char *line = g_strjoinv (", ", (char **)names->pdata);
-  if (text->len > 0)
-    g_string_append_c (text, '\n');
-  /* Translators: %s is a list of paths or commands */
-  g_string_append_printf (text,
-                          ngettext ("The job looked for %s, which was not sent",
-                                    "The job looked for %s, which were not sent",
-                                    g_strv_length (paths)),
-                          line);
-}
-
-/* Takes @line, which may be %NULL or empty. */
-static void
-append_line (GString *text, char *line)
-{
-  if (line && *line)
-    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", line);
-  g_free (line);
-}
-
-/* @cause: from inf_job_item_get_first_cause() */
+/* What the message of a job that has ended leaves out, and what to do about it.
+ * @error_line: (nullable): the part of its cause that is the message */
 static char *
-format_failure (const InfCause *cause)
-{
-  InfCause alone = *cause;
-
-  if (*cause->error_line)
-    return g_strdup (cause->error_line);
-  alone.then = NULL;
-  /* The detail of a step is its error line. */
-  return inf_cause_explain (&alone, cause->code == INF_CAUSE_STEP_FAILED ? INF_CAUSE_STYLE_SENTENCE
-                                                                         : INF_CAUSE_STYLE_SUMMARY);
-}
-
-/* Says which tasks have the error in the headline, and what became of the others. */
-static void
-append_task_errors (GString *text, InfJobItem *job)
-{
-  const InfArrayView *array = &job->view.array;
-  const InfCause *cause = job->view.cause;
-  g_autofree char *count = inf_ui_format_count (array->n_errors);
-
-  if (array->n_errors == 1)
-    append_line (text, g_strdup_printf (_ ("Task %u failed this way."), array->error_index));
-  else
-    append_line (text,
-                 g_strdup_printf (ngettext ("%s task failed this way, starting with task %u.",
-                                            "%s tasks failed this way, starting with task %u.",
-                                            array->n_errors),
-                                  count, array->error_index));
-  if (!inf_cause_is (cause, INF_CAUSE_FIRST_TASKS_FAILED))
-    append_line (text, inf_job_item_format_reason (job));
-  else if (*cause->host)
-    /* Translators: %s is a node name */
-    append_line (text,
-                 g_strdup_printf (_ ("Stopped because no task succeeded on %s."), cause->host));
-  else
-    append_line (text, g_strdup (_ ("Stopped because no task succeeded.")));
-}
-
-/* The parts of the job's cause that the headline for @first leaves out. */
-static void
-append_cause (GString *text, InfJobItem *job, const InfCause *first)
-{
-  const char *detail = *first->advice ? first->advice : first->detail;
-  gboolean has_line = *first->error_line != '\0';
-  gboolean is_in_headline = first->code == INF_CAUSE_STEP_FAILED
-                            || (has_line && g_str_has_suffix (detail, first->error_line));
-
-  if (first == job->view.array.error)
-    append_task_errors (text, job);
-  else if (has_line || first != job->view.cause || first->then)
-    append_line (text, inf_cause_explain (job->view.cause, INF_CAUSE_STYLE_SUMMARY));
-  if (!*detail || is_in_headline)
-    return;
-  g_autofree char *adapted = inf_hint_remove (detail);
-  /* Translators: %s is the error from a host or program */
-  append_line (text, g_strdup_printf (_ ("Details: %s"), adapted));
-}
-
-/* Says what Retry with More Memory or More Time requests, in the terms of the headline. */
-static char *
-format_higher_limit (InfJobItem *job)
-{
-  InfJobLimits limits = inf_job_item_get_higher_limits (job);
-
-  if (!limits.memory_bytes && limits.time_limit_us < INF_JOB_SPEC_MAX_TIME_US)
-    return g_strdup (_ ("The retry will get twice as long."));
-  g_autofree char *amount
-      = limits.memory_bytes
-            ? g_strdup_printf ("%" G_GUINT64_FORMAT " MiB", limits.memory_bytes >> 20)
-            : inf_ui_format_duration ((gint64)limits.time_limit_us);
-
-  /* Translators: %s is an amount of memory or a duration */
-  return g_strdup_printf (_ ("The retry will get %s."), amount);
-}
-
-/* The details of a failure that its headline leaves out, and what to do about it.
- * @first: (nullable): the cause in the headline */
-static char *
-format_advice (InfJobItem *item, const InfCause *first, const Remedy *remedy)
+format_advice (InfJobItem *item, const char *error_line)
 {
   const InfJobView *job = &item->view;
   GString *text = g_string_new (NULL);
 
-  if (first)
-    append_cause (text, item, first);
+  if (error_line)
+    append_line (text, inf_cause_explain (job->cause, INF_CAUSE_STYLE_SUMMARY));
   /* Otherwise, the page's message has the counts. */
   if (job->state >= INF_JOB_DONE && (job->state != INF_JOB_DONE || *job->summary || *job->answer))
     append_line (text, inf_job_item_format_steps (item));
-  if (remedy->advice)
-    append_line (text, g_strdup (_ (remedy->advice)));
-  if (g_str_equal (remedy->action, "job.retry-with-more"))
-    append_line (text, format_higher_limit (item));
+  if (item->is_removed)
+    append_line (text, g_strdup (_ ("The job was removed, but its output files were kept.")));
+  append_line (text, inf_remedy_text_describe (&job->remedy));
   append_line (text, inf_hint_remove (job->script_notice));
-  append_missed (text, job->missed_paths);
-  if (inf_job_view_has_failure (job))
-    append_missed (text, job->missed_software);
   return g_string_free (text, FALSE);
-}
-
-static const char *
-get_action_label (InfJobItem *job, const char *action)
-{
-  if (*job->view.save_error)
-    return _ ("Sa_ve Result");
-  if (g_str_equal (action, "job.edit"))
-    return _ ("_Edit Job");
-  if (g_str_equal (action, "job.retry"))
-    return job->view.array.n_failed > 0 ? _ ("Re_try Failed") : _ ("Re_try");
-  if (!g_str_equal (action, "job.retry-with-more"))
-    return _ ("_Run Again");
-  InfJobLimits limits = inf_job_item_get_higher_limits (job);
-  return limits.memory_bytes > 0 ? _ ("Re_try with More Memory") : _ ("Re_try with More Time");
 }
 
 static char *
@@ -545,25 +351,30 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
 {
   gboolean has_failed = job->view.state == INF_JOB_FAILED && !job->is_incomplete;
   gboolean has_answer = job->view.state == INF_JOB_DONE && *job->view.answer;
-  const InfCause *first = has_failed ? inf_job_item_get_first_cause (job) : NULL;
-  /* The counts of an array say more than this cause. */
-  const InfCause *cause = inf_cause_is (first, INF_CAUSE_TASKS_FAILED) ? NULL : first;
-  char *failure = cause ? format_failure (cause) : NULL;
-  Remedy remedy = find_remedy (job);
+  const InfRemedy *remedy = &job->view.remedy;
+  const InfCause *root = has_failed ? inf_cause_get_root (job->view.cause) : NULL;
+  /* The program's own words lead, in large type. */
+  const char *error_line = root && *root->error_line ? root->error_line : NULL;
 
-  self->advice = format_advice (job, cause, &remedy);
+  self->advice = format_advice (job, error_line);
   self->unusable = inf_cause_list_unusable (
-      cause || job->view.state == INF_JOB_QUEUED ? job->view.cause : NULL, "\n");
+      has_failed || job->view.state == INF_JOB_QUEUED ? job->view.cause : NULL, "\n");
   /* An answer takes the place of the summary. */
-  self->message = failure ? failure : has_answer ? g_strdup ("") : inf_job_item_format_reason (job);
+  if (error_line || has_answer)
+    self->message = g_strdup (error_line ?: "");
+  else
+    self->message = inf_job_item_format_reason (job);
   self->answer = has_answer ? inf_ui_format_integer (job->view.answer) : g_strdup ("");
   self->answer_label = g_strdup (has_answer ? job->view.answer_label : "");
   self->answer_classes = g_strsplit (
       g_utf8_strlen (self->answer, -1) > MAX_LARGE_ANSWER_CHARS ? "long-answer" : "answer", " ",
       -1);
-  self->action = g_strdup (remedy.action);
-  self->action_label = g_strdup (get_action_label (job, remedy.action));
-  self->offers_edit = remedy.offers_edit;
+  /* For an active job, other remedies are only advice. */
+  self->has_remedy = remedy->is_retry || inf_remedy_needs_edit (remedy);
+  self->action = g_strdup (job->is_removed ? "" : "job.remedy");
+  self->action_label = inf_remedy_text_format_label (remedy);
+  /* The mistake may be in the command. */
+  self->offers_edit = remedy->code == INF_REMEDY_FIX;
   /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
   gboolean offers_files = job->view.state == INF_JOB_DONE || job->is_removed;
@@ -583,11 +394,8 @@ derive (gpointer item)
   self->title = g_strdup (job->title);
   self->subtitle = format_subtitle (&job->view, state);
   self->state_label = g_strdup (state);
-  if (job->is_active && inf_cause_is (job->view.cause, INF_CAUSE_SUSPENDED))
-    self->headline = g_strdup (C_ ("job", "Suspended"));
-  else
-    self->headline
-        = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
+  gboolean shows_fraction = job->fraction >= 0 && job->view.condition == INF_JOB_CONDITION_NONE;
+  self->headline = shows_fraction ? inf_ui_format_percent (job->fraction * 100) : g_strdup (state);
   self->warning = job->is_active ? format_warning (&job->view) : g_strdup ("");
   self->command = g_strdup (job->view.command);
   self->folder = job->view.git_head && *job->view.git_head
@@ -601,8 +409,8 @@ derive (gpointer item)
   self->past_states = list_states (&job->view, -1, "✓");
   self->current_state = list_states (&job->view, 0, "●");
   self->next_states = list_states (&job->view, 1, "○");
-  self->time = format_time (&job->view, job->fraction, self->now_unix);
-  self->time_limit = format_time_limit (&job->view, self->now_unix);
+  self->time = format_time (&job->view, job->fraction);
+  self->time_limit = format_time_limit (&job->view);
   g_autofree char *checkpoint = format_checkpoint (&job->view, self->now_unix);
   self->checkpoint = inf_hint_remove (checkpoint);
   g_autofree char *network = inf_network_use_describe (job->view.usage, job->view.is_unencrypted);
@@ -641,9 +449,10 @@ static const InfField derived[] = {
   { "answer-classes", INF_STRV (InfJobDetails, answer_classes) },
   { "unusable", INF_STRING (InfJobDetails, unusable) },
   { "advice", INF_STRING (InfJobDetails, advice) },
-  { "action", INF_STRING (InfJobDetails, action), .initial_text = "job.run-again" },
+  { "action", INF_STRING (InfJobDetails, action), .initial_text = "job.remedy" },
   { "action-label", INF_STRING (InfJobDetails, action_label) },
   { "action-classes", INF_STRV (InfJobDetails, action_classes) },
+  { "has-remedy", INF_BOOLEAN (InfJobDetails, has_remedy) },
   { "offers-edit", INF_BOOLEAN (InfJobDetails, offers_edit) },
   { "offers-download", INF_BOOLEAN (InfJobDetails, offers_download) },
   { "offers-folder", INF_BOOLEAN (InfJobDetails, offers_folder) },

@@ -1,7 +1,6 @@
 #include "client-app/jobs/inf-job-item.h"
 
 #include "client-app/jobs/inf-node-usage.h"
-#include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -37,9 +36,11 @@ static const State deliveries[] = {
   [INF_DELIVERY_INCOMPLETE]
   = { N_ ("Outputs Not Delivered"), "dialog-warning-symbolic", "warning" },
 };
-static const State awaiting_host = { N_ ("Not Responding"), "infinity-paused-symbolic", "warning" };
-static const State suspended = { N_ ("Job Suspended"), "infinity-paused-symbolic", "warning" };
-static const State cancelling = { N_ ("Cancelling…"), "process-stop-symbolic", "accent" };
+static const State conditions[] = {
+  [INF_JOB_CONDITION_SUSPENDED] = { N_ ("Suspended"), "infinity-paused-symbolic", "warning" },
+  [INF_JOB_CONDITION_UNREACHABLE] = { N_ ("Unreachable"), "infinity-paused-symbolic", "warning" },
+  [INF_JOB_CONDITION_CANCELLING] = { N_ ("Cancelling…"), "process-stop-symbolic", "accent" },
+};
 
 static const State *
 find_state (InfJobItem *self)
@@ -48,12 +49,8 @@ find_state (InfJobItem *self)
     return &incomplete;
   if (self->view.state == INF_JOB_DONE && self->view.delivery != INF_DELIVERY_COMPLETE)
     return &deliveries[self->view.delivery];
-  if (self->view.state < INF_JOB_DONE && inf_cause_is (self->view.cause, INF_CAUSE_CANCELLED))
-    return &cancelling;
-  if (inf_cause_is (self->view.cause, INF_CAUSE_HOST_SILENT))
-    return &awaiting_host;
-  if (inf_cause_is (self->view.cause, INF_CAUSE_SUSPENDED))
-    return &suspended;
+  if (self->view.condition != INF_JOB_CONDITION_NONE)
+    return &conditions[self->view.condition];
   return &states[self->view.state];
 }
 
@@ -103,87 +100,32 @@ char *
 inf_job_item_format_reason (InfJobItem *self)
 {
   const InfJobView *job = &self->view;
-  gboolean is_queued = job->state == INF_JOB_QUEUED;
-  gboolean has_cause = !self->is_active || is_queued || find_state (self) == &awaiting_host
-                       || find_state (self) == &suspended;
-  gboolean is_array_starting
-      = job->is_array && job->state == INF_JOB_RUNNING && !job->is_blocked
-        && job->array.n_running + job->array.n_done + job->array.n_failed == 0;
+  const InfArrayView *array = &job->array;
+  gboolean has_cause = job->state == INF_JOB_FAILED || job->state == INF_JOB_QUEUED
+                       || job->condition == INF_JOB_CONDITION_UNREACHABLE
+                       || (job->state == INF_JOB_CANCELLED && array->n_tasks == 0);
+  gboolean is_running = job->state == INF_JOB_RUNNING && !job->is_blocked;
+  gboolean is_starting = is_running && array->n_running + array->n_done + array->n_failed == 0;
 
-  if (is_array_starting && !has_cause && *job->progress_text)
-    return inf_hint_remove (job->progress_text);
-  if (job->array.n_tasks > 0 && !is_queued
-      && (job->state != INF_JOB_FAILED || inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)))
-    return format_counts (&job->array);
-  if (job->is_workflow
-      && (job->state == INF_JOB_DONE
-              ? !*job->summary
-              : job->state == INF_JOB_RUNNING && !has_cause && !job->is_blocked))
+  if (job->condition == INF_JOB_CONDITION_SUSPENDED)
+    return inf_cause_explain_suspension (job->cause, INF_CAUSE_STYLE_SENTENCE);
+  if (has_cause && (job->cause || *job->reason))
+    return inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE) ?: g_strdup (job->reason);
+  if (array->n_tasks > 0 && !(is_starting && *job->progress_text))
+    return format_counts (array);
+  if (job->is_workflow && (job->state == INF_JOB_DONE ? !*job->summary : is_running))
     return inf_job_item_format_steps (self);
   if (job->state == INF_JOB_DONE)
     return g_strdup (job->summary);
-  if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)
-    return g_strdup (job->cause->error_line);
-  /* The name of the state already says that it is suspended. */
-  if (find_state (self) == &suspended && job->cause->first)
-    {
-      InfCause why = *job->cause->first;
-
-      why.then = job->cause->then;
-      return inf_cause_explain (&why, INF_CAUSE_STYLE_SENTENCE);
-    }
-  if (has_cause)
-    {
-      g_autofree char *text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE);
-
-      if (text)
-        return inf_hint_remove (text);
-    }
-  gboolean has_progress = self->is_active && !(is_queued && *job->reason);
-  /* Only a program that runs has a progress text of its own. */
-  if (has_progress && job->state == INF_JOB_RUNNING && !job->is_blocked)
-    return g_strdup (job->progress_text);
-  return inf_hint_remove (has_progress ? job->progress_text : job->reason);
-}
-
-/* Returns: (transfer none) (nullable): what has made the job fail. For an array that has ended
- *   because of its tasks, that is their most common error */
-const InfCause *
-inf_job_item_get_first_cause (InfJobItem *self)
-{
-  const InfCause *cause = self->view.state == INF_JOB_FAILED ? self->view.cause : NULL;
-  gboolean is_about_tasks = inf_cause_is (cause, INF_CAUSE_TASKS_FAILED)
-                            || inf_cause_is (cause, INF_CAUSE_TOO_MANY_FAILS)
-                            || inf_cause_is (cause, INF_CAUSE_FIRST_TASKS_FAILED);
-
-  if (is_about_tasks && self->view.array.error)
-    return self->view.array.error;
-  while (cause && cause->first)
-    cause = cause->first;
-  return cause;
-}
-
-/* Returns: twice the limit that the job has exceeded, or as much as is possible. Both members are 0
- *   if it has failed for another reason, or if that limit cannot be raised */
-InfJobLimits
-inf_job_item_get_higher_limits (InfJobItem *self)
-{
-  const InfCause *cause = inf_job_item_get_first_cause (self);
-  guint64 max_bytes = self->max_memory_bytes ? self->max_memory_bytes >> 20 << 20 : G_MAXINT64;
-  InfJobLimits limits = { 0 };
-
-  if (inf_cause_is (cause, INF_CAUSE_OUT_OF_MEMORY) && cause->memory_bytes < max_bytes)
-    limits.memory_bytes = MIN (2 * cause->memory_bytes, max_bytes);
-  if (inf_cause_is (cause, INF_CAUSE_TIME_LIMIT) && cause->limit_us < INF_JOB_SPEC_MAX_TIME_US)
-    limits.time_limit_us = MIN (2 * cause->limit_us, INF_JOB_SPEC_MAX_TIME_US);
-  return limits;
+  return g_strdup (self->is_active ? job->progress_text : "");
 }
 
 /* Returns: (nullable): the name of the host that made the job fail by leaving it */
-const char *
-inf_job_item_get_lost_host (InfJobItem *self)
+static const char *
+get_lost_host (InfJobItem *self)
 {
-  const InfCause *cause = inf_job_item_get_first_cause (self);
+  const InfCause *cause
+      = self->view.state == INF_JOB_FAILED ? inf_cause_get_root (self->view.cause) : NULL;
   gboolean is_lost = inf_cause_is (cause, INF_CAUSE_HOST_DIED)
                      || inf_cause_is (cause, INF_CAUSE_LINK_LOST)
                      || inf_cause_is (cause, INF_CAUSE_HOST_STOPPED)
@@ -233,9 +175,10 @@ derive (gpointer item)
   self->is_working = g_str_equal (state->css_class, "accent");
   self->title = g_strdup (is_task ? self->builtin_title : job->name);
   self->tag = g_strdup (is_task ? job->name : "");
-  self->fraction = progress >= 0 && state != &cancelling ? MIN (progress, 1) : -1;
+  self->fraction
+      = progress >= 0 && job->condition != INF_JOB_CONDITION_CANCELLING ? MIN (progress, 1) : -1;
   /* A bar that pulses would suggest activity. */
-  if (state == &suspended)
+  if (job->condition == INF_JOB_CONDITION_SUSPENDED)
     self->fraction = MAX (self->fraction, 0);
   self->status = format_status (self);
   self->cost = job->spent ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
@@ -320,7 +263,7 @@ update_nodes (InfJobItem *self)
       g_autoptr (InfNodeUsage) node = g_list_model_get_item (G_LIST_MODEL (self->nodes), i);
 
       node->is_active = self->is_active;
-      node->is_lost = g_strcmp0 (node->view.name, inf_job_item_get_lost_host (self)) == 0;
+      node->is_lost = g_strcmp0 (node->view.name, get_lost_host (self)) == 0;
       node->is_silent = inf_cause_is (self->view.cause, INF_CAUSE_HOST_SILENT)
                         && g_strcmp0 (node->view.name, self->view.cause->host) == 0;
       inf_item_update (node, NULL);

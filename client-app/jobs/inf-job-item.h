@@ -21,10 +21,9 @@ struct _InfJobItem
   InfItem parent_instance;
 
   InfJobView view;
-  char *builtin_title;      /* NULL unless the program is a built-in task */
-  gboolean is_incomplete;   /* the job was removed, and its result is not complete */
-  guint64 max_memory_bytes; /* that any host offers; 0 if unknown */
-  InfKeyedList *nodes;      /* private; NULL until first use */
+  char *builtin_title;    /* NULL unless the program is a built-in task */
+  gboolean is_incomplete; /* the job was removed, and its result is not complete */
+  InfKeyedList *nodes;    /* private; NULL until first use */
 
   gboolean is_removed; /* only the job's result still exists */
   gboolean is_active;
@@ -47,6 +46,3 @@ GListModel *inf_job_item_get_nodes (InfJobItem *self);
 const char *inf_job_item_get_state_label (InfJobItem *self);
 char *inf_job_item_format_steps (InfJobItem *self);
 char *inf_job_item_format_reason (InfJobItem *self);
-const char *inf_job_item_get_lost_host (InfJobItem *self);
-const InfCause *inf_job_item_get_first_cause (InfJobItem *self);
-InfJobLimits inf_job_item_get_higher_limits (InfJobItem *self);

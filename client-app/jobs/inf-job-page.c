@@ -8,8 +8,6 @@
 #include "client-app/jobs/inf-result-download.h"
 #include "client-app/jobs/inf-result-panel.h"
 #include "common/inf-hint.h"
-#include "libinfinity/client/inf-reply.h"
-#include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 
@@ -106,36 +104,9 @@ update_details (gpointer user_data)
 }
 
 static void
-on_peers_listed (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfJobItem) job = user_data;
-  g_autoptr (GVariant) reply = NULL;
-
-  /* Without a reply, a retry with too much memory waits and says why. */
-  inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (source), &reply, result, NULL);
-  g_autoptr (GPtrArray) peers = reply ? inf_reply_decode_list (&inf_peer_view_type, reply) : NULL;
-  job->max_memory_bytes = 0;
-  for (guint i = 0; peers && i < peers->len; i++)
-    {
-      const InfPeerView *peer = peers->pdata[i];
-      gboolean was_host = g_strv_contains ((const char *const *)job->view.hosts, peer->name);
-
-      /* A job runs on its submitter's own node only on request. */
-      if (peer->is_hosting && (peer->state != INF_PEER_STATUS_SELF || was_host))
-        job->max_memory_bytes = MAX (job->max_memory_bytes, peer->memory_bytes);
-    }
-  g_signal_emit_by_name (job, "changed");
-}
-
-static void
 load_outcome (InfJobPage *self)
 {
-  InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
-
   inf_job_result_load (self->result, self->model, self->job);
-  if (node && inf_cause_is (inf_job_item_get_first_cause (self->job), INF_CAUSE_OUT_OF_MEMORY))
-    inf_dbus_node1_call_list_peers (node, inf_client_model_get_cancellable (self->model),
-                                    on_peers_listed, g_object_ref (self->job));
 }
 
 static void

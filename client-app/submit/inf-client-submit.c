@@ -62,7 +62,6 @@ struct _InfClientSubmit
   GtkLabel *software_label;
   GtkWidget *refusal;
   GtkLabel *refusal_label;
-  GtkWidget *workflow_button;
   GtkButton *run_button;
 
   InfClientModel *model;
@@ -236,6 +235,36 @@ find_invalid_row (GtkWidget *widget)
 }
 
 static void
+check_workflow_in_thread (GTask *task, gpointer source, gpointer spec, GCancellable *cancellable)
+{
+  g_task_return_boolean (task, inf_job_script_needs_workflow (spec));
+}
+
+static void
+on_workflow_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientSubmit) self = user_data;
+  gboolean needs_workflow = g_task_propagate_boolean (G_TASK (result), NULL);
+  gpointer spec = g_task_get_task_data (G_TASK (result));
+
+  if (needs_workflow && self->model && spec == inf_job_draft_get_spec (self->draft))
+    inf_job_draft_set (self->draft, "run", "workflow");
+}
+
+/* A command that calls sbatch can only run as a workflow. */
+static void
+preselect_workflow (InfClientSubmit *self)
+{
+  const InfJobSpec *spec = inf_job_draft_get_spec (self->draft);
+
+  if (!spec || spec->is_workflow || inf_job_spec_is_array (spec) || !self->draft->is_own)
+    return;
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_workflow_checked, g_object_ref (self));
+  g_task_set_task_data (task, inf_record_ref ((gpointer)spec), inf_record_unref);
+  g_task_run_in_thread (task, check_workflow_in_thread);
+}
+
+static void
 on_draft_edited (InfClientSubmit *self)
 {
   const char *problem = inf_job_draft_get_problem (self->draft);
@@ -249,6 +278,7 @@ on_draft_edited (InfClientSubmit *self)
   cancel_pending_run (self);
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
   update_software (self);
+  preselect_workflow (self);
   if (!problem)
     return;
   GtkWidget *row = find_invalid_row (GTK_WIDGET (self));
@@ -424,25 +454,6 @@ on_plan_button_clicked (InfClientSubmit *self)
     gtk_widget_activate_action (GTK_WIDGET (self), "win.invite", NULL);
   else
     inf_client_model_connect (self->model);
-}
-
-/* While Run as a Workflow is offered, Run would only be refused again. */
-static void
-update_suggestion (InfClientSubmit *self)
-{
-  if (gtk_widget_get_mapped (self->workflow_button))
-    gtk_widget_remove_css_class (GTK_WIDGET (self->run_button), "suggested-action");
-  else
-    gtk_widget_add_css_class (GTK_WIDGET (self->run_button), "suggested-action");
-}
-
-static void
-on_workflow_clicked (InfClientSubmit *self)
-{
-  gtk_widget_grab_focus (GTK_WIDGET (self->run_button));
-  inf_job_draft_set (self->draft, "run", "workflow");
-  if (inf_job_draft_get_spec (self->draft))
-    set_runs_when_planned (self, TRUE);
 }
 
 static void
@@ -680,7 +691,6 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, software_label);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, refusal);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, refusal_label);
-  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, workflow_button);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, inf_job_draft_reset_advanced);
   gtk_widget_class_bind_template_callback (widget_class, on_preview_changed);
@@ -695,8 +705,6 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_retry_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_script_chosen);
   gtk_widget_class_bind_template_callback (widget_class, on_withdraw);
-  gtk_widget_class_bind_template_callback (widget_class, on_workflow_clicked);
-  gtk_widget_class_bind_template_callback (widget_class, update_suggestion);
   gtk_widget_class_bind_template_callback (widget_class, update_planner);
   gtk_widget_class_bind_template_callback (widget_class, on_folder_chosen);
   gtk_widget_class_install_action (widget_class, "project.open", "a{ss}", open_project);
@@ -807,35 +815,13 @@ end_submission (InfClientSubmit *self, const char *id)
   update_planner (self);
 }
 
-static void
-check_workflow_in_thread (GTask *task, gpointer source, gpointer spec, GCancellable *cancellable)
-{
-  g_task_return_boolean (task, inf_job_script_needs_workflow (spec));
-}
-
-static void
-on_workflow_checked (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfClientSubmit) self = user_data;
-  gboolean needs_workflow = g_task_propagate_boolean (G_TASK (result), NULL);
-
-  if (self->model && g_task_get_task_data (G_TASK (result)) == self->submitted_spec)
-    gtk_widget_set_visible (self->workflow_button, needs_workflow);
-}
-
 /* Shows why the job was not submitted in place of the plan, until the next edit or attempt. */
 static void
 show_refusal (InfClientSubmit *self, GError *error)
 {
   inf_hint_remove_from_error (error);
   gtk_label_set_text (self->refusal_label, error->message);
-  gtk_widget_set_visible (self->workflow_button, FALSE);
   gtk_widget_set_visible (self->refusal, TRUE);
-  if (inf_job_spec_is_array (self->submitted_spec))
-    return;
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_workflow_checked, g_object_ref (self));
-  g_task_set_task_data (task, inf_record_ref (self->submitted_spec), inf_record_unref);
-  g_task_run_in_thread (task, check_workflow_in_thread);
 }
 
 static void call_submit (InfClientSubmit *self);

@@ -7,8 +7,8 @@
 
 #include <glib/gi18n.h>
 
-/* The one question about the paths that a job would get besides its folder: Jobs1.Preview, then the
- * dialog, then Jobs1.Approve. */
+/* The one question about the paths that a job would get besides its folder: Jobs1.Preview or
+ * Jobs1.ListMissing, then the dialog, then Jobs1.Approve. */
 
 typedef struct
 {
@@ -123,6 +123,41 @@ on_previewed (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
     inf_client_model_show_toast (self->model, _ ("The job’s files have changed. Try again."));
 }
 
+static void
+on_missing_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Question) self = user_data;
+  GtkRoot *root = self->parent ? gtk_widget_get_root (self->parent) : NULL;
+  g_autoptr (GVariant) list = NULL;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_dbus_jobs1_call_list_missing_finish (INF_DBUS_JOBS1 (source), &list, result, &error))
+    {
+      inf_client_model_show_error (self->model, error);
+      return;
+    }
+  GPtrArray *offers = inf_reply_decode_list (&inf_offer_view_type, list);
+  if (offers)
+    g_ptr_array_extend_and_steal (self->offers, offers);
+  if (root && self->offers->len > 0)
+    show_dialog (g_steal_pointer (&self), GTK_WINDOW (root));
+}
+
+static Question *
+question_new (GtkWidget *parent, InfClientModel *model, const InfJobSpec *spec,
+              InfOfferDialogDone done, gpointer user_data)
+{
+  Question *self = g_new0 (Question, 1);
+
+  g_set_weak_pointer (&self->parent, parent);
+  self->model = g_object_ref (model);
+  self->spec = inf_record_copy (&inf_job_spec_type, spec);
+  self->offers = inf_record_list_new ();
+  self->done = done;
+  self->user_data = user_data;
+  return self;
+}
+
 /* @error: (nullable): of Jobs1.Submit or Jobs1.Retry */
 gboolean
 inf_offer_dialog_is_needed (const GError *error)
@@ -146,17 +181,23 @@ inf_offer_dialog_begin (GtkWidget *parent, InfClientModel *model, const InfJobSp
 {
   InfService *service = inf_client_model_get_service (model);
   InfCopyOp *copy = inf_copy_op_new (service);
-  Question *self = g_new0 (Question, 1);
+  Question *self = question_new (parent, model, spec, done, user_data);
 
-  g_set_weak_pointer (&self->parent, parent);
-  self->model = g_object_ref (model);
-  self->spec = inf_record_copy (&inf_job_spec_type, spec);
-  self->offers = inf_record_list_new ();
-  self->done = done;
-  self->user_data = user_data;
   inf_copy_op_begin (
       copy, inf_service_get_jobs (service), "Preview",
       g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), inf_copy_op_get_id (copy)),
       on_previewed, self);
   return copy;
+}
+
+/* Like inf_offer_dialog_begin(), for the paths that a host has named for the job @id of @spec. */
+void
+inf_offer_dialog_begin_missing (GtkWidget *parent, InfClientModel *model, const InfJobSpec *spec,
+                                const char *id, InfOfferDialogDone done, gpointer user_data)
+{
+  Question *self = question_new (parent, model, spec, done, user_data);
+
+  inf_dbus_jobs1_call_list_missing (inf_service_get_jobs (inf_client_model_get_service (model)), id,
+                                    inf_client_model_get_cancellable (model), on_missing_listed,
+                                    self);
 }

@@ -13,3 +13,6 @@ typedef void (*InfOfferDialogDone) (gboolean is_approved, gpointer user_data);
 gboolean inf_offer_dialog_is_needed (const GError *error);
 InfCopyOp *inf_offer_dialog_begin (GtkWidget *parent, InfClientModel *model, const InfJobSpec *spec,
                                    InfOfferDialogDone done, gpointer user_data);
+void inf_offer_dialog_begin_missing (GtkWidget *parent, InfClientModel *model,
+                                     const InfJobSpec *spec, const char *id,
+                                     InfOfferDialogDone done, gpointer user_data);

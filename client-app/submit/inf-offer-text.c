@@ -66,6 +66,10 @@ describe_reason (const InfOfferView *offer)
       return g_strdup (_ ("The whole folder, because the job names many paths in it"));
     case INF_OFFER_SOFTWARE:
       return g_strdup (_ ("Software that the job uses, also private files"));
+    case INF_OFFER_REPORTED:
+      return g_strdup (_ ("Named by a host"));
+    case INF_OFFER_REPORTED_SOFTWARE:
+      return g_strdup (_ ("Software named by a host, also private files"));
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)

@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-plan-summary.h"
 
 #include "client-app/submit/inf-draft-field.h"
-#include "common/inf-hint.h"
+#include "client-app/submit/inf-remedy-text.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "widgets/inf-ui-format.h"
@@ -228,80 +228,33 @@ describe_warnings (const InfPlanView *plan)
   return g_string_free (text, FALSE);
 }
 
-typedef struct
-{
-  char *label;
-  const char *field;
-  char *value;
-} Button;
-
-/* Takes @label. */
-static void
-set_button (Button *button, char *label, const char *field, GVariant *value)
-{
-  g_autoptr (GVariant) owned = g_variant_ref_sink (value);
-
-  *button
-      = (Button){ label, field,
-                  inf_job_field_format (inf_record_find_field (&inf_job_spec_type, field), owned) };
-}
-
-/* Turns the advice of infinityd into a button. */
-static void
-suggest_change (Button *button, const InfCause *cause)
-{
-  g_autofree char *amount = NULL;
-  guint64 value = cause ? cause->value : 0;
-  guint count = MIN (value, G_MAXINT);
-
-  if (value == 0)
-    return;
-  if (cause->remedy == INF_REMEDY_SLOTS)
-    set_button (button, g_strdup_printf (ngettext ("Use %u Core", "Use %u Cores", count), count),
-                "slots", g_variant_new_uint32 (count));
-  else if (cause->remedy == INF_REMEDY_NODES)
-    set_button (button, g_strdup_printf (ngettext ("Use %u Node", "Use %u Nodes", count), count),
-                "nodes", g_variant_new_uint32 (count));
-  else if (cause->remedy == INF_REMEDY_MAX_PRICE)
-    /* Translators: a button; %s is a price such as “2 credits per second” */
-    set_button (button, g_strdup_printf (_ ("Allow %s"), amount = inf_ui_format_price (value)),
-                "max-price-ucredits", g_variant_new_uint64 (value));
-  else if (cause->remedy == INF_REMEDY_MEMORY)
-    /* Translators: a button; %s is an amount of memory */
-    set_button (button, g_strdup_printf (_ ("Request %s"), amount = inf_ui_format_size (value)),
-                "memory-bytes", g_variant_new_uint64 (value));
-  else if (cause->remedy == INF_REMEDY_SEPARATE_FOLDERS)
-    set_button (button, g_strdup (_ ("Use Separate Folders")), "separate-folders",
-                g_variant_new_boolean (TRUE));
-}
-
 static void
 show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec *spec,
                  InfPlanText *text)
 {
   g_autofree char *translated = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_SENTENCE);
-  Button button = { 0 };
+  g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (plan->cause);
+  const char *key;
+  g_autoptr (GVariant) value = inf_remedy_get_setting (remedy, &key);
+  g_autofree char *label = value ? inf_remedy_text_format_label (remedy) : NULL;
+  g_autofree char *value_text
+      = value ? inf_job_field_format (inf_record_find_field (&inf_job_spec_type, key), value)
+              : NULL;
   gboolean lacks_nodes = inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_HOSTS)
                          || inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS);
 
-  suggest_change (&button, plan->cause);
-  text->invites = lacks_nodes && !button.label && self->is_alone;
-  if (text->invites)
-    button.label = g_strdup (_ ("Invite"));
+  text->invites = lacks_nodes && !value && self->is_alone;
   /* Nodes may come online later. */
-  text->queues = spec->wait_for_hosts || (lacks_nodes && !button.label);
+  text->queues = spec->wait_for_hosts || (lacks_nodes && !value && !text->invites);
   text->can_run = text->queues;
   text->n_nodes = MAX (spec->nodes, 1);
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
-  g_autofree char *detail = inf_hint_remove (translated ?: plan->reason);
-  text->detail = detail;
-  text->button = button.label;
-  text->button_field = button.field;
-  text->button_value = button.value;
+  text->detail = translated ?: plan->reason;
+  text->button = text->invites ? _ ("Invite") : label;
+  text->button_field = key;
+  text->button_value = value_text;
   inf_item_set_record (self, text);
-  g_free (button.label);
-  g_free (button.value);
 }
 
 /* @plan is the reply of Jobs1.Plan for @spec. */

@@ -14,6 +14,7 @@ typedef enum
   INF_NAMED_NOWHERE,
   INF_NAMED_BY_LINK,        /* in an input folder */
   INF_NAMED_BY_OPTION_LINK, /* on the way to the program, or to the path of an option */
+  INF_NAMED_BY_HOST,        /* in its report about an earlier job */
   INF_NAMED_IN_SCRIPT,
   INF_NAMED_IN_VARIABLE,
   INF_NAMED_IN_ARGUMENT, /* by one of its words, as in the code of "sh -c" */

@@ -603,6 +603,9 @@ add_programs (Search *search, const char *const *programs, GError **error)
   for (char **name = spec->with; name && *name; name++)
     if (!add_named (search, *name, error))
       return FALSE;
+  /* The approval is for all jobs of the project, which must not fail once the path is gone. */
+  for (char **path = search->findings->reported_software; path && *path; path++)
+    add_named (search, *path, NULL);
   for (guint i = 0; programs[i]; i++)
     {
       gboolean is_builtin = i == 0 && spec->kind == INF_PROGRAM_BUILTIN;

@@ -322,8 +322,7 @@ run_command (const char *name, int argc, char **argv)
       && inf_step_is_listed ("sbatch,squeue,sacct,sinfo,scancel", name, strlen (name)))
     return run_queue_command (name, argc, argv);
   if (strcmp (name, "sbatch") == 0)
-    return inf_step_fail ("a job cannot submit other jobs; submit it with --workflow to run them "
-                          "as its steps, or chain jobs with --after");
+    return inf_step_fail (INF_STEP_SBATCH_TEXT);
   if (strcmp (name, "salloc") == 0)
     return inf_step_fail ("a job cannot submit other jobs");
   /* Scripts often end with a report such as sacct's, which must not make the job fail. */

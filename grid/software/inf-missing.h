@@ -35,12 +35,14 @@ typedef struct
 /**
  * InfMissingMessages:
  * @needs_internet: whether a program could not look up a host name
+ * @needs_workflow: whether it has called sbatch outside a workflow
  *
  * Collects the missing software that one attempt's output reports. All zero when empty.
  */
 typedef struct
 {
   gboolean needs_internet;
+  gboolean needs_workflow;
 
   /*< private >*/
   InfMissing items[INF_MISSING_MAX_MESSAGES];

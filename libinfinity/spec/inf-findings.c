@@ -25,6 +25,8 @@ static const InfField fields[] = {
   { "project-id", INF_STRING (InfJobFindings, project_id), .flags = UNSET },
   { "chosen-inputs", INF_STRV (InfJobFindings, chosen_inputs), .flags = INF_FIELD_OPTIONAL },
   { "chosen-software", INF_STRV (InfJobFindings, chosen_software), .flags = INF_FIELD_OPTIONAL },
+  { "reported-software", INF_STRV (InfJobFindings, reported_software),
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 /* The findings of a job from 0.10.0 also have the keys of its spec, which are ignored. */

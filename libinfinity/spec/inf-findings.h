@@ -14,6 +14,7 @@
  * @git_head: (nullable): the commit that was checked out
  * @chosen_inputs: the absolute paths that the job gets in addition to the inputs of its spec
  * @chosen_software: the approved places outside the shell's own software
+ * @reported_software: those of them that a host has named, and that the job gets whole
  * @skipped: the first of the paths that the input folders were sent without
  * @n_skipped: the number of all such paths
  * @n_skipped_named: how many of them the job names. These come first in @skipped
@@ -38,6 +39,7 @@ typedef struct
   char *git_head;
   char **chosen_inputs;
   char **chosen_software;
+  char **reported_software;
   char **skipped;
   guint n_skipped;
   guint n_skipped_named;

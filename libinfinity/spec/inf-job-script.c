@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-job-script.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-directives.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -656,8 +657,8 @@ inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError 
   scan_job (&scan, spec);
   if (scan.sbatch.name && !spec->is_workflow)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "'%s' calls sbatch, which works only in a workflow; add --workflow, or "
-                          "chain jobs with 'infinity submit --after JOB'",
+                          "'%s' calls sbatch, which works only in a workflow" INF_HINT
+                          "add --workflow",
                           scan.sbatch.file ?: get_base_name (spec->program));
   if (scan.foreign_launcher.name && scan.foreign_launcher.file)
     return inf_error_set (error, INF_ERROR_INVALID,

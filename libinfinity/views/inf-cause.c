@@ -1,7 +1,6 @@
 #include "libinfinity/views/inf-cause.h"
 
 #include "common/inf-credits.h"
-#include "common/inf-network-advice.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -10,11 +9,7 @@
  * for another code, so each code uses a subset of one field table. Its text refers to those fields
  * as {name}. Only the apps select a text domain, so other programs get the English text. */
 
-#define MAX_DEPTH 6
-
-static const char *const remedy_names[]
-    = { "",        "slots",         "nodes", "ranks",    "max-price", "memory", "separate-folders",
-        "program", "cpus-per-rank", "hosts", "internet", "network",   NULL };
+#define MAX_DEPTH 8
 
 static const InfField unusable_host_fields[] = {
   { "name", INF_STRING (InfUnusableHost, name) },
@@ -92,7 +87,7 @@ static const InfField fields[] = {
   { "other", INF_STRING (InfCause, other) },
   { "unusable", INF_LIST (InfCause, unusable, unusable_host_type) },
   { "unusable-more", INF_UINT32 (InfCause, n_more_unusable) },
-  { "try", INF_ENUM (InfCause, remedy, remedy_names) },
+  { "try", INF_ENUM (InfCause, remedy, inf_remedy_names) },
   { "value", INF_UINT64 (InfCause, value) },
   { "first", INF_CAUSE (InfCause, first), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = INF_FIELD_NULLABLE },
@@ -188,7 +183,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_HOST_ASLEEP] = { "host-asleep", HOST, N_ ("{host} is asleep") },
   [INF_CAUSE_MOVES_AT] = { "moves-at", TIME, N_ ("moves at {time} if other hosts are free") },
   [INF_CAUSE_MOVES_WHEN_FREE] = { "moves-when-free", 0, N_ ("moves when other hosts are free") },
-  [INF_CAUSE_MOVED] = { "moved", FIRST, N_ ("moving to other hosts: {first}") },
+  [INF_CAUSE_MOVED] = { "moved", FIRST, N_ ("moved because {first}") },
   [INF_CAUSE_SUSPENSION_TIMEOUT]
   = { "suspension-timeout", FIRST, N_ ("gave up after a day of suspension: {first}") },
   [INF_CAUSE_EXITED]
@@ -251,6 +246,7 @@ static const Code codes[INF_N_CAUSES] = {
   = { "first-tasks-failed", FOUND | HOST,
       N_ ("stopped after {found} tasks failed on {host} and none succeeded"),
       N_ ("stopped after {found} tasks failed and none succeeded") },
+  [INF_CAUSE_TASK_FAILED] = { "task-failed", OTHER | FIRST, N_ ("task {other}: {first}") },
   [INF_CAUSE_TASK_STOPPED] = { "task-stopped", DETAIL, N_ ("the task was stopped") },
   [INF_CAUSE_STEP_FAILED] = { "step-failed", OTHER | STATUS | DETAIL, N_ ("step {other} failed") },
   [INF_CAUSE_OUT_OF_CREDITS] = { "out-of-credits", 0, N_ ("out of credits") },
@@ -264,6 +260,56 @@ static const Code codes[INF_N_CAUSES] = {
                                 "yet downloaded were discarded") },
   [INF_CAUSE_NO_OTHER_HOSTS]
   = { "no-other-hosts", FIRST | THEN, N_ ("{first}; cannot use other hosts: {then}") },
+  [INF_CAUSE_STARTS_AGAIN]
+  = { "starts-again", FIRST, N_ ("{first}; the job starts again from the beginning") },
+  [INF_CAUSE_RESUMES]
+  = { "resumes", FIRST, N_ ("{first}; the job starts again from its saved files") },
+};
+
+/* The remedies of causes that name none. */
+static const InfRemedyCode usual_remedies[INF_N_CAUSES] = {
+  [INF_CAUSE_TOO_FEW_HOSTS] = INF_REMEDY_MORE_HOSTS,
+  [INF_CAUSE_TOO_MANY_RANKS] = INF_REMEDY_MORE_HOSTS,
+  [INF_CAUSE_TOO_FEW_CREDITS] = INF_REMEDY_CREDITS,
+  [INF_CAUSE_ABOVE_MAX_COST] = INF_REMEDY_ACCEPT_PRICES,
+  [INF_CAUSE_CANNOT_LAUNCH] = INF_REMEDY_FIX,
+  [INF_CAUSE_SUSPENSION_TIMEOUT] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_EXITED] = INF_REMEDY_FIX,
+  [INF_CAUSE_BAD_DATA] = INF_REMEDY_FIX,
+  [INF_CAUSE_IO_ERROR] = INF_REMEDY_FIX,
+  [INF_CAUSE_KILLED] = INF_REMEDY_FIX,
+  [INF_CAUSE_MISSING_SOFTWARE] = INF_REMEDY_NAME_SOFTWARE,
+  [INF_CAUSE_INCOMPATIBLE_PROGRAM] = INF_REMEDY_FIX,
+  [INF_CAUSE_TIME_LIMIT] = INF_REMEDY_TIME_LIMIT,
+  [INF_CAUSE_OUT_OF_MEMORY] = INF_REMEDY_MEMORY,
+  [INF_CAUSE_HOST_DIED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_LINK_LOST] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_HOST_SILENT] = INF_REMEDY_LEAVE_HOST,
+  [INF_CAUSE_HOST_STOPPED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_HOST_REFUSED] = INF_REMEDY_FIX,
+  [INF_CAUSE_HOST_FORGOT] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_HOST_ABORTED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_PLANNING_FAILED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_STAGING_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_CHECKING_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_LAUNCHING_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_COLLECTING_FAILED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_STAGING_TIMEOUT] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_CHECKING_TIMEOUT] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_LAUNCHING_TIMEOUT] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_QUEUE_TIMEOUT] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_DEPENDENCY_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_TASKS_FAILED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_TOO_MANY_FAILS] = INF_REMEDY_FIX,
+  [INF_CAUSE_FIRST_TASKS_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_TASK_STOPPED] = INF_REMEDY_FIX,
+  [INF_CAUSE_STEP_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_OUT_OF_CREDITS] = INF_REMEDY_CREDITS,
+  [INF_CAUSE_RESTARTED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_NODE_STOPPED] = INF_REMEDY_REPEAT,
+  [INF_CAUSE_NODE_FAILED] = INF_REMEDY_FIX,
+  [INF_CAUSE_SAVING_FAILED] = INF_REMEDY_SAVE,
+  [INF_CAUSE_CANCELLED] = INF_REMEDY_REPEAT,
 };
 
 /* Returns: whether a member has its zero value, an empty string or an empty list */
@@ -364,6 +410,62 @@ inf_cause_is_suspension (const InfCause *cause)
 {
   return inf_cause_is (cause, INF_CAUSE_SUSPENDED)
          || inf_cause_is (cause, INF_CAUSE_SLOTS_SUSPENDED);
+}
+
+/* Returns: (transfer none) (nullable): the start of the chain of events that @cause (nullable)
+ *   ends. For an array that has failed because of its tasks, that is their most common error */
+const InfCause *
+inf_cause_get_root (const InfCause *cause)
+{
+  if (cause && inf_cause_is (cause->then, INF_CAUSE_TASK_FAILED))
+    return inf_cause_get_root (cause->then);
+  return cause && cause->first ? inf_cause_get_root (cause->first) : cause;
+}
+
+/* Returns: (nullable): the part of @cause (nullable) that has a remedy. What still stands in the
+ *   job's way comes before what has happened to it. */
+static const InfCause *
+find_remediable (const InfCause *cause)
+{
+  if (!cause || cause->remedy != INF_REMEDY_NONE)
+    return cause;
+  gboolean has_obstacle = cause->code == INF_CAUSE_NO_OTHER_HOSTS
+                          || inf_cause_is (cause->then, INF_CAUSE_TASK_FAILED);
+  const InfCause *inner = has_obstacle ? find_remediable (cause->then) : NULL;
+
+  if (!inner)
+    inner = find_remediable (cause->first);
+  if (inner)
+    return inner;
+  return usual_remedies[cause->code] != INF_REMEDY_NONE ? cause : NULL;
+}
+
+/**
+ * inf_cause_dup_remedy:
+ * @cause: (nullable): from inf_cause_copy() or inf_cause_from_variant()
+ *
+ * Returns: (transfer full): the one remedy of @cause, whose code may be %INF_REMEDY_NONE. A limit
+ *   that was exceeded is doubled
+ */
+InfRemedy *
+inf_cause_dup_remedy (const InfCause *cause)
+{
+  const InfCause *part = find_remediable (cause);
+  InfRemedy remedy = { INF_REMEDY_NONE };
+
+  if (!part)
+    return inf_record_new (&inf_remedy_type);
+  char *names[] = { *part->program ? (char *)part->program : NULL, NULL };
+
+  if (part->remedy != INF_REMEDY_NONE)
+    remedy = (InfRemedy){ part->remedy, part->value, names };
+  else
+    remedy.code = usual_remedies[part->code];
+  if (part->code == INF_CAUSE_OUT_OF_MEMORY)
+    remedy.value = 2 * MIN (part->memory_bytes, G_MAXINT64 / 2);
+  if (part->code == INF_CAUSE_TIME_LIMIT)
+    remedy.value = MAX (2 * MIN (part->limit_us, G_MAXINT64 / 2), G_TIME_SPAN_SECOND);
+  return inf_record_copy (&inf_remedy_type, &remedy);
 }
 
 static GVariant *
@@ -550,91 +652,6 @@ is_message (InfCauseStyle style)
   return style == INF_CAUSE_STYLE_MESSAGE || style == INF_CAUSE_STYLE_DETAILED;
 }
 
-/* Returns: (transfer full): twice the limit that @cause reports, as the value of its option */
-static char *
-format_doubled_limit (const InfCause *cause)
-{
-  guint64 mib = 2 * (cause->memory_bytes >> 20);
-  guint64 seconds = MAX (cause->limit_us / (G_USEC_PER_SEC / 2), 1);
-
-  if (cause->code == INF_CAUSE_OUT_OF_MEMORY && mib % 1024 == 0)
-    return g_strdup_printf ("%" G_GUINT64_FORMAT "G", mib / 1024);
-  if (cause->code == INF_CAUSE_OUT_OF_MEMORY)
-    return g_strdup_printf ("%" G_GUINT64_FORMAT "M", mib);
-  if (seconds % 3600 == 0)
-    return g_strdup_printf ("%" G_GUINT64_FORMAT "h", seconds / 3600);
-  if (seconds % 60 == 0)
-    return g_strdup_printf ("%" G_GUINT64_FORMAT "m", seconds / 60);
-  return g_strdup_printf ("%" G_GUINT64_FORMAT "s", seconds);
-}
-
-/* @cause names its job only if that can be retried. */
-static char *
-describe_higher_limit (const InfCause *cause, const char *option)
-{
-  g_autofree char *limit = format_doubled_limit (cause);
-
-  if (!*cause->other)
-    return g_strdup_printf ("raise it with %s", option);
-  return g_strdup_printf ("run 'infinity job retry %s %s %s'", option, limit, cause->other);
-}
-
-/* Returns: (transfer full) (nullable): what to do on the command line. The apps offer a button */
-static char *
-describe_remedy (const InfCause *cause)
-{
-  g_autofree char *price = NULL;
-
-  switch (cause->remedy)
-    {
-    case INF_REMEDY_SLOTS:
-    case INF_REMEDY_NODES:
-      return g_strdup_printf ("try --%s %" G_GUINT64_FORMAT, remedy_names[cause->remedy],
-                              cause->value);
-    case INF_REMEDY_RANKS:
-      return g_strdup_printf ("try -n %" G_GUINT64_FORMAT, cause->value);
-    case INF_REMEDY_MAX_PRICE:
-      price = inf_ucredits_to_text ((gint64)cause->value);
-      return g_strdup_printf ("try --max-price %s", price);
-    case INF_REMEDY_MEMORY:
-      return g_strdup_printf ("try --memory %" G_GUINT64_FORMAT "M", cause->value >> 20);
-    case INF_REMEDY_SEPARATE_FOLDERS:
-      return g_strdup ("a shared folder requires /dev/fuse. If the ranks share no files and use no "
-                       "MPI-IO, try --separate-folders");
-    case INF_REMEDY_PROGRAM:
-      return g_strdup_printf ("give the program's path to send it with the job, or ask host owners "
-                              "to run 'infinity host set --offers %s'",
-                              cause->program);
-    case INF_REMEDY_CPUS_PER_RANK:
-      return g_strdup ("try a smaller --cpus-per-rank");
-    case INF_REMEDY_HOSTS:
-      return g_strdup ("run 'infinity peers' to list the hosts");
-    case INF_REMEDY_INTERNET:
-      return g_strdup (
-          "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
-          "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
-    case INF_REMEDY_NETWORK:
-      return g_strdup (INF_NETWORK_ADVICE);
-    case INF_REMEDY_NONE:
-      break;
-    }
-  if (cause->code == INF_CAUSE_ABOVE_MAX_COST)
-    return g_strdup_printf ("run 'infinity job retry %s' to accept the current prices",
-                            cause->other);
-  if (cause->code == INF_CAUSE_TIME_LIMIT)
-    return describe_higher_limit (cause, "--time-limit");
-  if (cause->code == INF_CAUSE_OUT_OF_MEMORY)
-    return describe_higher_limit (cause, "--memory");
-  if (cause->code == INF_CAUSE_TOO_MANY_FAILS)
-    return g_strdup ("raise it with --max-fails");
-  if (cause->code == INF_CAUSE_TOO_FEW_HOSTS)
-    return g_strdup ("run 'infinity host start' on more nodes");
-  if (cause->code == INF_CAUSE_TOO_FEW_CREDITS)
-    return g_strdup (
-        "try fewer --nodes or a lower --max-price, or earn credits with 'infinity host start'");
-  return NULL;
-}
-
 static char *
 describe (const InfCause *cause, InfCauseStyle style)
 {
@@ -648,8 +665,10 @@ describe (const InfCause *cause, InfCauseStyle style)
 
   GString *text = g_string_new (NULL);
   guint used = codes[cause->code].fields;
-  g_autofree char *then = cause->then && !(used & THEN) ? describe (cause->then, style) : NULL;
-  g_autofree char *remedy = is_message (style) ? describe_remedy (cause) : NULL;
+  /* After the loss of a host, an exit status only shows how the program reacted. */
+  gboolean adds_then
+      = cause->then && !(used & THEN) && !(codes[cause->then->code].fields & (STATUS | SIGNAL));
+  g_autofree char *then = adds_then ? describe (cause->then, style) : NULL;
 
   append_text (text, cause, style);
   if (style == INF_CAUSE_STYLE_DETAILED && cause->unusable->len > 0)
@@ -663,8 +682,6 @@ describe (const InfCause *cause, InfCauseStyle style)
     g_string_append_printf (text, "; %s", then);
   if (*cause->advice && style != INF_CAUSE_STYLE_SUMMARY)
     g_string_append_printf (text, "; %s", cause->advice);
-  if (remedy)
-    g_string_append_printf (text, "; %s", remedy);
   return g_string_free (text, FALSE);
 }
 
@@ -695,4 +712,16 @@ inf_cause_explain (const InfCause *cause, InfCauseStyle style)
   g_autofree char *initial = g_utf8_strup (text, rest - text);
   gboolean has_end = strchr (".!?", text[strlen (text) - 1]) != NULL;
   return g_strconcat (initial, rest, has_end ? "" : ".", NULL);
+}
+
+/* Explains the @cause of a suspended job to a user who can already see its state. */
+char *
+inf_cause_explain_suspension (const InfCause *cause, InfCauseStyle style)
+{
+  if (!cause || !cause->first)
+    return inf_cause_explain (cause, style);
+  InfCause why = *cause->first;
+
+  why.then = cause->then;
+  return inf_cause_explain (&why, style);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/record/inf-record.h"
+#include "libinfinity/views/inf-remedy.h"
 
 /* The meaning and the fields of each code are in docs/reference/exit-codes.md. */
 typedef enum
@@ -87,6 +87,7 @@ typedef enum
   INF_CAUSE_TASKS_FAILED,
   INF_CAUSE_TOO_MANY_FAILS,
   INF_CAUSE_FIRST_TASKS_FAILED,
+  INF_CAUSE_TASK_FAILED,
   INF_CAUSE_TASK_STOPPED,
   INF_CAUSE_STEP_FAILED,
   INF_CAUSE_OUT_OF_CREDITS,
@@ -96,25 +97,12 @@ typedef enum
   INF_CAUSE_SAVING_FAILED,
   INF_CAUSE_CANCELLED,
   INF_CAUSE_NO_OTHER_HOSTS,
+
+  /* The job has another attempt. */
+  INF_CAUSE_STARTS_AGAIN,
+  INF_CAUSE_RESUMES,
   INF_N_CAUSES
 } InfCauseCode;
-
-/* The setting of a job that would give it enough hosts. */
-typedef enum
-{
-  INF_REMEDY_NONE,
-  INF_REMEDY_SLOTS,
-  INF_REMEDY_NODES,
-  INF_REMEDY_RANKS,
-  INF_REMEDY_MAX_PRICE,
-  INF_REMEDY_MEMORY,
-  INF_REMEDY_SEPARATE_FOLDERS,
-  INF_REMEDY_PROGRAM,
-  INF_REMEDY_CPUS_PER_RANK,
-  INF_REMEDY_HOSTS,
-  INF_REMEDY_INTERNET,
-  INF_REMEDY_NETWORK,
-} InfRemedy;
 
 typedef struct _InfCause InfCause;
 
@@ -124,10 +112,11 @@ typedef struct _InfCause InfCause;
  * @phase: the name of the job's state at the time
  * @detail: an untrusted message from a host, the program or this node, in English
  * @error_line: untrusted; the program's last error line, or the name of the signal that ended it
- * @advice: what to do about missing software, in English
+ * @advice: why missing software was not added, in English
  * @missing: the software that the program reported as missing
  * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
- * @value: the new value for @remedy, or 0 if no particular value is known to help
+ * @remedy: replaces the usual remedy for @code. It may apply to the program or path @program
+ * @value: the new value for @remedy
  * @first: (nullable): the earlier cause that led to this one
  * @then: (nullable): a consequence of this cause, or why it could not be overcome
  *
@@ -166,7 +155,7 @@ struct _InfCause
   GPtrArray *unusable;
   guint32 n_more_unusable;
 
-  InfRemedy remedy;
+  InfRemedyCode remedy;
   guint64 value;
   InfCause *first;
   InfCause *then;
@@ -180,7 +169,7 @@ typedef struct
 
 /**
  * InfCauseStyle:
- * @INF_CAUSE_STYLE_MESSAGE: like an error message, followed by advice for the command line
+ * @INF_CAUSE_STYLE_MESSAGE: like an error message
  * @INF_CAUSE_STYLE_DETAILED: a message that also lists the unusable hosts
  * @INF_CAUSE_STYLE_SENTENCE: a full sentence, for the apps
  * @INF_CAUSE_STYLE_SUMMARY: a full sentence without the untranslated details
@@ -203,7 +192,10 @@ char *inf_cause_format_time (gint64 unix_us);
 InfCause *inf_cause_copy (const InfCause *cause);
 gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);
 gboolean inf_cause_is_suspension (const InfCause *cause);
+const InfCause *inf_cause_get_root (const InfCause *cause);
+InfRemedy *inf_cause_dup_remedy (const InfCause *cause);
 char *inf_cause_explain (const InfCause *cause, InfCauseStyle style);
+char *inf_cause_explain_suspension (const InfCause *cause, InfCauseStyle style);
 char *inf_cause_list_unusable (const InfCause *cause, const char *separator);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCause, inf_record_unref)

@@ -54,17 +54,26 @@ const InfRecordType inf_state_times_view_type
 
 static const char *const delivery_names[] = { "complete", "withheld", "incomplete", NULL };
 
+const char *const inf_job_condition_names[]
+    = { "", "suspended", "unreachable", "cancelling", NULL };
+
 static const InfField job_fields[] = {
   { "id", INF_STRING (InfJobView, id), .help = "The full job id" },
   { "name", INF_STRING (InfJobView, name), .help = "The name of the job and of its result" },
   { "program", INF_STRING (InfJobView, program), .help = "The program that it runs" },
   { "state", INF_ENUM (InfJobView, state, inf_job_state_names) },
+  { "condition", INF_ENUM (InfJobView, condition, inf_job_condition_names),
+    .help = "What keeps an active job from going on, or empty. Screens show it as the state" },
   { "reason", INF_STRING (InfJobView, reason),
     .help = "Why it is waiting or has failed, or empty" },
   { "unusable-hosts", INF_STRING (InfJobView, unusable_hosts),
     .help = "The details of `reason`: a line for each of the first hosts that the job cannot use" },
   { "cause", INF_CAUSE (InfJobView, cause),
     .help = "The machine-readable reason: 'code', and keys that depend on it; may be empty" },
+  { "remedy", INF_RECORD (InfJobView, remedy, inf_remedy_type),
+    .help = "The one thing that the user can do about the job" },
+  { "restart-cause", INF_CAUSE (InfJobView, restart_cause),
+    .help = "Why an active job has started another attempt by itself; may be empty" },
   { "failure", INF_STRING (InfJobView, failure),
     .help = "The error name of a failed or cancelled job, or empty" },
   { "progress", INF_DOUBLE (InfJobView, progress), .initial = -1, .help = "0 to 1; -1 if unknown" },
@@ -102,6 +111,8 @@ static const InfField job_fields[] = {
     .help = "The maximum cost of all attempts, as accepted at submission" },
   { "time-limit-us", INF_UINT64 (InfJobView, time_limit_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "How long the program may run, including `kept-us`" },
+  { "elapsed-us", INF_INT64 (InfJobView, elapsed_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "The job's duration: its running time in all attempts; 0 if it has never run" },
   { "kept-us", INF_INT64 (InfJobView, kept_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The running time of ended attempts that checkpoints have kept" },
   { "earlier-us", INF_INT64 (InfJobView, earlier_us), .unit = INF_UNIT_MICROSECONDS,
@@ -216,43 +227,20 @@ static const InfField job_file_fields[] = {
 const InfRecordType inf_job_file_view_type
     = { "job file entry", INF_FIELDS (InfJobFileView, job_file_fields) };
 
-/* Returns: how long the program has run in the last attempt; 0 if it has not started */
-gint64
-inf_job_view_get_run_us (const InfJobView *job)
+/* Returns: the state as screens show it */
+const char *
+inf_job_view_get_state_name (const InfJobView *job)
 {
-  gint64 run_us = 0;
-
-  for (guint i = 0; job->usage && i < job->usage->len; i++)
-    run_us = MAX (run_us, ((InfUsageView *)job->usage->pdata[i])->run_us);
-  return run_us;
+  if (job->condition != INF_JOB_CONDITION_NONE)
+    return inf_job_condition_names[job->condition];
+  return inf_job_state_to_text (job->state);
 }
 
-/* Returns whether the job has been prepared again since its program last started. */
-static gboolean
-is_between_attempts (const InfJobView *job)
-{
-  for (guint i = 0; !job->is_array && job->state_times && i < job->state_times->len; i++)
-    {
-      const InfStateTimesView *times = job->state_times->pdata[i];
-
-      if (times->state < INF_JOB_RUNNING && times->begin_unix > job->started_unix)
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* Returns: the job's duration, which is its running time in all attempts; 0 if it has never run */
+/* Returns: the running time of the current or last attempt */
 gint64
-inf_job_view_get_elapsed_us (const InfJobView *job)
+inf_job_view_get_attempt_us (const InfJobView *job)
 {
-  gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
-  gint64 run_us = job->is_array ? 0 : inf_job_view_get_run_us (job);
-
-  if (job->started_unix == 0 || is_between_attempts (job))
-    return job->earlier_us;
-  if (run_us == 0)
-    run_us = MAX (end_unix - job->started_unix, 1);
-  return job->earlier_us + run_us;
+  return job->elapsed_us - job->earlier_us;
 }
 
 /* Returns: (nullable): the tasks of an array or the steps of a workflow; %NULL for other jobs */

@@ -47,6 +47,17 @@ typedef enum
   INF_DELIVERY_INCOMPLETE,
 } InfDelivery;
 
+/* What keeps an active job from going on. Screens show it in place of the state. */
+typedef enum
+{
+  INF_JOB_CONDITION_NONE,
+  INF_JOB_CONDITION_SUSPENDED,
+  INF_JOB_CONDITION_UNREACHABLE,
+  INF_JOB_CONDITION_CANCELLING,
+} InfJobCondition;
+
+extern const char *const inf_job_condition_names[]; /* ends with NULL */
+
 /* A job that this node has submitted. */
 typedef struct
 {
@@ -54,9 +65,12 @@ typedef struct
   const char *name;
   const char *program;
   InfJobState state;
+  InfJobCondition condition;
   const char *reason;
   const char *unusable_hosts;
   InfCause *cause; /* NULL if there is none, or if it is unknown */
+  InfRemedy remedy;
+  InfCause *restart_cause; /* likewise */
   const char *failure;
   double progress;
   const char *progress_text;
@@ -76,6 +90,7 @@ typedef struct
   GPtrArray *host_costs; /* of InfHostCostView */
   guint64 worst_case;
   guint64 time_limit_us;
+  gint64 elapsed_us;
   gint64 kept_us;
   gint64 earlier_us;
   gint64 suspended_us;
@@ -146,7 +161,7 @@ const InfArrayView *inf_job_view_get_tasks (const InfJobView *job);
 gboolean inf_job_view_has_failure (const InfJobView *job);
 char *inf_job_view_describe_failed_outputs (const InfJobView *job);
 char *inf_job_view_describe_workflow (const InfJobView *job);
-gint64 inf_job_view_get_run_us (const InfJobView *job);
-gint64 inf_job_view_get_elapsed_us (const InfJobView *job);
+const char *inf_job_view_get_state_name (const InfJobView *job);
+gint64 inf_job_view_get_attempt_us (const InfJobView *job);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobView, inf_record_unref)

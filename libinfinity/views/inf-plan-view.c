@@ -79,7 +79,8 @@ const InfRecordType inf_input_view_type
     = { "previewed input", INF_FIELDS (InfInputView, input_fields), INF_RECORD_DICTIONARY };
 
 static const char *const offer_kind_names[]
-    = { "repository", "project", "named", "linked", "software", "folder", NULL };
+    = { "repository", "project",           "named", "linked", "software", "folder",
+        "reported",   "reported-software", NULL };
 
 static const InfField offer_fields[] = {
   { "path", INF_STRING (InfOfferView, path), .help = "An absolute path without symbolic links" },
@@ -124,3 +125,9 @@ static const InfField preview_fields[] = {
 };
 const InfRecordType inf_preview_view_type
     = { "preview", INF_FIELDS (InfPreviewView, preview_fields), INF_RECORD_DICTIONARY };
+
+gboolean
+inf_offer_view_is_software (const InfOfferView *offer)
+{
+  return offer->kind == INF_OFFER_SOFTWARE || offer->kind == INF_OFFER_REPORTED_SOFTWARE;
+}

@@ -58,7 +58,9 @@ typedef enum
   INF_OFFER_NAMED,
   INF_OFFER_LINKED,
   INF_OFFER_SOFTWARE,
-  INF_OFFER_FOLDER, /* in place of many paths in it */
+  INF_OFFER_FOLDER,   /* in place of many paths in it */
+  INF_OFFER_REPORTED, /* a host has named it; the source is the path before links are resolved */
+  INF_OFFER_REPORTED_SOFTWARE,
 } InfOfferKind;
 
 /* A path that a job gets only with the user's approval. */
@@ -92,6 +94,8 @@ typedef struct
 
 extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_input_view_type,
     inf_offer_view_type, inf_preview_view_type;
+
+gboolean inf_offer_view_is_software (const InfOfferView *offer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlanView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPreviewView, inf_record_unref)

@@ -58,6 +58,7 @@ static const InfRecordType *const records[] = {
   &inf_job_file_view_type,
   &inf_array_view_type,
   &inf_step_counts_type,
+  &inf_remedy_type,
   &inf_array_task_view_type,
   &inf_software_view_type,
   &inf_software_part_view_type,

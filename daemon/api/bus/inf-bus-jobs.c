@@ -172,6 +172,7 @@ handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError 
 static const InfBusMethod methods[] = {
   { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
   { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
+  { "ListMissing", G_CALLBACK (inf_ops_list_missing), INF_BUS_OP },
   { "Approve", G_CALLBACK (inf_ops_approve), INF_BUS_OP },
   { "Submit", G_CALLBACK (handle_submit), INF_BUS_OP },
   { "SubmitWithInput", G_CALLBACK (handle_submit_with_input), INF_BUS_OP },

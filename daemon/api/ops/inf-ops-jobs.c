@@ -437,6 +437,49 @@ inf_ops_get_job (InfNode *node, const char *text, GError **error)
   return job ? inf_view_describe_job (node, job) : NULL;
 }
 
+typedef struct
+{
+  const InfJobSpec *spec;
+  const InfJobFindings *findings;
+  const InfJobView *job;
+} MissingPaths;
+
+static gboolean
+offer_missing (InfOp *op, GError **error)
+{
+  const MissingPaths *missing = op->data;
+  const InfRemedy *remedy = &missing->job->remedy;
+  g_autoptr (GPtrArray) offers
+      = inf_remedy_sends_more (remedy)
+            ? inf_file_choice_offer_missing (remedy, missing->spec, missing->findings)
+            : NULL;
+
+  if (!offers || offers->len == 0)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s lacks no path that can be sent",
+                          missing->job->name);
+  return inf_op_set_value (op, inf_record_list_to_variant (&inf_offer_view_type, offers));
+}
+
+void
+inf_ops_list_missing (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (!job)
+    return;
+  g_autoptr (GVariant) info = g_variant_ref_sink (inf_view_describe_job (op->node, job));
+  InfJobView *view = inf_record_from_variant (&inf_job_view_type, info, error);
+  if (!view)
+    return;
+  const MissingPaths missing = {
+    .spec = inf_op_own (op, (gpointer)inf_job_spec_ref (job->spec), inf_record_unref),
+    .findings = inf_op_own (op, (gpointer)inf_job_findings_ref (job->findings), inf_record_unref),
+    .job = inf_op_own (op, view, inf_record_unref),
+  };
+  inf_op_set_data (op, &missing, sizeof missing);
+  inf_op_run_in_thread (op, offer_missing, NULL);
+}
+
 void
 inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
 {

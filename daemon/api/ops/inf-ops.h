@@ -67,6 +67,7 @@ typedef GVariant *(*InfDescribeJobFunc) (InfNode *node, InfJob *job);
 InfJobSpec *inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error);
 void inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error);
 void inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error);
+void inf_ops_list_missing (InfOp *op, const char *text, GError **error);
 void inf_ops_approve (InfOp *op, GVariant *dictionary, GVariant *list, GError **error);
 void inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, gboolean needs_stdin,
                      const char *copy_id, InfDescribeJobFunc describe, GError **error);

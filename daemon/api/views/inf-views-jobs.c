@@ -1,6 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inputs/inf-held-spec.h"
@@ -168,11 +169,53 @@ list_missed_software (const InfJob *job)
   return g_strv_builder_end (names);
 }
 
+/* Returns: (transfer full) (nullable): a notice about @paths, which @option would send */
 static char *
-join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, const GArray *shares)
+describe_missed (char **paths, const char *option)
 {
-  const char *parts[]
-      = { status->notices.text, job->delivery.export_notice, job->delivery.export_errors };
+  g_autofree char *names = inf_remedy_list_paths (&(InfRemedy){ .names = paths });
+
+  if (!paths[0])
+    return NULL;
+  return g_strdup_printf ("The job looked for %s, which %s not sent." INF_HINT
+                          "if it needs %s, use %s",
+                          names, paths[1] ? "were" : "was", paths[1] ? "them" : "it", option);
+}
+
+/* A program that measures its own time has counted the suspension too. */
+static char *
+describe_suspended_time (const InfJob *job)
+{
+  g_autofree char *time = inf_quantity_format_duration (job->ending.suspended_us);
+
+  if (job->ending.suspended_us < G_TIME_SPAN_SECOND || job->outcome == INF_JOB_OUTCOME_CANCELLED)
+    return NULL;
+  return g_strdup_printf (inf_job_is_array (job)
+                              ? "Tasks were suspended for up to %s, while their clocks ran on."
+                              : "The job was suspended for %s, while its clock ran on.",
+                          time);
+}
+
+static char *
+join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, const InfRemedy *remedy,
+              const GArray *shares)
+{
+  gboolean has_ended = inf_job_is_finished (job) && !job->save_error;
+  gboolean has_failure = status->state == INF_JOB_FAILED || job->tasks.counts.n_failed > 0
+                         || status->program.workflow.n_failed > 0;
+  g_auto (GStrv) software = list_missed_software (job);
+  g_autofree char *suspended = has_ended ? describe_suspended_time (job) : NULL;
+  g_autofree char *missed_paths = has_ended && remedy->code != INF_REMEDY_SEND_FILES
+                                      ? describe_missed (job->notices.missed_paths, "--input")
+                                      : NULL;
+  /* Healthy programs look for optional software too. */
+  g_autofree char *missed_software = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE
+                                         ? describe_missed (software, "--with")
+                                         : NULL;
+  const char *parts[] = {
+    suspended,    status->notices.text, job->delivery.export_notice, job->delivery.export_errors,
+    missed_paths, missed_software
+  };
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
@@ -279,12 +322,11 @@ inf_view_describe_job (InfNode *node, InfJob *job)
             ? inf_record_from_variant (&inf_software_view_type, findings->software, NULL)
             : NULL;
   g_auto (GStrv) missed_software = list_missed_software (job);
-  g_autofree char *notice = join_notices (node, job, &status, shares);
-  g_autofree char *suspension_text = inf_cause_explain (status.suspension, INF_CAUSE_STYLE_MESSAGE);
-  const char *progress_text = status.progress_text;
-  /* A sleeping host is silent too. */
-  if (status.suspension && status.silence)
-    progress_text = suspension_text;
+  /* The finished tasks of an array exist only in its result. */
+  gboolean has_lost_tasks = result && !*result && !job->save_error && job->tasks.counts.n_done > 0;
+  gboolean can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job) && !has_lost_tasks;
+  g_autoptr (InfRemedy) remedy = inf_view_choose_remedy (node, job, status.cause, can_retry);
+  g_autofree char *notice = join_notices (node, job, &status, remedy, shares);
   g_autofree char *unusable = inf_cause_list_unusable (status.cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
@@ -293,11 +335,14 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .name = job->name,
     .program = spec->program,
     .state = state,
-    .reason = suspension_text ?: (status.silence ? progress_text : status.reason),
-    .cause = status.suspension ?: status.silence ?: status.cause,
+    .condition = status.condition,
+    .reason = status.reason,
+    .cause = status.cause,
+    .remedy = *remedy,
+    .restart_cause = status.restart,
     .failure = failed ? inf_error_code_name (job->error_code) : "",
     .progress = status.program.progress,
-    .progress_text = progress_text,
+    .progress_text = status.progress_text,
     .transfer_progress = status.transfer_progress,
     .is_blocked = status.is_blocked,
     .unusable_hosts = unusable,
@@ -316,11 +361,12 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .worst_case = job->max_cost_ucredits,
     .paid_until_unix = status.paid_until_unix_us,
     .time_limit_us = spec->time_limit_us,
+    .elapsed_us = status.elapsed_us,
     .kept_us = job->kept_us,
     .earlier_us = job->earlier_us,
     .suspended_us = status.suspended_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job),
-    .can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job),
+    .can_retry = can_retry,
     .can_extend = inf_job_can_extend (job),
     .prepaid_us = get_prepaid_us (node, job),
     .software = software ? *software : (InfSoftwareView){ 0 },
@@ -350,7 +396,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
                                             : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = findings->skipped,
-    .missed_paths = inf_job_is_finished (job) && !job->save_error ? job->notices.missed_paths : NULL,
+    .missed_paths
+    = inf_job_is_finished (job) && !job->save_error ? job->notices.missed_paths : NULL,
     .missed_software = missed_software,
     .divided_bytes = findings->divided_bytes,
     .is_refreshed = findings->is_refreshed,

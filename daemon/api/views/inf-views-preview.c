@@ -193,7 +193,7 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
   if (!choice || !inf_job_needs_check (spec, choice->software, error)
       || !check_script_dir (spec, choice, error))
     return NULL;
-  inf_file_choice_measure_offers (choice, spec, findings);
+  inf_file_choice_measure_offers (choice->offers, spec, findings);
 
   InfSoftware *software = choice->software;
   const InfInputScan *scan = choice->scan;

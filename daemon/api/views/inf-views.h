@@ -27,6 +27,8 @@ GVariant *inf_view_list_peers (InfNode *node, GError **error);
 char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
+InfRemedy *inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
+                                   gboolean can_retry);
 GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec,
                                   const InfJobFindings *findings, const InfInputCheck *inputs);
 InfPreviewView *inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,

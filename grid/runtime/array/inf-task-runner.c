@@ -462,14 +462,15 @@ finish_output (Task *task)
       read_output (task, stream);
 
   bool is_output_whole = inf_task_report_end_output ();
-  bool has_called_launcher = unlink (INF_STEP_MARKER_FILE) == 0;
+  const char *stub_error = inf_step_explain_marker (INF_STEP_MARKER_FILE);
+  unlink (INF_STEP_MARKER_FILE);
   if (status != 0)
     return status;
   if (!is_output_whole)
     return EXIT_FAILURE;
-  if (has_called_launcher)
+  if (stub_error)
     {
-      inf_task_report_add_message (INF_STEP_LAUNCHER_CALLED_TEXT);
+      inf_task_report_add_message (stub_error);
       return INF_STEP_EXIT_LAUNCHER_CALLED;
     }
   return EXIT_SUCCESS;

@@ -2,17 +2,32 @@
 
 #include "grid/runtime/mpi/inf-step-protocol.h"
 
+#include "grid/runtime/mpi/inf-step-protocol.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define INF_STEP_EXIT_LAUNCHER_CALLED 126
-#define INF_STEP_LAUNCHER_CALLED_TEXT                                                              \
-  "The program called a launcher such as mpirun, which cannot run inside a job. "                  \
-  "Pass the MPI program itself to 'infinity run'.\n"
+
+/* Returns the line that explains why a program has failed, or NULL unless it has called one of the
+ * stubs. Only the stub for sbatch writes to the file @marker_path. */
+static inline const char *
+inf_step_explain_marker (const char *marker_path)
+{
+  struct stat info;
+
+  if (stat (marker_path, &info) != 0)
+    return NULL;
+  if (info.st_size > 0)
+    return INF_STEP_SBATCH_TEXT "\n";
+  return "The program called a launcher such as mpirun, which cannot run inside a job. "
+         "Pass the MPI program itself to 'infinity run'.\n";
+}
 
 /* Like execvp(), but searches the working directory after PATH, as Slurm and Open MPI do. */
 static inline void

@@ -155,10 +155,11 @@ static int
 judge_exit (int wait_status)
 {
   int status = inf_step_exit_status (wait_status);
+  const char *explanation = inf_step_explain_marker (marker_path);
 
-  if (status != 0 || access (marker_path, F_OK) != 0)
+  if (status != 0 || !explanation)
     return status;
-  fprintf (stderr, INF_STEP_LAUNCHER_CALLED_TEXT);
+  fputs (explanation, stderr);
   return INF_STEP_EXIT_LAUNCHER_CALLED;
 }
 
@@ -179,12 +180,16 @@ static int
 run_launcher_stub (const char *name, char **argv)
 {
   const char *option = argv[1] ?: "";
+  bool is_sbatch = strcmp (name, "sbatch") == 0;
 
   if (inf_step_is_listed ("--version,-version,-V,--help,-h", option, strlen (option)))
     exec_real_launcher (name, argv);
   else
-    inf_step_is_first_time (marker_path);
-  fprintf (stderr, "%s cannot run inside a job; pass the program itself to infinity run\n", name);
+    inf_step_write_file (marker_path, is_sbatch ? name : "", 0600);
+  if (is_sbatch)
+    fputs (INF_STEP_SBATCH_TEXT "\n", stderr);
+  else
+    fprintf (stderr, "%s cannot run inside a job; pass the program itself to infinity run\n", name);
   return INF_STEP_EXIT_LAUNCHER_CALLED;
 }
 

@@ -72,6 +72,8 @@ inf_approvals_load (const char *state_dir, const char *project)
   self->was_sent = g_key_file_get_boolean (keys, GROUP, "Sent", NULL);
   self->inputs = get_paths (keys, "Inputs");
   self->software = get_paths (keys, "Software");
+  self->reported_inputs = get_paths (keys, "ReportedInputs");
+  self->reported_software = get_paths (keys, "ReportedSoftware");
   return self;
 }
 
@@ -81,6 +83,8 @@ inf_approvals_free (InfApprovals *self)
   g_free (self->file);
   g_strfreev (self->inputs);
   g_strfreev (self->software);
+  g_strfreev (self->reported_inputs);
+  g_strfreev (self->reported_software);
   g_free (self);
 }
 
@@ -114,7 +118,11 @@ inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *
       if (!g_path_is_absolute (offer->path))
         return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
                               offer->path);
-      add_path (keys, offer->kind == INF_OFFER_SOFTWARE ? "Software" : "Inputs", offer->path);
+      add_path (keys, inf_offer_view_is_software (offer) ? "Software" : "Inputs", offer->path);
+      if (offer->kind == INF_OFFER_REPORTED && g_path_is_absolute (offer->source))
+        add_path (keys, "ReportedInputs", offer->source);
+      if (offer->kind == INF_OFFER_REPORTED_SOFTWARE)
+        add_path (keys, "ReportedSoftware", offer->path);
     }
   return write_keys (keys, file, error);
 }

@@ -8,6 +8,9 @@
  * @was_sent: whether this node has sent the project before
  * @inputs: (array zero-terminated=1): the real paths that the project's jobs may get and change
  * @software: (array zero-terminated=1): those that they may get software from
+ * @reported_inputs: (array zero-terminated=1): the inputs that a host has named. Every job gets
+ *   these, because nothing in the project names them. They may lead through links
+ * @reported_software: (array zero-terminated=1): likewise, as real paths
  *
  * The user's answers for one project. They don't apply to a later folder of the same name. All
  * functions block, and are thread-safe.
@@ -18,6 +21,8 @@ typedef struct
   gboolean was_sent;
   char **inputs;
   char **software;
+  char **reported_inputs;
+  char **reported_software;
 } InfApprovals;
 
 InfApprovals *inf_approvals_load (const char *state_dir, const char *project);

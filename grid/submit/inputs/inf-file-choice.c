@@ -195,6 +195,8 @@ is_searched (const Chooser *self, const char *path)
 static InfOfferKind
 get_offer_kind (const InfMention *mention)
 {
+  if (mention->naming == INF_NAMED_BY_HOST)
+    return INF_OFFER_REPORTED;
   return mention->naming < INF_NAMED_IN_SCRIPT ? INF_OFFER_LINKED : INF_OFFER_NAMED;
 }
 
@@ -638,6 +640,27 @@ refuse_arguments (const Chooser *self, GError **error)
                         n > 1 ? "paths" : "a path", n > 1 ? "them" : "it", options->str);
 }
 
+/* Adds the paths that hosts have named for earlier jobs, and that the user has approved. */
+static void
+add_reported (Chooser *self)
+{
+  const InfJobSpec *spec = self->spec;
+  g_autoptr (GStrvBuilder) software = g_strv_builder_new ();
+  gboolean applies = inf_job_spec_may_ask (spec) && spec->kind != INF_PROGRAM_BUILTIN;
+
+  for (char **path = self->approvals->reported_inputs; applies && *path; path++)
+    inf_input_names_mention (self->names, *path, INF_NAMED_BY_HOST, *path);
+  for (char **path = self->approvals->reported_software; applies && *path; path++)
+    {
+      g_autofree char *real = inf_path_resolve (*path);
+
+      /* The user has not approved the target of a link that has replaced it. */
+      if (g_str_equal (real, *path))
+        g_strv_builder_add (software, *path);
+    }
+  inf_set_strv (&self->findings->reported_software, g_strv_builder_end (software));
+}
+
 static void
 chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
               const InfJobContext *context, const GPtrArray *task_values)
@@ -659,6 +682,7 @@ chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
                                                 ? g_strdupv (self->approvals->software)
                                                 : g_new0 (char *, 1));
   self->names = inf_input_names_new (spec, findings, task_values);
+  add_reported (self);
   for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
@@ -790,20 +814,52 @@ measure_software (const char *path, InfOfferView *offer)
     }
 }
 
-/* Fills in the sizes of the offers, for the question. Reads no file's content. Blocks. */
+/* Fills in the sizes of the @offers, for the question. Reads no file's content. Blocks. */
 void
-inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec,
+inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
                                 const InfJobFindings *findings)
 {
-  for (guint i = 0; i < self->offers->len; i++)
+  for (guint i = 0; i < offers->len; i++)
     {
-      InfOfferView *offer = self->offers->pdata[i];
+      InfOfferView *offer = offers->pdata[i];
 
-      if (offer->kind == INF_OFFER_SOFTWARE)
+      if (inf_offer_view_is_software (offer))
         measure_software (offer->path, offer);
       else
         inf_input_scan_measure (spec, findings, offer->path, &offer->n_files, &offer->size_bytes);
     }
+}
+
+/**
+ * inf_file_choice_offer_missing:
+ * @remedy: one that sends more. A host may have chosen its paths
+ *
+ * Applies the rules for a path that a script names. Blocks.
+ *
+ * Returns: (transfer full) (element-type InfOfferView): the paths that the user may be asked about
+ */
+GPtrArray *
+inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
+                               const InfJobFindings *findings)
+{
+  GPtrArray *offers = inf_record_list_new ();
+  gboolean is_software = remedy->code == INF_REMEDY_SEND_SOFTWARE;
+
+  for (char **path = remedy->names; *path; path++)
+    {
+      const InfMention mention = { *path, INF_NAMED_BY_HOST };
+      g_autofree char *real = realpath (*path, NULL);
+      const InfOfferView offer
+          = { real, is_software ? INF_OFFER_REPORTED_SOFTWARE : INF_OFFER_REPORTED, *path };
+
+      if (!real || !inf_job_folder_can_hold (real))
+        continue;
+      if (is_software ? inf_software_may_be_offered (real, spec)
+                      : inf_mention_may_be_offered (&mention, real, spec, findings))
+        inf_record_list_add (offers, &inf_offer_view_type, &offer);
+    }
+  inf_file_choice_measure_offers (offers, spec, findings);
+  return offers;
 }
 
 static gboolean

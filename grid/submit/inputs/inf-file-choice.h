@@ -3,6 +3,7 @@
 #include "grid/inf-job-context.h"
 #include "grid/submit/inputs/inf-input-check.h"
 #include "grid/submit/inputs/inf-input-scan.h"
+#include "libinfinity/views/inf-remedy.h"
 
 /**
  * InfFileChoice:
@@ -31,7 +32,9 @@ InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *fin
                                      const char *const *added, InfCopy *copy, GError **error);
 void inf_file_choice_free (InfFileChoice *self);
 
-void inf_file_choice_measure_offers (InfFileChoice *self, const InfJobSpec *spec,
+GPtrArray *inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
+                                          const InfJobFindings *findings);
+void inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
                                      const InfJobFindings *findings);
 gboolean inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
                                  const InfJobContext *context, GError **error);

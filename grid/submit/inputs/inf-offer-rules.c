@@ -138,6 +138,15 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
          && !inf_project_folder_ignores (top, real);
 }
 
+/* Likewise for software, which may be a package's file or an environment. */
+gboolean
+inf_software_may_be_offered (const char *real, const InfJobSpec *spec)
+{
+  g_autofree char *home = dup_real_home (spec);
+
+  return !inf_path_is_within (home, real) && !has_credentials (real, spec);
+}
+
 /* Returns: whether the job gets @real without a question, if it may be offered at all */
 gboolean
 inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const InfJobSpec *spec,

@@ -10,5 +10,6 @@ gboolean inf_mention_is_sent_unasked (const InfMention *mention, const char *rea
                                       const InfJobSpec *spec, const InfInputNames *names);
 gboolean inf_mention_may_be_offered (const InfMention *mention, const char *real,
                                      const InfJobSpec *spec, const InfJobFindings *findings);
+gboolean inf_software_may_be_offered (const char *real, const InfJobSpec *spec);
 gboolean inf_mention_is_missed (const InfMention *mention, const char *real, const InfJobSpec *spec,
                                 const InfJobFindings *findings);

@@ -105,6 +105,8 @@ static const InfField run_fields[] = {
   { "suspended-host", INF_UINT32 (InfRun, suspension.host_position), .flags = INF_FIELD_OPTIONAL },
   { "suspended-us", INF_INT64 (InfRun, suspension.total_us), .flags = INF_FIELD_OPTIONAL },
   { "worked-us", INF_INT64 (InfRun, suspension.worked_us), .flags = INF_FIELD_OPTIONAL },
+  { "reported-remedy", INF_ENUM (InfRun, notices.remedy, inf_remedy_names),
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean
@@ -152,6 +154,7 @@ static const InfField delivery_fields[] = {
   { "undelivered", INF_STRV (InfJobDelivery, undelivered) },
   { "withheld", INF_STRV (InfJobDelivery, withheld) },
   { "withholds-data", INF_BOOLEAN (InfJobDelivery, withholds_data) },
+  { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders) },
 };
 
 const InfRecordType inf_job_delivery_type
@@ -225,6 +228,7 @@ static const InfField fields[] = {
   { "earlier-us", INF_INT64 (InfJob, earlier_us), .max = INF_JOB_SPEC_MAX_TIME_US },
   { "steps-summary", INF_RECORD (InfJob, tasks.steps, inf_array_view_type) },
   { "old-result", INF_BOOLEAN (InfJob, has_old_result) },
+  { "restart-cause", INF_CAUSE (InfJob, retries.restart) },
 };
 
 static gboolean

@@ -256,6 +256,7 @@ typedef struct
     struct
     {
       const char *advice;
+      const char *unsent_path;  /* see #InfSoftwareRepair */
       gboolean is_result_wrong; /* this node has the software, so even status 0 is a failure */
     } not_added;
   };

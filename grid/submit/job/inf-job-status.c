@@ -178,11 +178,9 @@ show_run (InfJobStatus *self, const InfRun *run, gint64 unix_us)
 
   inf_state_times_add_run (self->state_times, run->state_times);
   self->outcome = run->outcome;
-  self->cause = run->cause;
   self->program = run->program;
   inf_notices_add_all (&self->notices, &run->notices);
   show_progress (self, run);
-  self->silence = inf_run_describe_silence (run, inf_run_get_silent_host (run));
   self->suspended_us = run->suspension.total_us;
 
   if (run->state != INF_JOB_RUNNING)
@@ -214,6 +212,89 @@ show_batches (InfJobStatus *self, const InfJob *array, gint64 unix_us)
     show_block (self, array->reason);
 }
 
+/* Returns: (transfer full) (nullable): the job's stored cause. If its tasks have ended it, their
+ *   most common error follows */
+static InfCause *
+describe_end (const InfJob *job)
+{
+  const InfArrayView *tasks = &job->tasks.counts;
+  gboolean is_about_tasks = inf_cause_is (job->cause, INF_CAUSE_TASKS_FAILED)
+                            || inf_cause_is (job->cause, INF_CAUSE_TOO_MANY_FAILS)
+                            || inf_cause_is (job->cause, INF_CAUSE_FIRST_TASKS_FAILED);
+
+  if (!is_about_tasks || !tasks->error)
+    return inf_cause_copy (job->cause);
+  g_autofree char *task = g_strdup_printf ("%s_%u", job->name, tasks->error_index);
+  InfCause example = { INF_CAUSE_TASK_FAILED, .other = task, .first = tasks->error };
+  InfCause cause = *job->cause;
+
+  cause.then = &example;
+  return inf_cause_copy (&cause);
+}
+
+static InfJobCondition
+get_condition (const InfJobStatus *self)
+{
+  const InfCause *cause = self->cause;
+
+  if (self->state >= INF_JOB_DONE)
+    return INF_JOB_CONDITION_NONE;
+  if (inf_cause_is (cause, INF_CAUSE_CANCELLED))
+    return INF_JOB_CONDITION_CANCELLING;
+  if (inf_cause_is (cause, INF_CAUSE_HOST_SILENT))
+    return INF_JOB_CONDITION_UNREACHABLE;
+  /* An array goes on while some of its slots do. */
+  if (inf_cause_is_suspension (cause) && cause->found == cause->requested)
+    return INF_JOB_CONDITION_SUSPENDED;
+  return INF_JOB_CONDITION_NONE;
+}
+
+static void
+show_cause (InfJobStatus *self, const InfJob *job, gint64 unix_us)
+{
+  const InfRun *run = inf_job_get_run (job);
+  const InfJobHost *silent = run ? inf_run_get_silent_host (run) : NULL;
+
+  /* A sleeping host is silent too. */
+  self->cause = inf_job_describe_suspension (job, unix_us);
+  if (!self->cause && silent)
+    self->cause = inf_run_describe_silence (run, silent);
+  if (!self->cause)
+    self->cause = run ? inf_cause_copy (run->cause) : describe_end (job);
+  self->condition = get_condition (self);
+
+  /* An earlier release may have stored a message without a known cause. */
+  self->reason = self->cause || run ? inf_job_explain_cause (self->cause) : g_strdup (job->reason);
+  if (silent)
+    self->progress_text = self->reason;
+}
+
+static InfCause *
+describe_restart (const InfJob *job)
+{
+  InfCause *first = job->retries.restart;
+  gboolean resumes = inf_job_spec_resumes (job->spec);
+
+  if (!first || inf_job_is_finished (job))
+    return NULL;
+  return inf_cause_copy (
+      &(InfCause){ resumes ? INF_CAUSE_RESUMES : INF_CAUSE_STARTS_AGAIN, .first = first });
+}
+
+/* Returns how long the job has run in its current or last attempt, without its suspensions. */
+static gint64
+get_attempt_us (const InfJobStatus *self, const InfJob *job)
+{
+  const InfRun *run = inf_job_get_run (job);
+  gint64 run_us = job->ending.run_us;
+
+  if (self->state == INF_JOB_RUNNING)
+    return MAX (self->running_us, 1);
+  for (guint i = 0; run && i < run->hosts->len; i++)
+    run_us = MAX (run_us, ((const InfJobHost *)run->hosts->pdata[i])->run_us);
+  return run_us;
+}
+
 void
 inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us)
 {
@@ -222,13 +303,12 @@ inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us)
   *self = (InfJobStatus){
     .state = inf_job_get_state (job),
     .outcome = job->outcome,
-    .cause = job->cause,
     .program = job->ending.program,
     .hosts = inf_job_list_hosts (job),
     .resources = job->resources,
     .progress_text = job->ending.program.progress_text,
     .transfer_progress = -1,
-    .suspension = inf_job_describe_suspension (job, unix_us),
+    .restart = describe_restart (job),
     .suspended_us = job->ending.suspended_us,
   };
   memcpy (self->state_times, job->state_times, sizeof self->state_times);
@@ -246,8 +326,8 @@ inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us)
     show_batches (self, job, unix_us);
   if (job->blocked_reason)
     show_block (self, job->blocked_reason);
-  /* A job keeps its stored message, which an earlier release may have written. */
-  self->reason = run ? inf_job_explain_cause (run->cause) : g_strdup (job->reason);
+  show_cause (self, job, unix_us);
+  self->elapsed_us = job->earlier_us + get_attempt_us (self, job);
 }
 
 void
@@ -256,6 +336,6 @@ inf_job_status_clear (InfJobStatus *self)
   g_free (self->reason);
   inf_record_clear (&inf_notices_type, &self->notices);
   g_clear_pointer (&self->hosts, g_ptr_array_unref);
-  inf_record_unref (self->silence);
-  inf_record_unref (self->suspension);
+  inf_record_unref (self->cause);
+  inf_record_unref (self->restart);
 }

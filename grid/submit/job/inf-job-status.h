@@ -1,16 +1,19 @@
 #pragma once
 
 #include "grid/submit/job/inf-job.h"
+#include "libinfinity/views/inf-job-view.h"
 
 /**
  * InfJobStatus:
+ * @cause: (nullable): the one that users see
+ * @reason: (nullable): likewise, in English
+ * @restart: (nullable): why an active job has another attempt, unless the user requested that
  * @hosts: (element-type InfJobHost): as from inf_job_list_hosts()
  * @progress_text: a transfer's progress, or why the job is blocked, or else the program's text
  * @transfer_progress: the completed part of the current upload or download, or -1
  * @is_blocked: whether @progress_text says why the job cannot go on
- * @silence: (nullable): that the job waits for a host that does not reply
- * @suspension: (nullable): as from inf_job_describe_suspension()
  * @running_us: how long the job has run in this attempt, if its state is RUNNING
+ * @elapsed_us: its running time in all attempts
  * @paid_until_unix_us: when its credits run out, if that is before its time limit; or 0
  *
  * What users see of a job. It is computed from the job and its runs, and borrows from them until
@@ -19,10 +22,12 @@
 typedef struct
 {
   InfJobState state;
+  InfJobCondition condition;
   InfStateTimes state_times[INF_JOB_N_ACTIVE_STATES];
   InfJobOutcome outcome;
   InfCause *cause;
   char *reason;
+  InfCause *restart;
   InfProgramStatus program;
   InfNotices notices;
 
@@ -33,10 +38,9 @@ typedef struct
   const char *progress_text;
   double transfer_progress;
   gboolean is_blocked;
-  InfCause *silence;
-  InfCause *suspension;
 
   gint64 running_us;
+  gint64 elapsed_us;
   gint64 suspended_us;
   gint64 paid_until_unix_us;
 } InfJobStatus;

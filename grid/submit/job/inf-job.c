@@ -246,7 +246,7 @@ lack_hosts (Transition *transition, InfError code, const InfCause *cause)
   gboolean can_wait = may_wait (job, code);
   InfCause adapted;
 
-  /* The remedy names the job, but equal jobs share a plan. */
+  /* The cause names the job, but equal jobs share a plan. */
   if (inf_cause_is (cause, INF_CAUSE_ABOVE_MAX_COST))
     {
       adapted = *cause;
@@ -466,10 +466,14 @@ end_run (Transition *transition, InfRun *run)
 {
   if (!g_ptr_array_find (transition->job->runs, run, NULL))
     return;
-  if (inf_run_is_batch (run))
-    remove_run (transition->job, run);
-  else
-    end_only_run (transition, run);
+  if (!inf_run_is_batch (run))
+    {
+      end_only_run (transition, run);
+      return;
+    }
+  InfJobEnding *ending = &transition->job->ending;
+  ending->suspended_us = MAX (ending->suspended_us, run->suspension.total_us);
+  remove_run (transition->job, run);
 }
 
 /* Sets the outcome and the cause of an ACTIVE job, unless it has an outcome already. */

@@ -21,8 +21,9 @@ typedef struct
   char *export_notice;       /* messages about the copy to the destination, one per line */
   char *export_errors;       /* likewise, about @undelivered */
   char **undelivered;        /* the outputs that the copy failed to deliver */
-  char **withheld;           /* those that it left out for safety */
-  gboolean withholds_data;   /* see #InfExportSummary */
+  char **unsent_folders;
+  char **withheld;         /* those that it left out for safety */
+  gboolean withholds_data; /* see #InfExportSummary */
 } InfJobDelivery;
 
 /* What a job has learned from its failed runs. Written by inf-retry-policy.c. */
@@ -37,6 +38,7 @@ typedef struct
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   InfCause *problem;
+  InfCause *restart; /* what ended the previous attempt, unless the user has retried the job */
 } InfJobRetries;
 
 /* Written by grid/submit/array/. */

@@ -13,6 +13,7 @@ static const InfField fields[] = {
   { "text", INF_STRING (InfNotices, text), .flags = INF_FIELD_NULLABLE },
   { "missed-paths", INF_STRV (InfNotices, missed_paths) },
   { "missed-software", INF_STRV (InfNotices, missed_software) },
+  { "remedy", INF_ENUM (InfNotices, remedy, inf_remedy_names) },
 };
 
 const InfRecordType inf_notices_type = { "job notices", INF_FIELDS (InfNotices, fields) };
@@ -57,12 +58,21 @@ inf_notices_add_missed (InfNotices *self, char **paths, char **software)
   add_distinct (&self->missed_software, software, INF_MISSING_MAX_MESSAGES);
 }
 
+/* The first remedy stays. */
+void
+inf_notices_suggest (InfNotices *self, InfRemedyCode remedy)
+{
+  if (self->remedy == INF_REMEDY_NONE)
+    self->remedy = remedy;
+}
+
 void
 inf_notices_add_all (InfNotices *self, const InfNotices *other)
 {
   if (other->text)
     inf_notices_add (self, other->text);
   inf_notices_add_missed (self, other->missed_paths, other->missed_software);
+  inf_notices_suggest (self, other->remedy);
 }
 
 /* Forgets what a new attempt makes obsolete. A bill is still missing then. */
@@ -92,16 +102,6 @@ inf_notices_add_not_found (InfNotices *self, const char *const *items)
     }
 }
 
-/* Explains why a program that has failed could not look up a host name. */
-void
-inf_notices_add_no_internet (InfNotices *self)
-{
-  inf_notices_add (
-      self, NOT_FOUND_PREFIX
-      "server that it tried to reach, because jobs have no internet access. Request it "
-      "with --internet, or send the downloaded files with --with.");
-}
-
 void
 inf_notices_add_dropped_host (InfNotices *self, const InfJobHost *host)
 {
@@ -122,6 +122,7 @@ inf_notices_copy_not_found (InfNotices *self, const InfNotices *other)
     if (g_str_has_prefix (*line, NOT_FOUND_PREFIX))
       inf_notices_add (self, *line);
   inf_notices_add_missed (self, other->missed_paths, other->missed_software);
+  inf_notices_suggest (self, other->remedy);
 }
 
 void

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/submit/job/inf-job-host.h"
+#include "libinfinity/views/inf-remedy.h"
 
 /* More than an outcome names, because some may turn out to be outputs of the job. */
 #define INF_NOTICES_MAX_MISSED_PATHS 64
@@ -10,6 +11,7 @@
  * @text: (nullable): messages about the result, one per line
  * @missed_paths: what the program did not find, although this node has it; see #InfMissedPaths
  * @missed_software: likewise
+ * @remedy: a setting that the program has needed, according to its output
  *
  * What the user should hear about a run or a job, besides its outcome.
  */
@@ -18,6 +20,7 @@ typedef struct
   char *text;
   char **missed_paths;
   char **missed_software;
+  InfRemedyCode remedy;
 } InfNotices;
 
 extern const InfRecordType inf_notices_type;
@@ -28,7 +31,7 @@ void inf_notices_reset (InfNotices *self);
 
 void inf_notices_add_missed (InfNotices *self, char **paths, char **software);
 void inf_notices_add_not_found (InfNotices *self, const char *const *items);
-void inf_notices_add_no_internet (InfNotices *self);
+void inf_notices_suggest (InfNotices *self, InfRemedyCode remedy);
 void inf_notices_copy_not_found (InfNotices *self, const InfNotices *other);
 void inf_notices_add_dropped_host (InfNotices *self, const InfJobHost *host);
 void inf_notices_set_missing_bill (InfNotices *self, const InfJobHost *host,

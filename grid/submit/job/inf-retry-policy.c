@@ -212,6 +212,8 @@ inf_retry_policy_end_run (InfJob *job, InfRun *run)
   job->retries.refusals = 0;
   job->attempt++;
   set_problem (job, run->error_code, run->cause);
+  inf_record_unref (job->retries.restart);
+  job->retries.restart = inf_cause_copy (run->cause);
   return INF_JOB_OUTCOME_RETRY;
 }
 
@@ -234,6 +236,7 @@ inf_retry_policy_restore (InfJob *job)
     return;
   job->retries.refusals = 0;
   job->retries.n_upgrades = 0;
+  g_clear_pointer (&job->retries.restart, inf_record_unref);
   g_ptr_array_set_size (job->retries.excluded, 0);
   inf_set_strv (&job->retries.dropped, g_new0 (char *, 1));
   set_problem (job, INF_ERROR_FAILED, NULL);

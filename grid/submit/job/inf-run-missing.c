@@ -85,11 +85,17 @@ software_added (InfRun *run, const InfJobEvent *event)
                    .missing = run->missing[0] ? run->missing : run->notices.missed_software });
 }
 
-/* @advice: (nullable)
+/* @advice, @unsent_path: (nullable): as in #InfSoftwareRepair
  * @is_result_wrong: whether the program would have found the software on this node */
 static void
-software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
+software_not_added (InfRun *run, const char *advice, const char *unsent_path,
+                    gboolean is_result_wrong)
 {
+  InfRemedyCode remedy = unsent_path ? INF_REMEDY_SEND_SOFTWARE : INF_REMEDY_NAME_SOFTWARE;
+
+  /* The next job of this program gets a copy by itself. */
+  if (g_strv_contains ((const char *const *)run->missing, INF_MISSING_COPY_ITEM))
+    remedy = INF_REMEDY_REPEAT;
   if (run->has_outdated_packages)
     {
       run->outcome = INF_JOB_OUTCOME_FAILED;
@@ -103,6 +109,8 @@ software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
       InfCause cause = *run->cause;
 
       cause.advice = advice;
+      cause.remedy = remedy;
+      cause.program = unsent_path;
       inf_run_set_cause (run, run->error_code, &cause);
     }
   else if (advice && is_result_wrong)
@@ -111,7 +119,8 @@ software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
       /* Without a list, the cause reports exit status 0, which a batch has even if tasks failed. */
       inf_run_set_cause (
           run, INF_ERROR_JOB_FAILED,
-          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice,
+          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice, .remedy = remedy,
+                       .program = unsent_path,
                        .missing = inf_run_has_task_status (run) ? NULL : run->missing });
     }
 }
@@ -129,14 +138,14 @@ inf_run_transition_in_finding_software (InfRunTransition *transition, const InfJ
         software_added (run, event);
       break;
     case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
-      software_not_added (run, event->not_added.advice, event->not_added.is_result_wrong);
+      software_not_added (run, event->not_added.advice, event->not_added.unsent_path,
+                          event->not_added.is_result_wrong);
       break;
     case INF_JOB_EVENT_TICK:
       software_not_added (run,
-                          run->has_outdated_packages
-                              ? "timed out reading the upgraded packages"
-                              : "timed out searching for missing software; add it with --with",
-                          TRUE);
+                          run->has_outdated_packages ? "timed out reading the upgraded packages"
+                                                     : "timed out searching for missing software",
+                          NULL, TRUE);
       break;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
       inf_run_transition_note_progress (transition, event, SEARCH_IDLE_TIMEOUT_US);

@@ -258,6 +258,46 @@ inf_job_planner_fits_without (const InfJobContext *context, const InfJobSpec *sp
   return plan->hosts->len > 0;
 }
 
+static gboolean
+fits_with_memory (const InfJobPlanner *planner, InfPlanRequest request, guint64 memory_bytes)
+{
+  request.memory_bytes = memory_bytes;
+  request.memory_per_slot_bytes = 0;
+  /* Only the hosts matter here. */
+  request.balance_ucredits = G_MAXINT64;
+  return inf_job_planner_fits_if_online (planner, &request);
+}
+
+/**
+ * inf_job_planner_fit_memory:
+ * @used_bytes: what the job had on each host
+ *
+ * Returns: the most memory up to @wanted_bytes with which the job has enough hosts, in whole MiB;
+ *   0 if they offer no more than @used_bytes
+ */
+guint64
+inf_job_planner_fit_memory (const InfJobContext *context, const InfJobSpec *spec,
+                            const InfJobFindings *findings, guint64 used_bytes,
+                            guint64 wanted_bytes)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  guint64 most_bytes = used_bytes;
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
+  /* Its hosts are paused for now, so their limits say nothing. */
+  if (!fits_with_memory (&planner, request, used_bytes))
+    return wanted_bytes;
+  for (guint i = 0; i < planner.n_candidates; i++)
+    {
+      guint64 offered_bytes = MIN (planner.candidates[i].memory_bytes >> 20 << 20, wanted_bytes);
+
+      if (offered_bytes > most_bytes && fits_with_memory (&planner, request, offered_bytes))
+        most_bytes = offered_bytes;
+    }
+  return most_bytes > used_bytes ? most_bytes : 0;
+}
+
 /* Returns: inf_plan_should_avoid_submitter() for @spec and the currently known nodes */
 gboolean
 inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJobSpec *spec,

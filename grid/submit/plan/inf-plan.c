@@ -452,7 +452,7 @@ lacks_cpus_for_a_rank (const InfPlanRequest *request, const InfPlanCandidate *ca
 }
 
 static void
-advise (InfCause *cause, InfRemedy remedy, guint64 value)
+advise (InfCause *cause, InfRemedyCode remedy, guint64 value)
 {
   cause->remedy = remedy;
   cause->value = value;
@@ -735,7 +735,8 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
     {
       const InfCause cause
           = { INF_CAUSE_TOO_MANY_RANKS, .found = spread.capacity * slots_per_rank (request),
-              .requested = request->ranks * slots_per_rank (request), .remedy = INF_REMEDY_RANKS,
+              .requested = request->ranks * slots_per_rank (request),
+              .remedy = spread.capacity > 0 ? INF_REMEDY_RANKS : INF_REMEDY_NONE,
               .value = spread.capacity };
 
       set_shortage (plan, cause, request, candidates, n_candidates);

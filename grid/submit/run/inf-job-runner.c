@@ -49,11 +49,13 @@ inf_job_runner_init (InfJobRunner *self)
 }
 
 static void
-report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wrong)
+report_not_added (InfJobRunner *self, const char *advice, const char *unsent_path,
+                  gboolean is_result_wrong)
 {
   inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
                                          .not_added.advice = advice,
+                                         .not_added.unsent_path = unsent_path,
                                          .not_added.is_result_wrong = is_result_wrong });
 }
 
@@ -114,7 +116,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_clear_pointer (&self->search, inf_copy_watch_free);
   if (repair && !repair->snapshot)
-    report_not_added (self, repair->advice, repair->is_installed);
+    report_not_added (self, repair->advice, repair->unsent_path, repair->is_installed);
   else if (!repair || !retry (self, repair, &error))
     {
       g_autofree char *advice = g_strconcat (self->driver->run->has_outdated_packages
@@ -122,7 +124,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
                                                  : "cannot add the missing software: ",
                                              error->message, NULL);
 
-      report_not_added (self, advice, TRUE);
+      report_not_added (self, advice, NULL, TRUE);
     }
 }
 

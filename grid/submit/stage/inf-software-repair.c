@@ -77,6 +77,7 @@ inf_software_repair_free (InfSoftwareRepair *repair)
   g_free (repair->description);
   g_free (repair->changes);
   g_free (repair->advice);
+  g_free (repair->unsent_path);
   g_free (repair);
 }
 
@@ -92,11 +93,8 @@ advise_environment (const Query *query, const InfManifest *sent, const char *pro
   if (!prefix || inf_manifest_resolve (sent, path) || !g_utf8_validate (prefix, -1, NULL))
     return;
   repair->is_installed = TRUE;
-  inf_set_string (
-      &repair->advice,
-      g_strdup_printf ("the job reports that it lacks an environment; if the hosts may have it, "
-                       "run the job again with '--with %s'",
-                       prefix));
+  inf_set_string (&repair->advice, g_strdup ("the job reports that it lacks an environment"));
+  inf_set_string (&repair->unsent_path, g_steal_pointer (&prefix));
 }
 
 /* Appends to @list what this node has and did not send. Gives advice about the rest. */
@@ -139,31 +137,27 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
           = inf_dir_has_marker (inf_job_spec_get_project_dir (query->spec), "poetry.lock");
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */
+      g_clear_pointer (&repair->unsent_path, g_free);
       inf_set_string (
           &repair->advice,
-          path ? g_strdup_printf ("the %s was sent; if it needs more, add that with --with", label)
-               : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it; if it is "
-                                  "installed, add it with --with%s",
-                                  label,
-                                  is_poetrys ? ", or use 'poetry run infinity run COMMAND'" : ""));
+          path ? g_strdup_printf ("the %s was sent, but may need more software", label)
+               : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it%s", label,
+                                  is_poetrys ? " unless Poetry's environment is active" : ""));
     }
   return TRUE;
 }
 
 /* @reason: why it is not added automatically */
 static void
-advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const char *reason)
+advise (InfSoftwareRepair *repair, const Found *found, const char *reason)
 {
-  g_autofree char *path = g_filename_display_name (found->path);
-  gboolean is_own = !found->package && query->spec->working_dir
-                    && inf_path_is_within (found->path, inf_job_spec_get_project_dir (query->spec));
+  char *path = g_filename_display_name (found->path);
 
   if (g_str_has_suffix (path, "/__init__.py"))
     *strrchr (path, '/') = '\0';
+  inf_set_string (&repair->unsent_path, path);
   inf_set_string (&repair->advice,
-                  g_strdup_printf ("the %s was not sent, and %s; run the job again with '%s %s'",
-                                   found->label, reason, is_own ? "--input" : "--with",
-                                   found->package ? found->package : path));
+                  g_strdup_printf ("the %s was not sent, and %s", found->label, reason));
 }
 
 /* Returns: (nullable): the version of the package @name in @software */
@@ -314,7 +308,7 @@ require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *r
     {
       repair->advice
           = g_strdup_printf ("an input folder cannot be renamed while it is mounted, and %s; "
-                             "submit the job again, and it will get a copy",
+                             "its next attempt gets a copy",
                              query->no_retry_reason);
       return inf_learned_software_add (
           inf_software_finder_get_cache_dir (query->context->software_finder), query->spec,
@@ -339,7 +333,7 @@ add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwa
   repair->is_installed = TRUE;
   if (query->no_retry_reason)
     {
-      advise (repair, query, last, query->no_retry_reason);
+      advise (repair, last, query->no_retry_reason);
       return TRUE;
     }
 
@@ -347,11 +341,11 @@ add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwa
   if (!software || !inf_software_restore_user_files (software, snapshot->software, error))
     return FALSE;
   if (!describe_added (repair, list, software->manifest))
-    advise (repair, query, last,
+    advise (repair, last,
             "only unmodified packages and the active environment are added automatically");
   else if (software->manifest->content_bytes
            > snapshot->software->manifest->content_bytes + MAX_ADDED_BYTES)
-    advise (repair, query, last, "at most 1 GB is added automatically");
+    advise (repair, last, "at most 1 GB is added automatically");
   else
     return replace_software (query, snapshot, software, repair, error);
   return TRUE;
@@ -364,6 +358,7 @@ add_missed (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftw
             GError **error)
 {
   g_autofree char *advice = g_steal_pointer (&repair->advice);
+  g_autofree char *unsent_path = g_steal_pointer (&repair->unsent_path);
   gboolean is_installed = repair->is_installed;
 
   if (!search (query, query->missed, snapshot->software->manifest, list, repair, error))
@@ -371,6 +366,7 @@ add_missed (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftw
   if (list->len > 0 && !add_found (query, snapshot, list, repair, error))
     return FALSE;
   inf_set_string (&repair->advice, g_steal_pointer (&advice));
+  inf_set_string (&repair->unsent_path, g_steal_pointer (&unsent_path));
   repair->is_installed = is_installed;
   return TRUE;
 }

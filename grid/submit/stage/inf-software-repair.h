@@ -13,7 +13,8 @@
  * @added: (array zero-terminated=1): the items of #InfJob.missing that @snapshot adds
  * @description: those in words, such as "Python module 'yaml' (python3-yaml)"
  * @changes: (nullable): the package upgrades that @snapshot includes, in words
- * @advice: (nullable): without @snapshot, why nothing was added and what the user can do
+ * @advice: (nullable): without @snapshot, why nothing was added
+ * @unsent_path: (nullable): the software that @advice is about, if this node has it
  * @is_installed: whether this node has software that the job lacked
  *
  * The result of searching for the software that a job reports as missing, or for the new
@@ -27,6 +28,7 @@ typedef struct
   char *description;
   char *changes;
   char *advice;
+  char *unsent_path;
   gboolean is_installed;
 } InfSoftwareRepair;
 

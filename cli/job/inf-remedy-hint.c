@@ -1,0 +1,173 @@
+#include "cli/job/inf-remedy-hint.h"
+
+#include "cli/inf-text.h"
+#include "common/inf-credits.h"
+#include "common/inf-hint.h"
+#include "common/inf-network-advice.h"
+
+/* Turns a remedy into a line for the terminal. A path from a host is never part of a command there,
+ * so pasting that sends nothing without the question. */
+
+#define MIB (1 << 20)
+
+static char *
+format_memory_option (guint64 size_bytes)
+{
+  guint64 size_mib = size_bytes / MIB;
+
+  if (size_mib % 1024 == 0)
+    return g_strdup_printf ("--memory %" G_GUINT64_FORMAT "G", size_mib / 1024);
+  return g_strdup_printf ("--memory %" G_GUINT64_FORMAT "M", size_mib);
+}
+
+static char *
+format_time_option (guint64 limit_us)
+{
+  guint64 seconds = limit_us / G_USEC_PER_SEC;
+
+  if (seconds % 3600 == 0)
+    return g_strdup_printf ("--time-limit %" G_GUINT64_FORMAT "h", seconds / 3600);
+  if (seconds % 60 == 0)
+    return g_strdup_printf ("--time-limit %" G_GUINT64_FORMAT "m", seconds / 60);
+  return g_strdup_printf ("--time-limit %" G_GUINT64_FORMAT "s", seconds);
+}
+
+/* Returns: (transfer full) (nullable): the option that applies @remedy */
+static char *
+format_option (const InfRemedy *remedy)
+{
+  g_autofree char *price = inf_ucredits_to_text ((gint64)MIN (remedy->value, G_MAXINT64));
+  guint count = MIN (remedy->value, G_MAXUINT);
+
+  switch (remedy->code)
+    {
+    case INF_REMEDY_SLOTS:
+      return g_strdup_printf ("--slots %u", count);
+    case INF_REMEDY_NODES:
+      return g_strdup_printf ("--nodes %u", count);
+    case INF_REMEDY_RANKS:
+      return g_strdup_printf ("-n %u", count);
+    case INF_REMEDY_RETRIES:
+      return g_strdup_printf ("--retries %u", count);
+    case INF_REMEDY_MAX_PRICE:
+      return g_strconcat ("--max-price ", price, NULL);
+    case INF_REMEDY_MEMORY:
+      return format_memory_option (remedy->value);
+    case INF_REMEDY_TIME_LIMIT:
+      return format_time_option (remedy->value);
+    default:
+      return inf_remedy_sends_more (remedy) ? g_strdup ("--send-missing") : NULL;
+    }
+}
+
+/* Returns: (transfer full): how to repeat the job @name with @option, which may be %NULL */
+static char *
+format_repetition (const InfRemedy *remedy, const char *name, const char *option)
+{
+  if (remedy->is_retry || inf_remedy_sends_more (remedy))
+    return g_strdup_printf ("run 'infinity job retry %s%s%s'", option ?: "", option ? " " : "",
+                            name);
+  return option ? g_strconcat ("try ", option, NULL) : g_strdup ("submit the job again");
+}
+
+/* @name: the job's, or "" for a plan */
+static char *
+describe (const InfRemedy *remedy, const char *name)
+{
+  g_autofree char *option = format_option (remedy);
+  g_autofree char *repeat = format_repetition (remedy, name, option);
+  g_autofree char *names = inf_remedy_list_paths (remedy);
+  gboolean has_several = g_strv_length (remedy->names) > 1;
+
+  switch (remedy->code)
+    {
+    case INF_REMEDY_NONE:
+    case INF_N_REMEDIES:
+      return NULL;
+    case INF_REMEDY_SLOTS:
+    case INF_REMEDY_NODES:
+    case INF_REMEDY_RANKS:
+    case INF_REMEDY_MAX_PRICE:
+    case INF_REMEDY_MEMORY:
+    case INF_REMEDY_TIME_LIMIT:
+    case INF_REMEDY_REPEAT:
+      return g_steal_pointer (&repeat);
+    case INF_REMEDY_RETRIES:
+      return g_strdup_printf ("with %s, a job moves to a free host and starts again", option);
+    case INF_REMEDY_SEPARATE_FOLDERS:
+      return g_strdup ("a shared folder requires /dev/fuse. If the ranks share no files and use no "
+                       "MPI-IO, try --separate-folders");
+    case INF_REMEDY_WORKFLOW:
+      return g_strdup ("the job calls sbatch, so submit it with --workflow");
+    case INF_REMEDY_REQUEST_INTERNET:
+      return g_strdup ("the job had no internet access; request it with --internet, or send the "
+                       "downloaded files with --with");
+    case INF_REMEDY_PROGRAM:
+      return g_strdup_printf ("give the program's path to send it with the job, or ask host owners "
+                              "to run 'infinity host set --offers %s'",
+                              names);
+    case INF_REMEDY_CPUS_PER_RANK:
+      return g_strdup ("try a smaller --cpus-per-rank");
+    case INF_REMEDY_HOSTS:
+      return g_strdup ("run 'infinity peers' to list the hosts");
+    case INF_REMEDY_INTERNET:
+      return g_strdup (
+          "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
+          "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
+    case INF_REMEDY_NAME_SOFTWARE:
+      return g_strdup ("if it is installed, add it with --with");
+    case INF_REMEDY_SMALLER_JOB:
+      return g_strdup ("its hosts allow no more, so make the job smaller or use more hosts");
+    case INF_REMEDY_NETWORK:
+      return g_strdup (INF_NETWORK_ADVICE);
+    case INF_REMEDY_MORE_HOSTS:
+      return g_strdup ("run 'infinity host start' on more nodes");
+    case INF_REMEDY_CREDITS:
+      return g_strdup (
+          "try fewer --nodes or a lower --max-price, or earn credits with 'infinity host start'");
+    case INF_REMEDY_FIX:
+      return g_strconcat ("fix the cause, and then ", repeat, NULL);
+    case INF_REMEDY_ACCEPT_PRICES:
+      return g_strconcat ("to accept the current prices, ", repeat, NULL);
+    case INF_REMEDY_LEAVE_HOST:
+      return g_strconcat ("to start again on other hosts, ", repeat, NULL);
+    case INF_REMEDY_SAVE:
+      return g_strconcat ("the output files were received; to save them, ", repeat, NULL);
+    case INF_REMEDY_SEND_FILES:
+    case INF_REMEDY_SEND_SOFTWARE:
+      return g_strdup_printf ("the job looked for %s, which %s not sent; %s", names,
+                              has_several ? "were" : "was", repeat);
+    case INF_REMEDY_SEND_FOLDERS:
+      return g_strdup_printf ("the job wrote to %s, which %s not sent; %s", names,
+                              has_several ? "were" : "was", repeat);
+    }
+  return NULL;
+}
+
+static char *
+format_hint (const InfRemedy *remedy, const char *name)
+{
+  g_autofree char *text = describe (remedy, name);
+  g_autofree char *safe = text ? inf_text_make_safe (text) : NULL;
+
+  return safe ? g_strconcat (INF_HINT, safe, NULL) : g_strdup ("");
+}
+
+/* Returns: (transfer full): a newline and the hint, to follow the job's reason; or "" */
+char *
+inf_remedy_hint_for_job (const InfJobView *job)
+{
+  return format_hint (&job->remedy, job->name);
+}
+
+/* Likewise for the @cause (nullable) of a plan. */
+char *
+inf_remedy_hint_for_cause (const InfCause *cause)
+{
+  g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (cause);
+
+  /* There is no job to repeat. */
+  if (remedy->code >= INF_REMEDY_FIX)
+    return g_strdup ("");
+  return format_hint (remedy, "");
+}
