@@ -6,6 +6,9 @@
 #include "common/inf-slurm-syntax.h"
 #include "common/inf-slurm-words.h"
 
+/* What sbatch prints outside a workflow. The submitter recognizes it. */
+#define INF_SLURM_NEEDS_WORKFLOW_TEXT "sbatch works only in a workflow"
+
 #define INF_SLURM_MAX_COUNT 1000000
 #define INF_SLURM_MAX_IGNORED 32
 

@@ -16,6 +16,7 @@
  * It is linked statically, because the sandbox may contain any C library, or none. */
 
 #include "common/inf-interrupt.h"
+#include "common/inf-slurm-options.h"
 #include "grid/runtime/array/inf-task-agent.h"
 #include "grid/runtime/array/inf-task-runner.h"
 #include "grid/runtime/slurm/inf-sbatch.h"
@@ -322,7 +323,7 @@ run_command (const char *name, int argc, char **argv)
       && inf_step_is_listed ("sbatch,squeue,sacct,sinfo,scancel", name, strlen (name)))
     return run_queue_command (name, argc, argv);
   if (strcmp (name, "sbatch") == 0)
-    return inf_step_fail (INF_STEP_SBATCH_TEXT);
+    return inf_step_fail (INF_SLURM_NEEDS_WORKFLOW_TEXT);
   if (strcmp (name, "salloc") == 0)
     return inf_step_fail ("a job cannot submit other jobs");
   /* Scripts often end with a report such as sacct's, which must not make the job fail. */

@@ -1,6 +1,6 @@
 #include "grid/software/inf-missing.h"
 
-#include "grid/runtime/mpi/inf-step-protocol.h"
+#include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
@@ -209,7 +209,8 @@ inf_missing_has_keyword (const char *text, gsize size_bytes)
         && memmem (text, size_bytes, messages[i].keyword, strlen (messages[i].keyword)))
       return TRUE;
   return memmem (text, size_bytes, SUBPROCESS_FRAME, strlen (SUBPROCESS_FRAME))
-         || memmem (text, size_bytes, INF_STEP_SBATCH_TEXT, strlen (INF_STEP_SBATCH_TEXT))
+         || memmem (text, size_bytes, INF_SLURM_NEEDS_WORKFLOW_TEXT,
+                    strlen (INF_SLURM_NEEDS_WORKFLOW_TEXT))
          || has_failed_lookup (text, size_bytes);
 }
 
@@ -222,7 +223,7 @@ inf_missing_messages_add_line (InfMissingMessages *reports, const char *line)
 {
   read_python_traceback (reports, line);
   reports->needs_internet |= has_failed_lookup (line, strlen (line));
-  reports->needs_workflow |= strstr (line, INF_STEP_SBATCH_TEXT) != NULL;
+  reports->needs_workflow |= strstr (line, INF_SLURM_NEEDS_WORKFLOW_TEXT) != NULL;
   for (gsize i = 0; i < G_N_ELEMENTS (messages); i++)
     {
       g_autofree char *found = strstr (line, messages[i].keyword) ? match_message (i, line) : NULL;

@@ -55,4 +55,5 @@ client_lab_command = [files('test-client-lab.py'), infinity_client, infinity_exe
 files_apps_command = [files('test-files-apps.py'), infinity_client, infinity_host, infinity_exe]
 chat_apps_command = [files('test-chat-apps.py'), infinity_client, infinity_host, infinity_exe]
 demo_apps_test = files('test-demo-apps.py')
+outcomes_test = files('test-outcomes.py')
 figures_test = files('test-figures.py')

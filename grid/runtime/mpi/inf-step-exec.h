@@ -1,7 +1,6 @@
 #pragma once
 
-#include "grid/runtime/mpi/inf-step-protocol.h"
-
+#include "common/inf-slurm-options.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 
 #include <errno.h>
@@ -24,7 +23,7 @@ inf_step_explain_marker (const char *marker_path)
   if (stat (marker_path, &info) != 0)
     return NULL;
   if (info.st_size > 0)
-    return INF_STEP_SBATCH_TEXT "\n";
+    return INF_SLURM_NEEDS_WORKFLOW_TEXT "\n";
   return "The program called a launcher such as mpirun, which cannot run inside a job. "
          "Pass the MPI program itself to 'infinity run'.\n";
 }

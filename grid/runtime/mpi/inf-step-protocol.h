@@ -15,8 +15,6 @@
 #define INF_STEP_HOST_FILE INF_STEP_DIR "/hosts"
 #define INF_STEP_SESSION_DIR INF_STEP_DIR "/session"
 /* Followed by the number of a launch, exists once one of its ranks has called a launcher. */
-/* What sbatch prints outside a workflow. The submitter recognizes it. */
-#define INF_STEP_SBATCH_TEXT "sbatch works only in a workflow"
 #define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
 /* Exists on the host that runs a job script. */
 #define INF_STEP_SCRIPT_FILE INF_STEP_DIR "/script"

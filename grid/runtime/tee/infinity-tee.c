@@ -187,7 +187,7 @@ run_launcher_stub (const char *name, char **argv)
   else
     inf_step_write_file (marker_path, is_sbatch ? name : "", 0600);
   if (is_sbatch)
-    fputs (INF_STEP_SBATCH_TEXT "\n", stderr);
+    fputs (INF_SLURM_NEEDS_WORKFLOW_TEXT "\n", stderr);
   else
     fprintf (stderr, "%s cannot run inside a job; pass the program itself to infinity run\n", name);
   return INF_STEP_EXIT_LAUNCHER_CALLED;

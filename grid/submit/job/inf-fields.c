@@ -154,7 +154,7 @@ static const InfField delivery_fields[] = {
   { "undelivered", INF_STRV (InfJobDelivery, undelivered) },
   { "withheld", INF_STRV (InfJobDelivery, withheld) },
   { "withholds-data", INF_BOOLEAN (InfJobDelivery, withholds_data) },
-  { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders) },
+  { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_job_delivery_type

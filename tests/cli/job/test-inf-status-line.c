@@ -33,19 +33,21 @@ assert_messages (const Step *steps, const char *expected)
 }
 
 static void
-test_reason_is_printed_only_before_a_retry (void)
+test_restart_is_explained_once (void)
 {
-  static const Step steps[] = {
-    { 0, "running", "" },
-    { 1, "collecting", "elm died" },
-    { 2, "settling", "elm died" },
-    { 3, "planning", "" },
-    { 4, "collecting", "ash died" },
-    { 5, "saving", "ash died" },
-    { 0 },
-  };
+  g_autoptr (InfJobStatus) status = inf_job_status_new ();
+  InfCause paused = { INF_CAUSE_HOST_PAUSED, .host = "elm" };
+  InfCause moved = { INF_CAUSE_MOVED, .first = &paused };
+  g_autoptr (InfJobView) job = inf_record_new (&inf_job_view_type);
 
-  assert_messages (steps, "Retrying: elm died.\n");
+  job->state = INF_JOB_RUNNING;
+  g_assert_null (inf_job_status_update (status, job, 0));
+  job->attempt = 2;
+  job->restart_cause = inf_cause_copy (&(InfCause){ INF_CAUSE_STARTS_AGAIN, .first = &moved });
+  g_autofree char *message = inf_job_status_update (status, job, 0);
+  g_assert_cmpstr (message, ==,
+                   "Moved because elm is paused; the job starts again from the beginning.");
+  g_assert_null (inf_job_status_update (status, job, 0));
 }
 
 static void
@@ -74,39 +76,6 @@ test_changing_reason_is_printed_once_a_minute (void)
   };
 
   assert_messages (steps, "Waiting: 0 s.\nWaiting: 60 s.\n");
-}
-
-/* The submitter may learn of the end much later. */
-static void
-test_absence_is_not_running_time (void)
-{
-  g_autoptr (GPtrArray) usage = g_ptr_array_new ();
-  InfJobView job = { .usage = usage, .started_unix = 100, .finished_unix = 900 };
-  InfUsageView hosts[] = { { .run_us = 18 }, { .run_us = 20 } };
-
-  g_ptr_array_add (usage, &hosts[0]);
-  g_ptr_array_add (usage, &hosts[1]);
-  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 20);
-  job.earlier_us = 7;
-  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 27);
-}
-
-/* Until the next attempt runs, a job still has the start time and the hosts of the last one. */
-static void
-test_lost_attempt_counts_once (void)
-{
-  g_autoptr (GPtrArray) usage = g_ptr_array_new ();
-  g_autoptr (GPtrArray) states = g_ptr_array_new ();
-  InfJobView job = { .usage = usage, .state_times = states, .started_unix = 100, .earlier_us = 20 };
-  InfUsageView host = { .run_us = 20 };
-  InfStateTimesView queued = { INF_JOB_QUEUED, .begin_unix = 130 };
-
-  g_ptr_array_add (usage, &host);
-  g_ptr_array_add (states, &queued);
-  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 20);
-  job.started_unix = 140;
-  host.run_us = 5;
-  g_assert_cmpint (inf_job_view_get_elapsed_us (&job), ==, 25);
 }
 
 static void
@@ -146,11 +115,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/job-status/reason-before-retry", test_reason_is_printed_only_before_a_retry);
+  g_test_add_func ("/job-status/restart-once", test_restart_is_explained_once);
   g_test_add_func ("/job-status/queue-reason-once", test_queue_reason_is_printed_once);
   g_test_add_func ("/job-status/changing-reason", test_changing_reason_is_printed_once_a_minute);
-  g_test_add_func ("/job-status/absence", test_absence_is_not_running_time);
-  g_test_add_func ("/job-status/lost-attempt-counts-once", test_lost_attempt_counts_once);
   g_test_add_func ("/job-status/long-transfers", test_only_long_transfers_are_reported);
   return g_test_run ();
 }

@@ -49,11 +49,12 @@ test_summary_replaces_missing_answer (void)
 static void
 test_remaining_time (void)
 {
-  check ("{'state': <'running'>, 'started-unix': <@x 90000000>, 'progress': <0.25>}", "time",
-         "1 min 40 s elapsed · about 30 seconds left");
-  check ("{'state': <'running'>, 'started-unix': <@x 99000000>, 'progress': <0.25>}", "time",
-         "1 min 40 s elapsed");
-  check ("{'state': <'running'>, 'started-unix': <@x 90000000>}", "time", "1 min 40 s elapsed");
+  check ("{'state': <'running'>, 'elapsed-us': <@x 10000000>, 'progress': <0.25>}", "time",
+         "10 seconds elapsed · about 30 seconds left");
+  check ("{'state': <'running'>, 'elapsed-us': <@x 41000000>, 'earlier-us': <@x 40000000>,"
+         " 'progress': <0.25>}",
+         "time", "41 seconds elapsed");
+  check ("{'state': <'queued'>}", "time", "");
 }
 
 static void
@@ -75,14 +76,28 @@ test_steps (void)
 }
 
 static void
-test_action_depends_on_failure (void)
+test_button_shows_remedy (void)
 {
-  check ("{'state': <'failed'>, 'failure': <'BadData'>}", "action", "job.edit");
-  check ("{'state': <'failed'>, 'failure': <'Unreachable'>}", "action", "job.run-again");
-  check ("{'state': <'failed'>, 'save-error': <'full'>}", "action", "job.retry");
-  check ("{'state': <'failed'>, 'can-retry': <true>,"
-         " 'array': <{'tasks': <@u 2>, 'failed': <@u 2>}>}",
-         "action", "job.retry");
+  static const char *const cases[][2] = {
+    { "'code': <''>", "_Run Again" },
+    { "'code': <'repeat'>, 'retry': <true>", "Re_try" },
+    { "'code': <'repeat'>", "_Run Again" },
+    { "'code': <'save'>, 'retry': <true>", "Sa_ve Result" },
+    { "'code': <'time-limit'>, 'retry': <true>", "Re_try with More Time" },
+    { "'code': <'time-limit'>", "_Edit Job" },
+    { "'code': <'nodes'>, 'value': <@t 2>", "Use 2 Nodes" },
+    { "'code': <'workflow'>", "Run as a Workflow" },
+    { "'code': <'send-files'>, 'names': <['/a']>, 'retry': <true>", "Send This File and Re_try" },
+    { "'code': <'send-folders'>, 'names': <['/a', '/b']>", "Send These Folders and _Run Again" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *job
+          = g_strdup_printf ("{'state': <'failed'>, 'remedy': <{%s}>}", cases[i][0]);
+
+      check (job, "action-label", cases[i][1]);
+    }
   check ("{'state': <'done'>, 'removed': <true>}", "action", "");
   check ("{'state': <'done'>, 'delivery': <'incomplete'>}", "subtitle", "Outputs Not Delivered");
 }
@@ -90,24 +105,21 @@ test_action_depends_on_failure (void)
 #define FAILED "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, "
 #define OUT_OF_MEMORY "{'code': <'out-of-memory'>, 'bytes': <@t 33554432>, 'other': <'a-1'>}"
 #define TYPO "{'code': <'exited'>, 'status': <1>, 'error-line': <'bad value; try --seed'>}"
-#define TASKS(cause, error)                                                                        \
-  FAILED "'cause': <{'code': <'" cause "'>, 'found': <@u 10>}>, 'array': <{'tasks': <@u 48>,"      \
-         " 'failed': <@u 10>, 'error-count': <@u 9>, 'error-index': <@u 7>, 'error': <" error      \
-         ">}>}"
+#define TASKS(error)                                                                               \
+  FAILED "'cause': <{'code': <'tasks-failed'>, 'found': <@u 10>, 'requested': <@u 48>, 'then': "   \
+         "<{'code': <'task-failed'>, 'other': <'a-1_7'>, 'first': <" error                         \
+         ">}>}>, 'array': <{'tasks': <@u 48>}>}"
 
 static void
 test_limits_can_be_raised (void)
 {
-  const char *memory = FAILED "'cause': <" OUT_OF_MEMORY ">}";
-  const char *time = FAILED "'cause': <{'code': <'time-limit'>, 'us': <@t 3600000000>}>}";
+  const char *job
+      = FAILED "'cause': <" OUT_OF_MEMORY ">,"
+               " 'remedy': <{'code': <'memory'>, 'value': <@t 67108864>, 'retry': <true>}>}";
 
-  check (memory, "message", "Needed more than 32 MiB of memory.");
-  check (memory, "action-label", "Re_try with More Memory");
-  check (memory, "advice", "The retry will get 64 MiB.");
-  check (time, "action-label", "Re_try with More Time");
-  check (time, "advice", "The retry will get twice as long.");
-  check (TASKS ("tasks-failed", OUT_OF_MEMORY), "action", "job.retry-with-more");
-  check ("{'state': <'failed'>, 'cause': <" OUT_OF_MEMORY ">}", "action", "job.edit");
+  check (job, "message", "Needed more than 32 MiB of memory.");
+  check (job, "action-label", "Re_try with More Memory");
+  check (job, "advice", "The retry will get 64.0\u00a0MiB.");
 }
 
 static void
@@ -123,8 +135,9 @@ test_starting_array (void)
 static void
 test_suspension (void)
 {
-  const char *job = "{'state': <'running'>, 'cause': <{'code': <'suspended'>,"
-                    " 'first': <{'code': <'host-paused'>, 'host': <'elm'>}>}>}";
+  const char *job
+      = "{'state': <'running'>, 'condition': <'suspended'>, 'cause': <{'code': <'suspended'>,"
+        " 'first': <{'code': <'host-paused'>, 'host': <'elm'>}>}>}";
 
   check (job, "headline", "Suspended");
   check (job, "message", "elm is paused.");
@@ -133,32 +146,29 @@ test_suspension (void)
 static void
 test_headline_is_first_cause (void)
 {
-  check (TASKS ("tasks-failed", TYPO), "message", "bad value; try --seed");
-  check (TASKS ("first-tasks-failed", TYPO), "advice",
-         "9 tasks failed this way, starting with task 7.\n"
-         "Stopped because no task succeeded.\n"
-         "Fix your files and retry, or edit the command.");
+  check (TASKS (TYPO), "message", "bad value; try --seed");
+  check (TASKS (TYPO), "advice",
+         "10 of 48 tasks did not succeed; task a-1_7: the program exited with status 1.");
   check (FAILED "'cause': <{'code': <'step-failed'>, 'other': <'fit'>, 'detail': <'no data'>}>}",
          "message", "Step fit failed: no data.");
   check (FAILED "'cause': <{'code': <'no-other-hosts'>, 'then': <{'code': <'hosts-busy'>}>,"
                 " 'first': <{'code': <'host-stopped'>, 'host': <'elm'>}>}>}",
-         "message", "Host elm stopped the job.");
+         "message",
+         "Host elm stopped the job; cannot use other hosts: other jobs or the owners are using the "
+         "cores or memory that this job needs.");
 }
 
 static void
-test_advice_names_no_option (void)
+test_path_from_host_is_one_line (void)
 {
-  const char *job = FAILED "'cause': <{'code': <'missing-software'>, 'missing': <['x']>,"
-                           " 'advice': <'x was not sent; add it with --with'>}>}";
-
-  check (job, "advice", "Details: x was not sent\nCheck the end of the output for error messages.");
-  check (job, "status", "Failed · The program needs software that was not sent; x was not sent.");
+  check (FAILED "'remedy': <{'code': <'send-files'>, 'names': <['/a\\nb']>}>}", "advice",
+         "The job looked for /a\\x0ab, which was not sent.");
 }
 
 static void
 test_usage (void)
 {
-  const char *job = "{'state': <'done'>, 'finished-unix': <@x 304000000>, 'cores': <@u 8>,"
+  const char *job = "{'state': <'done'>, 'elapsed-us': <@x 304000000>, 'cores': <@u 8>,"
                     " 'started-unix': <@x 1>,"
                     " 'cpu-us': <@t 2280000000>, 'reserved-cpu-us': <@t 2400000000>,"
                     " 'peak-memory-bytes': <@t 1024>, 'memory-limit-bytes': <@t 2048>,"
@@ -168,19 +178,20 @@ test_usage (void)
   check (job, "cpu", "38 minutes, 95 % of 8 cores");
   check (job, "memory", "1.0\u00a0KiB at most, of 2.0\u00a0KiB reserved");
   check ("{'state': <'done'>}", "computing", "");
-  check ("{'state': <'done'>, 'finished-unix': <@x 17000000>, 'cpu-us': <@t 11000000>,"
+  check ("{'state': <'done'>, 'elapsed-us': <@x 17000000>, 'cpu-us': <@t 11000000>,"
          " 'started-unix': <@x 1>, 'usage': <[{'id': <'a'>}]>}",
          "computing", "");
   check ("{'state': <'done'>}", "cpu", "");
 }
 
 static void
-test_retry_and_silence (void)
+test_restart_says_why (void)
 {
-  check ("{'state': <'running'>, 'attempt': <@u 2>,"
-         " 'cause': <{'code': <'host-silent'>, 'host': <'elm'>}>}",
-         "warning", "elm is not responding. The job is being retried (attempt 2).");
-  check ("{'state': <'done'>, 'attempt': <@u 2>}", "warning", "");
+  check ("{'state': <'running'>, 'attempt': <@u 2>, 'restart-cause': <{'code': <'starts-again'>,"
+         " 'first': <{'code': <'host-died'>, 'host': <'elm'>, 'phase': <'running'>}>}>}",
+         "warning",
+         "Host elm died while the program was running; the job starts again from the beginning.");
+  check ("{'state': <'running'>, 'attempt': <@u 2>}", "warning", "");
 }
 
 int
@@ -194,13 +205,13 @@ main (int argc, char **argv)
   g_test_add_func ("/job-details/remaining-time", test_remaining_time);
   g_test_add_func ("/job-details/progress-is-bounded", test_progress_is_bounded);
   g_test_add_func ("/job-details/steps", test_steps);
-  g_test_add_func ("/job-details/action-depends-on-failure", test_action_depends_on_failure);
+  g_test_add_func ("/job-details/button-shows-remedy", test_button_shows_remedy);
   g_test_add_func ("/job-details/limits-can-be-raised", test_limits_can_be_raised);
   g_test_add_func ("/job-details/starting-array", test_starting_array);
   g_test_add_func ("/job-details/suspension", test_suspension);
   g_test_add_func ("/job-details/headline-is-first-cause", test_headline_is_first_cause);
-  g_test_add_func ("/job-details/advice-names-no-option", test_advice_names_no_option);
+  g_test_add_func ("/job-details/path-is-one-line", test_path_from_host_is_one_line);
   g_test_add_func ("/job-details/usage", test_usage);
-  g_test_add_func ("/job-details/retry-and-silence", test_retry_and_silence);
+  g_test_add_func ("/job-details/restart-says-why", test_restart_says_why);
   return g_test_run ();
 }

@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-client-submit.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-plan-summary.h"
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-item.h"
 #include "tests/client-app/inf-client-fixture.h"
 
@@ -469,26 +470,20 @@ test_snakefile_selects_workflow (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_refusal_offers_workflow (InfClientFixture *fixture, gconstpointer data)
+test_sbatch_preselects_workflow (InfClientFixture *fixture, gconstpointer data)
 {
   g_free (make_file (fixture, "all.sh", "sbatch step.sh\n"));
-  inf_desktop_node_fail (fixture->node, "Jobs1.Submit",
-                         "'all.sh' calls sbatch, which works only in a workflow; add --workflow");
+  inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full" INF_HINT "add --to");
   open_ready (fixture);
   select_task (fixture, "own");
   drop (fixture, fixture->dir);
-  INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "all.sh"));
-  inf_gui_test_click (fixture->root, "_Run");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Run as a Workflow"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "works only in a workflow"));
-  g_assert_false (inf_gui_test_shows (fixture->root, "--workflow"));
-  g_assert_false (gtk_widget_has_css_class (
-      inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run"), "suggested-action"));
-  inf_client_fixture_shoot (fixture, "submit-refusal");
+  INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "'workflow': <true>"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "As a Workflow"));
 
-  inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full");
-  inf_gui_test_click (fixture->root, "Run as a Workflow");
+  inf_gui_test_click (fixture->root, "_Run");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the disk is full"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "--to"));
+  inf_client_fixture_shoot (fixture, "submit-refusal");
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Submit"),
                             "'workflow': <true>"));
   type (fixture, "Command", "true");
@@ -832,7 +827,7 @@ main (int argc, char **argv)
        test_script_in_repository_opens_without_question);
   ADD ("approvals-can-be-withdrawn", test_approvals_can_be_withdrawn);
   ADD ("snakefile-selects-workflow", test_snakefile_selects_workflow);
-  ADD ("refusal-offers-workflow", test_refusal_offers_workflow);
+  ADD ("sbatch-preselects-workflow", test_sbatch_preselects_workflow);
   ADD ("number-is-passed", test_number_is_passed);
   ADD ("recent-project", test_recent_project);
   ADD ("software-is-shown", test_software_is_shown);

@@ -34,7 +34,7 @@ test_hosts (void)
       " 'total': <@u 8>, 'requested': <@u 2>})]>, 'unusable-more': <@u 2>}",
       INF_CAUSE_STYLE_DETAILED,
       "not enough hosts: 1 of 4 available (elm: not accepting jobs; fir: 1 of 8 cores free,"
-      " 2 needed; and 2 more); run 'infinity host start' on more nodes");
+      " 2 needed; and 2 more)");
   check_style (
       "{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>,"
       " 'unusable': <[('elm', {'code': <'too-expensive'>, 'price': <@t 2000>,"
@@ -43,8 +43,7 @@ test_hosts (void)
       " {'code': <'wrong-architecture'>, 'arch': <''>, 'needed': <'x86_64'>})]>}",
       INF_CAUSE_STYLE_DETAILED,
       "not enough hosts: 0 of 1 available (elm: costs 0.002 per second, your limit is 0.001;"
-      " fir: 1024 MiB of memory, 2048 needed; yew: architecture is unknown, x86_64 needed); run "
-      "'infinity host start' on more nodes");
+      " fir: 1024 MiB of memory, 2048 needed; yew: architecture is unknown, x86_64 needed)");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
          " 'price': <@t 250000>}",
          "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");
@@ -91,7 +90,7 @@ test_styles (void)
 
   check_style (both, INF_CAUSE_STYLE_MESSAGE,
                "host elm died while the program was running (it restarted); cannot use other"
-               " hosts: not enough hosts: 1 of 2 available; try --nodes 1");
+               " hosts: not enough hosts: 1 of 2 available");
   check_style (both, INF_CAUSE_STYLE_SENTENCE,
                "Host elm died while the program was running (it restarted); cannot use other"
                " hosts: not enough hosts: 1 of 2 available.");
@@ -112,6 +111,80 @@ test_every_code_has_a_text (void)
       g_assert_cmpint (cause->code, ==, code);
       g_assert_true (*text && !strpbrk (text, "{}"));
     }
+}
+
+static void
+check_remedy (const InfCause *unchecked, InfRemedyCode code, guint64 value)
+{
+  g_autoptr (InfCause) cause = inf_cause_copy (unchecked);
+  g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (cause);
+
+  g_assert_cmpstr (inf_remedy_names[remedy->code], ==, inf_remedy_names[code]);
+  g_assert_cmpuint (remedy->value, ==, value);
+}
+
+/* A new code must be added to one of these lists. */
+static void
+test_every_code_has_one_remedy_or_none (void)
+{
+  static const char *const codes[INF_N_REMEDIES] = {
+    [INF_REMEDY_NONE]
+    = "reserved-by-job reserved-for-host next-allowance hosts-busy slots-held behind-earlier-jobs "
+      "awaiting-job unsuitable-input offline not-hosting excluded own-node unknown-host "
+      "failed-before cannot-reach older-release newer-release wrong-architecture no-open-mpi "
+      "wrong-open-mpi not-offered no-internet restricted-internet no-shared-folder too-expensive "
+      "overpriced overbilled too-few-slots too-little-memory suspended slots-suspended host-paused "
+      "host-outside-hours host-on-battery host-in-use host-asleep moves-at moves-when-free moved "
+      "task-failed no-other-hosts starts-again resumes",
+    [INF_REMEDY_MEMORY] = "out-of-memory",
+    [INF_REMEDY_TIME_LIMIT] = "time-limit",
+    [INF_REMEDY_NAME_SOFTWARE] = "missing-software",
+    [INF_REMEDY_MORE_HOSTS] = "too-few-hosts too-many-ranks",
+    [INF_REMEDY_CREDITS] = "too-few-credits out-of-credits",
+    [INF_REMEDY_FIX]
+    = "cannot-launch exited bad-data io-error killed incompatible-program host-refused "
+      "staging-failed checking-failed launching-failed dependency-failed too-many-fails "
+      "first-tasks-failed task-stopped step-failed node-failed",
+    [INF_REMEDY_REPEAT]
+    = "suspension-timeout host-died link-lost host-stopped host-forgot host-aborted "
+      "planning-failed collecting-failed staging-timeout checking-timeout launching-timeout "
+      "queue-timeout tasks-failed restarted node-stopped cancelled",
+    [INF_REMEDY_ACCEPT_PRICES] = "above-max-cost",
+    [INF_REMEDY_LEAVE_HOST] = "host-silent",
+    [INF_REMEDY_SAVE] = "saving-failed",
+  };
+
+  for (InfCauseCode code = INF_CAUSE_NONE + 1; code < INF_N_CAUSES; code++)
+    {
+      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){ code });
+      g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (cause);
+      g_autoptr (GVariant) value = g_variant_ref_sink (inf_cause_to_variant (cause));
+      g_auto (GStrv) expected = g_strsplit (codes[remedy->code] ?: "", " ", -1);
+      const char *name;
+
+      g_assert_true (g_variant_lookup (value, "code", "&s", &name));
+      if (!g_strv_contains ((const char *const *)expected, name))
+        g_test_fail_printf ("%s has the remedy '%s'", name, inf_remedy_names[remedy->code]);
+    }
+}
+
+static void
+test_chain_has_one_remedy (void)
+{
+  InfCause died = { INF_CAUSE_HOST_DIED, .host = "elm" };
+  InfCause busy = { INF_CAUSE_HOSTS_BUSY };
+  InfCause too_few = { INF_CAUSE_TOO_FEW_HOSTS, .remedy = INF_REMEDY_NODES, .value = 1 };
+  InfCause exited = { INF_CAUSE_EXITED, .status = 1 };
+  InfCause memory = { INF_CAUSE_OUT_OF_MEMORY, .memory_bytes = 100 };
+  InfCause task = { INF_CAUSE_TASK_FAILED, .other = "a-1_7", .first = &memory };
+
+  check_remedy (NULL, INF_REMEDY_NONE, 0);
+  check_remedy (&(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = &died, .then = &too_few },
+                INF_REMEDY_NODES, 1);
+  check_remedy (&(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = &died, .then = &busy },
+                INF_REMEDY_REPEAT, 0);
+  check_remedy (&(InfCause){ INF_CAUSE_HOST_DIED, .then = &exited }, INF_REMEDY_REPEAT, 0);
+  check_remedy (&(InfCause){ INF_CAUSE_TASKS_FAILED, .then = &task }, INF_REMEDY_MEMORY, 200);
 }
 
 /* An unknown cause has no text, so the app shows infinityd's message instead. */
@@ -148,6 +221,8 @@ main (int argc, char **argv)
   g_test_add_func ("/cause/exits", test_exits);
   g_test_add_func ("/cause/styles", test_styles);
   g_test_add_func ("/cause/every-code-has-a-text", test_every_code_has_a_text);
+  g_test_add_func ("/cause/every-code-has-one-remedy", test_every_code_has_one_remedy_or_none);
+  g_test_add_func ("/cause/chain-has-one-remedy", test_chain_has_one_remedy);
   g_test_add_func ("/cause/unknown-cause", test_unknown_cause);
   return g_test_run ();
 }

@@ -23,7 +23,7 @@ test_fails_without_hosts (void)
   job_fixture_advance (&f, INF_JOB_PLANNING);
   assert_actions (impossible (&f), "finished");
   assert_state (&f, "failed");
-  assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
+  assert_reason (&f, "not enough hosts: 1 of 2 available");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_NO_HOSTS);
 }
 
@@ -53,7 +53,7 @@ test_waits_for_hosts_when_asked_to (void)
   job_fixture_advance (&f, INF_JOB_PLANNING);
   assert_actions (impossible (&f), "");
   assert_state (&f, "queued");
-  assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
+  assert_reason (&f, "not enough hosts: 1 of 2 available");
   g_assert_cmpint (f.job->deadline_us, >, f.now_us + 6 * G_TIME_SPAN_DAY);
   assert_actions (job_fixture_plan (&f, "oak ash"), "lease oak ash");
   assert_reason (&f, NULL);
@@ -69,9 +69,7 @@ test_gives_up_waiting_after_a_week (void)
   impossible (&f);
   f.now_us += (gint64)8 * 24 * 3600 * G_USEC_PER_SEC;
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL), "finished");
-  assert_reason (
-      &f,
-      "gave up after waiting a week for hosts: not enough hosts: 1 of 2 available; try --nodes 1");
+  assert_reason (&f, "gave up after waiting a week for hosts: not enough hosts: 1 of 2 available");
 }
 
 static void
@@ -136,7 +134,7 @@ test_refused_lease_releases_the_others_and_replans (void)
   assert_actions (impossible (&f), "finished");
   assert_reason (&f,
                  "cannot get cores from oak: 1 of 4 cores free, 2 asked; cannot use other hosts: "
-                 "not enough hosts: 1 of 2 available; try --nodes 1");
+                 "not enough hosts: 1 of 2 available");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_REFUSED);
 }
 
@@ -637,7 +635,7 @@ static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
   InfJobEvent added = { type, .added = { (const char *const *)f->run->missing, "use --with" } };
-  InfJobEvent not_added = { type, .not_added = { "use --with", is_installed } };
+  InfJobEvent not_added = { type, .not_added = { "use --with", NULL, is_installed } };
 
   return job_fixture_send (f, type == INF_JOB_EVENT_SOFTWARE_ADDED ? added : not_added);
 }

@@ -258,8 +258,7 @@ test_time_limit_stops_the_program (void)
   assert_actions (job_fixture_expire (&f), "stop-meter oak ash, stop-program");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect oak ash");
   job_fixture_advance (&f, INF_JOB_FAILED);
-  assert_reason (
-      &f, "time limit of 1.5 s exceeded; run 'infinity job retry --time-limit 3s taskadd-1'");
+  assert_reason (&f, "time limit of 1.5 s exceeded");
   assert_cause (&f, "{'code': <'time-limit'>, 'us': <uint64 1500000>, 'other': <'taskadd-1'>}");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_TIMED_OUT);
 }

@@ -107,7 +107,7 @@ test_move_uses_no_retry (void)
   start (&f, 1);
   suspend (&f, INF_SUSPENSION_PAUSED);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_WAIT_EXPIRED, NULL), "terminate oak ash");
-  assert_reason (&f, "moving to other hosts: ash is paused");
+  assert_reason (&f, "moved because ash is paused");
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");

@@ -5,6 +5,15 @@
 
 static const char *const offers[] = { "povray", NULL };
 
+static void
+assert_remedy (const InfPlan *plan, InfRemedyCode code, guint64 value)
+{
+  g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (plan->cause);
+
+  g_assert_cmpstr (inf_remedy_names[remedy->code], ==, inf_remedy_names[code]);
+  g_assert_cmpuint (remedy->value, ==, value);
+}
+
 /* Returns a candidate that satisfies every request in these tests. Its id is filled with FILL. */
 static InfPlanCandidate
 candidate (const char *name, guint8 fill)
@@ -383,8 +392,7 @@ test_host_without_shared_folder_works_alone (void)
       if (inf_plan_is_possible (plan))
         continue;
       g_assert_nonnull (strstr (plan->reason, "ash: does not support a shared folder"));
-      g_assert_cmpint (g_str_has_suffix (plan->reason, "try --separate-folders"), ==,
-                       cases[i].is_advised);
+      g_assert_cmpint (plan->cause->remedy == INF_REMEDY_SEPARATE_FOLDERS, ==, cases[i].is_advised);
     }
 }
 
@@ -546,8 +554,8 @@ test_too_few_hosts_suggests_nodes (void)
 
   peers[1].is_alive = FALSE;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
-  g_assert_cmpstr (plan->reason, ==,
-                   "not enough hosts: 1 of 3 available (oak: offline); try --nodes 1");
+  g_assert_cmpstr (plan->reason, ==, "not enough hosts: 1 of 3 available (oak: offline)");
+  assert_remedy (plan, INF_REMEDY_NODES, 1);
   g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_cause_to_variant (plan->cause));
   g_autofree char *cause = print_sorted (dictionary);
   g_assert_cmpstr (cause, ==,
@@ -570,7 +578,8 @@ test_too_many_slots_suggests_slots (void)
   g_assert_cmpstr (plan->reason, ==,
                    "not enough hosts: 0 of 2 available (ash: 4 of 4 cores free, 5 needed; oak: 3 "
                    "of 4 cores free, "
-                   "5 needed); try --slots 3");
+                   "5 needed)");
+  assert_remedy (plan, INF_REMEDY_SLOTS, 3);
 }
 
 static void
@@ -585,8 +594,8 @@ test_low_price_suggests_max_price (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (
       plan->reason, ==,
-      "not enough hosts: 1 of 2 available (oak: costs 0.003 per second, your limit is 0.002); "
-      "try --max-price 0.003");
+      "not enough hosts: 1 of 2 available (oak: costs 0.003 per second, your limit is 0.002)");
+  assert_remedy (plan, INF_REMEDY_MAX_PRICE, 3000);
 }
 
 static void
@@ -600,8 +609,8 @@ test_too_much_memory_suggests_memory (void)
   request.memory_bytes = G_GUINT64_CONSTANT (3) << 30;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "not enough hosts: 1 of 2 available (oak: 2048 MiB of memory, 3072 needed); try "
-                   "--memory 2048M");
+                   "not enough hosts: 1 of 2 available (oak: 2048 MiB of memory, 3072 needed)");
+  assert_remedy (plan, INF_REMEDY_MEMORY, G_GUINT64_CONSTANT (2) << 30);
 }
 
 static void
@@ -627,8 +636,8 @@ test_no_hosts_suggests_host_start (void)
   InfPlanRequest request = request_for (1);
   g_autoptr (InfPlan) plan = inf_plan_new (&request, NULL, 0);
 
-  g_assert_cmpstr (plan->reason, ==,
-                   "not enough hosts: 0 of 1 available; run 'infinity host start' on more nodes");
+  g_assert_cmpstr (plan->reason, ==, "not enough hosts: 0 of 1 available");
+  assert_remedy (plan, INF_REMEDY_MORE_HOSTS, 0);
 }
 
 static void
@@ -639,7 +648,7 @@ test_a_program_that_nobody_offers_can_be_sent (void)
 
   request.program = "icoFoam";
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 1);
-  g_assert_nonnull (strstr (plan->reason, "program's path"));
+  assert_remedy (plan, INF_REMEDY_PROGRAM, 0);
 }
 
 static void
@@ -706,8 +715,8 @@ test_too_few_credits_reports_amounts (void)
   g_assert_cmpuint (plan->code, ==, INF_ERROR_NO_CREDITS);
   g_assert_cmpstr (
       plan->reason, ==,
-      "not enough credits: 0.019999 available, 0.02 needed to start (0.002 per second); try fewer "
-      "--nodes or a lower --max-price, or earn credits with 'infinity host start'");
+      "not enough credits: 0.019999 available, 0.02 needed to start (0.002 per second)");
+  assert_remedy (plan, INF_REMEDY_CREDITS, 0);
   g_assert_cmpuint (plan->hosts->len, ==, 2);
 }
 
@@ -744,7 +753,10 @@ assert_planned (InfPlanRequest request, const char *expected)
       const InfPlanHost *host = plan->hosts->pdata[i];
       g_string_append_printf (text, "%s%s:%u", i ? " " : "", host->name, host->slots);
     }
-  g_assert_cmpstr (plan->reason ? plan->reason : text->str, ==, expected);
+  if (plan->reason)
+    g_string_printf (text, "%s; %s %u", plan->reason, inf_remedy_names[plan->cause->remedy],
+                     (guint)plan->cause->value);
+  g_assert_cmpstr (text->str, ==, expected);
 }
 
 static void
@@ -756,9 +768,9 @@ test_ranks_go_to_few_and_cheap_hosts (void)
   assert_planned ((InfPlanRequest){ .ranks = 11 }, "elm:4 oak:7");
   assert_planned ((InfPlanRequest){ .ranks = 8, .nodes = 3 }, "ash:2 elm:3 oak:3");
   assert_planned ((InfPlanRequest){ .ranks = 15 },
-                  "not enough free cores: 14 of 15 available; try -n 14");
+                  "not enough free cores: 14 of 15 available; ranks 14");
   assert_planned ((InfPlanRequest){ .ranks = 13, .nodes = 2 },
-                  "not enough free cores: 12 of 13 available; try -n 12");
+                  "not enough free cores: 12 of 13 available; ranks 12");
 }
 
 static void
@@ -769,7 +781,7 @@ test_ranks_take_several_slots (void)
   assert_planned ((InfPlanRequest){ .nodes = 2, .all_slots = TRUE, .cpus_per_rank = 3 },
                   "elm:3 oak:6");
   assert_planned ((InfPlanRequest){ .ranks = 8, .cpus_per_rank = 2 },
-                  "not enough free cores: 14 of 16 available; try -n 7");
+                  "not enough free cores: 14 of 16 available; ranks 7");
 }
 
 static void
@@ -779,10 +791,8 @@ test_hosts_are_chosen_by_name (void)
 
   assert_planned ((InfPlanRequest){ .ranks = 2, .nodes = 2, .hosts = two }, "oak:1 ash:1");
   assert_planned ((InfPlanRequest){ .ranks = 2, .excluded = two }, "elm:2");
-  assert_planned (
-      (InfPlanRequest){ .ranks = 1, .hosts = unknown },
-      "not enough hosts: 0 of 1 available (yew: unknown or removed node); run 'infinity "
-      "peers' to list the hosts");
+  assert_planned ((InfPlanRequest){ .ranks = 1, .hosts = unknown },
+                  "not enough hosts: 0 of 1 available (yew: unknown or removed node); hosts 0");
 }
 
 #define ADD(name, func) g_test_add_func ("/plan/" name, func)
