@@ -45,7 +45,7 @@ class Grid:
         with self.start(f"SHELL=/bin/sh timeout {COMMAND_TIMEOUT_S} script -qec '{line}' /dev/null") as terminal:
             while chunk := terminal.stdout.read(65536):
                 shown += chunk
-                if shown.endswith(b"[y/N] "):
+                if shown.endswith(b"[y/n] "):
                     terminal.stdin.write(b"y\n")
         assert terminal.returncode == 0, shown
         return shown.decode()
@@ -83,7 +83,7 @@ class Grid:
         return name
 
     def run(self, arguments, status):
-        """Returns the job's name, and what Infinity has printed after its plan."""
+        """Returns the job's name, and what follows its plan."""
         printed = self.type(f"infinity run {arguments} </dev/null", status=status)
         return self.job()["name"], printed.split("\n", 1)[1]
 
@@ -105,7 +105,7 @@ class Grid:
         self.type("infinity host resume", "elm")
         self.set_memory(2048)
         for node in "elm", "ash":
-            wait_for(f"{node}'s cores", lambda: self.query(f"peers {node}")["free"] == 2)
+            wait_for(f"{node}'s cores", lambda: self.query(f"peers {node}")["slots-free"] == 2)
 
 
 def pause(grid, name, duration=""):
@@ -152,7 +152,7 @@ def beside_free_host(grid):
     grid.set_hosting("ash", True)
     name = grid.job()["name"]
     pause(grid, name)
-    wait_for("the hint", lambda: "hint" in grid.type("cat ../printed"))
+    wait_for("the hint", lambda: "hint: " in grid.type("cat ../printed"))
     return name, grid.type("cat ../printed")
 
 
@@ -181,7 +181,7 @@ def one_duration(grid):
 def unsent_file(grid):
     grid.type("mkdir -p ~/csv; echo 1,2 >~/csv/orbit.csv")
     grid.write("fit.py", "import pathlib\nprint(pathlib.Path.home().joinpath('csv', 'orbit.csv').read_text())")
-    return grid.run("python3 fit.py 2>&1 | grep -v '^ \\|^Traceback'", 0)
+    return grid.run("python3 fit.py", 1)
 
 
 def little_memory(grid):
@@ -217,9 +217,9 @@ def harmless_line(grid):
 
 def failed_array(grid):
     grid.write("task", "#!/bin/sh\n[ $1 -lt 8 ] || { echo 'no such seed' >&2; exit 3; }")
-    name, printed = grid.run("--array 1-10 ./task {} 2>&1 | grep -vx 'no such seed'", 0)
+    name, printed = grid.run("--array 1-10 ./task {}", 123)
     grid.write("task", "#!/bin/sh")
-    assert len(printed.splitlines()) == 2, printed
+    assert len(printed.replace("no such seed\n", "").splitlines()) == 2, printed
     return name, printed
 
 
@@ -355,7 +355,8 @@ def check_case(grid, case, way):
         press_button(grid, case, job)
     if case.remedy.startswith("send-"):
         # The next job of the project gets the path without a question.
-        assert "hint" not in grid.type(f"infinity run {job['command']} </dev/null")
+        printed = grid.type(f"infinity run {job['command']} </dev/null")
+        assert "hint: " not in printed, printed
     grid.reset()
 
 
