@@ -45,17 +45,6 @@ inf_array_report_progress (const InfJobView *job)
   return g_string_free (text, FALSE);
 }
 
-/* Returns @error in short. An error line says more than the exit status. */
-static char *
-explain_error (const InfCause *error)
-{
-  if (*error->detail)
-    return g_strdup (error->detail);
-  if (error->code == INF_CAUSE_EXITED)
-    return g_strdup_printf ("exit status %d", error->status);
-  return inf_cause_explain (error, INF_CAUSE_STYLE_MESSAGE);
-}
-
 /* Returns: (transfer full) (nullable): the most common error of an array's tasks, such as "3 tasks
  *   failed like sim-1_7: no such file". It is not safe to print yet */
 char *
@@ -65,7 +54,7 @@ inf_array_report_error (const InfJobView *job)
 
   if (!job->is_array || !array->error)
     return NULL;
-  g_autofree char *error = explain_error (array->error);
+  g_autofree char *error = inf_cause_explain (array->error, INF_CAUSE_STYLE_MESSAGE);
   if (array->n_errors == 1)
     return g_strdup_printf ("%s_%u failed: %s", job->name, array->error_index, error);
   return g_strdup_printf ("%u tasks failed like %s_%u: %s", array->n_errors, job->name,

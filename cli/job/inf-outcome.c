@@ -15,9 +15,6 @@
  * also its newlines, so that it cannot imitate Infinity's own lines. */
 
 #define LINE_WIDTH 80
-/* In the detail of a cause, this follows what happened to the process; see inf_epilogue_explain().
- */
-#define QUOTE_LABEL "; last output: "
 
 static const char *
 choose_verb (InfJobState state)
@@ -91,30 +88,15 @@ is_exit (const InfCause *cause)
          || inf_cause_is (cause, INF_CAUSE_IO_ERROR);
 }
 
-/* Returns the most telling one of a program's crash or abort, its last error line and its exit
- * status. 'job show' has all of them. */
+/* Leaves out an error line that the user has just seen. */
 static char *
 explain_exit (const InfCause *cause, const char *printed)
 {
-  const char *separator = *cause->advice ? "; " : "";
-  const char *quote = strstr (cause->detail, QUOTE_LABEL);
-  g_autofree char *event = quote ? g_strndup (cause->detail, quote - cause->detail) : NULL;
-  gboolean is_line_new = *cause->error_line && !was_printed (cause->error_line, printed);
-  InfCause status = *cause;
+  InfCause shown = *cause;
 
-  /* Only the detail can then name an abort, or quote the standard output. */
-  if (!*cause->error_line)
-    return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
-  /* The error line is then the name of a signal, which the detail explains. */
-  if (*cause->detail && !strstr (cause->detail, cause->error_line))
-    return g_strconcat (cause->detail, separator, cause->advice, NULL);
-  /* A plain failure says no more than the status, but an abort does. */
-  if (event && !g_str_has_suffix (event, " failed"))
-    return g_strconcat (is_line_new ? cause->detail : event, separator, cause->advice, NULL);
-  if (is_line_new)
-    return g_strconcat (cause->error_line, separator, cause->advice, NULL);
-  status.detail = "";
-  return inf_cause_explain (&status, INF_CAUSE_STYLE_MESSAGE);
+  if (was_printed (cause->error_line, printed))
+    shown.error_line = "";
+  return inf_cause_explain (&shown, INF_CAUSE_STYLE_MESSAGE);
 }
 
 /* Returns the one cause of the job's end, or "". */

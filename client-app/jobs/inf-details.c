@@ -451,14 +451,12 @@ append_cause (GString *text, InfJobItem *job, const InfCause *first)
 {
   const char *detail = *first->advice ? first->advice : first->detail;
   gboolean has_line = *first->error_line != '\0';
-  gboolean is_in_headline = first->code == INF_CAUSE_STEP_FAILED
-                            || (has_line && g_str_has_suffix (detail, first->error_line));
 
   if (first == job->view.array.error)
     append_task_errors (text, job);
   else if (has_line || first != job->view.cause || first->then)
     append_line (text, inf_cause_explain (job->view.cause, INF_CAUSE_STYLE_SUMMARY));
-  if (!*detail || is_in_headline)
+  if (!*detail || first->code == INF_CAUSE_STEP_FAILED)
     return;
   g_autofree char *adapted = inf_hint_remove (detail);
   /* Translators: %s is the error from a host or program */

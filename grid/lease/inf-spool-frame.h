@@ -12,6 +12,9 @@
  * @INF_SPOOL_PAID_TIME_OVER: the host is ending the program, because its paid time is used up.
  *   Eight bytes, big-endian: that time in microseconds
  * @INF_SPOOL_EXIT: one byte, the program's exit status. It is missing if the host ended the job
+ * @INF_SPOOL_TIME: eight bytes, big-endian: when the next output or the exit happened, in
+ *   microseconds of running time
+ * @INF_SPOOL_LAST_FILE: such a time, and the path of the file that a failed program wrote last
  */
 typedef enum
 {
@@ -20,6 +23,8 @@ typedef enum
   INF_SPOOL_TRUNCATED,
   INF_SPOOL_PAID_TIME_OVER,
   INF_SPOOL_EXIT,
+  INF_SPOOL_TIME,
+  INF_SPOOL_LAST_FILE,
 } InfSpoolFrameType;
 
 /* One record in a spool, the file in which a host saves what a job prints. */

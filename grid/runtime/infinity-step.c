@@ -22,6 +22,7 @@
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/slurm/inf-srun.h"
+#include "grid/runtime/step/inf-last-file.h"
 #include "grid/runtime/step/inf-step-access.h"
 #include "grid/runtime/step/inf-step-client.h"
 #include "grid/runtime/step/inf-step-error.h"
@@ -241,6 +242,16 @@ start_server (bool is_for_script)
   _exit (inf_step_server_run (INF_STEP_PORT, inf_workflow_step_serve));
 }
 
+static int
+run_launcher (const char *path, char **args)
+{
+  inf_last_file_begin ();
+  int status = inf_step_mpirun_job (path, args);
+  if (status != 0)
+    inf_last_file_report ();
+  return status;
+}
+
 /* Runs the job's command, which is a path and its argv: that of mpiexec or of infinity-tee. */
 static int
 run_first_host (const Setup *setup)
@@ -263,7 +274,7 @@ run_first_host (const Setup *setup)
   inf_step_access_start (command, is_script ? inf_script_runner_set_environment : NULL,
                          inf_workflow_step_serve);
   if (strcmp (path, INF_TEE_PATH) != 0)
-    return inf_step_mpirun_job (path, argv + 1);
+    return run_launcher (path, argv + 1);
   execvp (path, argv);
   inf_step_fail ("cannot run '%s'", path);
   return INF_STEP_EXIT_NOT_FOUND;

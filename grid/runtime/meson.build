@@ -7,6 +7,7 @@ subdir('net')
 
 # The parts of step/ that infinity-tee uses too.
 step_base_sources = files(
+  'step/inf-last-file.c',
   'step/inf-step-clock.c',
   'step/inf-step-env.c',
   'step/inf-step-error.c',

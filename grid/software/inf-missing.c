@@ -179,7 +179,7 @@ match_message (gsize index, const char *line)
 
 /* Python raises the same exception for a missing data file, so the traceback has to show that it
  * was starting a process. */
-static void
+static gboolean
 read_python_traceback (InfMissingMessages *reports, const char *line)
 {
   static const char exception[] = "FileNotFoundError: [Errno 2] No such file or directory: ";
@@ -196,7 +196,9 @@ read_python_traceback (InfMissingMessages *reports, const char *line)
       g_autofree char *name = g_strndup (start, strcspn (start, "'"));
       add_report (reports, strchr (name, '/') ? INF_MISSING_PATH : INF_MISSING_COMMAND, name, TRUE);
       reports->is_in_subprocess_traceback = FALSE;
+      return TRUE;
     }
+  return FALSE;
 }
 
 /* Returns FALSE if inf_missing_messages_add_line() would ignore every line of @text. */
@@ -214,11 +216,14 @@ inf_missing_has_keyword (const char *text, gsize size_bytes)
 /**
  * inf_missing_messages_add_line:
  * @line: an untrusted line of a job's output, without its newline
+ *
+ * Returns: whether @line reports missing software
  */
-void
+gboolean
 inf_missing_messages_add_line (InfMissingMessages *reports, const char *line)
 {
-  read_python_traceback (reports, line);
+  gboolean is_report = read_python_traceback (reports, line);
+
   reports->needs_internet |= has_failed_lookup (line, strlen (line));
   for (gsize i = 0; i < G_N_ELEMENTS (messages); i++)
     {
@@ -230,8 +235,9 @@ inf_missing_messages_add_line (InfMissingMessages *reports, const char *line)
       if (messages[i].kind == INF_MISSING_PERL_MODULE)
         g_string_replace (name, "/", "::", 0);
       add_report (reports, messages[i].kind, name->str, messages[i].is_error);
-      return;
+      return TRUE;
     }
+  return is_report;
 }
 
 /**

@@ -54,5 +54,5 @@ char *inf_missing_to_text (InfMissingKind kind, const char *name);
 char *inf_missing_describe (const InfMissing *missing);
 
 gboolean inf_missing_has_keyword (const char *text, gsize size_bytes);
-void inf_missing_messages_add_line (InfMissingMessages *reports, const char *line);
+gboolean inf_missing_messages_add_line (InfMissingMessages *reports, const char *line);
 char **inf_missing_messages_list (const InfMissingMessages *reports, gboolean only_errors);

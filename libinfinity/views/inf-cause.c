@@ -58,12 +58,13 @@ enum
   THEN = 1 << 28,
   ERROR_LINE = 1 << 29,
   TIME = 1 << 30,
+  LAST_FILE = (int)(1u << 31),
 
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
   /* Any code may have these fields. They are omitted if they are unset. */
-  OPTIONAL
-  = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | OTHER | REMEDY | VALUE | THEN | ERROR_LINE,
+  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | OTHER | REMEDY | VALUE | THEN
+             | ERROR_LINE | LAST_FILE,
 };
 
 static const InfField fields[] = {
@@ -98,9 +99,10 @@ static const InfField fields[] = {
   { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "error-line", INF_STRING (InfCause, error_line), .max = 300, .flags = INF_FIELD_SANITIZED },
   { "time", INF_INT64 (InfCause, time_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS },
+  { "last-file", INF_STRING (InfCause, last_file), .max = 300, .flags = INF_FIELD_SANITIZED },
 };
 
-G_STATIC_ASSERT (TIME == 1u << (G_N_ELEMENTS (fields) - 1));
+G_STATIC_ASSERT ((guint)LAST_FILE == 1u << (G_N_ELEMENTS (fields) - 1));
 
 static const InfRecordType cause_type = { "cause", INF_FIELDS (InfCause, fields) };
 
@@ -657,8 +659,15 @@ describe (const InfCause *cause, InfCauseStyle style)
       g_autofree char *unusable = inf_cause_list_unusable (cause, "; ");
       g_string_append_printf (text, " (%s)", unusable);
     }
+  /* The detail of a step, and that of a job from an older release, already ends with the line. */
+  gboolean adds_line = !g_str_has_suffix (cause->detail, cause->error_line);
   if (*cause->detail && style != INF_CAUSE_STYLE_SUMMARY)
-    g_string_append_printf (text, used == LOSS ? " (%s)" : ": %s", cause->detail);
+    g_string_append_printf (text, used == LOSS || adds_line ? " (%s)" : ": %s", cause->detail);
+  if (adds_line && style != INF_CAUSE_STYLE_SUMMARY)
+    g_string_append_printf (text, ": %s", cause->error_line);
+  if (*cause->last_file)
+    /* Translators: this follows the reason why a program has failed; %s is the name of a file */
+    g_string_append_printf (text, _ ("; it last wrote %s"), cause->last_file);
   if (then)
     g_string_append_printf (text, "; %s", then);
   if (*cause->advice && style != INF_CAUSE_STYLE_SUMMARY)

@@ -122,8 +122,9 @@ typedef struct _InfCause InfCause;
  * InfCause:
  * @host: the name of the host at fault
  * @phase: the name of the job's state at the time
- * @detail: an untrusted message from a host, the program or this node, in English
- * @error_line: untrusted; the program's last error line, or the name of the signal that ended it
+ * @detail: an untrusted message from a host or this node, in English
+ * @error_line: untrusted; the program's last line, if it was printed just before the end
+ * @last_file: untrusted; without such a line, the relative path of the file that it wrote last
  * @advice: what to do about missing software, in English
  * @missing: the software that the program reported as missing
  * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
@@ -141,6 +142,7 @@ struct _InfCause
   const char *phase;
   const char *detail;
   const char *error_line;
+  const char *last_file;
   const char *advice;
   gint32 status;
   gint32 signal;

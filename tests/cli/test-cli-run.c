@@ -82,7 +82,8 @@ test_array (Fixture *fixture, gconstpointer data)
 
   fixture->fake->on_submitted = fail_tasks;
   g_autoptr (InfCliRun) run = inf_cli_run (dir, "run", "-a", "1-9", "true", NULL);
-  inf_cli_assert_contains (run->err->str, "3 tasks failed like sum-1_7: exit status 2\n");
+  inf_cli_assert_contains (run->err->str,
+                           "3 tasks failed like sum-1_7: the program exited with status 2\n");
   inf_cli_assert_contains (run->err->str, "'infinity job retry sum-1'");
   g_assert_cmpint (run->status, ==, 123);
 

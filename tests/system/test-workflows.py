@@ -24,6 +24,7 @@ while read -r target command; do
   rm $marker
 done <rules
 """
+TASKS_FAILED = 123
 HOLD = "{ sleep 1h 1 || true; }"
 TASK = "work/ab/" + "c" * 30
 
@@ -210,8 +211,29 @@ def other_host_is_lost(grid):
     return expect_resumed(grid, "other-1")
 
 
+def a_harmless_line_is_not_the_cause(grid):
+    """The same script runs as a job, as a job script, as ranks, as an array task and as a step."""
+    def get_cause():
+        job = grid.query("job show")
+        return job["array"]["error"] if "array" in job else job["cause"]
+
+    grid.script("silent", "spack load r; sleep 0.5; echo Error >simula.rout; echo state >.RData; exit 1")
+    grid.script("loud", "echo data >out.csv; echo 'no mesh' >&2; sleep 1; echo more >>out.csv; exit 1")
+    grid.script("script", '#SBATCH -n 1\nexec "$1"')
+    grid.script("flow", 'sbatch --wait "$1"')
+    for way, status in ("", 1), ("./script", 1), ("-n 2", 1), ("--array 1", TASKS_FAILED), ("--workflow ./flow", 1):
+        printed = grid.type(f"infinity run {way} ./silent 2>&1; status=$?; rm -f simula.rout .RData; exit $status",
+                            status=status)
+        assert "; it last wrote simula.rout" in printed and "was not sent" not in printed, (way, printed)
+        cause = get_cause()
+        expect((way, cause.get("last-file"), cause.get("error-line")), (way, "simula.rout", None))
+        grid.type(f"infinity run {way} ./loud 2>&1; status=$?; rm -f out.csv; exit $status", status=status)
+        cause = get_cause()
+        expect((way, cause.get("last-file"), cause.get("error-line")), (way, None, "no mesh"))
+
+
 run_cases({
-    "basics": [second_run_repeats_nothing, refusals],
+    "basics": [second_run_repeats_nothing, refusals, a_harmless_line_is_not_the_cause],
     "software": [cpu_counts, submitted_scripts_are_scanned, programs_are_added_in_turn, make_repeats_a_failed_target,
                  missing_command_in_a_pipe, queue_is_only_for_restarts, works_without_mpi],
     "faults": [first_host_is_lost, owner_returns, owner_returns_after_the_command, other_host_is_lost],

@@ -28,6 +28,7 @@ struct _InfLeaseSandbox
   InfLeaseFiles *files;
   InfLeaseLog *log;
   int controls_fd;            /* the FIFO for the task runner of a batch, or -1 */
+  int last_file_fd;           /* the FIFO at %INF_LAST_FILE_PATH, or -1 */
   InfLeaseInternet *internet; /* NULL without internet access */
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
@@ -81,6 +82,7 @@ static void
 inf_lease_sandbox_init (InfLeaseSandbox *self)
 {
   self->controls_fd = -1;
+  self->last_file_fd = -1;
   self->out_fd = -1;
   self->error_fd = -1;
   self->past_lookups = g_byte_array_new ();
@@ -126,13 +128,14 @@ add_software (InfSandboxConfig *config, InfCachedSoftware *software, InfManifest
     inf_sandbox_config_add_software_mount (config, manifest->mount_points->pdata[i]);
 }
 
+/* @fd: (inout): -1 until the FIFO exists */
 static gboolean
-open_controls (InfLeaseSandbox *self, const char *path, GError **error)
+open_fifo (const char *path, mode_t mode, int *fd, GError **error)
 {
   /* The job may run as a different user. The directory's mode keeps all other users out. */
-  if (self->controls_fd < 0 && mkfifo (path, 0644) == 0 && chmod (path, 0644) == 0)
-    self->controls_fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
-  if (self->controls_fd < 0)
+  if (*fd < 0 && mkfifo (path, mode) == 0 && chmod (path, mode) == 0)
+    *fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+  if (*fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
   return TRUE;
 }
@@ -162,7 +165,8 @@ add_tool_settings (InfSandboxConfig *config, InfToolKey key)
 }
 
 static InfSandbox *
-make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_sockets)
+make_sandbox (InfLeaseSandbox *self, const char *controls_path, const char *last_file_path,
+              gboolean guards_sockets)
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
@@ -226,6 +230,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
     add_tool_settings (config, INF_TOOL_OFFLINE_SETTINGS);
   inf_launch_configure_sandbox (config, log);
   inf_sandbox_config_add_bind (config, controls_path, INF_BATCH_CONTROLS_PATH);
+  inf_sandbox_config_add_bind (config, last_file_path, INF_LAST_FILE_PATH);
   if (software)
     add_software (config, software, manifest);
   config->limits = limits;
@@ -284,16 +289,19 @@ InfSandbox *
 inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
 {
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
-  g_autofree char *controls_path = g_build_filename (
-      inf_lease_dir_get_path (inf_lease_files_get_dir (self->files)), "controls", NULL);
+  const char *dir = inf_lease_dir_get_path (inf_lease_files_get_dir (self->files));
+  g_autofree char *controls_path = g_build_filename (dir, "controls", NULL);
+  g_autofree char *last_file_path = g_build_filename (dir, "last-file", NULL);
 
-  if (!open_controls (self, controls_path, error))
+  if (!open_fifo (controls_path, 0644, &self->controls_fd, error))
+    return NULL;
+  if (!open_fifo (last_file_path, 0622, &self->last_file_fd, error))
     return NULL;
   if (!self->forward_reason && !prepare->is_unencrypted && !inf_sandbox_has_kernel_tls ())
     self->forward_reason = INF_FORWARD_NO_TLS;
   gboolean is_direct
       = !self->forward_reason && prepare->participants->len > INF_SANDBOX_FIRST_HOST_INDEX;
-  g_autoptr (InfSandbox) sandbox = make_sandbox (self, controls_path, is_direct);
+  g_autoptr (InfSandbox) sandbox = make_sandbox (self, controls_path, last_file_path, is_direct);
   self->net_member = inf_job_net_join (self->context->net, prepare->job_id, prepare->own_index,
                                        prepare->participants, sandbox, error);
   if (!self->net_member)
@@ -416,6 +424,19 @@ on_stopped_to_resume (GObject *source, GAsyncResult *result, gpointer task)
 }
 
 static void
+pass_on_last_file (InfLeaseSandbox *self)
+{
+  char text[G_ASCII_DTOSTR_BUF_SIZE + INF_LAST_FILE_MAX_BYTES] = "";
+  char *end;
+
+  if (read (self->last_file_fd, text, sizeof text - 1) <= 0)
+    return;
+  guint64 written_unix_us = g_ascii_strtoull (text, &end, 10);
+  if (*end == ' ')
+    inf_lease_spool_note_last_file (self->spool, written_unix_us, end + 1);
+}
+
+static void
 on_step_ended (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfLeaseSandbox *self = g_task_get_source_object (task);
@@ -429,6 +450,8 @@ on_step_ended (GObject *source, GAsyncResult *result, gpointer task)
       inf_sandbox_stop_async (self->sandbox, on_stopped_to_resume, task);
       return;
     }
+  if (has_status && wait_status != 0)
+    pass_on_last_file (self);
   if (has_status)
     inf_lease_spool_set_exit_status (self->spool, (guint8)exit_status_of (wait_status));
   self->has_succeeded = has_status && wait_status == 0
@@ -597,6 +620,8 @@ inf_lease_sandbox_set_frozen (InfLeaseSandbox *self, gboolean is_frozen)
 {
   count_frozen_time (self);
   self->is_frozen = is_frozen;
+  if (self->spool)
+    inf_lease_spool_set_frozen (self->spool, is_frozen);
   inf_sandbox_set_frozen (self->sandbox, is_frozen);
 }
 
@@ -629,8 +654,8 @@ inf_lease_sandbox_disconnect (InfLeaseSandbox *self)
     inf_direct_sockets_stop (self->direct);
   g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
   g_clear_pointer (&self->internet, inf_lease_internet_free);
-  if (self->controls_fd >= 0)
-    close (g_steal_fd (&self->controls_fd));
+  inf_fd_clear (&self->controls_fd);
+  inf_fd_clear (&self->last_file_fd);
 }
 
 /* Returns: (transfer none) (nullable): %NULL before inf_lease_sandbox_create() */

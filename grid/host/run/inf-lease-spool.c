@@ -32,6 +32,9 @@
 #define PIPE_BYTES (256 * 1024)
 /* Enough reads to empty a pipe that the job has enlarged to 1 MiB. */
 #define MAX_FINAL_READS 32
+/* Standard output gets its time only this often, which is enough to show that a program is alive.
+ */
+#define OUTPUT_TIME_INTERVAL_US (G_USEC_PER_SEC / 2)
 
 typedef struct
 {
@@ -60,6 +63,8 @@ struct _InfLeaseSpool
     WRITER_FAILED,
   } writer;
   GTask *finishing;
+  GTimer *clock;   /* stands still while the job is frozen */
+  gint64 noted_us; /* in the last %INF_SPOOL_TIME */
   int exit_status; /* -1 if there is none */
 };
 
@@ -91,6 +96,7 @@ inf_lease_spool_finalize (GObject *object)
   close_stream (&self->streams[0]);
   close_stream (&self->streams[1]);
   g_byte_array_unref (self->buffer);
+  g_timer_destroy (self->clock);
   g_free (self->path);
   G_OBJECT_CLASS (inf_lease_spool_parent_class)->finalize (object);
 }
@@ -111,6 +117,7 @@ static void
 inf_lease_spool_init (InfLeaseSpool *self)
 {
   self->buffer = g_byte_array_new ();
+  self->clock = g_timer_new ();
   self->exit_status = -1;
   self->streams[0] = (Stream){ self, INF_SPOOL_STDOUT, -1 };
   self->streams[1] = (Stream){ self, INF_SPOOL_STDERR, -1 };
@@ -264,6 +271,37 @@ append (InfLeaseSpool *self, InfSpoolFrameType type, guint8 *frame, gsize data_b
   g_signal_emit_by_name (self, "grew");
 }
 
+static gint64
+get_time_us (InfLeaseSpool *self)
+{
+  return (gint64)(g_timer_elapsed (self->clock, NULL) * G_USEC_PER_SEC);
+}
+
+/* Appends a frame with @time_us, followed by the start of @text. */
+static void
+append_time (InfLeaseSpool *self, InfSpoolFrameType type, guint64 time_us, const char *text)
+{
+  guint64 data = GUINT64_TO_BE (time_us);
+  guint8 frame[INF_SPOOL_HEADER_BYTES + sizeof data + NAME_MAX];
+  gsize text_bytes = MIN (strlen (text), NAME_MAX);
+
+  memcpy (frame + INF_SPOOL_HEADER_BYTES, &data, sizeof data);
+  memcpy (frame + INF_SPOOL_HEADER_BYTES + sizeof data, text, text_bytes);
+  append (self, type, frame, sizeof data + text_bytes);
+}
+
+/* The submitter may read the spool much later, but must know which lines preceded a failure. */
+static void
+note_time (InfLeaseSpool *self, gint64 min_interval_us)
+{
+  gint64 now_us = get_time_us (self);
+
+  if (now_us - self->noted_us < min_interval_us)
+    return;
+  self->noted_us = now_us;
+  append_time (self, INF_SPOOL_TIME, (guint64)now_us, "");
+}
+
 /* Returns: the result of read() */
 static gssize
 copy_chunk (Stream *stream)
@@ -275,6 +313,7 @@ copy_chunk (Stream *stream)
   if (n <= 0 || self->is_truncated)
     return n;
   self->is_truncated = self->size_bytes - self->file_offset >= MAX_SPOOL_BYTES;
+  note_time (self, stream->type == INF_SPOOL_STDOUT ? OUTPUT_TIME_INTERVAL_US : 0);
   if (self->is_truncated)
     append (self, INF_SPOOL_TRUNCATED, frame, 0);
   else
@@ -326,12 +365,31 @@ inf_lease_spool_capture (InfLeaseSpool *self, int out_fd, int err_fd)
 void
 inf_lease_spool_note_paid_time_over (InfLeaseSpool *self, guint64 funded_ms)
 {
-  guint64 data = GUINT64_TO_BE (funded_ms * 1000);
-  guint8 frame[INF_SPOOL_HEADER_BYTES + sizeof data];
-
-  memcpy (frame + INF_SPOOL_HEADER_BYTES, &data, sizeof data);
-  append (self, INF_SPOOL_PAID_TIME_OVER, frame, sizeof data);
+  append_time (self, INF_SPOOL_PAID_TIME_OVER, funded_ms * 1000, "");
   update (self);
+}
+
+/* @written_unix_us and @path are untrusted. */
+void
+inf_lease_spool_note_last_file (InfLeaseSpool *self, guint64 written_unix_us, const char *path)
+{
+  guint64 now_unix_us = (guint64)g_get_real_time ();
+  guint64 age_us = now_unix_us - MIN (written_unix_us, now_unix_us);
+  guint64 now_us = (guint64)get_time_us (self);
+
+  append_time (self, INF_SPOOL_LAST_FILE, now_us - MIN (age_us, now_us), path);
+  update (self);
+}
+
+void
+inf_lease_spool_set_frozen (InfLeaseSpool *self, gboolean is_frozen)
+{
+  gboolean is_running = g_timer_is_active (self->clock);
+
+  if (is_frozen && is_running)
+    g_timer_stop (self->clock);
+  else if (!is_frozen && !is_running)
+    g_timer_continue (self->clock);
 }
 
 /* Sets the status that inf_lease_spool_finish_async() saves. */
@@ -339,6 +397,10 @@ void
 inf_lease_spool_set_exit_status (InfLeaseSpool *self, guint8 exit_status)
 {
   self->exit_status = exit_status;
+  if (exit_status == 0)
+    return;
+  note_time (self, 0);
+  update (self);
 }
 
 /* Saves the remaining output and the exit status. Call this when all processes have ended.

@@ -23,6 +23,9 @@ void inf_lease_spool_restore (InfLeaseSpool *spool, const char *dir);
 
 void inf_lease_spool_capture (InfLeaseSpool *spool, int out_fd, int err_fd);
 void inf_lease_spool_note_paid_time_over (InfLeaseSpool *spool, guint64 funded_ms);
+void inf_lease_spool_note_last_file (InfLeaseSpool *spool, guint64 written_unix_us,
+                                     const char *path);
+void inf_lease_spool_set_frozen (InfLeaseSpool *spool, gboolean is_frozen);
 void inf_lease_spool_set_exit_status (InfLeaseSpool *spool, guint8 exit_status);
 void inf_lease_spool_finish_async (InfLeaseSpool *spool, GAsyncReadyCallback callback,
                                    gpointer user_data);

@@ -1,6 +1,7 @@
 #include "grid/runtime/array/inf-task-report.h"
 
 #include "grid/runtime/slurm/inf-script-runner.h"
+#include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-file.h"
 
@@ -111,15 +112,33 @@ inf_task_report_add (const char *format, ...)
 }
 
 /* Adds a record that is followed by @data. No flush separates the two. */
-void
-inf_task_report_add_data (const char *kind, const char *data, size_t size_bytes)
+static void
+add_data_at (const char *kind, long long time_us, const char *data, size_t size_bytes)
 {
   assert (size_bytes <= INF_BATCH_MAX_OUTPUT_BYTES);
   if (report.records.size_bytes + size_bytes > INF_BATCH_MAX_OUTPUT_BYTES)
     inf_task_report_flush ();
-  inf_task_report_add ("%s %zu", kind, size_bytes);
+  inf_task_report_add ("%s %zu %lld", kind, size_bytes, time_us);
   append (&report.records, data, size_bytes);
   append (&report.records, "\n", 1);
+}
+
+void
+inf_task_report_add_data (const char *kind, const char *data, size_t size_bytes)
+{
+  add_data_at (kind, inf_step_now_us (), data, size_bytes);
+}
+
+/* Names the file that a failed task has written last, if there is one. */
+void
+inf_task_report_add_last_file (const InfLastFile *file)
+{
+  char text[sizeof "L " + sizeof file->path];
+
+  if (!*file->path)
+    return;
+  snprintf (text, sizeof text, "L %s", file->path);
+  add_data_at ("wrote", inf_step_clock_from_unix_us (file->written_unix_us), text, strlen (text));
 }
 
 static void

@@ -634,7 +634,7 @@ run_tasks (void)
             return EXIT_FAILURE;
           break;
         }
-      inf_task_report_add ("start %zu", task.place);
+      inf_task_report_add ("start %zu %lld", task.place, task.start_us);
       supervise (&task);
       if (!end_task (&task))
         {

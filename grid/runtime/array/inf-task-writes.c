@@ -193,6 +193,8 @@ visit (const char *path, const struct stat *info, int type, struct FTW *walk)
   if (folder.is_after_task && has_changed)
     {
       note_write (file);
+      if (folder.has_failed)
+        inf_last_file_consider (path, info);
       if (S_ISREG (info->st_mode))
         mark_if_rewritten (file, info->st_mode);
     }
@@ -291,6 +293,7 @@ inf_task_writes_start_task (void)
   while (n > 0);
   folder.task_number++;
   inf_first_access_start_task ();
+  inf_last_file_begin ();
 }
 
 /* Adds the `wrote` records of the task that has just ended. */
@@ -313,4 +316,5 @@ inf_task_writes_report (bool has_failed)
     }
   if (folder.lacks_events)
     scan ();
+  inf_task_report_add_last_file (inf_last_file_get ());
 }

@@ -4,12 +4,15 @@
 
 /* The task runner of a batch reports on its standard output, which nothing else writes to. Each
  * record is a line that starts with the prefix. PLACE is a task's place in the list, from 0.
+ * TIME is in microseconds on the job's clock. Older releases omit it.
  *
- *   start PLACE               places ascend; a skipped task has no records
- *   out SIZE, err SIZE        followed by SIZE bytes of the task's output, and a newline
- *   wrote SIZE                followed by "KIND PATH", like output. KIND is F if the task has
+ *   start PLACE TIME          places ascend; a skipped task has no records
+ *   out SIZE TIME             followed by SIZE bytes of the task's output, and a newline
+ *   err SIZE TIME             likewise
+ *   wrote SIZE TIME           followed by "KIND PATH", like output. KIND is F if the task has
  *                             failed, or M if a successful task wrote that file too. S says that a
- *                             successful task wrote a picture, or a file that was reported as F
+ *                             successful task wrote a picture, or a file that was reported as F.
+ *                             L names a failed task's last file, by its relative path
  *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit
  *   killed SIZE               it exceeded a limit other than memory; followed by the reason

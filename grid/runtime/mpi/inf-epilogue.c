@@ -18,12 +18,22 @@
 
 /* mpiexec and shells exit with this value plus the number of the signal that killed a child. */
 #define SIGNAL_BASE 128
+#define EXIT_NOT_FOUND 127
+
+/* After its error, a program may take this long to shut down. */
+#define MAX_SHUTDOWN_US (30 * G_TIME_SPAN_SECOND)
+/* During this part, it may flush its buffers, and other ranks may still be working. */
+#define MAX_FLUSH_US (5 * G_TIME_SPAN_SECOND)
+/* A script that stops because a command is missing does so at once. */
+#define MAX_SHELL_EXIT_US (2 * G_TIME_SPAN_SECOND)
 
 void
 inf_epilogue_clear (InfEpilogue *self)
 {
-  g_free (self->last_output[0]);
-  g_free (self->last_output[1]);
+  g_free (self->last_output.text);
+  g_free (self->last_error.text);
+  g_free (self->last_missing.text);
+  g_free (self->last_file.text);
   g_free (self->node);
   *self = (InfEpilogue){ 0 };
 }
@@ -105,18 +115,22 @@ inf_epilogue_is_informative (const char *line)
   return FALSE;
 }
 
+/* @text: (transfer full) */
+static void
+set_text (InfTimedText *timed, char *text, guint64 time_us)
+{
+  g_free (timed->text);
+  *timed = (InfTimedText){ text, (gint64)MIN (time_us, G_MAXINT64) };
+}
+
 static void
 read_program (InfEpilogue *self, const char *line, gboolean is_error)
 {
-  char **last_output = &self->last_output[is_error ? 1 : 0];
-
   if (!inf_epilogue_is_informative (line))
     return;
-  g_free (*last_output);
   if (strstr (line, MPI_ERROR_TEXT))
-    *last_output = g_strdup (find_after (line, "*** "));
-  else
-    *last_output = g_strdup (line);
+    line = find_after (line, "*** ");
+  set_text (is_error ? &self->last_error : &self->last_output, g_strdup (line), self->now_us);
 }
 
 /* Returns: (nullable): where mpiexec's dashes begin. They may follow a rank's partial line. */
@@ -201,6 +215,54 @@ inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error)
     self->is_framed = !self->is_framed;
 }
 
+/* Dates the lines that follow, and finally the program's end. @time_us is from the host, on a
+ * clock that stands still while the job is suspended. */
+void
+inf_epilogue_set_time (InfEpilogue *self, guint64 time_us)
+{
+  self->now_us = (gint64)MIN (time_us, G_MAXINT64);
+}
+
+/* Notes that the @line that has just been printed reports missing software. */
+void
+inf_epilogue_set_missing_line (InfEpilogue *self, const char *line)
+{
+  set_text (&self->last_missing, g_strdup (line), self->now_us);
+}
+
+/* Notes the file that the program wrote last. @path is untrusted. */
+void
+inf_epilogue_set_last_file (InfEpilogue *self, const char *path, gsize size_bytes, guint64 time_us)
+{
+  if (size_bytes > 0)
+    set_text (&self->last_file,
+              inf_sanitize_line (path, (gssize)size_bytes, INF_LAST_FILE_MAX_BYTES), time_us);
+}
+
+/* Returns whether @line came so shortly before the end that it can be the cause of the failure. */
+static gboolean
+is_cause (const InfEpilogue *self, const InfTimedText *line, guint exit_status)
+{
+  gint64 age_us = self->now_us - line->time_us;
+  gint64 worked_us = MAX (self->last_output.time_us, self->last_file.time_us) - line->time_us;
+
+  if (!line->text)
+    return FALSE;
+  /* A shell continues after a missing command, and then ends with the status of a later one. */
+  gboolean is_from_shell = g_str_has_suffix (line->text, ": command not found")
+                           || g_str_has_suffix (line->text, ": not found");
+  if (is_from_shell && exit_status != EXIT_NOT_FOUND)
+    return age_us <= MAX_SHELL_EXIT_US && self->last_file.time_us <= line->time_us;
+  return age_us <= MAX_SHUTDOWN_US && worked_us <= MAX_FLUSH_US;
+}
+
+/* Returns whether the software that the program has reported as missing can be the cause. */
+gboolean
+inf_epilogue_blames_missing (const InfEpilogue *self, guint exit_status)
+{
+  return is_cause (self, &self->last_missing, exit_status);
+}
+
 static const char *
 explain_status (guint exit_status)
 {
@@ -216,7 +278,7 @@ explain_status (guint exit_status)
     case SIGNAL_BASE + SIGBUS:
       return "had a bus error, usually caused by a full disk or /dev/shm";
     case SIGNAL_BASE + SIGKILL:
-      return "was killed, probably because it ran out of memory; try a larger --memory";
+      return "was killed, probably because it ran out of memory";
     case SIGNAL_BASE + SIGABRT:
       return "aborted, usually because of a failed assertion or an uncaught exception";
     case SIGNAL_BASE + SIGSYS:
@@ -227,21 +289,34 @@ explain_status (guint exit_status)
 }
 
 /* After these signals, the last output is only the end of a backtrace. */
-static gboolean
-has_crashed (const InfEpilogue *self, guint exit_status)
+gboolean
+inf_epilogue_is_crash (guint exit_status)
 {
-  return !self->is_aborted && explain_status (exit_status) && exit_status != SIGNAL_BASE + SIGABRT;
+  return explain_status (exit_status) && exit_status != SIGNAL_BASE + SIGABRT;
 }
 
-/* Returns: (nullable): the program's last error line, or the name of the signal that ended it */
+/* Returns: (nullable): the program's last error line, if that is the cause of its failure */
 const char *
 inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status)
 {
   if (self->has_lost_daemon && !self->has_rank)
     return NULL;
-  if (has_crashed (self, exit_status))
-    return g_strsignal ((int)exit_status - SIGNAL_BASE);
-  return self->last_output[1];
+  if (!self->is_aborted && inf_epilogue_is_crash (exit_status))
+    return NULL;
+  if (is_cause (self, &self->last_error, exit_status))
+    return self->last_error.text;
+  if (!is_cause (self, &self->last_output, exit_status))
+    return NULL;
+  /* LAMMPS and many Fortran programs print their errors to standard output. */
+  gboolean is_error = self->is_aborted || strcasestr (self->last_output.text, "error");
+  return is_error ? self->last_output.text : NULL;
+}
+
+/* Returns: (nullable): the relative path of the file that the program wrote last */
+const char *
+inf_epilogue_get_last_file (const InfEpilogue *self)
+{
+  return self->last_file.text;
 }
 
 /**
@@ -249,19 +324,20 @@ inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status)
  * @exit_status: the exit status of mpiexec
  * @host: (nullable): the name of the failed rank's host
  *
- * Returns: (transfer full): the rank that ended the job, the likely cause and the program's last
- *   output, as far as they are known; may be ""
+ * Returns: (transfer full): the rank that ended the job and what happened to it; "" if that would
+ *   say no more than the status. It never quotes the program
  */
 char *
-inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host)
+inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host,
+                      gboolean has_other_hosts)
 {
   const char *what = self->is_aborted ? "called MPI_Abort" : explain_status (exit_status);
-  const char *words = self->last_output[1] ? self->last_output[1] : self->last_output[0];
+  gboolean has_place = has_other_hosts && (host || self->has_rank);
 
   if (self->has_lost_daemon && !self->has_rank)
     return g_strdup ("Open MPI lost contact with its daemon on a host");
-  if (!what && !host && !self->has_rank)
-    return g_strdup (words ? words : "");
+  if (!what && !has_place)
+    return g_strdup ("");
 
   GString *text = g_string_new ("a process");
   if (self->has_rank)
@@ -269,8 +345,6 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   if (host)
     g_string_append_printf (text, " on %s", host);
   g_string_append_printf (text, " %s", what ? what : "failed");
-  if (words && !has_crashed (self, exit_status))
-    g_string_append_printf (text, "; last output: %s", words);
   return g_string_free (text, FALSE);
 }
 

@@ -11,6 +11,10 @@
 #define INF_TEE_PATH "/infinity/tee"
 #define INF_MPI_LIBRARY_PATH "/infinity/mpi.so"
 #define INF_TEE_LOG_PATH "/infinity/log"
+/* A FIFO. A plain job that has failed writes the Unix time in microseconds of its last file there,
+ * then a space and the file's path. See inf-last-file.h. */
+#define INF_LAST_FILE_PATH "/infinity/last-file"
+#define INF_LAST_FILE_MAX_BYTES 199
 
 #define INF_STEP_HOST_FILE INF_STEP_DIR "/hosts"
 #define INF_STEP_SESSION_DIR INF_STEP_DIR "/session"
@@ -31,7 +35,9 @@
  *
  *   @infinity step POSITION ID STATE STATUS MICROSECONDS␤HOSTS␤NAME␤ERROR LINE␤ERROR LINE…
  *
- * POSITION counts the steps from 0, and STATE is that of an array task. */
+ * POSITION counts the steps from 0, and STATE is that of an array task. After a failure, "AGE AGE
+ * PATH" follows MICROSECONDS: how long before the end the step wrote its last error line and its
+ * last file, and that file if it is known. */
 #define INF_STEP_REPORT_SEPARATOR "␤"
 #define INF_STEP_MAX_QUEUED 1000000
 /* In a workflow's step: the lines of its host file, separated by commas, and its private files. */

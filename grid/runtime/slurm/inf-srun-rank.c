@@ -1,6 +1,7 @@
 #include "grid/runtime/slurm/inf-srun-rank.h"
 
 #include "grid/runtime/mpi/inf-step-exec.h"
+#include "grid/runtime/step/inf-last-file.h"
 #include "grid/runtime/step/inf-step-env.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-frame.h"
@@ -160,6 +161,8 @@ inf_srun_rank_open_output (const char *pattern, int flags)
   int fd = open (path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | flags, 0666);
   if (fd < 0)
     inf_step_fail ("cannot create the output file '%s'", path);
+  else
+    inf_last_file_ignore (fd);
   free (path);
   return fd;
 }

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -59,6 +60,25 @@ inf_step_now_us (void)
   /* A process that is frozen late may have read the clock just as it was stopped. */
   latest_us = MAX (latest_us, now_us);
   return latest_us;
+}
+
+long long
+inf_step_timespec_to_us (const struct timespec *time)
+{
+  /* The limits keep any date of a file from overflowing. */
+  return MIN (MAX (time->tv_sec, 0), UINT_MAX) * US_PER_S + time->tv_nsec / 1000;
+}
+
+/* Converts a past time to the job's clock. A suspension since then makes it seem earlier. */
+long long
+inf_step_clock_from_unix_us (long long unix_us)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_REALTIME, &now);
+  long long age_us = MAX (inf_step_timespec_to_us (&now) - unix_us, 0);
+  long long now_us = inf_step_now_us ();
+  return MAX (now_us - age_us, 0);
 }
 
 static void

@@ -29,6 +29,7 @@
 
 #include "grid/runtime/mpi/inf-step-exec.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/step/inf-last-file.h"
 #include "grid/runtime/step/inf-step-env.h"
 #include "grid/runtime/step/inf-step-error.h"
 #include "grid/runtime/step/inf-step-file.h"
@@ -299,6 +300,7 @@ run_alone (char **argv)
 
   if (!inf_tee_input_open ())
     return EXIT_NOT_RUN;
+  inf_last_file_begin ();
   if (open_stream (output_columns, output) && open_stream (error_columns, errors))
     pid = start_alone (argv, output[1], errors[1], is_only_process);
   if (pid < 0)
@@ -318,6 +320,8 @@ run_alone (char **argv)
     return EXIT_NOT_RUN;
   inf_tee_input_stop ();
   stay_during_grace ();
+  if (is_only_process && wait_status != 0)
+    inf_last_file_report ();
   return judge_exit (wait_status);
 }
 
@@ -575,6 +579,8 @@ main (int argc, char **argv)
     {
       int status = run_alone (argv + 2);
 
+      if (status != 0)
+        inf_last_file_report ();
       inf_step_collect_cpu_time ();
       return status;
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-slurm-options.h"
+#include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/step/inf-step-frame.h"
 
 #include <stdio.h>
@@ -39,6 +40,14 @@ typedef struct
   int wait_fd; /* the connection of sbatch --wait, or -1 */
 } InfSubmission;
 
+/* What a failed step did last, and how long before its end. */
+typedef struct
+{
+  long long line_age_us;
+  long long file_age_us;
+  char file[INF_LAST_FILE_MAX_BYTES + 1]; /* may be empty */
+} InfStepEnding;
+
 typedef struct
 {
   unsigned id;
@@ -51,11 +60,12 @@ typedef struct
   time_t end_s;       /* likewise; 0 until it ends */
   /* The fields above are saved. */
   InfSubmission *submission;
-  const char *nodes;  /* the names of its hosts, if it has started in this attempt */
-  long long start_us; /* like start_s, if it has started in this attempt */
-  long long run_us;   /* if it has also ended in this attempt */
-  char *error_lines;  /* of a failure that is not reported yet, or NULL */
-  bool is_reported;   /* in its current state */
+  const char *nodes;     /* the names of its hosts, if it has started in this attempt */
+  long long start_us;    /* like start_s, if it has started in this attempt */
+  long long run_us;      /* if it has also ended in this attempt */
+  char *error_lines;     /* of a failure that is not reported yet, or NULL */
+  InfStepEnding *ending; /* likewise */
+  bool is_reported;      /* in its current state */
 } InfQueuedStep;
 
 typedef struct

@@ -14,13 +14,16 @@
 
 /* Keeps the end of a failed step's error output for its next report. */
 void
-inf_workflow_report_keep_errors (InfQueuedStep *step, const char *lines)
+inf_workflow_report_keep_errors (InfQueuedStep *step, const char *lines,
+                                 const InfStepEnding *ending)
 {
   size_t size_bytes = strlen (lines);
 
   if (size_bytes > MAX_ERROR_BYTES)
     lines += size_bytes - MAX_ERROR_BYTES;
   step->error_lines = inf_step_need (strdup (lines));
+  step->ending = inf_step_need (malloc (sizeof *ending));
+  *step->ending = *ending;
 }
 
 /* Writes a separator and up to @max_bytes of @text (nullable). @newline replaces line breaks. */
@@ -53,6 +56,9 @@ write_step (FILE *stream, const InfQueuedStep *step, unsigned position)
     run_us = (step->end_s - step->start_s) * 1000000LL;
   fprintf (stream, "@infinity step %u %u %s %d %lld", position, step->id, state_names[step->state],
            step->status, run_us);
+  if (step->ending)
+    fprintf (stream, " %lld %lld %.*s", step->ending->line_age_us, step->ending->file_age_us,
+             INF_LAST_FILE_MAX_BYTES, step->ending->file);
   write_field (stream, step->nodes, MAX_NAME_BYTES, " ");
   write_field (stream, options->name, MAX_NAME_BYTES, " ");
   if (options->array)
@@ -78,6 +84,8 @@ inf_workflow_report_changes (FILE *stream)
       step->is_reported = true;
       free (step->error_lines);
       step->error_lines = NULL;
+      free (step->ending);
+      step->ending = NULL;
     }
   fflush (stream);
 }

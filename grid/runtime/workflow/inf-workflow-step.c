@@ -5,6 +5,7 @@
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
 #include "grid/runtime/slurm/inf-step-request.h"
+#include "grid/runtime/step/inf-last-file.h"
 #include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-env.h"
 #include "grid/runtime/step/inf-step-error.h"
@@ -50,7 +51,8 @@ static char private_dir[64];
 static char script_path[80];
 static int output_file = -1;
 static int error_file = -1;
-static pid_t script; /* 0 unless it is running */
+static pid_t script;            /* 0 unless it is running */
+static long long last_error_us; /* when it last printed one, on the job's clock */
 
 static char **
 receive_strings (int fd)
@@ -387,7 +389,8 @@ supervise (int queue_fd, int signals_fd, int errors_fd, long long left_us)
 
       poll (fds, sizeof fds / sizeof *fds, get_timeout_ms (&deadlines, now_us));
       now_us = inf_step_now_us ();
-      read_errors (errors_fd);
+      if (read_errors (errors_fd))
+        last_error_us = now_us;
       bool has_children = reap_children (signals_fd);
       if (fds[0].revents && !read_order (queue_fd, &deadlines, &is_cancelled))
         return;
@@ -443,6 +446,26 @@ keep_last_lines (void)
   memmove (result.last_lines, start, strlen (start) + 1);
 }
 
+/* Only the calendar clock dates a file, and it runs on during a suspension. So this assumes that
+ * any suspension came after the last write to the error file.
+ *
+ * @start_us, @start_unix_us: when the step began, on both clocks */
+static void
+describe_ending (long long start_us, long long start_unix_us)
+{
+  long long end_us = inf_step_now_us ();
+  struct stat info;
+
+  if (fstat (error_file, &info) == 0 && S_ISREG (info.st_mode))
+    last_error_us = start_us + inf_step_timespec_to_us (&info.st_mtim) - start_unix_us;
+  result.ending.line_age_us = MAX (end_us - last_error_us, 0);
+
+  const InfLastFile *file = inf_last_file_find ();
+  long long file_us = start_us + file->written_unix_us - start_unix_us;
+  result.ending.file_age_us = *file->path ? MAX (end_us - file_us, 0) : 0;
+  strcpy (result.ending.file, file->path);
+}
+
 static int
 remove_file (const char *path, const struct stat *info, int type, struct FTW *place)
 {
@@ -490,6 +513,10 @@ inf_workflow_step_serve (int fd, const InfStepFrame *frame)
   bool has_error_file = is_ready && is_regular_file (error_file);
   int error_fd = has_error_file ? error_file : errors[1];
   result.status = EXIT_FAILURE;
+  struct timespec start_time;
+  clock_gettime (CLOCK_REALTIME, &start_time);
+  long long start_us = inf_step_now_us ();
+  inf_last_file_begin ();
   if (is_ready)
     start_script (error_fd);
   if (script > 0)
@@ -497,9 +524,13 @@ inf_workflow_step_serve (int fd, const InfStepFrame *frame)
   inf_step_kill_descendants ();
 
   /* A full pipe would block the next message. */
+  if (read_errors (errors[0]))
+    last_error_us = inf_step_now_us ();
   read_all_errors (errors[0]);
   if (result.has_timed_out)
     dprintf (error_fd, "infinity: this step reached its time limit\n");
+  else if (is_ready && result.status != 0)
+    describe_ending (start_us, inf_step_timespec_to_us (&start_time));
   if (has_error_file)
     read_error_file ();
   read_all_errors (errors[0]);

@@ -94,6 +94,24 @@ print_failure (const InfQueuedStep *step, const char *lines)
            lacks_newline ? "\n" : "");
 }
 
+/* Steps share their folder, so the newest file may be that of a step that ran beside @step. */
+static bool
+has_run_alone (const InfQueuedStep *step)
+{
+  const InfQueueTotals *totals = inf_workflow_queue_get_totals ();
+
+  for (unsigned i = 0; i < totals->n_steps; i++)
+    {
+      const InfQueuedStep *other = inf_workflow_queue_get (totals->first_id + i);
+
+      if (other == step)
+        continue;
+      if (other->state == INF_QUEUED_RUNNING || other->start_us + other->run_us > step->start_us)
+        return false;
+    }
+  return true;
+}
+
 static void
 end_step (InfQueuedStep *step, const InfStepResult *result)
 {
@@ -105,8 +123,12 @@ end_step (InfQueuedStep *step, const InfStepResult *result)
     step->status = EXIT_FAILURE;
   if (inf_queued_state_is_failure (state))
     {
+      InfStepEnding ending = result->ending;
+
+      if (*ending.file && !has_run_alone (step))
+        *ending.file = '\0';
       print_failure (step, lines);
-      inf_workflow_report_keep_errors (step, lines);
+      inf_workflow_report_keep_errors (step, lines, &ending);
     }
   /* A shell continues after a missing command. The submitter looks for its message in the log. */
   else if (strstr (lines, ": command not found") || strstr (lines, ": not found"))

@@ -168,7 +168,9 @@ typedef struct
   int wait_status;
   const char *detail;         /* what happened on the host at fault, or a hint from the log */
   const char *error_line;     /* for the #InfCause */
+  const char *last_file;      /* likewise */
   const char *const *missing; /* software that the output names, for inf_missing_from_text() */
+  gboolean is_missing_old;    /* the program went on after naming it */
   gboolean is_aborted;        /* the program called MPI_Abort() */
   const char *unfit_host;     /* it may lack an instruction, and the job fits without it; or NULL */
 } InfJobExit;

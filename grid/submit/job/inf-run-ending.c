@@ -285,16 +285,16 @@ describe_exit (const InfJobExit *exit)
     code = INF_CAUSE_BAD_DATA;
   else if (status == EXIT_IO)
     code = INF_CAUSE_IO_ERROR;
-  return (InfCause){ code, .status = status, .detail = exit->detail,
-                     .error_line = exit->error_line };
+  return (InfCause){ code, .status = status, .detail = exit->detail, .error_line = exit->error_line,
+                     .last_file = exit->error_line ? NULL : exit->last_file };
 }
 
 /* The last lines of a failed workflow are about the consequences, such as cancelled steps. So if a
- * step has failed, this makes @cause name it. @cause then borrows from @job. */
+ * step has failed, this makes @cause name it. @cause then borrows from @run. */
 static void
-blame_failed_step (const InfJob *job, InfCause *cause)
+blame_failed_step (const InfRun *run, InfCause *cause)
 {
-  const InfCause *step = job->tasks.steps.error;
+  const InfCause *step = run->job->tasks.steps.error;
 
   if (!step)
     return;
@@ -306,6 +306,8 @@ blame_failed_step (const InfJob *job, InfCause *cause)
   cause->other = step->other;
   cause->detail = step->detail;
   cause->error_line = step->error_line;
+  cause->last_file = step->last_file;
+  cause->missing = *step->error_line ? run->missing : NULL;
 }
 
 /* Handles a program that exited without being asked to. */
@@ -342,12 +344,12 @@ inf_run_transition_exited (InfRunTransition *transition, const InfJobEvent *even
     {
       InfCause cause = describe_exit (&event->exit);
 
-      cause.missing = run->missing;
+      cause.missing = event->exit.is_missing_old ? NULL : run->missing;
       inf_set_string (&run->unfit_host, g_strdup (event->exit.unfit_host));
       run->outcome = run->unfit_host ? INF_JOB_OUTCOME_RETRY : INF_JOB_OUTCOME_FAILED;
       run->has_failed_exit = cause.code == INF_CAUSE_EXITED || cause.code == INF_CAUSE_KILLED;
       if (cause.code == INF_CAUSE_EXITED)
-        blame_failed_step (run->job, &cause);
+        blame_failed_step (run, &cause);
       inf_run_set_cause (run, run->has_failed_exit ? INF_ERROR_JOB_FAILED : INF_ERROR_BAD_DATA,
                          &cause);
     }

@@ -98,6 +98,8 @@ software_not_added (InfRun *run, const char *advice, gboolean is_result_wrong)
     }
   else if (!run->missing[0])
     return; /* Lookups alone do not show why the program failed. */
+  else if (run->has_failed_exit && run->cause && !run->cause->missing[0])
+    return; /* Nor does a message from long before the failure. */
   else if (advice && run->outcome == INF_JOB_OUTCOME_FAILED && run->cause)
     {
       InfCause cause = *run->cause;

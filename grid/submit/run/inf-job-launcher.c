@@ -61,6 +61,8 @@ inf_job_launcher_class_init (InfJobLauncherClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_job_launcher_finalize;
   g_signal_new ("output", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 2, G_TYPE_BYTES, G_TYPE_BOOLEAN);
+  g_signal_new ("timed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_POINTER);
   g_signal_new ("output-lost", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 0);
   g_signal_new ("event", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
@@ -156,6 +158,8 @@ on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher
     emit_output (self, g_steal_pointer (&data), FALSE);
   else if (frame->type == INF_SPOOL_STDERR)
     emit_output (self, inf_mpiexec_output_feed (self->filter, data), TRUE);
+  else if (frame->type == INF_SPOOL_TIME || frame->type == INF_SPOOL_LAST_FILE)
+    g_signal_emit_by_name (self, "timed", frame);
   else if (frame->type == INF_SPOOL_TRUNCATED)
     g_signal_emit_by_name (self, "output-lost");
   else if (frame->type == INF_SPOOL_EXIT && frame->size_bytes == 1)

@@ -22,6 +22,8 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * `output` (GBytes *data, gboolean is_error): the program wrote to standard output or, if is_error
  * is set, to standard error
  *
+ * `timed` (const InfSpoolFrame *frame): an untrusted %INF_SPOOL_TIME or %INF_SPOOL_LAST_FILE
+ *
  * `output-lost`: the host has dropped some of that output
  *
  * `event` (const InfJobEvent *event): all hosts have started, or one host failed or was lost

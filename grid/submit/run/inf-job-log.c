@@ -50,7 +50,9 @@ take_line (InfJobLog *log, const InfProgressLine *line, gboolean is_error)
   if (line->kind == INF_PROGRESS_PLAIN)
     {
       inf_epilogue_add_line (&log->epilogue, line->text, is_error);
-      inf_missing_messages_add_line (&log->missing, line->text);
+      gboolean is_missing = inf_missing_messages_add_line (&log->missing, line->text);
+      if (is_missing)
+        inf_epilogue_set_missing_line (&log->epilogue, line->text);
     }
   else
     log->func (line, log->user_data);

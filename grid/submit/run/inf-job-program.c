@@ -1,6 +1,7 @@
 #include "grid/submit/run/inf-job-program.h"
 
 #include "common/inf-error.h"
+#include "grid/lease/inf-spool-frame.h"
 #include "grid/runtime/mpi/inf-mpiexec-output.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/runtime/net/inf-job-net.h"
@@ -207,6 +208,23 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
   inf_job_streams_notify_log (self->streams);
 }
 
+static void
+on_timed (InfJobLauncher *launcher, const InfSpoolFrame *frame, InfJobProgram *self)
+{
+  guint64 time_us;
+
+  if (!self->log || frame->size_bytes < sizeof time_us)
+    return;
+  InfEpilogue *epilogue = inf_job_log_get_epilogue (self->log);
+  memcpy (&time_us, frame->data, sizeof time_us);
+  time_us = GUINT64_FROM_BE (time_us);
+  if (frame->type == INF_SPOOL_TIME)
+    inf_epilogue_set_time (epilogue, time_us);
+  else
+    inf_epilogue_set_last_file (epilogue, (const char *)frame->data + sizeof time_us,
+                                frame->size_bytes - sizeof time_us, time_us);
+}
+
 /**
  * inf_job_program_prepare:
  * @software: (nullable): the job's environment
@@ -225,6 +243,7 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   g_signal_connect_object (self->streams, "line", G_CALLBACK (on_line), self, 0);
   self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
+  g_signal_connect_object (self->launcher, "timed", G_CALLBACK (on_timed), self, 0);
   g_signal_connect_object (self->launcher, "output-lost", G_CALLBACK (mark_log_truncated), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
@@ -283,8 +302,9 @@ report_exit (InfJobProgram *self, int wait_status)
 {
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
-  g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
-                                                find_failed_host (self->run, epilogue));
+  g_autofree char *text
+      = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
+                              find_failed_host (self->run, epilogue), self->run->hosts->len > 1);
   const InfMissingMessages *reports = self->log ? inf_job_log_get_missing (self->log) : NULL;
   gboolean may_be_cause = reports && (reports->n_items > 0 || reports->needs_internet)
                           && has_failed (self, wait_status);
@@ -294,6 +314,9 @@ report_exit (InfJobProgram *self, int wait_status)
     .exit.wait_status = wait_status,
     .exit.detail = text,
     .exit.error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
+    .exit.last_file = inf_epilogue_get_last_file (epilogue),
+    .exit.is_missing_old
+    = missing && !inf_epilogue_blames_missing (epilogue, WEXITSTATUS (wait_status)),
     .exit.missing = (const char *const *)missing,
     .exit.is_aborted = epilogue->is_aborted,
   };

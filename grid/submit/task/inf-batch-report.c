@@ -99,6 +99,13 @@ inf_batch_report_discard (InfBatchReport *self, guint n_kept)
     }
 }
 
+/* Returns the record's TIME, or 0 if it has none. */
+static guint64
+get_time_us (const Record *record)
+{
+  return record->numbers[1] == G_MAXUINT64 ? 0 : record->numbers[1];
+}
+
 /* Applies a record while no task is running. Returns whether it is valid there. */
 static gboolean
 take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record *record)
@@ -125,6 +132,7 @@ take_between_tasks (InfBatchReport *self, const InfJobBatch *batch, const Record
   self->next_place = (guint)place + 1;
   g_clear_pointer (&self->output, inf_task_lines_free);
   self->output = inf_task_lines_new ();
+  self->start_us = get_time_us (record);
   self->running = (InfTaskRow){ .log_start_bytes = self->offset,
                                 .exit_status = -1,
                                 .state = INF_ARRAY_TASK_RUNNING };
@@ -175,18 +183,26 @@ end_task (InfBatchReport *self, InfTaskStop stop, const char *line)
 static void
 take_data (InfBatchReport *self, const Record *record)
 {
+  InfEpilogue *epilogue = inf_task_lines_get_epilogue (self->output);
+  gsize size_bytes = record->numbers[0];
+  gsize kind_bytes = strlen ("L ");
+
   if (is_kind (record, "killed"))
     {
       g_autofree char *reason
-          = inf_sanitize_line (record->data, (gssize)record->numbers[0], INF_TASK_LINE_MAX_BYTES);
+          = inf_sanitize_line (record->data, (gssize)size_bytes, INF_TASK_LINE_MAX_BYTES);
 
       end_task (self, INF_TASK_STOP_RESOURCE_LIMIT, reason);
     }
+  else if (is_kind (record, "wrote") && size_bytes > kind_bytes && *record->data == 'L')
+    inf_epilogue_set_last_file (epilogue, record->data + kind_bytes, size_bytes - kind_bytes,
+                                get_time_us (record));
   else if (is_kind (record, "wrote"))
     add_write (self, record);
   else
     {
-      inf_task_lines_add (self->output, record->data, record->numbers[0], is_kind (record, "err"));
+      inf_epilogue_set_time (epilogue, get_time_us (record));
+      inf_task_lines_add (self->output, record->data, size_bytes, is_kind (record, "err"));
       self->running.log_end_bytes = self->offset;
     }
 }
@@ -223,6 +239,9 @@ take_in_task (InfBatchReport *self, const InfJobBatch *batch, const Record *reco
     return FALSE;
   row->exit_status = (gint16)record->numbers[0];
   row->run_us = (gint64)MIN (record->numbers[1], batch->task_limit_us);
+  if (self->start_us > 0)
+    inf_epilogue_set_time (inf_task_lines_get_epilogue (self->output),
+                           self->start_us + row->run_us);
   g_autofree char *line = inf_task_lines_finish (self->output, (guint)row->exit_status);
   end_task (self, is_timeout ? INF_TASK_STOP_TIME_LIMIT : INF_TASK_STOP_NONE, line);
   return TRUE;

@@ -43,6 +43,7 @@ typedef struct
   guint32 offset;
   guint saved_place;
   InfTaskLines *output; /* of the running task, or NULL */
+  guint64 start_us;     /* of that task on its host's clock, or 0 */
   GStringChunk *lines;  /* of the ended tasks */
 } InfBatchReport;
 

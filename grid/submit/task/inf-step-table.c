@@ -109,15 +109,27 @@ inf_step_table_begin_attempt (InfStepTable *self)
   inf_step_table_summarize (self);
 }
 
+/* @ending: what follows the running time in the report
+ * Returns: (transfer full) (nullable): as for inf_task_line_for_failure() */
 static char *
-choose_error_line (char **lines)
+choose_error_line (const Step *step, const char *ending, char **lines)
 {
+  g_auto (InfEpilogue) epilogue = { 0 };
+  guint64 end_us = G_MAXINT64;
+  char *rest;
+  guint64 line_age_us = g_ascii_strtoull (ending, &rest, 10);
+  guint64 file_age_us = g_ascii_strtoull (rest, &rest, 10);
   const char *last = "";
 
   for (char **line = lines; *line; line++)
     if (inf_epilogue_is_informative (g_strstrip (*line)))
       last = *line;
-  return inf_task_line_shorten (last);
+  inf_epilogue_set_time (&epilogue, end_us - line_age_us);
+  inf_epilogue_add_line (&epilogue, last, TRUE);
+  if (*rest == ' ')
+    inf_epilogue_set_last_file (&epilogue, rest + 1, strlen (rest + 1), end_us - file_age_us);
+  inf_epilogue_set_time (&epilogue, end_us);
+  return inf_task_line_for_failure (&epilogue, step->exit_status);
 }
 
 /* Applies the @text of an %INF_PROGRESS_STEP line, unless it is invalid. */
@@ -128,12 +140,13 @@ inf_step_table_add_report (InfStepTable *self, const char *text)
   char state_name[16];
   guint64 run_us;
   guint position;
+  int numbers_bytes;
   Step step = { 0 };
 
   if (g_strv_length (fields) < FIRST_ERROR_LINE)
     return;
-  int n_numbers = sscanf (fields[NUMBERS], "%9u %9u %15s %3u %18" G_GUINT64_FORMAT, &position,
-                          &step.id, state_name, &step.exit_status, &run_us);
+  int n_numbers = sscanf (fields[NUMBERS], "%9u %9u %15s %3u %18" G_GUINT64_FORMAT "%n", &position,
+                          &step.id, state_name, &step.exit_status, &run_us, &numbers_bytes);
   if (n_numbers != 5 || step.exit_status > G_MAXUINT8)
     return;
   if (position > self->steps->len || position >= INF_STEP_MAX_QUEUED)
@@ -146,11 +159,14 @@ inf_step_table_add_report (InfStepTable *self, const char *text)
 
   g_autofree char *hosts = inf_sanitize_line (fields[HOSTS], -1, MAX_NAME_BYTES);
   g_autofree char *name = inf_sanitize_line (fields[NAME], -1, MAX_NAME_BYTES);
-  g_autofree char *error_line = choose_error_line (fields + FIRST_ERROR_LINE);
+  g_autofree char *error_line
+      = step.state == INF_ARRAY_TASK_FAILED
+            ? choose_error_line (&step, fields[NUMBERS] + numbers_bytes, fields + FIRST_ERROR_LINE)
+            : NULL;
   step.run_us = (gint64)MIN (run_us, INF_JOB_SPEC_MAX_TIME_US);
   step.hosts = hosts;
   step.name = name;
-  if (*error_line && self->n_error_lines < MAX_ERROR_LINES)
+  if (error_line && self->n_error_lines < MAX_ERROR_LINES)
     {
       step.error_line = error_line;
       self->n_error_lines++;
@@ -194,11 +210,12 @@ inf_step_table_end_attempt (InfStepTable *self)
 static InfCause *
 explain_failure (const Step *step)
 {
-  return inf_cause_copy (&(InfCause){ .code = INF_CAUSE_STEP_FAILED,
-                                      .other = step->name,
-                                      .status = (gint32)step->exit_status,
-                                      .detail = step->error_line,
-                                      .error_line = step->error_line });
+  InfCause cause
+      = { .code = INF_CAUSE_STEP_FAILED, .other = step->name, .status = (gint32)step->exit_status };
+
+  inf_task_line_fill_cause (step->error_line, &cause);
+  cause.detail = cause.error_line;
+  return inf_cause_copy (&cause);
 }
 
 /* Updates the job's summary of its steps, and returns their counts. */
@@ -249,6 +266,7 @@ inf_step_table_describe (const InfStepTable *self, const char *state, guint offs
       if (n_matching <= offset || list->len == limit)
         continue;
       g_autoptr (InfCause) cause = has_failed ? explain_failure (step) : NULL;
+      g_autofree char *reason = inf_task_line_format_reason (step->error_line);
       inf_record_list_add (list, &inf_array_task_view_type,
                            &(InfArrayTaskView){
                                .index = step->id,
@@ -257,7 +275,7 @@ inf_step_table_describe (const InfStepTable *self, const char *state, guint offs
                                .host = step->hosts,
                                .run_us = step->run_us,
                                .exit_status = has_exited ? (int)step->exit_status : -1,
-                               .reason = step->error_line,
+                               .reason = reason,
                                .cause = cause,
                            });
     }
@@ -282,7 +300,8 @@ inf_step_table_read_error (const InfStepTable *self, guint id, guint64 offset, G
 
       if (step->id != id)
         continue;
-      g_autofree char *text = g_strconcat (step->error_line, *step->error_line ? "\n" : "", NULL);
+      g_autoptr (InfCause) cause = explain_failure (step);
+      g_autofree char *text = g_strconcat (cause->error_line, *cause->error_line ? "\n" : "", NULL);
       const char *rest = text + MIN (offset, strlen (text));
       return g_bytes_new (rest, strlen (rest));
     }

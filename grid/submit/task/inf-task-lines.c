@@ -1,21 +1,24 @@
 #include "grid/submit/task/inf-task-lines.h"
 
 #include "common/inf-sanitize.h"
-#include "grid/runtime/mpi/inf-epilogue.h"
 #include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-report-filter.h"
 
 #include <string.h>
 
 #define ELLIPSIS "…"
+/* Starts a failure's line that is only the path of the last file. No printed line has this. */
+#define FILE_MARK "\n"
+/* A shell reports this plus the number of the signal that killed a program. */
+#define SIGNAL_BASE 128
 
 struct _InfTaskLines
 {
   InfProgressParser *output_parser;
   InfProgressParser *error_parser;
-  InfEpilogue epilogue; /* of standard error */
-  char *answer;         /* of the last `@infinity answer`, or NULL */
-  char *last_output;    /* or NULL */
+  InfEpilogue epilogue;
+  char *answer;      /* of the last `@infinity answer`, or NULL */
+  char *last_output; /* or NULL */
   gboolean is_in_long_line;
 };
 
@@ -38,7 +41,10 @@ on_output_line (const InfProgressLine *line, gpointer user_data)
   if (line->kind != INF_PROGRESS_PLAIN)
     take_report (self, line);
   else if (!is_continuation && inf_epilogue_is_informative (line->text))
-    inf_set_string (&self->last_output, inf_task_line_shorten (line->text));
+    {
+      inf_set_string (&self->last_output, inf_task_line_shorten (line->text));
+      inf_epilogue_add_line (&self->epilogue, line->text, FALSE);
+    }
 }
 
 static void
@@ -82,12 +88,19 @@ inf_task_lines_add (InfTaskLines *self, const char *text, gsize size_bytes, gboo
   inf_epilogue_feed_parser (&self->epilogue, parser, text, size_bytes, is_error);
 }
 
+/* Returns: (transfer none): what must be told the times of the output, and the last file */
+InfEpilogue *
+inf_task_lines_get_epilogue (InfTaskLines *self)
+{
+  return &self->epilogue;
+}
+
 /**
  * inf_task_lines_finish:
  * @exit_status: of the task, as in a shell
  *
  * Returns: (transfer full) (nullable): after a success, the task's `@infinity answer` or else its
- *   last line of output; after a failure, its last error line or the name of its signal
+ *   last line of output; after a failure, as for inf_task_line_for_failure()
  */
 char *
 inf_task_lines_finish (InfTaskLines *self, guint exit_status)
@@ -96,14 +109,43 @@ inf_task_lines_finish (InfTaskLines *self, guint exit_status)
   inf_progress_parser_finish (self->error_parser);
   if (exit_status == 0)
     return g_strdup (self->answer ?: self->last_output);
+  return inf_task_line_for_failure (&self->epilogue, exit_status);
+}
 
-  const char *error = inf_epilogue_get_error_line (&self->epilogue, exit_status);
+/* Returns: (transfer full) (nullable): the one line to keep of a failed task or step: its error
+ *   line, the name of its signal, or its last file. See inf_task_line_fill_cause() */
+char *
+inf_task_line_for_failure (const InfEpilogue *epilogue, guint exit_status)
+{
+  const char *error = inf_epilogue_get_error_line (epilogue, exit_status);
+  const char *file = inf_epilogue_get_last_file (epilogue);
+
   if (error)
     return inf_task_line_shorten (error);
-  /* LAMMPS and many Fortran programs print their errors to standard output. */
-  if (self->last_output && strcasestr (self->last_output, "error"))
-    return g_strdup (self->last_output);
-  return NULL;
+  if (inf_epilogue_is_crash (exit_status))
+    return g_strdup (g_strsignal ((int)exit_status - SIGNAL_BASE));
+  return file ? g_strconcat (FILE_MARK, file, NULL) : NULL;
+}
+
+/* Sets the error line or the last file of @cause, which then borrows from @line (nullable). */
+void
+inf_task_line_fill_cause (const char *line, InfCause *cause)
+{
+  if (line && g_str_has_prefix (line, FILE_MARK))
+    cause->last_file = line + strlen (FILE_MARK);
+  else
+    cause->error_line = line;
+}
+
+/* Returns: (transfer full): a failure's @line (nullable), for a table of tasks */
+char *
+inf_task_line_format_reason (const char *line)
+{
+  InfCause cause = { 0 };
+
+  inf_task_line_fill_cause (line, &cause);
+  return cause.last_file ? g_strconcat ("last wrote ", cause.last_file, NULL)
+                         : g_strdup (line ?: "");
 }
 
 /* Returns: (transfer full): @line in at most INF_TASK_LINE_MAX_BYTES. A cut one ends with an

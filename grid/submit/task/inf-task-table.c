@@ -264,12 +264,14 @@ static InfCause *
 explain_failure (const InfJob *job, const InfTaskRow *row)
 {
   InfCause cause = { .code = INF_CAUSE_TASK_STOPPED, .detail = row->line };
+  g_autofree char *detail = NULL;
 
   if (row->stop == INF_TASK_STOP_NONE)
     {
-      cause.code = INF_CAUSE_EXITED;
-      cause.status = row->exit_status;
-      cause.error_line = row->line;
+      detail = inf_epilogue_explain (&(InfEpilogue){ 0 }, row->exit_status, NULL, FALSE);
+      cause = (InfCause){ .code = INF_CAUSE_EXITED, .status = row->exit_status, .detail = detail };
+      if (!inf_epilogue_is_crash (row->exit_status))
+        inf_task_line_fill_cause (row->line, &cause);
     }
   else if (row->stop == INF_TASK_STOP_TIME_LIMIT)
     cause = (InfCause){ .code = INF_CAUSE_TIME_LIMIT,
@@ -290,12 +292,14 @@ explain_failure (const InfJob *job, const InfTaskRow *row)
   return inf_cause_copy (&cause);
 }
 
-/* Returns: (transfer full) (nullable): @cause (nullable) in short, for a table that also has the
- *   exit status */
+/* Returns: (transfer full) (nullable): the @cause (nullable) of @row in short, for a table that
+ *   also has the exit status */
 static char *
-format_reason (const InfCause *cause)
+format_reason (const InfTaskRow *row, const InfCause *cause)
 {
-  if (inf_cause_is (cause, INF_CAUSE_EXITED) || inf_cause_is (cause, INF_CAUSE_TASK_STOPPED))
+  if (inf_cause_is (cause, INF_CAUSE_EXITED))
+    return inf_task_line_format_reason (row->line);
+  if (inf_cause_is (cause, INF_CAUSE_TASK_STOPPED))
     return g_strdup (cause->detail);
   return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 }
@@ -354,7 +358,7 @@ inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, con
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
       g_autoptr (InfCause) cause
           = shown == INF_ARRAY_TASK_FAILED ? explain_failure (table->job, row) : NULL;
-      g_autofree char *reason = format_reason (cause);
+      g_autofree char *reason = format_reason (row, cause);
       inf_record_list_add (list, &inf_array_task_view_type,
                            &(InfArrayTaskView){
                                .index = inf_task_table_get_index (table, i),

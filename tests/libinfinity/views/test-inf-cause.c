@@ -74,6 +74,13 @@ test_exits (void)
 {
   check ("{'code': <'exited'>, 'status': <7>, 'detail': <'no luck!'>}",
          "The program exited with status 7: no luck!");
+  check ("{'code': <'exited'>, 'status': <1>, 'error-line': <'no mesh'>}",
+         "The program exited with status 1: no mesh.");
+  check (
+      "{'code': <'exited'>, 'status': <1>, 'detail': <'rank 1 failed'>, 'error-line': <'no mesh'>}",
+      "The program exited with status 1 (rank 1 failed): no mesh.");
+  check ("{'code': <'exited'>, 'status': <1>, 'last-file': <'simula.rout'>}",
+         "The program exited with status 1; it last wrote simula.rout.");
   check ("{'code': <'killed'>, 'signal': <9>, 'detail': <''>}",
          "The program was killed by signal 9 (Killed).");
   check ("{'code': <'bad-data'>, 'status': <65>}",

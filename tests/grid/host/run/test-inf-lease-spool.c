@@ -82,7 +82,7 @@ follow (Job *job, GError **error)
       g_assert_cmpint (job->exit_status, ==, -1);
       if (frame.type == INF_SPOOL_EXIT)
         job->exit_status = frame.data[0];
-      else
+      else if (frame.type == INF_SPOOL_STDOUT)
         job->received_bytes += frame.size_bytes;
     }
   job->offset += size_bytes;

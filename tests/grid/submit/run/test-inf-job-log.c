@@ -166,18 +166,63 @@ test_closing_invokes_no_callback (Fixture *fixture, gconstpointer data)
 }
 
 static void
+assert_error_line (Fixture *fixture, guint exit_status, const char *expected)
+{
+  const InfEpilogue *epilogue = inf_job_log_get_epilogue (fixture->log);
+
+  g_assert_cmpstr (inf_epilogue_get_error_line (epilogue, exit_status), ==, expected);
+}
+
+static void
+test_only_a_recent_line_is_the_cause (Fixture *fixture, gconstpointer data)
+{
+  const char *shell = "job.sh: line 2: spack: command not found";
+  const char *python = "ModuleNotFoundError: No module named 'numpy'";
+  /* The line is printed after 10 s. A time of 0 means that there is no such output. */
+  const struct
+  {
+    const char *line;
+    guint exit_status, file_ms, output_ms, end_ms;
+    gboolean is_cause;
+  } cases[] = {
+    { shell, 127, 0, 0, 10010, TRUE },        { shell, 1, 9990, 10005, 10010, TRUE },
+    { shell, 1, 10200, 0, 10210, FALSE },     { shell, 1, 0, 0, 13000, FALSE },
+    { python, 1, 11000, 12000, 25000, TRUE }, { python, 1, 16000, 0, 16010, FALSE },
+    { python, 1, 0, 16000, 16010, FALSE },    { python, 1, 0, 0, 60000, FALSE },
+  };
+  InfEpilogue *epilogue = inf_job_log_get_epilogue (fixture->log);
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      inf_job_log_begin_attempt (fixture->log);
+      inf_epilogue_set_time (epilogue, 10 * G_USEC_PER_SEC);
+      add_error (fixture, cases[i].line);
+      add_error (fixture, "\n");
+      inf_epilogue_set_time (epilogue, cases[i].output_ms * 1000);
+      add (fixture, cases[i].output_ms ? "step 1\n" : "");
+      inf_epilogue_set_last_file (epilogue, "a", cases[i].file_ms ? 1 : 0, cases[i].file_ms * 1000);
+      inf_epilogue_set_time (epilogue, cases[i].end_ms * 1000);
+      assert_error_line (fixture, cases[i].exit_status, cases[i].is_cause ? cases[i].line : NULL);
+      g_assert_cmpint (inf_epilogue_blames_missing (epilogue, cases[i].exit_status), ==,
+                       cases[i].is_cause);
+    }
+}
+
+static void
 test_last_output_is_from_the_program (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *frame = g_strnfill (74, '-');
 
-  add (fixture, "reading\nline 3 is no number\n*****\n\n");
+  add (fixture, "reading\nerror in line 3\n*****\n\n");
   add_error (fixture, frame);
   add_error (fixture, "\nPrimary job terminated\n  Process name: [[7,1],3]\n");
   add_error (fixture, frame);
   add_error (fixture, "\n[job-1:00002] 1 more process has sent help message\n");
   add_error (fixture, "srun: task 3 on ash exited with status 1\n");
-  g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
-  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last output: line 3 is no number");
+  g_autofree char *text
+      = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash", TRUE);
+  g_assert_cmpstr (text, ==, "rank 3 on ash failed");
+  assert_error_line (fixture, 1, "error in line 3");
 }
 
 static void
@@ -204,8 +249,10 @@ test_last_output_may_be_unterminated (Fixture *fixture, gconstpointer data)
   add_error (fixture, "\n  Process name: [[7,1],3]\n  Exit code:    1\n");
   add_error (fixture, frame);
   add_error (fixture, "\n");
-  g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
-  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last output: no mesh");
+  g_autofree char *text
+      = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash", TRUE);
+  g_assert_cmpstr (text, ==, "rank 3 on ash failed");
+  assert_error_line (fixture, 1, "no mesh");
 }
 
 static void
@@ -358,6 +405,7 @@ main (int argc, char **argv)
   ADD ("retry-repeats-no-output", test_retry_repeats_no_output);
   ADD ("retry-with-other-output-warns", test_retry_with_other_output_warns);
   ADD ("progress-is-reported", test_progress_is_reported);
+  ADD ("only-a-recent-line-is-the-cause", test_only_a_recent_line_is_the_cause);
   ADD ("unterminated-last-line-is-reported", test_unterminated_last_line_is_reported);
   ADD ("closing-invokes-no-callback", test_closing_invokes_no_callback);
   ADD ("last-output-is-from-the-program", test_last_output_is_from_the_program);
