@@ -1,28 +1,41 @@
 #include "cli/inf-hosted-text.h"
 
 #include "cli/inf-terminal.h"
+#include "common/inf-quantity.h"
 #include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/host/inf-host-text.h"
 
-/* Tells an owner which jobs are on this host, and why they are suspended. */
+/* Tells an owner the state of this host, which jobs are on it, and why they are suspended. */
 
-static const char *const reasons[] = {
-  [INF_SUSPENSION_NONE] = "waiting for another host", [INF_SUSPENSION_PAUSED] = "paused",
-  [INF_SUSPENSION_HOURS] = "outside hours",           [INF_SUSPENSION_BATTERY] = "on battery",
-  [INF_SUSPENSION_IN_USE] = "machine in use",         [INF_SUSPENSION_ASLEEP] = "asleep",
-};
+/* Returns: (transfer full): a host's state, such as "owner is busy; 1 job is suspended" */
+char *
+inf_hosted_text_format_sharing (const InfSharingView *view)
+{
+  g_autofree char *title = inf_host_text_format_title (view);
+  g_autofree char *suspended = inf_host_text_format_suspended (view);
+  g_autofree char *until = inf_quantity_format_time (view->until_unix_us);
+  GString *text = g_string_ascii_down (g_string_new (title));
+
+  if (view->until_unix_us > 0)
+    g_string_append_printf (text, " until %s", until);
+  if (suspended)
+    g_string_append_printf (text, "; %s", suspended);
+  return g_string_free (text, FALSE);
+}
 
 /* Returns: (transfer full): the state of an #InfLeaseView, such as "suspended (on battery)" */
 char *
 inf_hosted_text_format_state (gconstpointer record)
 {
   const InfLeaseView *lease = record;
+  const char *reason = inf_host_text_get_suspension (lease->suspension);
 
   if (lease->suspended_slots == 0)
     return g_strdup (inf_record_find_field (&inf_lease_view_type, "state")->names[lease->state]);
   if (lease->suspended_slots < lease->slots)
     return g_strdup_printf ("%u of %u slots suspended (%s)", lease->suspended_slots, lease->slots,
-                            reasons[lease->suspension]);
-  return g_strdup_printf ("suspended (%s)", reasons[lease->suspension]);
+                            reason);
+  return g_strdup_printf ("suspended (%s)", reason);
 }
 
 static void

@@ -21,6 +21,18 @@ format_slots (gconstpointer record)
 }
 
 static char *
+format_state (gconstpointer record)
+{
+  const InfPeerView *peer = record;
+
+  if (peer->state == INF_PEER_STATUS_RECLAIMED)
+    return g_strdup ("paused");
+  if (peer->state == INF_PEER_STATUS_SELF && peer->is_paused)
+    return g_strdup ("self, paused");
+  return g_strdup (inf_peer_status_names[peer->state]);
+}
+
+static char *
 join_neighbors (const InfPeerView *peer, gboolean has_times)
 {
   GString *text = g_string_new (NULL);
@@ -133,7 +145,7 @@ const InfColumn inf_peer_list_columns[] = {
   { "slots-free", "FREE", INF_CELL_NUMBER, .format_record = format_slots },
   { "load-milli", "LOAD", INF_CELL_MILLI, .is_extra = TRUE },
   { "price", "PRICE", INF_CELL_PRICE, .rank = 2 },
-  { "state", "STATE", INF_CELL_TEXT },
+  { "state", "STATE", INF_CELL_TEXT, .format_record = format_state },
   { "rtt-us", "RTT", INF_CELL_RTT, .format_record = format_rtt, .rank = 3 },
   { "loss-permille", "LOSS", INF_CELL_NUMBER, .format_record = format_loss, .is_extra = TRUE },
   { "last-seen-ms", "LAST SEEN", INF_CELL_NUMBER, .format_record = format_last_seen,
@@ -161,7 +173,7 @@ const InfColumn inf_peer_list_columns[] = {
 const InfColumn inf_peer_record_columns[] = {
   { "name", "Name", INF_CELL_TEXT },
   { "id", "Node ID", INF_CELL_TEXT },
-  { "state", "State", INF_CELL_TEXT },
+  { "state", "State", INF_CELL_TEXT, .format_record = format_state },
   { "away-until-unix", "Away until", INF_CELL_TIME },
   { "address", "Address", INF_CELL_TEXT },
   { "observed-address", "External address", INF_CELL_TEXT },

@@ -1,6 +1,7 @@
 #include "cli/inf-remote-call.h"
 
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-hosted-text.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-quantity.h"
@@ -87,11 +88,9 @@ print_states (GPtrArray *replies)
   for (guint i = 0; i < replies->len; i++)
     {
       const InfRemoteReply *reply = replies->pdata[i];
-      const InfSharingView *view = &reply->status.sharing;
-      g_autofree char *state = g_strdup_printf ("%s%s%s%s", view->state, *view->reason ? " (" : "",
-                                                view->reason, *view->reason ? ")" : "");
+      g_autofree char *state = inf_hosted_text_format_sharing (&reply->status.sharing);
 
-      inf_terminal_message ("%s: done; state: %s", reply->node, g_strdelimit (state, "\n", ' '));
+      inf_terminal_message ("%s: done; state: %s", reply->node, state);
     }
 }
 

@@ -1,10 +1,11 @@
 #include "host-app/inf-host-status.h"
 
+#include "libinfinity/views/host/inf-host-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
-/* Maps the state and reason codes of infinityd to translated text. */
+/* Adds the state of the connection to the words of inf-host-text.c. */
 
 typedef struct
 {
@@ -12,33 +13,6 @@ typedef struct
   const char *title;
   const char *description;
 } StatusText;
-
-static const StatusText pauses[] = {
-  { "snoozed", N_ ("Paused Manually"), "" },
-  { "outside-hours", N_ ("Paused: Outside Scheduled Hours"), "" },
-  { "on-battery", N_ ("Paused: On Battery Power"),
-    N_ ("Sharing will resume when this node is plugged in.") },
-  { "in-use", N_ ("Paused: Node in Use"), N_ ("Sharing will resume when this node is idle.") },
-  { "idle-unknown", N_ ("Paused: Cannot Detect Idle Time"),
-    N_ ("To share anyway, turn off “Only When Idle” on the Sharing page.") },
-  { "busy", N_ ("Paused: High Processor Load"),
-    N_ ("Sharing will resume when your own programs use less processor time.") },
-  { "shared-by-other-node", N_ ("Paused: Shared by Another User"),
-    N_ ("When the other user has stopped sharing, turn sharing off and on again.") },
-  { "traffic-limit", N_ ("Paused: Monthly Data Limit Reached"),
-    N_ ("Sharing will resume next month, or when you raise the limit.") },
-  { NULL, N_ ("Paused"), "" },
-};
-
-static const StatusText blocked_reasons[] = {
-  { "no-sandbox", N_ ("Not Sharing: Sandbox Unavailable"), "" },
-  { "unregistered", N_ ("Not Sharing: Not Registered"), "" },
-  { "locked", N_ ("Not Sharing: Signed Out"), "" },
-  { "moved", N_ ("Not Sharing: Identity Moved to Another Node"), "" },
-  { "cloned", N_ ("Not Sharing: Copy of Another Node"), "" },
-  { "no-grid", N_ ("Not Sharing: Not in a Grid"), "" },
-  { NULL, N_ ("Not Sharing"), "" },
-};
 
 static const StatusText connections[] = {
   { "searching", N_ ("Connecting: Searching for Nodes"), "" },
@@ -49,27 +23,15 @@ static const StatusText connections[] = {
   { NULL, N_ ("Connecting"), "" },
 };
 
-static const StatusText *
-find_text (const StatusText *entries, const char *code)
-{
-  while (entries->code && g_strcmp0 (entries->code, code) != 0)
-    entries++;
-  return entries;
-}
-
-static char *
-translate (const char *text)
-{
-  return g_strdup (*text ? _ (text) : "");
-}
-
 static void
-set_text (InfHostStatus *status, const StatusText *entries, const char *code)
+describe_connecting (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
-  const StatusText *entry = find_text (entries, code);
+  const StatusText *entry = connections;
 
-  status->title = translate (entry->title);
-  status->description = translate (entry->description);
+  while (entry->code && g_strcmp0 (entry->code, snapshot->node_reason) != 0)
+    entry++;
+  status->title = g_strdup (_ (entry->title));
+  status->description = g_strdup (*entry->description ? _ (entry->description) : "");
 }
 
 static void
@@ -98,65 +60,42 @@ describe_disconnecting (InfHostStatus *status, const InfHostSnapshot *snapshot)
             : g_strdup ("");
 }
 
-static void
-describe_paused (InfHostStatus *status, const InfHostSnapshot *snapshot, gint64 now_unix)
+static char *
+format_advice (const InfHostSnapshot *snapshot, gint64 now_unix)
 {
-  g_autofree char *until = inf_ui_format_until (snapshot->until_unix, now_unix);
+  const InfSharingView *sharing = &snapshot->sharing;
+  g_autofree char *until = inf_ui_format_until (sharing->until_unix_us, now_unix);
 
-  set_text (status, pauses, snapshot->host_reason);
   if (*until)
-    {
-      g_free (status->description);
-      /* Translators: %s is a time, such as "at 18:30", "tomorrow at 06:00" or "Monday at 08:00" */
-      status->description = g_strdup_printf (_ ("Sharing will resume %s."), until);
-    }
-  else if (g_strcmp0 (snapshot->host_reason, "snoozed") == 0)
-    {
-      g_free (status->description);
-      status->description = g_strdup (_ ("Press Resume to start sharing again."));
-    }
-}
-
-static void
-describe_ready (InfHostStatus *status, const InfHostSnapshot *snapshot)
-{
-  status->title = g_strdup (_ ("Ready for Jobs"));
-  if (g_strcmp0 (snapshot->node_reason, "no-response") == 0)
-    status->description = g_strdup (_ ("No other nodes are currently reachable."));
-  else
-    status->description = g_strdup ("");
-}
-
-static void
-describe_hosting (InfHostStatus *status, const InfHostSnapshot *snapshot)
-{
-  status->title = g_strdup_printf (ngettext ("Running %u Job", "Running %u Jobs", snapshot->leases),
-                                   snapshot->leases);
-  status->description = g_strdup ("");
-}
-
-static void
-describe_off (InfHostStatus *status)
-{
-  status->title = g_strdup (_ ("Sharing Is Off"));
-  status->description = g_strdup (_ ("This node is connected but does not accept jobs."));
-}
-
-static void
-describe_unable (InfHostStatus *status, const InfHostSnapshot *snapshot)
-{
-  set_text (status, blocked_reasons, snapshot->host_reason);
+    /* Translators: %s is a time, such as "at 18:30", "tomorrow at 06:00" or "Monday at 08:00" */
+    return g_strdup_printf (_ ("Sharing will resume %s."), until);
   if (snapshot->blocked_reason && *snapshot->blocked_reason)
-    {
-      g_free (status->description);
-      status->description = g_strdup (snapshot->blocked_reason);
-    }
+    return g_strdup (snapshot->blocked_reason);
+  if (g_strcmp0 (sharing->state, "ready") == 0
+      && g_strcmp0 (snapshot->node_reason, "no-response") == 0)
+    return g_strdup (_ ("No other nodes are currently reachable."));
+  return g_strdup (inf_host_text_get_advice (sharing));
+}
+
+static void
+describe_sharing (InfHostStatus *status, const InfHostSnapshot *snapshot, gint64 now_unix)
+{
+  g_autofree char *suspended = inf_host_text_format_suspended (&snapshot->sharing);
+  g_autofree char *advice = format_advice (snapshot, now_unix);
+
+  status->title = inf_host_text_format_title (&snapshot->sharing);
+  if (suspended)
+    status->description = g_strchomp (g_strdup_printf ("%s. %s", suspended, advice));
+  else
+    status->description = g_steal_pointer (&advice);
 }
 
 static char *
 describe_offer (const InfHostSnapshot *snapshot, gboolean is_sharing)
 {
-  g_autofree char *cores = inf_host_status_format_cores (snapshot->slots, snapshot->cores);
+  guint withheld = MIN (snapshot->sharing.slots_withheld, snapshot->slots);
+  g_autofree char *cores
+      = inf_host_status_format_cores (snapshot->slots - withheld, snapshot->cores);
   g_autofree char *memory = inf_ui_format_size (snapshot->memory_bytes);
   g_autofree char *price = inf_ui_format_price (snapshot->price);
 
@@ -182,7 +121,7 @@ void
 inf_host_status_describe (InfHostStatus *status, const InfHostSnapshot *snapshot, gint64 now_unix)
 {
   const char *node = snapshot->node_state ? snapshot->node_state : "";
-  const char *host = snapshot->host_state ? snapshot->host_state : "";
+  const char *host = snapshot->sharing.state ? snapshot->sharing.state : "";
 
   status->offer = describe_offer (
       snapshot, g_str_equal (node, "connected")
@@ -192,17 +131,9 @@ inf_host_status_describe (InfHostStatus *status, const InfHostSnapshot *snapshot
   else if (g_str_equal (node, "disconnecting"))
     describe_disconnecting (status, snapshot);
   else if (g_str_equal (node, "connecting"))
-    set_text (status, connections, snapshot->node_reason);
-  else if (g_str_equal (host, "hosting"))
-    describe_hosting (status, snapshot);
-  else if (g_str_equal (host, "ready"))
-    describe_ready (status, snapshot);
-  else if (g_str_equal (host, "paused"))
-    describe_paused (status, snapshot, now_unix);
-  else if (g_str_equal (host, "off"))
-    describe_off (status);
+    describe_connecting (status, snapshot);
   else
-    describe_unable (status, snapshot);
+    describe_sharing (status, snapshot, now_unix);
 }
 
 void

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "libinfinity/views/host/inf-host-views.h"
 
 /**
  * InfHostSnapshot:
@@ -8,11 +8,8 @@
  * @node_reason: why the node is in that state, from Node1.StateDetail
  * @node_message: why connecting failed, from Node1.StateDetail
  * @leases_left: the number of leases that must end before the node disconnects
- * @host_state: the hosting state, from Host1.State: "hosting", "ready", "paused", "off" or "unable"
- * @host_reason: why hosting is paused or impossible, from Host1.State
+ * @sharing: the value of Host1.State
  * @blocked_reason: why the node cannot host jobs, or "" if it can
- * @until_unix: when the pause ends automatically, or 0 if unknown
- * @leases: the number of active leases
  * @slots: the number of shared cores
  * @cores: the number of cores that the node has
  * @memory_bytes: the shared memory
@@ -26,11 +23,8 @@ typedef struct
   const char *node_reason;
   const char *node_message;
   guint leases_left;
-  const char *host_state;
-  const char *host_reason;
+  InfSharingView sharing;
   const char *blocked_reason;
-  gint64 until_unix;
-  guint leases;
   guint slots;
   guint cores;
   guint64 memory_bytes;

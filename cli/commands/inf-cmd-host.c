@@ -34,20 +34,6 @@ set_hosting (gboolean hosting, GError **error)
   return host;
 }
 
-/* Formats the hosting state, such as "paused (in-use) until 2026-01-05 18:00:00". */
-static char *
-format_state (const InfSharingView *view)
-{
-  g_autofree char *until = inf_quantity_format_time (view->until_unix_us);
-  GString *text = g_string_new (view->state);
-
-  if (*view->reason)
-    g_string_append_printf (text, " (%s)", view->reason);
-  if (view->until_unix_us > 0)
-    g_string_append_printf (text, " until %s", until);
-  return g_string_free (text, FALSE);
-}
-
 static int
 run_start (char **arguments, GError **error)
 {
@@ -61,7 +47,7 @@ run_start (char **arguments, GError **error)
   g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   if (*view->reason)
     {
-      g_autofree char *text = format_state (view);
+      g_autofree char *text = inf_hosted_text_format_sharing (view);
       inf_terminal_message ("Hosting is enabled, but this node cannot accept jobs right now: %s.",
                             text);
       if (g_str_equal (view->reason, "shared-by-other-node"))
@@ -154,11 +140,14 @@ static void
 add_lines (GArray *columns, GVariantDict *row, const InfSharingView *view,
            const InfSettings *settings, const char *blocked_reason)
 {
-  g_autofree char *state = format_state (view);
+  g_autofree char *state = inf_hosted_text_format_sharing (view);
   gboolean accepts = g_str_equal (view->state, "ready") || g_str_equal (view->state, "hosting");
+  g_autofree char *withheld
+      = view->slots_withheld > 0 ? g_strdup_printf ("%u", view->slots_withheld) : NULL;
 
   add_line (columns, row, "State", state);
-  add_line (columns, row, "Accepts jobs", accepts ? "yes" : "no");
+  add_line (columns, row, "Accepts jobs", accepts && !view->is_owner_busy ? "yes" : "no");
+  add_line (columns, row, "Slots used by owner", withheld);
   add_line (columns, row, "Blocked by", blocked_reason);
   for (guint i = 0; i < inf_settings_type.n_fields; i++)
     if (inf_settings_type.fields[i].label)

@@ -129,7 +129,7 @@ const InfCommand inf_commands_peers[] = {
                "States:\n"
                "  self       this node\n"
                "  alive      online\n"
-               "  reclaimed  online, but in use by its owner\n"
+               "  paused     online, but accepts no jobs for now\n"
                "  suspect    did not reply to a recent probe\n"
                "  away       announced that it is asleep or switched off\n"
                "  dead       stopped replying\n"

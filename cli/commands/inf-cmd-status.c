@@ -26,7 +26,6 @@ static char *
 format_hosting (gconstpointer record)
 {
   const InfNodeView *node = record;
-  gint64 until_unix_us = node->sharing.until_unix_us;
 
   if (node->detail.is_removed)
     return g_strdup ("no: removed from the grid");
@@ -39,11 +38,10 @@ format_hosting (gconstpointer record)
                                        : "no; run 'infinity host start' to enable hosting");
   if (!node->has_account || g_str_equal (node->connection, "offline"))
     return g_strdup ("no: not connected");
-  if (!g_str_equal (node->sharing.state, "paused"))
+  if (!g_str_equal (node->sharing.state, "paused") && !node->sharing.is_owner_busy)
     return g_strdup ("yes");
-  g_autofree char *until = until_unix_us > 0 ? inf_quantity_format_time (until_unix_us) : NULL;
-  return g_strdup_printf ("no: paused (%s)%s%s", node->sharing.reason, until ? " until " : "",
-                          until ? until : "");
+  g_autofree char *state = inf_hosted_text_format_sharing (&node->sharing);
+  return g_strconcat ("no: ", state, NULL);
 }
 
 static char *

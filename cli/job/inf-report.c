@@ -118,6 +118,8 @@ format_note (gconstpointer record)
     return g_strdup_printf ("after %s", next->other);
   if (!inf_cause_is (next, INF_CAUSE_SLOTS_HELD) || ((const InfJobView *)record)->finished_unix)
     return format_reason (record);
+  if (next->time_unix_us == 0)
+    return g_strdup_printf ("after %s's %s, which is suspended", next->other, next->program);
   g_autofree char *time = inf_cause_format_time (next->time_unix_us);
   return g_strdup_printf ("after %s's %s, by %s", next->other, next->program, time);
 }

@@ -2,6 +2,7 @@
 
 #include "daemon/node/inf-suspend-inhibitor.h"
 #include "daemon/owner/inf-owner.h"
+#include "libinfinity/views/host/inf-host-text.h"
 
 struct _InfSharing
 {
@@ -66,34 +67,35 @@ apply_verdict (InfSharing *self)
                               inf_owner_verdict_get_end_unix_us (&verdict, now));
 }
 
-static guint
+/* Returns the numbers of jobs, and whether one is suspended for the owner's load. */
+static InfSharingView
 count_jobs (InfSharing *self)
 {
   GPtrArray *jobs = inf_usage_monitor_get_jobs (self->resources)->all;
-  guint n = 0;
-
-  for (guint i = 0; i < jobs->len; i++)
-    n += ((InfHostedJob *)jobs->pdata[i])->size.slots > 0;
-  return n;
-}
-
-static gboolean
-has_unfrozen_job (InfSharing *self)
-{
-  GPtrArray *jobs = inf_usage_monitor_get_jobs (self->resources)->all;
+  InfSharingView view = { 0 };
 
   for (guint i = 0; i < jobs->len; i++)
     {
       InfHostedJob *job = jobs->pdata[i];
       guint frozen_slots = 0;
 
+      if (job->size.slots == 0)
+        continue;
       for (guint k = 0; k < job->leases->len; k++)
-        if (inf_host_lease_get_suspension (job->leases->pdata[k]).reason != INF_SUSPENSION_NONE)
-          frozen_slots += inf_host_lease_get_terms (job->leases->pdata[k])->slots;
-      if (job->size.slots > frozen_slots)
-        return TRUE;
+        {
+          InfHostLease *lease = job->leases->pdata[k];
+
+          if (inf_host_lease_get_suspension (lease).reason == INF_SUSPENSION_NONE)
+            continue;
+          frozen_slots += inf_host_lease_get_terms (lease)->slots;
+          if (inf_host_lease_get_own_suspension (lease) == INF_SUSPENSION_IN_USE)
+            view.is_owner_busy = TRUE;
+        }
+      view.n_leases++;
+      if (frozen_slots >= job->size.slots)
+        view.n_suspended++;
     }
-  return FALSE;
+  return view;
 }
 
 /* A job that is starting or ending must not drain the battery, unless the owner allows it. */
@@ -102,9 +104,10 @@ update_inhibitor (InfSharing *self)
 {
   gboolean saves_battery
       = self->settings->rules.mains_only && inf_owner_is_on_battery (self->owner);
+  InfSharingView jobs = count_jobs (self);
 
   inf_suspend_inhibitor_set (self->inhibitor, self->settings->inhibits_suspend && !saves_battery
-                                                  && has_unfrozen_job (self));
+                                                  && jobs.n_leases > jobs.n_suspended);
 }
 
 static void
@@ -247,8 +250,10 @@ GVariant *
 inf_sharing_describe (InfSharing *self)
 {
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
+  const InfSharingView jobs = count_jobs (self);
   InfSharingView view
-      = { .n_leases = count_jobs (self),
+      = { .n_leases = jobs.n_leases,
+          .n_suspended = jobs.n_suspended,
           .is_inhibit_refused = self->settings->inhibits_suspend
                                 && inf_suspend_inhibitor_is_refused (self->inhibitor) };
 
@@ -276,7 +281,16 @@ inf_sharing_describe (InfSharing *self)
         view.running = pause_stops (self, verdict.reason) ? "stop" : "suspend";
     }
   else
-    view.state = view.n_leases > 0 ? "hosting" : "ready";
+    {
+      InfSession *session = inf_connector_get_session (self->connector);
+      const InfHostPolicy *policy = inf_host_admission_get_policy (session->host->admission);
+
+      view.state = view.n_leases > 0 ? "hosting" : "ready";
+      view.slots_withheld = policy->slots_withheld;
+      view.is_owner_busy = jobs.is_owner_busy || policy->slots_withheld >= policy->slots;
+    }
+  g_autofree char *title = inf_host_text_format_title (&view);
+  view.title = title;
   return inf_record_to_variant (&inf_sharing_view_type, &view);
 }
 

@@ -233,6 +233,6 @@ inf_owner_reason_describe (InfOwnerReason reason)
     case INF_OWNER_SHARED_BY_OTHER_NODE:
       return "paused because another node shares this machine";
     default:
-      return "paused manually";
+      return "paused";
     }
 }

@@ -20,6 +20,8 @@ static const InfField slot_offer_fields[] = {
     .flags = INF_FIELD_SANITIZED | INF_FIELD_OPTIONAL },
   { "holder-left-us", INF_INT64 (InfSlotOffer, holder.left_us), .max = INF_LEASE_MAX_DURATION_US,
     .flags = INF_FIELD_OPTIONAL },
+  { "holder-suspended", INF_BOOLEAN (InfSlotOffer, holder.is_suspended),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_slot_offer_type
     = { "slot offer", INF_FIELDS (InfSlotOffer, slot_offer_fields), .max_size_bytes = 1024 };

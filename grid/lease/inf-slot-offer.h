@@ -21,7 +21,7 @@ typedef struct
 /**
  * InfSlotHolder:
  * @job_name: "" if no job holds slots
- * @left_us: the rest of its time limit
+ * @left_us: the rest of its time limit, which does not pass while it @is_suspended
  *
  * The job on a host that must end first. It serves only to explain a wait.
  */
@@ -30,6 +30,7 @@ typedef struct
   const char *job_name;
   const char *submitter_name;
   gint64 left_us;
+  gboolean is_suspended;
 } InfSlotHolder;
 
 /**

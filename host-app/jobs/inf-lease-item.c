@@ -1,6 +1,7 @@
 #include "host-app/jobs/inf-lease-item.h"
 
 #include "host-app/inf-host-status.h"
+#include "libinfinity/views/host/inf-host-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -25,18 +26,11 @@ format_status (const InfLeaseView *lease)
     [INF_HOST_LEASE_STOPPED] = N_ ("Keeping results for the submitter"),
     [INF_HOST_LEASE_CLOSED] = N_ ("Ended"),
   };
-  static const char *const suspensions[] = {
-    [INF_SUSPENSION_NONE] = N_ ("Suspended: waiting for another node"),
-    [INF_SUSPENSION_PAUSED] = N_ ("Suspended: sharing is paused"),
-    [INF_SUSPENSION_HOURS] = N_ ("Suspended: outside scheduled hours"),
-    [INF_SUSPENSION_BATTERY] = N_ ("Suspended: on battery power"),
-    [INF_SUSPENSION_IN_USE] = N_ ("Suspended: node in use"),
-    [INF_SUSPENSION_ASLEEP] = N_ ("Suspended: node asleep"),
-  };
   gboolean is_running = lease->state == INF_HOST_LEASE_RUNNING;
 
   if (is_suspended (lease))
-    return g_strdup (_ (suspensions[lease->suspension]));
+    /* Translators: %s is the reason */
+    return g_strdup_printf (_ ("Suspended (%s)"), inf_host_text_get_suspension (lease->suspension));
   GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
                                                                     : _ (states[lease->state]));
 

@@ -126,7 +126,8 @@ static const Code codes[INF_N_CAUSES] = {
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
   [INF_CAUSE_RESERVED_BY_JOB]
   = { "reserved-by-job", OTHER | TIME,
-      N_ ("job {other} has reserved credits until it ends, by about {time}") },
+      N_ ("job {other} has reserved credits until it ends, by about {time}"),
+      N_ ("job {other} has reserved credits until it ends") },
   [INF_CAUSE_RESERVED_FOR_HOST]
   = { "reserved-for-host", HOST | OTHER | TIME,
       N_ ("job {other} has reserved credits until its lost host {host} returns, or until {time}") },
@@ -136,7 +137,8 @@ static const Code codes[INF_N_CAUSES] = {
   = { "hosts-busy", SHORTAGE,
       N_ ("other jobs or the owners are using the cores or memory that this job needs") },
   [INF_CAUSE_SLOTS_HELD] = { "slots-held", OTHER | PROGRAM | TIME,
-                             N_ ("waiting for {other}'s {program}, which ends by {time}") },
+                             N_ ("waiting for {other}'s {program}, which ends by {time}"),
+                             N_ ("waiting for {other}'s {program}, which is suspended") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
   = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
   [INF_CAUSE_ABOVE_MAX_COST] = { "above-max-cost", FREE_CREDITS | NEEDED_CREDITS | OTHER,
@@ -148,7 +150,7 @@ static const Code codes[INF_N_CAUSES] = {
       N_ ("input '{other}' is not a text file in this task's format") },
   /* Translators: this and the next texts follow the name of a node and a colon */
   [INF_CAUSE_OFFLINE] = { "offline", 0, N_ ("offline") },
-  [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs") },
+  [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs"), N_ ("paused") },
   [INF_CAUSE_EXCLUDED] = { "excluded", 0, N_ ("excluded") },
   [INF_CAUSE_OWN_NODE]
   = { "own-node", 0, N_ ("your own node, used only if you name it as a host") },
@@ -422,6 +424,10 @@ wants_alternative (const InfCause *cause)
       return !describe_phase (cause);
     case INF_CAUSE_HOST_SILENT: /* such a host is online */
       return cause->then != NULL;
+    case INF_CAUSE_RESERVED_BY_JOB:
+    case INF_CAUSE_SLOTS_HELD:
+      return cause->time_unix_us == 0;
+    case INF_CAUSE_NOT_HOSTING:
     case INF_CAUSE_CANCELLED:
       return *cause->phase != '\0';
     default:

@@ -37,7 +37,7 @@ static const InfField peer_fields[] = {
   { "id", INF_STRING (InfPeerView, id), .help = "The full peer id (52 characters)" },
   { "name", INF_STRING (InfPeerView, name), .help = "Its name in the grid" },
   { "state", INF_ENUM (InfPeerView, state, inf_peer_status_names),
-    .help = "A reclaimed peer is alive, but has paused sharing. A suspect one missed a probe, one "
+    .help = "A reclaimed peer is alive, but paused. A suspect one missed a probe, one "
             "that is away announced its absence, and one that left disconnected normally" },
   { "away-until-unix", INF_INT64 (InfPeerView, away_until_unix), .unit = INF_UNIT_UNIX_MICROSECONDS,
     .help = "The end of its absence, or 0" },
@@ -63,6 +63,12 @@ static const InfField peer_fields[] = {
   { "price", INF_UINT64 (InfPeerView, price), .unit = INF_UNIT_MICROCREDITS,
     .help = "The price per second of the whole node" },
   { "hosting", INF_BOOLEAN (InfPeerView, is_hosting), .help = "Whether it accepts jobs now" },
+  { "paused", INF_BOOLEAN (InfPeerView, is_paused), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether it is paused; missing if not" },
+  { "owner-busy", INF_BOOLEAN (InfPeerView, is_owner_busy), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether its owner's programs leave no slot free; missing if not" },
+  { "title", INF_STRING (InfPeerView, title), .flags = INF_FIELD_OPTIONAL,
+    .help = "Why it takes no jobs, in English; missing if it does" },
   { "open-mpi", INF_STRING (InfPeerView, open_mpi),
     .help = "The Open MPI version; empty if not installed" },
   { "arch", INF_STRING (InfPeerView, arch), .help = "Such as x86_64" },

@@ -51,6 +51,9 @@ typedef struct
   guint load_milli;
   guint64 price;
   gboolean is_hosting;
+  gboolean is_paused;
+  gboolean is_owner_busy;
+  const char *title;
   const char *open_mpi;
   const char *arch;
   const char *os;

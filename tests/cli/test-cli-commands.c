@@ -39,7 +39,7 @@ test_status (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (run->out->str, "Node:                oak\n");
   inf_cli_assert_contains (run->out->str, "Grid:                wood (founder)\n");
   inf_cli_assert_contains (run->out->str,
-                           "Accepts jobs:        no: paused (snoozed) until 2023-11-14 22:13:20\n");
+                           "Accepts jobs:        no: paused until 2023-11-14 22:13:20\n");
   inf_cli_assert_contains (run->out->str, "Credits:             1,000.5\n");
   g_assert_cmpstr (
       run->err->str, ==,
@@ -354,7 +354,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
   g_autoptr (JsonNode) node = json_from_string (json->out->str, NULL);
 
   g_assert_cmpstr (text->out->str, ==,
-                   "State:                paused (snoozed) until 2023-11-14 22:13:20\n"
+                   "State:                paused until 2023-11-14 22:13:20\n"
                    "Accepts jobs:         no\n"
                    "Slots:                4\n"
                    "Memory:               75% of physical memory\n"

@@ -162,11 +162,11 @@ test_unmeasured_rtt_is_estimated (Fixture *fixture, gconstpointer data)
           " {'name': <'fir'>, 'state': <'dead'>, 'rtt-us': <@x -1>, 'coordinate': <@ad []>}]"));
   run = inf_cli_run (fixture->dir, "peers", "--columns", "name,state,rtt-us", NULL);
   g_assert_cmpstr (run->out->str, ==,
-                   "NAME  STATE          RTT\n"
-                   "oak   self             -\n"
-                   "elm   reclaimed  ~5.2 ms\n"
-                   "ash   away        0.7 ms\n"
-                   "fir   dead             -\n");
+                   "NAME  STATE       RTT\n"
+                   "oak   self          -\n"
+                   "elm   paused  ~5.2 ms\n"
+                   "ash   away     0.7 ms\n"
+                   "fir   dead          -\n");
 }
 
 static void

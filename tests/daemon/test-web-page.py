@@ -40,7 +40,8 @@ def make_peer(name, state, **more):
 
 FULL = {
     "/api/node": {
-        "name": "oak", "id": "oak", "grid": "wood", "connection": "connected", "sharing": {"state": "hosting", "reason": ""},
+        "name": "oak", "id": "oak", "grid": "wood", "connection": "connected",
+        "sharing": {"state": "hosting", "reason": "", "title": "Running 1 Job"},
         "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000_000, "rate": -3_000_000, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
         make_job("sweep-1", "running", array={"tasks": 900, "running": 4, "done": 812, "failed": 3, "cancelled": 0,
@@ -55,8 +56,8 @@ FULL = {
         make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", answer="5050", result="/",
                  **{"answer-label": "Sum of 100 integers"})],
     "/api/leases": [{"id": "1", "submitter-name": "elm", "program": "taskmult", "slots": 2, "state": "running", "earned": 70_000}],
-    "/api/peers": [make_peer("elm", "alive"), make_peer("ash", "reclaimed"),
-                   make_peer("fir", "dead", hosting=False, **{"rtt-us": 0})],
+    "/api/peers": [make_peer("elm", "alive"), make_peer("ash", "reclaimed", hosting=False, title="Paused"),
+                   make_peer("fir", "dead", hosting=False, title="Offline", **{"rtt-us": 0})],
     "/api/node/resources": [{"sha256": "0" * 64, "size": 41_943_040, "name": "weather.csv", "added-unix": NOW_US}],
 }
 BUSY_PLAN = {"possible": True, "busy": True, "hosts": [], "price": 1_000_000, "worst-case": 3_600_000_000,

@@ -118,7 +118,7 @@ def drive(infinity_host, infinity, payload):
             app.select("Pages", "Overview")
         with steps.step("says why the job is suspended, until it is resumed"):
             lab.infinity_on("oak", "host", "pause")
-            app.wait_shows("Suspended: sharing is paused")
+            app.wait_shows("Suspended (paused)")
             assert not app.is_disabled("Stop")
             app.press("Resume")
             app.wait("no suspension", lambda: app.shows("Running 1 Job") and not app.shows("Suspended"))

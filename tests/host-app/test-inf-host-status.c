@@ -15,7 +15,8 @@ check (const InfHostSnapshot *snapshot, const char *title, const char *descripti
 static void
 test_hosting (void)
 {
-  InfHostSnapshot one = { .node_state = "connected", .host_state = "hosting", .leases = 1 };
+  InfHostSnapshot one
+      = { .node_state = "connected", .sharing.state = "hosting", .sharing.n_leases = 1 };
 
   check (&one, "Running 1 Job", "");
 }
@@ -24,8 +25,8 @@ static void
 test_ready (void)
 {
   InfHostSnapshot alone
-      = { .node_state = "connected", .node_reason = "alone", .host_state = "ready" };
-  InfHostSnapshot one = { .node_state = "connected", .host_state = "ready" };
+      = { .node_state = "connected", .node_reason = "alone", .sharing.state = "ready" };
+  InfHostSnapshot one = { .node_state = "connected", .sharing.state = "ready" };
 
   check (&alone, "Ready for Jobs", "");
   check (&one, "Ready for Jobs", "");
@@ -35,27 +36,27 @@ static void
 test_paused_shows_reason_and_end_time (void)
 {
   InfHostSnapshot battery
-      = { .node_state = "connected", .host_state = "paused", .host_reason = "on-battery" };
+      = { .node_state = "connected", .sharing.state = "paused", .sharing.reason = "on-battery" };
   InfHostSnapshot snoozed
-      = { .node_state = "connected", .host_state = "paused", .host_reason = "snoozed" };
+      = { .node_state = "connected", .sharing.state = "paused", .sharing.reason = "snoozed" };
   g_autoptr (GDateTime) now = g_date_time_new_from_unix_local (NOW / G_USEC_PER_SEC);
   g_autoptr (GDateTime) later = g_date_time_add_minutes (now, 1);
   g_autofree char *expected = g_date_time_format (later, "Sharing will resume at %H:%M.");
 
   check (&battery, "Paused: On Battery Power", "Sharing will resume when this node is plugged in.");
-  check (&snoozed, "Paused Manually", "Press Resume to start sharing again.");
-  snoozed.until_unix = NOW + 60 * (gint64)G_USEC_PER_SEC;
-  check (&snoozed, "Paused Manually", expected);
+  check (&snoozed, "Paused", "Press Resume to start sharing again.");
+  snoozed.sharing.until_unix_us = NOW + 60 * (gint64)G_USEC_PER_SEC;
+  check (&snoozed, "Paused", expected);
 }
 
 static void
 test_connection_state_has_priority (void)
 {
   InfHostSnapshot offline
-      = { .node_state = "offline", .node_reason = "owner", .host_state = "unable" };
+      = { .node_state = "offline", .node_reason = "owner", .sharing.state = "unable" };
   InfHostSnapshot leaving = { .node_state = "disconnecting",
                               .node_reason = "finishing",
-                              .host_state = "unable",
+                              .sharing.state = "unable",
                               .leases_left = 1 };
 
   check (&offline, "Disconnected", "This node is not visible to the grid and cannot receive jobs.");
@@ -66,8 +67,8 @@ static void
 test_shows_blocked_reason (void)
 {
   InfHostSnapshot unable = { .node_state = "connected",
-                             .host_state = "unable",
-                             .host_reason = "no-sandbox",
+                             .sharing.state = "unable",
+                             .sharing.reason = "no-sandbox",
                              .blocked_reason = "bubblewrap is not installed" };
 
   check (&unable, "Not Sharing: Sandbox Unavailable", "bubblewrap is not installed");
@@ -78,7 +79,7 @@ test_unknown_codes (void)
 {
   InfHostSnapshot nothing = { 0 };
   InfHostSnapshot strange
-      = { .node_state = "connected", .host_state = "paused", .host_reason = "eclipse" };
+      = { .node_state = "connected", .sharing.state = "paused", .sharing.reason = "eclipse" };
 
   check (&nothing, "Not Sharing", "");
   check (&strange, "Paused", "");
@@ -94,10 +95,28 @@ check_offer (const InfHostSnapshot *snapshot, const char *offer)
 }
 
 static void
+test_busy_owner (void)
+{
+  InfHostSnapshot host
+      = { .node_state = "connected", .slots = 2, .cores = 2, .memory_bytes = 1 << 30 };
+
+  host.sharing = (InfSharingView){ "hosting", .n_leases = 1, .n_suspended = 1, .slots_withheld = 2,
+                                   .is_owner_busy = TRUE };
+  check (&host, "Owner Is Busy",
+         "1 job is suspended. Sharing will resume when your own programs use less processor time.");
+  check_offer (&host, "Sharing 0 of 2 cores and 1.0\u00a0GiB for free");
+  host.sharing = (InfSharingView){ "ready", .slots_withheld = 2, .is_owner_busy = TRUE };
+  check (&host, "Owner Is Busy",
+         "Sharing will resume when your own programs use less processor time.");
+  host.sharing = (InfSharingView){ "hosting", .n_leases = 2, .n_suspended = 1 };
+  check (&host, "Running 1 Job", "1 job is suspended.");
+}
+
+static void
 test_offer (void)
 {
   InfHostSnapshot host = { .node_state = "connected",
-                           .host_state = "ready",
+                           .sharing.state = "ready",
                            .slots = 2,
                            .cores = 4,
                            .memory_bytes = 1 << 30,
@@ -122,6 +141,7 @@ main (int argc, char **argv)
                    test_connection_state_has_priority);
   g_test_add_func ("/host-status/shows-blocked-reason", test_shows_blocked_reason);
   g_test_add_func ("/host-status/unknown-codes", test_unknown_codes);
+  g_test_add_func ("/host-status/busy-owner", test_busy_owner);
   g_test_add_func ("/host-status/offer", test_offer);
   return g_test_run ();
 }

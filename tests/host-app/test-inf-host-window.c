@@ -91,7 +91,7 @@ test_suspended_job_says_why (InfHostFixture *fixture, gconstpointer data)
   emit_suspension (fixture, 1, INF_SUSPENSION_IN_USE);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Running · 1 core suspended"));
   emit_suspension (fixture, 4, INF_SUSPENSION_PAUSED);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Suspended: sharing is paused"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Suspended (paused)"));
   inf_host_fixture_shoot (fixture, "overview-suspended");
   g_assert_true (
       gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Stop")));

@@ -317,7 +317,7 @@ test_remote_management (void)
   await_member (grid, "ash", "elm", "administrator", 1);
   check_command (grid, "elm", "host --on ash pause 2h", "ash: done; state: paused*[0]");
   grid_must (grid, "ash", "host", "stop", NULL);
-  check_command (grid, "elm", "host --on ash resume", "ash: done; state: off*[0]");
+  check_command (grid, "elm", "host --on ash resume", "ash: done; state: sharing is off*[0]");
   check_command (grid, "oak", "grid dismiss elm </tmp/key", "*[0]");
   await_member (grid, "ash", "elm", "member", 1);
   check_command (grid, "elm", "host --on ash pause", "*only administrators*[1]");

@@ -89,8 +89,8 @@ test_pause_can_stop_jobs (void)
   assert_stopped_by_owner (job);
   {
     g_autoptr (GridResult) past = grid_call (grid, "elm", "host", "history", NULL);
-    g_assert_nonnull (strstr (past->out, "paused manually"));
-    g_assert_null (strstr (past->out, "paused manually ("));
+    g_assert_nonnull (strstr (past->out, "paused"));
+    g_assert_null (strstr (past->out, "paused ("));
   }
   grid_must (grid, "elm", "host", "resume", NULL);
   await_sharing ("ready");

@@ -37,8 +37,12 @@ def load_suspends_others(grid):
     start(grid, "other")
     grid.set_load("elm", 100)
     await_value(lambda: list_jobs(grid), {"other": "in-use"})
-    assert "suspended (machine in use)" in grid.type("infinity status 2>&1", "elm")
+    status = grid.type("infinity status 2>&1", "elm")
+    assert "suspended (owner is busy)" in status and "no: owner is busy; 1 job is suspended" in status, status
     await_value(lambda: get_offer(grid), (0, True))
+    sharing = grid.query("host show", "elm")
+    expect((sharing["state"], sharing["title"], sharing["suspended-leases"]), ("hosting", "Owner Is Busy", 1))
+    await_value(lambda: grid.query("peers elm").get("title"), "Owner Is Busy")
     assert "owner uses" in grid.type("infinity peers")
     grid.type("infinity submit --name queued --host elm true")
     start(grid, "own", "elm")
@@ -65,9 +69,33 @@ def a_pause_can_become_a_stop(grid):
     start(grid, "paused")
     assert "suspended (paused)" in grid.type("infinity host pause 2>&1", "elm")
     expect(list_jobs(grid), {"paused": "paused"})
+    assert "paused; 1 job is suspended" in grid.type("infinity host show", "elm")
+    await_value(lambda: "self, paused" in grid.type("infinity peers", "elm"), True)
+    await_value(lambda: " paused " in grid.type("infinity peers"), True)
+    assert "elm: paused" in grid.type("infinity run --dry-run --host elm true 2>&1 || true")
     grid.type("infinity host pause --stop", "elm")
-    grid.type("infinity job wait paused-1", status=125)
+    printed = grid.type("infinity job wait paused-1 2>&1", status=125)
+    assert "stopped the job while the program was running (paused)" in printed, printed
     grid.type("infinity host resume", "elm")
+
+
+def a_suspended_job_has_no_end(grid):
+    def get_note():
+        return grid.type("infinity jobs --columns name,note | grep behind-1")
+
+    grid.type("infinity submit --name full --host elm -c 2 --no-requeue sh -c 'exec sleep 1h 0'")
+    await_value(lambda: list_jobs(grid), {"full": "none"})
+    grid.type("infinity submit --name behind --host elm true")
+    await_value(lambda: ", by " in get_note(), True)
+    grid.set_load("elm", 100)
+    await_value(lambda: "after oak's full-1, which is suspended" in get_note(), True)
+    grid.set_load("elm", 0)
+    await_value(lambda: ", by " in get_note(), True)
+    grid.type("infinity host pause", "elm")
+    await_value(lambda: ", by " in get_note(), False)
+    grid.type("infinity host resume", "elm")
+    cancel(grid, "full")
+    grid.type("infinity job wait behind-1")
 
 
 def a_pause_names_no_finished_array(grid):
@@ -140,5 +168,6 @@ def leaving_clears_the_cache(grid):
 if __name__ == "__main__":
     os.environ.setdefault("INFINITY_TIMEOUT_SCALE", "0.1")
     run_cases({"owner": [load_suspends_others, low_memory_stops_frozen_jobs, a_pause_can_become_a_stop,
-                         a_pause_names_no_finished_array, disconnecting_stops_frozen_jobs, sharing_less_ends_slots,
-                         a_refused_node_waits, leaving_clears_the_cache]}, n_hosts=2)
+                         a_suspended_job_has_no_end, a_pause_names_no_finished_array,
+                         disconnecting_stops_frozen_jobs, sharing_less_ends_slots, a_refused_node_waits,
+                         leaving_clears_the_cache]}, n_hosts=2)

@@ -1,5 +1,6 @@
 #include "widgets/peers/inf-peer-item.h"
 
+#include "libinfinity/views/host/inf-host-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <gio/gio.h>
@@ -31,19 +32,11 @@ get_ip_order (const char *text)
 static char *
 format_capacity (const InfPeerItem *self)
 {
-  static const char *const states[] = {
-    [INF_PEER_STATUS_RECLAIMED] = N_ ("Sharing paused"),
-    [INF_PEER_STATUS_SUSPECT] = N_ ("Not responding"),
-    [INF_PEER_STATUS_AWAY] = N_ ("Suspended"),
-    [INF_PEER_STATUS_DEAD] = N_ ("Offline"),
-    [INF_PEER_STATUS_LEFT] = N_ ("Disconnected"),
-  };
+  const char *title = inf_host_text_get_peer_title (&self->view);
   guint total = self->view.slots_total;
 
-  if (states[self->view.state])
-    return g_strdup (_ (states[self->view.state]));
-  if (!self->is_sharing)
-    return g_strdup (_ ("Not sharing"));
+  if (title)
+    return g_strdup (title);
   if (self->slots_busy == 0)
     return g_strdup_printf (ngettext ("%u core free", "%u cores free", total), total);
   return g_strdup_printf (ngettext ("%u of %u core busy", "%u of %u cores busy", total),

@@ -1,6 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "discovery/gossip/message/inf-address.h"
+#include "libinfinity/views/host/inf-host-text.h"
 
 static gint64
 last_seen_ms (const InfPeerInfo *info)
@@ -69,7 +70,8 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
                              : NULL;
   g_autofree char *level
       = info->processor.level ? g_strdup_printf ("x86-64-v%u", info->processor.level) : NULL;
-  const InfPeerView view = {
+  gboolean is_taken = info->slots_withheld > 0 || inf_peer_info_is_owner_using_all (info);
+  InfPeerView view = {
     .id = id,
     .name = info->name,
     .state = get_status (info),
@@ -89,6 +91,8 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
     .load_milli = info->load_milli,
     .price = info->price_ucredits,
     .is_hosting = info->hosting,
+    .is_paused = info->is_reclaimed,
+    .is_owner_busy = info->hosting && info->slots_free == 0 && is_taken,
     .open_mpi = info->open_mpi_version,
     .arch = info->arch,
     .os = info->os,
@@ -102,6 +106,7 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
     .coordinate = { at->x_us, at->y_us, at->height_us, at->error },
   };
 
+  view.title = inf_host_text_get_peer_title (&view);
   return inf_record_to_variant (&inf_peer_view_type, &view);
 }
 

@@ -127,3 +127,10 @@ inf_peer_info_has_usable_address (const InfPeerInfo *info, const InfPeerInfo *ow
   return info->is_self || has_network_address (info)
          || (info->addresses[0] && !has_network_address (own));
 }
+
+/* Returns whether the owner's programs use every core, which suspends the peer's jobs. */
+gboolean
+inf_peer_info_is_owner_using_all (const InfPeerInfo *info)
+{
+  return info->owner_cores > 0 && info->owner_cores >= info->cores;
+}

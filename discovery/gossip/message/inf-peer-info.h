@@ -193,6 +193,7 @@ InfPeerInfo *inf_peer_info_copy (const InfPeerInfo *info);
 InfPeerInfo *inf_peer_info_ref (InfPeerInfo *info);
 void inf_peer_info_unref (InfPeerInfo *info);
 
+gboolean inf_peer_info_is_owner_using_all (const InfPeerInfo *info);
 gboolean inf_peer_info_has_usable_address (const InfPeerInfo *info, const InfPeerInfo *own);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPeerInfo, inf_peer_info_unref)

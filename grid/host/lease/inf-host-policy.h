@@ -10,7 +10,8 @@
 /**
  * InfHostPolicy:
  * @hosting: whether the host accepts jobs
- * @paused_reason: (nullable): a phrase such as "paused manually", or %NULL if not paused
+ * @paused_reason: (nullable): a phrase such as "paused while not on AC power", or %NULL if not
+ * paused
  * @admits_own_jobs: whether the pause applies only to other nodes
  * @slots: the number of ranks for all leases together
  * @slots_withheld: the part of @slots that other nodes don't get now, because of the owner's load

@@ -22,7 +22,8 @@ typedef struct
 struct _InfHostReservations
 {
   InfLeaseTable *leases;
-  char *holder_name; /* in the last offers */
+  char *holder_name;            /* in the last offers */
+  gboolean is_holder_suspended; /* likewise */
   InfWaitlist *list;
   GHashTable *calls;       /* InfPeerId → OpenCall; removal sends the reply */
   const InfPeerId *exempt; /* never waits behind others; or NULL */
@@ -106,9 +107,13 @@ find_holder (InfHostReservations *self)
                                                         g_get_monotonic_time ());
       gint64 left_us = inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease))
                        - (gint64)served_ms * G_TIME_SPAN_MILLISECOND;
-      if (!holder.job_name || left_us < holder.left_us)
+      gboolean is_suspended = inf_host_lease_get_suspension (lease).reason != INF_SUSPENSION_NONE;
+      gboolean ends_earlier
+          = is_suspended == holder.is_suspended ? left_us < holder.left_us : !is_suspended;
+      if (!holder.job_name || ends_earlier)
         holder = (InfSlotHolder){ inf_host_lease_get_job_name (lease),
-                                  inf_host_lease_get_submitter_name (lease), MAX (left_us, 0) };
+                                  inf_host_lease_get_submitter_name (lease), MAX (left_us, 0),
+                                  is_suspended };
     }
   return holder;
 }
@@ -136,9 +141,11 @@ inf_host_reservations_offer (InfHostReservations *reservations)
   GHashTableIter iter;
   gpointer submitter, value;
   InfSlotHolder holder = find_holder (reservations);
-  gboolean has_new_holder = g_strcmp0 (holder.job_name, reservations->holder_name) != 0;
+  gboolean has_new_holder = g_strcmp0 (holder.job_name, reservations->holder_name) != 0
+                            || holder.is_suspended != reservations->is_holder_suspended;
 
   inf_set_string (&reservations->holder_name, g_strdup (holder.job_name));
+  reservations->is_holder_suspended = holder.is_suspended;
   inf_waitlist_advance (reservations->list, reservations->count (NULL, reservations->user_data),
                         now_us);
   for (guint i = 0; i < reservations->leases->all->len; i++)

@@ -136,9 +136,9 @@ describe_holder (const InfSlotHolder *holder)
 {
   gint64 end_minute = (g_get_real_time () + holder->left_us) / G_TIME_SPAN_MINUTE + 1;
 
-  return inf_cause_copy (&(InfCause){ INF_CAUSE_SLOTS_HELD, .program = holder->job_name,
-                                      .other = holder->submitter_name,
-                                      .time_unix_us = end_minute * G_TIME_SPAN_MINUTE });
+  return inf_cause_copy (&(InfCause){
+      INF_CAUSE_SLOTS_HELD, .program = holder->job_name, .other = holder->submitter_name,
+      .time_unix_us = holder->is_suspended ? 0 : end_minute * G_TIME_SPAN_MINUTE });
 }
 
 static void

@@ -27,6 +27,7 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
     .lacks_address = !is_relayed && !inf_peer_info_has_usable_address (info, planner->self),
     .is_hosting = info->hosting || (info->is_self && info->slots_withheld > 0),
+    .is_paused = info->is_reclaimed,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
     .has_overbilled
     = inf_ledger_find_overbill (planner->context->ledger, &info->id, NULL, &(InfOverbill){ 0 }),
@@ -59,6 +60,18 @@ launch_blocked_reason (const InfJobPlanner *planner, const InfJobSpec *spec)
   return NULL;
 }
 
+/* Returns when the job with @lease ends at the latest, or 0 if a suspension may delay that. */
+static gint64
+get_latest_end_unix_us (const InfJobContext *context, InfLease *lease, const InfPeerId *host_id)
+{
+  g_autoptr (InfPeerInfo) host = inf_gossip_lookup (context->gossip, host_id);
+  gint64 end_unix_us = inf_lease_get_terms (lease)->expires_unix_us - INF_LEASE_MARGIN_US;
+
+  if (!host || host->is_reclaimed || inf_peer_info_is_owner_using_all (host))
+    return 0;
+  return end_unix_us > g_get_real_time () ? end_unix_us : 0;
+}
+
 /* Prepends the largest of @escrows on a lost host, or on a live one, to the chain @cause. */
 static void
 prepend_reservation (const InfJobContext *context, GPtrArray *escrows, gboolean is_lost,
@@ -84,7 +97,8 @@ prepend_reservation (const InfJobContext *context, GPtrArray *escrows, gboolean 
       is_lost ? INF_CAUSE_RESERVED_FOR_HOST : INF_CAUSE_RESERVED_BY_JOB,
       .host = inf_membership_get_name (inf_gossip_get_membership (context->gossip), &largest->host),
       .other = largest->name,
-      .time_unix_us = expires_unix_us + (is_lost ? INF_PAIR_BILL_TIMEOUT_US : -INF_LEASE_MARGIN_US),
+      .time_unix_us = is_lost ? expires_unix_us + INF_PAIR_BILL_TIMEOUT_US
+                              : get_latest_end_unix_us (context, lease, &largest->host),
       .then = rest });
 }
 

@@ -201,7 +201,7 @@ inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
   if (candidate->lacks_address)
     return (InfCause){ INF_CAUSE_OFFLINE, .detail = "has no network address yet" };
   if (!candidate->is_hosting)
-    return (InfCause){ INF_CAUSE_NOT_HOSTING };
+    return (InfCause){ INF_CAUSE_NOT_HOSTING, .phase = candidate->is_paused ? "paused" : "" };
   if (candidate->is_self && request->avoids_submitter)
     return (InfCause){ INF_CAUSE_OWN_NODE };
   if (candidate->release_order < 0)

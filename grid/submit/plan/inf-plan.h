@@ -51,6 +51,7 @@ typedef struct
   gboolean is_alive;
   gboolean lacks_address;
   gboolean is_hosting;
+  gboolean is_paused;
   int release_order;
   gboolean has_failed;
   gboolean has_overbilled;

@@ -449,6 +449,13 @@ lacks_offer (InfSchedule *self, const InfPlan *plan)
   return FALSE;
 }
 
+/* A suspended job has no end. */
+static gint64
+get_end_unix_us (const InfCause *holder)
+{
+  return holder->time_unix_us ?: G_MAXINT64;
+}
+
 /* Returns: (nullable): the job that must end first on the hosts that @job waits for */
 static InfCause *
 find_first_holder (InfSchedule *self, const InfScheduleJob *job)
@@ -457,7 +464,7 @@ find_first_holder (InfSchedule *self, const InfScheduleJob *job)
 
   for (const Host *host = self->hosts; host < self->hosts + self->n_hosts; host++)
     if (host->waiter == job && host->holder
-        && (!first || host->holder->time_unix_us < first->time_unix_us))
+        && (!first || get_end_unix_us (host->holder) < get_end_unix_us (first)))
       first = host->holder;
   return first;
 }

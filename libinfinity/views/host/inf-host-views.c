@@ -15,6 +15,14 @@ static const InfField sharing_fields[] = {
     .help = "suspend or stop while paused with leases; else empty" },
   { "inhibit-refused", INF_BOOLEAN (InfSharingView, is_inhibit_refused),
     .flags = INF_FIELD_OPTIONAL, .help = "whether logind refused to keep the machine awake" },
+  { "suspended-leases", INF_UINT32 (InfSharingView, n_suspended), .flags = INF_FIELD_OPTIONAL,
+    .help = "how many of the leases are suspended" },
+  { "slots-withheld", INF_UINT32 (InfSharingView, slots_withheld), .flags = INF_FIELD_OPTIONAL,
+    .help = "the shared slots that are not offered, because the owner's programs use them" },
+  { "owner-busy", INF_BOOLEAN (InfSharingView, is_owner_busy), .flags = INF_FIELD_OPTIONAL,
+    .help = "whether those programs have taken all slots, or a job is suspended for them" },
+  { "title", INF_STRING (InfSharingView, title), .flags = INF_FIELD_OPTIONAL,
+    .help = "the state and its reason, in English" },
 };
 
 const InfRecordType inf_sharing_view_type

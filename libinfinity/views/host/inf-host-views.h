@@ -14,6 +14,10 @@ typedef struct
   guint n_leases;
   const char *running;
   gboolean is_inhibit_refused;
+  guint n_suspended;
+  guint slots_withheld;
+  gboolean is_owner_busy;
+  const char *title;
 } InfSharingView;
 
 typedef enum

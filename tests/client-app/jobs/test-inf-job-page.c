@@ -417,11 +417,11 @@ test_extension_is_refused (InfClientFixture *fixture, gconstpointer data)
                           "{'time-limit-us': <@t 420000000>, 'near-time-limit': <true>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7 minutes · "));
   inf_client_fixture_shoot (fixture, "job-near-time-limit");
-  inf_desktop_node_fail (fixture->node, "Jobs1.Extend", "elm refused: paused manually");
+  inf_desktop_node_fail (fixture->node, "Jobs1.Extend", "elm refused: paused");
   inf_client_window_extend_job (fixture->window, RUNNING);
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   inf_gui_test_click (dialog, "_Extend");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "refused: paused manually"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "refused: paused"));
 }
 
 static void

@@ -6,16 +6,8 @@
 const POLL_MS = 1000, SLOW_POLL_MS = 10000, SHOWN = 20;
 const CREDIT = 1e6;
 
-const peerStates = {
-  alive: ["Connected", "good"], reclaimed: ["Sharing paused", "waiting"], suspect: ["Not responding", "waiting"],
-  away: ["Suspended", "waiting"], dead: ["Offline", "bad"], left: ["Disconnected", ""],
-};
-
-const pauses = {
-  "outside-hours": "Outside Scheduled Hours", "on-battery": "On Battery Power",
-  "in-use": "Node in Use", "idle-unknown": "Cannot Detect Idle Time", busy: "High Processor Load",
-  "shared-by-other-node": "Shared by Another User", "traffic-limit": "Monthly Data Limit Reached",
-};
+const peerStyles = { alive: "good", reclaimed: "waiting", suspect: "waiting", away: "waiting", dead: "bad" };
+const sharingStyles = { hosting: "busy", ready: "good", off: "good" };
 
 const connections = {
   unregistered: ["No Identity Yet", "waiting"], locked: ["Signed Out", "waiting"],
@@ -88,16 +80,15 @@ function describe(row, title, subtitle, value, style) {
 }
 
 function showLease(row, lease) {
-  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "core", "cores")}`,
+  const suspended = lease["suspended-slots"] >= lease.slots ? " · Suspended" : "";
+  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "core", "cores")}${suspended}`,
            `${credits(lease.earned)} earned`);
 }
 
 function showPeer(row, peer) {
-  const [state, style] = peerStates[peer.state] || [peer.state, ""];
-  const offer = peer.hosting ? `${peer["slots-free"]} of ${count(peer["slots-total"], "core", "cores")} free`
-                             : "Not sharing";
-  const trip = peer["rtt-us"] > 0 ? ` · ${number.format(peer["rtt-us"] / 1000)} ms` : "";
-  describe(row, peer.name, offer + trip + (peer.via ? ` · via ${peer.via}` : ""), state, style);
+  const parts = [peer.hosting && `${peer["slots-free"]} of ${count(peer["slots-total"], "core", "cores")} free`,
+                 peer["rtt-us"] > 0 && `${number.format(peer["rtt-us"] / 1000)} ms`, peer.via && `via ${peer.via}`];
+  describe(row, peer.name, parts.filter(Boolean).join(" · "), peer.title || "Connected", peerStyles[peer.state]);
 }
 
 function showFile(row, file) {
@@ -105,18 +96,12 @@ function showFile(row, file) {
 }
 
 function describeNode(node) {
-  const { state, reason } = node.sharing;
   if (node.connection !== "connected") {
     const [labels, style] = connections[node.connection] || [node.connection, "waiting"];
     return [labels, node["connection-detail"].message, style];
   }
-  if (state === "hosting")
-    return [`Running ${count(node.leases, "Job", "Jobs")}`, "", "busy"];
-  if (state === "paused")
-    return [reason === "snoozed" ? "Paused Manually" : `Paused: ${pauses[reason] || reason}`, "", "waiting"];
-  if (state === "unable")
-    return ["Not Sharing", node["blocked-reason"], "waiting"];
-  return state === "off" ? ["Sharing Is Off", "", "good"] : ["Ready for Jobs", "", "good"];
+  const { state, title } = node.sharing;
+  return [title, node["blocked-reason"], (!node.sharing["owner-busy"] && sharingStyles[state]) || "waiting"];
 }
 
 function showNode(node) {

@@ -89,8 +89,8 @@ test_refuses_when_paused (void)
 {
   Case c = acceptable ();
 
-  c.policy.paused_reason = "paused manually";
-  assert_refused (&c, "paused manually; try again later");
+  c.policy.paused_reason = "paused";
+  assert_refused (&c, "paused; try again later");
 }
 
 static void
