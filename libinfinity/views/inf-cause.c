@@ -53,12 +53,13 @@ enum
   THEN = 1 << 28,
   ERROR_LINE = 1 << 29,
   TIME = 1 << 30,
+  LAST_FILE = (int)(1u << 31),
 
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
   /* Any code may have these fields. They are omitted if they are unset. */
-  OPTIONAL
-  = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | OTHER | REMEDY | VALUE | THEN | ERROR_LINE,
+  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | OTHER | REMEDY | VALUE | THEN
+             | ERROR_LINE | LAST_FILE,
 };
 
 static const InfField fields[] = {
@@ -93,9 +94,10 @@ static const InfField fields[] = {
   { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "error-line", INF_STRING (InfCause, error_line), .max = 300, .flags = INF_FIELD_SANITIZED },
   { "time", INF_INT64 (InfCause, time_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS },
+  { "last-file", INF_STRING (InfCause, last_file), .max = 300, .flags = INF_FIELD_SANITIZED },
 };
 
-G_STATIC_ASSERT (TIME == 1u << (G_N_ELEMENTS (fields) - 1));
+G_STATIC_ASSERT ((guint)LAST_FILE == 1u << (G_N_ELEMENTS (fields) - 1));
 
 static const InfRecordType cause_type = { "cause", INF_FIELDS (InfCause, fields) };
 
@@ -119,7 +121,8 @@ static const Code codes[INF_N_CAUSES] = {
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
   [INF_CAUSE_RESERVED_BY_JOB]
   = { "reserved-by-job", OTHER | TIME,
-      N_ ("job {other} has reserved credits until it ends, by about {time}") },
+      N_ ("job {other} has reserved credits until it ends, by about {time}"),
+      N_ ("job {other} has reserved credits until it ends") },
   [INF_CAUSE_RESERVED_FOR_HOST]
   = { "reserved-for-host", HOST | OTHER | TIME,
       N_ ("job {other} has reserved credits until its lost host {host} returns, or until {time}") },
@@ -129,7 +132,8 @@ static const Code codes[INF_N_CAUSES] = {
   = { "hosts-busy", SHORTAGE,
       N_ ("other jobs or the owners are using the cores or memory that this job needs") },
   [INF_CAUSE_SLOTS_HELD] = { "slots-held", OTHER | PROGRAM | TIME,
-                             N_ ("waiting for {other}'s {program}, which ends by {time}") },
+                             N_ ("waiting for {other}'s {program}, which ends by {time}"),
+                             N_ ("waiting for {other}'s {program}, which is suspended") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
   = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
   [INF_CAUSE_ABOVE_MAX_COST] = { "above-max-cost", FREE_CREDITS | NEEDED_CREDITS | OTHER,
@@ -141,7 +145,7 @@ static const Code codes[INF_N_CAUSES] = {
       N_ ("input '{other}' is not a text file in this task's format") },
   /* Translators: this and the next texts follow the name of a node and a colon */
   [INF_CAUSE_OFFLINE] = { "offline", 0, N_ ("offline") },
-  [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs") },
+  [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs"), N_ ("paused") },
   [INF_CAUSE_EXCLUDED] = { "excluded", 0, N_ ("excluded") },
   [INF_CAUSE_OWN_NODE]
   = { "own-node", 0, N_ ("your own node, used only if you name it as a host") },
@@ -522,6 +526,10 @@ wants_alternative (const InfCause *cause)
       return !describe_phase (cause);
     case INF_CAUSE_HOST_SILENT: /* such a host is online */
       return cause->then != NULL;
+    case INF_CAUSE_RESERVED_BY_JOB:
+    case INF_CAUSE_SLOTS_HELD:
+      return cause->time_unix_us == 0;
+    case INF_CAUSE_NOT_HOSTING:
     case INF_CAUSE_CANCELLED:
       return *cause->phase != '\0';
     default:
@@ -676,11 +684,19 @@ describe (const InfCause *cause, InfCauseStyle style)
       g_autofree char *unusable = inf_cause_list_unusable (cause, "; ");
       g_string_append_printf (text, " (%s)", unusable);
     }
-  if (*cause->detail && style != INF_CAUSE_STYLE_SUMMARY)
-    g_string_append_printf (text, used == LOSS ? " (%s)" : ": %s", cause->detail);
+  /* The detail of a step, and that of a job from an older release, already ends with the line. */
+  gboolean adds_line = !g_str_has_suffix (cause->detail, cause->error_line);
+  gboolean adds_details = style != INF_CAUSE_STYLE_SUMMARY || adds_line;
+  if (*cause->detail && adds_details)
+    g_string_append_printf (text, used == LOSS || adds_line ? " (%s)" : ": %s", cause->detail);
+  if (adds_line && style != INF_CAUSE_STYLE_SUMMARY)
+    g_string_append_printf (text, ": %s", cause->error_line);
+  if (*cause->last_file)
+    /* Translators: this follows the reason why a program has failed; %s is the name of a file */
+    g_string_append_printf (text, _ ("; it last wrote %s"), cause->last_file);
   if (then)
     g_string_append_printf (text, "; %s", then);
-  if (*cause->advice && style != INF_CAUSE_STYLE_SUMMARY)
+  if (*cause->advice && adds_details)
     g_string_append_printf (text, "; %s", cause->advice);
   return g_string_free (text, FALSE);
 }

@@ -110,8 +110,9 @@ typedef struct _InfCause InfCause;
  * InfCause:
  * @host: the name of the host at fault
  * @phase: the name of the job's state at the time
- * @detail: an untrusted message from a host, the program or this node, in English
- * @error_line: untrusted; the program's last error line, or the name of the signal that ended it
+ * @detail: an untrusted message from a host or this node, in English
+ * @error_line: untrusted; the program's last line, if it was printed just before the end
+ * @last_file: untrusted; without such a line, the relative path of the file that it wrote last
  * @advice: why missing software was not added, in English
  * @missing: the software that the program reported as missing
  * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
@@ -130,6 +131,7 @@ struct _InfCause
   const char *phase;
   const char *detail;
   const char *error_line;
+  const char *last_file;
   const char *advice;
   gint32 status;
   gint32 signal;
@@ -172,7 +174,7 @@ typedef struct
  * @INF_CAUSE_STYLE_MESSAGE: like an error message
  * @INF_CAUSE_STYLE_DETAILED: a message that also lists the unusable hosts
  * @INF_CAUSE_STYLE_SENTENCE: a full sentence, for the apps
- * @INF_CAUSE_STYLE_SUMMARY: a full sentence without the untranslated details
+ * @INF_CAUSE_STYLE_SUMMARY: such a sentence without its error line, or else without its detail
  */
 typedef enum
 {
