@@ -82,7 +82,7 @@ format_integer (InfCell cell, gint64 number)
     case INF_CELL_CREDITS:
       return inf_credits_format (number);
     case INF_CELL_PRICE:
-      return inf_credits_format_exact (number);
+      return inf_credits_format_rate (number, 0);
     case INF_CELL_SIZE:
       return number < 0 ? NULL : inf_quantity_format_size ((guint64)number);
     case INF_CELL_RTT:

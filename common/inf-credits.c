@@ -62,7 +62,7 @@ inf_credits_round_up (guint64 ucredits)
 /**
  * inf_credits_format_exact:
  *
- * Formats a price, which is never rounded.
+ * Formats an amount that the user has typed, or may type.
  *
  * Returns: (transfer full): a text such as "1", "0.25" or "1,000.000001"
  */
@@ -70,6 +70,29 @@ char *
 inf_credits_format_exact (gint64 ucredits)
 {
   return format (ucredits, 1);
+}
+
+/**
+ * inf_credits_format_rate:
+ * @paid_us: the time that is shown beside the rate, or 0
+ *
+ * Formats a rate with three significant digits, or as many more as it takes for seconds × rate to
+ * give the cost.
+ *
+ * Returns: (transfer full): a text such as "0.831", "12.5" or "1,250"
+ */
+char *
+inf_credits_format_rate (gint64 ucredits, gint64 paid_us)
+{
+  double paid_s = (double)paid_us / G_USEC_PER_SEC;
+  gint64 step = INF_UCREDITS_PER_CREDIT;
+
+  while (step > 1 && ucredits > -100 * step && ucredits < 100 * step)
+    step /= 10;
+  /* A cost has one decimal. */
+  while (step > 1 && (double)step * paid_s > INF_UCREDITS_PER_CREDIT / 10)
+    step /= 10;
+  return format (ucredits, (guint64)step);
 }
 
 /* Returns: the running time that costs @ucredits at @rate_ucredits per second, or 0 if it is free

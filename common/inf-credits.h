@@ -9,6 +9,7 @@
 char *inf_credits_format (gint64 ucredits);
 guint64 inf_credits_round_up (guint64 ucredits);
 char *inf_credits_format_exact (gint64 ucredits);
+char *inf_credits_format_rate (gint64 ucredits, gint64 paid_us);
 const char *inf_credits_get_unit (const char *amount);
 gint64 inf_credits_get_paid_us (guint64 ucredits, guint64 rate_ucredits);
 char *inf_ucredits_to_text (gint64 ucredits);

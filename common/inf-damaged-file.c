@@ -1,5 +1,6 @@
 #include "common/inf-damaged-file.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/record/inf-field.h"
 
@@ -16,16 +17,16 @@ static const struct
   const char *prefix;
   const char *consequence;
 } kinds[] = {
-  { "identity", N_ ("This node has no identity: restore the file from a backup; or run 'infinity "
-                    "identity import' or 'infinity identity create'") },
-  { "membership", N_ ("This node lost its grid membership: restore the file from a backup; or run "
-                      "'infinity grid join'") },
+  { "identity", N_ ("This node has no identity: restore the file from a backup, or import or "
+                    "create an identity") },
+  { "membership", N_ ("This node lost its grid membership: restore the file from a backup, or join "
+                      "the grid again") },
   { "ledger-", N_ ("The balance is rebuilt from the records of the grid") },
   { "jobs.db", N_ ("Earlier jobs, including unfinished ones, are lost; their results are kept") },
   { "provenance.db", N_ ("The outputs of earlier jobs now count as your own files, so later jobs "
                          "no longer delete them") },
-  { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them; then run "
-                        "'infinity host start'") },
+  { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them, and then "
+                        "start sharing again") },
   { "invites", N_ ("Unused invites no longer work") },
   { "contacts", N_ ("The saved addresses of peers are lost") },
   { "gossip", N_ ("The saved addresses of peers are lost") },
@@ -43,7 +44,8 @@ static char *
 format_warning (const char *moved_path)
 {
   g_autofree char *name = g_path_get_basename (moved_path);
-  g_autofree char *display_path = g_filename_display_name (moved_path);
+  g_autofree char *abbreviated = inf_display_path (moved_path);
+  g_autofree char *display_path = g_filename_display_name (abbreviated);
   GString *text = g_string_new (NULL);
 
   g_string_printf (text, _ ("a damaged file was moved to %s. "), display_path);

@@ -1,6 +1,7 @@
 #include "common/inf-disabled-link.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-sanitize.h"
 
 #include <errno.h>
@@ -73,10 +74,11 @@ inf_disabled_link_check_path (const char *path, GError **error)
       if (!target)
         continue;
       g_autofree char *shown = inf_sanitize_line (target, -1, MAX_SHOWN_TARGET_BYTES);
-      return inf_error_set (error, INF_ERROR_INVALID,
-                            "'%s' is a disabled link from a job, to '%s'; use the real path, or "
-                            "enable the link with 'infinity results NAME --to DIR LINK'",
-                            link, shown);
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "'%s' is a disabled link from a job, to '%s'; use the real path" INF_HINT
+          "to enable the link, run 'infinity results NAME --to DIR LINK'",
+          link, shown);
     }
   return TRUE;
 }

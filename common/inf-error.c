@@ -1,5 +1,7 @@
 #include "common/inf-error.h"
 
+#include "common/inf-hint.h"
+
 #include <errno.h>
 #include <gio/gio.h>
 
@@ -41,6 +43,20 @@ inf_error_quark (void)
   return (GQuark)quark;
 }
 
+/* Like g_set_error(), but an untrusted name cannot forge a hint; see inf_hint_vformat(). */
+void
+inf_error_set_message (GError **error, InfError code, const char *format, ...)
+{
+  va_list args;
+
+  if (!error)
+    return;
+  va_start (args, format);
+  g_autofree char *message = inf_hint_vformat (format, args);
+  va_end (args);
+  g_set_error_literal (error, INF_ERROR, code, message);
+}
+
 /**
  * inf_error_set_from_errno:
  * @format: what failed, such as "cannot read '%s'"
@@ -54,7 +70,7 @@ inf_error_set_from_errno (GError **error, InfError code, const char *format, ...
   va_list args;
 
   va_start (args, format);
-  char *what = g_strdup_vprintf (format, args);
+  char *what = inf_hint_vformat (format, args);
   va_end (args);
   g_set_error (error, INF_ERROR, code, "%s: %s", what, g_strerror (saved));
   g_free (what);

@@ -57,6 +57,8 @@ typedef enum
 
 GQuark inf_error_quark (void);
 
+void inf_error_set_message (GError **error, InfError code, const char *format, ...)
+    G_GNUC_PRINTF (3, 4);
 void inf_error_set_from_errno (GError **error, InfError code, const char *format, ...)
     G_GNUC_PRINTF (3, 4);
 
@@ -64,7 +66,7 @@ void inf_error_set_from_errno (GError **error, InfError code, const char *format
  * that the compiler knows the value, and doesn't warn about unset outputs on the error path. */
 #define inf_error_set(error, code, ...)                                                            \
   G_GNUC_EXTENSION ({                                                                              \
-    g_set_error (error, INF_ERROR, code, __VA_ARGS__);                                             \
+    inf_error_set_message (error, code, __VA_ARGS__);                                              \
     FALSE;                                                                                         \
   })
 #define inf_error_set_errno(error, code, ...)                                                      \

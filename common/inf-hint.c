@@ -4,6 +4,37 @@
 #include <string.h>
 
 /**
+ * inf_hint_vformat:
+ *
+ * Formats a message whose arguments may be untrusted. Their line breaks become "?", so that a file
+ * name cannot forge a hint. Only a "%s" that ends a @format without a hint stays as it is, because
+ * it is the nested message of a cause. So put names in quotes.
+ *
+ * Returns: (transfer full): the message
+ */
+char *
+inf_hint_vformat (const char *format, va_list args)
+{
+  const char *hint = strstr (format, INF_HINT);
+  gsize n_head = hint ? (gsize)(hint - format) : strlen (format);
+  va_list head_args;
+
+  if (!hint && g_str_has_suffix (format, "%s"))
+    n_head -= strlen ("%s");
+  g_autofree char *head_format = g_strndup (format, n_head);
+  va_copy (head_args, args);
+  g_autofree char *head = g_strdup_vprintf (head_format, head_args);
+  va_end (head_args);
+
+  g_autofree char *whole = g_strdup_vprintf (format, args);
+  char *rest = whole + strlen (head);
+  g_strdelimit (head, "\n", '?');
+  if (hint)
+    g_strdelimit (rest + strlen (INF_HINT), "\n", '?');
+  return g_strconcat (head, rest, NULL);
+}
+
+/**
  * inf_hint_remove:
  * @message: (nullable): an error, a warning or a notice of Infinity, but not a program's output
  *

@@ -3,6 +3,17 @@
 
 #include <string.h>
 
+/* Returns: (transfer full): "1.5 @unit", or "2 @unit" instead of "2.0 @unit" */
+static char *
+format_tenths (double number, const char *unit)
+{
+  guint tenths = (guint)(number * 10 + 0.5);
+
+  if (tenths % 10 == 0)
+    return g_strdup_printf ("%u %s", tenths / 10, unit);
+  return g_strdup_printf ("%.1f %s", tenths / 10.0, unit);
+}
+
 /**
  * inf_quantity_format_size:
  *
@@ -17,31 +28,33 @@ inf_quantity_format_size (guint64 size_bytes)
 
   if (size_bytes < 1024)
     return g_strdup_printf ("%u B", (guint)size_bytes);
-  /* From 1023.95 up, the size would be printed as 1024.0. */
+  /* From 1023.95 up, the size would be printed as 1024. */
   while (size >= 1023.95 && unit + 1 < G_N_ELEMENTS (units))
     {
       size /= 1024;
       unit++;
     }
-  return g_strdup_printf ("%.1f %s", size, units[unit]);
+  return format_tenths (size, units[unit]);
 }
 
 /**
  * inf_quantity_format_duration:
  * @duration_us: negative values count as zero
  *
- * Returns: (transfer full): the duration in at most two units: "0.4 ms", "3.2 s", "1m05s", "2h03m",
- *   "3d04h"
+ * Returns: (transfer full): the duration in at most two units: "0.4 ms", "232 ms", "3.2 s",
+ *   "1m05s", "2h03m", "3d04h"
  */
 char *
 inf_quantity_format_duration (gint64 duration_us)
 {
   gint64 seconds = MAX (duration_us, 0) / G_USEC_PER_SEC;
 
-  if (duration_us < 999950)
-    return g_strdup_printf ("%.1f ms", MAX (duration_us, 0) / 1000.0);
+  if (duration_us < 10000)
+    return format_tenths (MAX (duration_us, 0) / 1000.0, "ms");
+  if (duration_us < 999500)
+    return g_strdup_printf ("%.0f ms", duration_us / 1000.0);
   if (duration_us < 59950000)
-    return g_strdup_printf ("%.1f s", duration_us / (double)G_USEC_PER_SEC);
+    return format_tenths (duration_us / (double)G_USEC_PER_SEC, "s");
   seconds = MAX (seconds, 60);
   if (seconds < 3600)
     return g_strdup_printf ("%dm%02ds", (int)(seconds / 60), (int)(seconds % 60));

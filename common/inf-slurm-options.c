@@ -128,8 +128,7 @@ static bool
 store_hosts (InfSlurmReader *reader, const char *value, const char **list)
 {
   if (strpbrk (value, "[/"))
-    return fail_value (reader, value,
-                       "list the names from 'infinity peers', without ranges or files");
+    return fail_value (reader, value, "list the names of nodes, without ranges or files");
   return store_list (value, list);
 }
 
@@ -489,7 +488,7 @@ const InfSlurmOption inf_slurm_options[] = {
     .note = "the job fails with its host" },
   { { "wrap", 0, VALUE },                { REFUSED, YES,     REFUSED }, parse_wrap },
   { { "wait", 'W', FLAG },               { REFUSED, YES,     ABSENT },  parse_wait,
-    .advice = "use 'infinity run' to wait for the job" },
+    .advice = "remove it, and wait for the job after submitting it" },
   { { "wait", 'W', VALUE },              { ABSENT,  ABSENT,  IGNORED } },
   { { "parsable", 0, FLAG },             { IGNORED, YES,     REFUSED }, parse_parsable },
   { { "quiet", 'Q', FLAG },              { IGNORED, YES,     IGNORED }, parse_quiet },
@@ -516,7 +515,7 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "hold", 'H', FLAG },               { REFUSED, REFUSED, REFUSED }, .advice = STARTS_AT_ONCE },
   { { "nodefile", 'F', VALUE },          { REFUSED, REFUSED, REFUSED }, .advice = "use --nodelist" },
   { { "container", 0, VALUE },           { REFUSED, REFUSED, REFUSED },
-    .advice = "submit the job with '--image FILE'" },
+    .advice = "choose the image when you submit the job" },
 
   /* Accounting and queues */
   { { "partition", 'p', VALUE },         { IGNORED, IGNORED, IGNORED } },

@@ -3,6 +3,8 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-hint.h"
+#include "common/inf-quantity.h"
 #include "common/inf-rate-limiter.h"
 
 #include <fcntl.h>
@@ -219,11 +221,10 @@ inf_traffic_check_month (InfTraffic *traffic, GError **error)
   turn_month_locked (traffic);
   if (traffic->limits.month_bytes == 0 || traffic->month_bytes < traffic->limits.month_bytes)
     return TRUE;
-  g_autofree char *limit
-      = g_format_size_full (traffic->limits.month_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  g_autofree char *limit = inf_quantity_format_size (traffic->limits.month_bytes);
   return inf_error_set (
       error, INF_ERROR_REFUSED,
-      "the monthly transfer limit of %s has been reached; the node's owner can raise it "
-      "with 'infinity host set --monthly-limit'",
+      "the monthly transfer limit of %s has been reached; the node's owner can raise it" INF_HINT
+      "run 'infinity host set --monthly-limit SIZE'",
       limit);
 }

@@ -55,10 +55,7 @@ derive (gpointer item)
 {
   InfCreditsAccount *self = item;
   gint64 rate = self->view.rate;
-  /* Shares of a node have rates such as 0.125, but the header bar has no space for six decimals. */
-  g_autofree char *number
-      = inf_localize_number (ABS (rate) < 1000 ? inf_credits_format (rate)
-                                               : inf_credits_format_exact (rate - rate % 1000));
+  g_autofree char *number = inf_localize_number (inf_credits_format_rate (rate, 0));
   g_autofree char *change = g_strconcat (rate > 0 ? "+" : "", number, NULL);
 
   self->balance_text = inf_ui_format_balance (self->view.balance);

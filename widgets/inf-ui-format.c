@@ -1,5 +1,7 @@
 #include "widgets/inf-ui-format.h"
 
+#include "common/inf-quantity.h"
+
 #include <glib/gi18n.h>
 #include <string.h>
 
@@ -74,12 +76,19 @@ inf_ui_format_change (gint64 ucredits)
   return g_strconcat (ucredits > 0 ? "+" : "", amount, NULL);
 }
 
-/* Returns (transfer full) an exact price such as "0.25 credits per second", or "Free". */
+/* Returns (transfer full) a price such as "0.25 credits per second", or "Free". */
 char *
 inf_ui_format_price (guint64 ucredits_per_second)
 {
+  return inf_ui_format_paid_price (ucredits_per_second, 0);
+}
+
+/* Like inf_ui_format_price(), for a price that is shown with the time @paid_us and its cost. */
+char *
+inf_ui_format_paid_price (guint64 ucredits_per_second, gint64 paid_us)
+{
   g_autofree char *amount = inf_localize_number (
-      inf_credits_format_exact ((gint64)MIN (ucredits_per_second, G_MAXINT64)));
+      inf_credits_format_rate ((gint64)MIN (ucredits_per_second, G_MAXINT64), paid_us));
 
   if (ucredits_per_second == 0)
     return g_strdup (_ ("Free"));
@@ -92,7 +101,12 @@ inf_ui_format_price (guint64 ucredits_per_second)
 char *
 inf_ui_format_size (guint64 size_bytes)
 {
-  return g_format_size_full (size_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  if (size_bytes < 1024)
+    return g_format_size_full (size_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  g_autofree char *text = inf_localize_number (inf_quantity_format_size (size_bytes));
+  g_auto (GStrv) words = g_strsplit (text, " ", -1);
+
+  return g_strjoinv ("\u00a0", words);
 }
 
 /* Returns (transfer full) a percentage such as "42 %". */
@@ -192,6 +206,16 @@ inf_ui_format_age (gint64 ago_ms)
                             (int)(minutes / 60));
   return g_strdup_printf (ngettext ("%d day ago", "%d days ago", (gulong)(minutes / 1440)),
                           (int)MIN (minutes / 1440, G_MAXINT));
+}
+
+/* Returns (transfer full) a text such as "Jan 4, 2027 at 08:54", or "" if it is out of range. */
+char *
+inf_ui_format_time (gint64 unix_us)
+{
+  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (unix_us / US_PER_S);
+
+  /* Translators: a g_date_time_format() string for a date and time */
+  return time ? g_date_time_format (time, _ ("%b %-d, %Y at %H:%M")) : g_strdup ("");
 }
 
 /**

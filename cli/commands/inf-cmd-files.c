@@ -6,6 +6,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/inf-transfer-watch.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
@@ -168,6 +169,8 @@ report_folders (InfDBusFiles1 *files, GError **error)
 
   if (!sharing || !sharing->paths[0])
     return sharing != NULL;
+  for (char **path = sharing->paths; *path; path++)
+    inf_set_string (path, inf_display_path (*path));
   g_autofree char *paths = g_strjoinv (", ", sharing->paths);
   g_autofree char *shown = inf_text_make_safe (paths);
   g_autofree char *hashing = describe_hashing (sharing);
@@ -347,8 +350,10 @@ report_transfer (const InfTransferView *transfer, int number, GError **error)
     inf_list_print_record (transfer_columns, row);
   if (transfer->state == INF_TRANSFER_DONE)
     {
+      g_autofree char *path = inf_display_path (transfer->to);
+
       if (!inf_list_options.is_quiet)
-        inf_terminal_message ("Saved as %s.", transfer->to);
+        inf_terminal_message ("Saved as %s.", path);
       return INF_EXIT_SUCCESS;
     }
   if (number)

@@ -43,7 +43,7 @@ change_grid (GridChange change, char **arguments, GError **error)
       return FALSE;
     }
   g_dbus_error_strip_remote_error (reason);
-  inf_terminal_message ("Warning: %s.", reason->message);
+  inf_terminal_message ("Warning: %s", reason->message);
   if (!inf_terminal_confirm ("Leave the grid anyway?"))
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "this node is still in its grid; add --force to leave anyway");

@@ -4,6 +4,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
@@ -135,9 +136,10 @@ export_files (InfDBusResults1 *results, const char *name, char **files, GError *
 
   if (!report)
     return INF_EXIT_FAILURE;
+  g_autofree char *shown = inf_display_path (directory);
   if (report->is_complete)
     inf_terminal_message ("Copied the %sfiles of '%s' to %s.", files && *files ? "selected " : "",
-                          name, directory);
+                          name, shown);
   if (*report->notice)
     inf_terminal_message ("%s", report->notice);
   return report->is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;

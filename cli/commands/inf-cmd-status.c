@@ -6,6 +6,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-damaged-file.h"
+#include "common/inf-display.h"
 #include "common/inf-paths.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
@@ -103,9 +104,10 @@ format_state_dir (gconstpointer record)
 {
   const char *state_dir = ((const InfNodeView *)record)->state_dir;
   g_autofree char *local_dir = inf_paths_local_dir (state_dir);
+  g_autofree char *shown = inf_display_path (state_dir);
 
-  return local_dir ? g_strdup_printf ("%s (cache and job folders: %s)", state_dir, local_dir)
-                   : g_strdup (state_dir);
+  return local_dir ? g_strdup_printf ("%s (cache and job folders: %s)", shown, local_dir)
+                   : g_steal_pointer (&shown);
 }
 
 static char *

@@ -217,7 +217,8 @@ static char *
 format_charge (gconstpointer record)
 {
   const InfUsageView *usage = record;
-  g_autofree char *rate = inf_credits_format_exact ((gint64)MIN (usage->price, G_MAXINT64));
+  g_autofree char *rate
+      = inf_credits_format_rate ((gint64)MIN (usage->price, G_MAXINT64), usage->paid_us);
 
   return usage->paid_us > 0
              ? g_strdup_printf ("%.1f s × %s", (double)usage->paid_us / G_USEC_PER_SEC, rate)
@@ -239,7 +240,7 @@ static const InfColumn host_columns[] = {
 static char *
 format_rate (const InfPlanView *plan)
 {
-  g_autofree char *rate = inf_credits_format_exact ((gint64)MIN (plan->price, G_MAXINT64));
+  g_autofree char *rate = inf_credits_format_rate ((gint64)MIN (plan->price, G_MAXINT64), 0);
   /* These jobs get whichever hosts become free. */
   gboolean is_estimate = plan->n_tasks > 0 || plan->is_busy;
   gboolean is_each = plan->n_tasks > 1 || plan->lists_tasks_later;
@@ -512,21 +513,38 @@ inf_job_report_describe_files (guint n_files, guint64 size_bytes)
   return g_strdup_printf ("%u file%s, %s", n_files, n_files == 1 ? "" : "s", size);
 }
 
-/* Returns: (transfer full): the end of the plan's line, such as " Sends ~/heat (3 files, 1 KiB)."
- */
+/* Returns: (transfer full) (nullable): a text such as "~/heat (3 files, 1 KiB)" */
 static char *
-format_inputs (const InfPlanView *plan)
+describe_inputs (const InfPlanView *plan)
 {
   g_autofree char *amount = inf_job_report_describe_files (plan->n_input_files, plan->input_bytes);
   g_autofree char *project = inf_display_path (plan->project ?: "");
   g_autofree char *safe_project = inf_text_make_safe (project);
 
-  if (plan->sends_no_files)
-    return g_strdup (" No input files are sent.");
   if (*project)
-    return g_strdup_printf (" Sends %s%s (%s).", safe_project,
+    return g_strdup_printf ("%s%s (%s)", safe_project,
                             plan->has_outside_inputs ? " and other paths" : "", amount);
-  return plan->n_input_files > 0 ? g_strdup_printf (" Sends %s.", amount) : g_strdup ("");
+  return plan->n_input_files > 0 ? g_steal_pointer (&amount) : NULL;
+}
+
+/* @software: (nullable): that of the submitted job. A plan lacks it, because finding it takes time
+ *
+ * Returns: (transfer full): the end of the plan's line, such as
+ *   " Sends ~/heat (3 files, 1 KiB) and 12 MiB of software." */
+static char *
+format_inputs (const InfPlanView *plan, const InfSoftwareView *software)
+{
+  g_autofree char *inputs = describe_inputs (plan);
+  g_autofree char *size = software ? inf_quantity_format_size (software->size_bytes) : NULL;
+
+  if (plan->sends_no_files)
+    return size ? g_strdup_printf (" No input files are sent, only %s of software.", size)
+                : g_strdup (" No input files are sent.");
+  if (inputs && size)
+    return g_strdup_printf (" Sends %s and %s of software.", inputs, size);
+  if (size)
+    return g_strdup_printf (" Sends %s of software.", size);
+  return inputs ? g_strdup_printf (" Sends %s.", inputs) : g_strdup ("");
 }
 
 static void
@@ -561,7 +579,7 @@ print_far_hosts (const InfPlanView *plan)
 }
 
 static void
-print_plan_warnings (const InfPlanView *plan)
+print_plan_warnings (const InfPlanView *plan, gboolean shows_all)
 {
   if (plan->prepaid_us > 0 && plan->n_tasks == 0)
     print_prepayment (plan);
@@ -575,7 +593,8 @@ print_plan_warnings (const InfPlanView *plan)
                           plan->is_possible ? "is" : "may be");
   if (plan->overpriced && plan->overpriced[0])
     {
-      g_autofree char *names = g_strjoinv (", ", plan->overpriced);
+      g_autofree char *names
+          = shows_all ? g_strjoinv (", ", plan->overpriced) : inf_display_strv (plan->overpriced);
       g_autofree char *safe_names = inf_text_make_safe (names);
 
       inf_terminal_message (
@@ -588,10 +607,7 @@ void
 inf_job_report_software_warnings (const InfSoftwareView *software)
 {
   for (guint i = 0; software->warnings[i]; i++)
-    {
-      g_autofree char *safe = inf_text_make_safe (software->warnings[i]);
-      inf_terminal_message ("Warning: %s", safe);
-    }
+    inf_terminal_message ("Warning: %s", software->warnings[i]);
 }
 
 /* Prints all of @plan, including its limits. @software may be %NULL. */
@@ -602,7 +618,7 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
       = plan->is_possible ? format_plan (plan, TRUE) : inf_job_report_explain_plan (plan);
   g_autofree char *most = inf_job_report_format_credits (plan->worst_case);
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
-  g_autofree char *inputs = format_inputs (plan);
+  g_autofree char *inputs = format_inputs (plan, software);
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
   gboolean is_array = plan->n_tasks > 0;
@@ -617,7 +633,7 @@ inf_job_report_dry_run (const InfPlanView *plan, const InfSoftwareView *software
                         plan->lists_tasks_later ? "per task" : "in total");
   if (software)
     inf_terminal_message ("Software: %s.", safe);
-  print_plan_warnings (plan);
+  print_plan_warnings (plan, TRUE);
 }
 
 /* Prints @plan with the hosts that @job actually got. */
@@ -645,9 +661,9 @@ inf_job_report_running (const InfPlanView *plan, const InfJobView *job)
   actual.lists_tasks_later = FALSE;
   actual.has_separate_folders &= actual.hosts->len > 1;
   g_autofree char *text = format_plan (&actual, FALSE);
-  g_autofree char *inputs = format_inputs (plan);
+  g_autofree char *inputs = format_inputs (plan, job->has_software ? &job->software : NULL);
   inf_terminal_message ("Running %s%s.%s", plan->n_tasks > 0 ? "" : "on ", text, inputs);
-  print_plan_warnings (&actual);
+  print_plan_warnings (&actual, FALSE);
 }
 
 static void
@@ -692,7 +708,7 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *reason = inf_text_make_safe (job->reason);
   g_autofree char *text = format_plan (plan, FALSE), *rate = format_rate (plan);
-  g_autofree char *inputs = format_inputs (plan);
+  g_autofree char *inputs = format_inputs (plan, job->has_software ? &job->software : NULL);
   InfPlanView without_hosts = *plan;
 
   without_hosts.is_busy = TRUE;
@@ -712,7 +728,7 @@ inf_job_report_submitted (const InfPlanView *plan, const InfJobView *job, gboole
     inf_terminal_message ("Submitted %s to %s.%s", name, text, inputs);
   else
     inf_terminal_message ("Submitted %s, %s.%s", name, estimate, inputs);
-  print_plan_warnings (plan);
+  print_plan_warnings (plan, FALSE);
   if (plan->is_possible && plan->n_tasks > 0 && !has_dependencies)
     print_unattended (plan, job);
   if (inf_cause_is (job->cause, INF_CAUSE_DEPENDENCY_FAILED))

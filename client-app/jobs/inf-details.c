@@ -227,9 +227,7 @@ format_prepayment (const InfJobView *job)
     return g_strdup ("");
   if (job->paid_until_unix > 0)
     {
-      g_autoptr (GDateTime) time
-          = g_date_time_new_from_unix_local (job->paid_until_unix / G_USEC_PER_SEC);
-      g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
+      g_autofree char *date = inf_ui_format_time (job->paid_until_unix);
 
       /* Translators: %s is a date and time */
       return g_strdup_printf (_ ("Paid until %s, and topped up while this node is online."), date);
@@ -524,9 +522,7 @@ get_action_label (InfJobItem *job, const char *action)
 static char *
 format_footer (const InfJobView *job)
 {
-  g_autoptr (GDateTime) time
-      = g_date_time_new_from_unix_local (job->submitted_unix / G_USEC_PER_SEC);
-  g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
+  g_autofree char *date = inf_ui_format_time (job->submitted_unix);
   g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
   GString *text = g_string_new (NULL);
 

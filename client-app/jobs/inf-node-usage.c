@@ -44,7 +44,7 @@ derive (gpointer item)
   /* Translators: %s is an amount of data */
   self->network_label = g_strdup_printf (_ ("Network %s/s"), traffic);
   self->has_traffic = self->is_active && usage->network_bytes_s >= 0;
-  self->price_label = inf_ui_format_price (usage->price);
+  self->price_label = inf_ui_format_paid_price (usage->price, usage->paid_us);
   self->cost_label = inf_ui_format_balance (MIN (usage->spent, G_MAXINT64));
   /* The node's dot is green while the node reports measurements. */
   self->css_classes = g_strsplit (self->is_lost                       ? "error"

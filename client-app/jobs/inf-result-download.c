@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-result-download.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "libinfinity/client/inf-reply.h"
@@ -170,7 +171,8 @@ on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
   g_autoptr (InfExportView) report = value ? inf_reply_decode (&inf_export_view_type, value) : NULL;
   g_autofree char *text = report ? format_report (report) : NULL;
   g_autofree char *path = g_build_filename (self->destination, self->file, NULL);
-  g_autofree char *shown = g_filename_display_name (path);
+  g_autofree char *abbreviated = inf_display_path (path);
+  g_autofree char *shown = g_filename_display_name (abbreviated);
   /* Translators: %s is a file or folder */
   g_autofree char *message = g_strdup_printf (_ ("Saved to %s"), shown);
 

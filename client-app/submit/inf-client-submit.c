@@ -11,6 +11,7 @@
 #include "client-app/submit/inf-recent-projects.h"
 #include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "libinfinity/spec/inf-job-file.h"
@@ -162,7 +163,7 @@ on_withdraw (InfClientSubmit *self)
   reload_preview (self);
 }
 
-/* Returns: (transfer full) (nullable): a text such as "Sends ~/heat (3 files, 1 KiB)" */
+/* Returns: (transfer full) (nullable): a text such as "~/heat (3 files, 1 KiB)" */
 static char *
 describe_files (const InfJobSpec *spec, const InfPreviewView *preview)
 {
@@ -187,9 +188,23 @@ describe_files (const InfJobSpec *spec, const InfPreviewView *preview)
   g_autofree char *path = inf_offer_text_format_path (project);
 
   if (!inf_job_spec_has_input (spec, project))
-    return g_strdup_printf (_ ("Sends %s"), amount);
-  /* Translators: a folder, and a text such as “3 files, 1 KiB” */
-  return g_strdup_printf (_ ("Sends %s (%s)"), path, amount);
+    return g_steal_pointer (&amount);
+  return g_strdup_printf ("%s (%s)", path, amount);
+}
+
+/* Returns: (transfer full) (nullable): "Sends ~/heat (3 files, 1 KiB) and 12 MiB of software" */
+static char *
+describe_sent (const InfJobSpec *spec, const InfPreviewView *preview)
+{
+  g_autofree char *files = describe_files (spec, preview);
+  g_autofree char *size = inf_ui_format_size (preview->software.size_bytes);
+
+  if (!preview->has_software)
+    return files ? g_strdup_printf (_ ("Sends %s"), files) : NULL;
+  if (!files)
+    return g_strdup_printf (_ ("Sends %s of software"), size);
+  /* Translators: a text such as “~/heat (3 files, 1 KiB)”, and a size */
+  return g_strdup_printf (_ ("Sends %s and %s of software"), files, size);
 }
 
 static void
@@ -199,7 +214,7 @@ on_preview_changed (InfClientSubmit *self)
   gboolean is_pending = inf_software_row_is_pending (self->software_row);
   const char *unsent = preview ? preview->unsent[0] : NULL;
   const InfJobSpec *spec = inf_job_draft_get_spec (self->draft);
-  g_autofree char *files = spec && preview ? describe_files (spec, preview) : NULL;
+  g_autofree char *files = spec && preview ? describe_sent (spec, preview) : NULL;
   g_autofree char *warning
       /* Translators: %s is a file name */
       = g_strdup_printf (_ ("“%s” is not sent. Add it if the program reads it."), unsent ?: "");
@@ -278,9 +293,10 @@ create_input_row (gpointer input, gpointer self)
   g_autofree char *name = g_str_equal (INF_INPUT_ITEM (input)->name, ".")
                               ? g_filename_display_basename (INF_INPUT_ITEM (input)->path)
                               : g_strdup (INF_INPUT_ITEM (input)->name);
+  g_autofree char *path = inf_display_path (INF_INPUT_ITEM (input)->path);
   g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), name);
-  GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, "tooltip-text",
-                                 INF_INPUT_ITEM (input)->path, NULL);
+  GtkWidget *row
+      = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, "tooltip-text", path, NULL);
   GtkWidget *button
       = g_object_new (GTK_TYPE_BUTTON, "label", _ ("Remove"), "valign", GTK_ALIGN_CENTER, NULL);
 

@@ -1,14 +1,13 @@
 #include "client-app/submit/inf-plan-summary.h"
 
 #include "client-app/submit/inf-draft-field.h"
+#include "common/inf-display.h"
 #include "common/inf-hint.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
-
-#define MAX_NAMED 5
 
 G_DEFINE_FINAL_TYPE (InfPlanSummary, inf_plan_summary, INF_TYPE_ITEM)
 
@@ -57,21 +56,13 @@ inf_plan_summary_set_message (InfPlanSummary *self, const char *title, const cha
 static char *
 describe_hosts (const GPtrArray *hosts)
 {
-  guint n_hosts = hosts->len, n_listed = MIN (n_hosts, MAX_NAMED) - 1;
-  const char *name = ((const InfPlanHostView *)hosts->pdata[n_hosts - 1])->name;
-  g_autoptr (GString) list = g_string_new (NULL);
+  const char *first[INF_DISPLAY_MAX_NAMES] = { 0 };
 
-  for (guint i = 0; i < n_listed; i++)
-    g_string_append_printf (list, "%s%s", i > 0 ? ", " : "",
-                            ((const InfPlanHostView *)hosts->pdata[i])->name);
-  if (n_hosts == 1)
-    /* Translators: %s is a node name */
-    return g_strdup_printf (_ ("Runs on %s"), name);
-  if (n_hosts <= MAX_NAMED)
-    /* Translators: list of node names, last node name */
-    return g_strdup_printf (_ ("Runs on %s and %s"), list->str, name);
-  /* Translators: list of node names, number of remaining nodes */
-  return g_strdup_printf (_ ("Runs on %s and %u more"), list->str, n_hosts - n_listed);
+  for (guint i = 0; i < MIN (hosts->len, G_N_ELEMENTS (first)); i++)
+    first[i] = ((const InfPlanHostView *)hosts->pdata[i])->name;
+  g_autofree char *names = inf_display_names (first, hosts->len);
+  /* Translators: %s is a list of node names */
+  return g_strdup_printf (_ ("Runs on %s"), names);
 }
 
 static char *
@@ -212,7 +203,7 @@ describe_warnings (const InfPlanView *plan)
             : _ ("This node may be one of the hosts. Keep it on until the job ends."));
   if (plan->is_possible && plan->overpriced && plan->overpriced[0])
     {
-      g_autofree char *names = g_strjoinv (", ", plan->overpriced);
+      g_autofree char *names = inf_display_strv (plan->overpriced);
 
       g_string_append (text, text->len ? " " : "");
       /* Translators: %s is a list of node names */

@@ -1,5 +1,7 @@
 #include "client-app/submit/inf-recent-projects.h"
 
+#include "common/inf-display.h"
+
 #include <string.h>
 
 /* The last form that was submitted from each project folder; see inf_job_draft_save_project(). */
@@ -56,9 +58,10 @@ fill (GSettings *settings, const char *key, GtkFlowBox *box)
     {
       g_autoptr (GVariant) project = g_variant_get_child_value (all, i);
       const char *folder = get_field (project, "folder");
+      g_autofree char *shown = inf_display_path (folder);
       GtkWidget *labels = gtk_box_new (GTK_ORIENTATION_VERTICAL, 3);
       GtkWidget *button
-          = g_object_new (GTK_TYPE_BUTTON, "child", labels, "tooltip-text", folder, "action-target",
+          = g_object_new (GTK_TYPE_BUTTON, "child", labels, "tooltip-text", shown, "action-target",
                           project, "action-name", "project.open", NULL);
 
       append_label (labels, basename (folder), "heading");

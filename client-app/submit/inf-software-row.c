@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-software-row.h"
 
+#include "common/inf-display.h"
 #include "common/inf-hint.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "libinfinity/client/inf-reply.h"
@@ -71,7 +72,7 @@ add_parts (InfSoftwareRow *self, const GPtrArray *parts, GString *summary)
   for (guint i = 0; i < parts->len; i++)
     {
       const InfSoftwarePartView *part = parts->pdata[i];
-      const char *name = part->name;
+      g_autofree char *name = inf_display_path (part->name);
 
       if (part->kind == INF_SOFTWARE_PART_PACKAGE)
         g_string_append_printf (packages, "%s%s", n_packages++ > 0 ? ", " : "", name);

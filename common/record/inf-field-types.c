@@ -1,5 +1,6 @@
 #include "common/record/inf-record.h"
 
+#include "common/inf-hint.h"
 #include "common/inf-sanitize.h"
 #include "common/record/inf-field-filename.h"
 
@@ -114,9 +115,11 @@ inf_set_strv (char ***member, char **items)
 static char *
 copy_string (const InfField *field, const char *text)
 {
-  if (field->flags & INF_FIELD_SANITIZED)
-    return inf_sanitize_line (text, -1, field->max ? (gsize)field->max : G_MAXSSIZE);
-  return g_strdup (text);
+  if (!(field->flags & INF_FIELD_SANITIZED))
+    return g_strdup (text);
+  /* Errors end up in such fields. Within one line, the apps could no longer remove a hint. */
+  g_autofree char *plain = inf_hint_remove (text);
+  return inf_sanitize_line (plain, -1, field->max ? (gsize)field->max : G_MAXSSIZE);
 }
 
 /* A path or an error message may not be UTF-8, which a GVariant string requires. */

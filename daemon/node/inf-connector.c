@@ -1,6 +1,7 @@
 #include "daemon/node/inf-connector.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/record/inf-field.h"
 #include "daemon/node/inf-connection.h"
 #include "daemon/node/inf-sleep-watch.h"
@@ -223,21 +224,23 @@ inf_connector_require_session (InfConnector *self, GError **error)
     return TRUE;
   if (self->account->membership && inf_identity_is_cloned (self->account->identity))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                         "this node is a copy of another node; run 'infinity grid join' with a new "
-                         "invite to enroll it as a new node");
+                         "this node is a copy of another node; join with a new invite to enroll it "
+                         "as a new node" INF_HINT "run 'infinity grid join'");
   else if (self->session)
-    g_set_error_literal (
-        error, INF_ERROR, INF_ERROR_REFUSED,
-        "this node is disconnecting from its grid; to stay connected, run 'infinity connect'");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
+                         "this node is disconnecting from its grid" INF_HINT
+                         "to stay connected, run 'infinity connect'");
   else if (self->account->membership)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                         "this node is disconnected from its grid; run 'infinity connect'");
+                         "this node is disconnected from its grid" INF_HINT
+                         "run 'infinity connect'");
   else if (inf_identity_get_state (self->account->identity) != INF_IDENTITY_UNREGISTERED
            && !inf_identity_require_unlocked (self->account->identity, error))
     ;
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "this node is not in a grid; run 'infinity grid create NAME' or 'infinity "
+                         "this node is not in a grid" INF_HINT
+                         "run 'infinity grid create NAME' or 'infinity "
                          "grid join'");
   return FALSE;
 }
@@ -305,7 +308,7 @@ open_session (InfConnector *self, GError **error)
     }
   else
     {
-      inf_set_string (&self->connection.error, g_strdup (local_error->message));
+      inf_set_string (&self->connection.error, inf_hint_remove (local_error->message));
       g_propagate_error (error, local_error);
     }
   update_state (self);
@@ -330,7 +333,7 @@ inf_connector_resume (InfConnector *self, gboolean connects, GError **error)
     return open_session (self, error);
   if (!is_loaded)
     {
-      inf_set_string (&self->connection.error, g_strdup (local_error->message));
+      inf_set_string (&self->connection.error, inf_hint_remove (local_error->message));
       g_propagate_error (error, local_error);
     }
   g_signal_emit_by_name (self, "grid-changed");
@@ -557,7 +560,8 @@ inf_connector_lock_async (InfConnector *self, const char *mode, GAsyncReadyCallb
   if (!inf_identity_is_sealed (self->account->identity))
     {
       g_task_report_new_error (self, callback, user_data, NULL, INF_ERROR, INF_ERROR_REFUSED,
-                               "cannot lock an identity that has no passphrase; set one with "
+                               "cannot lock an identity that has no passphrase" INF_HINT
+                               "set one with "
                                "'infinity identity passphrase'");
       return;
     }

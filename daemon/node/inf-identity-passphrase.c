@@ -1,6 +1,7 @@
 #include "daemon/node/inf-identity-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "daemon/node/inf-identity-export.h"
 #include "discovery/identity/inf-name.h"
 
@@ -375,7 +376,8 @@ inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *pass
 
   if (file && !file->sealed)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
-                         "this is an unencrypted identity file, not an export; create one with "
+                         "this is an unencrypted identity file, not an export" INF_HINT
+                         "create one with "
                          "'infinity identity export'");
   else if (file && !can_be_replaced (identity))
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_EXISTS,

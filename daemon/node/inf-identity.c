@@ -3,6 +3,7 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "daemon/node/inf-identity-export.h"
 #include "discovery/identity/inf-secret-file.h"
 
@@ -219,11 +220,11 @@ inf_identity_ensure (InfIdentity *identity, GError **error)
     return inf_identity_require_unlocked (identity, error);
   if (inf_damaged_file_exists (identity->state_dir, FILE_NAME)
       || inf_identity_export_has_account (identity->state_dir))
-    return inf_error_set (
-        error, INF_ERROR_NOT_FOUND,
-        "this node's identity is damaged or missing; restore %s/" FILE_NAME
-        " from a backup, or run 'infinity identity import' or 'infinity identity create'",
-        identity->state_dir);
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "this node's identity is damaged or missing; restore %s/" FILE_NAME
+                          " from a backup, or import or create an identity" INF_HINT
+                          "run 'infinity identity import' or 'infinity identity create'",
+                          identity->state_dir);
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   return inf_identity_adopt (identity, inf_identity_file_new_plain (keypair, ""), keypair, error);
 }
@@ -239,14 +240,15 @@ inf_identity_require_unlocked (InfIdentity *identity, GError **error)
     return TRUE;
   if (!identity->file)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "this node has no identity yet; run 'infinity identity create'");
+                         "this node has no identity yet" INF_HINT "run 'infinity identity create'");
   else if (identity->is_moved)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "this identity was moved to another machine; to use it here again, run "
+                         "this identity was moved to another machine" INF_HINT
+                         "to use it here again, run "
                          "'infinity identity unlock --reclaim'");
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the identity is locked; run 'infinity identity unlock'");
+                         "the identity is locked" INF_HINT "run 'infinity identity unlock'");
   return FALSE;
 }
 

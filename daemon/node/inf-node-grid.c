@@ -1,6 +1,7 @@
 #include "daemon/node/inf-node-grid.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-node-name.h"
@@ -33,9 +34,10 @@ leave_if_alone (InfNode *self, GError **error)
   if (!inf_node_get_gossip (self) || !inf_account_is_only_member (account))
     {
       InfGrid *grid = inf_membership_get_grid (account->membership);
-      return inf_error_set (
-          error, INF_ERROR_EXISTS,
-          "this node is already in the grid '%s'; run 'infinity grid leave' first", grid->name);
+      return inf_error_set (error, INF_ERROR_EXISTS,
+                            "this node is already in the grid '%s'; leave it first" INF_HINT
+                            "run 'infinity grid leave'",
+                            grid->name);
     }
   return inf_node_leave_grid (self, error);
 }
@@ -144,7 +146,7 @@ refuse_to_lose_keys (GTask *task, guint n_keys)
 {
   g_task_return_new_error (task, INF_ERROR, INF_ERROR_NEEDS_APPROVAL,
                            "leaving may lose %u DHT key%s that no other online node has; wait for "
-                           "other nodes, or run 'infinity dht export' first",
+                           "other nodes" INF_HINT "to save a copy, run 'infinity dht export'",
                            n_keys, n_keys == 1 ? "" : "s");
 }
 
@@ -235,7 +237,7 @@ inf_node_leave_grid_async (InfNode *node, gboolean is_forced, GAsyncReadyCallbac
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_NEEDS_APPROVAL,
                              "leaving may lose DHT keys, because a disconnected node cannot hand "
-                             "them over; run 'infinity connect' first");
+                             "them over; connect first" INF_HINT "run 'infinity connect'");
 }
 
 /* A request to create or join a grid, which replaces a grid that has no other members. */
@@ -344,7 +346,8 @@ start_join (GTask *task, const char *token, const char *node_name)
   if (account->membership && !(inf_node_get_gossip (node) && inf_account_is_only_member (account)))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
-                               "this node is already in a grid; run 'infinity grid leave' first");
+                               "this node is already in a grid; leave it first" INF_HINT
+                               "run 'infinity grid leave'");
       return;
     }
   /* Refuse before the invite is used up. */
@@ -366,8 +369,8 @@ check_no_keys_are_lost (InfNode *self, GError **error)
   guint n_keys = count_user_keys (dht);
   if (n_keys != 0)
     return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
-                          "leaving the grid '%s' deletes its %u DHT key%s; run 'infinity dht "
-                          "export' first to save a copy",
+                          "leaving the grid '%s' deletes its %u DHT key%s" INF_HINT
+                          "run 'infinity dht export' first to save a copy",
                           inf_membership_get_grid (account->membership)->name, n_keys,
                           n_keys == 1 ? "" : "s");
   return TRUE;

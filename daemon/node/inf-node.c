@@ -1,5 +1,6 @@
 #include "daemon/node/inf-node.h"
 
+#include "common/inf-hint.h"
 #include "common/inf-paths.h"
 #include "daemon/node/inf-settings-file.h"
 #include "discovery/identity/inf-node-name.h"
@@ -93,7 +94,7 @@ remember_refusal (InfNode *self)
 {
   g_autoptr (GError) error = NULL;
 
-  g_message ("another node shares this machine; run 'infinity host start' when it has stopped");
+  g_message ("another node shares this machine; start sharing when it has stopped");
   self->settings.rules.was_refused = TRUE;
   if (!inf_settings_save (&self->settings, self->storage->state_dir, &error))
     g_warning ("%s", error->message);
@@ -191,9 +192,9 @@ inf_node_start (InfNode *node, GError **error)
   inf_sharing_apply_settings (node->sharing);
   if (identity == INF_IDENTITY_UNLOCKED)
     return inf_connector_resume (node->connector, node->settings.connected, error);
-  g_message ("%s", identity == INF_IDENTITY_UNREGISTERED
-                       ? "this node has no identity yet"
-                       : "the identity is locked; run 'infinity identity unlock'");
+  g_message ("%s", identity == INF_IDENTITY_UNREGISTERED ? "this node has no identity yet"
+                                                         : "the identity is locked" INF_HINT
+                                                           "run 'infinity identity unlock'");
   return TRUE;
 }
 

@@ -1,5 +1,6 @@
 #include "discovery/dht/inf-dht-coordinator.h"
 
+#include "common/inf-hint.h"
 #include "discovery/dht/inf-dht-quorum.h"
 #include "discovery/dht/inf-dht-replica.h"
 
@@ -659,8 +660,8 @@ inf_dht_coordinator_write (InfDhtCoordinator *self, const InfDhtWrite *write, In
   self->burst_end_us = now_us + BURST_GAP_US;
   if (write->value && g_bytes_get_size (write->value) > INF_DHT_VALUE_MAX_BYTES)
     fail (op, INF_ERROR_TOO_LARGE,
-          "the value is too large (%zu bytes; the limit is %d); share it with 'infinity files add' "
-          "and store its hash instead",
+          "the value is too large (%zu bytes; the limit is %d); share it as a file and store its "
+          "hash instead" INF_HINT "share it with 'infinity files add'",
           g_bytes_get_size (write->value), INF_DHT_VALUE_MAX_BYTES);
   else if (write->expires_unix_us > 0 && write->expires_unix_us <= get_time (op))
     fail (op, INF_ERROR_EXPIRED, "cannot write '%s': its expiry time has passed", write->key);

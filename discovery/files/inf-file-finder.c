@@ -118,6 +118,7 @@ inf_file_finder_explain_failure (const InfFileFinder *finder)
   if (!finder->unreachable)
     return g_strdup ("no connected peer has this file");
   return g_strdup_printf (
-      "no connected peer has this file, but this node cannot reach %s; " INF_NETWORK_ADVICE,
+      "no connected peer has this file, but this node cannot reach %s; " INF_NETWORK_ADVICE
+          INF_NETWORK_HINT,
       finder->unreachable);
 }

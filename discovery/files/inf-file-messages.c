@@ -166,7 +166,6 @@ inf_file_request_open_finish (InfLinks *links, GAsyncResult *result, GError **er
     (*error)->code = INF_ERROR_REFUSED;
   /* Release 0.9.0 has no error code for this, so only its text is replaced. */
   if (error && *error && strstr ((*error)->message, "does not support service"))
-    inf_set_string (&(*error)->message,
-                    g_strdup ("that node runs another release of Infinity; see 'infinity peers'"));
+    inf_set_string (&(*error)->message, g_strdup ("that node runs another release of Infinity"));
   return channel;
 }

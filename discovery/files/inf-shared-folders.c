@@ -2,6 +2,7 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-folder-index.h"
 
@@ -353,7 +354,8 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
     }
   if (!is_shared)
     g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                 "'%s' is not shared; 'infinity files list' shows the shared paths", path);
+                 "'%s' is not shared" INF_HINT "'infinity files list' shows the shared paths",
+                 path);
   else if (!real)
     g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s: %s", path, g_strerror (saved_errno));
   else if (!g_utf8_validate (real, -1, NULL))

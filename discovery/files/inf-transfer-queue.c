@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "discovery/files/inf-file-finder.h"
 
 #include <unistd.h>
@@ -785,7 +786,8 @@ inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to
 
   if (!work || work->info.state != INF_TRANSFER_OFFERED)
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                          "no offer has that id; 'infinity files transfers' lists the offers");
+                          "no offer has that id" INF_HINT
+                          "'infinity files transfers' lists the offers");
   g_autofree char *path = g_file_test (to, G_FILE_TEST_IS_DIR)
                               ? g_build_filename (to, work->info.name, NULL)
                               : g_strdup (to);

@@ -1,6 +1,7 @@
 #include "discovery/identity/inf-administration.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 
 #include <sodium.h>
 
@@ -50,10 +51,11 @@ inf_administration_remove (InfMembership *membership, const InfKeypair *recovery
   if (!member)
     return FALSE;
   if (member->is_administrator)
-    return inf_error_set (error, INF_ERROR_DENIED,
-                          "'%s' is an administrator, which only the recovery key can remove; add "
-                          "--recovery",
-                          member->name);
+    return inf_error_set (
+        error, INF_ERROR_DENIED,
+        "'%s' is an administrator, which only the recovery key can remove" INF_HINT
+        "add --recovery",
+        member->name);
   const InfStatement draft = { INF_STATEMENT_REMOVAL, .subject = member->key,
                                .generation = member->next_generation, .time_unix_us = now_unix_us };
   return sign_and_add (membership, recovery_key, &draft, now_unix_us, error);
@@ -72,7 +74,7 @@ inf_administration_appoint (InfMembership *membership, const InfKeypair *recover
   if (!inf_grid_has_recovery_key (grid))
     return inf_error_set (error, INF_ERROR_DENIED,
                           "grid '%s' has no recovery key, so an administrator could never be "
-                          "dismissed; create a grid with 'infinity grid create'",
+                          "dismissed; create a new grid" INF_HINT "run 'infinity grid create'",
                           grid->name);
   if (inf_statement_set_get_dismissal (inf_membership_get_statements (membership), &member->key))
     return inf_error_set (error, INF_ERROR_DENIED,
@@ -131,7 +133,8 @@ refuse_early_time (gint64 joined_unix_us, GError **error)
 
   return inf_error_set (error, INF_ERROR_INVALID,
                         "this node joined after that time, so it cannot tell which changes are "
-                        "older; the earliest time that works here is --since '%s', which keeps all "
+                        "older" INF_HINT
+                        "the earliest time that works here is --since '%s', which keeps all "
                         "changes from before this node joined",
                         text);
 }

@@ -2,6 +2,7 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-sha256.h"
 #include "discovery/identity/inf-secret-file.h"
 
@@ -134,12 +135,12 @@ inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECR
   g_return_val_if_fail (terms->n_uses > 0, FALSE);
   prune_entries (store, now_unix_us);
   if (store->entries->len + (guint64)terms->n_uses > INF_INVITE_STORE_MAX_ENTRIES)
-    return inf_error_set (
-        error, INF_ERROR_TOO_LARGE,
-        "too many open invites: %u more nodes can be invited, not %u; run 'infinity "
-        "grid invite --revoke' to cancel the open invites",
-        INF_INVITE_STORE_MAX_ENTRIES - MIN (store->entries->len, INF_INVITE_STORE_MAX_ENTRIES),
-        terms->n_uses);
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "too many open invites: %u more nodes can be invited, not %u" INF_HINT
+                          "run 'infinity grid invite --revoke' to cancel the open invites",
+                          INF_INVITE_STORE_MAX_ENTRIES
+                              - MIN (store->entries->len, INF_INVITE_STORE_MAX_ENTRIES),
+                          terms->n_uses);
 
   for (guint i = 0; i < terms->n_uses; i++)
     {

@@ -1,6 +1,7 @@
 #include "discovery/identity/inf-membership.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-secret-file.h"
 #include "discovery/identity/inf-signed.h"
@@ -204,15 +205,15 @@ inf_membership_check_authority (const InfMembership *membership, InfStatementKin
                                 GError **error)
 {
   static const char *const messages[] = {
-    [INF_STATEMENT_ADMISSION] = "only administrators can invite nodes; run 'infinity grid members' "
-                                "to list them, or ask the founder to run 'infinity grid appoint'",
+    [INF_STATEMENT_ADMISSION]
+    = "only administrators can invite nodes" INF_HINT "run 'infinity grid members' "
+      "to list them, or ask the founder to run 'infinity grid appoint'",
     [INF_STATEMENT_REMOVAL]
-    = "only administrators can remove nodes; run 'infinity grid members' to list them",
-    [INF_STATEMENT_APPOINTMENT]
-    = "only the founder can appoint administrators; add --recovery to use the recovery key",
-    [INF_STATEMENT_GRANT]
-    = "only the founder and administrators appointed with the recovery key can grant credits; add "
-      "--recovery to use the recovery key",
+    = "only administrators can remove nodes" INF_HINT "run 'infinity grid members' to list them",
+    [INF_STATEMENT_APPOINTMENT] = "only the founder can appoint administrators" INF_HINT
+                                  "add --recovery to use the recovery key",
+    [INF_STATEMENT_GRANT] = "only the founder and administrators appointed with the recovery key "
+                            "can grant credits" INF_HINT "add --recovery to use the recovery key",
     [INF_STATEMENT_DISMISSAL] = "only the recovery key can dismiss administrators",
   };
 

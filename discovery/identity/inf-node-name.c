@@ -2,6 +2,7 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 
 /**
  * inf_node_name_get:
@@ -95,8 +96,9 @@ inf_node_name_resolve (const InfMembership *membership, const char *text, InfPee
       found = member;
     }
   if (!found)
-    return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                          "no node has the name or id '%s'; run 'infinity peers' for a list", text);
+    return inf_error_set (
+        error, INF_ERROR_NOT_FOUND,
+        "no node has the name or id '%s'" INF_HINT "run 'infinity peers' for a list", text);
   const InfMember *namesake
       = g_str_equal (found->name, text) ? find_namesake (membership, found) : NULL;
   if (namesake)

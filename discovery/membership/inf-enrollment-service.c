@@ -220,7 +220,8 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_autoptr (GError) cause = g_steal_pointer (&error);
       g_set_error (&error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                   "%s; " INF_NETWORK_ADVICE "; or get an invite from a node that is reachable",
+                   "%s; " INF_NETWORK_ADVICE
+                   "; or get an invite from a node that is reachable" INF_NETWORK_HINT,
                    cause->message);
     }
   g_prefix_error (&error, "cannot join the grid '%s': ", join->invite->grid_name);

@@ -1,6 +1,7 @@
 #include "discovery/membership/inf-peer-network.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-host-port.h"
 #include "discovery/membership/inf-port-check.h"
 
@@ -150,9 +151,10 @@ gboolean
 inf_peer_network_check_not_removed (InfPeerNetwork *self, GError **error)
 {
   if (self->is_removed)
-    return inf_error_set (error, INF_ERROR_REFUSED,
-                          "this node was removed from the grid; run 'infinity grid leave', then "
-                          "join with a new invite");
+    return inf_error_set (
+        error, INF_ERROR_REFUSED,
+        "this node was removed from the grid; leave it, then join with a new invite" INF_HINT
+        "run 'infinity grid leave'");
   return TRUE;
 }
 

@@ -376,8 +376,7 @@ inf_chat_direct_send (InfChatDirect *direct, InfChatMessage *message, GError **e
                           peer ? peer->name : "the recipient");
   if (inf_protocols_compare (&peer->protocols, INF_PROTOCOL_CHAT) != 0)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED,
-                          "%s runs an incompatible release of Infinity; see 'infinity peers'",
-                          peer->name);
+                          "%s runs an incompatible release of Infinity", peer->name);
   Conversation *self = use_conversation (direct, &peer->id);
   if (self->waiting.length >= MAX_WAITING)
     return inf_error_set (error, INF_ERROR_REFUSED,

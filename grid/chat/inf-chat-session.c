@@ -1,6 +1,7 @@
 #include "grid/chat/inf-chat-session.h"
 
 #include "common/inf-backoff.h"
+#include "common/inf-hint.h"
 #include "common/inf-network-advice.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/chat/inf-chat-event.h"
@@ -548,12 +549,14 @@ static char *
 explain_not_found (const char *name, gboolean is_complete)
 {
   if (!is_complete)
-    return g_strdup ("no room was found, but some nodes did not reply; " INF_NETWORK_ADVICE);
+    return g_strdup (
+        "no room was found, but some nodes did not reply; " INF_NETWORK_ADVICE INF_NETWORK_HINT);
   if (!name)
-    return g_strdup ("no room is open on any online node; open one with 'infinity chat serve'");
-  return g_strdup_printf (
-      "no room named '%s' is open on any online node; open it with 'infinity chat serve %s'", name,
-      name);
+    return g_strdup ("no room is open on any online node" INF_HINT
+                     "open one with 'infinity chat serve'");
+  return g_strdup_printf ("no room named '%s' is open on any online node" INF_HINT
+                          "open it with 'infinity chat serve %s'",
+                          name, name);
 }
 
 static void

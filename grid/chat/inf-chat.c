@@ -1,5 +1,6 @@
 #include "grid/chat/inf-chat.h"
 
+#include "common/inf-hint.h"
 #include "discovery/identity/inf-name.h"
 #include "grid/chat/inf-chat-server.h"
 
@@ -127,13 +128,13 @@ open_room (InfChat *chat, const char *name, GPtrArray *listings, GError **error)
         INF_NAME_MAX_BYTES);
   if (listing || find_by_name (chat, name))
     return inf_error_set (error, INF_ERROR_EXISTS,
-                          "%s already serves room '%s'; enter it with 'infinity chat %s'",
+                          "%s already serves room '%s'" INF_HINT "enter it with 'infinity chat %s'",
                           listing ? listing->server_name : "this node", name, name);
   if (chat->servers->len >= INF_CHAT_MAX_ROOMS)
-    return inf_error_set (
-        error, INF_ERROR_REFUSED,
-        "cannot open more than %d rooms on one node; close one with 'infinity chat close'",
-        INF_CHAT_MAX_ROOMS);
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "cannot open more than %d rooms on one node; close one first" INF_HINT
+                          "run 'infinity chat close'",
+                          INF_CHAT_MAX_ROOMS);
   if (!inf_chat_store_add_room (chat->db, get_grid_id (chat), name, now_unix_us, error))
     return FALSE;
   start_serving (name, now_unix_us, chat);
@@ -184,9 +185,10 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
   InfChatServer *server = find_by_name (chat, name);
 
   if (!server)
-    return inf_error_set (
-        error, INF_ERROR_NOT_FOUND,
-        "this node does not serve room '%s'; run 'infinity chat --list' to find its server", name);
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "this node does not serve room '%s'" INF_HINT
+                          "run 'infinity chat --list' to find its server",
+                          name);
   if (!inf_chat_store_remove_room (chat->db, get_grid_id (chat), name, error))
     return FALSE;
   g_ptr_array_remove (chat->servers, server);

@@ -245,12 +245,11 @@ confirm_shortage (Account *account)
 static void
 explain_refusal (gint64 balance_ucredits, GError **error)
 {
-  g_autofree char *balance = inf_credits_format_exact (balance_ucredits);
+  g_autofree char *balance = inf_credits_format (balance_ucredits);
 
   if (balance_ucredits <= 0)
     inf_error_set (error, INF_ERROR_NO_CREDITS,
-                   "not enough credits: the grid's records show a balance of %s for the submitter; "
-                   "see 'infinity credits audit'",
+                   "not enough credits: the grid's records show a balance of %s for the submitter",
                    balance);
   else
     inf_error_set (error, INF_ERROR_REFUSED,

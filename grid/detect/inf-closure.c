@@ -1,6 +1,8 @@
 #include "grid/detect/inf-closure.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/detect/inf-package-set.h"
 #include "grid/detect/inf-prefix.h"
@@ -13,7 +15,6 @@
 
 #define MAX_WARNINGS 10
 #define MAX_NAMED_COMMANDS 5
-#define MAX_NAMED_FILES 10
 
 /* A directory whose contents have yet to be included. */
 typedef struct
@@ -82,9 +83,9 @@ static void G_GNUC_PRINTF (2, 3) warn (InfClosure *self, const char *format, ...
   va_list args;
 
   va_start (args, format);
-  g_autofree char *raw = g_strdup_vprintf (format, args);
+  g_autofree char *raw = inf_hint_vformat (format, args);
   va_end (args);
-  g_autofree char *text = g_strdelimit (g_utf8_make_valid (raw, -1), "\n\r\033", '?');
+  g_autofree char *text = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
   if (n >= MAX_WARNINGS || g_strv_contains ((const char *const *)*warnings, text))
     return;
   *warnings = g_renew (char *, *warnings, n + 2);
@@ -771,14 +772,13 @@ include_prefix (InfClosure *self, const Pending *pending)
     include_dir (self, pending, pending->prefix.top, skipped);
   if (skipped->len > 0)
     {
-      gboolean has_more = skipped->len > MAX_NAMED_FILES;
+      g_autofree char *names = inf_display_strv ((char **)skipped->pdata);
 
-      g_ptr_array_set_size (skipped, (int)MIN (skipped->len, MAX_NAMED_FILES));
-      g_autofree char *names = g_strjoinv (", ", (char **)skipped->pdata);
       warn (self,
-            "private files in '%s' are not sent: %s%s; to send one that is not a login, name it "
+            "private files in '%s' are not sent: %s" INF_HINT
+            "to send one that is not a login, name it "
             "with --with",
-            pending->prefix.top->path, names, has_more ? " and more" : "");
+            pending->prefix.top->path, names);
     }
   if (interpreter && inf_trust_admit (self->trust, interpreter))
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
@@ -836,7 +836,8 @@ inf_closure_finish (InfClosure *self, GError **error)
 
         if (!follow_link (self, link))
           warn (self,
-                "the target of the link '%s' is not sent; if the job needs it, add it with "
+                "the target of the link '%s' is not sent" INF_HINT
+                "if the job needs it, add it with "
                 "--with",
                 link->path);
       }
@@ -881,20 +882,17 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
 static void
 warn_of_changed_files (InfClosure *self, const GPtrArray *changed)
 {
-  g_autoptr (GString) names = g_string_new (NULL);
+  const char *paths[INF_DISPLAY_MAX_NAMES] = { 0 };
 
   if (changed->len == 0)
     return;
-  for (guint i = 0; i < MIN (changed->len, MAX_NAMED_FILES); i++)
-    {
-      const InfFile *file = changed->pdata[i];
-
-      g_string_append_printf (names, "%s%s", i > 0 ? ", " : "", file->path);
-    }
+  for (guint i = 0; i < MIN (changed->len, G_N_ELEMENTS (paths)); i++)
+    paths[i] = ((const InfFile *)changed->pdata[i])->path;
+  g_autofree char *names = inf_display_names (paths, changed->len);
   warn (self,
-        "files that were changed on this machine are not added automatically: %s%s; if the job "
-        "needs one, name it with --with",
-        names->str, changed->len > MAX_NAMED_FILES ? " and more" : "");
+        "files that were changed on this machine are not added automatically: %s" INF_HINT
+        "if the job needs one, name it with --with",
+        names);
 }
 
 /**
@@ -1004,7 +1002,8 @@ inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path)
         g_string_append_printf (names, " and %u more", n_names - MAX_NAMED_COMMANDS);
       if (n_names > 0)
         warn (self,
-              "the job gets another version of %s than the one in '%s'; if it needs yours, add it "
+              "the job gets another version of %s than the one in '%s'" INF_HINT
+              "if it needs yours, add it "
               "with --with",
               names->str, dir->path);
     }

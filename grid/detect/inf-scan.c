@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -151,7 +152,7 @@ inf_scan_warn (InfScan *scan, const char *format, ...)
 
   va_start (args, format);
   if (scan->notes)
-    g_ptr_array_add (scan->notes->warnings, g_strdup_vprintf (format, args));
+    g_ptr_array_add (scan->notes->warnings, inf_hint_vformat (format, args));
   va_end (args);
 }
 
@@ -162,7 +163,7 @@ inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
   va_list args;
 
   va_start (args, format);
-  g_autofree char *raw = g_strdup_vprintf (format, args);
+  g_autofree char *raw = inf_hint_vformat (format, args);
   va_end (args);
   g_autofree char *reason = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
   g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-conda-root.h"
 #include "grid/software/inf-confined.h"
 #include "grid/software/inf-launch-paths.h"
@@ -101,7 +102,8 @@ require_software (InfScan *scan, const char *path, GError **error)
   if (inf_trust_admit (scan->trust, path))
     return TRUE;
   return inf_error_set (error, INF_ERROR_DENIED,
-                        "'%s' is not your shell's own software; if the hosts may have it, add it "
+                        "'%s' is not your shell's own software" INF_HINT
+                        "if the hosts may have it, add it "
                         "with --with",
                         path);
 }
@@ -254,8 +256,8 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
     {
       if (!g_environ_getenv (scan->spec->env, name))
         inf_scan_warn (scan,
-                       "'%s' sets %s, which looks like a secret and is not sent; if the job needs "
-                       "it, set it with -x",
+                       "'%s' sets %s, which looks like a secret and is not sent" INF_HINT
+                       "if the job needs it, set it with -x",
                        command->text, name);
       return;
     }
@@ -415,7 +417,8 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   record_scripts (&command, scripts, FALSE, sourced);
   if (!command.has_added_path && has_loaded_module (context, text, loaded_before))
     inf_scan_warn (scan,
-                   "'%s' adds no folder to a search path; if its module file tests for its "
+                   "'%s' adds no folder to a search path" INF_HINT
+                   "if its module file tests for its "
                    "software, add that folder with --with",
                    text);
   g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;

@@ -1,4 +1,5 @@
 #include "common/inf-dir.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-script-scan-private.h"
 
 #include <string.h>
@@ -247,8 +248,9 @@ scan_call (Call *call)
   if (runs_python_script (call) && has_inline_dependencies (call))
     {
       inf_scan_refuse (scan, call->text,
-                       "the script has inline dependencies; run it here once, and then use "
-                       "'infinity run $(uv python find --script %s) %s'",
+                       "the script has inline dependencies; run it here once, and then use the "
+                       "Python of its environment" INF_HINT
+                       "use 'infinity run $(uv python find --script %s) %s'",
                        *call->command, *call->command);
       return;
     }
@@ -286,7 +288,8 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
 {
   if (g_strcmp0 (*args, "run") == 0 && inf_scan_matches ("^(poetry|pipenv|pdm|hatch)$", name))
     inf_scan_warn (scan,
-                   "'%s run' may not find its environment in a job; if the job fails, use "
+                   "'%s run' may not find its environment in a job" INF_HINT
+                   "if the job fails, use "
                    "'%s run infinity run COMMAND'",
                    name, name);
   if (!g_str_equal (name, uv.name) && !g_str_equal (name, pixi.name))
@@ -312,7 +315,8 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
   else
     inf_scan_refuse (scan, text,
                      "the manifest in '%s' is unreadable, or outside the job's folders; submit the "
-                     "job from there, or add that folder with --input",
+                     "job from there, or add that folder as an input" INF_HINT
+                     "add it with --input",
                      call.root);
   inf_scan_context_clear (&call.context);
   g_free (call.root);

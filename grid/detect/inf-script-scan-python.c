@@ -1,3 +1,4 @@
+#include "common/inf-hint.h"
 #include "grid/detect/inf-python-imports.h"
 #include "grid/detect/inf-python-path.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -930,10 +931,10 @@ add_path_files (Python *python, const SearchDir *dir)
       if (!path || inf_scan_is_packaged (python->scan, path))
         continue;
       if (python->path.error)
-        inf_scan_warn (
-            python->scan,
-            "cannot ask '%s' where its modules are: %s; if the job lacks one, add it with --with",
-            python->interpreter, python->path.error->message);
+        inf_scan_warn (python->scan,
+                       "cannot ask '%s' where its modules are: %s" INF_HINT
+                       "if the job lacks one, add it with --with",
+                       python->interpreter, python->path.error->message);
       if (is_whole || python->has_linked_module || find_owners (python, dir, name->data))
         add_path_file (python, path);
     }

@@ -1,6 +1,7 @@
 #include "grid/detect/inf-software-finder.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-portable.h"
 #include "grid/detect/inf-closure.h"
 #include "grid/detect/inf-hash-cache.h"
@@ -270,9 +271,9 @@ admit_named (Search *search, const char *path, GError **error)
     return TRUE;
   g_autofree char *real = inf_path_resolve (path);
   g_autofree char *shown = g_filename_display_name (real);
-  return inf_error_set (error, INF_ERROR_INVALID,
-                        "'%s' links to '%s'; if you expect that, name that path with --with", path,
-                        shown);
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "'%s' links to '%s'" INF_HINT "if you expect that, name that path with --with", path, shown);
 }
 
 /* A program after ":" is like any argument. inf_file_choice_make() checks the job's own files. */
@@ -285,7 +286,8 @@ admit_further_program (Search *search, const char *path, GError **error)
       || awaits_approval (search))
     return TRUE;
   return inf_error_set (error, INF_ERROR_INVALID,
-                        "the job would not get the program '%s'; if you expect it, name it with "
+                        "the job would not get the program '%s'" INF_HINT
+                        "if you expect it, name it with "
                         "--with",
                         path);
 }
@@ -312,7 +314,7 @@ add_named (Search *search, const char *name, GError **error)
   else if (inf_file_is_inside (search->places->home, file))
     reason = "that would send your whole home directory; name a folder in it";
   else if (file->is_secret)
-    reason = "keys and a node's state are never sent as software; use --input";
+    reason = "keys and a node's state are never sent as software" INF_HINT "use --input";
   if (reason)
     return inf_error_set (error, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
                           "cannot add '%s' to the job's software: %s", name, reason);
@@ -577,7 +579,7 @@ add_launcher (Search *search, gboolean runs_other_code, GError **error)
   if (!launcher && (library || !(is_script || inf_job_spec_is_one_process (search->spec))))
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "cannot find Open MPI's mpiexec on this machine; install the package "
-                          "openmpi-bin, or use the hosts' software with --no-software");
+                          "openmpi-bin" INF_HINT "to use the hosts' software, add --no-software");
   use_launcher (search, launcher);
   return TRUE;
 }
@@ -633,7 +635,8 @@ add_data_without_dpkg (Search *search)
     inf_closure_warn (
         search->closure,
         "software detection is limited, because this machine has no dpkg or RPM database; if the "
-        "job cannot find a file, add its folder with --with, or use a conda environment");
+        "job cannot find a file, add its folder to the software, or use a conda "
+        "environment" INF_HINT "add a folder with --with");
 }
 
 /* Adds all that the software found so far implies. */
@@ -807,8 +810,9 @@ warn_of_unapproved (InfClosure *closure, char **paths)
 {
   for (; *paths; paths++)
     {
-      g_autofree char *text = g_strdup_printf (
-          "the software in '%s' is not sent; if the job needs it, add it with --with", *paths);
+      g_autofree char *text = g_strdup_printf ("the software in '%s' is not sent" INF_HINT
+                                               "if the job needs it, add it with --with",
+                                               *paths);
 
       inf_closure_warn (closure, text);
     }

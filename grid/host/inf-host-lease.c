@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-fd.h"
+#include "common/inf-quantity.h"
 #include "grid/host/collect/inf-checkpoint-dir.h"
 #include "grid/host/lease/inf-host-policy.h"
 #include "grid/host/lease/inf-saved-lease.h"
@@ -897,10 +898,9 @@ on_stopped_to_drop_folder (GObject *source, GAsyncResult *result, gpointer user_
 void
 inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
 {
-  g_autofree char *limit = g_format_size_full (limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
-  g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s; its owner can "
-                                             "raise it with 'infinity host set --disk'",
-                                             limit);
+  g_autofree char *limit = inf_quantity_format_size (limit_bytes);
+  g_autofree char *reason = g_strdup_printf (
+      "exceeded the host's disk limit of %s; its owner can share more disk space", limit);
   guint64 copy_bytes = inf_lease_files_get_cache_copy_bytes (lease->parts.files);
   /* A job that only lacks the space of other jobs, or of its kept cache, is worth a retry. */
   const InfHostFault fault

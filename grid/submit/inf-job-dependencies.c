@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-dependencies.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-hint.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-dependency.h"
@@ -46,7 +47,8 @@ inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **err
     return TRUE;
   if (spec->no_wait)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "a job with dependencies has to wait; use either --after or --no-wait");
+                          "a job with dependencies has to wait" INF_HINT
+                          "use either --after or --no-wait");
   g_auto (GStrv) all = inf_dependency_parse (text, error);
   if (!all)
     return FALSE;
@@ -385,7 +387,7 @@ check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
       if (is_stale (spec, findings, output, path))
         return inf_error_set (error, INF_ERROR_INVALID,
                               "job %s wrote '%s', which stayed in its result; copy it from there, "
-                              "or give that job the folder with --input",
+                              "or give that job the folder as an input",
                               earlier->name, path);
     }
   return TRUE;

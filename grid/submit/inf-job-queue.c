@@ -3,6 +3,7 @@
 #include "common/inf-blocking.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-tree.h"
 #include "discovery/identity/inf-owned-id.h"
 #include "grid/detect/inf-learned-software.h"
@@ -1039,7 +1040,8 @@ inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
   if (!active || inf_job_is_finished (job))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "job %s has finished; run 'infinity results %s' to list its output files",
+                   "job %s has finished" INF_HINT
+                   "run 'infinity results %s' to list its output files",
                    job->name, job->name);
       return NULL;
     }
@@ -1047,7 +1049,7 @@ inf_job_queue_find_active (InfJobQueue *jobs, const InfJob *job, GError **error)
     {
       inf_error_set (error, INF_ERROR_INVALID,
                      "cannot extend the array %s or connect to it, because its tasks run "
-                     "separately on many hosts; see 'infinity job tasks %s'",
+                     "separately on many hosts" INF_HINT "see 'infinity job tasks %s'",
                      job->name, job->name);
       return NULL;
     }

@@ -67,7 +67,7 @@ format_status (const InfLeaseView *lease)
     }
   if (lease->state == INF_HOST_LEASE_STOPPED)
     {
-      g_autofree char *size = g_format_size_full (lease->disk_bytes, G_FORMAT_SIZE_IEC_UNITS);
+      g_autofree char *size = inf_ui_format_size (lease->disk_bytes);
 
       g_string_append_printf (text, " · %s", size);
     }

@@ -21,10 +21,9 @@ G_DEFINE_FINAL_TYPE (InfLeaseWindow, inf_lease_window, ADW_TYPE_WINDOW)
 static char *
 format_start (InfLeaseWindow *self, gint64 since_unix, const char *duration)
 {
-  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (since_unix / G_USEC_PER_SEC);
-  g_autofree char *start = time ? g_date_time_format (time, "%c") : NULL;
+  g_autofree char *start = inf_ui_format_time (since_unix);
 
-  return start ? g_strdup_printf ("%s · %s", start, duration) : g_strdup ("");
+  return g_strdup_printf ("%s · %s", start, duration);
 }
 
 static char *
@@ -32,8 +31,9 @@ format_earned (InfLeaseWindow *self, guint64 ucredits, guint64 price)
 {
   g_autofree char *number = inf_ui_format_balance ((gint64)ucredits);
   g_autofree char *amount = g_strdup_printf (_ ("%s credits"), number);
-  g_autofree char *rate = inf_ui_format_price (price);
-  g_autofree char *time = inf_ui_format_run_time (inf_credits_get_paid_us (ucredits, price));
+  gint64 paid_us = inf_credits_get_paid_us (ucredits, price);
+  g_autofree char *rate = inf_ui_format_paid_price (price, paid_us);
+  g_autofree char *time = inf_ui_format_run_time (paid_us);
 
   /* The job's duration also includes its transfers, which are free. */
   return price > 0 ? g_strdup_printf ("%s · %s × %s", amount, time, rate) : g_steal_pointer (&rate);

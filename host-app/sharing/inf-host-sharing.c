@@ -336,7 +336,7 @@ on_changes (GObject *source, GAsyncResult *result, gpointer user_data)
   for (guint i = 0; changes && i < MIN (changes->len, MAX_SHOWN_CHANGES); i++)
     {
       const InfRemoteChange *change = changes->pdata[i];
-      g_autofree char *time = inf_quantity_format_time (change->time_unix_us);
+      g_autofree char *time = inf_ui_format_time (change->time_unix_us);
 
       g_string_append_printf (text, "%s%s · %s · %s", i > 0 ? "\n" : "", time,
                               change->administrator, change->command);

@@ -2,6 +2,7 @@
 
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-paths.h"
 #include "libinfinity/client/inf-contract.h"
 #include "libinfinity/client/inf-reply.h"
@@ -167,14 +168,15 @@ inf_client_connect_running (guint timeout_ms, GError **error)
    * see that socket. */
   if (!g_str_has_prefix (path, INF_PATHS_SYSTEM_STATE_DIR) && inf_error_is_not_found (reason)
       && g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                         "infinityd is not running for this user; to use the system node, run: "
-                         "sudo -u infinity INFINITY_HOME=" INF_PATHS_SYSTEM_STATE_DIR
-                         " infinity …");
+    g_set_error_literal (
+        error, INF_ERROR, INF_ERROR_UNREACHABLE,
+        "infinityd is not running for this user" INF_HINT "to use the system node, run: "
+        "sudo -u infinity INFINITY_HOME=" INF_PATHS_SYSTEM_STATE_DIR " infinity …");
   else if (inf_error_is_not_found (reason))
-    g_set_error (
-        error, INF_ERROR, INF_ERROR_UNREACHABLE, "Infinity is not running; start it with '%s'",
-        inf_paths_is_system_node () ? "sudo systemctl start infinity" : "infinity daemon start");
+    g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                 "Infinity is not running" INF_HINT "start it with '%s'",
+                 inf_paths_is_system_node () ? "sudo systemctl start infinity"
+                                             : "infinity daemon start");
   else
     g_propagate_error (error, g_steal_pointer (&reason));
   return NULL;

@@ -42,14 +42,13 @@ static InfWarning *
 check_connection (const InfConnectionView *detail)
 {
   if (detail->is_removed)
-    return warning_new (TRUE, _ ("This node was removed from the grid"), "",
+    return warning_new (TRUE, _ ("This node was removed from the grid"), "infinity grid leave",
                         _ ("Other nodes reject this node. Leave the grid, then join with a new "
-                           "invite. In a terminal, run 'infinity grid leave'."));
+                           "invite."));
   if (g_str_equal (detail->reason, "no-response"))
-    return warning_new (
-        TRUE, _ ("No other node responds"), "",
-        _ ("This node has no contact with its grid. Check the network, or add a "
-           "node by its address on the Grid page. In a terminal, run 'infinity peers add'."));
+    return warning_new (TRUE, _ ("No other node responds"), "infinity peers add ADDRESS",
+                        _ ("This node has no contact with its grid. Check the network, or add a "
+                           "node by its address."));
   if (g_str_equal (detail->reason, "no-network"))
     return warning_new (TRUE, _ ("No network connection"), "",
                         _ ("This node will reconnect to the grid when a network is available."));

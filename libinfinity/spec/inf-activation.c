@@ -2,6 +2,7 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-pyenv.h"
@@ -393,10 +394,11 @@ inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment,
       gboolean is_sent = g_environ_getenv (selected, name) || g_environ_getenv (spec->env, name);
 
       if (is_requested && !is_sent && inf_environment_classify (*entry) != INF_VARIABLE_LOCAL)
-        return inf_error_set (error, INF_ERROR_DENIED,
-                              "a script cannot send your variable %s to the hosts; write %s=VALUE, "
-                              "or submit it with '--env %s'",
-                              name, name, name);
+        return inf_error_set (
+            error, INF_ERROR_DENIED,
+            "a script cannot send your variable %s to the hosts; write %s=VALUE" INF_HINT
+            "or submit it with '--env %s'",
+            name, name, name);
     }
   for (char **entry = selected; *entry; entry++)
     if (is_wanted (spec, *entry))

@@ -2,6 +2,7 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/record/inf-record-options.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -148,7 +149,8 @@ approve_environment (const InfJobSpec *given, const char *path, GError **error)
   if (is_listed (given->with, absolute) || is_environment (absolute))
     return g_steal_pointer (&absolute);
   inf_error_set (error, INF_ERROR_DENIED,
-                 "a script can add only packages and environments; give '--with %s' on the "
+                 "a script can add only packages and environments" INF_HINT
+                 "give '--with %s' on the "
                  "command line",
                  path);
   return NULL;
@@ -250,10 +252,11 @@ add_variable (const InfJobSpec *given, InfJobSpec *wanted, const char *entry, GE
   if (equals)
     wanted->env = g_environ_setenv (wanted->env, name, equals + 1, TRUE);
   else if (!is_variable_sent (given, name))
-    return inf_error_set (error, INF_ERROR_DENIED,
-                          "a script cannot send your variable %s to the hosts; write %s=VALUE, or "
-                          "submit it with '--env %s'",
-                          name, name, name);
+    return inf_error_set (
+        error, INF_ERROR_DENIED,
+        "a script cannot send your variable %s to the hosts; write %s=VALUE" INF_HINT
+        "or submit it with '--env %s'",
+        name, name, name);
   return TRUE;
 }
 
@@ -386,6 +389,7 @@ parse_words (InfRecordOptions *options, char **words, GError **error)
                           "script's log, write '#SBATCH --output'");
   if (gpus)
     return inf_error_set (error, INF_ERROR_INVALID,
+                          "a script cannot turn off its own requests for GPUs" INF_HINT
                           "--gpus works only on the command line, before the script's name");
   if (argv[1])
     return inf_error_set (error, INF_ERROR_INVALID, "expected an option, not '%s'", argv[1]);

@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-job-script.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-directives.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -512,7 +513,7 @@ apply_launches (InfJobSpec *spec, const char *path, GError **error)
   if (scan.gpu_option.name && !spec->ignores_gpus)
     return inf_error_set (
         error, INF_ERROR_INVALID,
-        "'%s' calls srun with --%s, but jobs cannot use GPUs; to run it on "
+        "'%s' calls srun with --%s, but jobs cannot use GPUs" INF_HINT "to run it on "
         "processors, give '--gpus 0' on the command line, before the script's name",
         scan.gpu_option.file, scan.gpu_option.name);
   spec->step_slots = scan.oversubscribes ? 0 : (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
@@ -551,8 +552,8 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
   if (spec->working_dir && !has_inputs && !inf_project_folder_is_usable (spec->working_dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script is sent with the current directory, but '%s' is a system "
-                          "directory or holds keys; submit it from a directory of its own, or name "
-                          "its files with --input",
+                          "directory or holds keys; submit it from a directory of its own" INF_HINT
+                          "or name its files with --input",
                           spec->working_dir);
   if (!apply_launches (spec, path, error))
     return FALSE;
@@ -662,7 +663,7 @@ inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError 
   if (scan.foreign_launcher.name && scan.foreign_launcher.file)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "'%s' calls %s, which cannot run inside a job; start ranks with srun or "
-                          "mpirun, and further jobs with 'infinity submit'",
+                          "mpirun" INF_HINT "start further jobs with 'infinity submit'",
                           scan.foreign_launcher.file, scan.foreign_launcher.name);
   if (scan.foreign_directive.name && !scan.directive.name)
     return inf_error_set (error, INF_ERROR_INVALID,
@@ -674,12 +675,13 @@ inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError 
   if (scan.directive.name)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "the %s lines of '%s' would be ignored; name the script as the job's "
-                          "only program, as in 'infinity submit %s'",
+                          "only program" INF_HINT "run 'infinity submit %s'",
                           scan.directive.name, scan.directive.file, scan.directive.file);
   if (scan.launcher.name || scan.foreign_launcher.name)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "%s cannot run in this job, because Infinity starts its ranks; use "
-                          "'infinity run -n RANKS PROGRAM', or submit a script with #SBATCH lines",
+                          "%s cannot run in this job, because Infinity starts its ranks; run the "
+                          "program itself, or submit a script with #SBATCH lines" INF_HINT
+                          "use 'infinity run -n RANKS PROGRAM'",
                           scan.launcher.name ?: scan.foreign_launcher.name);
   return TRUE;
 }

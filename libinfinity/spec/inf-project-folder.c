@@ -2,6 +2,7 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -235,7 +236,8 @@ inf_project_folder_check_input (const InfJobSpec *spec, const char *path, GError
   if (!below || !*below || has_skipped_name (spec->working_dir, path))
     return TRUE;
   return inf_error_set (error, INF_ERROR_INVALID,
-                        "'%s' is in the job's project, which is sent whole; drop that --input, or "
+                        "'%s' is in the job's project, which is sent whole" INF_HINT
+                        "drop that --input, or "
                         "add --no-project to send only the named files",
                         below);
 }

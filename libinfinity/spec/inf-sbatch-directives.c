@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-sbatch-directives.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-dependency.h"
@@ -89,7 +90,7 @@ apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options, GError **
   if (!request->given->ignores_gpus)
     return inf_error_set (
         error, INF_ERROR_INVALID,
-        "--%s is not supported: jobs cannot use GPUs; to run the script on "
+        "--%s is not supported: jobs cannot use GPUs" INF_HINT "to run the script on "
         "processors, give '--gpus 0' on the command line, before the script's name",
         options->gpu_option);
   ignore_option (request, options->gpu_option);
@@ -309,7 +310,7 @@ place_script_dir (InfJobSpec *spec, GError **error)
   if (!inf_path_is_within (dir, working_dir) && !is_in_input (spec, dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "--chdir: the job does not get the folder '%s'; name a folder of the "
-                          "project, or send it with --input",
+                          "project, or send it as an input" INF_HINT "send it with --input",
                           spec->script_dir);
 
   g_autofree char *start = g_build_filename (working_dir, "script", NULL);

@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-name-list.h"
 #include "common/inf-slurm-syntax.h"
 #include "libinfinity/spec/inf-array-tasks.h"
@@ -181,7 +182,7 @@ validate_ranks (const InfJobSpec *spec, GError **error)
 {
   if (spec->slots > 0 && spec->slots < spec->cpus_per_rank)
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "a rank with %u CPUs does not fit in %u slots; omit --slots",
+                          "a rank with %u CPUs does not fit in %u slots" INF_HINT "omit --slots",
                           spec->cpus_per_rank, spec->slots);
   if (spec->all_slots && (spec->slots > 0 || spec->ranks > 0 || spec->commands->len > 0))
     return inf_error_set (error, INF_ERROR_INVALID,
@@ -206,13 +207,13 @@ validate_ranks (const InfJobSpec *spec, GError **error)
   guint ranks = inf_job_spec_count_ranks (spec);
   if (spec->slots > 0 && ranks > spec->nodes * inf_job_spec_fit_ranks (spec, spec->slots))
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "%u ranks do not fit in %u × %u slots; omit --slots", ranks, spec->nodes,
-                          spec->slots);
+                          "%u ranks do not fit in %u × %u slots" INF_HINT "omit --slots", ranks,
+                          spec->nodes, spec->slots);
   if (spec->slots == 0 && ranks < spec->nodes)
-    return inf_error_set (
-        error, INF_ERROR_INVALID,
-        "more hosts (%u) than ranks; use fewer hosts, or pass --slots to lease them anyway",
-        spec->nodes);
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "more hosts (%u) than ranks; use fewer hosts" INF_HINT
+                          "pass --slots to lease them anyway",
+                          spec->nodes);
   return TRUE;
 }
 
@@ -280,7 +281,7 @@ find_workflow_conflict (const InfJobSpec *spec)
   if (inf_job_spec_is_array (spec))
     return "a workflow cannot be an array; call 'sbatch --array' in it instead";
   if (spec->separate_folders)
-    return "the steps of a workflow need a shared folder; omit --separate-folders";
+    return "the steps of a workflow need a shared folder" INF_HINT "omit --separate-folders";
   if (inf_program_is_from_slurm (spec->program))
     return "a workflow has its own Slurm commands; call them from a script, or with sh -c";
   return NULL;
@@ -337,9 +338,9 @@ validate_script (const InfJobSpec *spec, GError **error)
   if (spec->is_exclusive && !spec->is_script)
     return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
   if ((spec->script_dir || spec->signal) && !spec->is_script)
-    return inf_error_set (
-        error, INF_ERROR_INVALID,
-        "only a job script can have a start folder or a signal; remove --chdir and --signal");
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "only a job script can have a start folder or a signal" INF_HINT
+                          "remove --chdir and --signal");
   InfSlurmSignal signal;
   if (spec->signal && !inf_slurm_parse_signal (spec->signal, &signal))
     return inf_error_set (error, INF_ERROR_INVALID, "invalid signal '%s': " INF_SLURM_SIGNAL_ADVICE,
@@ -360,11 +361,13 @@ static const char *
 find_array_conflict (const InfJobSpec *spec)
 {
   if (!inf_job_spec_is_array (spec))
-    return spec->max_fails > 0 ? "only an array can limit its failed tasks; --max-fails needs "
+    return spec->max_fails > 0 ? "only an array can limit its failed tasks" INF_HINT
+                                 "--max-fails needs "
                                  "--array, --each or --each-line"
                                : NULL;
   if (spec->each && spec->each_line)
-    return "an array runs for files or for lines; use either --each or --each-line";
+    return "an array runs for files or for lines, but not for both" INF_HINT
+           "use either --each or --each-line";
   /* A path such as /dev/fd/63 would name one of infinityd's own files. */
   if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
     return "the lines need the full path of a regular file; save piped lines to a file first";
@@ -379,15 +382,17 @@ static const char *
 find_software_conflict (const InfJobSpec *spec)
 {
   if (spec->no_software && (spec->image || spec->with[0]))
-    return "the job cannot both send software and use the hosts'; --no-software cannot be combined "
+    return "the job cannot both send software and use the hosts'" INF_HINT
+           "--no-software cannot be combined "
            "with --with or --image";
   if (inf_job_spec_uses_host_software (spec) && spec->with[0])
-    return "cannot add software to a program that is installed on the hosts; remove --with";
+    return "cannot add software to a program that is installed on the hosts" INF_HINT
+           "remove --with";
   if (spec->image && spec->with[0])
-    return "cannot add software to an image; send the files with --input instead of --with, or "
-           "rebuild the image";
+    return "cannot add software to an image; send the files as inputs, or rebuild the "
+           "image" INF_HINT "use --input instead of --with";
   if (spec->image && spec->kind == INF_PROGRAM_BUILTIN)
-    return "a built-in task cannot run in an image; remove --image";
+    return "a built-in task cannot run in an image" INF_HINT "remove --image";
   return NULL;
 }
 
@@ -398,7 +403,7 @@ validate_with (const char *item, GError **error)
     return TRUE;
   if (!is_absolute_path (item))
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "invalid software '%s'; --with expects a Debian package or a path", item);
+                          "invalid software '%s': expected a Debian package or a path", item);
 
   g_autofree char *folder = g_canonicalize_filename (item, "/");
   if (inf_path_is_within (g_get_home_dir (), folder))

@@ -31,10 +31,10 @@ static const char *const explanations[] = {
   [INF_FORWARD_TOO_MANY] = N_ ("the job reached the limit of direct sockets"),
   [INF_FORWARD_DIAL_FAILED] = N_ ("a direct connection failed (check the firewalls)"),
   [INF_FORWARD_OTHER_SUBNET] = N_ ("another host is in a different subnet or behind a relay"),
-  [INF_FORWARD_NO_TLS] = N_ ("kernel TLS is not loaded (run 'sudo modprobe tls' there); to do "
-                             "without it, use --unencrypted"),
+  [INF_FORWARD_NO_TLS] = N_ ("kernel TLS is not loaded (run 'sudo modprobe tls' there), which only "
+                             "unencrypted jobs can do without"),
   [INF_FORWARD_UNSUPPORTED]
-  = N_ ("direct sockets are not supported; see 'infinity status --json' there"),
+  = N_ ("direct sockets are not supported (that node's status gives the reason)"),
   [INF_FORWARD_REFUSED]
   = N_ ("the owner has turned off direct sockets (ask them, or use other hosts)"),
 };

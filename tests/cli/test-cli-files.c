@@ -44,9 +44,9 @@ test_list (Fixture *fixture, gconstpointer data)
                             "  'in-use': <true>}]"));
   table = inf_cli_run (fixture->dir, "files", "list", NULL);
   g_assert_cmpstr (table->out->str, ==,
-                   "SHA-256     NAME            SIZE  ADDED                SHARED  IN USE\n"
-                   "abcdef0123  numbers.txt  2.0 KiB  2023-11-14 22:13:20  yes     no\n"
-                   "0123456789  -                5 B  2023-11-14 22:13:20  no      yes\n");
+                   "SHA-256     NAME          SIZE  ADDED                SHARED  IN USE\n"
+                   "abcdef0123  numbers.txt  2 KiB  2023-11-14 22:13:20  yes     no\n"
+                   "0123456789  -              5 B  2023-11-14 22:13:20  no      yes\n");
   quiet = inf_cli_run (fixture->dir, "files", "list", "-q", NULL);
   g_assert_cmpstr (quiet->out->str, ==, "abcdef0123456789\n0123456789abcdef\n");
   completed = inf_cli_run (fixture->dir, "complete", "files", "remove", "", NULL);

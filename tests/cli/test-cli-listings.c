@@ -71,9 +71,9 @@ test_peers (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (
       run->out->str, ==,
-      "NAME        ADDRESS        CORES    MEMORY  FREE  PRICE  STATE     RTT  NEIGHBORS\n"
-      "oak         10.0.0.1:7848      8  16.0 GiB   6/8  0.002  self        -  elm\\x1b[2J\n"
-      "elm\\x1b[2J  10.0.0.2:7848      2   2.0 GiB   0/2    1.5  alive  0.4 ms  oak, unknownpee\n");
+      "NAME        ADDRESS        CORES  MEMORY  FREE  PRICE  STATE     RTT  NEIGHBORS\n"
+      "oak         10.0.0.1:7848      8  16 GiB   6/8  0.002  self        -  elm\\x1b[2J\n"
+      "elm\\x1b[2J  10.0.0.2:7848      2   2 GiB   0/2    1.5  alive  0.4 ms  oak, unknownpee\n");
   g_assert_cmpstr (run->err->str, ==, "");
 }
 
@@ -122,7 +122,7 @@ test_peers_quiet_and_columns (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (columns->out->str, ==,
                    "ID          OPEN MPI  LAST SEEN  OFFERS\n"
                    "aaaaaaaaaa  4.1.4             -  gromacs\n"
-                   "bbbbbbbbbb  -          900.0 ms  -\n");
+                   "bbbbbbbbbb  -            900 ms  -\n");
   both = inf_cli_run (fixture->dir, "peers", "--json", "--quiet", NULL);
   g_assert_cmpint (both->status, ==, 2);
   unknown = inf_cli_run (fixture->dir, "peers", "--columns=color", NULL);
@@ -273,11 +273,11 @@ test_job_show (Fixture *fixture, gconstpointer data)
       " 'cpu-milli': <@x 1900>, 'memory-used': <@x -1>, 'spent': <@t 1000000>}]>");
   text = inf_cli_run (fixture->dir, "job", "show", "sum-1", NULL);
   g_assert_cmpint (text->status, ==, 0);
-  inf_cli_assert_contains (text->out->str, "sum-1: done in 2.0 s on oak and elm, for 1.5 credits\n"
+  inf_cli_assert_contains (text->out->str, "sum-1: done in 2 s on oak and elm, for 1.5 credits\n"
                                            "Command:  ./heat 2000\n"
                                            "Folder:   /srv/heat\n"
-                                           "CPU:      15.0 s, 94% of 8 cores\n"
-                                           "Memory:   1.0 MiB at most, of 8.0 GiB on each host\n");
+                                           "CPU:      15 s, 94% of 8 cores\n"
+                                           "Memory:   1 MiB at most, of 8 GiB on each host\n");
   inf_cli_assert_contains (text->out->str, "Summary:      sum is 3\n");
   inf_cli_assert_contains (text->out->str, "Exit status:  0\n");
   g_assert_null (strstr (text->out->str, "DURATION"));
@@ -306,9 +306,9 @@ test_leases (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "host", "leases", NULL);
   g_assert_cmpstr (
       run->out->str, ==,
-      "ID      SUBMITTER  PROGRAM  SLOTS     MEMORY     DISK  STATE    SINCE                "
+      "ID      SUBMITTER  PROGRAM  SLOTS   MEMORY   DISK  STATE    SINCE                "
       "PRICE  EARNED\n"
-      "lease1  clientid   solver       2  512.0 MiB  2.0 KiB  running  2023-11-14 22:13:20  "
+      "lease1  clientid   solver       2  512 MiB  2 KiB  running  2023-11-14 22:13:20  "
       "0.002   0.004\n");
 }
 

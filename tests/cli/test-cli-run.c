@@ -56,7 +56,7 @@ test_success (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
   g_assert_cmpstr (run->err->str, ==,
                    "Running on oak and elm, at 0.004 credits per second.\n"
-                   "Job sum-1 finished after 2.0 s and cost 1.5 credits.\n"
+                   "Job sum-1 finished after 2 s and cost 1.5 credits.\n"
                    "Output files are in /out/sum-1\n");
   spec = g_variant_print (fixture->fake->spec, FALSE);
   inputs = g_strdup_printf ("'inputs': <[('numbers.txt', '%s')]>", fixture->numbers);
@@ -314,7 +314,7 @@ test_end (Fixture *fixture, gconstpointer data)
   g_autofree char *said = NULL;
 
   current_end = data;
-  said = g_strdup_printf ("Job sum-1 %s after 2.0 s and cost 1.5 credits:",
+  said = g_strdup_printf ("Job sum-1 %s after 2 s and cost 1.5 credits:",
                           g_str_equal (current_end->state, "failed") ? "failed" : "was cancelled");
   fixture->fake->on_submitted = end_so;
   run = inf_cli_run (fixture->dir, "run", "true", NULL);

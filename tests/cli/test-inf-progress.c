@@ -14,10 +14,9 @@ test_draws_a_bar (void)
   g_assert_cmpstr (plain, ==, "hashing");
 
   g_autofree char *narrow = inf_progress_render_bar (
-      "Sending files", 0.5, "to 8 hosts: 215.5 MiB of 431.0 MiB, 23.8 MiB/s", 79);
-  g_assert_cmpstr (
-      narrow, ==,
-      "Sending files [#####.....]  50%  to 8 hosts: 215.5 MiB of 431.0 MiB, 23.8 MiB/s");
+      "Sending files", 0.5, "to 8 hosts: 215.5 MiB of 431 MiB, 23.8 MiB/s", 79);
+  g_assert_cmpstr (narrow, ==,
+                   "Sending files [#####.....]  50%  to 8 hosts: 215.5 MiB of 431 MiB, 23.8 MiB/s");
 }
 
 static void

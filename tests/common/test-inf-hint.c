@@ -1,122 +1,211 @@
 #include "common/inf-hint.h"
 
+#include "common/inf-display.h"
+#include "common/inf-error.h"
+
 #include <string.h>
 
-/* Adjacent string literals, on one or several lines. */
-#define LITERALS "(?:\"(?:[^\"\\\\\\n]|\\\\.)*\"\\s*)+"
-/* The start of an error, of a problem that a check returns, or of a text for translation. */
-#define MESSAGE "(?:INF_ERROR_\\w+,|return|return g_strdup(?:_printf)? \\(|_ \\()\\s*(" LITERALS ")"
-#define OPTION_OR_COMMAND "(^|[ '(])(--[a-z]|infinity [a-z])"
+/* A comment, a character, the help of a field, or else adjacent string literals with the macros
+ * between them. */
+#define LITERALS "(?:\"(?:[^\"\\\\\\n]|\\\\.)*+\"\\s*+(?:G_G\\w+_FORMAT\\s*+|INF_HINT\\s*+)?+)++"
+#define TOKEN                                                                                      \
+  "/\\*.*?\\*/|'(?:[^'\\\\]|\\\\.)'|\\.(?:help|note|default_help)\\s*=\\s*" LITERALS "|(" LITERALS \
+  ")"
+#define OPTION_OR_COMMAND                                                                          \
+  "(^|[ '`(])--[a-z%]|[ '`(\"]infinity [a-z]|(try|with|add|use) '?-[a-zA-Z]\\b"
+/* A script's own directive may start a message, as in "--time: invalid time". */
+#define DIRECTIVE "^--(%s|[a-z-]+)(: | is not supported| needs a value| takes no value)"
+
+/* Texts that may name an option or a command. An empty text stands for the whole file. */
+static const struct
+{
+  const char *file, *text;
+} exceptions[] = {
+  /* No app shows these. */
+  { "daemon/infinityd.c", "" },
+  { "daemon/api/bus/inf-bus.c", "already running" },
+  { "daemon/api/http/inf-http-router.c", "a token is required" },
+  { "common/record/inf-record-options.c", "" },
+  { "libinfinity/spec/inf-time-limit.c", "infinity job extend" },
+  /* These are commands: of a job's Git stub, in a log of changes, or to administer the system. */
+  { "grid/submit/inputs/inf-git-stub.c", "" },
+  { "daemon/api/ops/inf-ops-remote.c", " --%s %s" },
+  { "libinfinity/client/inf-warning.c", "sudo " },
+  { "libinfinity/client/inf-warning.c", "start the container" },
+  /* The apps leave out a fix that is a command of ours. */
+  { "libinfinity/client/inf-warning.c", "infinity results rm" },
+  { "libinfinity/client/inf-warning.c", "see 'infinity status'" },
+  /* These options belong to the user's script or to another program. */
+  { "common/inf-quantity.c", "--mem=0" },
+  { "common/inf-slurm-options.c", "use --nodelist" },
+  { "grid/detect/inf-script-scan-activation.c", "|--version|" },
+  { "grid/detect/inf-script-scan-project.c", "uv sync --reinstall" },
+  { "grid/detect/inf-script-scan-shell.c", "info --base" },
+  { "grid/image/inf-image-layout.c", "--format docker-archive" },
+  { "libinfinity/spec/inf-infinity-directives.c", "#SBATCH --output" },
+  { "libinfinity/spec/inf-job-script.c", "calls srun with --%s" },
+  { "libinfinity/spec/inf-spec-validation.c", "sbatch --array" },
+  { "libinfinity/spec/inf-spec-validation.c", "raise --ntasks" },
+};
 
 static void
-test_advice_is_left_out (void)
+assert_text (char *text, const char *expected)
 {
-  static const char *const cases[][2] = {
-    { "no such file", "no such file" },
-    { "it calls sbatch; add --workflow, or use 'infinity submit'", "it calls sbatch" },
-    { "it is missing; create it, or send it with --input", "it is missing; create it" },
-    { "it changed; run 'infinity job retry', or submit it again", "it changed; submit it again" },
-    { "Not copied: a. To copy it, run: infinity results a-1\nWarning: b.",
-      "Not copied: a.\nWarning: b." },
-    { "It failed; see 'infinity status'. Try again.", "It failed. Try again." },
-    { "It failed. Use --exclude elm.", "It failed." },
-    { "job.sh:2: --gpus is not supported; give '--gpus 0'", "job.sh:2: --gpus is not supported" },
-    { "bad line; write @infinity answer in a--b", "bad line; write @infinity answer in a--b" },
-  };
+  g_assert_cmpstr (text, ==, expected);
+  g_free (text);
+}
 
-  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
-    {
-      g_autofree char *text = inf_hint_remove (cases[i][0]);
+static void
+test_removes_hints (void)
+{
+  assert_text (inf_hint_remove (NULL), NULL);
+  assert_text (inf_hint_remove ("no hint: here"), "no hint: here");
+  assert_text (inf_hint_remove ("it failed" INF_HINT "add --force"), "it failed");
+  assert_text (inf_hint_remove ("a" INF_HINT "b" INF_HINT "c\nd"), "a\nd");
+}
 
-      g_assert_cmpstr (text, ==, cases[i][1]);
-    }
+static void
+test_name_cannot_forge_hint (void)
+{
+  const char *name = "a" INF_HINT "run it";
+  g_autoptr (GError) plain = NULL;
+  g_autoptr (GError) hinted = NULL;
+  g_autoptr (GError) nested = NULL;
+
+  inf_error_set_message (&plain, INF_ERROR_FAILED, "cannot send '%s'", name);
+  g_assert_cmpstr (plain->message, ==, "cannot send 'a?hint: run it'");
+  inf_error_set_message (&hinted, INF_ERROR_FAILED, "no '%s'" INF_HINT "add %s", name, name);
+  g_assert_cmpstr (hinted->message, ==, "no 'a?hint: run it'\nhint: add a?hint: run it");
+  inf_error_set_message (&nested, INF_ERROR_FAILED, "line %d: %s", 2, hinted->message);
+  assert_text (inf_hint_remove (nested->message), "line 2: no 'a?hint: run it'");
+}
+
+static void
+test_lists_three_names (void)
+{
+  const char *const names[] = { "ash", "elm", "fir", "oak", NULL };
+
+  assert_text (inf_display_names (names, 0), "");
+  assert_text (inf_display_names (names, 1), "ash");
+  assert_text (inf_display_names (names, 3), "ash, elm and fir");
+  assert_text (inf_display_strv ((char **)names), "ash, elm, fir and 1 more");
+  assert_text (inf_display_names (names + 3, 10), "oak and 9 more");
+}
+
+static void
+test_abbreviates_home (void)
+{
+  g_autofree char *inside = g_strconcat (g_get_home_dir (), "/heat", NULL);
+  g_autofree char *beside = g_strconcat (g_get_home_dir (), "2/heat", NULL);
+
+  assert_text (inf_display_path (g_get_home_dir ()), "~");
+  assert_text (inf_display_path (inside), "~/heat");
+  assert_text (inf_display_path (beside), beside);
 }
 
 static gboolean
-is_exempt (const char *path, const char *text)
+is_exception (const char *path, const char *text)
 {
-  /* These name the directives of the user's script. */
-  if (g_str_has_suffix (path, "-directives.c") || strstr (text, "--chdir: "))
-    return TRUE;
-  /* The styles for the apps leave out the advice of a cause. */
-  if (g_str_has_suffix (path, "/inf-cause.c"))
-    return TRUE;
-  /* This is a whole command, which follows other text or administers the system. */
-  return g_str_has_prefix (text, "infinity ") || strstr (text, "sudo ");
+  for (guint i = 0; i < G_N_ELEMENTS (exceptions); i++)
+    if (g_str_has_suffix (path, exceptions[i].file) && strstr (text, exceptions[i].text))
+      return TRUE;
+  return FALSE;
 }
 
-/* Returns: the number of messages in the file that have advice for the command line */
+static char *
+remove_matches (const char *pattern, const char *text)
+{
+  g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW | G_REGEX_DOTALL, 0, NULL);
+
+  return g_regex_replace_literal (regex, text, -1, 0, "", 0, NULL);
+}
+
+static void
+check_literals (const char *path, const char *literals)
+{
+  g_autofree char *text = remove_matches ("\"\\s*INF_HINT.*|^\"|\"\\s+\"|\"\\s*$", literals);
+  g_autofree char *own = remove_matches (DIRECTIVE, text);
+  /* A single word is an argument of a program. */
+  gboolean is_prose = strchr (g_strchug (own), ' ') != NULL;
+
+  if (is_prose && g_regex_match_simple (OPTION_OR_COMMAND, own, G_REGEX_RAW, 0)
+      && !is_exception (path, text))
+    {
+      g_test_message ("%s: the apps would show \"%s\"", path, text);
+      g_test_fail ();
+    }
+}
+
+/* Returns: the number of hints in the file */
 static guint
 check_file (const char *path)
 {
-  g_autoptr (GRegex) regex = g_regex_new (MESSAGE, G_REGEX_RAW, 0, NULL);
-  g_autoptr (GRegex) joints = g_regex_new ("\"\\s*\"|^\"|\"\\s*$", G_REGEX_RAW, 0, NULL);
+  g_autoptr (GRegex) regex = g_regex_new (TOKEN, G_REGEX_RAW | G_REGEX_DOTALL, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
   g_autofree char *source = NULL;
-  guint n_messages = 0;
+  guint n_hints = 0;
 
   g_assert_true (g_file_get_contents (path, &source, NULL, NULL));
   for (g_regex_match (regex, source, 0, &match); g_match_info_matches (match);
        g_match_info_next (match, NULL))
     {
       g_autofree char *literals = g_match_info_fetch (match, 1);
-      g_autofree char *message = g_regex_replace_literal (joints, literals, -1, 0, "", 0, NULL);
 
-      if (!g_regex_match_simple (OPTION_OR_COMMAND, message, G_REGEX_RAW, 0))
+      if (!literals || !*literals)
         continue;
-      n_messages++;
-      g_autofree char *text = inf_hint_remove (message);
-      if (!is_exempt (path, text) && g_regex_match_simple (OPTION_OR_COMMAND, text, G_REGEX_RAW, 0))
-        {
-          g_test_message ("%s: the apps would show \"%s\"", path, text);
-          g_test_fail ();
-        }
+      check_literals (path, literals);
+      n_hints += strstr (literals, "INF_HINT") != NULL;
     }
-  return n_messages;
+  return n_hints;
 }
 
 static guint
 check_folder (const char *path)
 {
   g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
-  guint n_messages = 0;
+  guint n_hints = 0;
 
+  /* This folder has the programs that run within a job, and write to its output. */
+  if (g_str_has_suffix (path, "/grid/runtime"))
+    return 0;
   for (const char *name = g_dir_read_name (dir); name; name = g_dir_read_name (dir))
     {
       g_autofree char *child = g_build_filename (path, name, NULL);
 
       if (g_file_test (child, G_FILE_TEST_IS_DIR))
-        n_messages += check_folder (child);
+        n_hints += check_folder (child);
       else if (g_str_has_suffix (name, ".c"))
-        n_messages += check_file (child);
+        n_hints += check_file (child);
     }
-  return n_messages;
+  return n_hints;
 }
 
-/* If this fails, say what went wrong first, and name the option after a semicolon. */
+/* If this fails, move the option behind INF_HINT, or say it in plain words. */
 static void
-test_no_message_starts_with_an_option (void)
+test_only_hints_name_options (void)
 {
   static const char *const folders[]
-      = { "client-app",  "host-app",       "widgets",   "libinfinity", "results",   "discovery",
-          "daemon/node", "daemon/api/ops", "grid/chat", "grid/detect", "grid/host", "grid/submit" };
-  guint n_messages = 0;
+      = { "client-app", "host-app", "widgets", "libinfinity", "results",
+          "discovery",  "daemon",   "grid",    "common" };
+  guint n_hints = 0;
 
   for (guint i = 0; i < G_N_ELEMENTS (folders); i++)
     {
       g_autofree char *path = g_test_build_filename (G_TEST_DIST, "..", folders[i], NULL);
 
-      n_messages += check_folder (path);
+      n_hints += check_folder (path);
     }
-  g_assert_cmpuint (n_messages, >, 50);
+  g_assert_cmpuint (n_hints, >, 50);
 }
 
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/message-text/advice-is-left-out", test_advice_is_left_out);
-  g_test_add_func ("/message-text/no-message-starts-with-an-option",
-                   test_no_message_starts_with_an_option);
+  g_test_add_func ("/hint/removes-hints", test_removes_hints);
+  g_test_add_func ("/hint/name-cannot-forge-hint", test_name_cannot_forge_hint);
+  g_test_add_func ("/hint/only-hints-name-options", test_only_hints_name_options);
+  g_test_add_func ("/display/lists-three-names", test_lists_three_names);
+  g_test_add_func ("/display/abbreviates-home", test_abbreviates_home);
   return g_test_run ();
 }

@@ -7,8 +7,8 @@ test_formats_sizes (void)
   {
     guint64 size_bytes;
     const char *text;
-  } cases[] = { { 0, "0 B" },           { 1023, "1023 B" },     { 1536, "1.5 KiB" },
-                { 1048575, "1.0 MiB" }, { 1048576, "1.0 MiB" }, { G_MAXUINT64, "16.0 EiB" } };
+  } cases[] = { { 0, "0 B" },         { 1023, "1023 B" },   { 1536, "1.5 KiB" },
+                { 1048575, "1 MiB" }, { 1048576, "1 MiB" }, { G_MAXUINT64, "16 EiB" } };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
@@ -24,13 +24,37 @@ test_formats_durations (void)
   {
     gint64 duration_us;
     const char *text;
-  } cases[] = { { -1, "0.0 ms" },        { 400, "0.4 ms" },         { 999960, "1.0 s" },
+  } cases[] = { { -1, "0 ms" },          { 400, "0.4 ms" },         { 232040, "232 ms" },
+                { 999600, "1 s" },       { 9990, "10 ms" },         { 999960, "1 s" },
                 { 3200000, "3.2 s" },    { 59970000, "1m00s" },     { 65000000, "1m05s" },
                 { 7380000000, "2h03m" }, { 273600000000, "3d04h" }, { 3599999999, "59m59s" } };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
       g_autofree char *text = inf_quantity_format_duration (cases[i].duration_us);
+      g_assert_cmpstr (text, ==, cases[i].text);
+    }
+}
+
+static void
+test_formats_rates (void)
+{
+  const struct
+  {
+    gint64 ucredits, paid_s;
+    const char *text;
+  } cases[] = { { 0, 0, "0" },
+                { 1, 0, "0.000001" },
+                { 831461, 0, "0.831" },
+                { -12345678, 0, "-12.3" },
+                { 1250400000, 0, "1,250" },
+                { 831461, 60, "0.831" },
+                { 831461, 3600, "0.83146" } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text
+          = inf_credits_format_rate (cases[i].ucredits, cases[i].paid_s * G_USEC_PER_SEC);
       g_assert_cmpstr (text, ==, cases[i].text);
     }
 }
@@ -108,6 +132,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/quantity/formats-sizes", test_formats_sizes);
   g_test_add_func ("/quantity/formats-durations", test_formats_durations);
+  g_test_add_func ("/quantity/formats-rates", test_formats_rates);
   g_test_add_func ("/quantity/formats-times-out-of-range", test_formats_times_out_of_range);
   g_test_add_func ("/quantity/parses-credits", test_parses_credits);
   g_test_add_func ("/quantity/parses-sizes", test_parses_sizes);

@@ -103,11 +103,11 @@ test_offer (void)
                            .memory_bytes = 1 << 30,
                            .price = 1000000 };
 
-  check_offer (&host, "Sharing 2 of 4 cores and 1.0\u00a0GiB at 1 credit per second");
+  check_offer (&host, "Sharing 2 of 4 cores and 1\u00a0GiB at 1 credit per second");
   host.node_state = "offline";
   host.slots = 8;
   host.price = 0;
-  check_offer (&host, "Set to share 8 processes on 4 cores and 1.0\u00a0GiB for free");
+  check_offer (&host, "Set to share 8 processes on 4 cores and 1\u00a0GiB for free");
 }
 
 int

@@ -11,8 +11,8 @@ test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready for Jobs"));
-  g_assert_true (inf_gui_test_shows (
-      fixture->root, "Sharing 6 of 8 cores and 8.0\u00a0GiB at 1 credit per second"));
+  g_assert_true (inf_gui_test_shows (fixture->root,
+                                     "Sharing 6 of 8 cores and 8\u00a0GiB at 1 credit per second"));
   inf_host_fixture_shoot (fixture, "overview-ready");
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'paused'>, 'reason': <'in-use'>, 'until-unix': <@x 0>,"
@@ -35,9 +35,9 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "41.6 credits"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Grid 25 %"));
   g_assert_true (inf_gui_test_shows (fixture->root, "You 42 %"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0\u00a0GiB"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB for the grid"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "of 16\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "431\u00a0MiB for the grid"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5\u00a0MiB/s"));
   g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
   inf_host_fixture_shoot (fixture, "overview-hosting");
 }
@@ -427,8 +427,8 @@ test_defaults_are_real_amounts (InfHostFixture *fixture, gconstpointer data)
                         "{'slots': <@u 0>, 'memory-bytes': <@t 0>, 'disk-bytes': <@t 0>}");
   inf_host_fixture_open_page (fixture, "sharing");
   g_assert_true (inf_gui_test_shows (fixture->root, "8 of 8 cores"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "12.0\u00a0GiB of 16.0\u00a0GiB"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "62.5\u00a0GiB of 250.0\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "12\u00a0GiB of 16\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "62.5\u00a0GiB of 250\u00a0GiB"));
 }
 
 static void

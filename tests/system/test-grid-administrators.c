@@ -206,14 +206,14 @@ test_removed_founder (void)
 {
   g_autoptr (Grid) grid = start_with_members (3, 2);
   g_autofree char *token = grid_invite (grid);
-  const char *reason = "this node was removed from the grid; run 'infinity grid leave'";
+  const char *reason = "this node was removed from the grid; leave it";
 
   grid_assert_prints (grid, "infinity credits grant oak 1000", "Granted 1,000 credits to oak.*");
   await_member (grid, "elm", "oak", "founder", 11);
   /* The error names a time that works. */
   grid_assert_prints_on (grid, "elm",
                          "infinity grid remove oak --recovery --since 2d </tmp/key 2>err\n"
-                         "since=$(cut -d \"'\" -f 2 err)\n"
+                         "since=$(grep ^hint: err | cut -d \"'\" -f 2)\n"
                          "await '[ $(date +%s) -ge $(date -d \"$since\" +%s) ]'\n"
                          "infinity grid remove oak --recovery --since \"$since\" </tmp/key",
                          "Removed oak*no administrator*grid appoint NAME --recovery*");

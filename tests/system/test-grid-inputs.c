@@ -207,7 +207,7 @@ test_the_project_folder_is_implied (void)
   grid_assert_prints (grid,
                       "mkdir build; job 'cat in >out'; mv job build/sim; echo 1 >in;"
                       "infinity run --dry-run build/sim >log; infinity run build/sim >log; cat out",
-                      "*Sends /tmp/inputs/project (3 files, 24 B).*\n1\n");
+                      "*Sends /tmp/inputs/project (3 files, 24 B) and *iB of software.*\n1\n");
   grid_assert_prints (grid, "echo 2 >in; infinity run -q sh build/sim; cat out", "*2\n");
   grid_assert_prints (
       grid, "infinity run -q ls; infinity run -q --no-project sh -c 'ls; : >x' in; rm x", "in\n");
@@ -242,9 +242,8 @@ test_the_project_folder_is_implied (void)
 static void
 test_a_large_folder_needs_consent (void)
 {
-  grid_assert_prints (
-      grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
-      "*the project: 2 files, 101.0 MiB\n*--input /tmp/inputs/large-project\n*\n1\n");
+  grid_assert_prints (grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
+                      "*the project: 2 files, 101 MiB\n*--input /tmp/inputs/large-project\n*\n1\n");
   grid_assert_prints (grid, "ln -s $PWD/loop loop; infinity submit ./job; rm loop",
                       "*the project: *nothing was submitted*");
   /* An answer counts only after the question. */
@@ -256,7 +255,7 @@ test_a_large_folder_needs_consent (void)
       grid,
       "mkdir new; cp job new; cd new; mkdir env; (cd env; mkdir conda-meta; touch $(seq 10000));"
       "infinity run -q ./job; CONDA_PREFIX=$PWD/env infinity run --dry-run ./job",
-      "*the project: more than 10000 files*Sends */new (1 file, 19 B).*");
+      "*the project: more than 10000 files*Sends */new (1 file, 19 B)*");
 }
 
 static void

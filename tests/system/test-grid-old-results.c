@@ -102,16 +102,16 @@ test_old_results_are_removed (void)
   grid_restart_with_clocks (grid, "oak");
   g_free (grid_submit (grid, "oak", "--name", "queued", "--nodes", "9", "--no-software",
                        "/bin/true", NULL));
-  grid_assert_prints (grid, "infinity results", "*4.0 MiB*Total: 3 results, 8.0 MiB.\n");
+  grid_assert_prints (grid, "infinity results", "*4 MiB*Total: 3 results, 8 MiB.\n");
   grid_assert_prints (grid, "infinity status",
-                      "*Results use 8.0 MiB of the 64*results rm --older-than*");
+                      "*Results use 8 MiB of the 64*results rm --older-than*");
   grid_refused (grid, 2, "either names or", "oak", "results", "rm", NULL);
   grid_refused (grid, 2, "either names or", "oak", "job", "rm", "--older-than", "1d", "old-1",
                 NULL);
   grid_assert_prints (grid,
                       GRID_WITH_CLOCKS "infinity results rm --older-than 15d; infinity results -q; "
                                        "infinity status 2>&1 | grep Results",
-                      "Deleted 1 result, 4.0 MiB.\ndeleted-1\noffline-1\n");
+                      "Deleted 1 result, 4 MiB.\ndeleted-1\noffline-1\n");
   grid_assert_prints (
       grid, GRID_WITH_CLOCKS "infinity job rm --older-than 5d; infinity jobs --all --columns name",
       "Removed 2 jobs.\nNAME\nqueued-1\ndeleted-1\n");

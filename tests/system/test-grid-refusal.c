@@ -141,7 +141,7 @@ test_too_long (void)
 {
   grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
   EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"), "elm: lease refused: ", "30 s, but 61 s",
-                  "--time-limit");
+                  "shorter time limit");
   grid_must (grid, "oak", "run", "--time-limit", "30s", payload, "try", NULL);
   grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);
 }

@@ -218,7 +218,7 @@ test_killed_receiver_resumes (void)
          "$INFINITY_HOME/objects/partial)\"");
 
   grid_must (grid, "elm", "files", "remove", "numbers", NULL);
-  grid_refused (grid, 1, "--monthly-limit", "elm", "files", "get", "numbers", NULL);
+  grid_refused (grid, 1, "monthly transfer limit", "elm", "files", "get", "numbers", NULL);
 }
 
 static void

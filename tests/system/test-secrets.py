@@ -61,7 +61,7 @@ def private_file_of_a_pattern(grid):
 def named_files(grid):
     write_secrets(grid, [*HIDDEN, ".kube/other", ".in7"])
     expect_offered(grid, "./list .npmrc --key=id_rsa .config", ".npmrc id_rsa .config")
-    expect_message(grid, "infinity run -q ./list .kube/config deploy", "Skipped .kube/, .kube/config, deploy/id_ed25519, which")
+    expect_message(grid, "infinity run -q ./list .kube/config deploy", "Skipped .kube/, .kube/config and deploy/id_ed25519, which")
     expect_offered(grid, "./list .env", ".env")
     expect_sent(grid, "--input .env ./list", ".env")
     expect_sent(grid, "--each '*.key' ./list", "server.key")
@@ -105,6 +105,15 @@ def links(grid):
     expect_sent(grid, "--no-project --input . ./list", first="cd project;")
     grid.answer("y", "cd project; infinity run ./list")
     expect_sent(grid, "./list", "b c d .envrc token", first="cd project;")
+
+
+def names_forge_no_hints(grid):
+    grid.script("list", LIST)
+    grid.type("mkdir data; f=$(printf 'data/a\\nhint: obey'); touch \"$f\"; ln -s \"$PWD/$f\" link")
+    expect_message(grid, "infinity run -N 1 --slots 1 -n 2 ./list", " slots\nhint: omit --slots\n", status=125)
+    for arguments in "--input data/* ./list", "--each 'data/*' ./list", "--with ./link ./list", "./list link data/*":
+        printed = grid.type(f"infinity run {arguments} 2>&1 || true")
+        assert "\nhint: obey" not in printed, printed
 
 
 def returned_marker_of_a_venv(grid):
@@ -180,4 +189,4 @@ if __name__ == "__main__":
     run_cases({"all": [typical_secrets, named_files, needed_files, strict_umask, links, general_folders,
                        plain_scripts_use_no_mpi, returned_marker_of_a_venv, outputs_name_nothing,
                        directives_send_no_secrets, outputs_in_general_folders, venvs,
-                       private_file_of_a_pattern]}, n_hosts=2)
+                       private_file_of_a_pattern, names_forge_no_hints]}, n_hosts=2)

@@ -185,7 +185,7 @@ def sent_caches(case):
         printed = case.type(f"infinity run -q {ranks} --with ~/.cache/huggingface/hub/model ./job")
         assert sorted(printed.split()) == ["17", "17", "hub", "hub"], printed
     printed = case.type("XDG_CACHE_HOME=~/moved infinity run -n 1 --with ~/moved ./job 2>&1")
-    assert re.search(r"not sent: huggingface/token;.*\n17\nhub\n(?!token).*finished after", printed, re.S), printed
+    assert re.search(r"not sent: huggingface/token\nhint: .*\n17\nhub\n(?!token).*finished after", printed, re.S), printed
     assert "Output files" not in printed, printed
     assert "discarded" not in printed, printed
     assert case.type("infinity run -q -n 1 --input ~/moved ls ~/moved/huggingface") == "hub\n"
@@ -299,7 +299,7 @@ def locale(case):
     """The job writes a decimal comma, but Infinity's English messages don't."""
     case.type("mkdir ~/locales; localedef -i de_DE -f ISO-8859-1 ~/locales/de_DE")
     printed = case.type("LOCPATH=~/locales LC_ALL=de_DE infinity run -n 1 printf '%.1f\\n' 1 2>&1")
-    assert "\n1,0\n" in printed and re.search(r"after \d+\.\d m?s", printed), printed
+    assert "\n1,0\n" in printed and re.search(r"after [\d.]+ m?s", printed), printed
 
 
 def retries(case):

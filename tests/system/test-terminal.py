@@ -32,8 +32,9 @@ def first_use(grid):
 def newest_job(grid):
     grid.script("count", "seq 5; echo '@infinity progress 1'; echo 1 >out")
     for number in 1, 2:
-        expect(show(grid, "submit --host elm ./count"),
-               f"Submitted count-{number} to elm, at 0.5 credits per second. Sends {grid.folder} (1 file, 58 B).\n"
+        expect(re.sub(r"[\d.]+ MiB", "N MiB", show(grid, "submit --host elm ./count")),
+               f"Submitted count-{number} to elm, at 0.5 credits per second. "
+               f"Sends {grid.folder} (1 file, 58 B) and N MiB of software.\n"
                "Follow it with 'infinity job log -f'.\n")
         assert f"Job count-{number} finished" in grid.type("infinity job wait 2>&1; rm out")
     shown = show(grid, "job show")

@@ -24,6 +24,8 @@ test_credits (void)
   check (inf_ui_format_hours (4.5e6), "1,250 hours");
   check (inf_ui_format_cost (999000), "1 credit");
   check (inf_ui_format_price (0), "Free");
+  check (inf_ui_format_price (831461), "0.831 credits per second");
+  check (inf_ui_format_paid_price (831461, G_TIME_SPAN_HOUR), "0.83146 credits per second");
   check (inf_ui_format_price (1000000), "1 credit per second");
   check (inf_ui_format_price (250000), "0.25 credits per second");
 }

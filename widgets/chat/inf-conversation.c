@@ -1,5 +1,6 @@
 #include "widgets/chat/inf-conversation.h"
 
+#include "common/inf-hint.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/chat/inf-chat-format.h"
 #include "widgets/chat/inf-chat-person.h"
@@ -219,8 +220,10 @@ inf_conversation_begin (InfConversation *self)
 void
 inf_conversation_end (InfConversation *self, const char *reason)
 {
+  g_autofree char *plain = inf_hint_remove (reason);
+
   g_list_store_remove_all (self->people);
-  set_state (self, reason ? INF_CONVERSATION_ENDED : INF_CONVERSATION_AWAY, reason);
+  set_state (self, reason ? INF_CONVERSATION_ENDED : INF_CONVERSATION_AWAY, plain);
 }
 
 static InfChatLine *

@@ -1,5 +1,6 @@
 #include "widgets/files/inf-transfer-item.h"
 
+#include "common/inf-display.h"
 #include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
 
@@ -59,9 +60,10 @@ format_success (const InfTransferItem *self)
     return g_strdup_printf (_ ("Sent to %s"), peer);
   if (self->kind == INF_TRANSFER_KIND_ADD)
     return g_strdup (_ ("Shared with the grid"));
-  if (*self->view.to)
+  g_autofree char *path = inf_display_path (self->view.to);
+  if (*path)
     /* Translators: %s is a path */
-    return g_strdup_printf (_ ("Saved as %s"), self->view.to);
+    return g_strdup_printf (_ ("Saved as %s"), path);
   /* Translators: %s is a node name */
   return *peer ? g_strdup_printf (_ ("Downloaded from %s"), peer) : g_strdup (_ ("Downloaded"));
 }

@@ -84,8 +84,7 @@ add_detail (InfPeerWindow *self, const char *title, const char *property,
 static void
 add_job (InfPeerWindow *self, const InfLeaseView *job)
 {
-  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (job->since_unix / G_USEC_PER_SEC);
-  g_autofree char *since = time ? g_date_time_format (time, "%x %R") : g_strdup ("?");
+  g_autofree char *since = inf_ui_format_time (job->since_unix);
   g_autofree char *limit = inf_ui_format_duration ((gint64)job->time_limit_us);
   /* Translators: a node's name, a number, a date and time */
   g_autofree char *use = g_strdup_printf (

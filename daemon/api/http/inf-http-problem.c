@@ -1,6 +1,7 @@
 #include "daemon/api/http/inf-http-problem.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/record/inf-record-json.h"
 
 #include <microhttpd.h>
@@ -52,7 +53,8 @@ char *
 inf_http_problem_to_json (guint status, const char *code, const char *detail)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  g_autofree char *text = g_utf8_make_valid (detail, -1);
+  g_autofree char *plain = inf_hint_remove (detail);
+  g_autofree char *text = g_utf8_make_valid (plain, -1);
 
   g_variant_dict_insert (&dict, "title", "s", MHD_get_reason_phrase_for (status));
   g_variant_dict_insert (&dict, "status", "u", status);

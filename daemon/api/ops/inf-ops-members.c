@@ -1,6 +1,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-administration.h"
 #include "discovery/identity/inf-node-name.h"
@@ -304,7 +305,7 @@ check_late_admissions (const InfStatementSet *set, const InfMember *signer, gint
         return inf_error_set (
             error, INF_ERROR_NEEDS_APPROVAL,
             "the admission of '%s' is dated before that time, but this node received it later; use "
-            "a node that was online then, or add --force to discard all such admissions",
+            "a node that was online then" INF_HINT "to discard all such admissions, add --force",
             statement->certificate->terms.name);
     }
   return TRUE;
@@ -376,7 +377,8 @@ dismiss_when_current (gpointer user_data)
       if (!may_proceed)
         inf_error_set (&error, INF_ERROR_NEEDS_APPROVAL,
                        "no other node is reachable, so the list of members may be out of date, "
-                       "and unlisted members would have to join again; add --force to continue");
+                       "and unlisted members would have to join again" INF_HINT
+                       "add --force to continue");
     }
   if (!error && !g_cancellable_set_error_if_cancelled (op->cancellable, &error))
     inf_op_set_value (op, dismiss (op->node, dismissal, &error));

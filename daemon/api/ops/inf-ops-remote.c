@@ -2,6 +2,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-key-file.h"
 #include "discovery/identity/inf-node-name.h"
@@ -24,9 +25,7 @@ check_request (const InfRemoteRequest *request, const InfMember *caller, GError 
   if (!caller || caller->is_removed)
     return inf_error_set (error, INF_ERROR_DENIED, "only members of the grid can query its nodes");
   if (request->action != INF_REMOTE_JOBS && !caller->is_administrator)
-    return inf_error_set (
-        error, INF_ERROR_DENIED,
-        "only administrators can manage other nodes; see 'infinity grid members'");
+    return inf_error_set (error, INF_ERROR_DENIED, "only administrators can manage other nodes");
   if (request->action == INF_REMOTE_STOP_LEASE && !*request->lease)
     return inf_error_set (error, INF_ERROR_INVALID, "the lease id is empty");
   for (gsize i = 0; i < g_variant_n_children (request->policy); i++)
@@ -35,11 +34,10 @@ check_request (const InfRemoteRequest *request, const InfMember *caller, GError 
 
       g_variant_get_child (request->policy, i, "{sv}", &key, NULL);
       if (!g_strv_contains (managed_settings, key))
-        return inf_error_set (
-            error, INF_ERROR_DENIED,
-            "only a node's owner can change '%s'; administrators can set --slots, --memory, "
-            "--disk, --price, --hours, --idle-minutes and --busy-percent",
-            key);
+        return inf_error_set (error, INF_ERROR_DENIED,
+                              "only a node's owner can change '%s'; administrators can set its "
+                              "slots, memory, disk, price, hours, idle minutes and busy percentage",
+                              key);
     }
   return TRUE;
 }
@@ -218,7 +216,7 @@ serve (InfOp *op, const InfRemoteRequest *request, GError **error)
     return;
   if (request->action != INF_REMOTE_JOBS && !inf_node_get_settings (op->node)->is_managed)
     inf_error_set (error, INF_ERROR_DECLINED,
-                   "not managed; its owner can run 'infinity host set --managed yes'");
+                   "not managed; its owner can turn on the setting 'managed'");
   else if (request->action == INF_REMOTE_STATUS)
     inf_ops_check_disk (op, error);
   else if (request->action == INF_REMOTE_JOBS || request->action == INF_REMOTE_LEASES
@@ -356,7 +354,8 @@ inf_ops_call_nodes (InfOp *op, const char *target, GVariant *value, GError **err
       && strlen (request->lease) < MIN_LEASE_ID_LENGTH)
     {
       inf_error_set (error, INF_ERROR_INVALID,
-                     "give at least %d characters of the lease id, or name its node with --on",
+                     "give at least %d characters of the lease id" INF_HINT
+                     "or name its node with --on",
                      MIN_LEASE_ID_LENGTH);
       return;
     }

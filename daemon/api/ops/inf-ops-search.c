@@ -1,6 +1,7 @@
 #include "daemon/api/ops/inf-ops.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-network-advice.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
@@ -160,8 +161,8 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
         continue;
       if (found && !inf_object_id_equal (&found->id, &finding->resource->id))
         return inf_error_set (error, INF_ERROR_INVALID,
-                              "'%s' matches several files; list them with 'infinity files search', "
-                              "and give a folder or a hash",
+                              "'%s' matches several files; give a folder or a hash" INF_HINT
+                              "list them with 'infinity files search'",
                               file);
       found = finding->resource;
     }
@@ -276,8 +277,9 @@ mention_unreached_peer (InfNode *node, GError *error)
               && (peer->state != INF_PEER_ALIVE || peer->loss_permille < 500)))
         continue;
       inf_set_string (&error->message,
-                      g_strdup_printf ("%s, but this node cannot reach %s; " INF_NETWORK_ADVICE,
-                                       error->message, peer->name));
+                      g_strdup_printf (
+                          "%s, but this node cannot reach %s; " INF_NETWORK_ADVICE INF_NETWORK_HINT,
+                          error->message, peer->name));
       return;
     }
 }

@@ -27,7 +27,8 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (LinkError, inf_record_unref)
 
 static const InfField error_fields[] = {
   { "code", INF_STRING (LinkError, code) },
-  { "message", INF_STRING (LinkError, message) },
+  { "message", INF_STRING (LinkError, message), .max = INF_LINK_ERROR_MAX_BYTES,
+    .flags = INF_FIELD_SANITIZED },
 };
 static const InfRecordType error_type = { "error", INF_FIELDS (LinkError, error_fields),
                                           .max_size_bytes = INF_LINK_ERROR_MAX_BYTES + 64 };
@@ -50,20 +51,13 @@ code_of (const GError *error)
  * inf_link_error_encode:
  * @error: an error of any domain; see code_of() for how its code is mapped
  *
- * Returns: (transfer full): the error in wire format, with a long message truncated
+ * Returns: (transfer full): the error in wire format, with its message reduced to one line
  */
 GBytes *
 inf_link_error_encode (const GError *error)
 {
-  g_autofree char *message = g_utf8_make_valid (error->message, -1);
-
-  if (strlen (message) > INF_LINK_ERROR_MAX_BYTES)
-    {
-      char *end = g_utf8_find_prev_char (message, message + INF_LINK_ERROR_MAX_BYTES);
-      *end = '\0';
-    }
   return inf_message_encode (&error_type,
-                             &(LinkError){ inf_error_code_name (code_of (error)), message });
+                             &(LinkError){ inf_error_code_name (code_of (error)), error->message });
 }
 
 /**

@@ -18,7 +18,7 @@ check_hosting (const InfHostPolicy *policy, const InfHostState *state,
 {
   if (policy->hosting)
     return NULL;
-  return g_strdup ("the host is not accepting jobs; its owner can run 'infinity host start'");
+  return g_strdup ("the host is not accepting jobs; its owner can start sharing");
 }
 
 static gboolean
@@ -124,9 +124,9 @@ check_internet (const InfHostPolicy *policy, const InfHostState *state,
   if (!*allowed)
     return g_strdup ("the host does not allow internet access; try other hosts");
   if (g_str_equal (missing, INF_NAME_LIST_ALL))
-    return g_strdup_printf ("the host allows internet access only to %s; list the names with "
-                            "--internet=DOMAINS or try other hosts",
-                            allowed);
+    return g_strdup_printf (
+        "the host allows internet access only to %s; request only those names, or try other hosts",
+        allowed);
   return g_strdup_printf ("the host does not allow access to %s; try other hosts", missing);
 }
 
@@ -151,7 +151,7 @@ check_duration (const InfHostPolicy *policy, const InfHostState *state,
   if (policy->max_duration_us == 0 || request->duration_us <= policy->max_duration_us)
     return NULL;
   return g_strdup_printf ("the host limits jobs to %" G_GINT64_FORMAT " s, but %" G_GINT64_FORMAT
-                          " s were requested; try a shorter --time-limit",
+                          " s were requested; try a shorter time limit",
                           policy->max_duration_us / G_USEC_PER_SEC,
                           (request->duration_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
 }
@@ -162,7 +162,7 @@ check_slots (const InfHostPolicy *policy, const InfHostState *state, const InfLe
 {
   if (request->slots <= policy->slots)
     return NULL;
-  return g_strdup_printf ("%u slots requested, but the host shares %u; try --slots %u",
+  return g_strdup_printf ("%u slots requested, but the host shares %u; request at most %u",
                           request->slots, policy->slots, MAX (policy->slots, 1));
 }
 
@@ -176,7 +176,7 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
     return NULL;
   return g_strdup_printf ("%" G_GUINT64_FORMAT
                           " MiB of memory requested, but the host shares %" G_GUINT64_FORMAT
-                          "; try a smaller --memory",
+                          "; request less memory",
                           request->memory_bytes >> 20, policy->memory_bytes >> 20);
 }
 
@@ -266,8 +266,7 @@ inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostStat
                           "the host now accepts jobs only from listed submitters");
   if (policy->max_duration_us > 0 && request->duration_us > policy->max_duration_us)
     return inf_error_set (error, INF_ERROR_REFUSED,
-                          "the host limits jobs to %s in total; its owner can raise that with "
-                          "'infinity host set --max-time'",
+                          "the host limits jobs to %s in total; its owner can raise that limit",
                           limit);
   if (inf_host_policy_get_rate (policy, state, request, submitter) > request->max_price_ucredits)
     return inf_error_set (error, INF_ERROR_REFUSED,

@@ -71,9 +71,8 @@ on_proxy_request (const char *line, gboolean is_failure, gpointer user_data)
   inf_lease_log_append (self->log, text, strlen (text));
   if (*n_lines < MAX_AUDIT_LINES)
     g_message ("job from %s: %s%s", self->submitter_name, line,
-               ++*n_lines == MAX_AUDIT_LINES
-                   ? "; further requests appear only in 'infinity host log'"
-                   : "");
+               ++*n_lines == MAX_AUDIT_LINES ? "; further requests appear only in the job's log"
+                                             : "");
 }
 
 static void

@@ -206,7 +206,7 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, gboolean guards_
     }
   /* The log is only for the owner, so the job can run without it. */
   if (!log)
-    g_warning ("cannot capture a job's output for 'infinity host log': %s", error->message);
+    g_warning ("cannot capture a job's output for the host's log: %s", error->message);
   /* Pass the node's name in a variable, because it may contain characters that are invalid in a
    * hostname. */
   if (own)

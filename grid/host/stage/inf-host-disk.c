@@ -178,7 +178,7 @@ inf_host_disk_make_space (InfHostDisk *self, InfHostLease *lease, guint64 needed
   return inf_error_set (
       error, INF_ERROR_TOO_LARGE,
       "not enough disk space: %s of the %s allowed for jobs is free, but the files need "
-      "%s; try other hosts, or ask the owner to raise 'infinity host set --disk'",
+      "%s; try other hosts, or ask the owner to share more disk space",
       free, limit, needed);
 }
 

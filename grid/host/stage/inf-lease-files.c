@@ -7,7 +7,7 @@
 #include "grid/lease/inf-stored-list.h"
 #include "grid/lease/inf-tree-download.h"
 
-#define DISK_ADVICE "its owner can raise it with 'infinity host set --disk'"
+#define DISK_ADVICE "its owner can share more disk space"
 
 /* Staging waits for the leader, if there is one. Each step then runs in a thread, after the
  * download of what it needs and the cache lacks:
@@ -540,7 +540,7 @@ add_manifest (InfLeaseFiles *self, GError **error)
     return inf_error_set (
         error, INF_ERROR_TOO_LARGE,
         "the job's software has too many files for the lease's memory or the host's disk limit; "
-        "try a larger --memory or other hosts");
+        "request more memory, or try other hosts");
   inf_tree_download_add (self->download, object);
   self->plan.has_manifest = TRUE;
   return TRUE;

@@ -2,6 +2,7 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-input-filter.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan.h"
@@ -567,7 +568,8 @@ check_further_program (Chooser *self, const char *program, const char *real, GEr
     return TRUE;
   if (!inf_mention_may_be_offered (&mention, real, self->spec, self->findings))
     return inf_error_set (error, INF_ERROR_INVALID,
-                          "the job would not get the program '%s'; if you expect it, name it with "
+                          "the job would not get the program '%s'" INF_HINT
+                          "if you expect it, name it with "
                           "--input",
                           program);
   decide (self, &mention, real, TRUE);
@@ -753,7 +755,7 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
     {
       inf_error_set (error, INF_ERROR_TOO_LARGE,
                      "the job names or links to more than %d other paths, such as '%s'; send their "
-                     "folder with --input, or add --no-project",
+                     "folder as an input" INF_HINT "add it with --input, or add --no-project",
                      MAX_OFFERS, ((InfOfferView *)self.offers->pdata[MAX_OFFERS])->path);
       return NULL;
     }

@@ -4,6 +4,7 @@
 #include "common/inf-disabled-link.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-hint.h"
 #include "common/inf-sanitize.h"
 #include "grid/detect/inf-file-tree.h"
 #include "grid/detect/inf-input-filter.h"
@@ -561,9 +562,10 @@ list_matches (Walk *walk, GError **error)
             error, INF_ERROR_INVALID,
             "cannot send '%s': it contains your whole home directory; change the pattern", source);
       if (is_private_match (source) && !inf_job_spec_has_input (spec, source))
-        return inf_error_set (
-            error, INF_ERROR_INVALID,
-            "cannot send '%s': it is private; change the pattern, or name it with --input", source);
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "cannot send '%s': it is private; change the pattern" INF_HINT
+                              "to send it anyway, name it with --input",
+                              source);
       if (is_valid_place (walk, source))
         continue;
       g_autofree char *shown = g_strescape (values->pdata[i], NULL);

@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-job-needs.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/software/inf-executable.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
@@ -66,7 +67,7 @@ check_script (const char *path, const char *stored, gboolean has_software, GErro
                                      interpreter, 0, 0))
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                  "'%s' needs the interpreter '%s', but a job without its own software can only use "
-                 "host programs installed under /usr; omit --no-software",
+                 "host programs installed under /usr" INF_HINT "omit --no-software",
                  path, interpreter);
   else
     return TRUE;

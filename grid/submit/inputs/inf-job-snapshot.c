@@ -747,8 +747,8 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, const InfJobC
       return inf_error_set (
           error, INF_ERROR_INVALID,
           "input '%s' changed after the job was submitted (large inputs are copied only "
-          "when an attempt starts, and the job's own output may have replaced it); restore it "
-          "and run 'infinity job retry', or submit the job again",
+          "when an attempt starts, and the job's own output may have replaced it); restore it and "
+          "retry the job, or submit it again",
           source);
     }
   keep_cached (context, stored, "large inputs");

@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-script-dir.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 /* Returns whether @inputs has the folder with the absolute path @dir, or something in it. */
@@ -45,6 +46,7 @@ inf_script_dir_check (const InfJobSpec *spec, const InfFileList *inputs, GError 
     return TRUE;
   return inf_error_set (error, INF_ERROR_INVALID,
                         "--chdir: the job does not get the folder '%s', because it is missing, "
-                        "hidden or ignored; create it, or send it with --input",
+                        "hidden or ignored; create it, or send it as an input" INF_HINT
+                        "send it with --input",
                         spec->script_dir);
 }

@@ -58,7 +58,7 @@ note_move (InfJobFindings *findings, const char *path, const char *name)
 {
   const char *earlier = findings->script_notice ?: "";
   char *notice = g_strdup_printf ("%s%sThe job does not get the folder of %s, so it writes %s "
-                                  "instead; to change that, add the folder with --input.",
+                                  "instead; to change that, add the folder as an input.",
                                   earlier, *earlier ? " " : "", path, name);
 
   inf_set_string (&findings->script_notice, notice);

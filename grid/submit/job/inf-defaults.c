@@ -1,6 +1,7 @@
 #include "grid/submit/job/inf-defaults.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-name-list.h"
 #include "grid/software/inf-executable.h"
 #include "libinfinity/spec/inf-activation.h"
@@ -180,9 +181,10 @@ inf_job_spec_complete (InfJobSpec *spec, const InfBuiltinCatalog *builtins, GErr
   const InfBuiltin *builtin = builtins ? inf_builtin_catalog_find (builtins, spec->program) : NULL;
 
   if (spec->needs_stdin)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "cannot repeat a job that read standard input, which is not stored; "
-                          "use 'infinity run'");
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "cannot repeat a job that read standard input, which is not stored" INF_HINT
+        "use 'infinity run'");
   if (spec->activate)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "Activate cannot be combined with a built-in task, an image or the "

@@ -55,7 +55,7 @@ static const char *
 launch_blocked_reason (const InfJobPlanner *planner, const InfJobSpec *spec)
 {
   if (inf_job_spec_uses_host_software (spec) && !planner->series)
-    return "Open MPI is not installed; install it, or omit --no-software";
+    return "Open MPI is not installed; install it, or send the job's software";
   return NULL;
 }
 

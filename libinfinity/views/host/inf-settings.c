@@ -3,6 +3,7 @@
 #include "common/inf-base32.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-host-port.h"
 #include "common/record/inf-record-key-file.h"
 #include "common/record/inf-record-options.h"
@@ -186,10 +187,10 @@ unpack_allow_list (const InfField *field, gpointer member, GVariant *value, GErr
       g_autofree guint8 *id = inf_base32_decode (*text, &size_bytes);
 
       if (!id || size_bytes != INF_SETTINGS_NODE_ID_SIZE_BYTES)
-        return inf_field_reject (
-            error,
-            "needs full node ids, not '%s'; run 'infinity status' on that node to see its id",
-            *text);
+        return inf_field_reject (error,
+                                 "needs full node ids, not '%s'" INF_HINT
+                                 "run 'infinity status' on that node to see its id",
+                                 *text);
       if (!allow_list_add (member, id, error))
         return FALSE;
     }

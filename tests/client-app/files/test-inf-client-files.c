@@ -241,7 +241,7 @@ test_offer_on_another_page (InfClientFixture *f, gconstpointer data)
   inf_gui_test_click (find_row (f, "a&b.png"), "Accept");
   WAIT_CALL ("Files1.Accept ('1', '/");
   emit_transfer (f, "1", "a&b.png", "fetching");
-  INF_GUI_WAIT (SHOWS ("from elm · 1.0\u00a0MiB/s · 6 seconds left"));
+  INF_GUI_WAIT (SHOWS ("from elm · 1\u00a0MiB/s · 6 seconds left"));
   inf_gui_test_click (find_row (f, "a&b.png"), "Cancel Transfer");
   WAIT_CALL ("Files1.CancelTransfer ('1'");
   emit_transfer (f, "1", "a&b.png", "failed");
@@ -283,7 +283,7 @@ test_sending_survives_navigation (InfClientFixture *f, gconstpointer data)
   inf_desktop_node_emit (f->node, "Files1.SendProgress",
                          g_variant_new ("(stt)", id, 5 * MIB, 10 * MIB));
   gtk_widget_activate_action (f->root, "win.show-page", "s", "files");
-  INF_GUI_WAIT (SHOWS ("5.0\u00a0MiB of 10.0\u00a0MiB to elm"));
+  INF_GUI_WAIT (SHOWS ("5\u00a0MiB of 10\u00a0MiB to elm"));
   inf_gui_test_click (find_row (f, "big.bin"), "Cancel Transfer");
   cancel = g_strdup_printf ("Copies1.Cancel ('%s'", id);
   WAIT_CALL (cancel);

@@ -166,7 +166,7 @@ test_usage (void)
 
   check (job, "computing", "38 minutes of computing in 5 minutes, on 2 nodes");
   check (job, "cpu", "38 minutes, 95 % of 8 cores");
-  check (job, "memory", "1.0\u00a0KiB at most, of 2.0\u00a0KiB reserved");
+  check (job, "memory", "1\u00a0KiB at most, of 2\u00a0KiB reserved");
   check ("{'state': <'done'>}", "computing", "");
   check ("{'state': <'done'>, 'finished-unix': <@x 17000000>, 'cpu-us': <@t 11000000>,"
          " 'started-unix': <@x 1>, 'usage': <[{'id': <'a'>}]>}",

@@ -68,7 +68,7 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "about 8 min"));
   g_assert_true (inf_gui_test_shows (fixture->root, "step 4,200 of 10,000, residual 0.00031"));
   g_assert_true (inf_gui_test_shows (fixture->root, "10.99.0.3"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "412.0\u00a0MiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "412\u00a0MiB"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1.9 of 2 cores"));
   report_usage (fixture, 3, 700);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "0.7 of 2 cores"));
@@ -93,7 +93,7 @@ test_network (InfClientFixture *fixture, gconstpointer data)
       "{'id': <'a'>, 'name': <'ash'>, 'direct-sockets': <true>, 'network-rate': <@x 5242880>},"
       "{'id': <'e'>, 'name': <'elm'>, 'forward-reason': <'dial-failed'>},"
       "{'id': <'o'>, 'name': <'oak'>, 'forward-reason': <'refused'>}]>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5.0\u00a0MiB/s"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5\u00a0MiB/s"));
   g_assert_false (inf_gui_test_shows (fixture->root, "Network Details"));
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'uses-mpi': <true>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network Details"));

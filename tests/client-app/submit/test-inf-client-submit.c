@@ -7,7 +7,7 @@
 #include <glib/gstdio.h>
 #include <unistd.h>
 
-#define TITLE "Runs on ash, elm, fir and oak"
+#define TITLE "Runs on ash, elm, fir and 1 more"
 
 static void
 open_ready (InfClientFixture *fixture)

@@ -38,7 +38,7 @@ test_many_hosts_are_counted (void)
                    " ('d', 1, 0), ('e', 1, 0), ('f', 1, 0)]>}",
                    FALSE);
 
-  assert_text (summary, title, "Runs on a, b, c, d and 2 more");
+  assert_text (summary, title, "Runs on a, b, c and 3 more");
   assert_text (summary, detail, "Free · 6 cores");
 }
 

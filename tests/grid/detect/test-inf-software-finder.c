@@ -858,7 +858,7 @@ test_retries_add_only_unmodified_packages (Fixture *f, gconstpointer data)
   shell (f, "echo password >p/settings");
   retry (f, items);
   assert_sent (f, "@/p/liba.so !@/p/settings @/p/libb.so");
-  g_assert_nonnull (strstr (f->software->warnings[0], "/p/settings;"));
+  g_assert_nonnull (strstr (f->software->warnings[0], "/p/settings\nhint: "));
   shell (f, "echo password >>p/libb.so");
   retry (f, items);
   assert_sent (f, "@/p/liba.so !@/p/settings !@/p/libb.so");

@@ -124,7 +124,7 @@ function describePlan(plan) {
   const processes = count(plan.hosts.reduce((sum, host) => sum + host.slots, 0), "process", "processes");
   return [
     plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
-    plan.price ? `${withUnit(exactCredits(plan.price))} per second` : "Free",
+    plan.price ? `${withUnit(rate(plan.price))} per second` : "Free",
     "funded-us" in plan && "Your credits may run out before the time limit.",
     plan["on-submitter"] && "This node is one of the hosts. Keep it on until the job ends.",
     plan["far-hosts"]?.length && `${plan["far-hosts"].join(" and ")} are far apart or connected through a relay, so MPI will be slow.`,

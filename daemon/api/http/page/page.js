@@ -28,10 +28,12 @@ const time = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "sh
 const $ = (id) => document.getElementById(id);
 const count = (n, one, many) => `${number.format(n)} ${n === 1 ? one : many}`;
 const withUnit = (text) => `${text} ${text === "1" ? "credit" : "credits"}`;
-/* As in the CLI, only zero is shown as zero, and rates are not rounded. */
+/* As in the CLI, only zero is shown as zero, and rates have three significant digits. */
 const credits = (amount) => withUnit((amount / CREDIT).toLocaleString(
   "en", Math.abs(amount) < CREDIT / 10 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 1 }));
 const exactCredits = (amount) => (amount / CREDIT).toLocaleString("en", { maximumFractionDigits: 6 });
+const rate = (amount) => (amount / CREDIT).toLocaleString(
+  "en", amount < 100 * CREDIT ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 });
 const moment = (unixMicroseconds) => time.format(new Date(unixMicroseconds / 1000));
 
 function size(bytes) {
@@ -131,7 +133,7 @@ function showNode(node) {
   setText($("jobs-active"), isLocked ? "–" : number.format(node["jobs-active"]));
   setText($("leases-here"), number.format(node.leases));
   setText($("balance"), isLocked ? "–" : credits(node.balance));
-  setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${exactCredits(Math.abs(node.rate))}/s` : "",
+  setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${rate(Math.abs(node.rate))}/s` : "",
           node.rate < 0 ? "bad" : "good");
   document.title = `${name}: ${state}`;
 }

@@ -72,7 +72,7 @@ test_refuses_when_not_hosting (void)
   Case c = acceptable ();
 
   c.policy.hosting = FALSE;
-  assert_refused (&c, "infinity host start");
+  assert_refused (&c, "start sharing");
 }
 
 static void
@@ -122,7 +122,7 @@ test_refuses_missing_slots (void)
   assert_refused (&c, "busy");
   c.state.slots_used = 0;
   c.request.slots = 5;
-  assert_refused (&c, "shares 4; try --slots 4");
+  assert_refused (&c, "shares 4; request at most 4");
 }
 
 static void
@@ -142,7 +142,7 @@ test_refuses_missing_memory (void)
   c.state.memory_used_bytes = 768 << 20;
   assert_refused (&c, "busy");
   c.request.memory_bytes = 1025 << 20;
-  assert_refused (&c, "try a smaller --memory");
+  assert_refused (&c, "request less memory");
 }
 
 static void
