@@ -55,3 +55,14 @@ inf_display_path (const char *path)
   const char *rest = path + strlen (home);
   return *rest == '/' || *rest == '\0' ? g_strconcat ("~", rest, NULL) : g_strdup (path);
 }
+
+/* Like inf_display_names(), with each name as inf_display_path() shows it. */
+char *
+inf_display_paths (const char *const *paths, guint64 n_paths)
+{
+  g_auto (GStrv) shown = g_new0 (char *, INF_DISPLAY_MAX_NAMES + 1);
+
+  for (guint i = 0; i < MIN (n_paths, INF_DISPLAY_MAX_NAMES) && paths[i]; i++)
+    shown[i] = inf_display_path (paths[i]);
+  return inf_display_names ((const char *const *)shown, n_paths);
+}

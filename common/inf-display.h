@@ -8,3 +8,4 @@
 char *inf_display_names (const char *const *names, guint64 n_names);
 char *inf_display_strv (char **names);
 char *inf_display_path (const char *path);
+char *inf_display_paths (const char *const *paths, guint64 n_paths);

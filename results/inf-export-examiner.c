@@ -225,6 +225,20 @@ examine_parents (InfExportExaminer *self, InfExportItem *item)
     facts->unsent_folder = inf_destination_to_job_path (self->destination, unsent);
 }
 
+/* Returns whether the output @path is in a hidden folder that the job has marked as a cache, by the
+ * Cache Directory Tagging Specification. */
+static gboolean
+is_in_tagged_cache (InfExportExaminer *self, const char *path)
+{
+  const char *hidden = *path == '.' ? path : strstr (path, "/.");
+  const char *end = hidden ? strchr (hidden + 1, '/') : NULL;
+
+  if (!end)
+    return FALSE;
+  g_autofree char *tag = g_strdup_printf ("%.*s/CACHEDIR.TAG", (int)(end - path), path);
+  return inf_result_file_exists (self->session->result_fd, tag);
+}
+
 /* Returns whether this export, or an earlier one of the same attempt, created the destination. */
 static gboolean
 is_new_directory (InfExportExaminer *self)
@@ -273,6 +287,7 @@ inf_export_examiner_read_output (InfExportExaminer *self, InfExportItem *item)
   read_magic (fd, facts->magic);
 
   examine_parents (self, item);
+  facts->is_in_tagged_cache = is_in_tagged_cache (self, item->result_path);
   facts->is_in_search_path = is_in_search_path (self, output->path);
   if (self->cache_stamps)
     facts->lacks_cache_stamp = inf_cache_stamps_has_mismatch (self->cache_stamps, facts);

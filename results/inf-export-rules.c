@@ -268,34 +268,42 @@ is_refused (const InfExportFacts *facts)
   return facts->will_be_in_repository || has_refused_name (facts->path);
 }
 
-/* Returns whether the output could do harm among the user's existing files. */
 static gboolean
-is_risky (const Output *output)
+has_hidden_name (const char *path)
 {
-  const InfExportFacts *facts = output->facts;
-  gboolean is_new_code = output->is_code && facts->local == INF_LOCAL_NOTHING;
-
-  if (!output->is_record && (is_new_code || is_hidden (facts)))
-    return TRUE;
-  return is_in_unsent_folder (facts);
+  return path[0] == '.' || strstr (path, "/.");
 }
 
-/* Returns whether the output needs a consent that the user has not given. */
-static gboolean
-is_withheld (const Output *output)
+/* Returns: why the output needs a consent that the user has not given, or %INF_REASON_USUAL */
+static InfExportReason
+find_reason_to_withhold (const Output *output)
 {
   const InfExportFacts *facts = output->facts;
 
   /* Infinity runs an environment's Python, so a pattern is not enough. */
   if (facts->is_in_environment && !facts->is_selected)
-    return TRUE;
+    return INF_REASON_IN_ENVIRONMENT;
   if (facts->lacks_cache_stamp)
-    return TRUE;
+    return INF_REASON_CACHE_STAMP;
   if (output->is_named)
-    return FALSE;
+    return INF_REASON_USUAL;
   if (changes_folder_kind (facts->path))
-    return TRUE;
-  return !facts->is_new_directory && is_risky (output);
+    return INF_REASON_FOLDER_MARKER;
+
+  /* The rest can do harm only among the user's existing files. */
+  if (facts->is_new_directory)
+    return INF_REASON_USUAL;
+  if (!output->is_record && output->is_code && facts->local == INF_LOCAL_NOTHING)
+    return INF_REASON_NEW_CODE;
+  if (!output->is_record && is_hidden (facts))
+    return has_hidden_name (facts->job_path) ? INF_REASON_HIDDEN : INF_REASON_OPTION_LIKE;
+  return is_in_unsent_folder (facts) ? INF_REASON_UNSENT_FOLDER : INF_REASON_USUAL;
+}
+
+static gboolean
+is_withheld (const Output *output)
+{
+  return find_reason_to_withhold (output) != INF_REASON_USUAL;
 }
 
 /* Returns whether the output is a new build of a program that only jobs have written. */
@@ -439,10 +447,23 @@ write_output (const Output *output)
   return decision;
 }
 
-static gboolean
-has_hidden_name (const char *path)
+/* Returns whether @job_path is in the hidden records of a workflow tool, which interest only that.
+ */
+gboolean
+inf_export_is_bookkeeping (const char *job_path)
 {
-  return path[0] == '.' || strstr (path, "/.");
+  return has_hidden_name (job_path)
+         && inf_workflow_file_classify (job_path) != INF_WORKFLOW_FILE_OTHER;
+}
+
+/* Returns whether the user will not miss the output. Tools put a .gitignore into their folders. */
+static gboolean
+is_dispensable (const InfExportFacts *facts)
+{
+  if (facts->is_selected)
+    return FALSE;
+  return facts->is_in_tagged_cache || inf_export_is_bookkeeping (facts->job_path)
+         || g_str_has_suffix (facts->job_path, "/.gitignore");
 }
 
 /* Decides about an output that is refused or withheld. @note says which. */
@@ -453,7 +474,38 @@ keep_in_result (const Output *output, InfExportNote note)
     return leave (INF_EXPORT_NO_NOTE);
 
   InfExportDecision decision = leave (note);
+  if (note == INF_EXPORT_WITHHELD && is_dispensable (output->facts))
+    {
+      decision.note = INF_EXPORT_NO_NOTE;
+      decision.reason = INF_REASON_DISPENSABLE;
+      return decision;
+    }
+  if (note == INF_EXPORT_WITHHELD)
+    decision.reason = find_reason_to_withhold (output);
   decision.withholds_data = !output->is_code && !has_hidden_name (output->facts->path);
+  return decision;
+}
+
+static InfExportDecision
+leave_outside (const InfExportFacts *facts)
+{
+  /* Empty folders are not reported, because many programs create ~/.config/NAME. */
+  if (facts->kind == INF_ENTRY_DIRECTORY)
+    return leave (INF_EXPORT_NO_NOTE);
+
+  InfExportDecision decision = leave (INF_EXPORT_OUTSIDE);
+  if (inf_result_folders_is_tool_state (facts->manifest->folders, facts->job_path))
+    decision.reason = INF_REASON_TOOL_STATE;
+  return decision;
+}
+
+static InfExportDecision
+write_beside (const InfExportFacts *facts)
+{
+  InfExportDecision decision = make_decision (INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT);
+
+  if (facts->local_is_working_link)
+    decision.reason = INF_REASON_WORKING_LINK;
   return decision;
 }
 
@@ -522,10 +574,7 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   if (!facts->is_selected && is_byproduct (facts))
     return leave (INF_EXPORT_NO_NOTE);
   if (!facts->is_selected && is_outside_jobs_folders (facts))
-    {
-      /* Empty folders are not reported, because many programs create ~/.config/NAME. */
-      return leave (facts->kind == INF_ENTRY_DIRECTORY ? INF_EXPORT_NO_NOTE : INF_EXPORT_OUTSIDE);
-    }
+    return leave_outside (facts);
 
   /* An identical file can still lack this job's lines: another job may have added the same. */
   if (facts->local == INF_LOCAL_SAME && !has_new_lines)
@@ -551,7 +600,7 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
     return keep_local_program (facts);
   if (may_replace_local_file (&output, outcome))
     return replace_local_file (&output);
-  return make_decision (INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT);
+  return write_beside (facts);
 }
 
 /* Drops the messages about a file that a workflow tool wrote for its own use, because there are
@@ -562,11 +611,6 @@ silence_workflow_file (const InfExportFacts *facts, InfWorkflowFile kind,
 {
   switch (decision.note)
     {
-    case INF_EXPORT_OUTSIDE:
-      /* Tools keep their settings in the home directory. */
-      if (inf_tools_match (INF_TOOL_SETTINGS_FOLDERS, facts->job_path))
-        return leave (INF_EXPORT_NO_NOTE);
-      return decision;
     case INF_EXPORT_CONFLICT:
       /* The tool may have left a log on this machine that is ignored, and so was not sent. */
       if (kind == INF_WORKFLOW_FILE_RECORD)

@@ -51,6 +51,7 @@ typedef struct
   gboolean will_be_in_repository; /* with the outputs, Git would take a parent for a repository */
   gboolean is_in_environment;     /* in the software of a venv or conda environment */
   gboolean lacks_cache_stamp;     /* see inf_cache_stamps_has_mismatch() */
+  gboolean is_in_tagged_cache;    /* in a hidden folder that has the output CACHEDIR.TAG */
   InfOutputVersion version;
   gboolean stays_in_result;
   gboolean was_appended; /* an earlier export put the job's part into the local file */
@@ -81,12 +82,14 @@ typedef struct
 {
   InfExportAction action;
   InfExportNote note;
+  InfExportReason reason;
   gboolean is_executable;        /* whether the written file gets execute permission */
   gboolean may_have_lost_update; /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
   gboolean withholds_data;       /* see #InfExportSummary */
   gboolean enables_link;         /* otherwise a written link is disabled */
 } InfExportDecision;
 
+gboolean inf_export_is_bookkeeping (const char *job_path);
 InfExportDecision inf_export_decide (const InfExportFacts *facts);
 gboolean inf_export_withholds_as_hidden (const InfResultManifest *manifest,
                                          const InfTreeEntry *entry);

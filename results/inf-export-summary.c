@@ -16,6 +16,8 @@ inf_export_summary_new (const char *name, const char *directory, const char *bac
   report->backup_directory = g_strdup (backup_directory);
   for (guint i = 0; i < INF_EXPORT_N_NOTES; i++)
     report->paths[i] = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  report->reasons = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  report->folders = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   report->deleted = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   report->not_deleted = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   report->disabled_links = inf_record_list_new ();
@@ -35,6 +37,8 @@ inf_export_summary_free (InfExportSummary *report)
   g_free (report->backup_directory);
   for (guint i = 0; i < INF_EXPORT_N_NOTES; i++)
     g_ptr_array_unref (report->paths[i]);
+  g_hash_table_unref (report->reasons);
+  g_hash_table_unref (report->folders);
   g_ptr_array_unref (report->deleted);
   g_ptr_array_unref (report->not_deleted);
   g_ptr_array_unref (report->disabled_links);
@@ -52,7 +56,9 @@ inf_export_get_shown_path (const char *job_path)
   return job_path;
 }
 
-/* Adds an #InfLinkView to @links. @target is a job path, or a local absolute one. */
+/* Adds an #InfLinkView to @links. @target is a job path, or a local absolute one. A link
+ * into the job's cache folder, as to a debug log, is left out, because its target no longer exists.
+ */
 void
 inf_export_links_add (GPtrArray *links, const char *job_path, const char *target)
 {
@@ -60,7 +66,8 @@ inf_export_links_add (GPtrArray *links, const char *job_path, const char *target
   const InfLinkView link
       = { .name = inf_export_get_shown_path (job_path), .target = *shown ? shown : "." };
 
-  inf_record_list_add (links, &inf_link_view_type, &link);
+  if (!inf_path_is_within (target, INF_JOB_FOLDER_OUTSIDE INF_JOB_CACHE_DIR))
+    inf_record_list_add (links, &inf_link_view_type, &link);
 }
 
 /* Like inf_export_links_add(), for a @link in a result's manifest. */
@@ -71,6 +78,12 @@ inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link)
 
   inf_export_links_add (links, inf_result_path_get_job_path (link->path),
                         inf_result_path_get_job_path (target + 1));
+}
+
+InfExportReason
+inf_export_summary_get_reason (const InfExportSummary *report, const char *job_path)
+{
+  return GPOINTER_TO_UINT (g_hash_table_lookup (report->reasons, job_path));
 }
 
 /**

@@ -37,6 +37,22 @@ typedef enum
   INF_EXPORT_N_NOTES,
 } InfExportNote;
 
+/* Why an output has its note, if that can have several reasons. */
+typedef enum
+{
+  INF_REASON_USUAL,
+  INF_REASON_DISPENSABLE,    /* it is withheld without a note */
+  INF_REASON_TOOL_STATE,     /* of %INF_EXPORT_OUTSIDE; see inf_result_folders_is_tool_state() */
+  INF_REASON_WORKING_LINK,   /* of %INF_EXPORT_CONFLICT */
+  INF_REASON_IN_ENVIRONMENT, /* this and the rest are for %INF_EXPORT_WITHHELD */
+  INF_REASON_CACHE_STAMP,
+  INF_REASON_FOLDER_MARKER,
+  INF_REASON_NEW_CODE,
+  INF_REASON_HIDDEN,
+  INF_REASON_OPTION_LIKE,
+  INF_REASON_UNSENT_FOLDER,
+} InfExportReason;
+
 /**
  * InfExportSummary:
  * @name: the result's name
@@ -46,6 +62,8 @@ typedef enum
  * @is_project: whether @directory is the job's project, so that its input folders get outputs too
  * @lacks_folder: whether one of the job's folders was moved, removed or replaced
  * @paths: (element-type utf8): for each #InfExportNote, the job paths that it applies to
+ * @reasons: maps job paths to their #InfExportReason
+ * @folders: the folders that got outputs; see inf_output_folders_add()
  * @deleted: (element-type utf8): the outputs of earlier jobs that were deleted, as in the job
  * @not_deleted: (element-type utf8): the other files that the job deleted
  * @disabled_links: (element-type InfLinkView): the links that the destination has in that form
@@ -64,6 +82,8 @@ typedef struct
   gboolean is_project;
   gboolean lacks_folder;
   GPtrArray *paths[INF_EXPORT_N_NOTES];
+  GHashTable *reasons;
+  GHashTable *folders;
   GPtrArray *deleted;
   GPtrArray *not_deleted;
   GPtrArray *disabled_links;
@@ -81,6 +101,8 @@ void inf_export_links_add (GPtrArray *links, const char *job_path, const char *t
 void inf_export_links_add_output (GPtrArray *links, const InfTreeEntry *link);
 const char *inf_export_get_shown_path (const char *job_path);
 
+InfExportReason inf_export_summary_get_reason (const InfExportSummary *report,
+                                               const char *job_path);
 gboolean inf_export_summary_is_complete (const InfExportSummary *report);
 GVariant *inf_export_summary_to_variant (const InfExportSummary *report);
 

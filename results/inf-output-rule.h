@@ -40,8 +40,6 @@ typedef enum
   INF_MEETING_CONFLICT,
 } InfMeetingOutcome;
 
-#define INF_CONFLICT_ADVICE "give each task or job its own file, or only append lines to it"
-
 InfMeetingOutcome inf_output_rule_decide (const InfMeeting *meeting);
 gboolean inf_output_rule_is_submitted (const InfTreeEntry *input);
 gboolean inf_output_rule_is_appended (InfOutputVersion version, const InfTreeEntry *input);

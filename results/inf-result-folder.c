@@ -6,6 +6,7 @@
 #include "common/inf-paths.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -80,6 +81,28 @@ gboolean
 inf_result_folders_contain (const GPtrArray *folders, const char *job_path)
 {
   return !inf_job_path_is_outside (job_path) || inf_result_folders_find_input (folders, job_path);
+}
+
+/* Returns: whether @job_path is in a hidden entry of the home directory that has none of the job's
+ *   folders. Programs keep their settings and state there. Credentials don't count, because the
+ * user should hear of a job that writes to them */
+gboolean
+inf_result_folders_is_tool_state (const GPtrArray *folders, const char *job_path)
+{
+  const InfResultFolder *project = inf_result_folders_get_project (folders);
+
+  if (inf_result_folders_contain (folders, job_path))
+    return FALSE;
+
+  const char *path = job_path + strlen (INF_JOB_FOLDER_OUTSIDE);
+  const char *below = inf_path_get_below (path, g_get_home_dir ());
+  if (!below || *below != '.')
+    return FALSE;
+  for (const char *const *name = inf_tools_get (INF_TOOL_CREDENTIALS); *name; name++)
+    if (inf_path_is_within (below, *name))
+      return FALSE;
+  g_autofree char *entry = g_strndup (path, (gsize)(strchrnul (below, '/') - path));
+  return !project || !inf_path_is_within (project->path, entry);
 }
 
 /**

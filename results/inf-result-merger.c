@@ -8,6 +8,7 @@
 #include "results/inf-export-session.h"
 #include "results/inf-merge-journal.h"
 #include "results/inf-output-filter.h"
+#include "results/inf-output-folders.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 #include "results/inf-results-private.h"
@@ -1609,7 +1610,7 @@ drop_unwanted (InfResultMerger *self)
 
 /* Adds the notes of the outputs that were @exported earlier to @report. */
 static void
-add_earlier_notes (InfExportSummary *report, const InfTree *exported)
+add_earlier_notes (InfResultMerger *self, InfExportSummary *report, const InfTree *exported)
 {
   for (guint i = 0; i < exported->len; i++)
     {
@@ -1618,6 +1619,8 @@ add_earlier_notes (InfExportSummary *report, const InfTree *exported)
 
       if (output->merge.note != INF_EXPORT_NO_NOTE)
         g_ptr_array_add (report->paths[output->merge.note], g_strdup (job_path));
+      if (!output->stays_in_result)
+        inf_output_folders_add (report, self->manifest, job_path, output->entry.kind);
       /* The exported version is unknown if the user had the same link already. */
       if (output->entry.kind == INF_ENTRY_LINK && inf_object_is_known (&output->merge.exported))
         inf_export_links_add_output (report->disabled_links, &output->entry);
@@ -1772,6 +1775,6 @@ inf_result_merger_complete (InfResultMerger *self, const InfTree *project, const
   if (!export_outputs (self, rest, report, error))
     return FALSE;
   if (*report)
-    add_earlier_notes (*report, exported);
+    add_earlier_notes (self, *report, exported);
   return TRUE;
 }

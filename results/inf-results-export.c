@@ -3,6 +3,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-export-plan.h"
 #include "results/inf-export-writer.h"
+#include "results/inf-output-folders.h"
 #include "results/inf-result-file.h"
 
 #include <glib/gstdio.h>
@@ -132,6 +133,11 @@ update_merge_state (Export *export, const InfExportItem *item)
 {
   InfResultMergeState *merge = item->merge;
 
+  if (item->decision.reason == INF_REASON_DISPENSABLE)
+    {
+      merge->state = INF_OUTPUT_DEFERRED;
+      return;
+    }
   note_export (merge, &item->output.entry, item->decision.note);
   if (item->decision.note == INF_EXPORT_REPLACED)
     merge->needs_backup = FALSE;
@@ -176,8 +182,15 @@ report_item (Export *export, const InfExportItem *item)
   InfExportSummary *report = export->session->report;
   gboolean equals_input
       = item->input && inf_object_equal (&item->input->object, &item->output.entry.object);
+  gboolean is_in_place
+      = item->decision.action != INF_EXPORT_ACTION_NONE || item->facts.local == INF_LOCAL_SAME;
 
   g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->facts.path));
+  if (item->decision.reason != INF_REASON_USUAL)
+    g_hash_table_insert (report->reasons, g_strdup (item->facts.path),
+                         GUINT_TO_POINTER (item->decision.reason));
+  if (is_in_place && means_delivered (item->decision.note))
+    inf_output_folders_add (report, &export->session->manifest, item->facts.path, item->facts.kind);
   if (item->facts.kind == INF_ENTRY_LINK && means_delivered (item->decision.note))
     report_link (export, item);
   if (item->decision.withholds_data)

@@ -19,6 +19,7 @@
  * written last. Until then, inf-result-merger.c adds to it. */
 
 /* Large enough for the maximum number of outputs with long names. */
+#define NOTICE_LISTS INF_JOB_PATH_OWN_PREFIX "notice-lists"
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
 
 struct _InfResults
@@ -262,6 +263,41 @@ read_file (int dir_fd, const char *name, GError **error)
       size += (gsize)n;
     }
   return g_bytes_new_take (g_steal_pointer (&data), size);
+}
+
+/* Saves the #InfNoticeListView records of a finished result. They can be too long for its job. */
+gboolean
+inf_results_save_notice_lists (InfResults *results, const char *name, const GPtrArray *lists,
+                               GError **error)
+{
+  g_autofree char *folder = inf_results_get_path (results, name);
+  g_autofree char *path = g_build_filename (folder, NOTICE_LISTS, NULL);
+
+  if (lists->len == 0)
+    {
+      g_unlink (path);
+      return TRUE;
+    }
+  g_autoptr (GVariant) value
+      = g_variant_ref_sink (inf_record_list_to_variant (&inf_notice_list_view_type, lists));
+  return g_file_set_contents (path, g_variant_get_data (value), (gssize)g_variant_get_size (value),
+                              error);
+}
+
+/* Returns: (transfer full): what inf_results_save_notice_lists() has saved, or an empty list */
+GPtrArray *
+inf_results_load_notice_lists (InfResults *results, const char *name)
+{
+  g_autofree char *folder = inf_results_get_path (results, name);
+  inf_autofd int dir_fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  g_autoptr (GBytes) bytes = dir_fd >= 0 ? read_file (dir_fd, NOTICE_LISTS, NULL) : NULL;
+
+  if (!bytes)
+    return inf_record_list_new ();
+  g_autoptr (GVariant) value
+      = g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE ("a(sas)"), bytes, FALSE));
+  return inf_record_list_from_variant (&inf_notice_list_view_type, value, NULL)
+             ?: inf_record_list_new ();
 }
 
 static gboolean

@@ -4,6 +4,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
@@ -71,6 +72,8 @@ static const InfColumn verified_columns[] = {
   { .row_type = &inf_output_check_view_type },
 };
 
+static const InfColumn export_columns[] = { { .row_type = &inf_export_view_type } };
+
 static int
 show_result (InfDBusResults1 *results, const char *name, GError **error)
 {
@@ -135,9 +138,12 @@ export_files (InfDBusResults1 *results, const char *name, char **files, GError *
 
   if (!report)
     return INF_EXIT_FAILURE;
+  if (inf_list_options.is_json)
+    inf_list_print_record (export_columns, value);
+  g_autofree char *shown = inf_display_path (directory);
   if (report->is_complete)
     inf_terminal_message ("Copied the %sfiles of '%s' to %s.", files && *files ? "selected " : "",
-                          name, directory);
+                          name, shown);
   if (*report->notice)
     inf_terminal_message ("%s", report->notice);
   return report->is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;

@@ -7,7 +7,6 @@
 #include "common/inf-credits.h"
 #include "common/inf-display.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>
 
@@ -29,27 +28,13 @@ choose_verb (InfJobState state)
   return state == INF_JOB_DONE ? "finished" : "is still active";
 }
 
-/* Checks whether a result folder has files other than the manifest and the log. An unreadable
- * folder is assumed to have some. */
-static gboolean
-has_outputs (const char *result)
-{
-  static const char *const own[] = { "manifest.json", "manifest.sha256", "log.txt", NULL };
-  g_autoptr (GDir) dir = g_dir_open (result, 0, NULL);
-  const char *name;
-
-  while (dir && (name = g_dir_read_name (dir)))
-    if (!g_strv_contains (own, name) && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX))
-      return TRUE;
-  return !dir;
-}
-
 static char *
-format_folder (const char *path)
+format_output_folders (const InfJobView *job)
 {
-  g_autofree char *abbreviated = inf_display_path (path);
+  g_autofree char *folders
+      = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
 
-  return inf_text_make_safe (abbreviated);
+  return inf_text_make_safe (folders);
 }
 
 /* Appends @part to the last line of @text, or starts a line with @indent if it does not fit. */
@@ -181,11 +166,11 @@ append_result (GString *text, const InfJobView *job)
       if (!inf_cause_is (job->cause, INF_CAUSE_SAVING_FAILED))
         g_string_append_printf (text, "\nAnother error occurred: %s", save_error);
     }
-  else if (*job->result && has_outputs (job->result))
+  else if (job->n_output_folders > 0)
     {
-      g_autofree char *folder = format_folder (*job->copied_to ? job->copied_to : job->result);
+      g_autofree char *folders = format_output_folders (job);
 
-      g_string_append_printf (text, "\nOutput files are in %s", folder);
+      g_string_append_printf (text, "\nOutput files are in %s", folders);
     }
 }
 
@@ -218,14 +203,14 @@ inf_job_outcome_print (const InfJobView *job, const char *printed)
 void
 inf_job_outcome_print_quietly (const InfJobView *job)
 {
-  g_autofree char *result = format_folder (job->result);
+  g_autofree char *folders = format_output_folders (job);
   g_autofree char *steps = inf_job_view_describe_workflow (job);
   g_autoptr (GString) missed = g_string_new (NULL);
 
   if (job->is_workflow && (job->workflow.n_failed > 0 || job->attempt > 1))
     inf_terminal_message ("Workflow: %s.", steps);
-  if (!*job->to && *result && has_outputs (job->result))
-    inf_terminal_message ("Output files are in %s", result);
+  if (!*job->to && *folders)
+    inf_terminal_message ("Output files are in %s", folders);
   if (*job->notice)
     inf_terminal_message ("%s", job->notice);
   inf_job_report_append_missed (missed, job, inf_job_view_has_failure (job));

@@ -157,6 +157,14 @@ format_software (gconstpointer record)
   return job->has_software ? describe_software (&job->software) : NULL;
 }
 
+static char *
+format_skipped (gconstpointer record)
+{
+  const InfJobView *job = record;
+
+  return inf_display_paths ((const char *const *)job->skipped, job->n_skipped);
+}
+
 /* The hosts of earlier attempts have only a name and a cost. */
 static char *
 format_slots (gconstpointer record)
@@ -190,7 +198,7 @@ static const InfColumn detail_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "slurm-job-id", "Slurm ID", INF_CELL_TEXT },
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
-  { "skipped", "Skipped", INF_CELL_TEXT },
+  { "skipped", "Skipped", INF_CELL_TEXT, .format_record = format_skipped },
   { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
   { "progress", "Progress", INF_CELL_PERCENT, .format_record = format_progress },
   { "progress-text", "Activity", INF_CELL_TEXT, .format_record = format_activity },
@@ -418,8 +426,11 @@ format_memory (const InfJobView *job)
 static char *
 format_outputs (const InfJobView *job, const InfResultView *result)
 {
-  gboolean is_copied = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE;
-  g_autofree char *folder = inf_display_path (is_copied ? job->copied_to : job->result);
+  gboolean is_copied
+      = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE && job->n_output_folders > 0;
+  g_autofree char *folder = is_copied ? inf_display_paths ((const char *const *)job->output_folders,
+                                                           job->n_output_folders)
+                                      : inf_display_path (job->result);
   guint n_files = result->outputs->len;
   guint64 size_bytes = 0;
 
@@ -575,7 +586,7 @@ print_plan_warnings (const InfPlanView *plan)
                           plan->is_possible ? "is" : "may be");
   if (plan->overpriced && plan->overpriced[0])
     {
-      g_autofree char *names = g_strjoinv (", ", plan->overpriced);
+      g_autofree char *names = inf_display_strv (plan->overpriced);
       g_autofree char *safe_names = inf_text_make_safe (names);
 
       inf_terminal_message (

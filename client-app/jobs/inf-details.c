@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-details.h"
 
 #include "client-app/submit/inf-offer-text.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "widgets/inf-ui-format.h"
@@ -369,11 +370,15 @@ format_computing (const InfJobView *job)
 static char *
 format_delivery (const InfJobView *job)
 {
+  g_autofree char *to = inf_display_path (job->to);
+  g_autofree char *folders
+      = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
+
   if (*job->to && job->delivery != INF_DELIVERY_COMPLETE)
-    return g_strdup_printf (_ ("Some output files were not copied to %s"), job->to);
-  return *job->copied_to
-             ? g_strdup_printf (_ ("The output files were copied to %s"), job->copied_to)
-             : g_strdup ("");
+    return g_strdup_printf (_ ("Some output files were not copied to %s"), to);
+  if (!*job->copied_to || !*folders)
+    return g_strdup ("");
+  return g_strdup_printf (_ ("The output files were copied to %s"), folders);
 }
 
 /* A host has made this list, so the page offers no button that would send @paths. */

@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-result-download.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "libinfinity/client/inf-copy-op.h"
 #include "libinfinity/client/inf-reply.h"
@@ -105,7 +106,7 @@ format_report (const InfExportView *report)
     { report->not_deleted,
       N_ ("The job deleted or renamed these files, but they were left in place:") },
   };
-  const guint max_listed = 5;
+  const guint max_listed = INF_DISPLAY_MAX_NAMES;
   g_autoptr (GString) text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (lists); i++)

@@ -8,6 +8,7 @@
 #include "grid/cache/inf-content-file.h"
 #include "grid/cache/inf-file-cache-private.h"
 #include "grid/software/inf-launch-paths.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>

@@ -1,6 +1,8 @@
 #include "grid/detect/inf-closure.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/detect/inf-package-set.h"
 #include "grid/detect/inf-prefix.h"
@@ -12,7 +14,7 @@
 #include <unistd.h>
 
 #define MAX_WARNINGS 10
-#define MAX_NAMED_COMMANDS 5
+#define MAX_SEARCHED_BYTES (32 * 1024 * 1024)
 #define MAX_NAMED_FILES 10
 
 /* A directory whose contents have yet to be included. */
@@ -958,15 +960,99 @@ find_command (InfClosure *self, GPtrArray *dirs, const char *name, gboolean only
   return NULL;
 }
 
+static gboolean
+is_word_character (char c)
+{
+  return g_ascii_isalnum (c) || (c != '\0' && strchr ("/._-", c));
+}
+
+/* Returns: whether one of @texts has @name as a word. That can be a call that the scan cannot see
+ */
+static gboolean
+is_mentioned (const GPtrArray *texts, const char *name)
+{
+  gsize length = strlen (name);
+
+  for (guint i = 0; i < texts->len; i++)
+    {
+      gsize size_bytes;
+      const char *text = g_bytes_get_data (texts->pdata[i], &size_bytes);
+
+      for (gsize start = 0; start + length <= size_bytes; start++)
+        {
+          gsize end = start + length;
+
+          if (memcmp (text + start, name, length) != 0)
+            continue;
+          gboolean starts_word = start == 0 || !is_word_character (text[start - 1]);
+          gboolean ends_word = end == size_bytes || !is_word_character (text[end]);
+          if (starts_word && ends_word)
+            return TRUE;
+        }
+    }
+  return FALSE;
+}
+
+/* Returns: (transfer full): @arguments and the content of @own_files, as #GBytes. %NULL if a file
+ * is too large to search, so that it may mention anything */
+static GPtrArray *
+read_texts (const char *arguments, const GPtrArray *own_files)
+{
+  g_autoptr (GPtrArray) texts = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
+  gsize total_bytes = 0;
+
+  g_ptr_array_add (texts, g_bytes_new (arguments, strlen (arguments)));
+  for (guint i = 0; i < own_files->len; i++)
+    {
+      struct stat info;
+      char *content;
+      gsize size_bytes;
+
+      if (stat (own_files->pdata[i], &info) != 0 || !S_ISREG (info.st_mode))
+        continue;
+      total_bytes += (gsize)info.st_size;
+      if (total_bytes > MAX_SEARCHED_BYTES)
+        return NULL;
+      if (g_file_get_contents (own_files->pdata[i], &content, &size_bytes, NULL))
+        g_ptr_array_add (texts, g_bytes_new_take (content, size_bytes));
+    }
+  return g_steal_pointer (&texts);
+}
+
+/* Warns about those of the @commands of @dir that the job may call. */
+static void
+warn_of_commands (InfClosure *self, const InfFile *dir, const GPtrArray *commands,
+                  const char *arguments, const GPtrArray *own_files)
+{
+  g_autoptr (GPtrArray) texts = read_texts (arguments, own_files);
+  g_autoptr (GPtrArray) called = g_ptr_array_new ();
+
+  for (guint i = 0; i < commands->len; i++)
+    if (!texts || is_mentioned (texts, commands->pdata[i]))
+      g_ptr_array_add (called, commands->pdata[i]);
+  if (called->len == 0)
+    return;
+
+  g_autofree char *names = inf_display_names ((const char *const *)called->pdata, called->len);
+  g_autofree char *folder = inf_display_path (dir->path);
+  warn (self,
+        "the job gets another version of %s than the one in '%s'" INF_HINT
+        "if it needs yours, add it with --with",
+        names, folder);
+}
+
 /**
  * inf_closure_warn_if_commands_differ:
  * @search_path: (nullable): the user's `PATH`
+ * @arguments: those of the job's commands, in one text
+ * @own_files: (element-type filename): the user's programs and scripts
  *
- * Warns about commands that are not sent, if the job would find another one of the same name. Call
- * this after inf_closure_finish().
+ * Warns about commands that are not sent, if the job mentions them and would find another one of
+ * the same name. Call this after inf_closure_finish().
  */
 void
-inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path)
+inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path,
+                                     const char *arguments, const GPtrArray *own_files)
 {
   g_auto (GStrv) paths = g_strsplit (search_path ? search_path : "", ":", -1);
   g_autoptr (GPtrArray) dirs = g_ptr_array_new ();
@@ -982,8 +1068,7 @@ inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path)
   for (guint i = 0; i + 1 < dirs->len; i++)
     {
       InfFile *dir = dirs->pdata[i];
-      g_autoptr (GString) names = g_string_new (NULL);
-      guint n_names = 0;
+      g_autoptr (GPtrArray) commands = g_ptr_array_new ();
 
       /* These are large, and their commands are not the user's choice. */
       if (g_strv_contains ((const char *const[]){ "/usr/bin", "/usr/sbin", "/bin", "/sbin", NULL },
@@ -996,17 +1081,11 @@ inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path)
           InfFile *sent = child->part ? NULL : find_command (self, dirs, child->name, TRUE);
           InfFile *own = sent ? find_command (self, dirs, child->name, FALSE) : NULL;
 
-          if (own != sent && own == inf_file_tree_resolve (self->tree, dir, child->name, NULL)
-              && n_names++ < MAX_NAMED_COMMANDS)
-            g_string_append_printf (names, "%s%s", names->len > 0 ? ", " : "", child->name);
+          if (own != sent && own == inf_file_tree_resolve (self->tree, dir, child->name, NULL))
+            g_ptr_array_add (commands, (char *)child->name);
         }
-      if (n_names > MAX_NAMED_COMMANDS)
-        g_string_append_printf (names, " and %u more", n_names - MAX_NAMED_COMMANDS);
-      if (n_names > 0)
-        warn (self,
-              "the job gets another version of %s than the one in '%s'; if it needs yours, add it "
-              "with --with",
-              names->str, dir->path);
+      if (commands->len > 0)
+        warn_of_commands (self, dir, commands, arguments, own_files);
     }
 }
 

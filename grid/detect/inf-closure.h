@@ -48,7 +48,8 @@ gboolean inf_closure_finish (InfClosure *self, GError **error);
 void inf_closure_add_libc_data (InfClosure *self, const char *path);
 gboolean inf_closure_check (InfClosure *self, GError **error);
 void inf_closure_warn (InfClosure *self, const char *text);
-void inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path);
+void inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path,
+                                          const char *arguments, const GPtrArray *own_files);
 
 InfFile *inf_closure_get_open_mpi (InfClosure *self);
 InfFile *inf_closure_get_mpich (InfClosure *self);

@@ -1,5 +1,6 @@
 #include "grid/detect/inf-places.h"
 
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>

@@ -261,6 +261,10 @@ scan_call (Call *call)
     }
   if (call->root)
     add_lock_file (call, prefix);
+  /* uv compares the environment with this file. */
+  if (tool == &uv)
+    g_ptr_array_add (replay->project_files,
+                     g_build_filename (call->root ?: call->context.dir, ".python-version", NULL));
   /* Pixi would create its ignore files again, as outputs. */
   g_autofree char *ignore_files = g_canonicalize_filename ("../../.*ignore", prefix);
   if (tool == &pixi)

@@ -673,6 +673,27 @@ complete (Search *search, GError **error)
   return TRUE;
 }
 
+static void
+warn_if_commands_differ (Search *search, const char *const *programs)
+{
+  g_autoptr (GString) arguments = g_string_new (NULL);
+  g_autoptr (GPtrArray) own_files = g_ptr_array_new ();
+
+  g_ptr_array_extend (own_files, search->notes.own_files, NULL, NULL);
+  for (guint i = 0; i <= search->spec->commands->len; i++)
+    {
+      g_autofree char *real = inf_path_resolve (programs[i]);
+
+      /* The system's programs mention many commands. */
+      if (!inf_path_is_in_system (real))
+        g_ptr_array_add (own_files, (char *)programs[i]);
+      for (char **arg = inf_job_spec_get_args (search->spec, i); *arg; arg++)
+        g_string_append_printf (arguments, " %s", *arg);
+    }
+  inf_closure_warn_if_commands_differ (search->closure, g_environ_getenv (search->env, "PATH"),
+                                       arguments->str, own_files);
+}
+
 /* The user's choices are complete before the reports of hosts have any influence. */
 static gboolean
 add_all (Search *search, const char *const *programs, const char *const *extra, GError **error)
@@ -689,7 +710,7 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
   if (!inf_closure_check (search->closure, error))
     return FALSE;
   if (search->runs_other_code && search->spec->kind != INF_PROGRAM_BUILTIN)
-    inf_closure_warn_if_commands_differ (search->closure, g_environ_getenv (search->env, "PATH"));
+    warn_if_commands_differ (search, programs);
   return TRUE;
 }
 

@@ -14,7 +14,5 @@
 /* Defines the shell functions conda and module. */
 #define INF_STEP_FUNCTIONS_FILE INF_STEP_ACTIVATION_DIR "/functions"
 
-/* The job's XDG_CACHE_HOME, unless /tmp is part of its folder. */
-#define INF_JOB_CACHE_DIR "/tmp/.cache"
-/* The same folder, at a path that no job can cover. assets/tools.ini names it too. */
+/* INF_JOB_CACHE_DIR, at a path that no job can cover. assets/tools.ini names it too. */
 #define INF_KEPT_CACHE_DIR "/infinity/cache"

@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-dependencies.h"
 
+#include "common/inf-display.h"
 #include "common/inf-fd.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/result/inf-job-delivery.h"
@@ -17,7 +18,6 @@
 
 #define AWAITED_KEY "awaited-jobs"
 /* A cause has little space, and a truncated command would be wrong. */
-#define MAX_NAMES_BYTES 400
 
 /* Returns whether @name has the form JOB_INDEX. */
 static gboolean
@@ -126,7 +126,7 @@ describe_pending (const InfJob *job, const InfJob *earlier, char **pending)
     }
   if (g_str_equal (pending[0], INF_JOB_ALL_OUTPUTS))
     g_string_truncate (names, 0);
-  else if (names->len > MAX_NAMES_BYTES
+  else if (g_strv_length (pending) > INF_DISPLAY_MAX_NAMES
            || g_strv_contains ((const char *const *)pending, INF_JOB_ALL_OUTPUTS))
     g_string_assign (names, " FILE…");
   return g_strdup_printf ("some of its outputs were withheld or not delivered; see 'infinity job "

@@ -17,6 +17,8 @@
 #define INF_JOB_FOLDER_OUTSIDE "outside-workdir"
 #define INF_JOB_FOLDER_SCRATCH "/scratch"
 #define INF_JOB_FOLDER_MAX_SHARED_PATHS 128
+/* The job's XDG_CACHE_HOME, unless /tmp is part of its folder. */
+#define INF_JOB_CACHE_DIR "/tmp/.cache"
 
 const char *inf_path_get_below (const char *path, const char *dir);
 gboolean inf_path_is_within (const char *path, const char *dir);

@@ -71,8 +71,7 @@ static const struct
   /* See #InfWorkflowFile. */
   [INF_TOOL_RECORDS] = { "Records", VISIBLE_FOLDERS, "$" },
   [INF_TOOL_GENERATED] = { "Generated", COMPONENT_START, "$" },
-  /* Folders outside the project, whose files stay in a workflow's result without a notice, and
-   * are not named if a job has looked for them. */
+  /* Folders outside the project, whose files are not named if a job has looked for them. */
   [INF_TOOL_SETTINGS_FOLDERS] = { "SettingsFolders", "/", "/" },
   /* Folders that have a file for each output that a step is still writing. */
   [INF_TOOL_INCOMPLETE_MARKERS] = { "IncompleteMarkers" },

@@ -151,6 +151,11 @@ static const InfField job_fields[] = {
     .help = "The directory to copy the output files to, or empty" },
   { "copied-to", INF_STRING (InfJobView, copied_to),
     .help = "The same directory once all output files are copied; otherwise empty" },
+  { "output-folders", INF_STRV (InfJobView, output_folders),
+    .help = "Up to three folders that got the output files; the result directory if the copy "
+            "failed or delivered none" },
+  { "output-folder-count", INF_UINT32 (InfJobView, n_output_folders),
+    .help = "The number of all such folders" },
   { "script-notice", INF_STRING (InfJobView, script_notice),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE,
     .help = "The directives that were ignored or changed, and warnings about the command" },

@@ -102,6 +102,8 @@ typedef struct
   const char *save_error;
   const char *to;
   const char *copied_to;
+  char **output_folders;
+  guint n_output_folders;
   const char *notice;
   const char *script_notice;
   const char *slurm_job_id;

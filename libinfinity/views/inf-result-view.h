@@ -33,6 +33,13 @@ typedef struct
   const char *host;
 } InfMissingOutputView;
 
+/* The whole list behind a message that names only a few files. */
+typedef struct
+{
+  const char *kind;
+  char **names;
+} InfNoticeListView;
+
 /* The output files of a finished job. */
 typedef struct
 {
@@ -47,6 +54,7 @@ typedef struct
   guint64 n_missing;
   guint64 size_bytes;
   const char *notice;
+  GPtrArray *notice_lists; /* of InfNoticeListView */
 } InfResultView;
 
 typedef struct
@@ -84,7 +92,8 @@ typedef struct
 } InfExportView;
 
 extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,
-    inf_result_view_type, inf_output_check_view_type, inf_link_view_type, inf_export_view_type;
+    inf_notice_list_view_type, inf_result_view_type, inf_output_check_view_type, inf_link_view_type,
+    inf_export_view_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportView, inf_record_unref)

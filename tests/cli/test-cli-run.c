@@ -40,7 +40,8 @@ run_to_the_end (InfFakeNode *fake)
   inf_fake_node_set_state (fake, "running", "'progress': <0.5>");
   inf_fake_node_log (fake, "sum is 3\n", 9);
   inf_fake_node_set_state (fake, "done",
-                           "'exit-status': <0>, 'progress': <1.0>, 'result': <'/out/sum-1'>");
+                           "'exit-status': <0>, 'progress': <1.0>, 'result': <'/out/sum-1'>, "
+                           "'output-folders': <['/out/sum-1']>, 'output-folder-count': <uint32 1>");
 }
 
 static void

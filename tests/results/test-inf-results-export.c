@@ -2,6 +2,7 @@
 #include "common/inf-tree.h"
 #include "results/inf-append-journal.h"
 #include "results/inf-output-filter.h"
+#include "results/inf-output-folders.h"
 #include "results/inf-result-notice.h"
 #include "tests/results/result-builder.h"
 
@@ -600,6 +601,40 @@ test_outputs_are_recognized (Fixture *f, gconstpointer data)
 }
 
 static void
+add_outside_output (Fixture *f, const char *path)
+{
+  g_autofree char *job_path = g_build_filename ("outside-workdir", f->dir, path, NULL);
+
+  add_output (f, job_path, 0644);
+}
+
+static void
+test_unsent_folders (Fixture *f, gconstpointer data)
+{
+  static const char *const folders[]
+      = { "to/sent/ignored/deep", "to/.hidden", "all/runs/a", "all/runs/b", "private" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (folders); i++)
+    g_assert_no_errno (g_mkdir_with_parents (folders[i], 0700));
+  g_assert_no_errno (symlink ("private", "link"));
+  inf_set_strv (&f->manifest->sent_paths, g_strsplit ("sent", " ", -1));
+  add_output (f, "sent/x", 0644);
+  add_output (f, "sent/ignored/deep/x", 0644);
+  add_output (f, ".hidden/x", 0644);
+  add_outside_output (f, "all/runs/a/x");
+  add_outside_output (f, "all/runs/b/new/x");
+  add_outside_output (f, "beside");
+  add_outside_output (f, "link/x");
+  add_outside_output (f, "new/x");
+  export(f, NULL, FALSE);
+
+  g_auto (GStrv) unsent = inf_output_folders_find_unsent (f->report, f->manifest);
+  g_autofree char *found = g_strjoinv (" ", unsent);
+  g_autofree char *expected = g_strdup_printf ("%s/all/runs %s/to/sent/ignored", f->dir, f->dir);
+  g_assert_cmpstr (found, ==, expected);
+}
+
+static void
 test_installation_is_protected (Fixture *f, gconstpointer data)
 {
   g_assert_no_errno (g_mkdir ("to/portable", 0700));
@@ -745,6 +780,7 @@ main (int argc, char **argv)
   g_test_add ("/export/crash-after-rename", Fixture, "", set_up, test_append_survives_a_crash,
               tear_down);
   ADD ("provenance", test_outputs_are_recognized);
+  ADD ("unsent-folders", test_unsent_folders);
   ADD ("installation", test_installation_is_protected);
   ADD ("old-versions", test_each_old_version_is_kept);
   ADD ("private-mode", test_host_chooses_no_private_mode);

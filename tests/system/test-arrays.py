@@ -175,7 +175,7 @@ def fix_and_retry(grid):
         grid.script("task", start + "; [ $2 != 6 ]; [ $2 != 7 ]")
         printed = grid.type(f"mkdir out; infinity run --name fix{name} {options} --each 'in/*' ./task {{}} {{#}} 2>&1",
                             status=TASKS_FAILED)
-        assert "failed tasks wrote or appended to these files: in/06, in/07, new, " in printed, printed
+        assert "before it failed: in/06, in/07, new and " in printed, printed
         grid.script("task", start + "; echo whole >out/$2/a")
         grid.write("in/00", "")
         grid.write("in/07", "y\n")
@@ -194,9 +194,9 @@ def retry_of_updated_files(grid):
     grid.script("head", "add() { [ -f $1 ] || echo hdr >$1; echo $2 >>$1; }\n"
                 "add a $1; [ $1 = 1 ] || add b $1; [ $1 != 2 ] || [ -e fix ]")
     printed = grid.type("infinity run --array 1-3%1 ./head {} 2>&1", status=TASKS_FAILED)
-    assert "appended to these files: a, b." in printed, printed
+    assert "before it failed: a and b." in printed, printed
     printed = grid.type("touch fix; infinity job retry head-1; infinity job wait head-1 2>&1")
-    assert "appended to these files: a, b." in printed, printed
+    assert "before it failed: a and b." in printed, printed
     expect(grid.read("a").split(), ["hdr", "1", "2", "3", "2"])
 
 

@@ -229,7 +229,7 @@ test_the_project_folder_is_implied (void)
       "*add --input '*/.key' --input '*/dir'\nnamed\n3\n");
   /* The job would get the file if the command had its whole name. */
   grid_assert_prints (grid, "cd; infinity run -q sh -c 'echo 4 >$0de' ma named; cat made",
-                      "*To overwrite them, run: infinity results * --force\n*3\n");
+                      "*to overwrite them, run: infinity results * --force\n*3\n");
   grid_assert_prints (
       grid, "mkdir ~/.app; cd ~/.app; touch named key; infinity run -q sh -c ls named", "named\n");
   grid_assert_prints (grid,
@@ -303,8 +303,8 @@ test_scratch_is_writable (void)
                      "test $USER-$LOGNAME = ada-$(whoami) && cd /scratch/$USER &&\n"
                      "mkdir -p 7 && echo 1 >7/$INFINITY_HOST");
   grid_assert_prints (grid, "USER=ada infinity run -q -N 2 --export=NONE ./scratch",
-                      "*outside the job's folders*outside-workdir/scratch/ada/7/ash, "
-                      "outside-workdir/scratch/ada/7/elm.*");
+                      "*outside the job's folders*: /scratch/ada/7/ash and "
+                      "/scratch/ada/7/elm.*");
 }
 
 static void

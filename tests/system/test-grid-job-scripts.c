@@ -106,8 +106,8 @@ test_deleted_inputs_are_reported (void)
 {
   assert_prints ("job '#SBATCH -N 2\nrm pi.py; sed 1d job.sh >old.txt; rm job.sh'\n"
                  "infinity job wait -q $(infinity submit -q ./job); ls job.sh old.txt pi.py",
-                 "*inputs that the job deleted or renamed were left in place in /tmp/*: job.sh, "
-                 "pi.py. *\njob.sh\nold.txt\npi.py\n");
+                 "*inputs that the job deleted or renamed were left in place in /tmp/*: job.sh and "
+                 "pi.py.\njob.sh\nold.txt\npi.py\n");
 }
 
 static void
@@ -116,7 +116,7 @@ test_scratch_files_are_not_missing (void)
   assert_prints ("job '#SBATCH -n 1\necho 1 >$TMPDIR/a'\n"
                  "infinity job wait -q $(infinity submit -q --name scratch ./job)\n"
                  "infinity results scratch | tr -s ' '",
-                 "Scratch files were discarded: */tmp/a. *Complete: yes\n*/tmp/a discarded*");
+                 "Scratch files were discarded: */tmp/a.*Complete: yes\n*/tmp/a discarded*");
 }
 
 static void

@@ -30,12 +30,12 @@ test_temporary_files_are_reported (void)
                       "job '[ $INFINITY_HOST = elm ] && exit\n"
                       "mkdir /tmp/a; echo 1 >/tmp/a/b; echo 2 >/dev/shm/c'\n"
                       "infinity run -q --host ash ./job; echo $?",
-                      "*discarded: /tmp/a/b, /dev/shm/c. *\n0\n");
+                      "*discarded: /tmp/a/b and /dev/shm/c.*\n0\n");
   grid_assert_prints (
       grid,
       "infinity submit -q --name left --host elm,ash ./job >/dev/null\n"
       "infinity job wait -q left; infinity results left",
-      "Warning: *discarded: /tmp/a/b, /dev/shm/c. *Complete*no\n*/tmp/a/b *discarded*ash*");
+      "Warning: *discarded: /tmp/a/b and /dev/shm/c.*Complete*no\n*/tmp/a/b *discarded*ash*");
 }
 
 /* A rank that is killed leaves the files of Open MPI behind. */
@@ -73,7 +73,7 @@ test_conflicts (void)
       "infinity jobs --all | grep -c 'sums-1 .* done .*outputs not delivered'\n"
       "warnings () { infinity jobs 2>&1 | grep -c 'outputs of sums-1.* not delivered'; }\n"
       "warnings; infinity results sums --to . 2>/dev/null; echo $?\n"
-      "eval \"$(sed -n 's/.*: my sum. .* To overwrite them, run: //p' log)\" 2>/dev/null\n"
+      "eval \"$(sed -n 's/^hint: to overwrite them, run: //p' log)\" 2>/dev/null\n"
       "echo $?; cat 'my sum'; infinity job show sums | grep -c 'not delivered\\|Error'\n"
       "infinity job wait -q sums; echo $?; warnings",
       "125\nmine\nnew\nnew\n1\n1\n125\n0\nnew\n0\nThe job changed 1 file *: my sum. *\n0\n0\n");
@@ -127,17 +127,17 @@ test_host_cannot_plant_code (void)
       "echo $?\n"
       "find * -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
       "withheld'",
-      "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, venv/cfg. *\n"
+      "*permission*: bin/ls.*not copied*: venv/cfg.*not copied*: GNUmakefile and json.py.*\n"
       "0\njob\n1\n");
   grid_assert_prints (grid,
                       "infinity results code --to . venv json.py 2>/dev/null; ls *.py venv/*\n"
                       "infinity job show code | grep -c 'outputs withheld\\|not copied'",
-                      "json.py\nvenv/cfg\n2\n");
+                      "json.py\nvenv/cfg\n3\n");
   grid_assert_prints (grid,
                       "job '. ./params; echo evil | tee params >local'\n"
                       "echo '[ ! -e local ] || . $PWD/local' >params\n"
                       "infinity run -q -i . --to . ./job; grep -ls evil params local || true",
-                      "*not copied*: local. *not overwritten*: params. *--force params\n");
+                      "*not copied*: local.*not overwritten*: params.*--force params\n");
 }
 
 /* The store has the content once, but the result needs it for every name. */
@@ -166,13 +166,13 @@ test_unmatched_patterns (void)
       "job 'echo 1 >$INFINITY_HOST.dat'\n"
       "run='infinity run -q --host elm,ash --separate-folders'\n"
       "$run --name all --retrieve run.out --to all ./job; echo $?; ls all; infinity results -q all",
-      "*Warning: no file matches*'run.out', so all outputs were kept.\n0\n"
+      "*Warning: no file matches*run.out. All outputs were kept.\n0\n"
       "ash.dat\nelm.dat\nWarning: no file matches*");
   grid_assert_prints (grid,
                       "infinity run -q --host elm,ash --separate-folders --retrieve ash.dat "
                       "--retrieve typo --to some "
                       "./job; ls some",
-                      "*Warning: no file matches the output pattern 'typo'.\nash.dat\n");
+                      "*Warning: no file matches the output pattern: typo.\nash.dat\n");
 }
 
 /* ash has no matching file, and lists its files before elm does. The second run proves that the
@@ -199,7 +199,7 @@ test_host_cannot_plant_a_hook (void)
       "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp /bin/sh tool; ln -s job l'\n"
       "mkdir -p .git/hooks; infinity run -q --name hook --retrieve '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
-      "*not copied*: .git/hooks/pre-commit. *\n"
+      "*not copied*: .git/hooks/pre-commit.\n"
       "0\njob*\nl@\ntool*\npre-commit*\n");
 }
 
@@ -215,7 +215,7 @@ test_unusual_names (void)
       grid,
       "mkdir old; infinity run -q --name dash --no-project -i ./-in --to old ./job; echo $?\n"
       "LC_ALL=C ls old; infinity results dash --to old -- -rf; cat old/-rf",
-      "Warning: *not copied*: -rf. * -- FILE\n0\n-1.5.dat\na\\b\n*\n1\n");
+      "Warning: *not copied*: -rf.* -- FILE\n0\n-1.5.dat\na\\b\n*\n1\n");
 }
 
 static void
@@ -239,7 +239,7 @@ test_notices_have_their_own_lines (void)
                       "job 'echo new | tee sum >.hidden; mkfifo queue'; echo mine >sum\n"
                       "infinity run -q --name noted --to . ./job 2>log; wc -l <log\n"
                       "infinity job show noted | grep -cFxf log",
-                      "3\n3\n");
+                      "5\n5\n");
 }
 
 static void

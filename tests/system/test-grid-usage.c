@@ -104,7 +104,7 @@ test_output_locations (void)
       grid,
       "mkdir case; echo x >case/-0.5; infinity run -q -n1 -N1 --retrieve res/ --retrieve typo "
       "--to scanned ./scan; find scanned -type f",
-      "*no file matches the output pattern 'typo'.\nscanned/res/deep/-180\n");
+      "*no file matches the output pattern: typo.\nscanned/res/deep/-180\n");
   grid_assert_prints (grid,
                       "mkdir linked; ln -s ../case linked/res; infinity run -q --to linked "
                       "--force ./scan; ls linked",

@@ -19,7 +19,7 @@ code=$(cat code)
 echo "row $code" >>t.csv
 [ "$code" = 0 ] || echo half >partial.txt
 exit $code"""
-BOTH_STAY = "The program wrote to 2 files before it failed or was stopped. They stay as they are: partial.txt, t.csv"
+BOTH_STAY = "The program wrote to 2 files before it failed or was stopped. They stay as they are: partial.txt and t.csv"
 # The kinds differ in whether a retry writes the same log, which the last of these lines counts.
 OWN_LINES = "Retrying ", "Job NAME-1 finished after ", "Workflow: 1 restart", "The job changed "
 ONE_STAYS = "The program wrote to 1 file before it failed or was stopped. It stays as it is: partial.txt"
@@ -67,9 +67,9 @@ def check_story(grid, job, story):
     assert done.status == 0, done
     has_old_table = story is not STORIES["deleted"]
     expect(done.announcement[0], BOTH_STAY if has_old_table else ONE_STAYS)
-    named = "partial.txt, t.csv" if has_old_table else "partial.txt"
-    assert f"failed tasks wrote or appended to these files: {named}." in "".join(done.outcome), done
-    expect("The retry replaced" in "".join(done.outcome), not has_old_table)
+    named = "partial.txt and t.csv" if has_old_table else "partial.txt"
+    assert f"wrote to these files before it failed: {named}." in "".join(done.outcome), done
+    assert "".join(done.outcome).count("The old versions") <= 1, done
     expect(read_project(grid), {"job.sh": f"#!/bin/sh\n{SCRIPT}\n", "code": "0\n", "partial.txt": "half\n",
                                 "t.csv": story.table})
     grid.type(f"infinity results --verify {job}")

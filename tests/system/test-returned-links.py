@@ -164,7 +164,7 @@ def link_to_an_output_is_a_copy(grid):
                         "ln -s 1 run/latest; ln -s ../run/latest/out l/through; echo 2 >own/new; ln -s own/new far;"
                         "ln -s $PWD/own/../p/l/../run/latest/../1/out up", "-i ../other")
     expect(grid.type("cd p; cat direct l/chain l/through up far; find * -type l"), "1\n1\n1\n1\n2\nown\nrun/latest\n")
-    assert "1 link is disabled outside jobs: run/latest (to run/1). To enable one" in printed, printed
+    assert "1 link is disabled outside jobs: run/latest (to run/1).\nhint: to enable one" in printed, printed
     grid.type("rm p/own")
     run(grid, "echo 3 >three; ln -sf three direct", "--retrieve direct")
     expect(grid.type("cat p/direct; test ! -e p/three"), "3\n")
@@ -208,7 +208,7 @@ def later_jobs_get_working_links(grid):
     expect(run(grid, "./system cat latest/n far", "-i ../other"), "18\nother/x\n")
     grid.type("head -c 17M /dev/zero >p/large")
     expect(run(grid, "cat latest/n"), "18\n")
-    assert "deleted 1 earlier output" in run(grid, "rm latest")
+    assert "deleted 1 file" in run(grid, "rm latest")
     assert not (grid.folder / "p/latest").is_symlink()
 
 
@@ -242,7 +242,7 @@ def working_link_is_not_replaced(grid):
     grid.type("cd p; ln -s data latest; ln -s data/raw file")
     expect(run(grid, "ln -sfn data latest; ln -sf data/raw file; touch data/raw"), "")
     printed = run(grid, "ln -sfn . latest; rm file; echo 1 >file", "--name changer", FAILED)
-    assert "were not overwritten" in printed and "file, latest." in printed, printed
+    assert "cannot replace working links" in printed and "--force file latest\n" in printed, printed
     expect(grid.type("cd p; readlink latest file latest.changer-1"), f"data\ndata/raw\n{DISABLED}.\n")
     grid.type("infinity results changer-1 --to p --force latest; infinity results changer-1 --to p --force")
     expect(grid.type("readlink p/latest; cat p/file p/data/raw"), ".\n1\np/data/raw\n")

@@ -56,7 +56,7 @@ def input_folders(grid):
     expect(grid.type("cat data/x data/new one/file; ls data one"), "2\n2\n2\ndata:\nnew\nx\n\none:\nfile\n")
     backups = re.search(r"changed 2 files .*old versions are in (.*)", printed)[1]
     expect(grid.type(f"cat {backups}/outside-workdir$PWD/data/x"), "1\n")
-    fetch = re.search(r"one/beside. To copy them, run: (.*)", printed)[1]
+    fetch = re.search(r"one/beside.\nhint: to copy them, run: (.*)", printed)[1]
     expect(grid.type(f"{fetch}; cat DIR/outside-workdir$PWD/one/beside"), "2\n")
 
     grid.type("rm data/new; infinity results writer-1 --to other; test ! -e data/new")
@@ -153,7 +153,7 @@ def earlier_results_and_programs(grid):
     grid.type("cp /bin/true p/own")
     run_script(grid, "echo 1 >answer; cp /bin/false tool")
     printed = run_script(grid, "echo 2 >answer; cp /bin/true tool; cp /bin/false own", "-q")
-    backups = re.search(r"changed 2 files .*: answer, tool. The old versions are in (.*)", printed)[1]
+    backups = re.search(r"changed 2 files .*: answer and tool. The old versions are in (.*)", printed)[1]
     expect(grid.type(f"p/tool; p/own; cat {backups}/answer p/answer"), "1\n2\n")
 
 
@@ -166,7 +166,60 @@ def current_folder(grid):
     grid.type("test ! -e p/.state")
 
 
+def folders_with_outputs(grid):
+    make_project(grid)
+    for script, folders in [("mkdir -p out/a out/b; touch out/a/1 out/b/2", ["p/out"]),
+                            ("touch ../data/y", ["data"]),
+                            ("mkdir plots; touch plots/1 ../data/z", ["data", "p/plots"]),
+                            ("mkdir 1 2 3 4; touch 1/x 2/x 3/x 4/x", ["p"]),
+                            ("mkdir ~/.tool empty .lint; touch ~/.tool/state .lint/CACHEDIR.TAG", [])]:
+        printed = run_script(grid, script, "-i ../data")
+        paths = [f"{grid.folder}/{folder}" for folder in folders]
+        expect(grid.query("job show")["output-folders"], paths)
+        expect(re.findall("Output files are in (.*)", printed), [" and ".join(paths)] if paths else [])
+    assert "are in ~/infinity/results/kept-1\n" in run_script(grid, "touch new.py", "--name kept")
+
+
+def one_reason_for_each_message(grid):
+    make_project(grid)
+    grid.type("mkdir -p ~/'my p'/ignored; echo ignored >~/'my p'/.infinityignore")
+    printed = grid.type(f"cd ~/'my p'; {RUN} --name many /bin/sh -c "
+                        "'mkdir ignored; touch ignored/x .h ./-r; for n in $(seq 30); do touch $n.py; done' 2>&1")
+    expect(re.findall("Warning: (.*) were not copied to ~/my p: (.*)", printed),
+           [("files in unsent folders", "ignored/x."), ("new scripts", "1.py, 10.py, 11.py and 27 more."),
+            ("hidden files", ".h."), ("names that start with a dash", "-r.")])
+    lists = {item["kind"]: item["names"] for item in grid.query("results many-1")["notice-lists"]}
+    expect(len(lists["withheld-code"]), 30)
+    copy = re.search("hint: to copy one that you trust, run: (.*) FILE", printed)[1]
+    expect(grid.query(copy.removeprefix("infinity ") + " 1.py")["withheld"], [])
+    grid.type("ls ~/'my p'/1.py")
+
+
+def byproducts_get_no_message(grid):
+    make_project(grid)
+    for n in 1, 2:
+        run_script(grid, f"""mkdir -p ~/.tool .lint cache .snakemake/metadata .snakemake/other
+            touch ~/.tool/state .lint/CACHEDIR.TAG .lint/x cache/.gitignore .snakemake/other/x
+            echo {n} | tee .snakemake/metadata/x $(mktemp) >$(mktemp -d)/x
+            ln -sf /tmp/.cache/tool/log debug.log""")
+        expect(grid.query("job show")["notice"], "")
+    grid.type("cd p; test ! -e .lint; test ! -e .snakemake/other; test ! -e cache/.gitignore")
+    printed = run_script(grid, "mkdir ~/results ~/.ssh; echo 1 | tee ~/results/x ~/.ssh/config >/tmp/table")
+    assert "discarded: /tmp/table.\n" in printed and "in the result: ~/.ssh/config and ~/results/x.\n" in printed, printed
+
+
+def retry_names_one_backup(grid):
+    make_project(grid)
+    run_script(grid, "echo 1 | tee out >left; exit 1", "--name again", status=1)
+    grid.script("p/job", "echo 2 >out")
+    grid.type("infinity job retry again-1; infinity job wait again-1")
+    notice = grid.query("job show again-1")["notice"]
+    assert notice.count("old versions") == 1 and "tasks" not in notice, notice
+    expect(grid.type(f"cat {re.search('old versions are in (.*)', notice)[1]}/out"), "1\n")
+
+
 run_cases({"all": [sibling_log, log_in_input, log_in_approved_folder, input_folders, approved_folders,
                    array_in_input_folder,
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
-                   moved_folders, earlier_results_and_programs, current_folder]}, n_hosts=2)
+                   moved_folders, earlier_results_and_programs, current_folder, folders_with_outputs,
+                   one_reason_for_each_message, byproducts_get_no_message, retry_names_one_backup]}, n_hosts=2)

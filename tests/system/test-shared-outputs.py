@@ -55,7 +55,7 @@ def tasks_append(grid):
         array, later = run_tasks(grid, 12, "echo $N >>table.csv; echo hit >>tally; echo $N >scratch.log; "
                                            "cat scratch.log")
         printed = wait(grid, array, "one version was delivered: scratch.log. ")
-        expect("the same line in: tally. " in printed, n_runs == 1)
+        expect("the same line in: tally.\n" in printed, n_runs == 1)
         wait(grid, later)
         expect_lines(grid, "table.csv seen log", numbers(1, 12) * n_runs)
         expect_lines(grid, "tally", ["hit"] * 12 * n_runs)
@@ -68,7 +68,7 @@ def tasks_conflict(grid):
     grid.type("echo 0 | tee count >best")
     array, later = run_tasks(grid, 4, "echo n >table.csv; echo $N >>table.csv; echo $(cat best)$N >best; "
                                       "echo $(($(cat count) + 1)) >count", CONFLICT)
-    wait(grid, array, "conflicting changes to: best, table.csv. ", "its own file", "one copy was kept: count. ",
+    wait(grid, array, "changes to inputs: best. ", "changes to new files: table.csv. ", "one copy was kept: count.\n",
          status=CONFLICT)
     expect(sorted(grid.read_all("**/table.csv").values()), [f"n\n{i}\n" for i in numbers(1, 4)])
     assert "outputs not delivered" in grid.type("infinity jobs --all")
@@ -144,12 +144,13 @@ def only_delivered_hidden_files_conflict(grid):
 
     code = create(".tmp/fonts.json .data/new .named .zattrs t.csv") + "; echo $(cat .sent)$N >.sent"
     array, _ = run_tasks(grid, 4, code, CONFLICT, "--to . --input .data --input .sent --retrieve '*' --retrieve .named")
-    wait(grid, array, "conflicting changes to: .data/new, .named, .sent, .zattrs, t.csv. ", status=CONFLICT)
+    wait(grid, array, "changes to inputs: .sent. ", "changes to new files: .data/new, .named, .zattrs and 1 more. ",
+         status=CONFLICT)
     expect(sorted(grid.read_all("**/t.csv").values()), [f"header\n{i}\n" for i in numbers(1, 4)])
 
     # A new folder gets hidden files too.
     array, _ = run_tasks(grid, 4, create(".tmp/fonts.json"), CONFLICT, "--to new")
-    wait(grid, array, "conflicting changes to: .tmp/fonts.json. ", status=CONFLICT)
+    wait(grid, array, "changes to new files: .tmp/fonts.json. ", status=CONFLICT)
 
 
 def list_write_modes(grid, job):
@@ -189,7 +190,7 @@ def jobs_append(grid):
             jobs = [submit(grid, f"echo {i} | tee -a empty >>new; echo hit >>tally", held) for i in (1, 2, 3, 3)]
             later = submit(grid, "cp empty seen1; cp new seen2", "--after " + ",".join(jobs))
         wait(grid, later)
-        expect(sum("tally. If it is a header" in wait(grid, job) for job in jobs), 3 if n_runs == 1 else 0)
+        expect(sum("tally.\nhint: if it is a header" in wait(grid, job) for job in jobs), 3 if n_runs == 1 else 0)
         grid.type(f"infinity results {jobs[0]} --to .")
         expect_lines(grid, "empty new seen1 seen2", [1, 2, 3, 3] * n_runs)
 
@@ -226,7 +227,7 @@ def jobs_conflict(grid):
         second = submit(grid, "echo 2 | tee -a own >>new; echo 1 >count", held)
         wait(grid, submit(grid, "echo 1 | tee count >new"))
         grid.write("own", "mine\n")
-    wait(grid, second, ": new, own. ", "its own file", "one copy was kept: count. ", status=CONFLICT)
+    wait(grid, second, ": new and own. ", "one copy was kept: count.\n", status=CONFLICT)
     expect((grid.read("new"), grid.read("own")), ("1\n", "mine\n"))
     assert "not delivered" in grid.type(f"! infinity run --no-software --after {second} /bin/true 2>&1")
     grid.type(f"infinity results {second} --to . --force")
@@ -244,7 +245,7 @@ def jobs_delete_only_earlier_outputs(grid):
     wait(grid, submit(grid, "echo 2 | tee chain.2 own edited"))
     wait(grid, submit(grid, "rm chain.2; exit 1"), "left in place", status=1)
     job = submit(grid, "rm -r chain.* own edited old kept/x; echo 3 >chain.1", "--name deleter")
-    wait(grid, f"-q {job}", "deleted 3 earlier outputs", ": edited, own. ")
+    wait(grid, f"-q {job}", "deleted 3 files", ": edited and own.")
     expect(files(grid), "chain.1 edited kept own")
     expect(grid.type(f"cat {STATE_DIR}/results/deleter-1/replaced-inputs/chain.2"), "2\n")
 
@@ -256,7 +257,7 @@ def a_write_beats_a_deletion(grid):
         with together(grid) as held:
             deleter = submit(grid, "rm *", held)
             wait(grid, submit(grid, "echo 2 >changed; echo 1 >same"))
-        wait(grid, deleter, "deleted 1 earlier output in")
+        wait(grid, deleter, "deleted 1 file in")
     wait(grid, late)
     grid.set_hosting("oak", False)
     expect(grid.read_all("*"), {"changed": "2\n", "same": "1\n", "late": "2\n"})
@@ -269,7 +270,7 @@ def tasks_take_the_first_free_folder(grid):
     grid.type("mkdir v2; touch v2/own")
     code = "i=1; until mkdir run$i; do i=$((i+1)); done; echo $N | tee run$i/model v2/log >>run$i/rows"
     array, _ = run_tasks(grid, 4, code, CONFLICT)
-    wait(grid, array, "conflicting changes to: run1/model. ", "%1", "delivered: v2/log. ", status=CONFLICT)
+    wait(grid, array, "conflicting versions of: run1/model. ", "use {} or", "delivered: v2/log. ", status=CONFLICT)
     expect_lines(grid, "run1/rows", numbers(1, 4))
     wait(grid, submit(grid, "N={}; " + code, "--array 1-3%1"))
     expect([grid.read(f"run{i}/model") for i in (2, 3, 4)], ["1\n", "2\n", "3\n"])
@@ -277,9 +278,9 @@ def tasks_take_the_first_free_folder(grid):
 
 def only_withheld_data_stays_a_warning(grid):
     grid.type("mkdir .pytask out; echo 1 >.pytask/db; echo out >.infinityignore")
-    wait(grid, submit(grid, "touch .x x.py; cp .pytask/db .zarray", "--name scripts"), ": .x, x.py. ")
+    wait(grid, submit(grid, "touch .x x.py; cp .pytask/db .zarray", "--name scripts"), ": .x.\n", ": x.py.\n")
     expect(grid.read(".zarray"), "1\n")
-    wait(grid, submit(grid, "mkdir -p out; touch out/x", "--name data"), ": out/x. ")
+    wait(grid, submit(grid, "mkdir -p out; touch out/x", "--name data"), ": out/x.\n")
     printed = grid.type("infinity jobs 2>&1")
     assert "data-1" in printed and "scripts-1" not in printed, printed
 

@@ -264,6 +264,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
+  gboolean is_copied = job->delivery.copied_to && job->delivery.n_output_folders > 0;
+  char *kept_in[] = { job->delivery.has_outputs ? result : NULL, NULL };
   g_autofree char *slurm_id
       = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
   InfStateTimesView state_views[INF_JOB_N_ACTIVE_STATES];
@@ -341,6 +343,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .save_error = job->save_error,
     .to = spec->to,
     .copied_to = job->delivery.copied_to,
+    .output_folders = is_copied ? job->delivery.output_folders : kept_in,
+    .n_output_folders = is_copied ? job->delivery.n_output_folders : g_strv_length (kept_in),
     .notice = notice,
     .script_notice = findings->script_notice,
     .slurm_job_id = slurm_id,

@@ -55,12 +55,12 @@ list_outputs (const InfResultManifest *manifest)
 }
 
 static GVariant *
-describe_manifest (InfNode *node, const InfResultManifest *manifest)
+describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *notice_lists)
 {
   g_autoptr (GPtrArray) outputs = list_outputs (manifest), missing = list_missing (manifest);
   g_autofree char *path
       = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
-  g_autoptr (GString) notice = g_string_new (NULL);
+  g_autoptr (InfResultNotice) notice = inf_result_notice_new (NULL);
   guint64 n_missing = manifest->n_missing - manifest->n_temporary;
 
   inf_result_notice_add_patterns (notice, manifest);
@@ -75,7 +75,8 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest)
     .outputs = outputs,
     .missing = missing,
     .n_missing = n_missing,
-    .notice = notice->str,
+    .notice = notice->text->str,
+    .notice_lists = notice_lists,
   };
   return inf_record_to_variant (&inf_result_view_type, &view);
 }
@@ -100,7 +101,7 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
       g_autoptr (GError) skipped = NULL;
       g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
       if (manifest)
-        g_variant_builder_add_value (&builder, describe_manifest (node, manifest));
+        g_variant_builder_add_value (&builder, describe_manifest (node, manifest, NULL));
       else if (inf_error_is_not_found (skipped)) /* it may just have been removed */
         g_info ("%s", skipped->message);
       else
@@ -118,8 +119,11 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
 GVariant *
 inf_view_describe_result (InfNode *node, const char *name, GError **error)
 {
-  g_autoptr (InfResultManifest) manifest
-      = inf_results_load (inf_node_get_storage (node)->results, name, error);
+  InfResults *results = inf_node_get_storage (node)->results;
+  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
 
-  return manifest ? describe_manifest (node, manifest) : NULL;
+  if (!manifest)
+    return NULL;
+  g_autoptr (GPtrArray) notice_lists = inf_results_load_notice_lists (results, name);
+  return describe_manifest (node, manifest, notice_lists);
 }

@@ -152,6 +152,11 @@ static const InfField delivery_fields[] = {
   { "undelivered", INF_STRV (InfJobDelivery, undelivered) },
   { "withheld", INF_STRV (InfJobDelivery, withheld) },
   { "withholds-data", INF_BOOLEAN (InfJobDelivery, withholds_data) },
+  { "has-outputs", INF_BOOLEAN (InfJobDelivery, has_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "output-folders", INF_STRV (InfJobDelivery, output_folders), .flags = INF_FIELD_OPTIONAL },
+  { "output-folder-count", INF_UINT32 (InfJobDelivery, n_output_folders),
+    .flags = INF_FIELD_OPTIONAL },
+  { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_job_delivery_type

@@ -23,6 +23,10 @@ typedef struct
   char **undelivered;        /* the outputs that the copy failed to deliver */
   char **withheld;           /* those that it left out for safety */
   gboolean withholds_data;   /* see #InfExportSummary */
+  gboolean has_outputs;      /* besides empty folders and the state of tools */
+  char **output_folders;     /* the first of those that got outputs, if @copied_to is set */
+  guint n_output_folders;
+  char **unsent_folders; /* see inf_output_folders_find_unsent() */
 } InfJobDelivery;
 
 /* What a job has learned from its failed runs. Written by inf-retry-policy.c. */

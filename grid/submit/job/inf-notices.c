@@ -1,6 +1,8 @@
 #include "grid/submit/job/inf-notices.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-display.h"
+#include "common/inf-hint.h"
 #include "grid/software/inf-missing.h"
 
 #include <string.h>
@@ -27,10 +29,11 @@ inf_notices_add (InfNotices *self, const char *line)
     inf_set_string (&self->text, g_strjoin ("\n", self->text, line, NULL));
 }
 
+/* Returns: (transfer full): the messages, each with its hint */
 static char **
 list_lines (const InfNotices *self)
 {
-  return g_strsplit (self->text ?: "", "\n", -1);
+  return g_regex_split_simple ("\n(?!" INF_HINT_PREFIX ")", self->text ?: "", 0, 0);
 }
 
 static void
@@ -82,32 +85,35 @@ inf_notices_reset (InfNotices *self)
 void
 inf_notices_add_not_found (InfNotices *self, const char *const *items)
 {
-  for (InfMissing missing; items && *items && inf_missing_from_text (*items, &missing); items++)
-    {
-      g_autofree char *label = inf_missing_describe (&missing);
-      g_autofree char *line = g_strconcat (NOT_FOUND_PREFIX, label, ".", NULL);
+  g_autoptr (GPtrArray) labels = g_ptr_array_new_with_free_func (g_free);
 
-      if (missing.kind != INF_MISSING_COPY)
-        inf_notices_add (self, line);
-    }
+  for (InfMissing missing; items && *items && inf_missing_from_text (*items, &missing); items++)
+    if (missing.kind != INF_MISSING_COPY)
+      g_ptr_array_add (labels, inf_missing_describe (&missing));
+  if (labels->len == 0)
+    return;
+
+  g_autofree char *names = inf_display_names ((const char *const *)labels->pdata, labels->len);
+  g_autofree char *line = g_strconcat (NOT_FOUND_PREFIX, names, ".", NULL);
+  inf_notices_add (self, line);
 }
 
 /* Explains why a program that has failed could not look up a host name. */
 void
 inf_notices_add_no_internet (InfNotices *self)
 {
-  inf_notices_add (
-      self, NOT_FOUND_PREFIX
-      "server that it tried to reach, because jobs have no internet access. Request it "
-      "with --internet, or send the downloaded files with --with.");
+  inf_notices_add (self, NOT_FOUND_PREFIX
+                   "server that it tried to reach, because jobs have no internet access." INF_HINT
+                   "request it with --internet, or send the downloaded files with --with");
 }
 
 void
 inf_notices_add_dropped_host (InfNotices *self, const InfJobHost *host)
 {
-  g_autofree char *text = g_strdup_printf ("Warning: %s failed every task, so its tasks ran again "
-                                           "on other hosts. To avoid it, use --exclude %s.",
-                                           host->name, host->name);
+  g_autofree char *text
+      = g_strdup_printf ("Warning: %s failed every task, so its tasks ran again "
+                         "on other hosts." INF_HINT "to avoid it, use --exclude %s",
+                         host->name, host->name);
 
   inf_notices_add (self, text);
 }

@@ -1,6 +1,7 @@
 #include "grid/submit/result/inf-job-delivery.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "results/inf-output-folders.h"
 #include "results/inf-result-notice.h"
 
 #include <string.h>
@@ -137,7 +138,13 @@ inf_job_delivery_update (const InfExportSummary *report, InfJob *job, gboolean i
 
   /* A dependent job looks for the outputs there. */
   if (is_complete_copy)
-    inf_set_string (&job->delivery.copied_to, g_strdup (report->directory));
+    {
+      g_auto (GStrv) folders = inf_output_folders_list (report);
+
+      inf_set_string (&job->delivery.copied_to, g_strdup (report->directory));
+      inf_set_strv (&job->delivery.output_folders, inf_output_folders_copy_first (folders));
+      job->delivery.n_output_folders = g_strv_length (folders);
+    }
   if (!is_first && !job->delivery.withheld[0] && !job->delivery.undelivered[0])
     return is_complete_copy;
   gboolean has_all = remove_delivered (report, job->delivery.undelivered, !undelivered[0]);
@@ -186,4 +193,12 @@ inf_job_delivery_set_losses (InfJob *job, const InfExportSummary *report, gboole
   job->delivery.has_lost_outputs = has_lost_data || has_conflict || job->log.is_truncated;
   job->delivery.had_conflict
       = has_conflict || (report && report->paths[INF_EXPORT_CONFLICT]->len > 0);
+}
+
+/* @unsent_folders: (nullable): from inf_output_folders_find_unsent() */
+void
+inf_job_delivery_set_folders (InfJob *job, gboolean has_outputs, char **unsent_folders)
+{
+  job->delivery.has_outputs = has_outputs;
+  inf_set_strv (&job->delivery.unsent_folders, g_strdupv (unsent_folders) ?: g_new0 (char *, 1));
 }

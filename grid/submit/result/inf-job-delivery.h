@@ -10,3 +10,4 @@ void inf_job_delivery_set_losses (InfJob *job, const InfExportSummary *report,
 
 gboolean inf_job_delivery_is_visible (const InfJob *job, const char *path);
 char **inf_job_delivery_list_pending (const InfJob *job);
+void inf_job_delivery_set_folders (InfJob *job, gboolean has_outputs, char **unsent_folders);

@@ -1,9 +1,13 @@
 #include "grid/submit/result/inf-merge-pass.h"
 
+#include "common/inf-display.h"
+#include "common/inf-hint.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "results/inf-result-notice.h"
+#include "results/inf-export-rules.h"
+#include "results/inf-output-folders.h"
+#include "results/inf-result-path.h"
 
 /* A host can name any path, so it must not be able to suggest a long list to send. */
 #define MAX_FAILED_OUTPUTS 100
@@ -89,9 +93,10 @@ open_content (const InfObject *object, gboolean *ret_is_verified, gpointer store
 /* Reports the hosts whose output files were not downloaded, as after a cancellation. If a host is
  * at fault, the job's reason already says so. */
 static void
-add_abandoned_outputs (GString *notice, const InfJob *job)
+add_abandoned_outputs (InfResultNotice *notice, const InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_hosts (job);
+  g_autoptr (GPtrArray) abandoned = g_ptr_array_new ();
 
   if (job->ending.run_number == 0 || !job->cause || *job->cause->host)
     return;
@@ -100,11 +105,16 @@ add_abandoned_outputs (GString *notice, const InfJob *job)
       const InfJobHost *host = hosts->pdata[i];
 
       if (host->run_us > 0 && !host->has_sent_outputs)
-        inf_result_notice_add (notice,
-                               "Warning: the output files on %s were not downloaded and are lost, "
-                               "even if the program had finished.",
-                               host->name);
+        g_ptr_array_add (abandoned, host->name);
     }
+  if (abandoned->len == 0)
+    return;
+  g_autofree char *names
+      = inf_display_names ((const char *const *)abandoned->pdata, abandoned->len);
+  inf_result_notice_add (notice,
+                         "Warning: the output files on %s were not downloaded and are lost, "
+                         "even if the program had finished.",
+                         names);
 }
 
 /**
@@ -137,7 +147,7 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   self->is_at_limit
       = inf_job_get_end_state (job) == INF_JOB_FAILED
         && (job->ending.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
-  self->notice = g_string_new (job->notices.text);
+  self->notice = inf_result_notice_new (job->notices.text);
   self->missed_paths = g_strdupv (job->notices.missed_paths);
   add_abandoned_outputs (self->notice, job);
   return self;
@@ -159,7 +169,8 @@ inf_merge_pass_free (gpointer pass)
   inf_record_unref (self->snapshot);
   g_free (self->log_path);
   inf_export_summary_free (self->report);
-  g_string_free (self->notice, TRUE);
+  inf_result_notice_free (self->notice);
+  g_strfreev (self->unsent_folders);
   g_strfreev (self->missed_paths);
   g_free (self);
 }
@@ -249,10 +260,26 @@ add_notices (InfMergePass *self)
   inf_result_notice_add_missing (self->notice, manifest, self->has_lost_data);
   inf_result_notice_add_patterns (self->notice, manifest);
   if (!self->job.spec->to)
-    inf_result_notice_add_unexported (self->notice, manifest);
+    inf_result_notice_add_unexported (self->notice, manifest, folder);
   if (self->is_at_limit)
     inf_result_notice_add_limit (self->notice, manifest);
   self->has_conflict = inf_result_notice_add_merged (self->notice, manifest, folder);
+}
+
+/* The result is complete without these lists, so their loss does not fail the job. */
+static void
+save_notice_lists (InfMergePass *self)
+{
+  g_autoptr (InfResultNotice) all = inf_result_notice_new (NULL);
+  g_autoptr (GError) error = NULL;
+
+  for (guint i = 0; i < self->notice->lists->len; i++)
+    g_ptr_array_add (all->lists, inf_record_ref (self->notice->lists->pdata[i]));
+  if (self->report)
+    inf_result_notice_add_export (all, self->report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
+  if (!inf_results_save_notice_lists (self->results, self->job.manifest->job_name, all->lists,
+                                      &error))
+    g_message ("%s", error->message);
 }
 
 static gboolean
@@ -272,9 +299,13 @@ complete_result (InfMergePass *self, GError **error)
     return FALSE;
 
   if (self->report)
-    inf_results_apply_deletions (self->results, manifest, self->report);
+    {
+      inf_results_apply_deletions (self->results, manifest, self->report);
+      self->unsent_folders = inf_output_folders_find_unsent (self->report, manifest);
+    }
   choose_missed_paths (self);
   add_notices (self);
+  save_notice_lists (self);
   return TRUE;
 }
 
@@ -319,6 +350,28 @@ note_failed_outputs (InfJob *job, const InfResultManifest *manifest)
   inf_job_set_findings (job, findings);
 }
 
+/* Returns whether the result has a file that is worth pointing the user to. */
+static gboolean
+has_outputs (const InfMergePass *self)
+{
+  const InfResultManifest *manifest = self->job.manifest;
+
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const InfTreeEntry *output = inf_tree_get (manifest->outputs, i);
+      const char *job_path = inf_result_path_get_job_path (output->path);
+
+      if (output->kind == INF_ENTRY_DIRECTORY || inf_export_is_bookkeeping (job_path))
+        continue;
+      if (self->report
+          && inf_export_summary_get_reason (self->report, job_path) == INF_REASON_DISPENSABLE)
+        continue;
+      if (!inf_result_folders_is_tool_state (manifest->folders, job_path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Tells @job what the successful pass has delivered. */
 void
 inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
@@ -334,15 +387,16 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
       return;
     }
 
-  g_autoptr (GString) notice = g_string_new (self->notice->str);
+  g_autoptr (InfResultNotice) notice = inf_result_notice_new (self->notice->text->str);
   if (job->log.is_truncated)
     inf_result_notice_add (notice, "Error: some of the program's printed output was lost, because "
-                                   "the log reached 256 MiB or could not be written. Write large "
-                                   "output to a file.");
-  inf_set_string (&job->notices.text, notice->len > 0 ? g_strdup (notice->str) : NULL);
+                                   "the log reached 256 MiB or could not be written." INF_HINT
+                                   "write large output to a file");
+  inf_set_string (&job->notices.text, notice->text->len > 0 ? g_strdup (notice->text->str) : NULL);
   inf_set_strv (&job->notices.missed_paths, g_strdupv (self->missed_paths));
   note_failed_outputs (job, manifest);
   inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);
+  inf_job_delivery_set_folders (job, has_outputs (self), self->unsent_folders);
   if (self->report)
     inf_job_delivery_update (self->report, job, TRUE);
 }

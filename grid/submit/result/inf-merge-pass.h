@@ -4,6 +4,7 @@
 #include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/job/inf-job.h"
 #include "results/inf-result-merger.h"
+#include "results/inf-result-notice.h"
 
 /**
  * InfMergePass:
@@ -31,8 +32,9 @@ typedef struct
   InfExportSummary *report; /* of the last export, or NULL */
   gboolean has_lost_data;
   gboolean has_conflict; /* between the job's tasks */
-  GString *notice;
-  char **missed_paths; /* as in #InfRun */
+  InfResultNotice *notice;
+  char **unsent_folders; /* NULL unless the final pass has a report */
+  char **missed_paths;   /* as in #InfRun */
 } InfMergePass;
 
 InfMergePass *inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job,

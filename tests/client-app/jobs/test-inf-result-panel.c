@@ -256,7 +256,8 @@ test_open_folder (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "were not copied to /usr"));
   g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Download"));
   inf_jobs_scenario_tell (fixture->node, "jobidjobid",
-                          "{'copied-to': <'/usr'>, 'delivery': <'complete'>}");
+                          "{'copied-to': <'/usr'>, 'delivery': <'complete'>, "
+                          "'output-folders': <['/usr']>, 'output-folder-count': <uint32 1>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "were copied to /usr"));
   inf_client_fixture_shoot (fixture, "job-copied");
   /* The job's name starts with an even character code, which GTK would take for FALSE. */

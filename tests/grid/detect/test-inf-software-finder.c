@@ -517,21 +517,26 @@ test_sends_locale_and_zone (Fixture *f, gconstpointer data)
 static void
 test_warns_about_overriding_commands (Fixture *f, gconstpointer data)
 {
-  shell (f, "mkdir home/bin; cd home/bin; cp /bin/true seq; cp seq private; touch sort; "
-            "ln -s /usr/bin/cat cat");
+  shell (f,
+         "mkdir home/bin; cd home/bin; cp /bin/true seq; cp seq private; cp seq tac; touch sort; "
+         "ln -s /usr/bin/cat cat; cd ../work; "
+         "printf '#!/bin/sh\\n# seq private sort cat /bin/tac stack' >job; chmod +x job");
   set_variable (f, "PATH", "@/home/bin:/usr/bin");
-  find (f, "/bin/sh");
+  find (f, "@/home/work/job");
   assert_sent (f, "!@/home/bin/seq");
   g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
   g_assert_nonnull (strstr (f->software->warnings[0], "another version of seq than"));
 
-  set_variable (f, "PATH", "/usr/bin:@/home/bin:/bin");
   find (f, "/bin/sh");
+  g_assert_null (f->software->warnings[0]);
+
+  set_variable (f, "PATH", "/usr/bin:@/home/bin:/bin");
+  find (f, "@/home/work/job");
   g_assert_null (f->software->warnings[0]);
 
   set_variable (f, "PATH", "@/home/bin:/usr/bin");
   set_with (f, "@/home/bin/seq");
-  find (f, "/bin/sh");
+  find (f, "@/home/work/job");
   g_assert_null (f->software->warnings[0]);
 }
 

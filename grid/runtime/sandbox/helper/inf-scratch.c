@@ -41,6 +41,20 @@ is_ignored (const char *path)
   return FALSE;
 }
 
+/* Returns whether mkdtemp() or mkstemp() has probably made the entry @name of @dir_fd. No user
+ * looks for an output under a random name. These functions allow access only to the owner. */
+static gboolean
+is_anonymous (int dir_fd, const char *name)
+{
+  struct stat info;
+
+  if (fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) < 0 || (info.st_mode & 077) != 0)
+    return FALSE;
+  if (S_ISDIR (info.st_mode))
+    return (info.st_mode & S_IRWXU) == S_IRWXU;
+  return g_str_has_prefix (name, "tmp");
+}
+
 static void
 add_path (Scan *scan, const char *path)
 {
@@ -66,7 +80,8 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
     {
       g_autofree char *child = g_strconcat (path, "/", entry->d_name, NULL);
 
-      if (*entry->d_name == '.' || is_ignored (child))
+      if (*entry->d_name == '.' || is_ignored (child)
+          || is_anonymous (dirfd (stream), entry->d_name))
         continue;
       /* tmpfs always sets d_type. */
       if (entry->d_type == DT_DIR)
@@ -84,7 +99,7 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
  *
  * Lists the regular files in the job's `/tmp` and `/dev/shm`, which vanish with the sandbox. A
  * directory that cannot be read is listed in place of its files. Empty and hidden files, such as
- * locks, caches and mount points, are left out.
+ * locks, caches and mount points, are left out, and so are those with random names.
  *
  * Returns: (transfer full): the first 50, as absolute paths inside the sandbox, in valid UTF-8
  */

@@ -537,7 +537,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   assert_files ("to", "t=1\n2\n a=whole");
   finish_array (f, "t=1\n2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half from-attempt1/t=1\n");
-  g_assert_nonnull (strstr (f->array->notices.text, ": a. The old versions"));
+  g_assert_nonnull (strstr (f->array->delivery.export_notice, "The old versions"));
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
@@ -568,8 +568,8 @@ test_shared_files_are_named (Fixture *f, gconstpointer data)
   restart (f);
   finish_array (f, "t=h\n1\n2\n same=ok empty=");
   assert_files ("to", "t=h\n1\n2\n");
-  g_assert_nonnull (strstr (f->array->notices.text, "combined in: t. "));
-  g_assert_nonnull (strstr (f->array->notices.text, "kept: same. "));
+  g_assert_nonnull (strstr (f->array->notices.text, "combined in: t.\n"));
+  g_assert_nonnull (strstr (f->array->notices.text, "kept: same.\n"));
 }
 
 static void
@@ -585,7 +585,7 @@ test_write_modes_survive_a_restart (Fixture *f, gconstpointer data)
                    "from-oak-4/s.log=4");
   shell ("test $(ls to | wc -l) = 4");
   g_assert_false (f->array->delivery.had_conflict);
-  g_assert_nonnull (strstr (f->array->notices.text, "same line in: a.csv. "));
+  g_assert_nonnull (strstr (f->array->notices.text, "same line in: a.csv.\n"));
   g_assert_nonnull (strstr (f->array->notices.text, "delivered: s.log. "));
 }
 
@@ -605,7 +605,7 @@ test_removed_outputs (Fixture *f, gconstpointer data)
   merge (f, 5, "", "b=5");
   finish_array (f, "b=5 c=1");
   shell ("test ! -e results/sim-1/a");
-  g_assert_nonnull (strstr (f->array->delivery.export_notice, "/to: a. "));
+  g_assert_nonnull (strstr (f->array->delivery.export_notice, "/to: a."));
 }
 
 /* The destination is unusable for one batch, and then the table is too large to copy each time. */

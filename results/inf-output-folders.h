@@ -1,0 +1,11 @@
+#pragma once
+
+#include "results/inf-export-summary.h"
+#include "results/inf-result-manifest.h"
+
+void inf_output_folders_add (InfExportSummary *report, const InfResultManifest *manifest,
+                             const char *job_path, InfEntryKind kind);
+char **inf_output_folders_list (const InfExportSummary *report);
+char **inf_output_folders_find_unsent (const InfExportSummary *report,
+                                       const InfResultManifest *manifest);
+char **inf_output_folders_copy_first (char **folders);
