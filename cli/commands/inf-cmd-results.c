@@ -72,6 +72,8 @@ static const InfColumn verified_columns[] = {
   { .row_type = &inf_output_check_view_type },
 };
 
+static const InfColumn export_columns[] = { { .row_type = &inf_export_view_type } };
+
 static int
 show_result (InfDBusResults1 *results, const char *name, GError **error)
 {
@@ -136,6 +138,8 @@ export_files (InfDBusResults1 *results, const char *name, char **files, GError *
 
   if (!report)
     return INF_EXIT_FAILURE;
+  if (inf_list_options.is_json)
+    inf_list_print_record (export_columns, value);
   g_autofree char *shown = inf_display_path (directory);
   if (report->is_complete)
     inf_terminal_message ("Copied the %sfiles of '%s' to %s.", files && *files ? "selected " : "",

@@ -8,12 +8,13 @@
 #include "common/inf-credits.h"
 #include "common/inf-display.h"
 #include "common/inf-quantity.h"
-#include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>
 
 /* The lines that 'run' and 'job wait' print when a job has ended. All text from the job is escaped,
  * also its newlines, so that it cannot imitate Infinity's own lines. */
+
+#define OUTPUTS_FORMAT "Output files are in %s"
 
 static const char *
 choose_verb (InfJobState state)
@@ -25,27 +26,13 @@ choose_verb (InfJobState state)
   return state == INF_JOB_DONE ? "finished" : "is still active";
 }
 
-/* Checks whether a result folder has files other than the manifest and the log. An unreadable
- * folder is assumed to have some. */
-static gboolean
-has_outputs (const char *result)
-{
-  static const char *const own[] = { "manifest.json", "manifest.sha256", "log.txt", NULL };
-  g_autoptr (GDir) dir = g_dir_open (result, 0, NULL);
-  const char *name;
-
-  while (dir && (name = g_dir_read_name (dir)))
-    if (!g_strv_contains (own, name) && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX))
-      return TRUE;
-  return !dir;
-}
-
 static char *
-format_folder (const char *path)
+format_output_folders (const InfJobView *job)
 {
-  g_autofree char *abbreviated = inf_display_path (path);
+  g_autofree char *folders
+      = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
 
-  return inf_text_make_safe (abbreviated);
+  return inf_text_make_safe (folders);
 }
 
 /* Returns @text, which is untrusted, after @label and with a final period. */
@@ -106,19 +93,6 @@ append_labeled (GString *text, const char *label, const char *value)
   g_string_append_printf (text, " %s", sentence);
 }
 
-static void
-append_result (GString *text, const InfJobView *job)
-{
-  if (*job->save_error && !inf_cause_is (job->cause, INF_CAUSE_SAVING_FAILED))
-    append_labeled (text, "The result was not saved: ", job->save_error);
-  else if (*job->result && has_outputs (job->result))
-    {
-      g_autofree char *folder = format_folder (*job->copied_to ? job->copied_to : job->result);
-
-      g_string_append_printf (text, "\nOutput files are in %s", folder);
-    }
-}
-
 /**
  * inf_job_outcome_print:
  * @job: a job in a final state
@@ -134,16 +108,23 @@ inf_job_outcome_print (const InfJobView *job, const char *printed)
   g_autofree char *steps = inf_job_view_describe_workflow (job);
   g_autofree char *tasks = inf_array_report_progress (job);
   g_autofree char *hint = inf_remedy_hint_for_job (job);
+  g_autofree char *folders = format_output_folders (job);
+  gboolean has_outputs = *folders && !*job->save_error;
 
   if (*job->notice)
     g_string_append_printf (text, "%s\n", job->notice);
+  if (has_outputs && job->state != INF_JOB_DONE)
+    g_string_append_printf (text, OUTPUTS_FORMAT "\n", folders);
   append_headline (text, job, printed);
   /* The cause of a failure has its own count. */
   if (job->state == INF_JOB_CANCELLED && job->array.n_tasks > 0)
     append_labeled (text, "Tasks: ", tasks);
   append_labeled (text, "Workflow: ", steps);
   append_labeled (text, "Summary: ", job->summary);
-  append_result (text, job);
+  if (!inf_cause_is (job->cause, INF_CAUSE_SAVING_FAILED))
+    append_labeled (text, "The result was not saved: ", job->save_error);
+  if (has_outputs && job->state == INF_JOB_DONE)
+    g_string_append_printf (text, "\n" OUTPUTS_FORMAT, folders);
   g_string_append (text, hint);
   inf_terminal_message_wrapped (text->str);
 }
@@ -153,14 +134,14 @@ inf_job_outcome_print (const InfJobView *job, const char *printed)
 void
 inf_job_outcome_print_quietly (const InfJobView *job)
 {
-  g_autofree char *result = format_folder (job->result);
+  g_autofree char *folders = format_output_folders (job);
   g_autofree char *steps = inf_job_view_describe_workflow (job);
   g_autofree char *hint = inf_remedy_hint_for_job (job);
 
   if (job->is_workflow && (job->workflow.n_failed > 0 || job->attempt > 1))
     inf_terminal_message ("Workflow: %s.", steps);
-  if (!*job->to && *result && has_outputs (job->result))
-    inf_terminal_message ("Output files are in %s", result);
+  if (!*job->to && *folders)
+    inf_terminal_message (OUTPUTS_FORMAT, folders);
   if (*job->notice)
     inf_terminal_message ("%s", job->notice);
   if (*hint && (job->state == INF_JOB_DONE || inf_remedy_sends_more (&job->remedy)))

@@ -119,7 +119,7 @@ describe (const InfRemedy *remedy, const char *name)
     case INF_REMEDY_SMALLER_JOB:
       return g_strdup ("its hosts allow no more, so make the job smaller or use more hosts");
     case INF_REMEDY_NETWORK:
-      return g_strdup (INF_NETWORK_ADVICE);
+      return g_strdup (INF_NETWORK_ADVICE ". The address is set with " INF_NETWORK_COMMAND);
     case INF_REMEDY_MORE_HOSTS:
       return g_strdup ("run 'infinity host start' on more nodes");
     case INF_REMEDY_CREDITS:

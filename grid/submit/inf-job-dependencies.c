@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-dependencies.h"
 
+#include "common/inf-display.h"
 #include "common/inf-fd.h"
 #include "common/inf-hint.h"
 #include "grid/submit/inputs/inf-held-spec.h"
@@ -17,8 +18,6 @@
  * older ones, so there are no cycles. */
 
 #define AWAITED_KEY "awaited-jobs"
-/* A cause has little space, and a truncated command would be wrong. */
-#define MAX_NAMES_BYTES 400
 
 /* Returns whether @name has the form JOB_INDEX. */
 static gboolean
@@ -112,9 +111,9 @@ format_export (const InfJob *job, const char *folder)
   return g_strdup_printf ("infinity results %s --to %s", job->name, quoted);
 }
 
-/* Returns: (transfer full): how to deliver the @pending outputs of @earlier, and then start @job */
+/* Returns: (transfer full): how to deliver the @pending outputs of @earlier */
 static char *
-describe_pending (const InfJob *job, const InfJob *earlier, char **pending)
+describe_pending (const InfJob *earlier, char **pending)
 {
   g_autofree char *export = format_export (earlier, earlier->spec->to ?: "DIR");
   g_autoptr (GString) names = g_string_new (" --");
@@ -128,13 +127,12 @@ describe_pending (const InfJob *job, const InfJob *earlier, char **pending)
     }
   if (g_str_equal (pending[0], INF_JOB_ALL_OUTPUTS))
     g_string_truncate (names, 0);
-  else if (names->len > MAX_NAMES_BYTES
+  else if (g_strv_length (pending) > INF_DISPLAY_MAX_NAMES
            || g_strv_contains ((const char *const *)pending, INF_JOB_ALL_OUTPUTS))
     g_string_assign (names, " FILE…");
-  return g_strdup_printf ("some of its outputs were withheld or not delivered; see 'infinity job "
-                          "show %s'; if you trust them, run \"%s --force%s\", and then "
-                          "'infinity job retry %s'",
-                          earlier->name, export, names->str, job->name);
+  return g_strdup_printf ("some of its outputs were withheld or not delivered; if you trust them, "
+                          "copy them with \"%s --force%s\"",
+                          export, names->str);
 }
 
 /* Fails the held job if it depends on another end of the finished job @earlier, or on outputs that
@@ -153,7 +151,7 @@ check_end (InfActiveJob *active, const InfJob *earlier)
 
   if (lacks_outputs && requires_success (job->spec, earlier->id_text))
     {
-      g_autofree char *detail = describe_pending (job, earlier, pending);
+      g_autofree char *detail = describe_pending (earlier, pending);
 
       report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, detail);
       return FALSE;
@@ -458,10 +456,7 @@ inf_job_dependencies_release (InfActiveJob *active, const GError *error)
       inf_job_driver_handle (active->driver, &(InfJobEvent){ INF_JOB_EVENT_DEPENDENCY });
       return;
     }
-  /* The advice comes first, because a long message is truncated. */
   g_autofree char *detail
-      = g_strdup_printf ("cannot start after its dependencies; 'infinity job retry %s' tries "
-                         "again; %s",
-                         active->job->name, error->message);
+      = g_strconcat ("cannot start after its dependencies: ", error->message, NULL);
   report (active, INF_CAUSE_NODE_FAILED, NULL, detail);
 }

@@ -1,5 +1,6 @@
 #include "libinfinity/views/inf-cause.h"
 
+#include "common/inf-quantity.h"
 #include "common/inf-credits.h"
 
 #include <glib/gi18n.h>
@@ -547,14 +548,14 @@ static char *
 format_amount (InfUnit unit, guint64 amount)
 {
   if (unit == INF_UNIT_MICROCREDITS)
-    return inf_localize_number (inf_credits_format_exact ((gint64)MIN (amount, G_MAXINT64)));
+    return inf_localize_number (inf_credits_format_rate ((gint64)MIN (amount, G_MAXINT64), 0));
   if (unit == INF_UNIT_BYTES)
     return g_strdup_printf ("%" G_GUINT64_FORMAT, amount >> 20);
   if (amount % G_TIME_SPAN_HOUR == 0)
     return g_strdup_printf ("%" G_GUINT64_FORMAT " h", amount / G_TIME_SPAN_HOUR);
   if (amount % G_TIME_SPAN_MINUTE == 0)
     return g_strdup_printf ("%" G_GUINT64_FORMAT " min", amount / G_TIME_SPAN_MINUTE);
-  return g_strdup_printf ("%.1f s", (double)amount / G_TIME_SPAN_SECOND);
+  return inf_quantity_format_duration ((gint64)MIN (amount, G_MAXINT64));
 }
 
 /* Returns: (transfer full): a local time, with its date unless that is today */

@@ -27,6 +27,9 @@ static const struct
   { "daemon/api/http/inf-http-router.c", "a token is required" },
   { "common/record/inf-record-options.c", "" },
   { "libinfinity/spec/inf-time-limit.c", "infinity job extend" },
+  /* Only the command line submits a job that waits for the outputs of another. */
+  { "grid/submit/inf-job-dependencies.c", "infinity results " },
+  { "grid/submit/inf-job-dependencies.c", "if you trust them" },
   /* These are commands: of a job's Git stub, in a log of changes, or to administer the system. */
   { "grid/submit/inputs/inf-git-stub.c", "" },
   { "daemon/api/ops/inf-ops-remote.c", " --%s %s" },

@@ -43,7 +43,7 @@ def await_refusal(grid, job, text):
 def follow_advice(grid, job, text):
     reason = await_refusal(grid, job, text)
     grid.type(re.search('"(infinity results .*)"', reason)[1])
-    grid.type(re.search("'(infinity job retry .*?)'", reason)[1])
+    grid.type(re.search("'(infinity job retry .*?)'", grid.type(f"infinity job show {job}"))[1])
 
 
 @contextlib.contextmanager

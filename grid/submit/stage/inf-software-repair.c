@@ -1,5 +1,6 @@
 #include "grid/submit/stage/inf-software-repair.h"
 
+#include "common/inf-hint.h"
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "grid/cache/inf-cached-inputs.h"
@@ -269,7 +270,11 @@ replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *sof
   /* The user has seen only the warnings of the submission. */
   for (char **warning = software->warnings; repair->description && *warning; warning++)
     if (!g_strv_contains ((const char *const *)snapshot->software->warnings, *warning))
-      inf_set_string (&repair->description, g_strjoin ("; ", repair->description, *warning, NULL));
+      {
+        g_autofree char *text = inf_hint_remove (*warning);
+
+        inf_set_string (&repair->description, g_strjoin ("; ", repair->description, text, NULL));
+      }
   g_strv_builder_addv (all, (const char **)snapshot->software_changes);
   g_strv_builder_addv (all, (const char **)changes);
   inf_set_strv (&snapshot->software_changes, g_strv_builder_end (all));
