@@ -2,6 +2,7 @@
 
 #include "common/inf-display.h"
 #include "common/inf-hint.h"
+#include "grid/submit/inputs/inf-offer-rules.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -234,6 +235,23 @@ choose_missed_paths (InfMergePass *self)
   inf_set_strv (&self->missed_paths, g_strv_builder_end (chosen));
 }
 
+/* Returns: (transfer full): the folders that a remedy can offer to send */
+static char **
+choose_unsent_folders (const InfMergePass *self)
+{
+  g_auto (GStrv) folders = inf_output_folders_find_unsent (self->report, self->job.manifest);
+  g_autoptr (GStrvBuilder) chosen = g_strv_builder_new ();
+
+  for (char **folder = folders; *folder; folder++)
+    {
+      const InfMention mention = { *folder, INF_NAMED_BY_HOST };
+
+      if (inf_mention_may_be_offered (&mention, *folder, self->job.spec, self->job.findings))
+        g_strv_builder_add (chosen, *folder);
+    }
+  return g_strv_builder_end (chosen);
+}
+
 /* Warns of the files that did not carry over from a lost attempt. */
 static void
 add_lost_attempts (InfMergePass *self)
@@ -301,7 +319,7 @@ complete_result (InfMergePass *self, GError **error)
   if (self->report)
     {
       inf_results_apply_deletions (self->results, manifest, self->report);
-      self->unsent_folders = inf_output_folders_find_unsent (self->report, manifest);
+      self->unsent_folders = choose_unsent_folders (self);
     }
   choose_missed_paths (self);
   add_notices (self);
