@@ -180,8 +180,8 @@ def fix_and_retry(grid):
         grid.write("in/00", "")
         grid.write("in/07", "y\n")
         printed = grid.type(f"infinity job retry fix{name}-1 2>&1; infinity job wait fix{name}-1")
-        assert "They stay as they are: in/06, in/07, new, out/6/a, out/7/a, rows\n" in printed, printed
-        assert "Changed files: in/00, in/07, task\nFinished tasks used the old files" in printed, printed
+        assert "They stay as they are: in/06, in/07, new and 3 more\n" in printed, printed
+        assert "Changed files: in/00, in/07 and task\nFinished tasks used the old files" in printed, printed
         expect(sorted(map(int, grid.read("rows").split())), sorted(numbers(0, 12) + [6, 7]))
         expect(sorted(map(int, grid.read("new").split())), sorted(numbers(1, 12) + [6, 7]))
         expect([grid.read(path) for path in ("in/00", "in/06", "in/07", "out/5/a", "out/6/a")],
@@ -204,7 +204,7 @@ def retry_after_a_rollback(grid):
     grid.script("back", "[ -e fix ] || [ $1 != 2 ] || dd if=/dev/zero of=/dev/null bs=300M || exit\n"
                 "echo $(cat db) $1 >next; mv next db; [ $1 != 3 ] || [ -e fix ]")
     grid.type("infinity run --array 1-3%1 --memory 100M ./back {}", status=TASKS_FAILED)
-    assert "appended to these files: db." in grid.type("touch fix; infinity job retry back-1; infinity job wait back-1 2>&1")
+    assert "before it failed: db." in grid.type("touch fix; infinity job retry back-1; infinity job wait back-1 2>&1")
     expect(grid.read("db").split(), ["1", "3", "2", "3"])
 
 
