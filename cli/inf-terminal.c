@@ -9,6 +9,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#define CONTINUATION "  "
+
 /* Data goes to standard output, and messages go to standard error. Both may contain bytes from
  * peers and jobs, so both are sanitized here before they reach a terminal. */
 
@@ -124,7 +126,8 @@ inf_terminal_message (const char *format, ...)
     }
 }
 
-/* Like inf_terminal_message(), but on a terminal, lines that are too long break between words. */
+/* Like inf_terminal_message(), but on a terminal, lines that are too long break between words. The
+ * rest is indented, so that a host's words cannot start a line and pass for a hint. */
 void
 inf_terminal_message_wrapped (const char *text)
 {
@@ -134,14 +137,17 @@ inf_terminal_message_wrapped (const char *text)
   for (guint i = 0; lines[i]; i++)
     {
       g_autofree char *line = inf_text_make_safe (lines[i]);
-      gsize indent = strspn (line, " ");
-      g_autoptr (GString) out = g_string_new_len (line, (gssize)indent);
+      g_autoptr (GString) out = g_string_new (NULL);
 
-      if (indent < width && inf_text_get_width (line) > width)
-        inf_text_append_wrapped (out, line + indent, indent, width);
+      if (width > strlen (CONTINUATION) && inf_text_get_width (line) > width)
+        {
+          inf_text_append_wrapped (out, line, 0, width - strlen (CONTINUATION));
+          g_string_truncate (out, out->len - 1);
+          g_string_replace (out, "\n", "\n" CONTINUATION, 0);
+        }
       else
-        g_string_printf (out, "%s\n", line);
-      fputs (out->str, stderr);
+        g_string_assign (out, line);
+      fprintf (stderr, "%s\n", out->str);
     }
 }
 

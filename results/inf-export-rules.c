@@ -447,7 +447,7 @@ write_output (const Output *output)
   return decision;
 }
 
-/* Returns whether @job_path is in the hidden records of a workflow tool, which interest only that.
+/* Returns whether @job_path is in the hidden records of a workflow tool. Only that tool reads them.
  */
 gboolean
 inf_export_is_bookkeeping (const char *job_path)

@@ -88,6 +88,8 @@ add_unsent (GHashTable *table, GHashTable *sent, const char *project, const char
   g_autofree char *top = NULL;
   g_autofree char *innermost = NULL;
 
+  if (inf_path_is_system_state (path))
+    return;
   for (const char *slash = strchr (path + 1, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *folder = g_strndup (path, (gsize)(slash - path));

@@ -18,8 +18,8 @@
 /* Each job has one folder. The folder counts as a result once it has a manifest, which is
  * written last. Until then, inf-result-merger.c adds to it. */
 
-/* Large enough for the maximum number of outputs with long names. */
 #define NOTICE_LISTS INF_JOB_PATH_OWN_PREFIX "notice-lists"
+/* Large enough for the maximum number of outputs with long names. */
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
 
 struct _InfResults

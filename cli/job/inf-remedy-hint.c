@@ -115,7 +115,7 @@ describe (const InfRemedy *remedy, const char *name)
           "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
     case INF_REMEDY_NAME_SOFTWARE:
-      return g_strdup ("if it is installed, add it with --with");
+      return g_strdup ("if the missing software is installed, add it with --with");
     case INF_REMEDY_SMALLER_JOB:
       return g_strdup ("its hosts allow no more, so make the job smaller or use more hosts");
     case INF_REMEDY_NETWORK:

@@ -87,7 +87,7 @@ inf_remedy_text_describe (const InfRemedy *remedy)
     [INF_REMEDY_RETRIES] = N_ ("A job with retries would move to a free node, and start again."),
     [INF_REMEDY_WORKFLOW] = N_ ("The job calls sbatch, which works only in a workflow."),
     [INF_REMEDY_REQUEST_INTERNET] = N_ ("The job had no internet access."),
-    [INF_REMEDY_NAME_SOFTWARE] = N_ ("If it is installed, add it to the job’s software."),
+    [INF_REMEDY_NAME_SOFTWARE] = N_ ("If the missing software is installed, add it to the job."),
     [INF_REMEDY_SMALLER_JOB]
     = N_ ("Its nodes allow no more. Make the job smaller, or use more nodes."),
     [INF_REMEDY_NETWORK]

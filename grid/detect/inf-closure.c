@@ -15,7 +15,6 @@
 
 #define MAX_WARNINGS 10
 #define MAX_SEARCHED_BYTES (32 * 1024 * 1024)
-#define MAX_NAMED_FILES 10
 
 /* A directory whose contents have yet to be included. */
 typedef struct

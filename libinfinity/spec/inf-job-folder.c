@@ -51,6 +51,20 @@ inf_path_is_in_system (const char *path)
          || inf_path_is_within (path, "/lib");
 }
 
+/* Returns: whether @path describes one machine or process. Never look up such a path for a host: in
+ *   /net, autofs would contact any server */
+gboolean
+inf_path_is_system_state (const char *path)
+{
+  static const char *const dirs[]
+      = { "/proc", "/sys", "/dev", "/net", "/var/cache", "/var/lib", NULL };
+
+  for (const char *const *dir = dirs; *dir; dir++)
+    if (inf_path_is_within (path, *dir))
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns: (transfer full): @path without symbolic links, or unchanged if it doesn't exist */
 char *
 inf_path_resolve (const char *path)

@@ -23,6 +23,7 @@
 const char *inf_path_get_below (const char *path, const char *dir);
 gboolean inf_path_is_within (const char *path, const char *dir);
 gboolean inf_path_is_in_system (const char *path);
+gboolean inf_path_is_system_state (const char *path);
 char *inf_path_resolve (const char *path);
 char *inf_path_make_relative (const char *link_path, const char *path);
 

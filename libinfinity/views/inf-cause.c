@@ -1,7 +1,7 @@
 #include "libinfinity/views/inf-cause.h"
 
-#include "common/inf-quantity.h"
 #include "common/inf-credits.h"
+#include "common/inf-quantity.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -467,7 +467,7 @@ inf_cause_dup_remedy (const InfCause *cause)
   else
     remedy.code = usual_remedies[part->code];
   if (part->code == INF_CAUSE_OUT_OF_MEMORY)
-    remedy.value = 2 * MIN (part->memory_bytes, G_MAXINT64 / 2);
+    remedy.value = MAX (2 * MIN (part->memory_bytes, G_MAXINT64 / 2), 1 << 20);
   if (part->code == INF_CAUSE_TIME_LIMIT)
     remedy.value = MAX (2 * MIN (part->limit_us, G_MAXINT64 / 2), G_TIME_SPAN_SECOND);
   return inf_record_copy (&inf_remedy_type, &remedy);

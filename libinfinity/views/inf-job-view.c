@@ -257,13 +257,6 @@ inf_job_view_get_tasks (const InfJobView *job)
   return job->is_workflow ? &job->steps : NULL;
 }
 
-/* Returns whether the program, or one of its tasks or steps, has failed. */
-gboolean
-inf_job_view_has_failure (const InfJobView *job)
-{
-  return job->state == INF_JOB_FAILED || job->array.n_failed > 0 || job->workflow.n_failed > 0;
-}
-
 /* Returns: (transfer full) (nullable): the warning for a job that has just been retried. Its file
  *   names come from hosts, and are not escaped */
 char *

@@ -1,7 +1,6 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
-#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inputs/inf-held-spec.h"
@@ -169,17 +168,17 @@ list_missed_software (const InfJob *job)
   return g_strv_builder_end (names);
 }
 
-/* Returns: (transfer full) (nullable): a notice about @paths, which @option would send */
+/* Returns: (transfer full) (nullable): a notice about @paths. It has no hint, because only the
+ *   question may send what a host has named */
 static char *
-describe_missed (char **paths, const char *option)
+describe_missed (char **paths)
 {
   g_autofree char *names = inf_remedy_list_paths (&(InfRemedy){ .names = paths });
 
   if (!paths[0])
     return NULL;
-  return g_strdup_printf ("The job looked for %s, which %s not sent." INF_HINT
-                          "if it needs %s, use %s",
-                          names, paths[1] ? "were" : "was", paths[1] ? "them" : "it", option);
+  return g_strdup_printf ("The job looked for %s, which %s not sent.", names,
+                          paths[1] ? "were" : "was");
 }
 
 /* A program that measures its own time has counted the suspension too. */
@@ -206,12 +205,11 @@ join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, cons
   g_auto (GStrv) software = list_missed_software (job);
   g_autofree char *suspended = has_ended ? describe_suspended_time (job) : NULL;
   g_autofree char *missed_paths = has_ended && remedy->code != INF_REMEDY_SEND_FILES
-                                      ? describe_missed (job->notices.missed_paths, "--input")
+                                      ? describe_missed (job->notices.missed_paths)
                                       : NULL;
   /* Healthy programs look for optional software too. */
-  g_autofree char *missed_software = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE
-                                         ? describe_missed (software, "--with")
-                                         : NULL;
+  g_autofree char *missed_software
+      = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE ? describe_missed (software) : NULL;
   const char *parts[] = {
     suspended,    status->notices.text, job->delivery.export_notice, job->delivery.export_errors,
     missed_paths, missed_software

@@ -43,10 +43,8 @@ needs_retries_to_move (const InfJobContext *context, const InfJob *job, const In
 
 /* Uses the reports of a program that has succeeded, or has failed by itself. */
 static void
-add_reports (InfRemedy *remedy, const InfJob *job)
+add_reports (InfRemedy *remedy, const InfJob *job, gboolean may_send)
 {
-  gboolean may_send = inf_job_spec_may_ask (job->spec) && !inf_job_needs_stdin (job);
-
   if (job->notices.remedy != INF_REMEDY_NONE)
     replace (remedy, job->notices.remedy, NULL);
   else if (may_send && job->delivery.unsent_folders[0])
@@ -74,7 +72,7 @@ adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
   else if (inf_cause_is (root, INF_CAUSE_TIME_LIMIT))
     fit_time_limit (remedy, job);
   else if (has_reports)
-    add_reports (remedy, job);
+    add_reports (remedy, job, may_send);
 }
 
 /**

@@ -19,9 +19,6 @@
  * packages. */
 
 static const char *const command_dirs[] = { "/usr/bin", "/bin", "/usr/sbin", "/sbin", NULL };
-/* These describe one machine or process. A lookup in /net would make autofs contact any server. */
-static const char *const state_dirs[]
-    = { "/proc", "/sys", "/dev", "/net", "/var/cache", "/var/lib", NULL };
 
 typedef struct
 {
@@ -164,15 +161,6 @@ may_be_named (const Search *search, const char *path, const char *real, const st
   return inf_mention_may_be_offered (&mention, real, search->spec, search->findings);
 }
 
-static gboolean
-is_in_system_state (const char *path)
-{
-  for (const char *const *dir = state_dirs; *dir; dir++)
-    if (inf_path_is_within (path, *dir))
-      return TRUE;
-  return FALSE;
-}
-
 /* @lookup: untrusted, but absolute */
 static void
 examine (Search *search, const char *lookup)
@@ -181,7 +169,7 @@ examine (Search *search, const char *lookup)
   g_autofree char *path = g_canonicalize_filename (lookup, NULL);
   struct statx info;
 
-  if (is_in_system_state (path) || !g_utf8_validate (path, -1, NULL))
+  if (inf_path_is_system_state (path) || !g_utf8_validate (path, -1, NULL))
     return;
   /* Nearly all lookups end here. */
   if (statx (AT_FDCWD, path, AT_NO_AUTOMOUNT, mask, &info) != 0)

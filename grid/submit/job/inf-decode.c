@@ -184,6 +184,17 @@ convert_run (InfJob *job, InfRun *run)
     g_ptr_array_add (job->tasks.hosts, inf_record_ref (run->hosts->pdata[i]));
 }
 
+/* Earlier releases did not record which folders got outputs. */
+static void
+convert_delivery (InfJobDelivery *delivery)
+{
+  char *folders[] = { delivery->copied_to, NULL };
+
+  delivery->has_outputs = TRUE;
+  inf_set_strv (&delivery->output_folders, g_strdupv (folders));
+  delivery->n_output_folders = g_strv_length (folders);
+}
+
 static InfJob *
 decode_old_job (GBytes *bytes, const OldFormat *format, const InfJobSpec *spec)
 {
@@ -196,6 +207,7 @@ decode_old_job (GBytes *bytes, const OldFormat *format, const InfJobSpec *spec)
   inf_job_init_unsaved (job, spec);
   convert_state (job, reader.old.state);
   convert_run (job, run);
+  convert_delivery (&job->delivery);
   job->has_old_result
       = inf_job_is_finished (job) || reader.old.n_earlier_results > 0 || job->tasks.n_batches > 0;
   return g_steal_pointer (&job);

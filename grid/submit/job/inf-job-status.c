@@ -281,7 +281,8 @@ describe_restart (const InfJob *job)
       &(InfCause){ resumes ? INF_CAUSE_RESUMES : INF_CAUSE_STARTS_AGAIN, .first = first });
 }
 
-/* Returns how long the job has run in its current or last attempt, without its suspensions. */
+/* Returns how long the job has run in its current or last attempt. Suspensions count only
+ * for an array, whose other tasks may run on. */
 static gint64
 get_attempt_us (const InfJobStatus *self, const InfJob *job)
 {

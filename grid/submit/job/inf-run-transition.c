@@ -52,19 +52,12 @@ get_loss_code (InfJobLossKind kind)
     }
 }
 
-/* Returns: (nullable): the job's name for advice to retry it, unless that would be refused */
-static const char *
-get_name_to_retry (const InfRun *run)
-{
-  return inf_job_needs_stdin (run->job) ? NULL : run->job->name;
-}
-
 /* Returns: a cause that borrows from @run */
 InfCause
 inf_run_describe_time_limit (const InfRun *run)
 {
   return (InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = run->job->spec->time_limit_us,
-                     .other = get_name_to_retry (run) };
+                     .other = run->job->name };
 }
 
 /* Returns: a cause that borrows from the arguments */
@@ -73,8 +66,7 @@ inf_run_describe_loss (const InfRun *run, const InfJobHost *host, const InfJobLo
 {
   if (loss->is_over_limit && loss->exceeded_memory_bytes > 0)
     return (InfCause){ INF_CAUSE_OUT_OF_MEMORY, .host = host->name,
-                       .memory_bytes = loss->exceeded_memory_bytes,
-                       .other = get_name_to_retry (run) };
+                       .memory_bytes = loss->exceeded_memory_bytes, .other = run->job->name };
   return (InfCause){ get_loss_code (loss->kind), .host = host->name,
                      .phase = inf_job_state_to_text (run->state), .detail = loss->detail };
 }

@@ -300,7 +300,7 @@ inf_job_planner_fit_memory (const InfJobContext *context, const InfJobSpec *spec
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   /* Its hosts are paused for now, so their limits say nothing. */
-  if (!fits_with_memory (&planner, request, used_bytes))
+  if (!fits_with_memory (&planner, request, spec->memory_bytes))
     return wanted_bytes;
   for (guint i = 0; i < planner.n_candidates; i++)
     {

@@ -1,8 +1,9 @@
 #include "grid/submit/stage/inf-software-repair.h"
 
-#include "common/inf-hint.h"
 #include "common/inf-dir.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "grid/cache/inf-cached-inputs.h"
 #include "grid/detect/inf-learned-software.h"
 #include "grid/detect/inf-prefix.h"
@@ -94,7 +95,8 @@ advise_environment (const Query *query, const InfManifest *sent, const char *pro
   if (!prefix || inf_manifest_resolve (sent, path) || !g_utf8_validate (prefix, -1, NULL))
     return;
   repair->is_installed = TRUE;
-  inf_set_string (&repair->advice, g_strdup ("the job reports that it lacks an environment"));
+  g_autofree char *shown = inf_display_path (prefix);
+  inf_set_string (&repair->advice, g_strconcat ("the job lacks the environment ", shown, NULL));
   inf_set_string (&repair->unsent_path, g_steal_pointer (&prefix));
 }
 

@@ -88,7 +88,7 @@ inf_task_lines_add (InfTaskLines *self, const char *text, gsize size_bytes, gboo
   inf_epilogue_feed_parser (&self->epilogue, parser, text, size_bytes, is_error);
 }
 
-/* Returns: (transfer none): what must be told the times of the output, and the last file */
+/* Returns: (transfer none): the epilogue, so that the caller can set its times and last file */
 InfEpilogue *
 inf_task_lines_get_epilogue (InfTaskLines *self)
 {

@@ -288,7 +288,7 @@ test_answer_and_download (InfClientFixture *fixture, gconstpointer data)
       "{'name': <'sum-1'>, 'program': <'taskadd'>, 'state': <'done'>, 'result': <'/sum-1'>,"
       " 'answer': <'500000500000'>, 'answer-label': <'Sum of 1,000,000 integers'>,"
       " 'submitted-unix': <@x 1700000000000000>, 'finished-unix': <@x 1700000000800000>,"
-      " 'started-unix': <@x 1700000000000000>, 'usage': <[{'id': <'a'>, 'run-us': <@x 800000>}]>}");
+      " 'started-unix': <@x 1700000000000000>, 'elapsed-us': <@x 800000>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "from elm"));
   g_assert_true (inf_gui_test_shows (fixture->root, "500,000,500,000"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Finished in 0.8 s"));

@@ -268,7 +268,9 @@ check_job_action (InfClientFixture *fixture, const char *action, const char *met
   inf_client_fixture_open (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
   gtk_widget_activate_action (fixture->root, "win.show-job", "s", JOB);
-  inf_jobs_scenario_tell (fixture->node, JOB, "{'state': <'failed'>, 'can-retry': <true>}");
+  inf_jobs_scenario_tell (fixture->node, JOB,
+                          "{'state': <'failed'>, 'can-retry': <true>,"
+                          " 'remedy': <{'code': <'fix'>, 'retry': <true>}>}");
   GtkWidget *button;
   INF_GUI_WAIT ((button = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try")));
 

@@ -48,11 +48,8 @@ is_anonymous (int dir_fd, const char *name)
 {
   struct stat info;
 
-  if (fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) < 0 || (info.st_mode & 077) != 0)
-    return FALSE;
-  if (S_ISDIR (info.st_mode))
-    return (info.st_mode & S_IRWXU) == S_IRWXU;
-  return g_str_has_prefix (name, "tmp");
+  return strstr (name, "tmp") && fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0
+         && (info.st_mode & 077) == 0;
 }
 
 static void
