@@ -16,6 +16,7 @@
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-watch.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
 
@@ -576,6 +577,11 @@ submit_again (InfDBusJobs1 *jobs, InfJobSpec *spec, GVariant *limits, GError **e
   g_autoptr (GVariant) reply = NULL;
   const char *id;
 
+  if (spec->needs_stdin)
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "your answer is saved, but the job's standard input was not stored" INF_HINT
+        "run the job's command again");
   g_variant_lookup (limits, "time-limit-us", "t", &spec->time_limit_us);
   g_variant_lookup (limits, "memory-bytes", "t", &spec->memory_bytes);
   spec->wait_for_hosts = TRUE;

@@ -117,6 +117,13 @@ static void call_retry (Start *start);
 static void call_submit (Start *start);
 
 static void
+edit (InfJobActions *self, const InfJobSpec *spec)
+{
+  gtk_widget_activate_action_variant (self->widget, "win.submit-again",
+                                      inf_job_spec_to_dictionary (spec));
+}
+
+static void
 on_answered (gboolean is_approved, gpointer user_data)
 {
   g_autoptr (Start) start = user_data;
@@ -125,6 +132,8 @@ on_answered (gboolean is_approved, gpointer user_data)
     return;
   if (start->retried_id)
     call_retry (g_steal_pointer (&start));
+  else if (start->spec->needs_stdin)
+    edit (start->actions, start->spec);
   else
     call_submit (g_steal_pointer (&start));
 }
@@ -361,13 +370,6 @@ call_submit (Start *start)
   g_autoptr (InfCopyOp) copy = inf_submit_call_begin (model, start->spec, on_submitted, start);
 
   g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), model, 0);
-}
-
-static void
-edit (InfJobActions *self, const InfJobSpec *spec)
-{
-  gtk_widget_activate_action_variant (self->widget, "win.submit-again",
-                                      inf_job_spec_to_dictionary (spec));
 }
 
 static InfJobSpec *

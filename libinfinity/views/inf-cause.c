@@ -544,9 +544,21 @@ format_more (guint n)
   return g_strdup_printf (ngettext ("and %u more", "and %u more", n), n);
 }
 
-static char *
-format_amount (InfUnit unit, guint64 amount)
+/* Returns whether @amount could seem to be within @limit if both were rounded. */
+static gboolean
+exceeds_barely (guint64 amount, guint64 limit)
 {
+  return amount > limit && amount - limit <= amount / 100;
+}
+
+static char *
+format_amount (const InfCause *cause, InfUnit unit, guint64 amount)
+{
+  gboolean is_barely_over = exceeds_barely (cause->price_ucredits, cause->max_price_ucredits)
+                            || exceeds_barely (cause->needed_ucredits, cause->free_ucredits);
+
+  if (unit == INF_UNIT_MICROCREDITS && is_barely_over)
+    return inf_localize_number (inf_credits_format_exact ((gint64)MIN (amount, G_MAXINT64)));
   if (unit == INF_UNIT_MICROCREDITS)
     return inf_localize_number (inf_credits_format_rate ((gint64)MIN (amount, G_MAXINT64), 0));
   if (unit == INF_UNIT_BYTES)
@@ -600,7 +612,7 @@ format_field (const InfCause *cause, guint index, InfCauseStyle style)
         return is_unset (value) ? g_strdup (_ ("unknown")) : g_variant_dup_string (value, NULL);
       if (fields[index].type == &inf_field_uint32)
         return g_strdup_printf ("%u", g_variant_get_uint32 (value));
-      return format_amount (fields[index].unit, g_variant_get_uint64 (value));
+      return format_amount (cause, fields[index].unit, g_variant_get_uint64 (value));
     }
 }
 

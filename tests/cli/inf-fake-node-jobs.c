@@ -235,7 +235,7 @@ inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more)
       " 'nodes': <@u 2>, 'hosts': <['oak', 'elm']>, 'spent': <@t 1500000>,"
       " 'host-spent': <[('oak', @t 1000000), ('elm', 500000)]>, 'attempt': <@u 1>,"
       " 'submitted-unix': <@x 1700000000000000>, 'started-unix': <@x 1700000001000000>,"
-      " 'finished-unix': <@x 1700000003000000>,"
+      " 'finished-unix': <@x 1700000003000000>, 'elapsed-us': <@x 2000000>,"
       " 'steps': <[('running', @x 1700000001000000, @x 1700000002500000)]>,"
       " 'usage': <[{'name': <'oak'>, 'slots': <@u 2>, 'price': <@t 2000>, 'spent': <@t 1000000>},"
       " {'name': <'elm'>, 'slots': <@u 1>, 'price': <@t 2000>, 'spent': <@t 500000>}]>,"

@@ -239,7 +239,7 @@ test_jobs (Fixture *fixture, gconstpointer data)
       g_variant_new_parsed ("[{'id': <'jobid2345678'>, 'name': <'sum-1'>, 'program': <'taskadd'>,"
                             " 'state': <'failed'>, 'reason': <'oak died'>, 'progress': <0.25>,"
                             " 'hosts': <['oak', 'elm']>, 'spent': <@t 1500000>,"
-                            " 'started-unix': <@x 1000000>, 'finished-unix': <@x 4200000>}]"));
+                            " 'elapsed-us': <@x 3200000>}]"));
   active = inf_cli_run (fixture->dir, "jobs", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “active” 0"));
   g_assert_cmpstr (active->out->str, ==,

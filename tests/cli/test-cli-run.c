@@ -71,9 +71,9 @@ fail_tasks (InfFakeNode *fake)
 {
   inf_fake_node_set_state (fake, "failed",
                            "'cause': <{'code': <'tasks-failed'>}>, 'slurm-job-id': <'42'>,"
-                           " 'array': <{'tasks': <@u 9>, 'done': <@u 6>, 'failed': <@u 3>,"
-                           " 'error': <{'code': <'exited'>, 'status': <2>}>, 'error-count': <@u "
-                           "3>, 'error-index': <@u 7>}>");
+                           " 'reason': <'3 of 9 tasks did not succeed'>,"
+                           " 'remedy': <{'code': <'fix'>, 'retry': <true>}>,"
+                           " 'array': <{'tasks': <@u 9>, 'done': <@u 6>, 'failed': <@u 3>}>");
 }
 
 static void
@@ -84,8 +84,8 @@ test_array (Fixture *fixture, gconstpointer data)
   fixture->fake->on_submitted = fail_tasks;
   g_autoptr (InfCliRun) run = inf_cli_run (dir, "run", "-a", "1-9", "true", NULL);
   inf_cli_assert_contains (run->err->str,
-                           "3 tasks failed like sum-1_7: the program exited with status 2\n");
-  inf_cli_assert_contains (run->err->str, "'infinity job retry sum-1'");
+                           ": 3 of 9 tasks did not succeed.\n"
+                           "hint: fix the cause, and then run 'infinity job retry sum-1'\n");
   g_assert_cmpint (run->status, ==, 123);
 
   g_autoptr (InfCliRun) show = inf_cli_run (dir, "job", "show", "sum-1", NULL);
@@ -523,11 +523,12 @@ test_incomplete_line_is_preserved (Fixture *fixture, gconstpointer data)
   run = inf_cli_run_start_on_terminal (fixture->dir, 60, "1", arguments);
   inf_cli_run_wait_for (run, has_output, run);
   inf_fake_node_set_state (fixture->fake, "running", "'progress': <0.5>");
-  inf_fake_node_set_state (fixture->fake, "collecting", "'reason': <'elm died'>");
-  inf_fake_node_set_state (fixture->fake, "planning", "");
+  inf_fake_node_set_state (
+      fixture->fake, "planning",
+      "'attempt': <@u 2>, 'restart-cause': <{'code': <'host-died'>, 'host': <'elm'>}>");
   inf_fake_node_set_state (fixture->fake, "done", "");
   inf_cli_run_wait (run);
-  inf_cli_assert_contains (run->out->str, "\r\x1b[Kadding\r\nRetrying: elm died.\r\n");
+  inf_cli_assert_contains (run->out->str, "\r\x1b[Kadding\r\nHost elm died");
 }
 
 static void

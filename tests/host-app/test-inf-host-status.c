@@ -104,7 +104,7 @@ test_busy_owner (void)
                                    .is_owner_busy = TRUE };
   check (&host, "Owner Is Busy",
          "1 job is suspended. Sharing will resume when your own programs use less processor time.");
-  check_offer (&host, "Sharing 0 of 2 cores and 1.0\u00a0GiB for free");
+  check_offer (&host, "Sharing 0 of 2 cores and 1\u00a0GiB for free");
   host.sharing = (InfSharingView){ "ready", .slots_withheld = 2, .is_owner_busy = TRUE };
   check (&host, "Owner Is Busy",
          "Sharing will resume when your own programs use less processor time.");

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 
+import terminal
 from dht_grid import STATE_DIR, poll
 from lab_grid import SUBMITTER, LabGrid
 
@@ -90,20 +91,7 @@ class ArrayGrid(LabGrid):
         return done.stdout
 
     def converse(self, respond, line, status=0):
-        """Runs a shell command on a terminal, and returns what it shows. At each question, `respond` gets all that
-        has been shown, and returns the keys to press. Keys that are pressed earlier would be discarded."""
-        script = 'PATH=$PATH:${0%/*}; cd "$1"; SHELL=/bin/sh exec script -qec "exec </dev/null; $2" /dev/null'
-        command = self.command(SUBMITTER, "timeout", str(COMMAND_TIMEOUT_S), "sh", "-ec", script, self.infinity,
-                               str(self.folder), line)
-        shown = b""
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
-                              start_new_session=True) as terminal:
-            while chunk := terminal.stdout.read(65536):
-                shown += chunk.replace(b"\r", b"")
-                if shown.lower().endswith(b"[y/n] "):
-                    terminal.stdin.write(respond(shown.decode()).encode())
-        assert terminal.returncode == status, f"{line}: status {terminal.returncode}\n{shown[-2000:].decode(errors='replace')}"
-        return shown.decode()
+        return terminal.converse(self, SUBMITTER, self.folder, line, respond, status)
 
     def answer(self, reply, line, status=0):
         """Like converse(), but answers the questions with the shell words in `reply`, and then ends the input."""

@@ -12,6 +12,7 @@ from unittest import SkipTest
 
 BENCH = pathlib.Path(__file__).resolve().parents[1] / "bench"
 sys.path.insert(0, str(BENCH))
+import terminal
 from lab_grid import SUBMITTER, LabGrid, run
 
 MICROMAMBA = shutil.which("micromamba") or ""
@@ -36,6 +37,11 @@ class Case:
     def type(self, line, folder=None):
         return self.lab.on(SUBMITTER, "sh", "-ec", f'PATH=$PATH:${{0%/*}}; cd {folder or self.folder}; {line}',
                            self.lab.infinity)
+
+    def send_missing(self, reply):
+        """Follows the last job's hint, and returns what the terminal shows."""
+        line = "infinity job retry --send-missing || true"
+        return terminal.converse(self.lab, SUBMITTER, self.folder, line, lambda _: f"{reply}\n")
 
     def compare(self, command, pattern, options="", first="true", then="true", threads=1):
         """Runs `first`, the command and `then` both ways. `pattern` must find the same, non-empty

@@ -783,7 +783,7 @@ def tasks_have_answers(grid):
   [67]) echo 1; echo "cannot open 'part-$1': no such file" >&2; echo 'Execution halted' >&2; exit 1 ;;
 esac""")
     printed = grid.type("infinity run --array 1-7 ./task {} 2>&1 >/dev/null", status=TASKS_FAILED)
-    assert "\n2 tasks failed like task-1_6: the program exited with status 1: cannot open 'part-6': no such file\n" in printed, printed
+    assert "task task-1_6: the program exited with status 1: cannot open 'part-6': no such file.\n" in printed, printed
     grid.type("infinity daemon stop; infinity daemon start")
     long_number = "".join(map(str, numbers(1, 3000)))[:197] + "…"
     expect(grid.tasks("", "answer"), ["0.5", "7", long_number, "", "", "", ""])
@@ -796,7 +796,7 @@ def typo_stops_the_array(grid):
     grid.write("typo.py", "import sys, time\ntime.sleep(0.2)\nopen(f'dta/{sys.argv[1]}')\n")
     printed = grid.type("infinity run --array 1-500 /usr/bin/python3 typo.py {} 2>&1", status=TASKS_FAILED)
     expect(printed.count("Traceback"), 1)
-    assert "tasks failed like typo.py-1_1: the program exited with status 1: FileNotFoundError" in printed, printed
+    assert "task typo.py-1_1: the program exited with status 1: FileNotFoundError" in printed, printed
     job = grid.query("job show")
     expect(job["cause"]["code"], "first-tasks-failed")
     assert job["array"]["failed"] >= 10 and job["array"]["cancelled"] > 0, job["array"]

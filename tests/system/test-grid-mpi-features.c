@@ -97,7 +97,7 @@ test_session_files_are_not_reported (void)
                    "/bin/sh", "/tmp/abort.sh", program, NULL);
 
   g_assert_cmpint (result->status, ==, 7);
-  g_assert_nonnull (strstr (result->err, "discarded: /tmp/own. "));
+  g_assert_nonnull (strstr (result->err, "discarded: /tmp/own.\n"));
 }
 
 static gboolean

@@ -11,7 +11,7 @@ import sys
 sys.dont_write_bytecode = True
 from program_cases import BENCH, create_venv, run_cases
 
-LOOKED_FOR = re.compile(r"^The job looked for (.*), which w(?:as|ere) not sent\. .* use (--\w+)\.$", re.MULTILINE)
+LOOKED_FOR = re.compile(r"he job looked for (.*), which w(?:as|ere) not sent")
 SETTINGS = """.bashrc .profile .inputrc .gitconfig .Rhistory .Renviron .R/Makevars .lesshst .condarc .python_history
     .config/matplotlib/matplotlibrc .config/fontconfig/fonts.conf .config/snakemake/default/config.yaml
     .cache/matplotlib/fontlist-v330.json .cache/fontconfig/CACHEDIR.TAG .local/share/fonts/a.ttf .fonts/a.ttf
@@ -43,10 +43,10 @@ echo finished
 """)
     for options in "", "-q":
         printed = run(case, f"--name quiet {options} job.sh")
-        expect_named(printed, ("~/.models/weights", "--input"))
+        expect_named(printed, "~/.models/weights")
         assert "status" not in printed, printed
-    expect_named(case.type("infinity job show quiet-1"), ("~/.models/weights", "--input"))
-    expect_named(case.type("infinity job wait -q quiet-1 2>&1"), ("~/.models/weights", "--input"))
+    expect_named(case.type("infinity job show quiet-1"), "~/.models/weights")
+    expect_named(case.type("infinity job wait -q quiet-1 2>&1"), "~/.models/weights")
     expect_named(run(case, "--input ~/.models/weights job.sh"))
     assert case.type("cat size") == "6\n"
 
@@ -54,10 +54,10 @@ echo finished
 def every_host_and_task(case):
     case.type("mkdir -p ~/sets/far ~/sets/tasks; touch ~/sets/far/1 ~/sets/tasks/3")
     case.write("rank", '#!/bin/sh\ntest -e "$HOME/$(echo sets)/far/$OMPI_COMM_WORLD_RANK"; true\n')
-    expect_named(run(case, "-q -N 2 --slots 1 ./rank"), ("~/sets/far/1", "--input"))
+    expect_named(run(case, "-q -N 2 --slots 1 ./rank"), "~/sets/far/1")
     # Tasks look for their own outputs, which arrive while the array runs.
     case.write("task", '#!/bin/sh\ntest -e out$1 || echo $1 >out$1\ncat "$HOME/$(echo sets)/tasks/$1" 2>/dev/null; true\n')
-    expect_named(run(case, "-q --array 1-6 ./task {}"), ("~/sets/tasks/3", "--input"))
+    expect_named(run(case, "-q --array 1-6 ./task {}"), "~/sets/tasks/3")
 
 
 def own_files_are_not_named(case):
@@ -87,7 +87,13 @@ def dishonest_list(case):
     expect_named(printed)
     assert "DS_Store" not in printed and "status 3" in printed, printed
     printed = case.type("printf 'other/%s\\n' a b c d | infinity run ./probe 2>&1 || true")
-    expect_named(printed, ("~/other/a, ~/other/b, ~/other/c", "--input"))
+    expect_named(printed, "~/other/a, ~/other/b and ~/other/c")
+    # Only the question can send them.
+    assert "--send-missing" in printed and "--input" not in printed, printed
+    assert "no terminal" in case.type("infinity job retry --send-missing 2>&1 || true")
+    asked = case.send_missing("n")
+    assert asked.count("named by a host") == 3 and "other/d" not in asked, asked
+    assert "other/" not in case.type("infinity run --dry-run ./probe 2>&1")
 
 
 def damaged_table(case):
@@ -101,7 +107,7 @@ def flood(case):
     case.type("mkdir ~/late; touch ~/late/data")
     case.write("job", '#!/bin/sh\nfor i in $(seq 10000); do test -e "$PWD/a/long/folder/for/the/outputs/of/this/job/$i"; done\n'
                       'test -e "$HOME/$(echo late)/data" || true\n')
-    expect_named(run(case, "-q ./job"), ("~/late/data", "--input"))
+    expect_named(run(case, "-q ./job"), "~/late/data")
 
 
 def errors_in_a_file(case):
@@ -134,14 +140,15 @@ def header_and_library(case):
 def optional_command(case):
     case.write("job", '#!/bin/sh\ncommand -v $(echo nin)ja\nsleep "$1"\nexit "$2"\n')
     assert run(case, "-q --name optional ./job 0 0") == ""
-    expect_named(case.type("infinity job show optional-1"), ("ninja", "--with"))
-    assert show(case, "optional-1")["attempt"] == 1
+    expect_named(case.type("infinity job show optional-1"))
+    job = show(case, "optional-1")
+    assert job["attempt"] == 1 and job["missed-software"] == ["ninja"], job
 
 
 def late_failure(case):
     case.write("job", '#!/bin/sh\nsleep 62\n$(echo nin)ja --version 2>/dev/null\n')
     printed = run(case, "./job")
-    expect_named(printed, ("ninja", "--with"))
+    expect_named(printed, "ninja")
     assert "retrying" not in printed, printed
 
 

@@ -154,13 +154,14 @@ def venv(case):
     assert found == [f"version 17 {case.folder}/env"] * 4
     hidden = "sh -c '$(echo env bin python | tr \" \" /) main.py; true' main.py 2>&1"
     printed = case.type(f"infinity run -q {hidden} || echo status $?")
-    assert f"'--with {case.folder}/env'" in printed and "status 125" in printed, printed
-    assert "version 17" in case.type(f"infinity run -q --with {case.folder}/env {hidden}")
+    assert f"looked for {case.folder}/env," in printed and "status 125" in printed, printed
+    assert "named by a host" in case.send_missing("y")
+    assert "version 17" in case.type(f"infinity run -q {hidden}")
     # A job's output must not make a folder look like an environment.
     case.type("infinity run -q sh -c 'mkdir -p fake/bin; echo a=1 >fake/pyvenv.cfg; echo 2 >fake/bin/data' main.py")
     case.write("poetry.lock", "")
     printed = case.type("infinity run -q sh -c 'absent; echo sh: 1: fake/bin/data: not found >&2; false' 2>&1 || :")
-    assert "poetry run infinity run" in printed and "lacks an environment" not in printed, printed
+    assert "Poetry's environment" in printed and "lacks the environment" not in printed, printed
 
 
 def module_tools(case):
@@ -196,7 +197,7 @@ def no_internet(case):
                "socket.getaddrinfo('example.org', 443)\n")
     for ranks in ("-n 1", "--array 1"):
         printed = case.type(f"! infinity run {ranks} python3 get.py 2>&1")
-        assert re.search(r"offline 1.*jobs have no internet.*--internet.*--with", printed, re.S), printed
+        assert re.search(r"offline 1.*had no internet.*--internet.*--with", printed, re.S), printed
     printed = case.type("infinity run -n 1 echo Could not resolve host 2>&1")
     assert "--internet" not in printed, printed
 
@@ -226,7 +227,7 @@ print(onnxruntime.InferenceSession(model).run(None, inputs)[0][0, 0, :4].round(3
     expected = case.type("HF_HUB_OFFLINE=1 env/bin/python embed.py")
     command = "-q -n 1 env/bin/python embed.py"
     printed = case.type(f"! infinity run {command} 2>&1")
-    assert "jobs have no internet" in printed, printed
+    assert "had no internet" in printed, printed
     for folder in ("huggingface", "huggingface/hub/models--Xenova--all-MiniLM-L6-v2"):
         assert case.type(f"infinity run --with ~/.cache/{folder} {command}") == expected
 
@@ -320,12 +321,14 @@ def retries(case):
     printed = case.type(f"{start} python3 -c 'import plugin_b' 2>&1 || echo status $?")
     assert re.search(r"'plugin_b' was not sent, and Infinity cannot locate it.*status 1\n", printed, re.S), printed
     printed = case.type(f"{start} python3 -c '__import__(\"mod\" + \"el\")' 2>&1 || echo status $?")
-    assert "'--with /home/owner/project/model'" in printed and "retrying" not in printed, printed
+    assert "looked for ~/project/model," in printed and "retrying" not in printed, printed
+    assert "named by a host" in case.send_missing("y")
+    case.type(f"{start} python3 -c '__import__(\"mod\" + \"el\")'")
     printed = case.type(f"PATH=$PATH:~/bin {start} sh -c '$(echo private-tool); true' 2>&1 || echo status $?")
-    assert re.search(r"--with /home/owner/bin/private-tool.*status 125\n", printed, re.S), printed
+    assert re.search(r"looked for ~/bin/private-tool,.*status 125\n", printed, re.S), printed
     case.type(f"mkdir {site}/plugin_c; cd {site}/plugin_c; touch __init__.py; truncate -s 1001MB data")
     printed = case.type(f"{start} python3 -c '__import__(\"plugin_\" + \"c\")' 2>&1 || echo status $?; rm -r {site}/plugin_c")
-    assert re.search(r"at most 1 GB is added.*--with \S+/plugin_c.*status 1\n", printed, re.S), printed
+    assert re.search(r"at most 1 GB is added.*looked for \S+/plugin_c.*status 1\n", printed, re.S), printed
     assert "retrying" not in printed, printed
 
 
@@ -340,7 +343,7 @@ def array_retries(case):
     assert errors.count("with the missing command 'xmllint'") == 1, errors
     printed = case.type("mkdir -p ~/bin; cp /bin/true ~/bin/private-tool; PATH=$PATH:~/bin "
                         "infinity run -q --array 1-2 sh -c '$(echo private-tool)' 2>&1 || echo status $?")
-    assert re.search(r"needs software that was not sent.*--with /home/owner/bin/private-tool.*status 125\n", printed, re.S), printed
+    assert re.search(r"needs software that was not sent.*looked for ~/bin/private-tool,.*status 125\n", printed, re.S), printed
 
 
 def array_sweep(case):

@@ -63,7 +63,7 @@ def second_run_repeats_nothing(grid):
 def refusals(grid):
     grid.script("chain", "sbatch job.sh")
     grid.script("sbatch", "")
-    expect_in(grid.type("infinity run ./chain 2>&1", status=126), "--workflow", "--after")
+    expect_in(grid.type("infinity run ./chain 2>&1", status=126), "hint: add --workflow")
     for arguments, reason in [("--array 1-2 ./chain", "cannot be an array"), ("./sbatch", "its own Slurm"),
                               ("--separate-folders ./chain", "shared folder"), ("taskadd --generate 9", "built-in")]:
         expect_in(grid.type(f"infinity run --workflow {arguments} 2>&1", status=125), reason)

@@ -93,6 +93,7 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
   spec->has_max_cost = FALSE;
   spec->max_cost_ucredits = 0;
   spec->is_unencrypted = FALSE;
+  spec->needs_stdin = inf_job_needs_stdin (job);
   restore_names (inf_node_get_account (node)->membership, spec->hosts);
   return inf_job_spec_to_dictionary (spec);
 }

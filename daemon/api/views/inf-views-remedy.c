@@ -59,7 +59,7 @@ adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
   gboolean has_work_to_keep = inf_job_is_array (job) || inf_job_spec_resumes (job->spec);
   gboolean has_reports = remedy->code == INF_REMEDY_FIX || job->outcome == INF_JOB_OUTCOME_DONE
                          || remedy->code == INF_REMEDY_NAME_SOFTWARE;
-  gboolean may_send = inf_job_spec_may_ask (job->spec) && !inf_job_needs_stdin (job);
+  gboolean may_send = inf_job_spec_may_ask (job->spec);
 
   if (job->save_error)
     replace (remedy, INF_REMEDY_SAVE, NULL);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define MISSING_BILL_TEXT " has not sent its bill; "
-#define NOT_FOUND_PREFIX "Warning: the job did not find the "
+#define NOT_FOUND_PREFIX "Warning: the job did not find "
 #define MAX_NOT_FOUND_BYTES 1024
 
 static const InfField fields[] = {
@@ -99,7 +99,11 @@ inf_notices_add_not_found (InfNotices *self, const char *const *items)
 
   for (InfMissing missing; items && *items && inf_missing_from_text (*items, &missing); items++)
     if (missing.kind != INF_MISSING_COPY)
-      g_ptr_array_add (labels, inf_missing_describe (&missing));
+      {
+        g_autofree char *label = inf_missing_describe (&missing);
+
+        g_ptr_array_add (labels, g_strconcat ("the ", label, NULL));
+      }
   if (labels->len == 0)
     return;
 

@@ -119,7 +119,7 @@ test_limits_can_be_raised (void)
 
   check (job, "message", "Needed more than 32 MiB of memory.");
   check (job, "action-label", "Re_try with More Memory");
-  check (job, "advice", "The retry will get 64.0\u00a0MiB.");
+  check (job, "advice", "The retry will get 64\u00a0MiB.");
 }
 
 static void

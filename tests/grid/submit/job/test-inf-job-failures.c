@@ -323,8 +323,7 @@ test_failed_program_is_blamed_on_the_host_that_died (void)
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
   assert_actions (job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL), "abandon oak, settle ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
-  assert_reason (&f, "host oak died before its output files were downloaded; "
-                     "the program exited with status 1");
+  assert_reason (&f, "host oak died before its output files were downloaded");
 }
 
 /* The program can exit before the host reports why. Its output files are not lost. */
