@@ -133,7 +133,7 @@ def behind_paused_job(grid):
     wait_for("a promise", lambda: "ends by" in grid.job(second)["reason"])
     pause(grid, first)
     wait_for("no promise", lambda: "ends by" not in grid.job(second)["reason"])
-    return second, grid.type("infinity jobs")
+    return second, grid.type("infinity submit --host elm -n 2 true")
 
 
 def suspended_search(grid):
@@ -239,7 +239,7 @@ class Case:
 CASES = [
     Case(paused, "suspended", says=("elm is paused",), host_says=("paused", "suspended")),
     Case(busy_owner, "suspended", says=("elm is in use by its owner",), host_says=("busy", "suspended")),
-    Case(behind_paused_job, "queued", never=("ends by", ", by ")),
+    Case(behind_paused_job, "queued", never=("ends by", ", by "), remedy="hosts", hint="infinity peers"),
     Case(suspended_search, "done", says=("was suspended for",)),
     Case(beside_free_host, "suspended", says=("elm is paused",), remedy="retries", hint="--retries 3",
          button="Edit a Copy with Retries"),

@@ -182,7 +182,7 @@ test_chain_has_one_remedy (void)
   InfCause busy = { INF_CAUSE_HOSTS_BUSY };
   InfCause too_few = { INF_CAUSE_TOO_FEW_HOSTS, .remedy = INF_REMEDY_NODES, .value = 1 };
   InfCause exited = { INF_CAUSE_EXITED, .status = 1 };
-  InfCause memory = { INF_CAUSE_OUT_OF_MEMORY, .memory_bytes = 100 };
+  InfCause memory = { INF_CAUSE_OUT_OF_MEMORY, .memory_bytes = 100 << 20 };
   InfCause task = { INF_CAUSE_TASK_FAILED, .other = "a-1_7", .first = &memory };
 
   check_remedy (NULL, INF_REMEDY_NONE, 0);
@@ -191,7 +191,7 @@ test_chain_has_one_remedy (void)
   check_remedy (&(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = &died, .then = &busy },
                 INF_REMEDY_REPEAT, 0);
   check_remedy (&(InfCause){ INF_CAUSE_HOST_DIED, .then = &exited }, INF_REMEDY_REPEAT, 0);
-  check_remedy (&(InfCause){ INF_CAUSE_TASKS_FAILED, .then = &task }, INF_REMEDY_MEMORY, 200);
+  check_remedy (&(InfCause){ INF_CAUSE_TASKS_FAILED, .then = &task }, INF_REMEDY_MEMORY, 200 << 20);
 }
 
 /* An unknown cause has no text, so the app shows infinityd's message instead. */
