@@ -165,6 +165,8 @@ inf_ui_format_run_time (gint64 duration_us)
 {
   if (duration_us >= US_PER_MIN)
     return inf_ui_format_duration (duration_us);
+  if (duration_us > 0 && duration_us < US_PER_S / 10)
+    return inf_localize_number (inf_quantity_format_duration (duration_us));
   /* Translators: a duration in seconds */
   return g_strdup_printf (_ ("%.1f s"), (double)MAX (duration_us, 0) / US_PER_S);
 }

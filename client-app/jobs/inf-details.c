@@ -296,6 +296,15 @@ format_computing (const InfJobView *job)
 
 /* Returns "" unless the job's output files belong in a folder of the user. */
 static char *
+format_folder (const InfJobView *job)
+{
+  g_autofree char *folder = inf_display_path (job->folder);
+
+  return *job->git_head ? g_strdup_printf ("%s (Git HEAD %.12s)", folder, job->git_head)
+                        : g_steal_pointer (&folder);
+}
+
+static char *
 format_delivery (const InfJobView *job)
 {
   g_autofree char *to = inf_display_path (job->to);
@@ -304,7 +313,7 @@ format_delivery (const InfJobView *job)
 
   if (*job->to && job->delivery != INF_DELIVERY_COMPLETE)
     return g_strdup_printf (_ ("Some output files were not copied to %s"), to);
-  if (!*job->copied_to || !*folders)
+  if (!*job->copied_to || !*folders || g_str_equal (job->output_folders[0], job->result))
     return g_strdup ("");
   return g_strdup_printf (_ ("The output files were copied to %s"), folders);
 }
@@ -398,9 +407,7 @@ derive (gpointer item)
   self->headline = shows_fraction ? inf_ui_format_percent (job->fraction * 100) : g_strdup (state);
   self->warning = job->is_active ? format_warning (&job->view) : g_strdup ("");
   self->command = g_strdup (job->view.command);
-  self->folder = job->view.git_head && *job->view.git_head
-                     ? g_strdup_printf ("%s (Git HEAD %.12s)", job->view.folder, job->view.git_head)
-                     : g_strdup (job->view.folder);
+  self->folder = format_folder (&job->view);
   self->cpu = format_cpu (&job->view);
   self->memory = format_memory (&job->view);
   self->computing = format_computing (&job->view);

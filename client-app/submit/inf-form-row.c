@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-form-row.h"
 
 #include "client-app/submit/inf-draft-field.h"
+#include "common/inf-display.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/views/inf-peer-view.h"
 #include "widgets/inf-accessible.h"
@@ -80,7 +81,7 @@ sync_row (gpointer row)
   const char *text = inf_job_draft_get (self->draft, self->field);
   const char *error = inf_job_draft_get_error (self->draft, self->field);
   gboolean shows_value = *text && (self->remove_button || GTK_IS_MENU_BUTTON (self->control));
-  g_autofree char *value = shows_value ? g_filename_display_name (text) : NULL;
+  g_autofree char *value = shows_value ? inf_display_path (text) : NULL;
 
   self->is_syncing = TRUE;
   sync_control (self, text);

@@ -434,6 +434,9 @@ find_remediable (const InfCause *cause)
 {
   if (!cause || cause->remedy != INF_REMEDY_NONE)
     return cause;
+  /* No other host would help if the first cause has its own remedy. */
+  if (cause->first && cause->first->remedy != INF_REMEDY_NONE)
+    return cause->first;
   gboolean has_obstacle = cause->code == INF_CAUSE_NO_OTHER_HOSTS
                           || inf_cause_is (cause->then, INF_CAUSE_TASK_FAILED);
   const InfCause *inner = has_obstacle ? find_remediable (cause->then) : NULL;

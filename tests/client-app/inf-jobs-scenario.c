@@ -49,6 +49,9 @@ make_job (const char *id, const char *name, const char *state, gint64 submitted_
                          has_started ? began_unix + 4590000 : (gint64)0);
   g_variant_dict_insert (&dict, "finished-unix", "x",
                          is_over ? submitted_unix + took_us : (gint64)0);
+  if (has_started)
+    g_variant_dict_insert (&dict, "elapsed-us", "x",
+                           is_over ? took_us : g_get_real_time () - began_unix);
   g_variant_dict_insert_value (&dict, "usage",
                                make_usage (&dict, g_str_equal (state, "running"), took_us));
   return g_variant_dict_end (&dict);

@@ -172,7 +172,7 @@ def one_duration(grid):
     wait_for("a long suspension", lambda: grid.job(name)["suspended-us"] > 3e6)
     seconds = grid.job(name)["elapsed-us"] / 1e6
     printed = grid.type(f"infinity job show {name}")
-    assert f"suspended after {seconds:.1f} s" in printed, printed
+    assert f"suspended after {round(seconds, 1):g} s" in printed, printed
     show_job(grid.job(name)["id"])
     grid.client.wait_shows(f"{int(seconds)} seconds elapsed")
     return name, printed
@@ -336,7 +336,7 @@ def press_button(grid, case, job):
         grid.client.wait_shows("As a Workflow")
         grid.client.press("Run")
     elif case.remedy == "retries":
-        grid.client.wait_shows("./hold")
+        grid.client.wait_shows("Runs on ash")
         return
     wait_for("another run", lambda: (grid.job()["id"], grid.job()["attempt"]) != (job["id"], job["attempt"]))
     await_success(grid)

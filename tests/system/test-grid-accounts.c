@@ -167,8 +167,7 @@ test_overdrawn_account_is_refused (void)
   await_amount (grid, "elm", "paid", grid_credits (grid, "ash", "earned"));
   grid_assert_prints (grid, "infinity credits audit | grep overdrawn", "elm *");
 
-  grid_refused (grid, 125, "infinity credits audit", "elm", "run", "--host", "oak", "sleep", "600",
-                NULL);
+  grid_refused (grid, 125, "earn credits", "elm", "run", "--host", "oak", "sleep", "600", NULL);
   grid_set (grid, "oak", "--price", "0", "price", 0);
   grid_must (grid, "elm", "run", "--host", "oak", "true", NULL);
 

@@ -49,7 +49,7 @@ test_overpriced_host_is_skipped (void)
   grid_assert_prints (grid, "infinity run --exclude oak taskadd -g 5 2>&1",
                       "*on elm, *Skipping ash: over ten times*");
   grid_set_hosting (grid, "elm", FALSE);
-  grid_refused (grid, JOB_REFUSED, "usual price); try --max-price 11", "oak", "run", "--host",
+  grid_refused (grid, JOB_REFUSED, "usual price)\nhint: try --max-price 11", "oak", "run", "--host",
                 "ash", "true", NULL);
   grid_must (grid, "oak", "run", "--host", "ash", "--max-price", "11", "true", NULL);
   grid_set_hosting (grid, "elm", TRUE);

@@ -62,7 +62,7 @@ start_waiting (const char *option)
 
   grid_await_state (grid, "elm", job, "running");
   grid_assert_prints (grid, script,
-                      "Job true-* cost nothing:\n  " BUSY ".\n125\nWaiting for hosts: " BUSY ".\n");
+                      "Job true-* cost nothing: " BUSY ".\n125\nWaiting for hosts: " BUSY ".\n");
   return job;
 }
 
@@ -97,7 +97,7 @@ test_stops_fitting (void)
   grid_assert_prints (grid,
                       "await 'grep -q ^status /tmp/run'; cat /tmp/run\n"
                       "infinity job show $(grep -o 'taskadd-[0-9]*' /tmp/run)",
-                      "*0 of 1 available; try --slots 1.\nstatus 125\n*Unavailable: *elm: *");
+                      "*0 of 1 available.\nhint: try --slots 1\nstatus 125\n*Unavailable: *elm: *");
   grid_must (grid, "elm", "job", "cancel", job, NULL);
   grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
   grid_await_clean (grid);

@@ -122,7 +122,7 @@ def outcomes(grid):
     assert "is cancelled" in run(grid, """a=$(add --wrap 'exit 6'); sbatch -d afterok:$a --wrap true
         sbatch -w $here -d afterany:$a --wrap 'touch ended'; await_file ended""", status=6)
     grid.script("plain.sh", "#SBATCH -n 1\n$(echo sbat)ch --wrap true 2>&1 || true")
-    assert "--workflow" in grid.type("infinity run --wait plain.sh")
+    assert "--workflow" in grid.type("infinity run --wait plain.sh 2>&1")
 
 
 def steps_are_tasks(grid):

@@ -14,7 +14,7 @@
 #define INF_STEP_EXIT_LAUNCHER_CALLED 126
 
 /* Returns the line that explains why a program has failed, or NULL unless it has called one of the
- * stubs. Only the stub for sbatch writes to the file @marker_path. */
+ * stubs. The stub for sbatch writes its name to the file @marker_path, and mpirun writes XML. */
 static inline const char *
 inf_step_explain_marker (const char *marker_path)
 {
@@ -22,7 +22,7 @@ inf_step_explain_marker (const char *marker_path)
 
   if (stat (marker_path, &info) != 0)
     return NULL;
-  if (info.st_size > 0)
+  if (info.st_size == (off_t)strlen ("sbatch"))
     return INF_SLURM_NEEDS_WORKFLOW_TEXT "\n";
   return "The program called a launcher such as mpirun, which cannot run inside a job. "
          "Pass the MPI program itself to 'infinity run'.\n";

@@ -105,7 +105,9 @@ static void
 refused (InfRunTransition *transition, InfJobHost *host, InfError code, const char *text)
 {
   InfRun *run = transition->run;
-  const InfCause cause = { INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text };
+  const InfCause cause
+      = { INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text,
+          .remedy = code == INF_ERROR_NO_CREDITS ? INF_REMEDY_CREDITS : INF_REMEDY_NONE };
 
   if (is_clear_refusal (code))
     host->lease = INF_JOB_LEASE_NONE;

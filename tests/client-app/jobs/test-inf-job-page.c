@@ -8,6 +8,7 @@
 #include "widgets/log/inf-log-view.h"
 #include "widgets/plot/inf-plot.h"
 
+#define CAN_RETRY(code) " 'can-retry': <true>, 'remedy': <{'code': <'" code "'>, 'retry': <true>}>,"
 #define RUNNING "job5running23456723456723456"
 
 static void
@@ -78,7 +79,7 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Almost no processor time on ash, elm, oak"));
   INF_GUI_WAIT (is_log_in_window (fixture));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-idle");
-  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'cause': <{'code': <'cancelled'>}>}");
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'condition': <'cancelling'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelling…"));
 }
 
@@ -168,8 +169,9 @@ test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointe
                             "taskadd: numbers.txt, line 4,711: “12,5” is no number\n");
   open_job (fixture, "job3failed23456723456723456a");
   g_assert_true (inf_gui_test_shows (fixture->root, "numbers.txt, line 4,711"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Correct the input file"));
-  inf_jobs_scenario_tell (fixture->node, "job3failed23456723456723456a", "{'log-bytes': <@t 58>}");
+  inf_jobs_scenario_tell (fixture->node, "job3failed23456723456723456a",
+                          "{'log-bytes': <@t 58>, 'remedy': <{'code': <'fix'>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Fix the cause first"));
   INF_GUI_WAIT (prints (fixture, "taskadd: numbers.txt"));
   inf_client_fixture_shoot (fixture, "job-failed");
   inf_gui_test_click (fixture->root, "_Edit Job");
@@ -177,35 +179,22 @@ test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointe
 }
 
 static void
-run_out_of_memory (InfClientFixture *fixture, guint limit_mib)
-{
-  g_autofree char *failure = g_strdup_printf (
-      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, 'can-extend': <false>,"
-      " 'cause': <{'code': <'out-of-memory'>, 'host': <'elm'>, 'bytes': <@t %u>}>}",
-      limit_mib << 20);
-
-  inf_jobs_scenario_tell (fixture->node, RUNNING, failure);
-}
-
-static void
 test_retry_with_more_memory (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
-  inf_desktop_node_answer (
-      fixture->node, "Node1.ListPeers",
-      g_variant_new_parsed (
-          "([{'name': <'elm'>, 'state': <'alive'>, 'hosting': <true>,"
-          " 'memory-bytes': <@t 50331648>},"
-          " {'name': <'yew'>, 'state': <'alive'>, 'memory-bytes': <@t 900000000>}],)"));
-  run_out_of_memory (fixture, 32);
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, 'can-extend': <false>,"
+      " 'cause': <{'code': <'out-of-memory'>, 'host': <'elm'>, 'bytes': <@t 33554432>}>,"
+      " 'remedy': <{'code': <'memory'>, 'value': <@t 50331648>, 'retry': <true>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The retry will get 48"));
   inf_client_fixture_shoot (fixture, "job-out-of-memory");
   inf_gui_test_click (fixture->root, "Re_try with More Memory");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry"));
   g_assert_nonnull (strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Retry"),
                             "'memory-bytes': <uint64 50331648>"));
-  run_out_of_memory (fixture, 48);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No node offers more memory"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'remedy': <{'code': <'smaller-job'>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Its nodes allow no more"));
   g_assert_false (inf_gui_test_shows (fixture->root, "More Memory"));
 }
 
@@ -215,13 +204,17 @@ test_typo_in_array (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, RUNNING);
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
-      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>, 'can-extend': <false>,"
-      " 'cause': <{'code': <'tasks-failed'>}>, 'array': <{'tasks': <@u 8>, 'done': <@u 5>,"
-      " 'failed': <@u 3>, 'map': <'ddfdfdfd'>, 'group-size': <@u 1>, 'error-count': <@u 3>,"
-      " 'error-index': <@u 3>, 'error': <{'code': <'exited'>, 'status': <1>,"
-      " 'error-line': <'ZeroDivisionError: division by zero'>}>}>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 tasks failed this way"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Retry Failed"));
+      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-extend': <false>," CAN_RETRY (
+          "fix") " 'cause': <{'code': <'tasks-failed'>, 'found': <@u 3>, 'wanted': <@u 8>,"
+                 " 'then': <{'code': <'task-failed'>, 'other': <'a-1_3'>, 'first': <{'code': "
+                 "<'exited'>,"
+                 " 'status': <1>, 'error-line': <'ZeroDivisionError: division by zero'>}>}>}>,"
+                 " 'array': <{'tasks': <@u 8>, 'done': <@u 5>, 'failed': <@u 3>, 'map': "
+                 "<'ddfdfdfd'>,"
+                 " 'group-size': <@u 1>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 of 8 tasks"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "ZeroDivisionError"));
+  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
   inf_client_fixture_shoot (fixture, "job-typo");
   inf_gui_test_click (fixture->root, "_Edit Job");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec"));
@@ -235,9 +228,8 @@ test_job_stopped_by_owner (InfClientFixture *fixture, gconstpointer data)
       fixture->node, RUNNING,
       "{'state': <'failed'>, 'failure': <'JobFailed'>, 'cause': <{'code': <'host-stopped'>,"
       " 'host': <'elm'>, 'detail': <'the owner stopped it'>}>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm stopped the job."));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Details: the owner stopped it"));
-  g_assert_false (inf_gui_test_shows (fixture->root, "job. Details"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm stopped the job"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "the owner stopped it"));
   inf_jobs_scenario_tell (fixture->node, RUNNING,
                           "{'cause': <{'code': <'host-died'>, 'host': <'elm'>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm died"));
@@ -272,9 +264,11 @@ test_retry (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
-  inf_jobs_scenario_tell (fixture->node, RUNNING,
-                          "{'can-retry': <true>, 'blocked': <true>, 'cause': <{'code': "
-                          "<'host-silent'>, 'host': <'elm'>, 'time': <@x 1790000000000000>}>}");
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{" CAN_RETRY (
+          "leave-host") " 'blocked': <true>, 'cause': <{'code': "
+                        "<'host-silent'>, 'host': <'elm'>, 'time': <@x 1790000000000000>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting for elm, not seen since"));
   inf_client_fixture_shoot (fixture, "job-silent-host");
   g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
@@ -292,8 +286,8 @@ test_retry_names_failed_outputs (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   inf_jobs_scenario_tell (fixture->node, RUNNING,
-                          "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>,"
-                          " 'cause': <{'code': <'exited'>, 'status': <1>}>}");
+                          "{'state': <'failed'>, 'failure': <'JobFailed'>, " CAN_RETRY (
+                              "fix") " 'cause': <{'code': <'exited'>, 'status': <1>}>}");
   inf_desktop_node_answer (
       fixture->node, "Jobs1.Retry",
       g_variant_new_parsed ("({'state': <'queued'>, 'failed-output-count': <@u 120>,"
@@ -307,7 +301,7 @@ test_retry_names_failed_outputs (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (dialog, "wrote to 120 files"));
   g_assert_true (inf_gui_test_shows (dialog, "They stay as they are: <b>.txt, "
                                              "out/temperatures-0001.csv, "
-                                             "out/temperatures-0002.csv, last, …"));
+                                             "out/temperatures-0002.csv and 117 more"));
   inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-job-failed-outputs");
   inf_gui_test_click (dialog, "_Close");
 }
@@ -317,10 +311,9 @@ test_retry_save (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
-  inf_jobs_scenario_tell (
-      fixture->node, RUNNING,
-      "{'name': <'heat-flow'>, 'state': <'failed'>, 'save-error': <'the disk is full'>,"
-      " 'can-retry': <true>}");
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'name': <'heat-flow'>, 'state': <'failed'>," CAN_RETRY (
+                              "save") " 'save-error': <'the disk is full'>}");
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
   inf_gui_test_click (fixture->root, "Sa_ve Result");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry ('" RUNNING));
@@ -335,7 +328,8 @@ test_shows_notice (InfClientFixture *fixture, gconstpointer data)
       "{'name': <'heat-flow'>, 'state': <'done'>, 'notice': <'/tmp/a was discarded'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "/tmp/a was discarded"));
   inf_jobs_scenario_tell (fixture->node, RUNNING,
-                          "{'missed-paths': <['/data/digits']>, 'missed-software': <['fc-list']>}");
+                          "{'remedy': <{'code': <'send-files'>, 'names': <['/data/digits']>}>,"
+                          " 'missed-software': <['fc-list']>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "looked for /data/digits, which was not sent"));
   g_assert_false (inf_gui_test_shows (fixture->root, "fc-list"));
 }

@@ -115,7 +115,7 @@ test_defaults_run_with_one_click (InfClientFixture *fixture, gconstpointer data)
   g_assert_nonnull (strstr (call, "'args': <['--generate', '1000000']>"));
   g_assert_nonnull (strstr (call, "'nodes': <uint32 3>"));
   g_assert_nonnull (strstr (call, "'all-slots': <true>"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Skipped 3 inputs: .env, .git/, …"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Skipped 3 inputs: .env, .git/ and 1 more"));
   g_assert_false (inf_gui_test_shows (fixture->root, "Number of Nodes"));
 }
 
