@@ -744,9 +744,9 @@ test_array (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_check_narrow (fixture);
 
   inf_jobs_scenario_tell (fixture->node, RUNNING,
-                          "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-retry': <true>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Retry Failed"));
-  inf_gui_test_click (fixture->root, "Re_try Failed");
+                          "{'state': <'failed'>," CAN_RETRY ("fix") " 'failure': <'JobFailed'>}");
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
+  inf_gui_test_click (fixture->root, "Re_try");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Retry"));
 }
 
