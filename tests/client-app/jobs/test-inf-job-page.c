@@ -205,7 +205,7 @@ test_typo_in_array (InfClientFixture *fixture, gconstpointer data)
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
       "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-extend': <false>," CAN_RETRY (
-          "fix") " 'cause': <{'code': <'tasks-failed'>, 'found': <@u 3>, 'wanted': <@u 8>,"
+          "fix") " 'cause': <{'code': <'tasks-failed'>, 'found': <@u 3>, 'requested': <@u 8>,"
                  " 'then': <{'code': <'task-failed'>, 'other': <'a-1_3'>, 'first': <{'code': "
                  "<'exited'>,"
                  " 'status': <1>, 'error-line': <'ZeroDivisionError: division by zero'>}>}>}>,"
