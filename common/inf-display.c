@@ -5,6 +5,25 @@
 
 /* Lists and paths as every message shows them. Nothing here escapes untrusted text. */
 
+#define MAX_NAME_CHARS 160
+
+/* Returns: (transfer full): @name, without its middle if it is long. A host can choose names */
+static char *
+shorten (const char *name)
+{
+  if (strlen (name) <= MAX_NAME_CHARS)
+    return g_strdup (name);
+
+  g_autofree char *valid = g_utf8_make_valid (name, -1);
+  glong n_chars = g_utf8_strlen (valid, -1);
+  if (n_chars <= MAX_NAME_CHARS)
+    return g_steal_pointer (&valid);
+
+  g_autofree char *start = g_utf8_substring (valid, 0, MAX_NAME_CHARS / 2);
+  return g_strconcat (start, "…", g_utf8_offset_to_pointer (valid, n_chars - MAX_NAME_CHARS / 2),
+                      NULL);
+}
+
 /**
  * inf_display_names:
  * @names: the first of the items. It may end with %NULL before @n_names of them
@@ -17,19 +36,20 @@ char *
 inf_display_names (const char *const *names, guint64 n_names)
 {
   g_autoptr (GString) leading = g_string_new (NULL);
+  g_auto (GStrv) shown = g_new0 (char *, INF_DISPLAY_MAX_NAMES + 1);
   guint n_shown = 0;
 
-  while (n_shown < MIN (n_names, INF_DISPLAY_MAX_NAMES) && names[n_shown])
-    n_shown++;
+  for (; n_shown < MIN (n_names, INF_DISPLAY_MAX_NAMES) && names[n_shown]; n_shown++)
+    shown[n_shown] = shorten (names[n_shown]);
   guint64 n_more = n_names - n_shown;
   gboolean ends_with_name = n_more == 0 && n_shown > 1;
   guint n_leading = ends_with_name ? n_shown - 1 : n_shown;
 
   for (guint i = 0; i < n_leading; i++)
-    g_string_append_printf (leading, "%s%s", i > 0 ? ", " : "", names[i]);
+    g_string_append_printf (leading, "%s%s", i > 0 ? ", " : "", shown[i]);
   if (ends_with_name)
     /* Translators: a list of names, and the last name */
-    return g_strdup_printf (_ ("%s and %s"), leading->str, names[n_leading]);
+    return g_strdup_printf (_ ("%s and %s"), leading->str, shown[n_leading]);
   if (n_more == 0)
     return g_strdup (leading->str);
   /* Translators: a list of names, and the number of further names */

@@ -571,6 +571,14 @@ approve_retry (InfDBusJobs1 *jobs, const char *job, GError **error)
   return spec && inf_job_question_resolve (spec, error);
 }
 
+/* A user who has pasted the hint of 'run' expects to see the outcome. */
+static void
+advise_to_wait (const InfJobView *job)
+{
+  if (inf_terminal_is_stderr ())
+    inf_terminal_message ("For its outcome, run 'infinity job wait %s'.", job->name);
+}
+
 static gboolean
 submit_again (InfDBusJobs1 *jobs, InfJobSpec *spec, GVariant *limits, GError **error)
 {
@@ -595,9 +603,11 @@ submit_again (InfDBusJobs1 *jobs, InfJobSpec *spec, GVariant *limits, GError **e
 
   g_variant_get_child (reply, 0, "&s", &id);
   g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, id, error);
-  if (job)
-    inf_terminal_message ("Submitted the job again, as %s.", job->name);
-  return job != NULL;
+  if (!job)
+    return FALSE;
+  inf_terminal_message ("Submitted the job again, as %s.", job->name);
+  advise_to_wait (job);
+  return TRUE;
 }
 
 /* Asks about the paths that the job @name has missed. A job that cannot be retried, as after its
@@ -664,6 +674,7 @@ run_retry (char **arguments, GError **error)
   if (!job)
     return INF_EXIT_FAILURE;
   inf_job_report_retry (job);
+  advise_to_wait (job);
   return INF_EXIT_SUCCESS;
 }
 

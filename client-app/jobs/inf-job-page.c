@@ -40,6 +40,7 @@ struct _InfJobPage
   GtkLabel *name;
   GtkSliceListModel *nodes;
   GtkOrientable *states;
+  GtkOrientable *buttons;
   GtkFlowBox *cards;
   GtkWidget *all_nodes;
   AdwBin *tasks;
@@ -268,6 +269,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, name);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, states);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, buttons);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, cards);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, all_nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, tasks);
@@ -342,8 +344,10 @@ inf_job_page_search (InfJobPage *self)
 void
 inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow)
 {
-  gtk_orientable_set_orientation (self->states, is_narrow ? GTK_ORIENTATION_VERTICAL
-                                                          : GTK_ORIENTATION_HORIZONTAL);
+  GtkOrientation orientation = is_narrow ? GTK_ORIENTATION_VERTICAL : GTK_ORIENTATION_HORIZONTAL;
+
+  gtk_orientable_set_orientation (self->states, orientation);
+  gtk_orientable_set_orientation (self->buttons, orientation);
   gtk_flow_box_set_min_children_per_line (self->cards, is_narrow ? 1 : 2);
   if (is_narrow)
     gtk_widget_add_css_class (GTK_WIDGET (self), "narrow");

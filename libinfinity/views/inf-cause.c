@@ -176,7 +176,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_FEW_SLOTS] = { "too-few-slots", FREE_SLOTS | TOTAL_SLOTS | REQUESTED,
                                 N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,
-                                    N_ ("{bytes} MiB of memory, {requested} needed") },
+                                    N_ ("{bytes} of memory, {requested} needed") },
   [INF_CAUSE_SUSPENDED] = { "suspended", FIRST, N_ ("suspended: {first}") },
   [INF_CAUSE_SLOTS_SUSPENDED] = { "slots-suspended", FOUND | REQUESTED | FIRST,
                                   N_ ("{found} of {requested} cores suspended: {first}") },
@@ -208,7 +208,7 @@ static const Code codes[INF_N_CAUSES] = {
   = { "incompatible-program", HOST | DETAIL, N_ ("no host can run the program") },
   [INF_CAUSE_TIME_LIMIT] = { "time-limit", LIMIT, N_ ("time limit of {us} exceeded") },
   [INF_CAUSE_OUT_OF_MEMORY]
-  = { "out-of-memory", HOST | MEMORY, N_ ("needed more than {bytes} MiB of memory") },
+  = { "out-of-memory", HOST | MEMORY, N_ ("needed more than {bytes} of memory") },
   [INF_CAUSE_HOST_DIED] = { "host-died", LOSS, N_ ("host {host} died {phase}") },
   [INF_CAUSE_LINK_LOST] = { "link-lost", LOSS, N_ ("lost the connection to host {host} {phase}") },
   [INF_CAUSE_HOST_SILENT]
@@ -565,7 +565,7 @@ format_amount (const InfCause *cause, InfUnit unit, guint64 amount)
   if (unit == INF_UNIT_MICROCREDITS)
     return inf_localize_number (inf_credits_format_rate ((gint64)MIN (amount, G_MAXINT64), 0));
   if (unit == INF_UNIT_BYTES)
-    return g_strdup_printf ("%" G_GUINT64_FORMAT, amount >> 20);
+    return inf_localize_number (inf_quantity_format_size (amount));
   if (amount % G_TIME_SPAN_HOUR == 0)
     return g_strdup_printf ("%" G_GUINT64_FORMAT " h", amount / G_TIME_SPAN_HOUR);
   if (amount % G_TIME_SPAN_MINUTE == 0)

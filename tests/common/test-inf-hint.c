@@ -97,6 +97,10 @@ test_lists_three_names (void)
   assert_text (inf_display_names (names, 3), "ash, elm and fir");
   assert_text (inf_display_strv ((char **)names), "ash, elm, fir and 1 more");
   assert_text (inf_display_names (names + 3, 10), "oak and 9 more");
+
+  g_autofree char *long_name = g_strnfill (4000, 'x');
+  g_autofree char *shortened = inf_display_names ((const char *const *)&long_name, 1);
+  g_assert_cmpint (g_utf8_strlen (shortened, -1), ==, 161);
 }
 
 static void

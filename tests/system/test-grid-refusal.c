@@ -124,7 +124,7 @@ static void
 test_too_much_memory (void)
 {
   grid_set (grid, "elm", "--memory", "512M", "memory-bytes", 512 << 20);
-  EXPECT_REFUSAL (OPTIONS ("--memory", "600M"), "elm: 512 MiB of memory, 600 needed",
+  EXPECT_REFUSAL (OPTIONS ("--memory", "600M"), "elm: 512 MiB of memory, 600 MiB needed",
                   "try --memory 512M");
   grid_must (grid, "elm", "host", "set", "--memory", "0", NULL);
 }

@@ -96,6 +96,16 @@ def dishonest_list(case):
     assert "other/" not in case.type("infinity run --dry-run ./probe 2>&1")
 
 
+def replaced_project(case):
+    """The answer must not be saved for the folder that now has the project's path."""
+    case.write("p/job", '#!/bin/sh\ncat "$HOME/$(echo wanted)"\n')
+    printed = case.type("touch ~/wanted p/.infinityignore; cd p; infinity run ./job 2>&1 || true")
+    expect_named(printed, "~/wanted")
+    case.type("mv p old; cp -r old p")
+    shown = case.send_missing("y")
+    assert "moved, removed or replaced" in shown and "named by a host" not in shown, shown
+
+
 def damaged_table(case):
     case.write("job", "#!/bin/sh\nhead -c 10M /dev/urandom 1<>/infinity/lookups 2>/dev/null\ncat /no/such 2>&1\necho alive\n")
     printed = run(case, "-q ./job")
@@ -211,6 +221,7 @@ NEEDS = {
     every_host_and_task: SHELL,
     own_files_are_not_named: SHELL,
     dishonest_list: SHELL,
+    replaced_project: SHELL,
     damaged_table: SHELL,
     flood: SHELL,
     errors_in_a_file: ("/usr/bin/xmllint", "libxml2-utils"),

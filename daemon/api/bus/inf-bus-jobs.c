@@ -94,6 +94,9 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
   spec->max_cost_ucredits = 0;
   spec->is_unencrypted = FALSE;
   spec->needs_stdin = inf_job_needs_stdin (job);
+  /* These have been met, and their jobs may have been removed since. */
+  if (inf_job_get_state (job) == INF_JOB_DONE)
+    inf_set_strv (&spec->after, g_new0 (char *, 1));
   restore_names (inf_node_get_account (node)->membership, spec->hosts);
   return inf_job_spec_to_dictionary (spec);
 }

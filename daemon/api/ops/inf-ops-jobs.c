@@ -449,12 +449,18 @@ offer_missing (InfOp *op, GError **error)
 {
   const MissingPaths *missing = op->data;
   const InfRemedy *remedy = &missing->job->remedy;
-  g_autoptr (GPtrArray) offers
-      = inf_remedy_sends_more (remedy)
-            ? inf_file_choice_offer_missing (remedy, missing->spec, missing->findings)
-            : NULL;
 
-  if (!offers || offers->len == 0)
+  if (!inf_remedy_sends_more (remedy))
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s has missed no path",
+                          missing->job->name);
+  g_autoptr (GPtrArray) offers
+      = inf_file_choice_offer_missing (remedy, missing->spec, missing->findings, error);
+  if (!offers)
+    {
+      g_prefix_error (error, "cannot repeat job %s: ", missing->job->name);
+      return FALSE;
+    }
+  if (offers->len == 0)
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "job %s lacks no path that can be sent",
                           missing->job->name);
   return inf_op_set_value (op, inf_record_list_to_variant (&inf_offer_view_type, offers));

@@ -189,10 +189,11 @@ describe_suspended_time (const InfJob *job)
 
   if (job->ending.suspended_us < G_TIME_SPAN_SECOND || job->outcome == INF_JOB_OUTCOME_CANCELLED)
     return NULL;
-  return g_strdup_printf (inf_job_is_array (job)
-                              ? "Tasks were suspended for up to %s, while their clocks ran on."
-                              : "The job was suspended for %s, while its clock ran on.",
-                          time);
+  return g_strdup_printf (
+      inf_job_is_array (job)
+          ? "Tasks were suspended for up to %s. A timer in the program counts that too."
+          : "The job was suspended for %s. A timer in the program counts that too.",
+      time);
 }
 
 static char *

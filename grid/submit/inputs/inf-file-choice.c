@@ -470,7 +470,7 @@ count_unapproved (const GPtrArray *offers)
 
 /* Outputs would otherwise go to the wrong folder, and that folder's files to the hosts. */
 static gboolean
-check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
+check_project (const InfJobSpec *spec, const InfJobFindings *findings, GError **error)
 {
   const char *project = inf_job_spec_get_project_dir (spec);
   g_autofree char *id = spec->working_dir ? inf_dir_identify (AT_FDCWD, project) : NULL;
@@ -480,7 +480,6 @@ check_project (const InfJobSpec *spec, InfJobFindings *findings, GError **error)
                           "its folder '%s' has been moved, removed or replaced; move it back, or "
                           "submit the job again",
                           project);
-  inf_set_string (&findings->project_id, g_steal_pointer (&id));
   return TRUE;
 }
 
@@ -746,6 +745,8 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
 
   if (!check_project (spec, findings, error))
     return NULL;
+  if (!findings->project_id && spec->working_dir)
+    findings->project_id = inf_dir_identify (AT_FDCWD, inf_job_spec_get_project_dir (spec));
   if (old_matches)
     task_values = g_ptr_array_ref (old_matches);
   else if (!list_task_values (spec, &task_values, error))
@@ -838,12 +839,17 @@ inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
  *
  * Applies the rules for a path that a script names. Blocks.
  *
- * Returns: (transfer full) (element-type InfOfferView): the paths that the user may be asked about
+ * Returns: (transfer full) (nullable) (element-type InfOfferView): the paths that the user may be
+ *   asked about; %NULL if the job's project has been replaced
  */
 GPtrArray *
 inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
-                               const InfJobFindings *findings)
+                               const InfJobFindings *findings, GError **error)
 {
+  /* The answer would be saved for another project. */
+  if (!check_project (spec, findings, error))
+    return NULL;
+
   GPtrArray *offers = inf_record_list_new ();
   gboolean is_software = remedy->code == INF_REMEDY_SEND_SOFTWARE;
 

@@ -33,7 +33,7 @@ InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *fin
 void inf_file_choice_free (InfFileChoice *self);
 
 GPtrArray *inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
-                                          const InfJobFindings *findings);
+                                          const InfJobFindings *findings, GError **error);
 void inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
                                      const InfJobFindings *findings);
 gboolean inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,

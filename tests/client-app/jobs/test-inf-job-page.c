@@ -266,9 +266,9 @@ test_retry (InfClientFixture *fixture, gconstpointer data)
   g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
-      "{" CAN_RETRY (
-          "leave-host") " 'blocked': <true>, 'cause': <{'code': "
-                        "<'host-silent'>, 'host': <'elm'>, 'time': <@x 1790000000000000>}>}");
+      "{'can-retry': <true>, 'remedy': <{'code': <'leave-host'>, 'retry': <true>}>,"
+      " 'condition': <'unreachable'>, 'blocked': <true>, 'cause': <{'code': "
+      "<'host-silent'>, 'host': <'elm'>, 'time': <@x 1790000000000000>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting for elm, not seen since"));
   inf_client_fixture_shoot (fixture, "job-silent-host");
   g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Re_try"));

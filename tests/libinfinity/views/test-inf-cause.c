@@ -43,7 +43,7 @@ test_hosts (void)
       " {'code': <'wrong-architecture'>, 'arch': <''>, 'needed': <'x86_64'>})]>}",
       INF_CAUSE_STYLE_DETAILED,
       "not enough hosts: 0 of 1 available (elm: costs 0.002 per second, your limit is 0.001;"
-      " fir: 1024 MiB of memory, 2048 needed; yew: architecture is unknown, x86_64 needed)");
+      " fir: 1 GiB of memory, 2 GiB needed; yew: architecture is unknown, x86_64 needed)");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
          " 'price': <@t 250000>}",
          "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");

@@ -447,7 +447,7 @@ test_every_rejected_peer_has_its_reason (void)
     "does not offer 'povray'",
     "costs 0.001001 per second, your limit is 0.001",
     "1 of 4 cores free, 2 needed",
-    "1024 MiB of memory, 2048 needed",
+    "1 GiB of memory, 2 GiB needed",
     "not accepting jobs",
     "runs an older release of Infinity, update that node",
     "runs a newer release of Infinity, update this node",
@@ -609,7 +609,7 @@ test_too_much_memory_suggests_memory (void)
   request.memory_bytes = G_GUINT64_CONSTANT (3) << 30;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "not enough hosts: 1 of 2 available (oak: 2048 MiB of memory, 3072 needed)");
+                   "not enough hosts: 1 of 2 available (oak: 2 GiB of memory, 3 GiB needed)");
   assert_remedy (plan, INF_REMEDY_MEMORY, G_GUINT64_CONSTANT (2) << 30);
 }
 
