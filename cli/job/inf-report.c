@@ -333,7 +333,7 @@ void
 inf_job_report_retry (const InfJobView *job)
 {
   g_autofree char *name = inf_text_make_safe (job->name);
-  g_autofree char *changed = inf_job_view_list_changed (job);
+  g_autofree char *changed = inf_display_paths ((const char *const *)job->changed, job->n_changed);
   g_autofree char *failed_outputs = inf_job_view_describe_failed_outputs (job);
 
   if (failed_outputs)

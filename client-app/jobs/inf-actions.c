@@ -183,7 +183,7 @@ report_retry (InfJobActions *self, GVariant *reply)
 
   if (!job || job->state == INF_JOB_SAVING)
     return;
-  g_autofree char *names = inf_job_view_list_changed (job);
+  g_autofree char *names = inf_display_paths ((const char *const *)job->changed, job->n_changed);
   g_autofree char *message
       = !*names ? g_strdup (_ ("Retrying with the same files"))
                 : g_strdup_printf (job->array.n_done > 0

@@ -1,7 +1,6 @@
 #include "libinfinity/views/inf-job-view.h"
 
 #include "common/inf-display.h"
-#include "libinfinity/spec/inf-job-folder.h"
 
 #include <glib/gi18n.h>
 
@@ -291,19 +290,4 @@ inf_job_view_describe_workflow (const InfJobView *job)
   if (n_restarts == 0 || job->state < INF_JOB_DONE)
     return g_steal_pointer (&counts);
   return g_strdup_printf (_ ("%s (steps may have appended to files twice)"), counts);
-}
-
-/* Returns: (transfer full): the input files that a retry has found changed, or "" */
-char *
-inf_job_view_list_changed (const InfJobView *job)
-{
-  const char *paths[INF_DISPLAY_MAX_NAMES + 1] = { NULL };
-
-  for (guint i = 0; i < INF_DISPLAY_MAX_NAMES && job->changed[i]; i++)
-    {
-      paths[i] = job->changed[i];
-      if (g_str_has_prefix (paths[i], INF_JOB_FOLDER_OUTSIDE "/"))
-        paths[i] += strlen (INF_JOB_FOLDER_OUTSIDE);
-    }
-  return inf_display_paths (paths, job->n_changed);
 }

@@ -160,7 +160,6 @@ extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_sta
     inf_job_view_type, inf_job_file_view_type;
 
 const InfArrayView *inf_job_view_get_tasks (const InfJobView *job);
-char *inf_job_view_list_changed (const InfJobView *job);
 char *inf_job_view_describe_failed_outputs (const InfJobView *job);
 char *inf_job_view_describe_workflow (const InfJobView *job);
 const char *inf_job_view_get_state_name (const InfJobView *job);

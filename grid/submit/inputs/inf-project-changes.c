@@ -3,6 +3,7 @@
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-workflow-files.h"
+#include "results/inf-export-summary.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
@@ -231,6 +232,8 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   list_changed (&comparison, changed);
   findings->n_changed = changed->len;
   g_ptr_array_set_size (changed, (int)MIN (changed->len, MAX_LISTED));
+  for (guint i = 0; i < changed->len; i++)
+    changed->pdata[i] = (char *)inf_export_get_shown_path (changed->pdata[i]);
   inf_set_strv (&findings->changed, g_strdupv ((char **)changed->pdata));
 
   g_autoptr (InfFileList) carried = list_carried (&comparison, old->files, findings->n_changed > 0);
