@@ -509,9 +509,10 @@ run_extend (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-/* Waits for a job to end and prints its outcome. */
+/* Waits for a job to end and prints its outcome.
+ * @ret_is_interrupted: (nullable): set if a signal has ended the wait */
 static int
-wait_for_job (const char *name, GError **error)
+wait_for_job (const char *name, gboolean *ret_is_interrupted, GError **error)
 {
   g_autoptr (InfJobWatch) watch
       = inf_job_watch_new (inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
@@ -522,6 +523,8 @@ wait_for_job (const char *name, GError **error)
   job = inf_job_watch_wait (watch, error);
   if (!job)
     return INF_EXIT_FAILURE;
+  if (ret_is_interrupted)
+    *ret_is_interrupted = inf_job_watch_get_signal (watch) != 0;
   if (inf_job_watch_get_signal (watch))
     return 128 + inf_job_watch_get_signal (watch);
   if (inf_list_options.is_json)
@@ -545,7 +548,7 @@ retry_saving (InfDBusJobs1 *jobs, const char *name, int *ret_status, GError **er
     return TRUE;
   *ret_status = inf_dbus_jobs1_call_retry_sync (jobs, name, g_variant_new ("a{sv}", NULL), "",
                                                 &reply, NULL, error)
-                    ? wait_for_job (name, error)
+                    ? wait_for_job (name, NULL, error)
                     : INF_EXIT_FAILURE;
   g_autoptr (InfJobView) after = *error ? NULL : inf_client_fetch_job (jobs, name, error);
   return after && after->can_retry && !*after->save_error;
@@ -772,12 +775,22 @@ run_rm (char **arguments, GError **error)
   return jobs ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
+/* Returns the status of the first job in the list that has failed. */
 static int
 run_wait (char **arguments, GError **error)
 {
-  g_autofree char *name = choose_job (arguments[0], error);
+  g_autofree char *first = choose_job (arguments[0], error);
+  gboolean is_interrupted = FALSE;
+  int status = first ? wait_for_job (first, &is_interrupted, error) : INF_EXIT_FAILURE;
 
-  return name ? wait_for_job (name, error) : INF_EXIT_FAILURE;
+  for (guint i = 1; i < g_strv_length (arguments) && !*error && !is_interrupted; i++)
+    {
+      int later_status = wait_for_job (arguments[i], &is_interrupted, error);
+
+      if (status == 0 || is_interrupted)
+        status = later_status;
+    }
+  return status;
 }
 
 static const GOptionEntry list_options[] = {
@@ -945,11 +958,14 @@ const InfCommand inf_commands_jobs[] = {
     .words = INF_WORDS_JOBS,
     .run = run_rm },
   { .name = "job wait",
-    .summary = "Wait for a job to end and exit with its status, like 'run'",
-    .details = "The default is the newest job.",
-    .examples = "infinity job wait melt-1",
+    .arguments = "[JOB…]",
+    .summary = "Wait for jobs to end and exit with their status, like 'run'",
+    .details
+    = "The default is the newest job. The status is that of the first job in the list that fails.",
+    .examples = "infinity job wait melt-1 melt-2",
     .options = wait_options,
-    OPTIONAL_JOB_ARGUMENT,
+    .max_arguments = INF_ANY_NUMBER,
+    .words = INF_WORDS_JOBS,
     .gives_program_status = TRUE,
     .run = run_wait },
   { NULL },

@@ -163,7 +163,10 @@ inf_replay_append_change (GString *code, const char *name, const char *before, c
 char *
 inf_replay_generate (const InfReplay *self)
 {
-  if (!self->has_conda && !self->has_modules && !self->skips_uv_sync && !self->skips_pixi_install)
+  gboolean skips_lines
+      = self->skips_uv_sync || self->skips_pixi_install || self->skips_startup_file;
+
+  if (!self->has_conda && !self->has_modules && !skips_lines)
     return NULL;
   g_autofree char *fixed = inf_replay_dup_script ("replay.sh");
   GString *script = g_string_new (fixed);

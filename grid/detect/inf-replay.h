@@ -6,6 +6,7 @@
  * InfReplay:
  * @has_conda: whether the job's `conda`, `mamba` and `micromamba` are replays
  * @has_modules: likewise for `module` and `ml`
+ * @skips_startup_file: whether a script reads a file such as ~/.bashrc, which has a stand-in
  * @skips_uv_sync: whether the job's `uv sync` does nothing
  * @skips_pixi_install: likewise for `pixi install`
  * @project_files: (element-type filename): the manifests and lock files that uv and pixi read
@@ -24,6 +25,7 @@ typedef struct
 {
   gboolean has_conda;
   gboolean has_modules;
+  gboolean skips_startup_file;
   gboolean skips_uv_sync;
   gboolean skips_pixi_install;
   GPtrArray *project_files;

@@ -1,3 +1,4 @@
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "grid/detect/inf-conda-root.h"
@@ -726,6 +727,23 @@ scan_activate_file (InfScan *scan, InfScanContext *context, const char *path,
   return scan_conda (scan, context, "conda", (const char *const *)args, sourced);
 }
 
+/* The user's own startup files are not sent, because they often hold secrets. */
+static void
+skip_startup_file (InfScan *scan, const char *path)
+{
+  InfReplay *replay = scan->replay;
+  g_autofree char *shown = inf_display_path (path);
+
+  add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);
+  if (replay->skips_startup_file || g_str_has_prefix (path, "/etc/")
+      || !g_hash_table_contains (replay->stand_ins, path))
+    return;
+  replay->skips_startup_file = TRUE;
+  inf_scan_warn (
+      scan, "the job skips %s; if it needs software from there, activate that before you submit",
+      shown);
+}
+
 /**
  * inf_scan_activation_file:
  * @argv: the arguments of `source`
@@ -758,7 +776,7 @@ inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *co
       /* Scripts read these to get `conda` or `module`. The submitting shell has run the rest. */
       if (inf_scan_matches ("/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc)$",
                             path))
-        add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);
+        skip_startup_file (scan, path);
       return FALSE;
     }
   add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);

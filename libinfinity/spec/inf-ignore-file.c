@@ -154,3 +154,25 @@ inf_ignore_file_match (const InfIgnoreFile *file, const char *path, gboolean is_
     }
   return INF_IGNORE_NO_MATCH;
 }
+
+/* Returns: (transfer full): a line of printable ASCII that matches the file @name, in any folder.
+ *   For a name with other bytes, it matches no name without such bytes */
+char *
+inf_ignore_file_make_pattern (const char *name)
+{
+  GString *pattern = g_string_new (NULL);
+
+  for (const char *c = name; *c; c++)
+    {
+      gboolean is_ascii = (guchar)*c < 0x80;
+
+      if (g_ascii_isprint (*c))
+        g_string_append_c (pattern, strchr ("\\*[!# ", *c) ? '?' : *c);
+      else if (is_ascii)
+        g_string_append (pattern, "[[:cntrl:]]");
+      /* The locale decides how many bytes are one character. */
+      else if (!g_str_has_suffix (pattern->str, "*"))
+        g_string_append (pattern, "[! -~]*");
+    }
+  return g_string_free (pattern, FALSE);
+}

@@ -25,6 +25,7 @@ typedef enum
 } InfIgnoreMatch;
 
 InfIgnoreFile *inf_ignore_file_parse (const char *text);
+char *inf_ignore_file_make_pattern (const char *name);
 void inf_ignore_file_free (InfIgnoreFile *file);
 
 InfIgnoreMatch inf_ignore_file_match (const InfIgnoreFile *file, const char *path,

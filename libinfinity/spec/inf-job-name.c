@@ -23,6 +23,12 @@ is_printable (const char *name, gsize length)
   return TRUE;
 }
 
+gboolean
+inf_file_name_is_printable (const char *name)
+{
+  return is_printable (name, strlen (name));
+}
+
 /* Returns whether @name is safe to use as a file name on hosts and on the submitter, and to
  * print on terminals. A leading '.' would hide the file, and a leading '-' would look like an
  * option. */

@@ -341,13 +341,43 @@ is_project_folder (const InfJobSpec *spec, const char *path)
          && g_file_test (absolute, G_FILE_TEST_IS_DIR);
 }
 
+/* Returns: (transfer full): @pattern with the values of "%u" and "%x" in its folders, so that these
+ *   can be compared with the job's */
+static char *
+expand_folders (const InfJobSpec *spec, const char *pattern)
+{
+  g_autofree char *script = g_path_get_basename (spec->program);
+  GString *expanded = g_string_new (NULL);
+  const char *at = pattern;
+
+  for (; strchr (at, '/'); at++)
+    {
+      if (*at != '%')
+        {
+          g_string_append_c (expanded, *at);
+          continue;
+        }
+      at++;
+      const char *value = *at == 'u'   ? g_get_user_name ()
+                          : *at == 'x' ? spec->name ?: script
+                                       : NULL;
+      if (value && !strchr (value, '%'))
+        g_string_append (expanded, value);
+      else
+        g_string_append_printf (expanded, "%%%c", *at);
+    }
+  g_string_append (expanded, at);
+  return g_string_free (expanded, FALSE);
+}
+
 /* A log outside the working directory gets its absolute path; see inf_script_logs_place(). */
 static gboolean
 place_log (const InfJobSpec *spec, const char *option, char **pattern, GError **error)
 {
   if (!*pattern)
     return TRUE;
-  g_autofree char *path = prepend_script_dir (spec, *pattern);
+  g_autofree char *expanded = expand_folders (spec, *pattern);
+  g_autofree char *path = prepend_script_dir (spec, expanded);
   if (!check_log (spec, option, path, error))
     return FALSE;
   if (is_project_folder (spec, path))

@@ -176,6 +176,26 @@ def retries_ask_too(grid):
     expect(grid.read("out"), "1\n")
 
 
+def unprintable_names(grid):
+    grid.type(r"""mkdir a b; touch .infinityignore a/Icons b/cafe "a/$(printf 'Icon\r')" """)
+    expect(list_sent(grid, "true"), ["a/Icons", "b/cafe"])
+    for name in r"Icon\r", r"caf\351", r"#1 [\342\200\213]":
+        grid.type(f"""name=$(printf '{name}'); echo 1 | tee "a/$name" >"b/$name" """)
+        refusal = grid.type(f"{RUN} /bin/true 2>&1", status=125)
+        assert "cannot send 2 inputs" in refusal, refusal
+        grid.write(".infinityignore", grid.read(".infinityignore") + refusal.split(".infinityignore: ")[1])
+        expect(list_sent(grid, "true"), ["a/Icons", "b/cafe"])
+
+
+def wait_for_several(grid):
+    for status in 0, 3, 4:
+        grid.type(f"infinity submit --no-software --name ends{status} /bin/sh -c 'exit {status}'")
+    printed = grid.type("infinity job wait ends0-1 ends3-1 ends4-1 ends0-1 2>&1", status=3)
+    expect(printed.count("Job ends"), 4)
+    grid.type("infinity job wait ends0-1 ends0-1")
+    grid.type("infinity job wait ends0-1 absent", status=125)
+
+
 def parent_as_input(grid):
     grid.type("mkdir empty; echo 1 >in")
     grid.type("cd empty; infinity submit --no-software --name first -i .. --array 1-2 /bin/cp ../in ../out{};"
@@ -202,4 +222,5 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [one_question, approval_is_for_one_folder, advice_works, large_projects, inputs_always_add,
                        markers, markers_of_the_wrong_kind, paths_that_are_never_offered, other_ways_to_name_a_path,
-                       links_stay_links, retries_ask_too, parent_as_input, git_head]}, n_hosts=2)
+                       links_stay_links, retries_ask_too, unprintable_names, wait_for_several,
+                       parent_as_input, git_head]}, n_hosts=2)

@@ -39,6 +39,21 @@ def log_in_input(grid):
     expect(grid.type("cat data/*.out; ls p | grep -c 'slurm-.*-x.err'"), "done\n1\n")
 
 
+def log_folder_with_symbols(grid):
+    grid.script("job.sh", f"#SBATCH -J {grid.folder.name}\n#SBATCH -o {grid.folder.parent}/%x/%u/%x.log\necho done")
+    printed = grid.type(f"mkdir $(id -un); {RUN} job.sh 2>&1")
+    assert "does not get the folder of" not in printed, printed
+    expect(grid.type(f"cat $(id -un)/{grid.folder.name}.log"), "done\n")
+
+
+def submitit_logs(grid):
+    grid.script("job.sh", "mkdir -p multirun/.submitit/7_0; cd multirun/.submitit/7_0\n"
+                          "echo 1 | tee 7_0_0_log.out >../7_submission.sh")
+    printed = grid.type(f"{RUN} ./job.sh 2>&1")
+    assert "Warning" not in printed, printed
+    expect(grid.type("find multirun -type f"), "multirun/.submitit/7_0/7_0_0_log.out\n")
+
+
 def log_in_approved_folder(grid):
     make_project(grid)
     grid.type("ln -s $PWD/data ~/data-link")
@@ -218,7 +233,8 @@ def retry_names_one_backup(grid):
     expect(grid.type(f"cat {re.search('old versions are in (.*)', notice)[1]}/out"), "1\n")
 
 
-run_cases({"all": [sibling_log, log_in_input, log_in_approved_folder, input_folders, approved_folders,
+run_cases({"all": [sibling_log, log_in_input, log_folder_with_symbols, submitit_logs,
+log_in_approved_folder, input_folders, approved_folders,
                    array_in_input_folder,
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder, folders_with_outputs,

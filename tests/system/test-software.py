@@ -248,7 +248,11 @@ def conda_activate(case):
                          source "$HOME/mini/etc/profile.d/conda.sh"; conda activate a; srun tool
                          srun conda run -n b tool; tool; source ~/mini/bin/activate b; tool
                          conda deactivate; tool""", base)
+    warning, printed = printed.split("\n", 1)
+    assert warning.startswith("Warning: the job skips ~/.bashrc;"), warning
     assert printed == ".\nenvs/a\nenvs/b 1\nenvs/a\nenvs/b 1\n. 1\n", printed
+    printed = run_script(case, "set -e; source ~/.bashrc; my_function")
+    assert re.search("Job .* failed .*activate it before you submit", printed), printed
     printed = run_script(case, 'eval "$(conda shell.bash hook)"; conda activate a; tool; conda deactivate', "PATH=~/mini/bin:$PATH")
     assert printed == "envs/a\n", printed
     printed = run_script(case, "conda activate a; tool; eval 'conda activate b'; tool", "PATH=~/mini/bin:$PATH", "sh")

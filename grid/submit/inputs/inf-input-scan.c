@@ -2,6 +2,7 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-disabled-link.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-hint.h"
@@ -12,6 +13,7 @@
 #include "grid/submit/inputs/inf-job-layout.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-private-files.h"
@@ -55,6 +57,7 @@ typedef struct
   gboolean is_counting;   /* see inf_input_scan_count() */
   GHashTable *matches;    /* the sources that an array's pattern matches */
   GPtrArray *companions;  /* the sources that add_companions() has found */
+  GPtrArray *unprintable; /* the sources in input directories whose names cannot be sent */
 } Walk;
 
 void
@@ -234,6 +237,33 @@ may_be_missed (const Walk *walk, const char *source, const struct stat *info)
   return !S_ISDIR (info->st_mode) && inf_input_names_is_in_mentioned_folder (walk->names, source);
 }
 
+/* No job misses an empty file, such as the "Icon\r" of macOS. */
+static void
+note_unprintable (Walk *walk, const char *source, const struct stat *info)
+{
+  if (S_ISDIR (info->st_mode) || info->st_size > 0)
+    g_ptr_array_add (walk->unprintable, g_strdup (source));
+}
+
+/* Skipping these would make `cat data/…` omit them silently. */
+static gboolean
+refuse_unprintable (const Walk *walk, GError **error)
+{
+  guint n_paths = walk->unprintable->len;
+
+  if (n_paths == 0)
+    return TRUE;
+  const char *first = walk->unprintable->pdata[0];
+  g_autofree char *path = inf_display_path (first);
+  g_autofree char *shown = g_strescape (path, NULL);
+  g_autofree char *pattern = inf_ignore_file_make_pattern (strrchr (first, '/') + 1);
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "cannot send %u %s not printable UTF-8, such as '%s'; rename it, or add "
+                        "this line to " INF_IGNORE_FILE_NAME ": %s",
+                        n_paths, n_paths == 1 ? "input whose name is" : "inputs whose names are",
+                        shown, pattern);
+}
+
 /* Adds one entry of an input directory. @below is the path of @source relative to the top of that
  * directory. */
 static gboolean
@@ -275,6 +305,8 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
     skip (walk, place, &info, may_be_missed (walk, source, &info));
   else if (g_strcmp0 (source, walk->spec->image) == 0)
     skip (walk, place, &info, FALSE);
+  else if (!inf_file_name_is_printable (strrchr (source, '/') + 1) && !S_ISLNK (own.st_mode))
+    note_unprintable (walk, source, &info);
   else if (disabled)
     add_disabled_link (walk, source, place, disabled, &own, ret_is_added);
   else if (S_ISLNK (own.st_mode))
@@ -1032,6 +1064,7 @@ walk_init (Walk *walk, const InfScanRequest *request, gboolean is_counting)
     .is_counting = is_counting,
     .matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .companions = g_ptr_array_new_with_free_func (g_free),
+    .unprintable = g_ptr_array_new_with_free_func (g_free),
   };
 }
 
@@ -1045,6 +1078,7 @@ walk_clear (Walk *walk)
   g_hash_table_unref (walk->aliases);
   g_hash_table_unref (walk->matches);
   g_ptr_array_unref (walk->companions);
+  g_ptr_array_unref (walk->unprintable);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Walk, walk_clear)
@@ -1068,7 +1102,7 @@ inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error
   walk.copy = copy;
   if (!add_all (&walk, error) || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
     return NULL;
-  if (!check_disabled_arguments (&walk, error))
+  if (!refuse_unprintable (&walk, error) || !check_disabled_arguments (&walk, error))
     return NULL;
   skip_unsent (&walk);
   list_skipped (&walk);

@@ -100,6 +100,19 @@ advise_environment (const Query *query, const InfManifest *sent, const char *pro
   inf_set_string (&repair->unsent_path, g_steal_pointer (&prefix));
 }
 
+/* Returns the end of a sentence about software that was not found, or "". */
+static const char *
+describe_activation (const Query *query, const InfManifest *sent)
+{
+  g_autofree char *startup_file = g_strconcat (query->spec->home_dir ?: "", "/.bashrc", NULL);
+
+  if (inf_dir_has_marker (inf_job_spec_get_project_dir (query->spec), "poetry.lock"))
+    return " unless Poetry's environment is active";
+  if (inf_tree_lookup (sent->entries, startup_file))
+    return "; if ~/.bashrc sets it up, activate it before you submit";
+  return "";
+}
+
 /* Appends to @list what this node has and did not send. Gives advice about the rest. */
 static gboolean
 search (const Query *query, char **items, const InfManifest *sent, GArray *list,
@@ -136,16 +149,14 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
           g_array_append_val (list, found);
           continue;
         }
-      gboolean is_poetrys
-          = inf_dir_has_marker (inf_job_spec_get_project_dir (query->spec), "poetry.lock");
       /* The last message is the most likely cause of the failure. A script can change its search
        * paths in ways that no scan sees, so the advice must not claim that something is absent. */
       g_clear_pointer (&repair->unsent_path, g_free);
-      inf_set_string (
-          &repair->advice,
-          path ? g_strdup_printf ("the %s was sent, but may need more software", label)
-               : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it%s", label,
-                                  is_poetrys ? " unless Poetry's environment is active" : ""));
+      inf_set_string (&repair->advice,
+                      path
+                          ? g_strdup_printf ("the %s was sent, but may need more software", label)
+                          : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it%s",
+                                             label, describe_activation (query, sent)));
     }
   return TRUE;
 }
