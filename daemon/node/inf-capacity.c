@@ -50,6 +50,7 @@ publish (InfCapacity *self)
   info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
   info->disk_mib
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
+  info->max_time_s = self->settings->max_lease_s;
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
   gboolean takes_jobs = hosting && (!is_paused || self->admits_own_jobs);

@@ -99,7 +99,12 @@ class Grid:
             self.type(f"infinity host set --memory {size}M", node)
             wait_for("the memory", lambda: self.query(f"peers {node}")["memory-bytes"] == size << 20)
 
+    def set_max_time(self, duration):
+        for node in "elm", "ash":
+            self.type(f"infinity host set --max-time {duration}", node)
+
     def reset(self):
+        self.set_max_time("0")
         self.set_load(0)
         self.type("infinity job cancel --all; infinity job cancel --all")
         self.type("infinity host resume", "elm")
@@ -196,6 +201,13 @@ def no_more_memory(grid):
     return grid.run("--memory 150M python3 grow.py", 125)
 
 
+def little_time(grid):
+    grid.set_max_time("7s")
+    # This waits until oak has the hosts' new records.
+    grid.set_memory(1024)
+    return grid.run("--time-limit 4s sleep 4.5", 124)
+
+
 def sbatch(grid):
     grid.write("steps.py", "import os\nos.system('s' + 'batch --wait --wrap true 2>/dev/null')")
     return grid.run("python3 steps.py", 126)
@@ -251,6 +263,8 @@ CASES = [
          button="Retry with More Memory"),
     Case(no_more_memory, "failed", says=("more than 150 MiB",), never=("--memory",), remedy="smaller-job",
          hint="no more"),
+    Case(little_time, "failed", says=("time limit",), remedy="time-limit", hint="--time-limit 7s",
+         button="Retry with More Time"),
     Case(sbatch, "failed", says=("works only in a workflow",), never=("program itself",), remedy="workflow",
          hint="--workflow", button="Run as a Workflow"),
     Case(unsent_folder, "done", says=("results",), remedy="send-folders", hint="--send-missing",

@@ -94,6 +94,9 @@ inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
 
   if (context && remedy->code == INF_REMEDY_MEMORY && inf_cause_is (root, INF_CAUSE_OUT_OF_MEMORY))
     fit_memory (remedy, context, job, root);
+  if (context && remedy->code == INF_REMEDY_TIME_LIMIT && inf_cause_is (root, INF_CAUSE_TIME_LIMIT))
+    remedy->value
+        = inf_job_planner_fit_time_limit (context, job->spec, job->findings, remedy->value);
   if (context && inf_cause_is (cause, INF_CAUSE_SUSPENDED)
       && needs_retries_to_move (context, job, cause))
     {

@@ -160,7 +160,8 @@ typedef struct
   guint cores;
   InfProcessor processor;
   guint64 memory_bytes;
-  guint32 disk_mib; /* the limit for all jobs, or 0 if unknown */
+  guint32 disk_mib;   /* the limit for all jobs, or 0 if unknown */
+  guint32 max_time_s; /* the limit for one job, or 0 for none */
   guint slots_total;
   guint slots_free;
   guint slots_withheld;

@@ -117,10 +117,13 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_AWAY, draft->away_until_unix_us);
   else if (draft->capacity->stops_jobs_unix_us > 0)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_STOPS_JOBS, draft->capacity->stops_jobs_unix_us);
-  /* A full record omits these three together with its neighbors. */
+  /* A full record omits the rest together with its neighbors. */
   if (draft->capacity->disk_mib > 0 && draft->neighbors)
     add_extension (&builder, INF_PEER_RECORD_EXTENSION_DISK,
                    &(guint32){ GUINT32_TO_LE (draft->capacity->disk_mib) }, sizeof (guint32));
+  if (draft->capacity->max_time_s > 0 && draft->neighbors)
+    add_extension (&builder, INF_PEER_RECORD_EXTENSION_MAX_TIME,
+                   &(guint32){ GUINT32_TO_LE (draft->capacity->max_time_s) }, sizeof (guint32));
   if (draft->capacity->processor.physical_cores > 0 && draft->neighbors)
     {
       guint8 data[5] = { [4] = draft->capacity->processor.level };

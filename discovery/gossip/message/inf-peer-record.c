@@ -489,6 +489,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->slots_withheld = owner >> 16;
   info->processor = read_processor (body);
   info->disk_mib = read_uint32 (body, INF_PEER_RECORD_EXTENSION_DISK);
+  info->max_time_s = read_uint32 (body, INF_PEER_RECORD_EXTENSION_MAX_TIME);
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;
   info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
                    : record->flags & INF_PEER_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME

@@ -312,6 +312,48 @@ inf_job_planner_fit_memory (const InfJobContext *context, const InfJobSpec *spec
   return most_bytes > used_bytes ? most_bytes : 0;
 }
 
+/* Returns whether the job would fit on the hosts that allow it to run for @limit_us. */
+static gboolean
+fits_with_time_limit (const InfJobPlanner *planner, InfPlanRequest request, guint64 limit_us)
+{
+  g_autofree InfPlanCandidate *candidates
+      = g_memdup2 (planner->candidates, planner->n_candidates * sizeof *candidates);
+
+  for (guint i = 0; i < planner->n_candidates; i++)
+    {
+      guint64 allowed_us = (guint64)candidates[i].info->max_time_s * G_USEC_PER_SEC;
+
+      candidates[i].is_alive &= allowed_us == 0 || allowed_us >= limit_us;
+      candidates[i].slots_free = candidates[i].slots_total;
+    }
+  request.balance_ucredits = G_MAXINT64;
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, candidates, planner->n_candidates);
+  return plan->hosts->len > 0;
+}
+
+/* Returns: the longest time limit up to @wanted_us for which the job has enough hosts */
+guint64
+inf_job_planner_fit_time_limit (const InfJobContext *context, const InfJobSpec *spec,
+                                const InfJobFindings *findings, guint64 wanted_us)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  guint64 most_us = 0;
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
+  if (fits_with_time_limit (&planner, request, wanted_us))
+    return wanted_us;
+  for (guint i = 0; i < planner.n_candidates; i++)
+    {
+      guint64 allowed_us = (guint64)planner.candidates[i].info->max_time_s * G_USEC_PER_SEC;
+
+      if (allowed_us > most_us && fits_with_time_limit (&planner, request, allowed_us))
+        most_us = allowed_us;
+    }
+  /* If its hosts are paused for now, their limits say nothing. */
+  return most_us ?: wanted_us;
+}
+
 /* Returns: inf_plan_should_avoid_submitter() for @spec and the currently known nodes */
 gboolean
 inf_job_planner_should_avoid_submitter (const InfJobContext *context, const InfJobSpec *spec,

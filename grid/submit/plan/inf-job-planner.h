@@ -36,6 +36,8 @@ gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
 
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
                                const InfJobFindings *findings, const char *const *dropped);
+guint64 inf_job_planner_fit_time_limit (const InfJobContext *context, const InfJobSpec *spec,
+                                        const InfJobFindings *findings, guint64 wanted_us);
 guint64 inf_job_planner_fit_memory (const InfJobContext *context, const InfJobSpec *spec,
                                     const InfJobFindings *findings, guint64 used_bytes,
                                     guint64 wanted_bytes);
