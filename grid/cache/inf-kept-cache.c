@@ -18,9 +18,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* An entry's tree is the very folder that a job has left, so it is untrusted. Its manifest has the
- * hash of that job's sources, and then the list of its files with their hashes. The entry's id is
- * the hash of that. Nothing is synced, because all files are hashed again after a restart. */
+/* An entry's tree is the very folder that a job has left, so it is untrusted. Its manifest lists
+ * its files with their hashes. The entry's id is the hash of that. Nothing is synced, because all
+ * files are hashed again after a restart. */
 
 /* Each lease spends a few seconds at most on its copy. */
 #define MAX_BYTES ((guint64)512 << 20)
@@ -46,10 +46,7 @@ struct _InfKeptCache
   guint64 space_bytes;          /* for the copies of all leases */
   _Atomic guint64 copied_bytes; /* this lease's part of that */
   gint64 submitted_unix_ns;     /* the job's files were read at this time or later */
-  InfObjectId sources_id;
-  GHashTable *source_stems; /* a set */
-  InfTree *restored;        /* the entries that the lease started with */
-  gboolean is_exact_copy;   /* they were all of the kept cache, and for the same sources */
+  InfTree *restored;            /* the entries that the lease started with */
 };
 
 /* The files of a job's cache. */
@@ -90,43 +87,6 @@ get_name (const char *path)
   const char *slash = strrchr (path, '/');
 
   return slash ? slash + 1 : path;
-}
-
-/* Returns: (transfer full): the last component of @path, up to its first dot */
-static char *
-dup_stem (const char *path)
-{
-  const char *name = get_name (path);
-
-  return g_strndup (name, strcspn (name, "."));
-}
-
-/* A script that is run as a command may have no suffix. */
-static gboolean
-is_source (const InfTreeEntry *file)
-{
-  for (const char *const *suffix = inf_tools_get (INF_TOOL_SOURCE_SUFFIXES); *suffix; suffix++)
-    if (g_str_has_suffix (file->path, *suffix))
-      return TRUE;
-  return inf_tree_entry_is_executable (file) && !strchr (get_name (file->path), '.');
-}
-
-static void
-find_sources (InfKeptCache *self, const InfKeptCacheJob *job)
-{
-  g_autoptr (InfTree) sources = g_ptr_array_new ();
-
-  for (guint i = 0; i < job->inputs->len; i++)
-    if (is_source (job->inputs->pdata[i]))
-      g_ptr_array_add (sources, job->inputs->pdata[i]);
-  if (is_source (job->program))
-    g_ptr_array_add (sources, (gpointer)job->program);
-  for (guint i = 0; i < sources->len; i++)
-    g_hash_table_add (self->source_stems, dup_stem (inf_tree_get (sources, i)->path));
-
-  g_autoptr (GBytes) encoded = inf_tree_encode (sources);
-  inf_sha256_of_data (g_bytes_get_data (encoded, NULL), g_bytes_get_size (encoded),
-                      self->sources_id.bytes);
 }
 
 static gint64
@@ -218,9 +178,7 @@ inf_kept_cache_new (InfFileCache *cache, const InfKeptCacheJob *job, const char 
   if (job->software)
     self->submitted_unix_ns
         = MAX (self->submitted_unix_ns, find_newest_time (job->software->entries));
-  self->source_stems = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->restored = inf_tree_new ();
-  find_sources (self, job);
   return self;
 }
 
@@ -244,7 +202,6 @@ inf_kept_cache_free (InfKeptCache *self)
 {
   release_space (self);
   g_ptr_array_unref (self->restored);
-  g_hash_table_unref (self->source_stems);
   g_clear_pointer (&self->software, inf_manifest_unref);
   g_free (self->dir);
   g_free (self->description);
@@ -282,17 +239,47 @@ is_beside_software (InfKeptCache *self, const char *path)
   return self->software && inf_tree_lookup (self->software->entries, top);
 }
 
-/* Some tools compare only the time and size of a source file, and ignore the files that it imports.
- * They name their cached files after it. */
-static gboolean
-is_made_from_source (InfKeptCache *self, const InfTreeEntry *file)
+/* Returns: (transfer full): @path, up to the first dot of its last component */
+static char *
+dup_stem (const char *path)
 {
-  g_autofree char *top = g_strndup (file->path + 1, strcspn (file->path + 1, "/"));
-  g_autofree char *stem = dup_stem (file->path);
+  const char *name = get_name (path);
 
-  return file->kind == INF_ENTRY_FILE
-         && g_strv_contains (inf_tools_get (INF_TOOL_SOURCE_CACHES), top)
-         && g_hash_table_contains (self->source_stems, stem);
+  return g_strndup (path, (gsize)(name - path) + strcspn (name, "."));
+}
+
+/* Returns: (nullable): the rest of @file's path, if it is in a cache of compiled functions */
+static const char *
+get_function_path (const InfTreeEntry *file)
+{
+  const char *slash = strchr (file->path + 1, '/');
+
+  if (!slash || file->kind == INF_ENTRY_DIRECTORY)
+    return NULL;
+  g_autofree char *top = g_strndup (file->path + 1, (gsize)(slash - file->path - 1));
+  return inf_tools_match (INF_TOOL_FUNCTION_CACHES, top) ? slash + 1 : NULL;
+}
+
+/* The functions of /a/b/module.py are cached as b_HASH/module.*, with the SHA-1 of "/a/b".
+ * Returns: (transfer full): the set of those stems for the modules of the job's software */
+static GHashTable *
+list_library_stems (InfKeptCache *self)
+{
+  GHashTable *stems = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; self->software && i < self->software->entries->len; i++)
+    {
+      const InfTreeEntry *file = self->software->entries->pdata[i];
+
+      if (file->kind != INF_ENTRY_FILE || !g_str_has_suffix (file->path, ".py"))
+        continue;
+      g_autofree char *dir = g_path_get_dirname (file->path);
+      g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA1, dir, -1);
+      g_autofree char *path
+          = g_strdup_printf ("%s_%s/%s", get_name (dir), hash, get_name (file->path));
+      g_hash_table_add (stems, dup_stem (path));
+    }
+  return stems;
 }
 
 /* Returns: a time before the ctime of any file that changes from now on */
@@ -326,7 +313,7 @@ copy_file (const InfCacheEntry *entry, int from_fd, int to_fd, const InfTreeEntr
 }
 
 static gboolean
-read_manifest (const InfCacheEntry *entry, InfTree *files, InfObjectId *ret_sources_id)
+read_manifest (const InfCacheEntry *entry, InfTree *files)
 {
   g_autofree char *path = g_build_filename (entry->dir, "manifest", NULL);
   g_autofree char *data = NULL;
@@ -338,8 +325,7 @@ read_manifest (const InfCacheEntry *entry, InfTree *files, InfObjectId *ret_sour
   inf_sha256_of_data (data, size_bytes, id.bytes);
   if (!inf_object_id_equal (&id, &entry->id))
     return FALSE;
-  memcpy (ret_sources_id, data, sizeof id);
-  g_autoptr (GBytes) encoded = g_bytes_new_static (data + sizeof id, size_bytes - sizeof id);
+  g_autoptr (GBytes) encoded = g_bytes_new_static (data, size_bytes);
   return inf_tree_decode (files, encoded, &rules, NULL);
 }
 
@@ -352,24 +338,18 @@ copy_tree (InfKeptCache *self, InfCacheEntry *entry, InfCopy *copy)
   inf_autofd int to_fd = open (self->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
   g_autoptr (InfTree) files = inf_tree_new ();
   gint64 began_unix_ns = get_safe_time_unix_ns ();
-  InfObjectId sources_id;
 
-  if (!read_manifest (entry, files, &sources_id))
+  if (!read_manifest (entry, files))
     return FALSE;
-  gboolean has_same_sources = inf_object_id_equal (&sources_id, &self->sources_id);
   for (guint i = 0; i < files->len; i++)
     {
       const InfTreeEntry *file = files->pdata[i];
 
-      if (!has_same_sources && is_made_from_source (self, file))
-        continue;
       if (!copy_file (entry, from_fd, to_fd, file, copy))
         return FALSE;
       inf_tree_add (self->restored, file);
     }
-  self->is_exact_copy = has_same_sources;
-  if (self->restored->len == files->len)
-    entry->hashed_unix_ns = began_unix_ns;
+  entry->hashed_unix_ns = began_unix_ns;
   return TRUE;
 }
 
@@ -404,7 +384,6 @@ make_empty (InfKeptCache *self, GError **error)
 {
   release_space (self);
   g_ptr_array_set_size (self->restored, 0);
-  self->is_exact_copy = FALSE;
   if (!inf_kept_cache_remove_folder (self->dir, error))
     return FALSE;
   if (mkdir (self->dir, 0700) != 0)
@@ -492,15 +471,29 @@ list_directory (Listing *listing, int parent_fd, const char *name, const char *p
   return errno == 0;
 }
 
-/* Returns: (transfer full): the entries of @all that a later lease should get, sorted */
+/* A compiled function has the values that its globals had, which may come from any input. So only
+ * those of the software are kept, and neither the project's nor those that the job has generated.
+ *
+ * Returns: (transfer full): the entries of @all that a later lease should get, sorted */
 static InfTree *
 select_entries (InfKeptCache *self, const InfTree *all)
 {
+  g_autoptr (GHashTable) library_stems = NULL;
   InfTree *selected = inf_tree_new ();
 
   for (guint i = 0; i < all->len; i++)
-    if (!is_beside_software (self, inf_tree_get (all, i)->path))
-      inf_tree_add (selected, all->pdata[i]);
+    {
+      const InfTreeEntry *file = all->pdata[i];
+      const char *function_path = get_function_path (file);
+      g_autofree char *stem = function_path ? dup_stem (function_path) : NULL;
+
+      if (stem && !library_stems)
+        library_stems = list_library_stems (self);
+      if (stem && !g_hash_table_contains (library_stems, stem))
+        continue;
+      if (!is_beside_software (self, file->path))
+        inf_tree_add (selected, file);
+    }
   inf_tree_sort (selected);
   return selected;
 }
@@ -525,7 +518,7 @@ is_unchanged (InfKeptCache *self, const InfTree *files)
   for (guint i = 0; i < files->len; i++)
     if (!find_unchanged (self, files->pdata[i]))
       return FALSE;
-  return self->is_exact_copy && files->len == self->restored->len;
+  return files->len == self->restored->len;
 }
 
 static gboolean
@@ -574,15 +567,6 @@ count_files (const InfTree *files)
   return n_files;
 }
 
-static GBytes *
-encode_manifest (InfKeptCache *self, const InfTree *files)
-{
-  GByteArray *manifest = g_bytes_unref_to_array (inf_tree_encode (files));
-
-  g_byte_array_prepend (manifest, self->sources_id.bytes, sizeof self->sources_id.bytes);
-  return g_byte_array_free_to_bytes (manifest);
-}
-
 /* Needs the write lock, under which no entry of this kind is pinned. */
 static void
 remove_entry (InfKeptCache *self)
@@ -599,7 +583,7 @@ static void
 add_entry (InfKeptCache *self, const InfTree *files, guint64 disk_bytes)
 {
   InfFileCache *cache = self->cache;
-  g_autoptr (GBytes) manifest = encode_manifest (self, files);
+  g_autoptr (GBytes) manifest = inf_tree_encode (files);
   g_autoptr (GMutexLocker) locker = inf_file_cache_lock (cache);
   InfCacheEntry *entry
       = inf_file_cache_use_entry (cache, self->entry_name, INF_CACHE_KEPT, &self->submitter);

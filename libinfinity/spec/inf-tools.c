@@ -115,10 +115,8 @@ static const struct
   [INF_TOOL_WORKFLOW_SETTINGS] = { "WorkflowSettings" },
   /* NAME=VALUE that moves a tool's compiled code into the cache that hosts keep between jobs. */
   [INF_TOOL_CACHE_SETTINGS] = { "CacheSettings" },
-  /* Folders in that cache whose tool can miss an edit, and the suffixes of their sources. If any
-   * source has changed, the files there that are named after one are left out. */
-  [INF_TOOL_SOURCE_CACHES] = { "SourceCaches" },
-  [INF_TOOL_SOURCE_SUFFIXES] = { "SourceSuffixes" },
+  /* Folders in that cache with compiled Python functions. Only those of the software are kept. */
+  [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches" },
 };
 
 typedef struct

@@ -3,7 +3,9 @@
 
 usage: test-kept-caches.py BUILD-DIR [GROUP|CASE…]"""
 
+import hashlib
 import os
+import pathlib
 import sys
 import time
 from unittest import SkipTest
@@ -15,16 +17,17 @@ from program_cases import create_venv
 ENTRY = f"{STATE_DIR}/software/entries/kept-*"
 READ = "cat note 2>/dev/null || echo none"
 
-SIMULATION = """import numba, helper
+SIMULATION = """import numba, library
+RATE = int(open("rate.txt").read())
 @numba.njit(cache=True)
 def simulate():
-    return helper.get_rate()
-print(simulate(), "cached" if simulate.stats.cache_hits else "compiled")
+    return RATE
+print(simulate(), library.get_one(), "cached" if library.get_one.stats.cache_hits else "compiled")
 """
-HELPER = """import numba
+LIBRARY = """import numba
 @numba.njit(cache=True)
-def get_rate():
-    return {}
+def get_one():
+    return 1
 """
 
 
@@ -192,44 +195,47 @@ def python_byte_code(grid):
 
 
 def numba_functions(grid):
-    def simulate():
-        printed = grid.type("infinity run -q --host elm -n 1 env/bin/python simulate.py")
+    """A function keeps the value that a global had when it was compiled."""
+    def simulate(options):
+        printed = grid.type(f"infinity run -q {options} env/bin/python sim.py")
         await_ended(grid)
-        return printed.strip()
+        return printed.splitlines()
 
     try:
         create_venv(grid.folder / "env", "numba")
     except SkipTest as reason:
         return str(reason)
-    grid.write("simulate.py", SIMULATION)
-    grid.write("helper.py", HELPER.format(1))
-    expect(simulate(), "1 compiled")
-    grid.write("data.txt", "Data is no source.\n")
-    expect(simulate(), "1 cached")
-    # At home, Numba would keep using the old function.
-    grid.write("helper.py", HELPER.format(2))
-    expect(simulate(), "2 compiled")
-    expect(simulate(), "2 cached")
+    next(grid.folder.glob("env/lib/*/site-packages")).joinpath("library.py").write_text(LIBRARY)
+    grid.write("sim.py", SIMULATION)
+    grid.write("rate.txt", "20")
+    expect(simulate("--host elm -n 1"), ["20 1 compiled"])
+    grid.write("rate.txt", "30")
+    expect(simulate("--host elm -n 1"), ["30 1 cached"])
+    grid.write("rate.txt", "40")
+    expect([line.split()[0] for line in simulate("--array 1-8")], ["40"] * 8)
     return None
 
 
-def edited_sources(grid):
-    """Stands in for Numba, whose files are named after their module."""
-    grid.write("model.py", "rate = 1\n")
-    options = "--host elm -n 1 --input ."
-    run(grid, "mkdir numba other; touch numba/model.f.nbi numba/library.f.nbi other/model.json", options)
-    expect(run(grid, "echo */*", options), ["numba/library.f.nbi", "numba/model.f.nbi", "other/model.json"])
-    times = (grid.folder / "model.py").stat()
-    grid.write("model.py", "rate = 2\n")
-    os.utime(grid.folder / "model.py", ns=(times.st_atime_ns, times.st_mtime_ns))
-    expect(run(grid, "echo */*", options), ["numba/library.f.nbi", "other/model.json"])
+def only_library_functions(grid):
+    """Stands in for Numba, whose files are named after their module and its folder."""
+    def name_cached(folder, module):
+        return f"numba/{folder.name}_{hashlib.sha1(bytes(folder)).hexdigest()}/{module}.f-1.py311.nbi"
+
+    grid.type("python3 -m venv --without-pip env; touch model.py; cd env/lib/*/site-packages; touch model.py")
+    site = pathlib.Path(grid.type("realpath env/lib/*/site-packages").strip())
+    project = site.parents[3]
+    kept = [name_cached(site, "model"), "other/model/model.json"]
+    paths = " ".join([*kept, name_cached(project, "model"), name_cached(project, "generated")])
+    options = "--host elm -n 1 --input . --with ./env"
+    run(grid, f"mkdir -p $(dirname {paths}); touch {paths}", options)
+    expect(run(grid, "echo */*/*", options), kept)
     clear(grid)
 
 
 GROUPS = {
     "basics": [submitters_are_apart, only_success_is_kept, every_host_keeps_its_own, damage_costs_only_time,
                hostile_files, counts_as_disk_space, copies_leave_space, edit_before_the_build,
-               python_byte_code, edited_sources],
+               python_byte_code, only_library_functions],
     "numba": [numba_functions],
 }
 
