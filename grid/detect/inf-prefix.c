@@ -207,18 +207,12 @@ add_if_present (InfFileTree *tree, InfFile *dir, const char *relative, GPtrArray
     g_ptr_array_add (paths, g_strconcat (dir->path, "/", relative, NULL));
 }
 
-static gboolean
-is_r_package (InfFileTree *tree, InfFile *dir)
-{
-  return inf_file_tree_resolve (tree, dir, "Meta/package.rds", NULL) != NULL;
-}
-
 /**
  * inf_list_companion_files:
  * @file: a file or directory that is in no package or prefix
  *
  * Recognizes software that finds the rest of its installation by itself: Open MPI, a Python
- * interpreter, R and its libraries, and a program that `make install` has put into /usr/local.
+ * interpreter, R, and a program that `make install` has put into /usr/local.
  *
  * Returns: (transfer full) (element-type filename): the files and directories that go with @file
  */
@@ -253,18 +247,5 @@ inf_list_companion_files (InfFileTree *tree, InfFile *file)
 
         add_if_present (tree, file->parent, own_dir, paths);
       }
-  if (S_ISDIR (file->mode) && is_r_package (tree, file))
-    {
-      g_autoptr (GPtrArray) siblings = inf_file_tree_list (tree, file->parent);
-      g_autoptr (GPtrArray) packages = g_ptr_array_new_with_free_func (g_free);
-
-      for (guint i = 0; i < siblings->len; i++)
-        if (is_r_package (tree, siblings->pdata[i]))
-          g_ptr_array_add (packages, g_strdup (((InfFile *)siblings->pdata[i])->path));
-      /* One directory is quicker to mount, but it must hold nothing else. */
-      if (packages->len == siblings->len)
-        g_ptr_array_add (paths, g_strdup (file->parent->path));
-      g_ptr_array_extend_and_steal (paths, g_steal_pointer (&packages));
-    }
   return paths;
 }

@@ -1,3 +1,4 @@
+#include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "grid/detect/inf-prefix.h"
@@ -11,9 +12,10 @@
 /* The limits and the findings of a scan, which the scanners of all languages share. */
 
 #define MAX_STEPS 200000
+#define MAX_LISTED_FILES 50000
 #define MAX_READ_BYTES (256 * 1024 * 1024)
-/* Matches the packages with modules for Python, R and Perl, but not those for developers. */
-#define MODULE_PACKAGES "^(python3-|r-(cran|bioc)-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)"
+/* Matches the packages with modules for Python and Perl, but not those for developers. */
+#define MODULE_PACKAGES "^(python3-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)"
 /* Matches the paths of conda's own programs and scripts. */
 #define CONDA_FILES "/(conda|mamba|micromamba|(de)?activate)(\\.sh)?$"
 
@@ -240,6 +242,44 @@ inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
   if (!inf_scan_step (scan) || !inf_trust_may_read (scan->trust, path))
     return g_new0 (char *, 1);
   return inf_source_parse (path, parser, &scan->read_bytes);
+}
+
+static void
+list_tree (const char *path, const GRegex *wanted, GPtrArray *files, guint *n_listed)
+{
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+
+  if (!dir && g_regex_match (wanted, path, 0, NULL))
+    g_ptr_array_add (files, g_strdup (path));
+  if (!dir || inf_scan_is_conda (path) || inf_dir_has_marker (path, "pyvenv.cfg"))
+    return;
+  const char *name;
+  while ((name = g_dir_read_name (dir)))
+    {
+      (*n_listed)++;
+      if (*n_listed >= MAX_LISTED_FILES)
+        return;
+      g_autofree char *child = g_build_filename (path, name, NULL);
+
+      if (*name != '.'
+          && !(g_file_test (child, G_FILE_TEST_IS_SYMLINK)
+               && g_file_test (child, G_FILE_TEST_IS_DIR)))
+        list_tree (child, wanted, files, n_listed);
+    }
+}
+
+/* Returns: (transfer full): the paths among the inputs that match the regular expression @pattern,
+ *   apart from those in environments */
+GPtrArray *
+inf_scan_list_sources (InfScan *scan, const char *pattern)
+{
+  g_autoptr (GRegex) wanted = g_regex_new (pattern, G_REGEX_RAW, 0, NULL);
+  GPtrArray *files = g_ptr_array_new_with_free_func (g_free);
+  guint n_listed = 0;
+
+  for (guint i = 0; i < scan->spec->inputs->len; i++)
+    list_tree (((InfJobInput *)scan->spec->inputs->pdata[i])->path, wanted, files, &n_listed);
+  return files;
 }
 
 /* Returns: the user's home directory, whatever a script sets HOME to */

@@ -1,4 +1,3 @@
-#include "common/inf-dir.h"
 #include "grid/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -9,7 +8,6 @@
  * files that its command lines, sources and build files name. Only the build tool knows which files
  * it will read, so all sources among the inputs count. */
 
-#define MAX_LISTED_FILES 50000
 #define MAX_MAKEFILE_DEPTH 4
 #define MAX_SEARCH_DIRS 256
 
@@ -462,31 +460,6 @@ scan_build_file (InfScan *scan, const char *path)
   scan_words (scan, &scan->build->context, (const char *const *)words);
 }
 
-/* Queues the sources and build files at @path, apart from those of environments. */
-static void
-queue_tree (InfScan *scan, const char *path, const GRegex *wanted, guint *n_listed)
-{
-  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
-
-  if (!dir && g_regex_match (wanted, path, 0, NULL))
-    queue_file (scan, path);
-  if (!dir || inf_scan_is_conda (path) || inf_dir_has_marker (path, "pyvenv.cfg"))
-    return;
-  const char *name;
-  while ((name = g_dir_read_name (dir)))
-    {
-      (*n_listed)++;
-      if (*n_listed >= MAX_LISTED_FILES)
-        return;
-      g_autofree char *child = g_build_filename (path, name, NULL);
-
-      if (*name != '.'
-          && !(g_file_test (child, G_FILE_TEST_IS_SYMLINK)
-               && g_file_test (child, G_FILE_TEST_IS_DIR)))
-        queue_tree (scan, child, wanted, n_listed);
-    }
-}
-
 /* A header that is in no package is sent with all of its "include" directory, or not at all. */
 static void
 add_header (InfScan *scan, const char *name)
@@ -568,14 +541,13 @@ void
 inf_scan_build_finish (InfScan *scan)
 {
   InfScanBuild *build = scan->build;
-  guint n_listed = 0;
 
   if (!build)
     return;
-  g_autoptr (GRegex) wanted = g_regex_new (SOURCE "|" BUILD_FILE, G_REGEX_RAW, 0, NULL);
+  g_autoptr (GPtrArray) sources = inf_scan_list_sources (scan, SOURCE "|" BUILD_FILE);
   build->is_guessing = TRUE;
-  for (guint i = 0; i < scan->spec->inputs->len; i++)
-    queue_tree (scan, ((InfJobInput *)scan->spec->inputs->pdata[i])->path, wanted, &n_listed);
+  for (guint i = 0; i < sources->len; i++)
+    queue_file (scan, sources->pdata[i]);
   for (guint i = 0; i < build->files->len; i++)
     {
       const char *path = build->files->pdata[i];

@@ -102,6 +102,7 @@ void inf_scan_add_own_file (InfScan *scan, const char *path);
 char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
 char *inf_scan_read (InfScan *scan, const char *path);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
+GPtrArray *inf_scan_list_sources (InfScan *scan, const char *pattern);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
 void inf_scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
                              const char *script, const char *const *args);
@@ -157,8 +158,6 @@ void inf_scan_build_finish (InfScan *scan);
 
 char *inf_scan_python_module (InfScan *scan, const InfScanContext *context, const char *interpreter,
                               const char *name);
-char *inf_scan_r_package (InfScan *scan, const InfScanContext *context, const char *interpreter,
-                          const char *name);
 char *inf_scan_perl_module (InfScan *scan, const InfScanContext *context, const char *interpreter,
                             const char *name);
 

@@ -4,11 +4,10 @@
 
 #include <string.h>
 
-/* Finds the packages that R code loads, and their dependencies. The search path is described under
- * ".libPaths" in R's reference manual. */
+/* Adds R with all packages in its libraries, because scripts compute the names of packages and of
+ * other scripts. The search path is described under ".libPaths" in R's reference manual. */
 
-#define SOURCE_MARKER '<'  /* starts an item that is a file for source(), and not a package */
-#define COMPILE_MARKER '!' /* starts an item that is compiled; the file's name may be empty */
+#define SOURCE_MARKER '<' /* starts an item that is a file for source(), and not a name */
 #define MAX_DEPTH 32
 
 typedef struct
@@ -20,19 +19,19 @@ typedef struct
   guint depth;
 } R;
 
+/* Lists the files that @text loads by a literal name, and its names that are in the table of tools.
+ */
 static void
 parse_code (const char *text, GPtrArray *items)
 {
-  g_autofree char *compilers = g_strjoinv ("|", (char **)inf_tools_get (INF_TOOL_R_COMPILERS));
-  /* The first two alternatives skip comments, and strings that may contain "#". */
-  g_autofree char *pattern = g_strdup_printf (
-      "#.*|\"[^\"\\n]*+\"|'[^'\\n]*+'"
-      "|(?<![\\w.])(?:(?:library|require|requireNamespace|loadNamespace)\\s*+\\(\\s*+"
-      "(?:package\\s*+=\\s*+)?[\"']?([A-Za-z][\\w.]*+)"
-      "|([A-Za-z][\\w.]*+)::"
-      "|source\\s*+\\(\\s*+[\"']([^\"'\\n]++)"
-      "|(?:%s)\\s*+\\(\\s*+(?=[\"']?([^\"'\\n]*+)))",
-      compilers);
+  g_autofree char *build = g_strjoinv ("|", (char **)inf_tools_get (INF_TOOL_R_BUILD_NAMES));
+  g_autofree char *mpi = g_strjoinv ("|", (char **)inf_tools_get (INF_TOOL_R_MPI_PACKAGES));
+  /* The last three alternatives skip comments, and strings that may contain "#". */
+  g_autofree char *pattern
+      = g_strdup_printf ("(?<![\\w.])source\\s*+\\(\\s*+([\"'])([^\"'\\n]++)\\1"
+                         "|(?<![\\w.])([\"']?)(%s|%s)\\b\\3"
+                         "|#.*|\"[^\"\\n]*+\"|'[^'\\n]*+'",
+                         build, mpi);
   g_autoptr (GRegex) regex = g_regex_new (pattern, G_REGEX_RAW, 0, NULL);
   g_autoptr (GMatchInfo) match = NULL;
 
@@ -42,28 +41,11 @@ parse_code (const char *text, GPtrArray *items)
       int group = g_match_info_get_match_count (match) - 1;
       g_autofree char *name = g_match_info_fetch (match, group);
 
-      if (group == 4)
-        g_ptr_array_add (items, g_strdup_printf ("%c%s", COMPILE_MARKER, name));
-      else if (group == 3)
+      if (group == 2)
         g_ptr_array_add (items, g_strdup_printf ("%c%s", SOURCE_MARKER, name));
-      else if (group > 0)
-        {
-          if (inf_tools_match (INF_TOOL_R_BUILD_PACKAGES, name))
-            g_ptr_array_add (items, g_strdup_printf ("%c", COMPILE_MARKER));
-          g_ptr_array_add (items, g_steal_pointer (&name));
-        }
+      else if (group == 4)
+        g_ptr_array_add (items, g_steal_pointer (&name));
     }
-}
-
-/* Lists the packages in attributes of C++ code, such as "// [[NAME::depends(a, b)]]". */
-static void
-parse_attributes (const char *text, GPtrArray *items)
-{
-  g_autoptr (GPtrArray) lists = g_ptr_array_new_with_free_func (g_free);
-
-  inf_source_list_matches ("\\[\\[\\w++::depends\\(([^)\\n]++)", text, NULL, lists);
-  for (guint i = 0; i < lists->len; i++)
-    inf_source_list_matches ("([A-Za-z][\\w.]*+)", lists->pdata[i], NULL, items);
 }
 
 /* Returns: (transfer full): the value of a field in a DESCRIPTION file, or "" */
@@ -80,19 +62,6 @@ dup_field (const char *text, const char *field)
   while (*end && (*end != '\n' || end[1] == ' ' || end[1] == '\t'))
     end++;
   return g_strstrip (g_strndup (start, (gsize)(end - start)));
-}
-
-static void
-parse_dependencies (const char *text, GPtrArray *items)
-{
-  g_autofree char *depends = dup_field (text, "\nDepends:");
-  g_autofree char *imports = dup_field (text, "\nImports:");
-  g_autofree char *both = g_strjoin (",", depends, imports, NULL);
-  g_auto (GStrv) entries = g_strsplit (both, ",", 0);
-
-  for (char **entry = entries; *entry; entry++)
-    if (g_ascii_isalpha (*g_strstrip (*entry)))
-      g_ptr_array_add (items, g_strndup (*entry, strcspn (*entry, " \t\n(/")));
 }
 
 /* Adds R_LIBS_USER, whose default is ~/R/PLATFORM-library/MAJOR.MINOR. */
@@ -156,48 +125,125 @@ r_clear (R *r)
   g_ptr_array_unref (r->libraries);
 }
 
-/* Returns: (transfer full) (nullable): the directory of the installed package */
-static char *
-find_package (const R *r, const char *name)
+static gboolean
+is_package (const char *dir)
 {
-  for (guint i = 0; i < r->libraries->len; i++)
-    {
-      g_autofree char *marker
-          = g_build_filename (r->libraries->pdata[i], name, "Meta/package.rds", NULL);
+  g_autofree char *marker = g_build_filename (dir, "Meta/package.rds", NULL);
 
-      if (g_file_test (marker, G_FILE_TEST_IS_REGULAR))
-        return g_build_filename (r->libraries->pdata[i], name, NULL);
+  return g_file_test (marker, G_FILE_TEST_IS_REGULAR);
+}
+
+static void
+add_package (R *r, const char *library, const char *dir)
+{
+  g_autofree char *description = g_build_filename (dir, "DESCRIPTION", NULL);
+
+  if (inf_scan_is_packaged (r->scan, description))
+    {
+      inf_scan_add (r->scan, description);
+      return;
     }
-  return NULL;
+  /* A retry has no notes. It may add only the system's packages, and would otherwise add none. */
+  if (!r->scan->notes)
+    return;
+  /* One question then covers all packages there. */
+  if (inf_trust_classify (r->scan->trust, dir) == INF_PLACE_OTHER)
+    inf_trust_admit (r->scan->trust, library);
+  inf_scan_add (r->scan, dir);
+}
+
+/* Adds the installed packages in @library, and none of its other files. */
+static void
+add_library (R *r, const char *library)
+{
+  g_autoptr (GDir) entries = g_dir_open (library, 0, NULL);
+  g_autoptr (GPtrArray) packages = g_ptr_array_new_with_free_func (g_free);
+  gboolean has_other_files = FALSE;
+  const char *name;
+
+  if (!entries || !inf_scan_visit (r->scan, "R library", library))
+    return;
+  while (inf_scan_step (r->scan) && (name = g_dir_read_name (entries)))
+    {
+      g_autofree char *dir = g_build_filename (library, name, NULL);
+
+      if (is_package (dir))
+        g_ptr_array_add (packages, g_steal_pointer (&dir));
+      else
+        has_other_files = TRUE;
+    }
+  /* One directory is quicker to mount. A scan that has reached its limit adds nothing more. */
+  if (packages->len > 0 && !has_other_files && r->scan->notes
+      && !inf_scan_is_packaged (r->scan, library))
+    inf_scan_add (r->scan, library);
+  g_ptr_array_sort (packages, inf_compare_strings);
+  for (guint i = 0; i < packages->len; i++)
+    add_package (r, library, packages->pdata[i]);
+}
+
+/* The job may use none of the packages, so their libraries don't select its MPI. */
+static void
+add_libraries (R *r)
+{
+  gboolean was_optional = r->scan->is_optional;
+
+  r->scan->is_optional = TRUE;
+  for (guint i = 0; i < r->libraries->len; i++)
+    add_library (r, r->libraries->pdata[i]);
+  r->scan->is_optional = was_optional;
+}
+
+/* Adds the compiled code of the packages for MPI, which selects the job's launcher. */
+static void
+add_mpi (R *r)
+{
+  for (const char *const *name = inf_tools_get (INF_TOOL_R_MPI_PACKAGES); *name; name++)
+    for (guint i = 0; i < r->libraries->len; i++)
+      {
+        g_autofree char *code
+            = g_strdup_printf ("%s/%s/libs/%s.so", (char *)r->libraries->pdata[i], *name, *name);
+
+        if (!g_file_test (code, G_FILE_TEST_IS_REGULAR))
+          continue;
+        inf_scan_add (r->scan, code);
+        break;
+      }
+
+  /* Rmpi opens this link, which belongs to a package that it doesn't depend on. */
+  g_autofree char *link = inf_scan_find_system_library ("libmpi.so");
+  if (link)
+    inf_scan_add (r->scan, link);
+}
+
+static void
+add_compilers (R *r)
+{
+  static const char *const no_args[] = { NULL };
+
+  if (!inf_scan_visit (r->scan, "R compilers", r->home))
+    return;
+  for (const char *const *line = inf_tools_get (INF_TOOL_R_BUILD_COMMANDS); *line; line++)
+    inf_scan_split_command (r->scan, r->context, *line, NULL, no_args);
+}
+
+/* Any R file among the inputs counts, because a script can load it by a computed name. */
+static void
+add_compilers_of_inputs (R *r)
+{
+  if (!inf_scan_visit (r->scan, "R inputs", r->home))
+    return;
+  g_autoptr (GPtrArray) files = inf_scan_list_sources (r->scan, "\\.[Rr]$");
+  for (guint i = 0; i < files->len; i++)
+    {
+      g_auto (GStrv) items = inf_scan_parse (r->scan, files->pdata[i], parse_code);
+
+      for (char **item = items; *item; item++)
+        if (inf_tools_match (INF_TOOL_R_BUILD_NAMES, *item))
+          add_compilers (r);
+    }
 }
 
 static void scan_items (R *r, char **items);
-
-static void
-scan_package (R *r, const char *name)
-{
-  g_autofree char *dir = find_package (r, name);
-
-  if (!dir || !inf_scan_visit (r->scan, "R", dir))
-    return;
-  g_autofree char *parent = g_path_get_dirname (dir);
-  /* One question then covers all packages there. */
-  if (inf_trust_classify (r->scan->trust, dir) == INF_PLACE_OTHER)
-    inf_trust_admit (r->scan->trust, parent);
-  g_autofree char *description = g_build_filename (dir, "DESCRIPTION", NULL);
-  g_autofree char *library = g_strdup_printf ("%s/libs/%s.so", dir, name);
-  g_auto (GStrv) dependencies = inf_scan_parse (r->scan, description, parse_dependencies);
-
-  inf_scan_add (r->scan, inf_scan_is_packaged (r->scan, dir) ? description : dir);
-  inf_scan_add (r->scan, library);
-  inf_scan_add_optional_packages (r->scan, description);
-  /* Rmpi opens this link, which belongs to a package that it doesn't depend on. */
-  g_autofree char *mpi
-      = g_str_equal (name, "Rmpi") ? inf_scan_find_system_library ("libmpi.so") : NULL;
-  if (mpi)
-    inf_scan_add (r->scan, mpi);
-  scan_items (r, dependencies);
-}
 
 static void
 scan_file (R *r, const char *name)
@@ -212,22 +258,6 @@ scan_file (R *r, const char *name)
     }
 }
 
-/* Adds the build tools, and the packages whose headers the file @name uses. */
-static void
-scan_compiled_file (R *r, const char *name)
-{
-  static const char *const no_args[] = { NULL };
-  g_autofree char *path = g_canonicalize_filename (name, r->context->dir);
-
-  if (!inf_scan_visit (r->scan, "R compiler", path))
-    return;
-  for (const char *const *line = inf_tools_get (INF_TOOL_R_BUILD_COMMANDS); *line; line++)
-    inf_scan_split_command (r->scan, r->context, *line, NULL, no_args);
-
-  g_auto (GStrv) packages = inf_scan_parse (r->scan, path, parse_attributes);
-  scan_items (r, packages);
-}
-
 static void
 scan_items (R *r, char **items)
 {
@@ -237,10 +267,10 @@ scan_items (R *r, char **items)
   for (; *items && inf_scan_step (r->scan); items++)
     if (**items == SOURCE_MARKER)
       scan_file (r, *items + 1);
-    else if (**items == COMPILE_MARKER)
-      scan_compiled_file (r, *items + 1);
+    else if (inf_tools_match (INF_TOOL_R_BUILD_NAMES, *items))
+      add_compilers (r);
     else
-      scan_package (r, *items);
+      add_mpi (r);
   r->depth--;
 }
 
@@ -254,6 +284,7 @@ inf_scan_r (InfScan *scan, const InfScanContext *context, const char *interprete
   g_autofree char *engine = g_build_filename (r.home, "bin/exec/R", NULL);
   if (g_file_test (engine, G_FILE_TEST_EXISTS))
     inf_scan_add (scan, inf_scan_is_packaged (scan, r.home) ? engine : r.home);
+  add_libraries (&r);
 
   const char *script = context->stdin_path;
   for (; *args && !g_str_equal (*args, "--args"); args++)
@@ -274,19 +305,6 @@ inf_scan_r (InfScan *scan, const InfScanContext *context, const char *interprete
       }
   if (script)
     scan_file (&r, script);
+  add_compilers_of_inputs (&r);
   r_clear (&r);
-}
-
-char *
-inf_scan_r_package (InfScan *scan, const InfScanContext *context, const char *interpreter,
-                    const char *name)
-{
-  R r;
-
-  r_init (&r, scan, context, interpreter);
-  scan_package (&r, name);
-
-  char *dir = find_package (&r, name);
-  r_clear (&r);
-  return dir;
 }

@@ -39,7 +39,7 @@ static const Language languages[] = {
   { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh", NULL },
   { "^python[0-9.]*$", inf_scan_python, inf_scan_python_module, INF_MISSING_PYTHON_MODULE,
     "python3", "PYTHONPATH" },
-  { "^(R|Rscript)$", inf_scan_r, inf_scan_r_package, INF_MISSING_R_PACKAGE, "R", "R_LIBS" },
+  { "^(R|Rscript)$", inf_scan_r, NULL, INF_MISSING_COMMAND, "R", "R_LIBS" },
   { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl",
     "PERL5LIB" },
 };

@@ -12,7 +12,6 @@ typedef enum
   INF_MISSING_COMMAND,
   INF_MISSING_LIBRARY,
   INF_MISSING_PYTHON_MODULE,
-  INF_MISSING_R_PACKAGE,
   INF_MISSING_PERL_MODULE,
   INF_MISSING_COPY, /* of the inputs: an overlay cannot rename a directory of its layers */
   INF_MISSING_PATH, /* of a program in a folder "bin"; leads only to advice */

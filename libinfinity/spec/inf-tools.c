@@ -94,10 +94,10 @@ static const struct
   [INF_TOOL_USUAL_COMMANDS] = { "UsualCommands" },
   [INF_TOOL_USUAL_MARKERS] = { "UsualMarkers" },
   [INF_TOOL_USUAL_SETTINGS] = { "UsualSettings" },
-  /* R packages that a script loads in order to compile code. */
-  [INF_TOOL_R_BUILD_PACKAGES] = { "RBuildPackages" },
-  /* R functions that compile the file in their first argument, and the command lines they need. */
-  [INF_TOOL_R_COMPILERS] = { "RCompilers" },
+  /* R packages that call MPI. A script that names one gets the launcher of their library. */
+  [INF_TOOL_R_MPI_PACKAGES] = { "RMpiPackages" },
+  /* R packages and functions that compile code, and the command lines that they need. */
+  [INF_TOOL_R_BUILD_NAMES] = { "RBuildNames" },
   [INF_TOOL_R_BUILD_COMMANDS] = { "RBuildCommands" },
   /* Python modules that run the script or module in their arguments. */
   [INF_TOOL_RUNNERS] = { "Runners" },

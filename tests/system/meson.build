@@ -228,7 +228,7 @@ test('grid-software-large', software_test,
   args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'python_user_site',
     'toolchain', 'graphviz', 'locale', 'tex',
     'real_conda_activate',
-    'r_user_library', 'r_with_rmpi', 'conda', 'images'],
+    'r_user_library', 'r_computed_source', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 
 missed_test = find_program('test-missed-files.py')

@@ -485,6 +485,22 @@ def r_user_library(case):
         case.type(f"rm -rf {library} ~/.Renviron")
 
 
+def r_computed_source(case):
+    """No scan sees which packages the script loads, and the job's status hides R's error."""
+    case.write("model/DESCRIPTION", "Package: model\nVersion: 1.0\n")
+    case.write("model/NAMESPACE", "export(answer)\n")
+    case.write("model/R/model.R", "answer <- 7\n")
+    library = case.type("Rscript -e 'cat(Sys.getenv(\"R_LIBS_USER\"))'")
+    case.type(f"mkdir -p {library}/notes; R CMD INSTALL --no-docs --no-test-load model 2>&1; rm -r model; "
+              f"echo private | tee {library}/todo.txt {library}/notes/todo.txt")
+    case.write("lib.R", f'library(abind); library(model); cat(answer, dir("{library}"), file = "out")\n')
+    case.write("main.R", 'source(file.path(getwd(), paste0("lib", ".R")))\n')
+    case.write("job.sh", "#!/bin/sh\n#SBATCH --time=2\nR CMD BATCH --no-save main.R\necho finished\n")
+    printed = case.type("infinity run job.sh 2>&1")
+    assert case.type("cat out || cat main.Rout") == "7 model" and "retrying" not in printed, printed
+    case.type(f"rm -r {library}")
+
+
 def r_with_rmpi(case):
     case.write("fit.R", """library(Rmpi)
 set.seed(mpi.comm.rank(0)); x <- 1:50; y <- 2 * x + rnorm(50)
@@ -496,9 +512,10 @@ mpi.quit()
 
 
 def r_with_rcpp(case):
-    """No scan sees which function compiles the code, and R's errors go to a file."""
+    """No scan sees which file and function compile the code, and R's errors go to a file."""
     case.write("twice.cpp", "#include <Rcpp.h>\n// [[Rcpp::export]]\nint twice (int value) { return 2 * value; }\n")
-    case.write("fit.R", 'library(Rcpp)\nlapply("twice.cpp", sourceCpp)\ncat(twice(21), file = "answer.txt")\n')
+    case.write("R/build.R", 'library(Rcpp)\nlapply("twice.cpp", sourceCpp)\n')
+    case.write("fit.R", 'source(file.path("R", "build.R"))\ncat(twice(21), file = "answer.txt")\n')
     printed = case.type("infinity run R CMD BATCH fit.R 2>&1 || { cat fit.Rout >&2; false; }")
     assert case.type("cat answer.txt") == "42" and "retrying" not in printed, printed
 
@@ -682,6 +699,7 @@ NEEDS = {
     python_with_numpy: MPI4PY,
     python_user_site: PYTHON,
     r_user_library: ("/usr/bin/Rscript", "r-base-core"),
+    r_computed_source: ("/usr/lib/R/site-library/abind", "r-cran-abind"),
     r_with_rmpi: ("/usr/lib/R/site-library/Rmpi", "r-cran-rmpi"),
     r_with_rcpp: ("/usr/lib/R/site-library/Rcpp", "r-cran-rcpp"),
     r_with_renv: (MICROMAMBA, "micromamba") if os.path.exists("/usr/bin/Rscript") else ("/usr/bin/Rscript", "r-base-core"),

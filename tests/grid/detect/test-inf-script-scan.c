@@ -328,41 +328,51 @@ test_venv (void)
 }
 
 static void
-put_r_package (const char *name, const char *description)
+put_r_package (const char *dir)
 {
-  g_autofree char *marker = g_strdup_printf ("R/x-linux-gnu-library/4.2/%s/Meta/package.rds", name);
-  g_autofree char *path = g_strdup_printf ("R/x-linux-gnu-library/4.2/%s/DESCRIPTION", name);
+  g_autofree char *marker = g_build_filename (dir, "Meta/package.rds", NULL);
 
   put (marker, "");
-  put (path, description);
+}
+
+/* Compares the software that a job gets although it may not use it. */
+static void
+assert_optional (const char *command, const char *variable, const char *expected)
+{
+  g_autoptr (InfJobSpec) spec = make_spec (command, variable);
+  g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) optional = g_ptr_array_new_with_free_func (g_free);
+  InfScanNotes notes = { .own_files = own_files, .optional = optional };
+
+  g_ptr_array_unref (inf_script_scan (spec, &findings, package_db, spec->program,
+                                      (const char *const *)spec->args, &notes, NULL, NULL));
+  assert_paths (optional, expected);
 }
 
 static void
 test_r (void)
 {
-  static const char expected[] = "R/x-linux-gnu-library/4.2/a R/x-linux-gnu-library/4.2/b "
-                                 "R/x-linux-gnu-library/4.2/c.d";
-
   put ("opt/lib/R/library/base/DESCRIPTION", "Package: base\nVersion: 4.2.2\n");
-  put_r_package ("a", "Package: a\nDepends: R (>= 3),\n  b (>= 1)\nSuggests: unused\n");
-  put_r_package ("b", "Package: b\nImports: a\n");
-  put_r_package ("c.d", "");
-  put_r_package ("unused", "");
-  put ("work/fit.R", "cat('#'); library(\"a\") # library(unused)\nsource('more.R')\n");
-  put ("work/more.R", "c.d::f()\n");
-  assert_scan ("opt/bin/Rscript --vanilla fit.R", NULL, expected);
-  assert_scan ("opt/bin/R -f fit.R", NULL, expected);
-  assert_scan ("opt/bin/Rscript -e 'require(b); c.d:::f'", NULL, expected);
-  assert_scan ("opt/bin/Rscript fit.R", "R_LIBS_USER=~/elsewhere", "");
+  put_r_package ("R/x-linux-gnu-library/4.2/a");
+  put_r_package ("R/x-linux-gnu-library/4.1/old");
+  put_r_package ("mixed/b");
+  put_r_package ("mixed/c.d");
+  put ("mixed/notes/taxes.csv", "");
+  put ("work/fit.R", "cat('#'); source('more.R') # Rcpp Rmpi\n");
+  assert_optional ("opt/bin/Rscript fit.R", NULL,
+                   "R/x-linux-gnu-library/4.2 R/x-linux-gnu-library/4.2/a");
+  assert_optional ("opt/bin/R", "R_LIBS_USER=~/mixed", "mixed/b mixed/c.d");
 
   put ("opt/bin/g++", ELF);
   put ("opt/bin/make", ELF);
-  put ("work/build.R", "Rcpp::sourceCpp(\"fit.cpp\")\n");
-  put ("work/fit.cpp", "// [[Rcpp::depends(a, c.d)]]\nunused::f ();\n");
-  g_autofree char *with_tools = g_strconcat (expected, " g++ make", NULL);
-  assert_scan ("opt/bin/Rscript build.R", NULL, with_tools);
+  put ("R/x-linux-gnu-library/4.2/Rmpi/libs/Rmpi.so", ELF);
+  assert_scan ("opt/bin/Rscript --vanilla fit.R", NULL, "");
+  put ("work/more.R", "library(\"doMPI\")\n");
+  assert_scan ("opt/bin/R -f fit.R", NULL, "R/x-linux-gnu-library/4.2/Rmpi/libs/Rmpi.so");
   assert_scan ("opt/bin/Rscript -e 'cppFunction(code)'", NULL, "g++ make");
   assert_scan ("opt/bin/Rscript -e '# sourceCpp(name)'", NULL, "");
+  put ("work/R/build.R", "Rcpp::sourceCpp(\"fit.cpp\")\n");
+  assert_scan ("opt/bin/Rscript -e 'source(name)'", NULL, "g++ make");
 }
 
 static void

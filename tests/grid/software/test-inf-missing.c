@@ -39,7 +39,6 @@ test_errors (void)
       "library libz.so.1" },
     { "ModuleNotFoundError: No module named 'scipy.linalg'", "python scipy.linalg" },
     { "/usr/bin/python3: No module named yaml", "python yaml" },
-    { "Error in library(boot) : there is no package called ‘boot’", "r boot" },
     { "Can't locate List/Util.pm in @INC (you may need to install it)", "perl List::Util" },
     { "sh: 1: bc: not found\nsh: 1: bc: not found\nsh: 2: dc: not found",
       "command bc, command dc" },
@@ -56,7 +55,6 @@ test_warnings (void)
     { "OSError: libfftw3.so.3: cannot open shared object file: No such file",
       "library libfftw3.so.3" },
     { "UserWarning: plotting is off (No module named 'matplotlib')", "python matplotlib" },
-    { "  there is no package called 'data.table'", "r data.table" },
   };
 
   for (gsize i = 0; i < G_N_ELEMENTS (cases); i++)
