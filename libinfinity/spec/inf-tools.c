@@ -117,6 +117,8 @@ static const struct
   [INF_TOOL_CACHE_SETTINGS] = { "CacheSettings" },
   /* Folders in that cache with compiled Python functions. Only those of the software are kept. */
   [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches" },
+  /* Commands that the tool looks for, and does without. Only an error message adds one to a job. */
+  [INF_TOOL_PROBED_COMMANDS] = { "ProbedCommands" },
 };
 
 typedef struct

@@ -145,6 +145,15 @@ def optional_command(case):
     assert job["attempt"] == 1 and job["missed-software"] == ["ninja"], job
 
 
+def probed_command(case):
+    """R looks for timedatectl. That is not why a task has failed."""
+    case.write("task.R", 'Sys.unsetenv("TZ"); zone <- Sys.timezone(); quit(status = commandArgs(TRUE) == "2")\n')
+    printed = run(case, "--name probe --array 1-2 Rscript task.R {}")
+    assert "status 123" in printed and not re.search("retrying|timedatectl", printed), printed
+    job = show(case, "probe-1")
+    assert job["attempt"] == 1 and not job.get("missed-software"), job
+
+
 def late_failure(case):
     case.write("job", '#!/bin/sh\nsleep 62\n$(echo nin)ja --version 2>/dev/null\n')
     printed = run(case, "./job")
@@ -217,6 +226,7 @@ NEEDS = {
     array_errors_in_a_file: ("/usr/bin/xmllint", "libxml2-utils"),
     header_and_library: ("/usr/include/zlib.h", "zlib1g-dev"),
     optional_command: ("/usr/bin/ninja", "ninja-build"),
+    probed_command: ("/usr/bin/Rscript", "r-base-core"),
     late_failure: ("/usr/bin/ninja", "ninja-build"),
     healthy_shell: SHELL,
     healthy_gcc: ("/usr/bin/gcc", "gcc"),

@@ -171,6 +171,8 @@ examine (Search *search, const char *lookup)
 
   if (inf_path_is_system_state (path) || !g_utf8_validate (path, -1, NULL))
     return;
+  if (inf_tools_match (INF_TOOL_PROBED_COMMANDS, strrchr (path, '/') + 1))
+    return;
   /* Nearly all lookups end here. */
   if (statx (AT_FDCWD, path, AT_NO_AUTOMOUNT, mask, &info) != 0)
     return;
