@@ -94,10 +94,10 @@ static const struct
   [INF_TOOL_USUAL_COMMANDS] = { "UsualCommands" },
   [INF_TOOL_USUAL_MARKERS] = { "UsualMarkers" },
   [INF_TOOL_USUAL_SETTINGS] = { "UsualSettings" },
-  /* R packages that a script loads in order to compile code. */
-  [INF_TOOL_R_BUILD_PACKAGES] = { "RBuildPackages" },
-  /* R functions that compile the file in their first argument, and the command lines they need. */
-  [INF_TOOL_R_COMPILERS] = { "RCompilers" },
+  /* R packages that call MPI. A script that names one gets the launcher of their library. */
+  [INF_TOOL_R_MPI_PACKAGES] = { "RMpiPackages" },
+  /* R packages and functions that compile code, and the command lines that they need. */
+  [INF_TOOL_R_BUILD_NAMES] = { "RBuildNames" },
   [INF_TOOL_R_BUILD_COMMANDS] = { "RBuildCommands" },
   /* Python modules that run the script or module in their arguments. */
   [INF_TOOL_RUNNERS] = { "Runners" },
@@ -115,10 +115,10 @@ static const struct
   [INF_TOOL_WORKFLOW_SETTINGS] = { "WorkflowSettings" },
   /* NAME=VALUE that moves a tool's compiled code into the cache that hosts keep between jobs. */
   [INF_TOOL_CACHE_SETTINGS] = { "CacheSettings" },
-  /* Folders in that cache whose tool can miss an edit, and the suffixes of their sources. If any
-   * source has changed, the files there that are named after one are left out. */
-  [INF_TOOL_SOURCE_CACHES] = { "SourceCaches" },
-  [INF_TOOL_SOURCE_SUFFIXES] = { "SourceSuffixes" },
+  /* Folders in that cache with compiled Python functions. Only those of the software are kept. */
+  [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches" },
+  /* Commands that the tool looks for, and does without. Only an error message adds one to a job. */
+  [INF_TOOL_PROBED_COMMANDS] = { "ProbedCommands" },
 };
 
 typedef struct
