@@ -109,6 +109,7 @@ check_image (const char *path, GError **error)
   /* Users of Docker expect to name an image, as in "ubuntu:22.04". */
   g_set_error (error, problem->domain, problem->code, "%s%s", problem->message,
                problem->code == G_FILE_ERROR_NOENT && !strstr (path, ".tar")
+                       && !strstr (path, ".sif")
                    ? "; save the image to a file with 'docker save -o FILE NAME'"
                    : "");
   return FALSE;

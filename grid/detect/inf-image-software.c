@@ -1,6 +1,8 @@
 #include "grid/detect/inf-image-software.h"
 
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
+#include "grid/detect/inf-image-variables.h"
 #include "grid/image/inf-image-layout.h"
 #include "grid/image/inf-image-unpack.h"
 #include "grid/image/inf-image.h"
@@ -36,9 +38,24 @@ inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, Inf
                         InfCopy *copy, GError **error)
 {
   g_autoptr (InfSoftware) software = inf_image_read (spec->image, cache, copy, error);
+  gboolean has_all_variables;
 
   if (!software)
     return NULL;
+  if (!inf_image_variables_apply (software, spec->home_dir ?: g_get_home_dir (), &has_all_variables,
+                                  copy, error))
+    {
+      g_prefix_error (error, "cannot read the variables of image '%s': ", spec->image);
+      return NULL;
+    }
+  if (!has_all_variables)
+    {
+      inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                     "image '%s' runs commands to set its variables" INF_HINT
+                     "submit a script that starts the program with 'apptainer exec'",
+                     spec->image);
+      return NULL;
+    }
   if (spec->kind == INF_PROGRAM_INSTALLED && !has_program (software, spec))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,

@@ -4,7 +4,6 @@
 #include "grid/image/inf-image-tar.h"
 
 #include "common/inf-error.h"
-#include "grid/cache/inf-content-file.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -146,11 +145,11 @@ inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfTreeEntr
   return inf_store_get_path (unpacker->cache->store, &file->object.id);
 }
 
-/* Stores the current entry's data, and sets the hash of @file. */
-static gboolean
-store_file (Reader *reader, InfTreeEntry *file, GError **error)
+/* Stores the data of @file, and sets its hash. */
+gboolean
+inf_image_unpacker_store (InfImageUnpacker *unpacker, InfTreeEntry *file,
+                          InfSoftwareReadFunc read_data, gpointer user_data, GError **error)
 {
-  InfImageUnpacker *unpacker = reader->unpacker;
   InfStore *store = unpacker->cache->store;
   InfFreeSpace space = inf_free_space_measure (inf_store_get_dir (store));
 
@@ -159,7 +158,7 @@ store_file (Reader *reader, InfTreeEntry *file, GError **error)
   if (space.n_bytes < (gint64)inf_content_file_get_disk_bytes (file->object.size_bytes)
       || space.n_inodes < 1)
     return inf_content_file_set_error (error, ENOSPC);
-  char *path = inf_content_file_write (store, file, read_file_data, reader, unpacker->copy, error);
+  char *path = inf_content_file_write (store, file, read_data, user_data, unpacker->copy, error);
   if (!path)
     return FALSE;
   g_autoptr (GMutexLocker) locker = inf_file_cache_lock (unpacker->cache);
@@ -197,7 +196,7 @@ add_entry (Reader *reader, struct archive_entry *header, InfImageTree *tree, gbo
       entry.mtime_unix_ns
           = INF_NS_PER_S * CLAMP ((gint64)archive_entry_mtime (header), 0, G_MAXUINT32);
       entry.object.size_bytes = (guint64)archive_entry_size (header);
-      if (!store_file (reader, &entry, error))
+      if (!inf_image_unpacker_store (reader->unpacker, &entry, read_file_data, reader, error))
         return FALSE;
       break;
     default:

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/cache/inf-content-file.h"
 #include "grid/cache/inf-file-cache-private.h"
 #include "grid/image/inf-image-tree.h"
 
@@ -26,3 +27,6 @@ typedef struct
 gboolean inf_image_unpack_tar (InfImageUnpacker *unpacker, int fd, InfImageTree *tree,
                                gboolean is_layer, guint8 *ret_sha256, GError **error);
 char *inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfTreeEntry *file);
+gboolean inf_image_unpacker_store (InfImageUnpacker *unpacker, InfTreeEntry *file,
+                                   InfSoftwareReadFunc read_data, gpointer user_data,
+                                   GError **error);

@@ -5,6 +5,7 @@
 
 #include "common/inf-error.h"
 #include "grid/image/inf-image-layout.h"
+#include "grid/image/inf-image-sif.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -126,6 +127,25 @@ find_launcher (InfSoftware *software)
     }
 }
 
+/* Adds the NAME=VALUE entries of @image_env, which may be %NULL, and finds the launcher. */
+void
+inf_image_set_variables (InfSoftware *software, char **image_env)
+{
+  set_env (software, image_env);
+  g_clear_pointer (&software->launcher, g_free);
+  find_launcher (software);
+}
+
+static gboolean
+unpack_file (InfImageUnpacker *unpacker, int fd, guint64 size_bytes, InfImageTree *tree,
+             GError **error)
+{
+  if (inf_image_is_sif (fd))
+    return inf_image_unpack_sif (unpacker, fd, tree, error);
+  inf_copy_expect (unpacker->copy, size_bytes);
+  return inf_image_unpack_tar (unpacker, fd, tree, FALSE, NULL, error);
+}
+
 /**
  * inf_image_unpack:
  * @fd: the archive, of @size_bytes
@@ -149,8 +169,7 @@ inf_image_unpack (int fd, guint64 size_bytes, InfFileCache *cache, InfCacheEntry
   g_autoptr (InfManifest) archive = NULL, manifest = NULL;
   g_autoptr (InfImageLayout) layout = NULL;
 
-  inf_copy_expect (copy, size_bytes);
-  if (!inf_image_unpack_tar (&unpacker, fd, tree, FALSE, NULL, error))
+  if (!unpack_file (&unpacker, fd, size_bytes, tree, error))
     return NULL;
   archive = inf_image_tree_to_manifest (tree, "unknown", error);
   if (!archive)
@@ -170,7 +189,6 @@ inf_image_unpack (int fd, guint64 size_bytes, InfFileCache *cache, InfCacheEntry
     return NULL;
 
   InfSoftware *software = inf_software_new (manifest);
-  set_env (software, layout ? layout->env : NULL);
-  find_launcher (software);
+  inf_image_set_variables (software, layout ? layout->env : NULL);
   return software;
 }

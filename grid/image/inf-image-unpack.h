@@ -5,5 +5,6 @@
 
 const InfTreeEntry *inf_image_find_program (const InfManifest *manifest, const char *dir,
                                             const char *name);
+void inf_image_set_variables (InfSoftware *software, char **image_env);
 InfSoftware *inf_image_unpack (int fd, guint64 size_bytes, InfFileCache *cache,
                                InfCacheEntry *entry, InfCopy *copy, GError **error);

@@ -156,8 +156,8 @@ read_archive (int fd, const char *path, const struct stat *info, InfFileCache *c
 
 /**
  * inf_image_read:
- * @path: an untrusted archive from `docker save` or `podman save`, or a root file system as a tar
- *   file. It may be compressed
+ * @path: an untrusted archive from `docker save` or `podman save`, a root file system as a tar
+ *   file, or a SIF file. An archive may be compressed
  * @copy: (nullable): for progress and cancellation
  * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_INVALID; #INF_ERROR_CORRUPT for a wrong digest;
  *   #INF_ERROR_TOO_LARGE for a decompression bomb or a full disk; #INF_ERROR_UNSUPPORTED;

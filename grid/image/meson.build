@@ -2,6 +2,7 @@ grid_image_deps = [grid_cache_dep, archive_dep]
 
 grid_image_lib = static_library('inf-grid-image',
   'inf-image-layout.c',
+  'inf-image-sif.c',
   'inf-image-tar.c',
   'inf-image-tree.c',
   'inf-image-unpack.c',

@@ -27,6 +27,14 @@ enum
   FIRST_ROOT_FD,
 };
 
+struct _InfConfined
+{
+  GSubprocess *process;
+  int status_fd;
+  struct pollfd pipes[2]; /* standard output and error; a descriptor is -1 after its end */
+  GString *messages;      /* the end of standard error */
+};
+
 /* clang-format off */
 static const char *const isolation[] = {
   "--unshare-all", "--unshare-user", "--die-with-parent", "--new-session", "--cap-drop", "ALL",
@@ -130,45 +138,6 @@ poll_entry (GInputStream *stream)
   return (struct pollfd){ g_unix_input_stream_get_fd (G_UNIX_INPUT_STREAM (stream)), POLLIN, 0 };
 }
 
-/* Reads until both pipes are closed. Bubblewrap holds them open until the program has exited. */
-static gboolean
-read_output (GSubprocess *process, guint timeout_ms, InfCopy *copy, GString *output,
-             GString *messages, GError **error)
-{
-  gint64 deadline_us = g_get_monotonic_time () + timeout_ms * G_TIME_SPAN_MILLISECOND;
-  struct pollfd pipes[] = { poll_entry (g_subprocess_get_stdout_pipe (process)),
-                            poll_entry (g_subprocess_get_stderr_pipe (process)) };
-  GString *texts[] = { output, messages };
-
-  while (pipes[0].fd >= 0 || pipes[1].fd >= 0)
-    {
-      gint64 left_ms = (deadline_us - g_get_monotonic_time ()) / G_TIME_SPAN_MILLISECOND;
-
-      if (left_ms <= 0)
-        return inf_error_set (error, INF_ERROR_TIMED_OUT, "timed out");
-      if (!inf_copy_advance (copy, 0, error))
-        return FALSE;
-      if (poll (pipes, G_N_ELEMENTS (pipes), MIN (left_ms, CANCEL_CHECK_MS)) <= 0)
-        continue;
-      for (guint i = 0; i < G_N_ELEMENTS (pipes); i++)
-        if (pipes[i].revents)
-          {
-            char buffer[16384];
-            gssize n_read = read (pipes[i].fd, buffer, sizeof buffer);
-
-            if (n_read > 0)
-              g_string_append_len (texts[i], buffer, n_read);
-            else if (n_read == 0 || errno != EINTR)
-              pipes[i].fd = -1;
-          }
-      if (output->len > MAX_OUTPUT_BYTES)
-        return inf_error_set (error, INF_ERROR_TOO_LARGE, "too much output");
-      if (messages->len > MAX_MESSAGE_BYTES)
-        g_string_erase (messages, 0, messages->len - MAX_MESSAGE_BYTES);
-    }
-  return TRUE;
-}
-
 /* Bubblewrap reports an exit code only for a program that it has started. */
 static gboolean
 has_started (int status_fd)
@@ -189,6 +158,92 @@ set_failure (GError **error, InfError code, const char *reason)
   g_set_error (error, INF_ERROR, code, "%s%s",
                code == INF_ERROR_UNSUPPORTED ? "cannot start it in a sandbox: " : "",
                *g_strstrip (line) ? line : "it failed without a message");
+}
+
+/* Like inf_confined_run(), for output of any size. Read it with inf_confined_read(). */
+InfConfined *
+inf_confined_start (const InfConfinedRoot *root, const char *const *argv,
+                    const char *const *environment, const char *working_dir, GError **error)
+{
+  inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
+  g_autoptr (GError) spawn_error = NULL;
+  GSubprocess *process = spawn (root, argv, environment, working_dir, status_fd, &spawn_error);
+
+  if (!process)
+    {
+      set_failure (error, INF_ERROR_UNSUPPORTED, spawn_error->message);
+      return NULL;
+    }
+  InfConfined *self = g_new (InfConfined, 1);
+  self->process = process;
+  self->status_fd = g_steal_fd (&status_fd);
+  self->pipes[0] = poll_entry (g_subprocess_get_stdout_pipe (process));
+  self->pipes[1] = poll_entry (g_subprocess_get_stderr_pipe (process));
+  self->messages = g_string_new (NULL);
+  return self;
+}
+
+/* Kills the program if it is still running. */
+void
+inf_confined_free (InfConfined *self)
+{
+  g_subprocess_force_exit (self->process);
+  g_object_unref (self->process);
+  close (self->status_fd);
+  g_string_free (self->messages, TRUE);
+  g_free (self);
+}
+
+/* Returns: the number of bytes read, which is 0 if poll() has not reported @pipe */
+static gssize
+read_pipe (struct pollfd *pipe, char *buffer, gsize size_bytes)
+{
+  if (!pipe->revents)
+    return 0;
+  gssize n_read = TEMP_FAILURE_RETRY (read (pipe->fd, buffer, size_bytes));
+  if (n_read <= 0)
+    pipe->fd = -1;
+  return MAX (n_read, 0);
+}
+
+/**
+ * inf_confined_read:
+ * @deadline_us: in monotonic time
+ * @error: as for inf_confined_run()
+ *
+ * Returns: the number of bytes read from standard output, 0 once the program has succeeded, or -1
+ */
+gssize
+inf_confined_read (InfConfined *self, char *buffer, gsize size_bytes, gint64 deadline_us,
+                   InfCopy *copy, GError **error)
+{
+  /* Bubblewrap holds both pipes open until the program has exited. */
+  while (self->pipes[0].fd >= 0 || self->pipes[1].fd >= 0)
+    {
+      gint64 left_ms = (deadline_us - g_get_monotonic_time ()) / G_TIME_SPAN_MILLISECOND;
+
+      if (left_ms <= 0)
+        {
+          inf_error_set (error, INF_ERROR_TIMED_OUT, "timed out");
+          return -1;
+        }
+      if (!inf_copy_advance (copy, 0, error))
+        return -1;
+      if (poll (self->pipes, G_N_ELEMENTS (self->pipes), MIN (left_ms, CANCEL_CHECK_MS)) <= 0)
+        continue;
+      gssize n_read = read_pipe (&self->pipes[1], buffer, size_bytes);
+      g_string_append_len (self->messages, buffer, n_read);
+      if (self->messages->len > MAX_MESSAGE_BYTES)
+        g_string_erase (self->messages, 0, self->messages->len - MAX_MESSAGE_BYTES);
+      n_read = read_pipe (&self->pipes[0], buffer, size_bytes);
+      if (n_read > 0)
+        return n_read;
+    }
+  if (g_subprocess_wait_check (self->process, NULL, NULL))
+    return 0;
+  set_failure (error, has_started (self->status_fd) ? INF_ERROR_FAILED : INF_ERROR_UNSUPPORTED,
+               self->messages->str);
+  return -1;
 }
 
 /**
@@ -213,26 +268,24 @@ inf_confined_run (const InfConfinedRoot *root, const char *const *argv,
                   const char *const *environment, const char *working_dir, guint timeout_ms,
                   InfCopy *copy, GError **error)
 {
-  inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
-  g_autoptr (GError) spawn_error = NULL;
-  g_autoptr (GSubprocess) process
-      = spawn (root, argv, environment, working_dir, status_fd, &spawn_error);
+  gint64 deadline_us = g_get_monotonic_time () + timeout_ms * G_TIME_SPAN_MILLISECOND;
+  g_autoptr (InfConfined) program
+      = inf_confined_start (root, argv, environment, working_dir, error);
   g_autoptr (GString) output = g_string_new (NULL);
-  g_autoptr (GString) messages = g_string_new (NULL);
 
-  if (!process)
+  if (!program)
+    return NULL;
+  while (output->len <= MAX_OUTPUT_BYTES)
     {
-      set_failure (error, INF_ERROR_UNSUPPORTED, spawn_error->message);
-      return NULL;
+      char buffer[16384];
+      gssize n_read = inf_confined_read (program, buffer, sizeof buffer, deadline_us, copy, error);
+
+      if (n_read < 0)
+        return NULL;
+      if (n_read == 0)
+        return g_string_free_to_bytes (g_steal_pointer (&output));
+      g_string_append_len (output, buffer, n_read);
     }
-  if (!read_output (process, timeout_ms, copy, output, messages, error))
-    {
-      g_subprocess_force_exit (process);
-      return NULL;
-    }
-  if (g_subprocess_wait_check (process, NULL, NULL))
-    return g_string_free_to_bytes (g_steal_pointer (&output));
-  set_failure (error, has_started (status_fd) ? INF_ERROR_FAILED : INF_ERROR_UNSUPPORTED,
-               messages->str);
+  inf_error_set (error, INF_ERROR_TOO_LARGE, "too much output");
   return NULL;
 }

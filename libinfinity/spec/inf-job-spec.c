@@ -211,7 +211,7 @@ static const InfField fields[] = {
     .help = "Also send an installed package or a folder of software" },
   { "image", INF_STRING (InfJobSpec, image), .flags = UNSET | INF_FIELD_PATH, .key = "Image",
     .option = "image", .placeholder = "FILE",
-    .help = "Run in an image from 'docker save', or a root file system in a tar file" },
+    .help = "Run in a SIF file, an image from 'docker save', or a root file system in a tar file" },
   { "no-software", INF_BOOLEAN (InfJobSpec, no_software), .flags = INF_FIELD_OPTIONAL,
     .key = "NoSoftware", .option = "no-software",
     .help = "Use the software that is installed on the hosts, instead of sending yours" },
