@@ -33,7 +33,8 @@ static const char *const kept_settings[]
     = { "implied-project",  "named-files",    "no-project",  "never-asks",
         "script-variables", "script-outputs", "project-dir", NULL };
 /* The settings that are not advanced. */
-static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
+static const char *const basic_settings[]
+    = { "args", "nodes", "batch", "step-slots", "image-from-script", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */
 static const char *const array_fields[] = { "array", "each", "each-line", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */

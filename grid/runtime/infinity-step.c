@@ -161,14 +161,16 @@ create_conda_scripts (void)
 static bool
 create_functions (void)
 {
+  static const char *const wrapped[] = { "uv", "pixi", "apptainer", "singularity", NULL };
   const char *functions = getenv (INF_STEP_FUNCTIONS_VARIABLE);
 
   if (!functions)
     return true;
   if (!create_conda_scripts () || !inf_step_write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600))
     return false;
-  if (!create_wrapper (functions, "uv") || !create_wrapper (functions, "pixi"))
-    return false;
+  for (const char *const *name = wrapped; *name; name++)
+    if (!create_wrapper (functions, *name))
+      return false;
   unsetenv (INF_STEP_FUNCTIONS_VARIABLE);
   if (setenv ("BASH_ENV", INF_STEP_FUNCTIONS_FILE, 1) != 0)
     return false;

@@ -3,7 +3,9 @@
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "common/inf-slurm-options.h"
+#include "libinfinity/spec/inf-container-script.h"
 #include "libinfinity/spec/inf-directives.h"
+#include "libinfinity/spec/inf-launcher-options.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
@@ -13,8 +15,8 @@
 #include <unistd.h>
 
 /* Recognizes job scripts: files with #SBATCH or #INFINITY lines, and shell scripts that call an MPI
- * launcher. Such a script runs once. Any other program runs as the ranks, where a call to mpirun
- * would fail. Calls that are not detected here fail the job at run time
+ * launcher or Apptainer. Such a script runs once. Any other program runs as the ranks, where a call
+ * to mpirun would fail. Calls that are not detected here fail the job at run time
  * (grid/runtime/tee/infinity-tee.c). */
 
 #define MAX_SCRIPTS 32
@@ -24,13 +26,6 @@
 #define SRUN_OVERSUBSCRIBES "^-[Os]$"
 /* An option that tells mpirun its slots, so that those of the job don't count. */
 #define MPIRUN_NAMES_SLOTS "^--?(H|hosts?|hostfile|machinefile|use-hwthread-cpus)(=|$)"
-/* The options of srun and mpirun whose values, in the next words, could be taken for the program.
- */
-#define HAS_TWO_VALUES "^--?([go]?mca|pmixmca|prtemca|g?env)$"
-#define HAS_VALUE                                                                                  \
-  HAS_TWO_VALUES "|^-[ADJNceimopwx]$|^--?(bind-to|map-by|rank-by|wdir|chdir|cpu.bind|"             \
-                 "cpus-per-task|distribution|error|export|hint|job-name|mem|mpi|nodes|output)$"
-#define OPTION_OR_NUMBER "^(-|[0-9]+$)"
 /* The names of the options for the numbers of ranks and CPUs. */
 #define SRUN_RANKS "-n|--ntasks"
 #define MPIRUN_RANKS "--?(n|np|c)"
@@ -173,17 +168,6 @@ read_number (const char *names, const InfShellWord *words, guint n_words)
   return g_ascii_strtoull (strpbrk (text, G_CSET_DIGITS), NULL, 10);
 }
 
-/* Returns whether the word at @index of a launcher call is an option or the value of one. */
-static gboolean
-continues_options (const InfShellWord *words, guint index)
-{
-  if (matches (OPTION_OR_NUMBER, words[index].text))
-    return TRUE;
-  if (matches (HAS_VALUE, words[index - 1].text))
-    return TRUE;
-  return index > 1 && matches (HAS_TWO_VALUES, words[index - 2].text);
-}
-
 /* Returns the slots that a launcher call needs at least, going by its literal numbers. Any word
  * that may be the program ends the options, because the program can have a -n too. */
 static guint64
@@ -206,7 +190,8 @@ count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
       if (g_str_equal (word, ":"))
         is_in_options = TRUE;
       else if (is_in_options)
-        is_in_options = continues_options (words, i);
+        is_in_options = inf_launcher_options_include (i > 1 ? words[i - 2].text : "",
+                                                      words[i - 1].text, word);
       if (is_in_options)
         n_ranks += read_number (rank_options, words + i, n_words - i);
 
@@ -493,7 +478,36 @@ inf_job_script_recognize (const char *path)
 
   g_ptr_array_add (inputs, &top);
   scan_file (&scan, path);
-  return scan.directive.name || scan.launcher.name;
+  if (scan.directive.name || scan.launcher.name)
+    return TRUE;
+
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
+  g_auto (InfContainerUse) use = { 0 };
+  spec->working_dir = g_strdup (dir);
+  inf_container_script_scan (spec, NULL, &use);
+  return use.is_used;
+}
+
+/* Makes the image that the script gives to Apptainer the job's root. */
+static gboolean
+apply_container (InfJobSpec *spec, GError **error)
+{
+  g_auto (GStrv) env = g_get_environ ();
+  g_auto (InfContainerUse) use = { 0 };
+
+  inf_container_script_scan (spec, env, &use);
+  if (!use.is_used)
+    return TRUE;
+  if (use.problem)
+    {
+      g_propagate_error (error, g_steal_pointer (&use.problem));
+      return FALSE;
+    }
+  if (spec->image)
+    return TRUE;
+  spec->image = g_steal_pointer (&use.image);
+  spec->is_image_from_script = TRUE;
+  return TRUE;
 }
 
 /* Refuses launcher calls that request GPUs, and sets the slots that the largest call needs, or 0 if
@@ -555,7 +569,7 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
                           "directory or holds keys; submit it from a directory of its own" INF_HINT
                           "or name its files with --input",
                           spec->working_dir);
-  if (!apply_launches (spec, path, error))
+  if (!apply_launches (spec, path, error) || !apply_container (spec, error))
     return FALSE;
   *ret_notice = g_steal_pointer (&notice);
   return TRUE;
@@ -653,7 +667,14 @@ gboolean
 inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error)
 {
   g_auto (Scan) scan = { .local_dir = local_dir };
+  g_auto (InfContainerUse) use = { 0 };
 
+  inf_container_script_scan (spec, spec->software_env, &use);
+  if (use.is_used && !(spec->is_script && spec->image))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "Apptainer cannot run in this job; make the image the job's own, or "
+                          "submit a script that calls Apptainer" INF_HINT
+                          "use 'infinity run --image IMAGE COMMAND'");
   scan_job (&scan, spec);
   if (scan.sbatch.name && !spec->is_workflow)
     return inf_error_set (error, INF_ERROR_INVALID,

@@ -110,6 +110,7 @@ typedef struct
   char **tool_env; /* for detection only */
   char **with;
   char *image;
+  gboolean is_image_from_script; /* the user has not named @image */
   gboolean no_software;
   gboolean separate_folders;
   gboolean is_unencrypted;

@@ -15,6 +15,7 @@ typedef struct
   const InfShellFuncs *funcs;
   gpointer user_data;
   GPtrArray *delimiters; /* end markers of pending here-documents */
+  gboolean is_expanded;  /* whether one of those has no quotes */
   guint nesting;
   guint n_branches;       /* the `if` and `case` commands that have not ended */
   gboolean is_after_test; /* whether the last command was `[` or `test`, followed by && or || */
@@ -62,6 +63,8 @@ skip (Lexer *lexer, const char *text)
 static void
 skip_brackets (Lexer *lexer, char open, char close, guint depth)
 {
+  const char *start = lexer->at;
+
   for (; *lexer->at && depth > 0; lexer->at++)
     {
       if (*lexer->at == open)
@@ -69,6 +72,10 @@ skip_brackets (Lexer *lexer, char open, char close, guint depth)
       else if (*lexer->at == close)
         depth--;
     }
+  if (!lexer->funcs->skipped)
+    return;
+  g_autofree char *text = g_strndup (start, (gsize)(lexer->at - start));
+  lexer->funcs->skipped (text, lexer->user_data);
 }
 
 /* Advances past the character that closes a quote or a list, unless the script lacks it. */
@@ -180,8 +187,11 @@ skip_here_documents (Lexer *lexer)
       g_strstrip (line);
       if (g_str_equal (line, lexer->delimiters->pdata[i]))
         i++;
+      else if (lexer->is_expanded && lexer->funcs->skipped)
+        lexer->funcs->skipped (line, lexer->user_data);
     }
   g_ptr_array_set_size (lexer->delimiters, 0);
+  lexer->is_expanded = FALSE;
 }
 
 static void
@@ -191,6 +201,7 @@ read_delimiter (Lexer *lexer, char end)
   lexer->at += strspn (lexer->at, " \t");
   InfShellWord word = read_word (lexer, end);
   g_ptr_array_add (lexer->delimiters, word.text);
+  lexer->is_expanded |= g_str_equal (word.text, word.source);
   g_free (word.source);
 }
 

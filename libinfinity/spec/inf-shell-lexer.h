@@ -22,6 +22,8 @@ typedef struct
  * @comment: called for each comment that starts a line, including its "#"
  * @function: (nullable): called for each definition of the form `name ()`
  * @array: (nullable): called for each line of elements in `name=(…)`
+ * @skipped: (nullable): called for text in which a shell would substitute commands, but the lexer
+ *   doesn't: `${…}`, arithmetic, and each line of a here-document
  */
 typedef struct
 {
@@ -29,6 +31,7 @@ typedef struct
   void (*comment) (const char *line, gpointer user_data);
   void (*function) (const char *name, gpointer user_data);
   void (*array) (const InfShellWord *words, guint n_words, gpointer user_data);
+  void (*skipped) (const char *text, gpointer user_data);
 } InfShellFuncs;
 
 void inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data);

@@ -68,6 +68,12 @@ static const struct
   /* Files that say which code has computed the other files below their folder. */
   [INF_TOOL_CACHE_STAMPS] = { "CacheStamps" },
 
+  /* Commands that run a program in an image. A script that calls one may otherwise run only the
+   * basic commands, also through the wrappers, because it gets the image's versions of them. */
+  [INF_TOOL_CONTAINER_COMMANDS] = { "ContainerCommands" },
+  [INF_TOOL_BASIC_COMMANDS] = { "BasicCommands" },
+  [INF_TOOL_WRAPPER_COMMANDS] = { "WrapperCommands" },
+
   /* See #InfWorkflowFile. */
   [INF_TOOL_RECORDS] = { "Records", VISIBLE_FOLDERS, "$" },
   [INF_TOOL_GENERATED] = { "Generated", COMPONENT_START, "$" },

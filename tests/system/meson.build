@@ -254,8 +254,12 @@ test('grid-software-environments', find_program('test-environments.py'), args: m
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs, priority: 2)
 
 apptainer_test = find_program('test-apptainer.py')
-test('grid-apptainer', apptainer_test, args: [meson.project_build_root(), 'sif_file', 'damaged_files'],
+test('grid-apptainer', apptainer_test,
+  args: [meson.project_build_root(), 'sif_file', 'damaged_files', 'scripts', 'refusals', 'outside_image'],
   suite: 'long', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
+
+test('grid-apptainer-real', apptainer_test, args: [meson.project_build_root(), 'real_apptainer', 'mpi'],
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-software-models', software_test, args: [meson.project_build_root(), 'cached_model', 'pymc'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)

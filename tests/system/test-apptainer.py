@@ -3,16 +3,19 @@
 
 usage: test-apptainer.py BUILD-DIR [NAME…]"""
 
+import json
 import os
 import pathlib
 import re
 import shutil
 import struct
+import subprocess
 import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from program_cases import run, run_cases
+import terminal
+from program_cases import MICROMAMBA, SUBMITTER, SkipTest, create_root_file_system, download, run, run_cases
 
 PROGRAMS = ["sh", "bash", "cat", "env", "ls", "mkdir", "sort"]
 VARIABLES = 'export PATH="/opt/bin:$PATH"\nGREETING="${GREETING:-"hello world"}"\nexport GREETING\n'
@@ -37,10 +40,10 @@ def write_root(root):
     os.mkfifo(root / "opt/fifo")
 
 
-def write_sif(path, variables=VARIABLES, partition_type=2):
+def write_sif(path, variables=VARIABLES, partition_type=2, fill=write_root):
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder, "root")
-        write_root(root)
+        fill(root)
         (root / ".singularity.d/env").mkdir(parents=True)
         (root / ".singularity.d/env/90-environment.sh").write_text(variables)
         (root / ".singularity.d/runscript").write_text('#!/bin/sh\nexec python run "$@"\n')
@@ -81,10 +84,144 @@ def damaged_files(case):
     assert not (case.folder / "ran").exists()
 
 
+def run_script(case, text, shell="bash", options=""):
+    case.write("job.sh", f"#!/bin/{shell}\n{text}\n")
+    return case.type(f"infinity run -q {options} job.sh 2>&1 || echo status $?")
+
+
+def scripts(case):
+    write_sif(case.folder / "a.sif", VARIABLES + "export COMPUTED=$(cat /opt/hard)\n")
+    case.write("steps.sh", 'step() { $RUN python "$1"; }\n')
+    text = """#SBATCH -n 1 -c 2
+set -eu
+module load apptainer
+cd "$SLURM_SUBMIT_DIR"
+IMAGE=${IMAGE:-$PWD/a.sif}
+RUN="singularity exec --nv -B $PWD:$PWD $IMAGE"
+. ./steps.sh
+mkdir -p out
+for i in 1 2; do step $i; done >out/steps
+srun apptainer run --env GREETING=hi "$IMAGE" x
+echo "outside: ${GREETING:-unset}"
+echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; ls; exit 3'"""
+    for shell in ("bash", "sh"):
+        printed = run_script(case, text, shell)
+        assert printed.startswith("image python: hi: run x\noutside: unset\ninput\nodd\n"), printed
+        assert "a.sif" not in printed and printed.endswith("status 3\n"), printed
+        assert (case.folder / "out/steps").read_text() == "image python: hello world: 1\nimage python: hello world: 2\n"
+        shutil.rmtree(case.folder / "out")
+    assert run_script(case, "#SBATCH -n 2\napptainer exec a.sif python") == "image python: hello world: \n"
+    assert run_script(case, "apptainer exec a.sif python") == "image python: hello world: \n"
+    # Only the job can see that the second image is another one.
+    printed = run_script(case, "for i in a b; do apptainer exec $i.sif python; done", options="--image a.sif")
+    assert "only image is 'a.sif', and not 'b.sif'" in printed and "status 125" in printed, printed
+
+
+def refusals(case):
+    write_sif(case.folder / "a.sif")
+    case.write("inner.sh", "#!/bin/sh\npython plot.py\n")
+    case.write("plot.py", "#!/usr/bin/env python\n")
+    call = "apptainer exec a.sif python"
+    outside = ["python x", "x=$(python x)", "srun -n 1 python x", "time env A=1 python x", "./inner.sh", "sh inner.sh",
+               "bash -c 'python x'", "P=python; $P x", "ls | xargs python", "trap 'python x' EXIT", "eval python x",
+               "function f { python x; }", ">log python x", "echo ${A:-$(python x)}", "cat <<E\n$(python x)\nE",
+               f"mpirun -n 1 {call} : -n 1 python x"]
+    problems = {f"{call}; {line}": "runs 'python' outside its image" for line in outside} | {
+        f"{call}; ./plot.py": "runs './plot.py' outside",
+        f"{call}; conda activate x": "runs 'conda' outside",
+        f"{call}; apptainer exec b.sif ls": "'b.sif' is a second image",
+        "I=a.sif; f() { apptainer exec $I ls; }; f; I=b.sif; f": "cannot tell which image '$I' is",
+        "apptainer exec docker://debian ls": "cannot download the image",
+        "apptainer pull a.sif docker://debian": "and not 'pull'",
+        "apptainer exec -B $PWD:/data a.sif ls": "renames a path",
+        f"export APPTAINER_BIND=/a,/b:/c; {call}": "the bind '/b:/c' renames",
+        "apptainer exec --overlay o.img a.sif ls": "option '--overlay'",
+        f"[ -f a.sif ] || exit; {call}": "tests for 'a.sif'",
+        f"/opt/apptainer/bin/{call}": "call it without its folder",
+        f"mpirun {call}": "cannot find Open MPI",
+        f"#SBATCH -n 2\nsrun {call}": "cannot find Open MPI",
+        "apptainer exec missing.sif ls": "missing.sif",
+    }
+    jobs = case.type("infinity jobs --json")
+    for text, problem in problems.items():
+        case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{text}\n")
+        expect_refusal(case, "job.sh", problem)
+    expect_refusal(case, f"sh -c '{call}'", "--image IMAGE COMMAND")
+    assert len(json.loads(case.type("infinity jobs --json"))) == len(json.loads(jobs))
+
+
+def outside_image(case):
+    """A host may have written the script, so it cannot send an image by itself."""
+    write_sif(case.folder / "a.sif")
+    project = case.folder / "project"
+    case.write("project/job.sh", "#!/bin/sh\n#SBATCH -n 1\nD=../a\napptainer exec $D.sif python\n")
+    case.write("project/linked.sh", "#!/bin/sh\n#SBATCH -n 1\napptainer exec link.sif python\n")
+    (project / "link.sif").symlink_to("../a.sif")
+    (project / ".infinityignore").write_text("link.sif\n")
+    for name in ("job.sh", "linked.sh"):
+        printed = case.type(f"infinity run {name} 2>&1 </dev/null || echo refused", project)
+        assert "a.sif" in printed and printed.endswith("refused\n"), printed
+    assert "image python" in case.type("infinity run -q --image ../a.sif job.sh", project)
+    for reply in ("n", "y"):
+        shown = terminal.converse(case.lab, SUBMITTER, project, "infinity run job.sh || true", lambda _: f"{reply}\n")
+        assert ("image python" in shown) == (reply == "y"), shown
+
+
+def real_apptainer(case):
+    """Apptainer builds an image, and runs the same script."""
+    prefix = case.folder.parent / "apptainer"
+    root = case.folder.parent / "apptainer-root"
+    download(MICROMAMBA, "create", "-q", "-y", "-p", prefix, "-c", "conda-forge", "apptainer")
+    write_root(root)
+    (root / "opt/fifo").unlink()
+    case.write("a.def", f"Bootstrap: localimage\nFrom: {root}\n%environment\n{VARIABLES}"
+                        '%runscript\nexec python run "$@"\n')
+    case.write("job.sh", """#!/bin/bash
+export GREETING=mine OTHER=other APPTAINERENV_PASSED='a b'
+SHOW='echo "$GREETING|$OTHER|$PASSED|$A|$B|$PATH|$LD_LIBRARY_PATH|$APPTAINER_NAME"'
+apptainer -s exec -u a.sif sh -c "$SHOW"
+apptainer -s exec -u --cleanenv --env A=1,B=2 a.sif sh -c "$SHOW"
+SINGULARITYENV_PREPEND_PATH=/x singularity -s exec -u --env=GREETING=a,b a.sif sh -c "$SHOW"
+apptainer -s run -u a.sif 'one argument'
+apptainer -s exec -u --pwd /opt a.sif cat hard soft
+apptainer -s exec -u a.sif sh -c 'exit 7' || echo $?
+""")
+    native = {"cwd": case.folder, "env": {"PATH": f"{prefix}/bin:/usr/bin", "HOME": str(prefix)}, "text": True}
+    subprocess.run(["apptainer", "-s", "build", "a.sif", "a.def"], stdout=sys.stderr, check=True, **native)
+    if subprocess.run(["apptainer", "-s", "exec", "-u", "a.sif", "sh", "-c", ":"], check=False, **native).returncode:
+        raise SkipTest("Apptainer cannot run here")
+    expected = subprocess.check_output(["./job.sh"], **native)
+    printed = case.type("infinity run -q job.sh")
+    assert printed == expected, f"Apptainer:\n{expected}Infinity:\n{printed}"
+    assert case.type("infinity run -q -n 1 --image a.sif python") == "image python: hello world: \n"
+
+
+def mpi(case):
+    """The ranks on two hosts form one MPI job."""
+    def fill(root):
+        create_root_file_system(root.parent / "root.tar", "openmpi-bin")
+        root.mkdir()
+        run(["tar", "-C", root, "--exclude=./dev/*", "-xf", root.parent / "root.tar"])
+
+    write_sif(case.folder / "a.sif", fill=fill)
+    case.write("size.c", '#include <mpi.h>\n#include <stdio.h>\n#include <stdlib.h>\nint main () { int n; MPI_Init (0, 0);'
+                         'MPI_Comm_size (MPI_COMM_WORLD, &n); printf ("%d %s\\n", n, getenv ("GREETING"));'
+                         "return MPI_Finalize (); }")
+    case.type("mpicc -o size size.c")
+    printed = run_script(case, "#SBATCH -n 4\nmpirun -np $SLURM_NTASKS apptainer exec a.sif ./size\n"
+                               "srun singularity exec a.sif ./size")
+    assert printed == "4 hello world\n" * 8, printed
+
+
 SQUASHFS = ("/usr/bin/mksquashfs", "squashfs-tools")
 NEEDS = {
     sif_file: SQUASHFS,
     damaged_files: SQUASHFS,
+    scripts: SQUASHFS,
+    refusals: SQUASHFS,
+    outside_image: SQUASHFS,
+    real_apptainer: (MICROMAMBA, "micromamba"),
+    mpi: ("/usr/bin/mmdebstrap", "mmdebstrap"),
 }
 
 if __name__ == "__main__":

@@ -142,6 +142,15 @@ is_program (const Chooser *self, const char *real)
   return FALSE;
 }
 
+/* The job gets its image as its root, and not as a file. */
+static gboolean
+is_image (const Chooser *self, const char *real)
+{
+  g_autofree char *image = self->spec->image ? realpath (self->spec->image, NULL) : NULL;
+
+  return g_strcmp0 (image, real) == 0;
+}
+
 /* A folder counts if the job gets any software from it, as with "PATH=~/tools/bin". */
 static gboolean
 is_software (const Chooser *self, const InfMention *mention, const char *real)
@@ -270,6 +279,8 @@ consider (Chooser *self, const InfMention *mention, gboolean is_final)
 
   /* The scan adds an array's matches, and checks their links. */
   if (!real || (mention->source && g_strcmp0 (match, mention->path) == 0))
+    return;
+  if (self->spec->is_script && is_image (self, real))
     return;
   if (!is_in_match (self, mention->path) && !is_input (self, real))
     {
@@ -510,6 +521,30 @@ check_input_link (Chooser *self, const char *path, const char *option, GError **
   return TRUE;
 }
 
+/* An image that only a script names is like any other file there, except that the job cannot do
+ * without it. A missing one is reported when it is read. */
+static gboolean
+check_script_image (Chooser *self, GError **error)
+{
+  const InfJobSpec *spec = self->spec;
+  const InfMention mention = { spec->image, INF_NAMED_IN_SCRIPT, spec->program };
+  g_autofree char *real = realpath (spec->image, NULL);
+
+  if (!real || is_input (self, real))
+    return TRUE;
+  gboolean may_be_offered = inf_mention_may_be_offered (&mention, real, spec, self->findings);
+  if (may_be_offered && inf_mention_is_sent_unasked (&mention, real, spec, self->names))
+    return TRUE;
+  if (!may_be_offered || !inf_job_spec_may_ask (spec))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the job would not get the image '%s'" INF_HINT
+                          "if you expect it, name it with --image",
+                          spec->image);
+  if (!find_approval (self, &mention, real))
+    add_offer (self, real, INF_OFFER_NAMED, spec->program, FALSE);
+  return TRUE;
+}
+
 /* Checks the links on the way to the inputs and the image. The scan checks those of an array. */
 static gboolean
 check_input_links (Chooser *self, GError **error)
@@ -526,6 +561,8 @@ check_input_links (Chooser *self, GError **error)
         return FALSE;
       g_ptr_array_add (self->real_inputs, inf_path_resolve (input->path));
     }
+  if (spec->image && spec->is_image_from_script)
+    return check_script_image (self, error);
   return !spec->image || check_input_link (self, spec->image, "--image", error);
 }
 

@@ -1,0 +1,556 @@
+/* Jobs cannot create namespaces, so the image that a script gives to Apptainer becomes the root of
+ * the whole job, and grid/detect/apptainer.sh replaces the command. That is right only if the
+ * script runs nothing else that the image could change. This file checks that, and treats whatever
+ * it cannot follow as a problem. */
+
+#include "libinfinity/spec/inf-container-script.h"
+
+#include "common/inf-error.h"
+#include "common/inf-hint.h"
+#include "common/inf-sanitize.h"
+#include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-launcher-options.h"
+#include "libinfinity/spec/inf-script-text.h"
+#include "libinfinity/spec/inf-shell-lexer.h"
+#include "libinfinity/spec/inf-tools.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define MAX_SCRIPTS 256
+#define MAX_VALUE_BYTES 4096
+#define MAX_SHOWN_BYTES 200
+
+/* An expansion that is not known stays in its word, with its "$" or backquote. */
+#define UNKNOWN "$`"
+#define EXPANSION                                                                                  \
+  "^~(?=/"                                                                                         \
+  ")|\\$(?|(\\w+)|\\{(\\w+)(?::?[-=]((?:[^{}]|\\{\\w+\\})*))?\\})|\\$\\((?:pwd|(?:which|command "  \
+  "-v) "                                                                                           \
+  "(\\w+))\\)"
+#define SUBSTITUTION "(?<!\\\\)(?|\\$\\((?!\\()((?:[^()]++|\\((?1)\\))*+)\\)|`([^`]*)`)"
+#define ASSIGNMENT "^\\w+(\\[.*\\])?\\+?="
+#define REDIRECTION "^[0-9&]?[<>]"
+#define REDIRECTION_ALONE "^[0-9&]?[<>]+$"
+#define RESERVED_WORD "^(if|then|elif|else|fi|while|until|do|done|esac|[!{}])$"
+#define BIND_VARIABLE "^(APPTAINER|SINGULARITY)_BIND(PATH)?$"
+#define OPTION_VARIABLE                                                                            \
+  "^(APPTAINER|SINGULARITY)_(APP|APPNAME|CLEANENV|CONTAINALL|ENV_FILE|FAKEROOT|HOME|MOUNT|"        \
+  "OVERLAY|OVERLAYIMAGE|PWD|CWD|WRITABLE\\w*)$"
+/* The job has no such files of the user. */
+#define STARTUP_FILE "/\\.(bashrc|bash_profile|profile)$|^/etc/profile"
+
+typedef struct
+{
+  const InfJobSpec *spec;
+  InfContainerUse *use;
+  char **env;
+  GHashTable *variables; /* name -> value */
+  GHashTable *functions; /* the set of their names */
+  char *dir;             /* the working directory, which may be unknown */
+  guint n_scripts;
+  gboolean is_in_launcher;
+} Scan;
+
+static void scan_code (Scan *scan, const char *code);
+static void scan_argv (Scan *scan, char **argv);
+static char *expand (Scan *scan, const char *text);
+
+/* Every job's scripts are scanned, so each @pattern, which is a literal, is compiled only once. */
+static GRegex *
+get_regex (const char *pattern)
+{
+  static GMutex mutex;
+  static GHashTable *regexes;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&mutex);
+
+  if (!regexes)
+    regexes = g_hash_table_new (NULL, NULL);
+  if (!g_hash_table_contains (regexes, pattern))
+    g_hash_table_insert (regexes, (char *)pattern, g_regex_new (pattern, G_REGEX_RAW, 0, NULL));
+  return g_hash_table_lookup (regexes, pattern);
+}
+
+static gboolean
+matches (const char *pattern, const char *text)
+{
+  return g_regex_match (get_regex (pattern), text, 0, NULL);
+}
+
+static const char *
+get_base_name (const char *path)
+{
+  const char *slash = strrchr (path, '/');
+
+  return slash ? slash + 1 : path;
+}
+
+/* Records the first problem, whose message quotes the untrusted @word between two texts. */
+static void
+refuse (Scan *scan, const char *before, const char *word, const char *after)
+{
+  if (scan->use->problem)
+    return;
+  g_autofree char *start = g_strndup (word, MAX_SHOWN_BYTES);
+  g_autofree char *shown = inf_sanitize_path (start);
+  inf_error_set (&scan->use->problem, INF_ERROR_INVALID, "%s'%s'%s", before, shown, after);
+}
+
+static void
+refuse_command (Scan *scan, const char *name)
+{
+  refuse (scan, "the script runs ", name,
+          " outside its image, but the job has only the image's "
+          "software" INF_HINT "put 'apptainer exec IMAGE' before it, or move it to another job");
+}
+
+static const char *
+get_variable (const Scan *scan, const char *name)
+{
+  if (g_str_equal (name, "PWD"))
+    return scan->dir;
+  if (g_str_equal (name, "SLURM_SUBMIT_DIR"))
+    return inf_job_spec_get_working_dir (scan->spec);
+  return g_hash_table_lookup (scan->variables, name) ?: g_environ_getenv (scan->spec->env, name)
+         ?: g_environ_getenv (scan->env, name);
+}
+
+static gboolean
+append_expansion (const GMatchInfo *match, GString *result, gpointer user_data)
+{
+  Scan *scan = user_data;
+  g_autofree char *whole = g_match_info_fetch (match, 0);
+  g_autofree char *name = g_match_info_fetch (match, 1);
+  g_autofree char *fallback = g_match_info_fetch (match, 2);
+  g_autofree char *command = g_match_info_fetch (match, 3);
+  const char *value;
+
+  if (*whole == '~' || g_strcmp0 (name, "HOME") == 0)
+    value = scan->spec->home_dir ?: g_get_home_dir ();
+  else if (whole[1] == '(')
+    value = command && *command ? command : scan->dir;
+  else
+    value = get_variable (scan, name);
+  /* An argument of the script or of a function may be set. */
+  if (!value && fallback && *fallback && !g_ascii_isdigit (*name))
+    {
+      inf_set_string (&fallback, expand (scan, fallback));
+      value = fallback;
+    }
+  g_string_append (result, value && result->len < MAX_VALUE_BYTES ? value : whole);
+  return FALSE;
+}
+
+static char *
+expand (Scan *scan, const char *text)
+{
+  return g_regex_replace_eval (get_regex (EXPANSION), text, -1, 0, 0, append_expansion, scan, NULL)
+             ?: g_strdup (text);
+}
+
+/* The job can bind nothing, but it has each of its files at the submitter's path. */
+static void
+check_binds (Scan *scan, const char *list)
+{
+  g_auto (GStrv) binds = g_strsplit (list, ",", -1);
+
+  for (char **bind = binds; *bind; bind++)
+    if (strchr (*bind, ':') && !matches ("^([^:]*?)/?:(\\1/?)?(:r[ow])?$", *bind))
+      refuse (scan, "the bind ", *bind,
+              " renames a path, which a job cannot do" INF_HINT
+              "use the same path inside and outside the image");
+}
+
+static void
+check_variable (Scan *scan, const char *name, const char *value)
+{
+  if (matches (BIND_VARIABLE, name))
+    check_binds (scan, value);
+  else if (matches (OPTION_VARIABLE, name))
+    refuse (scan, "a job cannot apply Apptainer's variable ", name, "" INF_HINT "unset it");
+}
+
+static void
+check_environment (Scan *scan, char **env)
+{
+  for (; env && *env; env++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*env, "=", 2);
+
+      if (pair[0] && pair[1])
+        check_variable (scan, pair[0], pair[1]);
+    }
+}
+
+/* The order of the commands is not known, so a variable with two values has an unknown one.
+ * @word: NAME=VALUE, or a name that gets an unknown value */
+static void
+assign (Scan *scan, const char *word)
+{
+  char *name = g_strndup (word, strcspn (word, "[+="));
+  const char *rest = word + strlen (name);
+  const char *old = g_hash_table_lookup (scan->variables, name);
+  /* The lexer reports an array as an empty value. */
+  gboolean is_known = rest[0] == '=' && rest[1] != '\0';
+
+  if (is_known)
+    check_variable (scan, name, rest + 1);
+  if (is_known && (!old || g_str_equal (old, rest + 1)))
+    g_hash_table_insert (scan->variables, name, g_strdup (rest + 1));
+  else
+    g_hash_table_insert (scan->variables, name, g_strconcat ("$", name, NULL));
+}
+
+/* Returns: (transfer full) (nullable): the absolute path that @word names, if that is known */
+static char *
+locate (const Scan *scan, const char *word)
+{
+  if (strpbrk (word, UNKNOWN "*?") || !g_utf8_validate (word, -1, NULL))
+    return NULL;
+  if (!scan->dir && *word != '/')
+    return NULL;
+  return g_canonicalize_filename (word, scan->dir);
+}
+
+static void
+use_image (Scan *scan, const char *word)
+{
+  g_autofree char *path = locate (scan, word);
+  const char *other = scan->spec->image ?: scan->use->image;
+
+  if (matches ("^[-a-z]+:", word))
+    refuse (scan, "a job cannot download the image ", word,
+            "" INF_HINT "save it with 'apptainer pull', and name that file in the script");
+  else if (!path && !scan->spec->image)
+    refuse (scan, "cannot tell which image ", word,
+            " is; a job can have only one" INF_HINT
+            "write its path in the script, or name it with --image");
+  else if (path && other && !g_str_equal (path, other))
+    refuse (scan, "", word,
+            " is a second image, but a job can have only one" INF_HINT
+            "submit one job for each image");
+  else if (path)
+    inf_set_string (&scan->use->image, g_steal_pointer (&path));
+}
+
+/* Accepts the same options as apptainer.sh. */
+static void
+scan_container (Scan *scan, char **argv)
+{
+  char **arg = argv + 1;
+
+  while (*arg && matches ("^(-[qs]|--quiet|--silent)$", *arg))
+    arg++;
+  if (!*arg || matches ("^(--)?version$", *arg))
+    return;
+  scan->use->is_used = TRUE;
+  if (strchr (argv[0], '/'))
+    refuse (scan, "the job has no ", argv[0], "" INF_HINT "call it without its folder");
+  if (!matches ("^(exec|run)$", *arg))
+    refuse (scan, "a job has only Apptainer's 'exec' and 'run', and not ", *arg,
+            "" INF_HINT "remove it from the script, and prepare the image before you submit");
+  for (arg++; *arg && **arg == '-'; arg++)
+    {
+      const char *option = *arg;
+      const char *value = strchr (option, '=');
+
+      if (matches ("^(-[ecCu]|--(nv|cleanenv|contain|containall|no-home|userns))$", option))
+        continue;
+      if (!matches ("^(-B$|--(bind|env|pwd|cwd)(=|$))", option))
+        refuse (scan, "a job cannot apply Apptainer's option ", option, "" INF_HINT "remove it");
+      if (value)
+        value++;
+      else if (arg[1])
+        {
+          arg++;
+          value = *arg;
+        }
+      if (value && matches ("^(-B|--bind)", option))
+        check_binds (scan, value);
+    }
+  if (*arg)
+    use_image (scan, *arg);
+}
+
+static void
+scan_launcher (Scan *scan, char **argv)
+{
+  gboolean is_in_options = TRUE;
+
+  if (g_str_equal (argv[0], "srun"))
+    scan->use->calls_srun = TRUE;
+  else
+    scan->use->calls_mpirun = TRUE;
+  scan->is_in_launcher = TRUE;
+  for (guint i = 1; argv[i]; i++)
+    {
+      /* A ":" starts the options of another program. */
+      if (g_str_equal (argv[i], ":"))
+        is_in_options = TRUE;
+      else if (is_in_options
+               && !inf_launcher_options_include (i > 1 ? argv[i - 2] : "", argv[i - 1], argv[i]))
+        {
+          is_in_options = FALSE;
+          scan_argv (scan, argv + i);
+        }
+    }
+  scan->is_in_launcher = FALSE;
+}
+
+/* Scans a shell script of the project. Any other file is software of the submitter. */
+static void
+scan_file (Scan *scan, const char *name)
+{
+  g_autofree char *path = locate (scan, name);
+  g_autofree char *real = path ? realpath (path, NULL) : NULL;
+  g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
+  gboolean may_read
+      = real && (inf_path_is_within (real, project) || g_str_equal (path, scan->spec->program));
+  g_autofree char *text = may_read ? inf_script_text_read (real) : NULL;
+
+  if (text && inf_script_text_is_shell (text))
+    scan_code (scan, text);
+  else
+    refuse_command (scan, name);
+}
+
+static void
+scan_shell (Scan *scan, char **argv)
+{
+  gboolean is_inline = FALSE;
+  char **arg = argv + 1;
+
+  for (; *arg && **arg == '-'; arg++)
+    {
+      is_inline |= matches ("^-[a-z]*c", *arg);
+      if (matches ("^-[a-z]*o$", *arg) && arg[1])
+        arg++;
+    }
+  if (!*arg)
+    refuse_command (scan, argv[0]);
+  else if (is_inline)
+    scan_code (scan, *arg);
+  else if (!matches (STARTUP_FILE, *arg))
+    scan_file (scan, *arg);
+}
+
+/* Notices the uses of Apptainer and of the image among the arguments of another command. */
+static void
+scan_arguments (Scan *scan, char **argv)
+{
+  gboolean is_test = matches ("^(\\[\\[?|test)$", argv[0]);
+
+  for (char **arg = argv + 1; *arg; arg++)
+    {
+      g_autofree char *path
+          = is_test && matches ("^-[efrs]$", arg[-1]) ? locate (scan, *arg) : NULL;
+
+      if (path && g_strcmp0 (path, scan->spec->image ?: scan->use->image) == 0)
+        refuse (scan, "the script tests for ", *arg,
+                ", which is the job's root and not one of its "
+                "files" INF_HINT "remove the test");
+      if (inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, arg[-1]) && matches ("^(exec|run)$", *arg)
+          && !inf_tools_match (INF_TOOL_BASIC_COMMANDS, argv[0]))
+        scan->use->is_used = TRUE;
+    }
+}
+
+/* Returns: whether @argv is one of the shell's commands that affect the scan */
+static gboolean
+scan_builtin (Scan *scan, char **argv)
+{
+  if (matches ("^(cd|pushd|popd)$", argv[0]))
+    inf_set_string (&scan->dir, argv[1] && *argv[1] != '-' ? locate (scan, argv[1]) : NULL);
+  else if (matches ("^(export|local|declare|readonly)$", argv[0]))
+    {
+      for (char **arg = argv + 1; *arg; arg++)
+        if (matches (ASSIGNMENT, *arg))
+          assign (scan, *arg);
+    }
+  else if (g_str_equal (argv[0], "read"))
+    {
+      for (char **arg = argv + 1; *arg; arg++)
+        assign (scan, *arg);
+    }
+  else if (g_str_equal (argv[0], "for") && argv[1])
+    assign (scan, argv[1]);
+  else if (g_str_equal (argv[0], "trap") && argv[1] && *argv[1] != '-')
+    scan_code (scan, argv[1]);
+  else if (g_str_equal (argv[0], "eval"))
+    {
+      g_autofree char *code = g_strjoinv (" ", argv + 1);
+
+      scan_code (scan, code);
+    }
+  else
+    return FALSE;
+  return TRUE;
+}
+
+/* Returns: the command's name, after reserved words, assignments, and wrappers with their options
+ */
+static char **
+skip_prefixes (Scan *scan, char **argv)
+{
+  gboolean is_wrapped = FALSE;
+
+  for (; *argv; argv++)
+    if (matches (ASSIGNMENT, *argv))
+      assign (scan, *argv);
+    else if (inf_tools_match (INF_TOOL_WRAPPER_COMMANDS, get_base_name (*argv))
+             && !(g_str_equal (*argv, "command") && g_strcmp0 (argv[1], "-v") == 0))
+      is_wrapped = TRUE;
+    else if (!matches (RESERVED_WORD, *argv) && !(is_wrapped && matches ("^[-0-9]", *argv)))
+      break;
+  return argv;
+}
+
+static void
+scan_argv (Scan *scan, char **words)
+{
+  char **argv = skip_prefixes (scan, words);
+
+  if (!*argv || scan_builtin (scan, argv) || g_hash_table_contains (scan->functions, *argv))
+    return;
+  const char *name = get_base_name (*argv);
+  gboolean is_installed = matches ("^((/usr)?/bin/)?[^/]*$", *argv);
+  scan_arguments (scan, argv);
+  if (inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, name))
+    scan_container (scan, argv);
+  else if (matches ("^(srun|mpirun|mpiexec)$", *argv) && !scan->is_in_launcher)
+    scan_launcher (scan, argv);
+  else if (is_installed && matches ("^(sh|bash|dash|source|\\.)$", name))
+    scan_shell (scan, argv);
+  else if (!is_installed)
+    scan_file (scan, *argv);
+  else if (!inf_tools_match (INF_TOOL_BASIC_COMMANDS, name))
+    refuse_command (scan, *argv);
+}
+
+/* Appends the fields that a shell would make of @word. */
+static void
+add_fields (Scan *scan, const InfShellWord *word, GStrvBuilder *argv)
+{
+  g_autofree char *text = expand (scan, word->text);
+
+  if (!matches ("^\\$\\{?\\w+\\}?$", word->source))
+    {
+      g_strv_builder_add (argv, text);
+      return;
+    }
+  g_auto (GStrv) fields = g_strsplit_set (text, " \t\n", -1);
+  for (char **field = fields; *field; field++)
+    if (**field)
+      g_strv_builder_add (argv, *field);
+}
+
+static void
+scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  Scan *scan = user_data;
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (guint i = 0; i < n_words; i++)
+    if (matches (REDIRECTION_ALONE, words[i].source))
+      i++;
+    else if (!matches (REDIRECTION, words[i].source))
+      add_fields (scan, &words[i], builder);
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  /* In "function NAME { COMMAND", the lexer reports the first command with the name. */
+  if (g_strv_length (argv) >= 2 && g_str_equal (argv[0], "function"))
+    {
+      g_hash_table_add (scan->functions, g_strdup (argv[1]));
+      scan_argv (scan, argv + 2);
+    }
+  else
+    scan_argv (scan, argv);
+}
+
+static void
+skip_comment (const char *line, gpointer user_data)
+{
+}
+
+static void
+add_function (const char *name, gpointer user_data)
+{
+  Scan *scan = user_data;
+
+  g_hash_table_add (scan->functions, g_strdup (name));
+}
+
+static void
+scan_substitutions (const char *text, gpointer user_data)
+{
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (get_regex (SUBSTITUTION), text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    {
+      g_autofree char *code = g_match_info_fetch (match, 1);
+
+      scan_code (user_data, code);
+    }
+}
+
+static void
+scan_code (Scan *scan, const char *code)
+{
+  static const InfShellFuncs funcs
+      = { scan_command, skip_comment, add_function, .skipped = scan_substitutions };
+
+  scan->n_scripts++;
+  if (scan->n_scripts > MAX_SCRIPTS)
+    refuse (scan, "", get_base_name (scan->spec->program), " runs too many other scripts");
+  else
+    inf_shell_lex (code, &funcs, scan);
+}
+
+static void
+scan_job (Scan *scan)
+{
+  const InfJobSpec *spec = scan->spec;
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_add (builder, spec->program);
+  g_strv_builder_addv (builder, (const char **)spec->args);
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  scan->n_scripts = 0;
+  scan->dir = inf_job_spec_dup_script_dir (spec) ?: g_strdup (inf_job_spec_get_working_dir (spec));
+  scan_argv (scan, argv);
+  g_clear_pointer (&scan->dir, g_free);
+}
+
+/**
+ * inf_container_script_scan:
+ * @env: (nullable): the variables that the job gets besides those of its `env`
+ * @use: (out caller-allocates): zeroed. Its other fields matter only if it is used
+ *
+ * Reads the job's program, and the shell scripts of the project that it runs. Blocks.
+ */
+void
+inf_container_script_scan (const InfJobSpec *spec, char **env, InfContainerUse *use)
+{
+  g_autoptr (GHashTable) variables
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_autoptr (GHashTable) functions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Scan scan = { spec, use, env, variables, functions };
+
+  scan_job (&scan);
+  if (!use->is_used)
+    return;
+  /* A loop or a function can use what a later line defines, which the second pass knows. */
+  g_clear_error (&use->problem);
+  scan_job (&scan);
+  check_environment (&scan, env);
+  check_environment (&scan, spec->env);
+  if (!use->image && !spec->image)
+    refuse (&scan, "", get_base_name (spec->program), " gives Apptainer no image");
+}
+
+void
+inf_container_use_clear (InfContainerUse *use)
+{
+  g_clear_pointer (&use->image, g_free);
+  g_clear_error (&use->problem);
+}

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "libinfinity/spec/inf-job-spec.h"
+
+/**
+ * InfContainerUse:
+ * @is_used: whether the job calls Apptainer or Singularity
+ * @image: (nullable): the absolute path of the image that it names
+ * @problem: (nullable): the first reason why the job cannot run with that image as its root
+ */
+typedef struct
+{
+  gboolean is_used;
+  gboolean calls_mpirun;
+  gboolean calls_srun;
+  char *image;
+  GError *problem;
+} InfContainerUse;
+
+void inf_container_script_scan (const InfJobSpec *spec, char **env, InfContainerUse *use);
+void inf_container_use_clear (InfContainerUse *use);
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfContainerUse, inf_container_use_clear)
