@@ -15,7 +15,7 @@ import tempfile
 
 sys.dont_write_bytecode = True
 import terminal
-from program_cases import MICROMAMBA, SUBMITTER, SkipTest, create_root_file_system, download, run, run_cases
+from program_cases import MICROMAMBA, SUBMITTER, SkipTest, download, run, run_cases
 
 PROGRAMS = ["sh", "bash", "cat", "env", "ls", "mkdir", "sort"]
 VARIABLES = 'export PATH="/opt/bin:$PATH"\nGREETING="${GREETING:-"hello world"}"\nexport GREETING\n'
@@ -196,14 +196,22 @@ apptainer -s exec -u a.sif sh -c 'exit 7' || echo $?
     assert case.type("infinity run -q -n 1 --image a.sif python") == "image python: hello world: \n"
 
 
+def write_mpi_root(root):
+    """Adds this machine's Open MPI, without the libraries of its optional plugins."""
+    write_root(root)
+    installed = run(["dpkg-query", "-W", "-f", "${binary:Package} "]).split()
+    packages = [name for name in installed if re.match(r"openmpi-|libopenmpi\d|libpmix\d|(lib)?prrte", name)]
+    paths = [path for path in run(["dpkg", "-L", *packages]).splitlines() if os.path.isfile(path) and "/doc/" not in path]
+    libraries = [path for path in paths if re.search(r"(/lib(mpi|pmix|open-rte|prrte|mca_common_sm)|_netlink)\.so", path)]
+    for path in {*paths, *re.findall(r"=> (/\S+)", run(["ldd", *libraries]))}:
+        (root / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(path, root / path[1:])
+    (root / "usr/bin/mpiexec").symlink_to(os.path.realpath("/usr/bin/mpiexec"))
+
+
 def mpi(case):
     """The ranks on two hosts form one MPI job."""
-    def fill(root):
-        create_root_file_system(root.parent / "root.tar", "openmpi-bin")
-        root.mkdir()
-        run(["tar", "-C", root, "--exclude=./dev/*", "-xf", root.parent / "root.tar"])
-
-    write_sif(case.folder / "a.sif", fill=fill)
+    write_sif(case.folder / "a.sif", fill=write_mpi_root)
     case.write("size.c", '#include <mpi.h>\n#include <stdio.h>\n#include <stdlib.h>\nint main () { int n; MPI_Init (0, 0);'
                          'MPI_Comm_size (MPI_COMM_WORLD, &n); printf ("%d %s\\n", n, getenv ("GREETING"));'
                          "return MPI_Finalize (); }")
@@ -221,7 +229,7 @@ NEEDS = {
     refusals: SQUASHFS,
     outside_image: SQUASHFS,
     real_apptainer: (MICROMAMBA, "micromamba"),
-    mpi: ("/usr/bin/mmdebstrap", "mmdebstrap"),
+    mpi: ("/usr/bin/mpicc", "libopenmpi-dev") if os.path.exists(SQUASHFS[0]) else SQUASHFS,
 }
 
 if __name__ == "__main__":
