@@ -1,0 +1,236 @@
+#!/usr/bin/env python3
+"""Checks SIF files, and scripts that call Apptainer, on hosts that have only a minimal Debian.
+
+usage: test-apptainer.py BUILD-DIR [NAME…]"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import struct
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+import terminal
+from program_cases import MICROMAMBA, SUBMITTER, SkipTest, download, run, run_cases
+
+PROGRAMS = ["sh", "bash", "cat", "env", "ls", "mkdir", "sort"]
+VARIABLES = 'export PATH="/opt/bin:$PATH"\nGREETING="${GREETING:-"hello world"}"\nexport GREETING\n'
+ODD_NAMES = ['a b"\\c', "#", "new\nline"]
+ROOT_OFFSET = 8192
+
+
+def write_root(root):
+    """Writes a small root file system with this machine's shells, and a `python` of its own."""
+    for name in PROGRAMS:
+        program = shutil.which(name)
+        for path in [f"/bin/{name}", *re.findall(r"/\S+", run(["ldd", program]))]:
+            (root / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(path, root / path[1:])
+    (root / "opt/bin").mkdir(parents=True)
+    (root / "opt/bin/python").write_text('#!/bin/sh\necho "image python: $GREETING: $*"\n')
+    (root / "opt/bin/python").chmod(0o755)
+    for name in ODD_NAMES:
+        (root / "opt" / name).write_text("odd\n")
+    os.link(root / "opt" / ODD_NAMES[0], root / "opt/hard")
+    (root / "opt/soft").symlink_to(ODD_NAMES[0])
+    os.mkfifo(root / "opt/fifo")
+
+
+def write_sif(path, variables=VARIABLES, partition_type=2, fill=write_root):
+    with tempfile.TemporaryDirectory() as folder:
+        root = pathlib.Path(folder, "root")
+        fill(root)
+        (root / ".singularity.d/env").mkdir(parents=True)
+        (root / ".singularity.d/env/90-environment.sh").write_text(variables)
+        (root / ".singularity.d/runscript").write_text('#!/bin/sh\nexec python run "$@"\n')
+        (root / ".singularity.d/runscript").chmod(0o755)
+        run(["mksquashfs", root, f"{folder}/squashfs", "-quiet", "-no-progress"])
+        header = struct.pack("<32s10s46xQQ", b"#!/usr/bin/env run-singularity\n", b"SIF_MAGIC", 1, 4096)
+        descriptor = struct.pack("<I?12xQ176xII", 0x4004, True, ROOT_OFFSET, 1, partition_type)
+        start = (header.ljust(4096, b"\0") + descriptor).ljust(ROOT_OFFSET, b"\0")
+        path.write_bytes(start + pathlib.Path(folder, "squashfs").read_bytes())
+
+
+def expect_refusal(case, arguments, text):
+    printed = case.type(f"infinity submit {arguments} 2>&1 </dev/null || echo refused")
+    assert text in printed and printed.endswith("refused\n"), (text, printed)
+
+
+def sif_file(case):
+    write_sif(case.folder / "a.sif")
+    printed = case.type("GREETING=mine infinity run -q -n 1 --image a.sif python x")
+    assert printed == "image python: hello world: x\n", printed
+    printed = case.type("infinity run -q -n 1 --image a.sif sh -c 'cd /opt; cat a* ? new* hard soft'")
+    assert printed == "odd\n" * 5, printed
+
+
+def damaged_files(case):
+    write_sif(case.folder / "a.sif")
+    whole = (case.folder / "a.sif").read_bytes()
+    (case.folder / "header.sif").write_bytes(whole[:2000])
+    expect_refusal(case, "--image header.sif sh", "damaged SIF file")
+    (case.folder / "short.sif").write_bytes(whole[:len(whole) // 2])
+    expect_refusal(case, "--image short.sif sh", "unsquashfs: ")
+    (case.folder / "data.sif").write_bytes(whole[:ROOT_OFFSET + 4096] + bytes(4096) + whole[ROOT_OFFSET + 8192:])
+    expect_refusal(case, "--image data.sif sh", "unsquashfs: ")
+    write_sif(case.folder / "overlay.sif", partition_type=4)
+    expect_refusal(case, "--image overlay.sif sh", "has an overlay")
+    write_sif(case.folder / "command.sif", f"export A=$(touch {case.folder}/ran)\n")
+    expect_refusal(case, "--image command.sif sh", "runs commands to set its variables")
+    assert not (case.folder / "ran").exists()
+
+
+def run_script(case, text, shell="bash", options=""):
+    case.write("job.sh", f"#!/bin/{shell}\n{text}\n")
+    return case.type(f"infinity run -q {options} job.sh 2>&1 || echo status $?")
+
+
+def scripts(case):
+    write_sif(case.folder / "a.sif", VARIABLES + "export COMPUTED=$(cat /opt/hard)\n")
+    case.write("steps.sh", 'step() { $RUN python "$1"; }\n')
+    text = """#SBATCH -n 1 -c 2
+set -eu
+module load apptainer
+cd "$SLURM_SUBMIT_DIR"
+IMAGE=${IMAGE:-$PWD/a.sif}
+RUN="singularity exec --nv -B $PWD:$PWD $IMAGE"
+. ./steps.sh
+mkdir -p out
+for i in 1 2; do step $i; done >out/steps
+srun apptainer run --env GREETING=hi "$IMAGE" x
+echo "outside: ${GREETING:-unset}"
+echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; ls; exit 3'"""
+    for shell in ("bash", "sh"):
+        printed = run_script(case, text, shell)
+        assert printed.startswith("image python: hi: run x\noutside: unset\ninput\nodd\n"), printed
+        assert "a.sif" not in printed and printed.endswith("status 3\n"), printed
+        assert (case.folder / "out/steps").read_text() == "image python: hello world: 1\nimage python: hello world: 2\n"
+        shutil.rmtree(case.folder / "out")
+    assert run_script(case, "#SBATCH -n 2\napptainer exec a.sif python") == "image python: hello world: \n"
+    assert run_script(case, "apptainer exec a.sif python") == "image python: hello world: \n"
+    # Only the job can see that the second image is another one.
+    printed = run_script(case, "for i in a b; do apptainer exec $i.sif python; done", options="--image a.sif")
+    assert "only image is 'a.sif', and not 'b.sif'" in printed and "status 125" in printed, printed
+
+
+def refusals(case):
+    write_sif(case.folder / "a.sif")
+    case.write("inner.sh", "#!/bin/sh\npython plot.py\n")
+    case.write("plot.py", "#!/usr/bin/env python\n")
+    call = "apptainer exec a.sif python"
+    outside = ["python x", "x=$(python x)", "srun -n 1 python x", "time env A=1 python x", "./inner.sh", "sh inner.sh",
+               "bash -c 'python x'", "P=python; $P x", "ls | xargs python", "trap 'python x' EXIT", "eval python x",
+               "function f { python x; }", ">log python x", "echo ${A:-$(python x)}", "cat <<E\n$(python x)\nE",
+               f"mpirun -n 1 {call} : -n 1 python x"]
+    problems = {f"{call}; {line}": "runs 'python' outside its image" for line in outside} | {
+        f"{call}; ./plot.py": "runs './plot.py' outside",
+        f"{call}; conda activate x": "runs 'conda' outside",
+        f"{call}; apptainer exec b.sif ls": "'b.sif' is a second image",
+        "I=a.sif; f() { apptainer exec $I ls; }; f; I=b.sif; f": "cannot tell which image '$I' is",
+        "apptainer exec docker://debian ls": "cannot download the image",
+        "apptainer pull a.sif docker://debian": "and not 'pull'",
+        "apptainer exec -B $PWD:/data a.sif ls": "renames a path",
+        f"export APPTAINER_BIND=/a,/b:/c; {call}": "the bind '/b:/c' renames",
+        "apptainer exec --overlay o.img a.sif ls": "option '--overlay'",
+        f"[ -f a.sif ] || exit; {call}": "tests for 'a.sif'",
+        f"/opt/apptainer/bin/{call}": "call it without its folder",
+        f"mpirun {call}": "cannot find Open MPI",
+        f"#SBATCH -n 2\nsrun {call}": "cannot find Open MPI",
+        "apptainer exec missing.sif ls": "missing.sif",
+    }
+    jobs = case.type("infinity jobs --json")
+    for text, problem in problems.items():
+        case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{text}\n")
+        expect_refusal(case, "job.sh", problem)
+    expect_refusal(case, f"sh -c '{call}'", "--image IMAGE COMMAND")
+    assert len(json.loads(case.type("infinity jobs --json"))) == len(json.loads(jobs))
+
+
+def outside_image(case):
+    """A host may have written the script, so it cannot send an image by itself."""
+    write_sif(case.folder / "a.sif")
+    project = case.folder / "project"
+    case.write("project/job.sh", "#!/bin/sh\n#SBATCH -n 1\nD=../a\napptainer exec $D.sif python\n")
+    case.write("project/linked.sh", "#!/bin/sh\n#SBATCH -n 1\napptainer exec link.sif python\n")
+    (project / "link.sif").symlink_to("../a.sif")
+    (project / ".infinityignore").write_text("link.sif\n")
+    for name in ("job.sh", "linked.sh"):
+        printed = case.type(f"infinity run {name} 2>&1 </dev/null || echo refused", project)
+        assert "a.sif" in printed and printed.endswith("refused\n"), printed
+    assert "image python" in case.type("infinity run -q --image ../a.sif job.sh", project)
+    for reply in ("n", "y"):
+        shown = terminal.converse(case.lab, SUBMITTER, project, "infinity run job.sh || true", lambda _: f"{reply}\n")
+        assert ("image python" in shown) == (reply == "y"), shown
+
+
+def real_apptainer(case):
+    """Apptainer builds an image, and runs the same script."""
+    prefix = case.folder.parent / "apptainer"
+    root = case.folder.parent / "apptainer-root"
+    download(MICROMAMBA, "create", "-q", "-y", "-p", prefix, "-c", "conda-forge", "apptainer")
+    write_root(root)
+    (root / "opt/fifo").unlink()
+    case.write("a.def", f"Bootstrap: localimage\nFrom: {root}\n%environment\n{VARIABLES}"
+                        '%runscript\nexec python run "$@"\n')
+    case.write("job.sh", """#!/bin/bash
+export GREETING=mine OTHER=other APPTAINERENV_PASSED='a b'
+SHOW='echo "$GREETING|$OTHER|$PASSED|$A|$B|$PATH|$LD_LIBRARY_PATH|$APPTAINER_NAME"'
+apptainer -s exec -u a.sif sh -c "$SHOW"
+apptainer -s exec -u --cleanenv --env A=1,B=2 a.sif sh -c "$SHOW"
+SINGULARITYENV_PREPEND_PATH=/x singularity -s exec -u --env=GREETING=a,b a.sif sh -c "$SHOW"
+apptainer -s run -u a.sif 'one argument'
+apptainer -s exec -u --pwd /opt a.sif cat hard soft
+apptainer -s exec -u a.sif sh -c 'exit 7' || echo $?
+""")
+    native = {"cwd": case.folder, "env": {"PATH": f"{prefix}/bin:/usr/bin", "HOME": str(prefix)}, "text": True}
+    subprocess.run(["apptainer", "-s", "build", "a.sif", "a.def"], stdout=sys.stderr, check=True, **native)
+    if subprocess.run(["apptainer", "-s", "exec", "-u", "a.sif", "sh", "-c", ":"], check=False, **native).returncode:
+        raise SkipTest("Apptainer cannot run here")
+    expected = subprocess.check_output(["./job.sh"], **native)
+    printed = case.type("infinity run -q job.sh")
+    assert printed == expected, f"Apptainer:\n{expected}Infinity:\n{printed}"
+    assert case.type("infinity run -q -n 1 --image a.sif python") == "image python: hello world: \n"
+
+
+def write_mpi_root(root):
+    """Adds this machine's Open MPI, without the libraries of its optional plugins."""
+    write_root(root)
+    installed = run(["dpkg-query", "-W", "-f", "${binary:Package} "]).split()
+    packages = [name for name in installed if re.match(r"openmpi-|libopenmpi\d|libpmix\d|(lib)?prrte", name)]
+    paths = [path for path in run(["dpkg", "-L", *packages]).splitlines() if os.path.isfile(path) and "/doc/" not in path]
+    libraries = [path for path in paths if re.search(r"(/lib(mpi|pmix|open-rte|prrte|mca_common_sm)|_netlink)\.so", path)]
+    for path in {*paths, *re.findall(r"=> (/\S+)", run(["ldd", *libraries]))}:
+        (root / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(path, root / path[1:])
+    (root / "usr/bin/mpiexec").symlink_to(os.path.realpath("/usr/bin/mpiexec"))
+
+
+def mpi(case):
+    """The ranks on two hosts form one MPI job."""
+    write_sif(case.folder / "a.sif", fill=write_mpi_root)
+    case.write("size.c", '#include <mpi.h>\n#include <stdio.h>\n#include <stdlib.h>\nint main () { int n; MPI_Init (0, 0);'
+                         'MPI_Comm_size (MPI_COMM_WORLD, &n); printf ("%d %s\\n", n, getenv ("GREETING"));'
+                         "return MPI_Finalize (); }")
+    case.type("mpicc -o size size.c")
+    printed = run_script(case, "#SBATCH -n 4\nmpirun -np $SLURM_NTASKS apptainer exec a.sif ./size\n"
+                               "srun singularity exec a.sif ./size")
+    assert printed == "4 hello world\n" * 8, printed
+
+
+SQUASHFS = ("/usr/bin/mksquashfs", "squashfs-tools")
+NEEDS = {
+    sif_file: SQUASHFS,
+    damaged_files: SQUASHFS,
+    scripts: SQUASHFS,
+    refusals: SQUASHFS,
+    outside_image: SQUASHFS,
+    real_apptainer: (MICROMAMBA, "micromamba"),
+    mpi: ("/usr/bin/mpicc", "libopenmpi-dev") if os.path.exists(SQUASHFS[0]) else SQUASHFS,
+}
+
+if __name__ == "__main__":
+    run_cases(NEEDS)
