@@ -161,6 +161,13 @@ def outside_image(case):
     for name in ("job.sh", "linked.sh"):
         printed = case.type(f"infinity run {name} 2>&1 </dev/null || echo refused", project)
         assert "a.sif" in printed and printed.endswith("refused\n"), printed
+    # The project's ignored and hidden files are no different.
+    (project / ".infinityignore").write_text("link.sif\nignored.sif\n")
+    for name in ("ignored.sif", ".hidden.sif"):
+        write_sif(project / name)
+        case.write("project/inside.sh", f"#!/bin/sh\n#SBATCH -n 1\napptainer exec {name} python\n")
+        printed = case.type("infinity run inside.sh 2>&1 </dev/null || echo refused", project)
+        assert name in printed and printed.endswith("refused\n"), printed
     assert "image python" in case.type("infinity run -q --image ../a.sif job.sh", project)
     for reply in ("n", "y"):
         shown = terminal.converse(case.lab, SUBMITTER, project, "infinity run job.sh || true", lambda _: f"{reply}\n")
