@@ -105,11 +105,13 @@ inf_export_summary_is_complete (const InfExportSummary *report)
 GVariant *
 inf_export_summary_to_variant (const InfExportSummary *report)
 {
-  g_autofree char *notice
-      = inf_result_notice_format_export (report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
+  g_autoptr (InfResultNotice) notice = inf_result_notice_new (NULL);
+
+  inf_result_notice_add_export (notice, report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
   const InfExportView view = {
     .is_complete = inf_export_summary_is_complete (report),
-    .notice = notice,
+    .notice = notice->text->str,
+    .notice_lists = notice->lists,
     .replaced = (char **)report->paths[INF_EXPORT_REPLACED]->pdata,
     .appended = (char **)report->paths[INF_EXPORT_APPENDED]->pdata,
     .rebuilt = (char **)report->paths[INF_EXPORT_REBUILT]->pdata,

@@ -48,13 +48,10 @@ add_list (InfResultNotice *notice, const char *kind, const char *heading, const 
           const char *end)
 {
   g_auto (GStrv) first = g_new0 (char *, INF_DISPLAY_MAX_NAMES + 1);
-  g_autofree char **all = g_new0 (char *, paths->len + 1);
-  const InfNoticeListView list = { .kind = kind, .names = all };
 
   if (paths->len == 0)
     return;
-  memcpy (all, paths->pdata, paths->len * sizeof (char *));
-  inf_record_list_add (notice->lists, &inf_notice_list_view_type, &list);
+  inf_notice_lists_add (notice->lists, kind, (const char *const *)paths->pdata, paths->len);
 
   for (guint i = 0; i < MIN (paths->len, INF_DISPLAY_MAX_NAMES); i++)
     first[i] = inf_display_path (inf_export_get_shown_path (paths->pdata[i]));

@@ -5,6 +5,7 @@
 #include "cli/inf-text.h"
 #include "cli/job/inf-question.h"
 #include "cli/job/inf-report.h"
+#include "common/inf-display.h"
 #include "common/record/inf-record-json.h"
 
 #include <stdlib.h>
@@ -46,6 +47,20 @@ append_list (GString *text, const char *title, char **lines)
       g_autofree char *safe = inf_text_make_safe (*line);
 
       g_string_append_printf (text, "%s\n", safe);
+    }
+}
+
+/* Adds the lists of which a warning names only a part. */
+static void
+append_notice_lists (GString *text, const GPtrArray *lists)
+{
+  for (guint i = 0; i < lists->len; i++)
+    {
+      const InfNoticeListView *list = lists->pdata[i];
+      g_autofree char *title = g_strdelimit (g_ascii_strup (list->kind, -1), "-", ' ');
+
+      if (g_strv_length (list->names) > INF_DISPLAY_MAX_NAMES)
+        append_list (text, title, list->names);
     }
 }
 
@@ -104,6 +119,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
   append_list (text, "FILES", preview->files);
   append_list (text, "SKIPPED", preview->skipped);
   append_table (text, part_columns, preview->parts);
+  append_notice_lists (text, preview->notice_lists);
   append_list (text, "VARIABLES", preview->variables);
   append_list (text, "WITHHELD VARIABLES", (char *[]){ *withheld ? withheld : NULL, NULL });
   inf_terminal_print (text->str);

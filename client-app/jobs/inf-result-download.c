@@ -77,6 +77,7 @@ format_links (const GPtrArray *links)
 static char *
 format_report (const InfExportView *report)
 {
+  const GPtrArray *notices = report->notice_lists;
   g_auto (GStrv) links = format_links (report->disabled_links);
   const struct
   {
@@ -88,9 +89,20 @@ format_report (const InfExportView *report)
     { report->protected, N_ ("These programs or scripts already exist and were not replaced:") },
     { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
     { report->failed, N_ ("These files could not be written:") },
-    { report->withheld,
-      N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in "
-          "unsent folders are not saved. These files remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-unsent"),
+      N_ ("These files are in folders that were not sent, and remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-code"),
+      N_ ("For safety, these new scripts remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-hidden"),
+      N_ ("For safety, these hidden files remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-dash"),
+      N_ ("These names start with a dash, so the files remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-environment"),
+      N_ ("These changes to an environment’s software remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-marker"),
+      N_ ("These files would change what later jobs send, and remain in the result:") },
+    { inf_notice_lists_find (notices, "withheld-cache"),
+      N_ ("These cached results depend on a copy of their code, and remain in the result:") },
     { report->refused, N_ ("Version control files and “.Rprofile” are never saved:") },
     { report->rebuilt,
       N_ ("The job rebuilt these programs. The new versions remain in the result:") },
@@ -112,7 +124,7 @@ format_report (const InfExportView *report)
   for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
     {
       char **paths = lists[i].paths;
-      guint n_paths = g_strv_length (paths);
+      guint n_paths = paths ? g_strv_length (paths) : 0;
 
       if (n_paths == 0)
         continue;

@@ -93,6 +93,17 @@ static void G_GNUC_PRINTF (2, 3) warn (InfClosure *self, const char *format, ...
   (*warnings)[n + 1] = NULL;
 }
 
+/* Saves all @names for scripts, as a list of @kind.
+ * Returns: (transfer full): the few that a warning shows */
+static char *
+list_for_warning (InfClosure *self, const char *kind, const GPtrArray *names)
+{
+  const char *const *all = (const char *const *)names->pdata;
+
+  inf_notice_lists_add (self->software->notice_lists, kind, all, names->len);
+  return inf_display_paths (all, names->len);
+}
+
 void
 inf_closure_warn (InfClosure *self, const char *text)
 {
@@ -714,7 +725,7 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
       if (inf_file_is_private (child))
         {
           if (!child->part && !S_ISDIR (child->mode) && !inf_file_name_is_private (child->name))
-            g_ptr_array_add (skipped, (char *)child->path + strlen (pending->prefix.top->path) + 1);
+            g_ptr_array_add (skipped, (char *)child->path);
           continue;
         }
       if (pending->prefix.omits_job_folder
@@ -772,13 +783,12 @@ include_prefix (InfClosure *self, const Pending *pending)
     include_dir (self, pending, pending->prefix.top, skipped);
   if (skipped->len > 0)
     {
-      g_autofree char *names = inf_display_strv ((char **)skipped->pdata);
+      g_autofree char *names = list_for_warning (self, "private-software", skipped);
 
       warn (self,
-            "private files in '%s' are not sent: %s" INF_HINT
-            "to send one that is not a login, name it "
-            "with --with",
-            pending->prefix.top->path, names);
+            "private files in the software are not sent: %s" INF_HINT
+            "to send one that is not a login, name it with --with",
+            names);
     }
   if (interpreter && inf_trust_admit (self->trust, interpreter))
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
@@ -837,8 +847,7 @@ inf_closure_finish (InfClosure *self, GError **error)
         if (!follow_link (self, link))
           warn (self,
                 "the target of the link '%s' is not sent" INF_HINT
-                "if the job needs it, add it with "
-                "--with",
+                "if the job needs it, add it with --with",
                 link->path);
       }
     else
@@ -882,13 +891,13 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
 static void
 warn_of_changed_files (InfClosure *self, const GPtrArray *changed)
 {
-  const char *paths[INF_DISPLAY_MAX_NAMES] = { 0 };
+  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
 
   if (changed->len == 0)
     return;
-  for (guint i = 0; i < MIN (changed->len, G_N_ELEMENTS (paths)); i++)
-    paths[i] = ((const InfFile *)changed->pdata[i])->path;
-  g_autofree char *names = inf_display_names (paths, changed->len);
+  for (guint i = 0; i < changed->len; i++)
+    g_ptr_array_add (paths, (char *)((const InfFile *)changed->pdata[i])->path);
+  g_autofree char *names = list_for_warning (self, "changed-software", paths);
   warn (self,
         "files that were changed on this machine are not added automatically: %s" INF_HINT
         "if the job needs one, name it with --with",
@@ -1029,7 +1038,7 @@ warn_of_commands (InfClosure *self, const InfFile *dir, const GPtrArray *command
   if (called->len == 0)
     return;
 
-  g_autofree char *names = inf_display_names ((const char *const *)called->pdata, called->len);
+  g_autofree char *names = list_for_warning (self, "other-versions", called);
   g_autofree char *folder = inf_display_path (dir->path);
   warn (self,
         "the job gets another version of %s than the one in '%s'" INF_HINT

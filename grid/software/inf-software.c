@@ -35,6 +35,8 @@ static const InfField software_fields[] = {
   { "launcher", INF_FILENAME (InfSoftware, launcher), .flags = INF_FIELD_NULLABLE },
   { "warnings", INF_FILENAMES (InfSoftware, warnings) },
   { "uses-mpi", INF_BOOLEAN (InfSoftware, uses_mpi), .flags = INF_FIELD_OPTIONAL },
+  { "notice-lists", INF_LIST (InfSoftware, notice_lists, inf_notice_list_view_type),
+    .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_software_type
     = { "software environment", INF_FIELDS (InfSoftware, software_fields),

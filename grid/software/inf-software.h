@@ -3,6 +3,7 @@
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/software/inf-manifest.h"
+#include "libinfinity/views/inf-notice-list.h"
 #include "libinfinity/views/inf-software-view.h"
 
 /**
@@ -54,6 +55,7 @@ typedef enum
  * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` or MPICH's `mpiexec.hydra`
  * @uses_mpi: whether the program is known to load an MPI library
  * @warnings: (array zero-terminated=1): one-line warnings for the user
+ * @notice_lists: (element-type InfNoticeListView): the whole lists behind @warnings
  * @unapproved: (nullable): the places of software that the job's files select, and that is left out
  * @named_files: (nullable): the other paths that the job's scripts use
  *
@@ -72,6 +74,7 @@ typedef struct
   char *launcher;
   gboolean uses_mpi;
   char **warnings;
+  GPtrArray *notice_lists;
   char **unapproved;
   char **named_files;
 

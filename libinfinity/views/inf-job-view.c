@@ -172,6 +172,10 @@ static const InfField job_fields[] = {
     .help = "The directives that were ignored or changed, and warnings about the command" },
   { "notice", INF_STRING (InfJobView, notice),
     .help = "Warnings about missing, replaced or unwritable files, one per line" },
+  { "notice-lists", INF_LIST (InfJobView, notice_lists, inf_notice_list_view_type),
+    .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL,
+    .help = "The whole lists behind its messages, once it has a result; empty in a list of jobs "
+            "and in events" },
   { "delivery", INF_ENUM (InfJobView, delivery, delivery_names),
     .help = "Whether outputs were withheld from 'to' for safety, or were lost or could not be "
             "copied there" },

@@ -4,6 +4,7 @@
 #include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-job-state.h"
 #include "libinfinity/views/inf-network-use.h"
+#include "libinfinity/views/inf-notice-list.h"
 #include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-software-view.h"
 
@@ -120,6 +121,7 @@ typedef struct
   char **output_folders;
   guint n_output_folders;
   const char *notice;
+  GPtrArray *notice_lists; /* of InfNoticeListView */
   const char *script_notice;
   const char *slurm_job_id;
   InfDelivery delivery;

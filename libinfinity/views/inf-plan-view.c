@@ -114,6 +114,8 @@ static const InfField preview_fields[] = {
     .help = "The first 10,000 entries of input folders that are not sent" },
   { "unsent", INF_STRV (InfPreviewView, unsent),
     .help = "Local files that the arguments name, but that the job won't have" },
+  { "notice-lists", INF_LIST (InfPreviewView, notice_lists, inf_notice_list_view_type),
+    .max = G_MAXINT32, .help = "The whole lists behind the warnings about its software" },
   { "offers", INF_LIST (InfPreviewView, offers, inf_offer_view_type),
     .help = "The paths that need the user's approval. The job is refused until all have it" },
   { "approval-file", INF_STRING (InfPreviewView, approval_file),

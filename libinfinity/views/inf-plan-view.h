@@ -1,6 +1,7 @@
 #pragma once
 
 #include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-notice-list.h"
 #include "libinfinity/views/inf-software-view.h"
 
 typedef struct
@@ -86,7 +87,8 @@ typedef struct
   char **files;
   char **skipped;
   char **unsent;
-  GPtrArray *offers; /* of InfOfferView */
+  GPtrArray *notice_lists; /* of InfNoticeListView */
+  GPtrArray *offers;       /* of InfOfferView */
   const char *approval_file;
   InfPlanView plan;
   gboolean uses_mpi;

@@ -23,15 +23,6 @@ static const InfField missing_output_fields[] = {
 const InfRecordType inf_missing_output_view_type
     = { "missing output", INF_FIELDS (InfMissingOutputView, missing_output_fields) };
 
-static const InfField notice_list_fields[] = {
-  { "kind", INF_STRING (InfNoticeListView, kind),
-    .help = "Which message it is, such as withheld-hidden or changed" },
-  { "names", INF_STRV (InfNoticeListView, names), .max = G_MAXINT32,
-    .help = "All that the message counts" },
-};
-const InfRecordType inf_notice_list_view_type
-    = { "list of a notice", INF_FIELDS (InfNoticeListView, notice_list_fields) };
-
 static const InfField result_fields[] = {
   { "name", INF_STRING (InfResultView, name), .help = "The job name" },
   { "job", INF_STRING (InfResultView, job), .help = "The job id" },
@@ -52,8 +43,7 @@ static const InfField result_fields[] = {
   { "notice", INF_STRING (InfResultView, notice),
     .help = "A warning about output patterns that match no file, or empty" },
   { "notice-lists", INF_LIST (InfResultView, notice_lists, inf_notice_list_view_type),
-    .flags = INF_FIELD_OPTIONAL,
-    .help = "The whole lists behind the job's warnings when it ended; empty in a list of results" },
+    .flags = INF_FIELD_OPTIONAL, .help = "As for its job; empty in a list of results" },
 };
 const InfRecordType inf_result_view_type
     = { "result", INF_FIELDS (InfResultView, result_fields), INF_RECORD_DICTIONARY };
@@ -77,6 +67,8 @@ static const InfField export_fields[] = {
     .help = "Whether there was no conflict or failure" },
   { "notice", INF_STRING (InfExportView, notice),
     .help = "The lists below as messages, one per line" },
+  { "notice-lists", INF_LIST (InfExportView, notice_lists, inf_notice_list_view_type),
+    .help = "The files of each message" },
   { "replaced", INF_STRV (InfExportView, replaced),
     .help = "Files and links that were overwritten; the old versions are in the result's "
             "replaced-inputs/" },

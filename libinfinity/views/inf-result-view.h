@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
+#include "libinfinity/views/inf-notice-list.h"
 
 /**
  * InfResultCheck:
@@ -32,13 +33,6 @@ typedef struct
   const char *reason;
   const char *host;
 } InfMissingOutputView;
-
-/* The whole list behind a message that names only a few files. */
-typedef struct
-{
-  const char *kind;
-  char **names;
-} InfNoticeListView;
 
 /* The output files of a finished job. */
 typedef struct
@@ -74,6 +68,7 @@ typedef struct
 {
   gboolean is_complete;
   const char *notice;
+  GPtrArray *notice_lists; /* of InfNoticeListView */
   char **replaced;
   char **appended;
   char **rebuilt;
@@ -92,8 +87,7 @@ typedef struct
 } InfExportView;
 
 extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,
-    inf_notice_list_view_type, inf_result_view_type, inf_output_check_view_type, inf_link_view_type,
-    inf_export_view_type;
+    inf_result_view_type, inf_output_check_view_type, inf_link_view_type, inf_export_view_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportView, inf_record_unref)

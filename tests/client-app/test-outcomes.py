@@ -374,6 +374,21 @@ def check_case(grid, case, way):
     grid.reset()
 
 
+def check_download(grid):
+    grid.use_folder("download")
+    name, _ = grid.run("sh -c 'touch .hidden 1.py 2.py 3.py 4.py data'", 0)
+    # A folder that the download creates would get all files.
+    folder = grid.type(f"mkdir -p ../saved/{name}; realpath ../saved").strip()
+    show_job(grid.job(name)["id"])
+    grid.client.bring_to_front()
+    grid.client.press("Download")
+    grid.client.type_location("Select Destination Folder", folder)
+    grid.client.press("Save")
+    grid.client.wait_shows("these new scripts remain in the result:\n1.py\n2.py\n3.py\nand 1 more")
+    grid.client.wait_shows("these hidden files remain in the result:\n.hidden")
+    grid.client.press("Close")
+
+
 def main():
     enter_session()
     steps = Steps()
@@ -389,6 +404,8 @@ def main():
             for way in ("hint", "button") if case.button else ("hint",):
                 with steps.step(f"{case.cause.__name__}, by its {way}" if case.button else case.cause.__name__):
                     check_case(grid, case, way)
+        with steps.step("a download gives each withheld file its one reason"):
+            check_download(grid)
     print(f"1..{steps.number}", flush=True)
 
 

@@ -205,9 +205,28 @@ def one_reason_for_each_message(grid):
             ("hidden files", ".h."), ("names that start with a dash", "-r.")])
     lists = {item["kind"]: item["names"] for item in grid.query("results many-1")["notice-lists"]}
     expect(len(lists["withheld-code"]), 30)
+    expect(grid.query("job show")["notice-lists"], grid.query("results many-1")["notice-lists"])
     copy = re.search("hint: to copy one that you trust, run: (.*) FILE", printed)[1]
     expect(grid.query(copy.removeprefix("infinity ") + " 1.py")["withheld"], [])
     grid.type("ls ~/'my p'/1.py")
+
+
+def json_has_whole_lists(grid):
+    def lists_of(record):
+        return {item["kind"]: item["names"] for item in record["notice-lists"]}
+
+    make_project(grid)
+    grid.type("""cd p; echo '*.raw' >.infinityignore; touch $(seq -f %g.raw 150)
+        mkdir -p ~/own; for name in seq tac nl od; do cp /bin/true ~/own/$name; done
+        printf '#!/bin/sh\\n# seq tac nl od\\n' >lists.sh; chmod +x lists.sh""")
+    in_project = "cd p; PATH=~/own:$PATH"
+    printed = grid.type(f"{in_project} infinity run ./lists.sh 2>&1")
+    assert "another version of nl, od, seq and 1 more" in printed, printed
+    lists = lists_of(grid.query("job show"))
+    expect(lists["other-versions"], ["nl", "od", "seq", "tac"])
+    expect(sum(name.endswith(".raw") for name in lists["skipped"]), 150)
+    printed = grid.type(f"{in_project} infinity run --dry-run ./lists.sh")
+    assert "OTHER VERSIONS\nnl\nod\nseq\ntac\n" in printed, printed
 
 
 def byproducts_get_no_message(grid):
@@ -234,8 +253,8 @@ def retry_names_one_backup(grid):
 
 
 run_cases({"all": [sibling_log, log_in_input, log_folder_with_symbols, submitit_logs,
-log_in_approved_folder, input_folders, approved_folders,
-                   array_in_input_folder,
+                   log_in_approved_folder, input_folders, approved_folders, array_in_input_folder,
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder, folders_with_outputs,
-                   one_reason_for_each_message, byproducts_get_no_message, retry_names_one_backup]}, n_hosts=2)
+                   one_reason_for_each_message, json_has_whole_lists, byproducts_get_no_message,
+                   retry_names_one_backup]}, n_hosts=2)

@@ -434,7 +434,7 @@ inf_ops_get_job (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
-  return job ? inf_view_describe_job (node, job) : NULL;
+  return job ? inf_view_describe_job_in_full (node, job) : NULL;
 }
 
 typedef struct

@@ -292,8 +292,8 @@ count_slots (const GPtrArray *usage)
   return n_slots;
 }
 
-GVariant *
-inf_view_describe_job (InfNode *node, InfJob *job)
+static GVariant *
+describe_job (InfNode *node, InfJob *job, GPtrArray *notice_lists)
 {
   const InfJobSpec *spec = job->spec;
   /* The node may have disconnected since the job was submitted. */
@@ -391,6 +391,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
     .output_folders = is_copied ? job->delivery.output_folders : kept_in,
     .n_output_folders = is_copied ? job->delivery.n_output_folders : g_strv_length (kept_in),
     .notice = notice,
+    .notice_lists = notice_lists,
     .script_notice = findings->script_notice,
     .slurm_job_id = slurm_id,
     .delivery = job->delivery.has_lost_outputs || job->delivery.undelivered[0]
@@ -424,6 +425,23 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   for (guint i = 0; i < status.hosts->len; i++)
     hosts[i] = ((InfJobHost *)status.hosts->pdata[i])->name;
   return inf_record_to_variant (&inf_job_view_type, &view);
+}
+
+GVariant *
+inf_view_describe_job (InfNode *node, InfJob *job)
+{
+  return describe_job (node, job, NULL);
+}
+
+/* Also has the job's notice lists, which are too long for events and for lists of jobs. */
+GVariant *
+inf_view_describe_job_in_full (InfNode *node, InfJob *job)
+{
+  InfResults *results = inf_node_get_storage (node)->results;
+  g_autoptr (GPtrArray) notice_lists
+      = inf_job_is_finished (job) ? inf_results_load_notice_lists (results, job->name) : NULL;
+
+  return describe_job (node, job, notice_lists);
 }
 
 GVariant *

@@ -230,10 +230,12 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   if (!inf_object_equal (old->programs->pdata[0], snapshot->programs->pdata[0]))
     g_ptr_array_add (changed, snapshot->program_path);
   list_changed (&comparison, changed);
-  findings->n_changed = changed->len;
-  g_ptr_array_set_size (changed, (int)MIN (changed->len, MAX_LISTED));
   for (guint i = 0; i < changed->len; i++)
     changed->pdata[i] = (char *)inf_export_get_shown_path (changed->pdata[i]);
+  inf_notice_lists_add (snapshot->notice_lists, "changed-inputs",
+                        (const char *const *)changed->pdata, changed->len);
+  findings->n_changed = changed->len;
+  g_ptr_array_set_size (changed, (int)MIN (changed->len, MAX_LISTED));
   inf_set_strv (&findings->changed, g_strdupv ((char **)changed->pdata));
 
   g_autoptr (InfFileList) carried = list_carried (&comparison, old->files, findings->n_changed > 0);

@@ -107,6 +107,7 @@ static const InfField run_fields[] = {
   { "worked-us", INF_INT64 (InfRun, suspension.worked_us), .flags = INF_FIELD_OPTIONAL },
   { "reported-remedy", INF_ENUM (InfRun, notices.remedy, inf_remedy_names),
     .flags = INF_FIELD_OPTIONAL },
+  { "not-found", INF_STRV (InfRun, notices.not_found), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

@@ -1,21 +1,19 @@
 #include "grid/submit/job/inf-notices.h"
 
 #include "common/inf-credits.h"
-#include "common/inf-display.h"
 #include "common/inf-hint.h"
 #include "grid/software/inf-missing.h"
 
 #include <string.h>
 
 #define MISSING_BILL_TEXT " has not sent its bill; "
-#define NOT_FOUND_PREFIX "Warning: the job did not find "
-#define MAX_NOT_FOUND_BYTES 1024
 
 static const InfField fields[] = {
   { "text", INF_STRING (InfNotices, text), .flags = INF_FIELD_NULLABLE },
   { "missed-paths", INF_STRV (InfNotices, missed_paths) },
   { "missed-software", INF_STRV (InfNotices, missed_software) },
   { "remedy", INF_ENUM (InfNotices, remedy, inf_remedy_names) },
+  { "not-found", INF_STRV (InfNotices, not_found), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_notices_type = { "job notices", INF_FIELDS (InfNotices, fields) };
@@ -74,8 +72,7 @@ inf_notices_add_all (InfNotices *self, const InfNotices *other)
 {
   if (other->text)
     inf_notices_add (self, other->text);
-  inf_notices_add_missed (self, other->missed_paths, other->missed_software);
-  inf_notices_suggest (self, other->remedy);
+  inf_notices_copy_not_found (self, other);
 }
 
 /* Forgets what a new attempt makes obsolete. A bill is still missing then. */
@@ -95,21 +92,14 @@ inf_notices_reset (InfNotices *self)
 void
 inf_notices_add_not_found (InfNotices *self, const char *const *items)
 {
-  g_autoptr (GPtrArray) labels = g_ptr_array_new_with_free_func (g_free);
-
   for (InfMissing missing; items && *items && inf_missing_from_text (*items, &missing); items++)
     if (missing.kind != INF_MISSING_COPY)
       {
         g_autofree char *label = inf_missing_describe (&missing);
+        g_autofree char *name = g_strconcat ("the ", label, NULL);
 
-        g_ptr_array_add (labels, g_strconcat ("the ", label, NULL));
+        add_distinct (&self->not_found, (char *[]){ name, NULL }, INF_MISSING_MAX_MESSAGES);
       }
-  if (labels->len == 0)
-    return;
-
-  g_autofree char *names = inf_display_names ((const char *const *)labels->pdata, labels->len);
-  g_autofree char *line = g_strconcat (NOT_FOUND_PREFIX, names, ".", NULL);
-  inf_notices_add (self, line);
 }
 
 void
@@ -127,11 +117,7 @@ inf_notices_add_dropped_host (InfNotices *self, const InfJobHost *host)
 void
 inf_notices_copy_not_found (InfNotices *self, const InfNotices *other)
 {
-  g_auto (GStrv) lines = list_lines (other);
-
-  for (char **line = lines; *line && strlen (self->text ?: "") < MAX_NOT_FOUND_BYTES; line++)
-    if (g_str_has_prefix (*line, NOT_FOUND_PREFIX))
-      inf_notices_add (self, *line);
+  add_distinct (&self->not_found, other->not_found, INF_MISSING_MAX_MESSAGES);
   inf_notices_add_missed (self, other->missed_paths, other->missed_software);
   inf_notices_suggest (self, other->remedy);
 }

@@ -11,6 +11,7 @@
  * @text: (nullable): messages about the result, one per line
  * @missed_paths: what the program did not find, although this node has it; see #InfMissedPaths
  * @missed_software: likewise
+ * @not_found: the software that the program has reported as missing, although it succeeded
  * @remedy: a setting that the program has needed, according to its output
  *
  * What the user should hear about a run or a job, besides its outcome.
@@ -20,6 +21,7 @@ typedef struct
   char *text;
   char **missed_paths;
   char **missed_software;
+  char **not_found;
   InfRemedyCode remedy;
 } InfNotices;
 

@@ -110,12 +110,26 @@ add_abandoned_outputs (InfResultNotice *notice, const InfJob *job)
     }
   if (abandoned->len == 0)
     return;
-  g_autofree char *names
-      = inf_display_names ((const char *const *)abandoned->pdata, abandoned->len);
+
+  const char *const *all = (const char *const *)abandoned->pdata;
+  g_autofree char *names = inf_display_names (all, abandoned->len);
+  inf_notice_lists_add (notice->lists, "abandoned-hosts", all, abandoned->len);
   inf_result_notice_add (notice,
                          "Warning: the output files on %s were not downloaded and are lost, "
                          "even if the program had finished.",
                          names);
+}
+
+static void
+add_not_found (InfResultNotice *notice, char **software)
+{
+  g_autofree char *names = inf_display_strv (software);
+
+  if (!software[0])
+    return;
+  inf_notice_lists_add (notice->lists, "not-found", (const char *const *)software,
+                        g_strv_length (software));
+  inf_result_notice_add (notice, "Warning: the job did not find %s.", names);
 }
 
 /**
@@ -150,6 +164,7 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
         && (job->ending.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
   self->notice = inf_result_notice_new (job->notices.text);
   self->missed_paths = g_strdupv (job->notices.missed_paths);
+  add_not_found (self->notice, job->notices.not_found);
   add_abandoned_outputs (self->notice, job);
   return self;
 }
@@ -289,10 +304,14 @@ static void
 save_notice_lists (InfMergePass *self)
 {
   g_autoptr (InfResultNotice) all = inf_result_notice_new (NULL);
+  g_autoptr (GPtrArray) failed = inf_result_notice_list_failed (self->job.manifest);
   g_autoptr (GError) error = NULL;
 
-  for (guint i = 0; i < self->notice->lists->len; i++)
-    g_ptr_array_add (all->lists, inf_record_ref (self->notice->lists->pdata[i]));
+  if (self->snapshot)
+    inf_job_snapshot_add_notice_lists (self->snapshot, all->lists);
+  inf_notice_lists_add_all (all->lists, self->notice->lists);
+  inf_notice_lists_add (all->lists, "failed-outputs", (const char *const *)failed->pdata,
+                        failed->len);
   if (self->report)
     inf_result_notice_add_export (all, self->report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
   if (!inf_results_save_notice_lists (self->results, self->job.manifest->job_name, all->lists,
