@@ -186,7 +186,7 @@ def sent_caches(case):
         printed = case.type(f"infinity run -q {ranks} --with ~/.cache/huggingface/hub/model ./job")
         assert sorted(printed.split()) == ["17", "17", "hub", "hub"], printed
     printed = case.type("XDG_CACHE_HOME=~/moved infinity run -n 1 --with ~/moved ./job 2>&1")
-    assert re.search(r"not sent: huggingface/token\nhint: .*\n17\nhub\n(?!token).*finished after", printed, re.S), printed
+    assert re.search(r"not sent: ~/moved/huggingface/token\nhint: .*\n17\nhub\n(?!token).*finished after", printed, re.S), printed
     assert "Output files" not in printed, printed
     assert "discarded" not in printed, printed
     assert case.type("infinity run -q -n 1 --input ~/moved ls ~/moved/huggingface") == "hub\n"

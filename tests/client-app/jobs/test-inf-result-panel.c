@@ -135,7 +135,8 @@ test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
   open_product (fixture);
   inf_desktop_node_answer (
       fixture->node, "Results1.Export",
-      g_variant_new_parsed ("({'conflicts': <['sum']>, 'withheld': <['.git/config']>},)"));
+      g_variant_new_parsed ("({'conflicts': <['sum']>,"
+                            " 'notice-lists': <[('withheld-hidden', ['.git/config'])]>},)"));
   inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);
   INF_GUI_WAIT (ADW_IS_MESSAGE_DIALOG (dialog = inf_client_fixture_find_dialog ()));
