@@ -226,19 +226,23 @@ check_submit_input (const InfBuiltin *builtin, const InfJobSpec *spec, GError **
 /* Asks for confirmation if the balance does not cover the time limit. An endless loop on an
  * expensive host could empty the account in seconds. */
 static gboolean
-confirm_low_balance (const InfPlanView *plan, GError **error)
+confirm_low_balance (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
 {
   gboolean has_max_price = inf_record_options_get (&inf_job_options.fields, "max-price") != NULL;
+  /* A workflow's long default is no reason to stop a user whose credits suffice for other jobs. */
+  gboolean covers_usual_limit
+      = !spec->has_time_limit && plan->funded_us >= (gint64)INF_JOB_SPEC_DEFAULT_TIME_US;
+  gboolean needs_answer = !has_max_price && !covers_usual_limit;
 
   if (!plan->is_underfunded)
     return TRUE;
   g_autofree char *last = inf_quantity_format_duration (plan->funded_us);
-  if (!has_max_price && !inf_list_options.is_quiet)
+  if (needs_answer && !inf_list_options.is_quiet)
     inf_job_report_dry_run (plan, NULL);
-  if (!has_max_price || !inf_list_options.is_quiet)
+  if (needs_answer || !inf_list_options.is_quiet)
     inf_terminal_message ("Your credits %s only %s, which is less than the time limit.",
                           plan->is_busy ? "may cover" : "cover", last);
-  if (has_max_price || inf_terminal_confirm ("Run the job anyway?"))
+  if (!needs_answer || inf_terminal_confirm ("Run the job anyway?"))
     return TRUE;
   return inf_error_set (error, INF_ERROR_NO_CREDITS,
                         "the job could use up all your credits; set a shorter --time-limit, or set "
@@ -368,9 +372,13 @@ check_plan (InfJobSpec *spec, GError **error)
       inf_error_set (error, INF_ERROR_NO_HOSTS, "%s%s", reason, hint);
       return NULL;
     }
+  if (spec->is_attached && !confirm_low_balance (spec, plan, error))
+    return NULL;
+  /* The maximum cost is for this limit, although the hosts may allow another by now. */
+  inf_job_spec_set_time_limit (spec, plan->time_limit_us);
   spec->has_max_cost = !plan->lists_tasks_later;
   spec->max_cost_ucredits = spec->has_max_cost ? plan->worst_case : 0;
-  return !spec->is_attached || confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
+  return g_steal_pointer (&plan);
 }
 
 /* Only infinityd can look into an image. This command has checked the job's other files, so a file

@@ -125,7 +125,6 @@ apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
   const char *limit = limits ? limits[g_strv_length (limits) - 1] : NULL;
   guint64 seconds;
 
-  spec->has_time_limit |= limit || options->slurm_time;
   /* Slurm users expect minutes. */
   if (limit && !limit[strspn (limit, G_CSET_DIGITS)])
     inf_terminal_message ("--time-limit %s means seconds; write %ss, or %sm for minutes.", limit,
@@ -139,7 +138,7 @@ apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
 
       if (!limit_us)
         return FALSE;
-      spec->time_limit_us = g_variant_get_uint64 (limit_us);
+      inf_job_spec_set_time_limit (spec, g_variant_get_uint64 (limit_us));
     }
   return !options->slurm_memory
          || inf_quantity_parse_slurm_memory (options->slurm_memory, &spec->memory_bytes, error);

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define DEFAULT_MINUTES "60"
+#define DEFAULT_WORKFLOW_MINUTES "1440"
 
 G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
@@ -414,6 +415,9 @@ build_spec (InfJobDraft *self)
         && !inf_job_draft_is_array_field (inf_job_spec_type.fields[i].name))
       write_field (self, inf_job_spec_type.fields[i].name, spec);
   spec->is_workflow = runs_as (self, "workflow");
+  /* infinityd lowers this default to what the hosts allow. */
+  if (spec->is_workflow && spec->time_limit_us == INF_JOB_SPEC_DEFAULT_WORKFLOW_TIME_US)
+    spec->has_time_limit = FALSE;
   if (is_array (self))
     write_array (self, spec);
   if (g_str_equal (self->id, "own"))
@@ -744,7 +748,9 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return "1";
   if (g_str_equal (field, "retries") && !has_side_effects (self))
     return G_STRINGIFY (INF_JOB_SPEC_DEFAULT_RETRIES);
-  return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
+  if (g_str_equal (field, "time-limit-us"))
+    return runs_as (self, "workflow") ? DEFAULT_WORKFLOW_MINUTES : DEFAULT_MINUTES;
+  return "";
 }
 
 /* Returns (transfer full) the path that "program" refers to, or else its text. */
@@ -1165,6 +1171,8 @@ read_spec (InfJobDraft *self, const InfJobSpec *given, const char *notice)
     set_value (self, "activate", spec->activate);
   if (spec->working_dir)
     set_value (self, has_folder ? "folder" : "working-dir", spec->working_dir);
+  if (spec->has_time_limit)
+    defaults->time_limit_us = inf_job_spec_get_default_time_limit (spec);
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     {
       const InfField *field = &inf_job_spec_type.fields[i];

@@ -152,7 +152,7 @@ note_duration (InfDispatcher *self, InfJob *job)
 static gint64
 expect_duration_us (InfDispatcher *self, const InfJobSpec *spec)
 {
-  if (spec->time_limit_us != INF_JOB_SPEC_DEFAULT_TIME_US)
+  if (spec->time_limit_us != inf_job_spec_get_default_time_limit (spec))
     return (gint64)spec->time_limit_us;
   const gint64 *before_us = g_hash_table_lookup (self->durations, spec->program);
   return before_us ? MIN (*before_us, (gint64)spec->time_limit_us) : DEFAULT_DURATION_US;

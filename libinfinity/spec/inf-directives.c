@@ -212,8 +212,6 @@ drop_conflicts (InfJobSpec *wanted, const InfJobSpec *spec)
   /* "--slots all" is parsed as 0 slots. */
   gboolean wants_all_slots = wanted->has_slots && wanted->slots == 0;
 
-  if (spec->has_time_limit)
-    wanted->time_limit_us = INF_JOB_SPEC_DEFAULT_TIME_US;
   if (spec->memory_bytes > 0 || wanted->memory_bytes > 0)
     wanted->memory_per_slot_bytes = 0;
   if (wants_all_slots || spec->all_slots)

@@ -158,11 +158,12 @@ static const InfField fields[] = {
   { "name", INF_STRING (InfJobSpec, name), .flags = UNSET, .key = "Name", .option = "name",
     .placeholder = "NAME", .help = "Name the job and its result",
     .default_help = "based on the program's name" },
-  { "time-limit-us", INF_UINT64 (InfJobSpec, time_limit_us), .unit = INF_UNIT_MICROSECONDS,
+  { "time-limit-us", INF_UINT64 (InfJobSpec, time_limit_us),
+    INF_PRESENCE (InfJobSpec, has_time_limit), .unit = INF_UNIT_MICROSECONDS,
     .min = G_USEC_PER_SEC / 10, .max = INF_JOB_SPEC_MAX_TIME_US,
     .initial = INF_JOB_SPEC_DEFAULT_TIME_US, .key = "TimeLimitMicroseconds", .option = "time-limit",
     .parse_option = parse_time_limit, .help = "Stop the program after this time",
-    .default_help = "1 hour" },
+    .default_help = "1 hour; for a workflow, a day or what its hosts allow" },
   { "memory-bytes", INF_UINT64 (InfJobSpec, memory_bytes), .unit = INF_UNIT_BYTES,
     .max = G_MAXINT64, .key = "MemoryBytes", .option = "memory", .short_option = 'm',
     .help = "Reserve SIZE of memory on each host, at least 16 MiB",
@@ -358,13 +359,7 @@ inf_job_spec_from_dictionary (GVariant *dictionary, GError **error)
   g_autoptr (GVariant) owned = g_variant_ref_sink (dictionary);
 
   if (g_variant_get_size (owned) <= INF_JOB_SPEC_MAX_SIZE_BYTES)
-    {
-      InfJobSpec *spec = inf_record_from_variant (&inf_job_spec_type, owned, error);
-
-      if (spec)
-        spec->has_time_limit = g_variant_lookup (owned, "time-limit-us", "t", NULL);
-      return spec;
-    }
+    return inf_record_from_variant (&inf_job_spec_type, owned, error);
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "the job description is larger than %d bytes",
                INF_JOB_SPEC_MAX_SIZE_BYTES);
   return NULL;
@@ -375,6 +370,20 @@ GVariant *
 inf_job_spec_to_dictionary (const InfJobSpec *spec)
 {
   return inf_record_to_variant (&inf_job_spec_type, spec);
+}
+
+void
+inf_job_spec_set_time_limit (InfJobSpec *spec, guint64 limit_us)
+{
+  spec->time_limit_us = limit_us;
+  spec->has_time_limit = TRUE;
+}
+
+/* Returns: in microseconds. A workflow gets less if its hosts require that */
+guint64
+inf_job_spec_get_default_time_limit (const InfJobSpec *spec)
+{
+  return spec->is_workflow ? INF_JOB_SPEC_DEFAULT_WORKFLOW_TIME_US : INF_JOB_SPEC_DEFAULT_TIME_US;
 }
 
 /* See #InfJobInput for @name and @path. */

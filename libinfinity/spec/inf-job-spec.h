@@ -21,7 +21,9 @@
 #define INF_JOB_SPEC_DEFAULT_CHECKPOINT_INTERVAL_US (15 * G_TIME_SPAN_MINUTE)
 #define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
 #define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
-#define INF_JOB_SPEC_DEFAULT_TIME_US ((guint64)3600 * G_USEC_PER_SEC)
+#define INF_JOB_SPEC_DEFAULT_TIME_US ((guint64)G_TIME_SPAN_HOUR)
+/* A workflow's one limit must cover all its steps. */
+#define INF_JOB_SPEC_DEFAULT_WORKFLOW_TIME_US ((guint64)G_TIME_SPAN_DAY)
 
 /**
  * InfProgramKind:
@@ -133,7 +135,7 @@ typedef struct
   char **after;
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
-  gboolean has_time_limit; /* not a field, so a copy loses it */
+  gboolean has_time_limit;
 
   gboolean is_project_implied; /* the project is among @inputs, but the user has not named it */
   gboolean gets_named_files;   /* the job also gets the files that its command names */
@@ -173,6 +175,8 @@ const InfJobSpec *inf_job_spec_ref (const InfJobSpec *spec);
 void inf_job_spec_unref (const InfJobSpec *spec);
 InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, GError **error);
 GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);
+void inf_job_spec_set_time_limit (InfJobSpec *spec, guint64 limit_us);
+guint64 inf_job_spec_get_default_time_limit (const InfJobSpec *spec);
 GVariant *inf_job_spec_new_time_limit (guint64 seconds, GError **error);
 
 void inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path);

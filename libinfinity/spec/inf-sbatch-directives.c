@@ -78,7 +78,7 @@ apply_time_limit (InfScriptRequest *request, const InfSlurmOptions *options, GEr
       g_prefix_error (error, "--time: ");
       return FALSE;
     }
-  request->wanted->time_limit_us = g_variant_get_uint64 (limit_us);
+  inf_job_spec_set_time_limit (request->wanted, g_variant_get_uint64 (limit_us));
   return TRUE;
 }
 

@@ -4,6 +4,7 @@
 Usage: test-workflows.py BUILD [GROUP|CASE…]
 """
 
+import json
 import os
 import sys
 
@@ -69,6 +70,41 @@ def refusals(grid):
         expect_in(grid.type(f"infinity run --workflow {arguments} 2>&1", status=125), reason)
     expect_in(grid.type("cd /usr; infinity run --workflow true 2>&1", status=125), "directory of its own")
     expect_in(grid.type("truncate -s 101M large; infinity run --workflow true 2>&1", status=125), "would also get")
+
+
+def default_time_limit(grid):
+    def limit_s(arguments):
+        grid.type(f"infinity run -q {arguments}")
+        return grid.query("job show")["time-limit-us"] // 10**6
+
+    def planned_limit_s(host):
+        preview = json.loads(grid.type(f"infinity run --dry-run --json --workflow --host {host} true"))
+        return preview["plan"]["time-limit-us"] // 10**6
+
+    grid.script("timed", "#SBATCH --time=60")
+    expect(limit_s("true"), 3600)
+    expect(limit_s("--workflow true"), 24 * 3600)
+    assert grid.query("job show")["spent"] < 60 * 10**6
+    expect(limit_s("--workflow --time-limit 1h true"), 3600)
+    expect(limit_s("--workflow ./timed"), 3600)
+    for host, hours in ("elm", 2), ("ash", 5):
+        grid.type(f"infinity host set --max-time {hours}h", host)
+        await_value(lambda: planned_limit_s(host), hours * 3600)
+    expect(limit_s("--workflow true"), 5 * 3600)
+    for host in "elm", "ash":
+        grid.type("infinity host set --max-time 0", host)
+
+
+def default_limit_needs_no_more_credits(grid):
+    def set_price(price):
+        for host in "elm", "ash":
+            grid.type(f"infinity host set --price {price}", host)
+            await_value(lambda: grid.query(f"peers {host}")["price"], price * 10**6)
+
+    set_price(10)
+    expect_in(grid.type("infinity run --workflow -n 4 true 2>&1"), "Your credits cover only")
+    expect_in(grid.type("infinity run --workflow -n 4 -t 1d true 2>&1", status=125), "could use up all your credits")
+    set_price(1)
 
 
 def cpu_counts(grid):
@@ -233,7 +269,8 @@ def a_harmless_line_is_not_the_cause(grid):
 
 
 run_cases({
-    "basics": [second_run_repeats_nothing, refusals, a_harmless_line_is_not_the_cause],
+    "basics": [second_run_repeats_nothing, refusals, a_harmless_line_is_not_the_cause, default_time_limit,
+               default_limit_needs_no_more_credits],
     "software": [cpu_counts, submitted_scripts_are_scanned, programs_are_added_in_turn, make_repeats_a_failed_target,
                  missing_command_in_a_pipe, queue_is_only_for_restarts, works_without_mpi],
     "faults": [first_host_is_lost, owner_returns, owner_returns_after_the_command, other_host_is_lost],

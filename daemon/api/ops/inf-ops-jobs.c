@@ -14,6 +14,7 @@
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/job/inf-defaults.h"
 #include "grid/submit/job/inf-job-status.h"
+#include "grid/submit/plan/inf-job-planner.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -189,6 +190,7 @@ continue_request (InfOp *op, GError **error)
 {
   Request *request = op->data;
   InfJobSpec *spec = request->spec;
+  gboolean fits_limit_to_hosts = spec->is_workflow && !spec->has_time_limit;
 
   /* The node may have disconnected in the meantime. */
   if (!inf_view_require_grid (op->node, error) || !complete_spec (op->node, spec, error))
@@ -197,6 +199,9 @@ continue_request (InfOp *op, GError **error)
     request->builtin = inf_record_ref (
         (InfBuiltin *)inf_builtin_catalog_find (inf_node_get_builtins (op->node), spec->program));
   request->context = inf_job_context_ref (inf_node_get_context (op->node));
+  if (fits_limit_to_hosts)
+    spec->time_limit_us = inf_job_planner_fit_time_limit (request->context, spec, request->findings,
+                                                          spec->time_limit_us);
   inf_op_run_in_thread (op, check_inputs, answer_request);
   return TRUE;
 }

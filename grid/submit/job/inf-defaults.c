@@ -210,6 +210,8 @@ inf_job_spec_complete (InfJobSpec *spec, const InfBuiltinCatalog *builtins, GErr
   if (!spec->has_retries && (!spec->is_attached || inf_job_spec_resumes (spec))
       && !(builtin && inf_builtin_has_side_effects (builtin, spec->args)))
     spec->retries = INF_JOB_SPEC_DEFAULT_RETRIES;
+  if (!spec->has_time_limit)
+    inf_job_spec_set_time_limit (spec, inf_job_spec_get_default_time_limit (spec));
   spec->has_kind = TRUE;
   spec->has_nodes = TRUE;
   spec->has_slots = TRUE;
