@@ -248,16 +248,17 @@ dup_stem (const char *path)
   return g_strndup (path, (gsize)(name - path) + strcspn (name, "."));
 }
 
-/* Returns: (nullable): the rest of @file's path, if it is in a cache of compiled functions */
+/* A script may choose another folder for these files, so their names identify them.
+ * Returns: (nullable): the last two components of @file's path, if it is a compiled function */
 static const char *
 get_function_path (const InfTreeEntry *file)
 {
-  const char *slash = strchr (file->path + 1, '/');
+  const char *name = get_name (file->path);
 
-  if (!slash || file->kind == INF_ENTRY_DIRECTORY)
+  if (file->kind == INF_ENTRY_DIRECTORY || !inf_tools_match (INF_TOOL_FUNCTION_CACHES, name))
     return NULL;
-  g_autofree char *top = g_strndup (file->path + 1, (gsize)(slash - file->path - 1));
-  return inf_tools_match (INF_TOOL_FUNCTION_CACHES, top) ? slash + 1 : NULL;
+  const char *slash = g_strrstr_len (file->path, name - 1 - file->path, "/");
+  return slash ? slash + 1 : name;
 }
 
 /* The functions of /a/b/module.py are cached as b_HASH/module.*, with the SHA-1 of "/a/b".

@@ -121,8 +121,8 @@ static const struct
   [INF_TOOL_WORKFLOW_SETTINGS] = { "WorkflowSettings" },
   /* NAME=VALUE that moves a tool's compiled code into the cache that hosts keep between jobs. */
   [INF_TOOL_CACHE_SETTINGS] = { "CacheSettings" },
-  /* Folders in that cache with compiled Python functions. Only those of the software are kept. */
-  [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches" },
+  /* Files in that cache with compiled Python functions. Only those of the software are kept. */
+  [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches", COMPONENT_START, "$" },
   /* Commands that the tool looks for, and does without. Only an error message adds one to a job. */
   [INF_TOOL_PROBED_COMMANDS] = { "ProbedCommands" },
 };

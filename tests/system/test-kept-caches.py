@@ -225,7 +225,8 @@ def only_library_functions(grid):
     site = pathlib.Path(grid.type("realpath env/lib/*/site-packages").strip())
     project = site.parents[3]
     kept = [name_cached(site, "model"), "other/model/model.json"]
-    paths = " ".join([*kept, name_cached(project, "model"), name_cached(project, "generated")])
+    paths = " ".join([*kept, name_cached(project, "model"), name_cached(project, "generated"),
+                      name_cached(project, "model").replace("numba/", "chosen/", 1)])
     options = "--host elm -n 1 --input . --with ./env"
     run(grid, f"mkdir -p $(dirname {paths}); touch {paths}", options)
     expect(run(grid, "echo */*/*", options), kept)
