@@ -185,6 +185,8 @@ def unprintable_names(grid):
         assert "cannot send 2 inputs" in refusal, refusal
         grid.write(".infinityignore", grid.read(".infinityignore") + refusal.split(".infinityignore: ")[1])
         expect(list_sent(grid, "true"), ["a/Icons", "b/cafe"])
+    grid.type(r"""ln -s cafe "b/$(printf 'link\r')" """)
+    assert "cannot send 1 input" in grid.type(f"{RUN} /bin/true 2>&1", status=125)
 
 
 def wait_for_several(grid):

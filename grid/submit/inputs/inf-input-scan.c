@@ -305,7 +305,7 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
     skip (walk, place, &info, may_be_missed (walk, source, &info));
   else if (g_strcmp0 (source, walk->spec->image) == 0)
     skip (walk, place, &info, FALSE);
-  else if (!inf_file_name_is_printable (strrchr (source, '/') + 1) && !S_ISLNK (own.st_mode))
+  else if (!inf_file_name_is_printable (strrchr (source, '/') + 1))
     note_unprintable (walk, source, &info);
   else if (disabled)
     add_disabled_link (walk, source, place, disabled, &own, ret_is_added);
