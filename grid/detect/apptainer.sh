@@ -1,6 +1,6 @@
 # Replaces Apptainer and Singularity in a job whose root is already the image. Any POSIX shell can
 # read this. libinfinity/spec/inf-container-script.c has checked the calls, as far as the script's
-# text shows them. The submitter appends _infinity_image, the name of the image's file.
+# text shows them. The submitter appends _infinity_image, the absolute path of the image's file.
 # shellcheck shell=sh disable=SC2154,SC2016
 
 _infinity_refuse () {
@@ -20,6 +20,28 @@ _infinity_check_binds () {
       _infinity_refuse "the bind '$_infinity_bind' renames a path, which a job cannot do"
     fi
   done
+}
+
+# Images of the same name can be in several folders, which the job need not have.
+_infinity_check_image () {
+  _infinity_path=
+  case $1 in
+    /*) _infinity_rest=$1/ ;;
+    *) _infinity_rest=$PWD/$1/ ;;
+  esac
+  while [ -n "$_infinity_rest" ]; do
+    case ${_infinity_rest%%/*} in
+      '' | .) ;;
+      ..) _infinity_path=${_infinity_path%/*} ;;
+      *) _infinity_path=$_infinity_path/${_infinity_rest%%/*} ;;
+    esac
+    _infinity_rest=${_infinity_rest#*/}
+  done
+  # shellcheck disable=SC3013
+  [ ! "${_infinity_path%/*}/" -ef "${_infinity_image%/*}/" ] ||
+    _infinity_path=${_infinity_image%/*}/${1##*/}
+  [ "$_infinity_path" = "$_infinity_image" ] ||
+    _infinity_refuse "the job's only image is '$_infinity_image', and not '$_infinity_path'"
 }
 
 # Turns "--env A=1,B=2" into the variables that mean the same. A single value may have commas.
@@ -43,6 +65,27 @@ _infinity_list_variables () {
   done
 }
 
+# Prints the commands for the variables that start with $1. Apptainer expands their values as if they
+# were in double quotes, as in --env 'PATH=/opt/bin:$PATH'.
+_infinity_print_overrides () {
+  for _infinity_name in $_infinity_names; do
+    case $_infinity_name in "$1"?*) ;; *) continue ;; esac
+    eval "_infinity_rest=\$$_infinity_name"
+    _infinity_value=
+    while [ "${_infinity_rest#*\"}" != "$_infinity_rest" ]; do
+      _infinity_value=$_infinity_value${_infinity_rest%%\"*}\\\"
+      _infinity_rest=${_infinity_rest#*\"}
+    done
+    _infinity_value=$_infinity_value$_infinity_rest
+    case ${_infinity_name#"$1"} in
+      HOME) ;;
+      PREPEND_PATH) printf 'PATH="%s:$PATH"\n' "$_infinity_value" ;;
+      APPEND_PATH) printf 'PATH="$PATH:%s"\n' "$_infinity_value" ;;
+      *) printf 'export %s="%s"\n' "${_infinity_name#"$1"}" "$_infinity_value" ;;
+    esac
+  done
+}
+
 # Prints the commands that set the image's variables. As in Apptainer, its scripts don't see the
 # job's variables, and may use the syntax of bash.
 _infinity_print_image_variables () {
@@ -51,6 +94,7 @@ _infinity_print_image_variables () {
     for _infinity_file in /.singularity.d/env/*.sh; do
       [ ! -f "$_infinity_file" ] || . "$_infinity_file" >&2
     done
+    '$(_infinity_print_overrides SINGULARITYENV_; _infinity_print_overrides APPTAINERENV_)'
     [ -z "$BASH_VERSION" ] || set -o posix
     unset PWD OLDPWD SHLVL
     export -p'
@@ -67,26 +111,14 @@ _infinity_set_variables () {
     _infinity_refuse "cannot set the image's variables"
   for _infinity_name in $_infinity_names; do
     case $_infinity_name in
-      BASH_ENV) unset BASH_ENV ;;
+      BASH_ENV | APPTAINERENV_* | SINGULARITYENV_*) unset "$_infinity_name" ;;
       HOME | PWD | TERM | LANG | *_proxy | *_PROXY | LD_PRELOAD | INFINITY_*) ;;
-      APPTAINERENV_* | SINGULARITYENV_*) ;;
       *) [ -z "$_infinity_is_clean" ] || unset "$_infinity_name" 2>/dev/null ;;
     esac
   done
   eval "$_infinity_code"
-  export APPTAINER_NAME="$_infinity_image" SINGULARITY_NAME="$_infinity_image"
-  for _infinity_prefix in SINGULARITYENV_ APPTAINERENV_; do
-    for _infinity_name in $_infinity_names; do
-      case $_infinity_name in "$_infinity_prefix"?*) ;; *) continue ;; esac
-      eval "_infinity_value=\$$_infinity_name"
-      unset "$_infinity_name"
-      case ${_infinity_name#"$_infinity_prefix"} in
-        PREPEND_PATH) PATH=$_infinity_value:$PATH ;;
-        APPEND_PATH) PATH=$PATH:$_infinity_value ;;
-        *) export "${_infinity_name#"$_infinity_prefix"}=$_infinity_value" ;;
-      esac
-    done
-  done
+  export APPTAINER_NAME="${_infinity_image##*/}" SINGULARITY_NAME="${_infinity_image##*/}"
+  export APPTAINER_CONTAINER="$_infinity_image" SINGULARITY_CONTAINER="$_infinity_image"
 }
 
 # Replaces the current process.
@@ -94,6 +126,7 @@ _infinity_apptainer () {
   set +aeux
   unset IFS
   _infinity_is_clean=
+  _infinity_dir=.
   while :; do
     case $1 in
       -q | -s | --quiet | --silent) shift ;;
@@ -117,15 +150,15 @@ _infinity_apptainer () {
       -c | --contain | --no-home | --nv | -u | --userns) ;;
       -B | --bind) _infinity_check_binds "$2"; shift ;;
       --env) _infinity_add_variables "$2"; shift ;;
-      --pwd | --cwd) cd "$2" || exit 125; shift ;;
+      --pwd | --cwd) _infinity_dir=$2; shift ;;
       -*) _infinity_refuse "a job cannot apply the option '$1'" ;;
       *) break ;;
     esac
     shift
   done
-  [ "${1##*/}" = "$_infinity_image" ] ||
-    _infinity_refuse "the job's only image is '$_infinity_image', and not '$1'"
+  _infinity_check_image "$1"
   shift
+  cd "$_infinity_dir" || exit 125
   _infinity_set_variables
   [ "$_infinity_verb" = exec ] || set -- /.singularity.d/runscript "$@"
   [ $# -gt 0 ] || _infinity_refuse "'exec' needs a command"

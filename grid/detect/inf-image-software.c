@@ -54,8 +54,8 @@ static void
 add_stand_ins (InfSoftware *software, const InfJobSpec *spec)
 {
   g_autofree char *script = inf_replay_dup_script ("apptainer.sh");
-  g_autofree char *name = g_path_get_basename (spec->image);
-  g_autofree char *quoted = g_shell_quote (name);
+  g_autofree char *path = g_canonicalize_filename (spec->image, "/");
+  g_autofree char *quoted = g_shell_quote (path);
   char **env = g_environ_setenv (NULL, "PATH", g_environ_getenv (software->env, "PATH"), TRUE);
 
   software->functions = g_strdup_printf ("%s_infinity_image=%s\n", script, quoted);

@@ -16,6 +16,8 @@
 #define ASSIGNMENT "^[A-Za-z_]\\w*="
 #define SHELL_VARIABLE "^(PWD|OLDPWD|SHLVL|TMPDIR|_)="
 #define MAX_SCRIPTS 64
+/* Each "A=$A$A" doubles what the shell needs. The unit is KiB. */
+#define LIMIT_MEMORY "ulimit -v 131072\n"
 #define TIMEOUT_MS 30000
 
 typedef struct
@@ -108,6 +110,7 @@ inf_image_variables_apply (InfSoftware *software, const char *home, gboolean *re
   g_autoptr (InfConfinedRoot) root = inf_confined_root_new ();
   g_auto (GStrv) env = g_environ_setenv (g_strdupv (software->env), "HOME", home, TRUE);
   const char *const argv[] = { "/bin/sh", "/variables.sh", NULL };
+  g_string_prepend (code, LIMIT_MEMORY);
   g_string_append (code, "exec /usr/bin/env -0\n");
   inf_confined_root_add_file (root, argv[1], code->str);
   g_autoptr (GBytes) output

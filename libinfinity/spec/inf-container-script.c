@@ -18,8 +18,11 @@
 #include <string.h>
 
 #define MAX_SCRIPTS 256
+/* A script counts once more for each of these, so that the time of a scan is limited. */
+#define SCRIPT_UNIT_BYTES 8192
 #define MAX_VALUE_BYTES 4096
 #define MAX_SHOWN_BYTES 200
+#define EXPORTED G_MAXUINT /* the shell level of a function that all shells have */
 
 /* An expansion that is not known stays in its word, with its "$" or backquote. */
 #define UNKNOWN "$`"
@@ -32,7 +35,7 @@
 #define ASSIGNMENT "^\\w+(\\[.*\\])?\\+?="
 #define REDIRECTION "^[0-9&]?[<>]"
 #define REDIRECTION_ALONE "^[0-9&]?[<>]+$"
-#define RESERVED_WORD "^(if|then|elif|else|fi|while|until|do|done|esac|[!{}])$"
+#define RESERVED_WORD "^(if|then|elif|else|while|until|do|[!{])$"
 #define BIND_VARIABLE "^(APPTAINER|SINGULARITY)_BIND(PATH)?$"
 #define OPTION_VARIABLE                                                                            \
   "^(APPTAINER|SINGULARITY)_(APP|APPNAME|CLEANENV|CONTAINALL|ENV_FILE|FAKEROOT|HOME|MOUNT|"        \
@@ -46,8 +49,10 @@ typedef struct
   InfContainerUse *use;
   char **env;
   GHashTable *variables; /* name -> value */
-  GHashTable *functions; /* the set of their names */
+  GHashTable *functions; /* a set; see dup_function_key() */
   char *dir;             /* the working directory, which may be unknown */
+  GSList *outer_dirs;    /* those of the shells that wait for this one */
+  guint shell_level;     /* as in $SHLVL */
   guint n_scripts;
   gboolean is_in_launcher;
 } Scan;
@@ -201,6 +206,44 @@ assign (Scan *scan, const char *word)
     g_hash_table_insert (scan->variables, name, g_strconcat ("$", name, NULL));
 }
 
+/* Another shell has only the exported functions, and runs a program in place of the others. */
+static char *
+dup_function_key (guint shell_level, const char *name)
+{
+  return g_strdup_printf ("%u %s", shell_level, name);
+}
+
+static gboolean
+has_function (const Scan *scan, guint shell_level, const char *name)
+{
+  g_autofree char *key = dup_function_key (shell_level, name);
+
+  return g_hash_table_contains (scan->functions, key);
+}
+
+static void
+add_function (const char *name, gpointer user_data)
+{
+  Scan *scan = user_data;
+
+  g_hash_table_add (scan->functions, dup_function_key (scan->shell_level, name));
+}
+
+/* A `cd` ends with its shell. */
+static void
+track_subshell (gboolean is_start, gpointer user_data)
+{
+  Scan *scan = user_data;
+
+  if (is_start)
+    {
+      scan->outer_dirs = g_slist_prepend (scan->outer_dirs, g_strdup (scan->dir));
+      return;
+    }
+  inf_set_string (&scan->dir, scan->outer_dirs->data);
+  scan->outer_dirs = g_slist_delete_link (scan->outer_dirs, scan->outer_dirs);
+}
+
 /* Returns: (transfer full) (nullable): the absolute path that @word names, if that is known */
 static char *
 locate (const Scan *scan, const char *word)
@@ -306,12 +349,17 @@ scan_file (Scan *scan, const char *name)
   g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
   gboolean may_read
       = real && (inf_path_is_within (real, project) || g_str_equal (path, scan->spec->program));
-  g_autofree char *text = may_read ? inf_script_text_read (real) : NULL;
+  g_autofree char *text
+      = may_read && scan->n_scripts <= MAX_SCRIPTS ? inf_script_text_read (real) : NULL;
 
   if (text && inf_script_text_is_shell (text))
-    scan_code (scan, text);
-  else
-    refuse_command (scan, name);
+    {
+      scan_code (scan, text);
+      return;
+    }
+  if (may_read)
+    scan->n_scripts++;
+  refuse_command (scan, name);
 }
 
 static void
@@ -332,6 +380,23 @@ scan_shell (Scan *scan, char **argv)
     scan_code (scan, *arg);
   else if (!matches (STARTUP_FILE, *arg))
     scan_file (scan, *arg);
+}
+
+static void
+scan_new_shell (Scan *scan, char **argv, gboolean is_shell_named)
+{
+  gboolean was_in_launcher = scan->is_in_launcher;
+
+  scan->is_in_launcher = FALSE;
+  scan->shell_level++;
+  track_subshell (TRUE, scan);
+  if (is_shell_named)
+    scan_shell (scan, argv);
+  else
+    scan_file (scan, *argv);
+  track_subshell (FALSE, scan);
+  scan->shell_level--;
+  scan->is_in_launcher = was_in_launcher;
 }
 
 /* Notices the uses of Apptainer and of the image among the arguments of another command. */
@@ -366,6 +431,8 @@ scan_builtin (Scan *scan, char **argv)
       for (char **arg = argv + 1; *arg; arg++)
         if (matches (ASSIGNMENT, *arg))
           assign (scan, *arg);
+        else if (matches ("^-x?f", argv[1]) && has_function (scan, scan->shell_level, *arg))
+          g_hash_table_add (scan->functions, dup_function_key (EXPORTED, *arg));
     }
   else if (g_str_equal (argv[0], "read"))
     {
@@ -387,19 +454,27 @@ scan_builtin (Scan *scan, char **argv)
   return TRUE;
 }
 
-/* Returns: the command's name, after reserved words, assignments, and wrappers with their options
- */
+/* Returns: the command's name, after reserved words, assignments, and wrappers with their options,
+ *   or %NULL for a function. Only the shell can call one, and its `time` is no program */
 static char **
 skip_prefixes (Scan *scan, char **argv)
 {
   gboolean is_wrapped = FALSE;
+  gboolean is_in_shell = !scan->is_in_launcher;
 
   for (; *argv; argv++)
     if (matches (ASSIGNMENT, *argv))
       assign (scan, *argv);
+    else if (is_in_shell
+             && (has_function (scan, scan->shell_level, *argv)
+                 || has_function (scan, EXPORTED, *argv)))
+      return NULL;
     else if (inf_tools_match (INF_TOOL_WRAPPER_COMMANDS, get_base_name (*argv))
              && !(g_str_equal (*argv, "command") && g_strcmp0 (argv[1], "-v") == 0))
-      is_wrapped = TRUE;
+      {
+        is_wrapped = TRUE;
+        is_in_shell &= g_str_equal (*argv, "time");
+      }
     else if (!matches (RESERVED_WORD, *argv) && !(is_wrapped && matches ("^[-0-9]", *argv)))
       break;
   return argv;
@@ -410,7 +485,7 @@ scan_argv (Scan *scan, char **words)
 {
   char **argv = skip_prefixes (scan, words);
 
-  if (!*argv || scan_builtin (scan, argv) || g_hash_table_contains (scan->functions, *argv))
+  if (!argv || !*argv || scan_builtin (scan, argv))
     return;
   const char *name = get_base_name (*argv);
   gboolean is_installed = matches ("^((/usr)?/bin/)?[^/]*$", *argv);
@@ -419,10 +494,10 @@ scan_argv (Scan *scan, char **words)
     scan_container (scan, argv);
   else if (matches ("^(srun|mpirun|mpiexec)$", *argv) && !scan->is_in_launcher)
     scan_launcher (scan, argv);
-  else if (is_installed && matches ("^(sh|bash|dash|source|\\.)$", name))
+  else if (matches ("^(source|\\.)$", *argv))
     scan_shell (scan, argv);
-  else if (!is_installed)
-    scan_file (scan, *argv);
+  else if (!is_installed || matches ("^(sh|bash|dash)$", name))
+    scan_new_shell (scan, argv, is_installed);
   else if (!inf_tools_match (INF_TOOL_BASIC_COMMANDS, name))
     refuse_command (scan, *argv);
 }
@@ -459,7 +534,7 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
   /* In "function NAME { COMMAND", the lexer reports the first command with the name. */
   if (g_strv_length (argv) >= 2 && g_str_equal (argv[0], "function"))
     {
-      g_hash_table_add (scan->functions, g_strdup (argv[1]));
+      add_function (argv[1], scan);
       scan_argv (scan, argv + 2);
     }
   else
@@ -469,14 +544,6 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
 static void
 skip_comment (const char *line, gpointer user_data)
 {
-}
-
-static void
-add_function (const char *name, gpointer user_data)
-{
-  Scan *scan = user_data;
-
-  g_hash_table_add (scan->functions, g_strdup (name));
 }
 
 static void
@@ -496,10 +563,10 @@ scan_substitutions (const char *text, gpointer user_data)
 static void
 scan_code (Scan *scan, const char *code)
 {
-  static const InfShellFuncs funcs
-      = { scan_command, skip_comment, add_function, .skipped = scan_substitutions };
+  static const InfShellFuncs funcs = { scan_command, skip_comment, add_function,
+                                       .skipped = scan_substitutions, .subshell = track_subshell };
 
-  scan->n_scripts++;
+  scan->n_scripts += 1 + (guint)(strlen (code) / SCRIPT_UNIT_BYTES);
   if (scan->n_scripts > MAX_SCRIPTS)
     refuse (scan, "", get_base_name (scan->spec->program), " runs too many other scripts");
   else

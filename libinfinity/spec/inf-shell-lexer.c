@@ -388,6 +388,8 @@ read_list (Lexer *lexer, char end, gboolean is_data)
 
   g_array_set_clear_func (words, word_clear);
   lexer->nesting++;
+  if (end && lexer->funcs->subshell)
+    lexer->funcs->subshell (TRUE, lexer->user_data);
   /* An untrusted script must not exhaust the stack, so the rest of it is skipped. */
   if (lexer->nesting > MAX_NESTING)
     lexer->at += strlen (lexer->at);
@@ -395,6 +397,8 @@ read_list (Lexer *lexer, char end, gboolean is_data)
     read_token (lexer, &list);
   end_command (lexer, &list);
   skip_closing (lexer);
+  if (end && lexer->funcs->subshell)
+    lexer->funcs->subshell (FALSE, lexer->user_data);
   lexer->nesting--;
 }
 

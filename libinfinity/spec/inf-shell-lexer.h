@@ -24,6 +24,7 @@ typedef struct
  * @array: (nullable): called for each line of elements in `name=(…)`
  * @skipped: (nullable): called for text in which a shell would substitute commands, but the lexer
  *   doesn't: `${…}`, arithmetic, and each line of a here-document
+ * @subshell: (nullable): called before and after the commands in brackets or backquotes
  */
 typedef struct
 {
@@ -32,6 +33,7 @@ typedef struct
   void (*function) (const char *name, gpointer user_data);
   void (*array) (const InfShellWord *words, guint n_words, gpointer user_data);
   void (*skipped) (const char *text, gpointer user_data);
+  void (*subshell) (gboolean is_start, gpointer user_data);
 } InfShellFuncs;
 
 void inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data);

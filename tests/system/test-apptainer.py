@@ -82,6 +82,8 @@ def damaged_files(case):
     write_sif(case.folder / "command.sif", f"export A=$(touch {case.folder}/ran)\n")
     expect_refusal(case, "--image command.sif sh", "runs commands to set its variables")
     assert not (case.folder / "ran").exists()
+    write_sif(case.folder / "memory.sif", "A=x\n" + "A=$A$A\n" * 28 + "unset A\n")
+    expect_refusal(case, "--image memory.sif sh", "cannot read the variables")
 
 
 def run_script(case, text, shell="bash", options=""):
@@ -114,7 +116,17 @@ echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; ls; exit 3'"""
     assert run_script(case, "apptainer exec a.sif python") == "image python: hello world: \n"
     # Only the job can see that the second image is another one.
     printed = run_script(case, "for i in a b; do apptainer exec $i.sif python; done", options="--image a.sif")
-    assert "only image is 'a.sif', and not 'b.sif'" in printed and "status 125" in printed, printed
+    assert f"and not '{case.folder}/b.sif'" in printed and "status 125" in printed, printed
+    printed = run_script(case, "for i in none/.. v2; do apptainer exec $i/a.sif python $i; done", options="--image a.sif")
+    assert printed.count("image python") == 1 and f"and not '{case.folder}/v2/a.sif'" in printed, printed
+    assert run_script(case, "while read i; do apptainer exec a.sif python $i; done <<<x") == "image python: hello world: x\n"
+    # A `cd` and a function end with their shell, unless the function is exported.
+    case.write("sub/enter.sh", "#!/bin/bash\ncd sub\n")
+    printed = run_script(case, """(cd sub); top=$(cd $NONE; pwd); sub/enter.sh
+python() { apptainer exec a.sif python "$@"; }
+export -f python
+time python 1; bash -c 'python 2'""")
+    assert re.findall("hello world: (.)", printed) == ["1", "2"], printed
 
 
 def refusals(case):
@@ -126,6 +138,7 @@ def refusals(case):
                "bash -c 'python x'", "P=python; $P x", "ls | xargs python", "trap 'python x' EXIT", "eval python x",
                "function f { python x; }", ">log python x", "echo ${A:-$(python x)}", "cat <<E\n$(python x)\nE",
                f"mpirun -n 1 {call} : -n 1 python x"]
+    outside += [f"python() {{ {call}; }}; {line}" for line in ("env python", "command python", "srun python", "./inner.sh")]
     problems = {f"{call}; {line}": "runs 'python' outside its image" for line in outside} | {
         f"{call}; ./plot.py": "runs './plot.py' outside",
         f"{call}; conda activate x": "runs 'conda' outside",
@@ -146,6 +159,8 @@ def refusals(case):
     for text, problem in problems.items():
         case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{text}\n")
         expect_refusal(case, "job.sh", problem)
+    case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{call}\n. ./job.sh\n" + ": a b c d e f g\n" * 60000)
+    assert "too many other scripts" in case.type("timeout 60 infinity submit job.sh 2>&1 || true")
     expect_refusal(case, f"sh -c '{call}'", "--image IMAGE COMMAND")
     assert len(json.loads(case.type("infinity jobs --json"))) == len(json.loads(jobs))
 
@@ -189,6 +204,8 @@ SHOW='echo "$GREETING|$OTHER|$PASSED|$A|$B|$PATH|$LD_LIBRARY_PATH|$APPTAINER_NAM
 apptainer -s exec -u a.sif sh -c "$SHOW"
 apptainer -s exec -u --cleanenv --env A=1,B=2 a.sif sh -c "$SHOW"
 SINGULARITYENV_PREPEND_PATH=/x singularity -s exec -u --env=GREETING=a,b a.sif sh -c "$SHOW"
+APPTAINERENV_B='$GREETING "$OTHER' apptainer -s exec -u --env 'PATH=/x:$PATH' a.sif sh -c "$SHOW"
+APPTAINERENV_HOME=/opt apptainer -s exec -u a.sif sh -c '[ $HOME = /opt ] || echo ${APPTAINER_CONTAINER##*/}'
 apptainer -s run -u a.sif 'one argument'
 apptainer -s exec -u --pwd /opt a.sif cat hard soft
 apptainer -s exec -u a.sif sh -c 'exit 7' || echo $?
