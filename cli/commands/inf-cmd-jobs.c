@@ -775,10 +775,29 @@ run_rm (char **arguments, GError **error)
   return jobs ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
+static gboolean
+check_jobs_exist (char **names, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+
+  for (; jobs && *names; names++)
+    {
+      g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, *names, error);
+
+      if (!job)
+        return FALSE;
+    }
+  return jobs != NULL;
+}
+
 /* Returns the status of the first job in the list that has failed. */
 static int
 run_wait (char **arguments, GError **error)
 {
+  /* A mistyped name would otherwise be reported only when the jobs before it have ended. */
+  if (!check_jobs_exist (arguments, error))
+    return INF_EXIT_FAILURE;
+
   g_autofree char *first = choose_job (arguments[0], error);
   gboolean is_interrupted = FALSE;
   int status = first ? wait_for_job (first, &is_interrupted, error) : INF_EXIT_FAILURE;

@@ -193,7 +193,8 @@ def wait_for_several(grid):
     printed = grid.type("infinity job wait ends0-1 ends3-1 ends4-1 ends0-1 2>&1", status=3)
     expect(printed.count("Job ends"), 4)
     grid.type("infinity job wait ends0-1 ends0-1")
-    grid.type("infinity job wait ends0-1 absent", status=125)
+    refusal = grid.type("infinity job wait ends0-1 absent 2>&1", status=125)
+    assert "'absent'" in refusal and "Job ends" not in refusal, refusal
 
 
 def parent_as_input(grid):
