@@ -669,6 +669,28 @@ read_checksums (const InfPackageDb *self, const InfPackage *package, GHashTable 
       }
 }
 
+/* Like read_checksums(), for settings that a package generates and installs with ucf(1). Only the
+ * listed ones count, because others can contain the administrator's answers to debconf. */
+static void
+read_ucf_checksums (const InfPackageDb *self, GHashTable *known)
+{
+  /* R does not start without this file. Its package inserts only the paper size. */
+  static const char *const paths[] = { "/etc/R/Renviron", NULL };
+  g_autofree char *sums = self->rpm_dir ? NULL : read_admin_file (self, "../ucf/hashfile");
+
+  /* The lines are like "SUM  /etc/x". */
+  for (char *rest = sums, *line; (line = strsep (&rest, "\n"));)
+    {
+      const char *sum = strsep (&line, " ");
+      const char *path = line ? g_strchug (line) : "";
+
+      if (!g_strv_contains (paths, path))
+        continue;
+      g_hash_table_add (known, g_strdup (get_key (path)));
+      g_hash_table_add (known, g_strconcat (get_key (path), " ", sum, NULL));
+    }
+}
+
 static gboolean
 has_known_checksum (const InfPackageDb *self, GHashTable *known, const char *path)
 {
@@ -703,6 +725,7 @@ inf_package_db_verify (const InfPackageDb *self, const GPtrArray *files)
   for (guint i = 0; i < self->packages->len; i++)
     if (g_hash_table_contains (package_names, ((InfPackage *)self->packages->pdata[i])->name))
       read_checksums (self, self->packages->pdata[i], known);
+  read_ucf_checksums (self, known);
   for (guint i = 0; i < files->len; i++)
     {
       InfFile *file = files->pdata[i];

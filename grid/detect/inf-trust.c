@@ -661,8 +661,8 @@ inf_trust_needs_checksum (const InfFile *file)
          && (file->chooser != INF_CHOOSER_USER || is_login_file (file));
 }
 
-/* Returns: whether anyone who installs the same packages has @file. A generated file in /etc does
- *   not count, because the administrator may have written it */
+/* Returns: whether anyone who installs the same packages has @file. A generated file in /etc counts
+ *   only with a checksum, because the administrator may have written it */
 static gboolean
 is_published (const InfFile *file)
 {

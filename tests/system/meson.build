@@ -242,7 +242,7 @@ test('grid-missed-software', missed_test,
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-missed-tools', missed_test,
   args: [meson.project_build_root(), 'late_failure', 'healthy_python', 'healthy_r', 'healthy_java',
-    'healthy_lammps', 'healthy_snakemake', 'probed_command'],
+    'healthy_lammps', 'healthy_snakemake', 'probed_command', 'computed_r'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-workflow-tools', find_program('test-workflow-tools.py'), args: meson.project_build_root(),

@@ -164,6 +164,14 @@ def probed_command(case):
     assert job["attempt"] == 1 and not job.get("missed-software"), job
 
 
+def computed_r(case):
+    """Only a retry finds R, which does not start without a file that its package generates."""
+    case.write("job", "#!/bin/sh\n$(echo tpircsR | rev) -e 'cat(\"answer\", 6 * 7)'\n")
+    printed = run(case, "./job")
+    assert "retrying with the missing command 'Rscript'" in printed, printed
+    assert "answer 42" in printed and "Renviron" not in printed, printed
+
+
 def late_failure(case):
     case.write("job", '#!/bin/sh\nsleep 62\n$(echo nin)ja --version 2>/dev/null\n')
     printed = run(case, "./job")
@@ -238,6 +246,7 @@ NEEDS = {
     header_and_library: ("/usr/include/zlib.h", "zlib1g-dev"),
     optional_command: ("/usr/bin/ninja", "ninja-build"),
     probed_command: ("/usr/bin/Rscript", "r-base-core"),
+    computed_r: ("/usr/bin/Rscript", "r-base-core"),
     late_failure: ("/usr/bin/ninja", "ninja-build"),
     healthy_shell: SHELL,
     healthy_gcc: ("/usr/bin/gcc", "gcc"),

@@ -869,6 +869,28 @@ test_retries_add_only_unmodified_packages (Fixture *f, gconstpointer data)
   assert_sent (f, "@/p/liba.so !@/p/settings !@/p/libb.so");
 }
 
+/* ucf(1) has the checksums of generated settings, but most of those may have passwords. */
+static void
+test_retries_add_unmodified_renviron (Fixture *f, gconstpointer data)
+{
+  if (!g_file_test ("/etc/R/Renviron", G_FILE_TEST_EXISTS))
+    {
+      g_test_skip ("needs the package r-base-core");
+      return;
+    }
+  install (f, "a", "installed", "Section: x");
+  shell (f, LIBRARY "-o p/liba.so; ln -s /etc/R/Renviron /etc/papersize p;"
+                    "ls @/p/liba.so @/p/Renviron @/p/papersize >>db/info/a.list;"
+                    "md5sum @/p/a @/p/liba.so | sed 's, /, ,' >db/info/a.md5sums;"
+                    "mkdir ucf; md5sum /etc/papersize /etc/R/Renviron >ucf/hashfile");
+  set_variable (f, "LD_LIBRARY_PATH", "@/p");
+  retry (f, "library liba.so");
+  assert_sent (f, "@/p/liba.so /etc/R/Renviron !/etc/papersize");
+  shell (f, "md5sum /dev/null | sed s,/dev/null,/etc/R/Renviron, >ucf/hashfile");
+  retry (f, "library liba.so");
+  assert_sent (f, "@/p/liba.so !/etc/R/Renviron");
+}
+
 /* Git's dependencies have a generated file in /etc, and make leads to the user's own program. */
 static void
 test_retries_add_make_and_git (Fixture *f, gconstpointer data)
@@ -987,6 +1009,7 @@ main (int argc, char **argv)
       test_adds_unowned_files_of_own_directories },
     { "/software-finder/named-files-bring-their-packages", test_named_files_bring_their_packages },
     { "/software-finder/words-select-environments", test_words_select_environments },
+    { "/software-finder/retries-add-unmodified-renviron", test_retries_add_unmodified_renviron },
     { "/software-finder/retries-add-make-and-git", test_retries_add_make_and_git },
     { "/software-finder/julia-gets-its-depots", test_julia_gets_its_depots },
     { "/software-finder/uv", test_uv },
