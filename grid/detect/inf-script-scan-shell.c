@@ -1,8 +1,10 @@
+#include "common/inf-hint.h"
 #include "grid/detect/inf-script-scan-private.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
@@ -371,6 +373,27 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
     }
 }
 
+/* This scan follows calls that inf_container_script_scan() cannot, which leave the job without an
+ * image. Shell code in a program's strings may never run, so only script files count. */
+static void
+check_container (Shell *shell, char **argv)
+{
+  if (shell->scan->spec->image || !shell->path)
+    return;
+  for (char **word = argv; word[0] && word[1]; word++)
+    {
+      g_autofree char *name = g_path_get_basename (*word);
+
+      if (inf_scan_matches ("^(exec|run)$", word[1])
+          && inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, name))
+        inf_scan_refuse (
+            shell->scan, name,
+            "a job cannot start containers, and this call is too indirect to make "
+            "its image the job's root" INF_HINT
+            "call it in the job script, or write the path of the script that calls it");
+    }
+}
+
 /* A script that tests for a command, defines it or installs it does not expect it to exist. */
 static void
 note_known_commands (InfScan *scan, char **words)
@@ -399,6 +422,7 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
   for (char **assignment = assignments; assignment < argv; assignment++)
     inf_scan_context_assign (&context, *assignment);
   check_command (shell, &context, argv);
+  check_container (shell, argv);
   inf_scan_command (shell->scan, &context, (const char *const *)argv);
 
   /* `time` is a keyword in bash, and a script behaves differently if `which` finds nothing. */

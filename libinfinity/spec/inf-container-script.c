@@ -40,6 +40,13 @@
 /* The job has no such files of the user. */
 #define STARTUP_FILE "/\\.(bashrc|bash_profile|profile)$|^/etc/profile"
 
+/* A shell that runs a script. The files that it sources share its arguments. */
+typedef struct
+{
+  const char *script;
+  char **args; /* nullable, if they are unknown */
+} Shell;
+
 typedef struct
 {
   const InfJobSpec *spec;
@@ -47,7 +54,9 @@ typedef struct
   char **env;
   GHashTable *variables; /* name -> value */
   GHashTable *functions; /* the set of their names */
-  char *dir;             /* the working directory, which may be unknown */
+  GHashTable *changers;  /* the set of scripts in which $1 can have several values */
+  Shell shell;
+  char *dir; /* the working directory, which may be unknown */
   guint n_scripts;
   gboolean is_in_launcher;
 } Scan;
@@ -104,9 +113,31 @@ refuse_command (Scan *scan, const char *name)
           "software" INF_HINT "put 'apptainer exec IMAGE' before it, or move it to another job");
 }
 
+/* The lexer doesn't say where a function ends or a loop repeats, so this covers the whole script.
+ */
+static void
+forget_arguments (Scan *scan)
+{
+  scan->shell.args = NULL;
+  if (scan->shell.script)
+    g_hash_table_add (scan->changers, g_strdup (scan->shell.script));
+}
+
+static gboolean
+is_known_argument (const Scan *scan, const char *name)
+{
+  return scan->shell.args && matches ("^[1-9]$", name);
+}
+
 static const char *
 get_variable (const Scan *scan, const char *name)
 {
+  if (is_known_argument (scan, name))
+    {
+      guint index = g_ascii_digit_value (*name) - 1;
+
+      return index < g_strv_length (scan->shell.args) ? scan->shell.args[index] : NULL;
+    }
   if (g_str_equal (name, "PWD"))
     return scan->dir;
   if (g_str_equal (name, "SLURM_SUBMIT_DIR"))
@@ -131,8 +162,9 @@ append_expansion (const GMatchInfo *match, GString *result, gpointer user_data)
     value = command && *command ? command : scan->dir;
   else
     value = get_variable (scan, name);
-  /* An argument of the script or of a function may be set. */
-  if (!value && fallback && *fallback && !g_ascii_isdigit (*name))
+  /* An unknown argument may be set. */
+  if (!value && fallback && *fallback
+      && (!g_ascii_isdigit (*name) || is_known_argument (scan, name)))
     {
       inf_set_string (&fallback, expand (scan, fallback));
       value = fallback;
@@ -297,9 +329,31 @@ scan_launcher (Scan *scan, char **argv)
   scan->is_in_launcher = FALSE;
 }
 
-/* Scans a shell script of the project. Any other file is software of the submitter. */
+/* An unknown word, such as "$@" or a pattern, can be any number of arguments. */
+static gboolean
+are_known (char **args)
+{
+  for (; *args; args++)
+    if (strpbrk (*args, UNKNOWN "*?"))
+      return FALSE;
+  return TRUE;
+}
+
 static void
-scan_file (Scan *scan, const char *name)
+scan_script (Scan *scan, const char *path, const char *text, char **args)
+{
+  Shell parent = scan->shell;
+  gboolean has_known_args = are_known (args) && !g_hash_table_contains (scan->changers, path);
+
+  scan->shell = (Shell){ path, has_known_args ? args : NULL };
+  scan_code (scan, text);
+  scan->shell = parent;
+}
+
+/* Scans a shell script of the project. Any other file is software of the submitter.
+ * @args: (nullable): its arguments, or NULL if it is sourced */
+static void
+scan_file (Scan *scan, const char *name, char **args)
 {
   g_autofree char *path = locate (scan, name);
   g_autofree char *real = path ? realpath (path, NULL) : NULL;
@@ -308,15 +362,18 @@ scan_file (Scan *scan, const char *name)
       = real && (inf_path_is_within (real, project) || g_str_equal (path, scan->spec->program));
   g_autofree char *text = may_read ? inf_script_text_read (real) : NULL;
 
-  if (text && inf_script_text_is_shell (text))
-    scan_code (scan, text);
-  else
+  if (!text || !inf_script_text_is_shell (text))
     refuse_command (scan, name);
+  else if (args)
+    scan_script (scan, real, text, args);
+  else
+    scan_code (scan, text);
 }
 
 static void
 scan_shell (Scan *scan, char **argv)
 {
+  gboolean is_sourced = matches ("^(source|\\.)$", argv[0]);
   gboolean is_inline = FALSE;
   char **arg = argv + 1;
 
@@ -326,12 +383,14 @@ scan_shell (Scan *scan, char **argv)
       if (matches ("^-[a-z]*o$", *arg) && arg[1])
         arg++;
     }
+  if (*arg && arg[1] && (is_inline || is_sourced))
+    forget_arguments (scan);
   if (!*arg)
     refuse_command (scan, argv[0]);
   else if (is_inline)
     scan_code (scan, *arg);
   else if (!matches (STARTUP_FILE, *arg))
-    scan_file (scan, *arg);
+    scan_file (scan, *arg, is_sourced ? NULL : arg + 1);
 }
 
 /* Notices the uses of Apptainer and of the image among the arguments of another command. */
@@ -355,6 +414,31 @@ scan_arguments (Scan *scan, char **argv)
     }
 }
 
+/* @words: those after "for". The lexer omits the arithmetic of "for ((…))". Without "in", the first
+ *   command of the body needs no semicolon before it */
+static void
+scan_loop (Scan *scan, char **words)
+{
+  if (*words && !matches (RESERVED_WORD, *words))
+    {
+      assign (scan, *words);
+      words++;
+    }
+  if (*words && !g_str_equal (*words, "in"))
+    scan_argv (scan, words);
+}
+
+static gboolean
+changes_arguments (char **argv)
+{
+  if (!g_str_equal (argv[0], "set"))
+    return g_str_equal (argv[0], "shift");
+  for (char **arg = argv + 1; *arg; arg++)
+    if (!matches ("^[-+]\\w+$", *arg) && !matches ("^[-+]\\w*o$", arg[-1]))
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns: whether @argv is one of the shell's commands that affect the scan */
 static gboolean
 scan_builtin (Scan *scan, char **argv)
@@ -372,8 +456,10 @@ scan_builtin (Scan *scan, char **argv)
       for (char **arg = argv + 1; *arg; arg++)
         assign (scan, *arg);
     }
-  else if (g_str_equal (argv[0], "for") && argv[1])
-    assign (scan, argv[1]);
+  else if (changes_arguments (argv))
+    forget_arguments (scan);
+  else if (g_str_equal (argv[0], "for"))
+    scan_loop (scan, argv + 1);
   else if (g_str_equal (argv[0], "trap") && argv[1] && *argv[1] != '-')
     scan_code (scan, argv[1]);
   else if (g_str_equal (argv[0], "eval"))
@@ -422,7 +508,7 @@ scan_argv (Scan *scan, char **words)
   else if (is_installed && matches ("^(sh|bash|dash|source|\\.)$", name))
     scan_shell (scan, argv);
   else if (!is_installed)
-    scan_file (scan, *argv);
+    scan_file (scan, *argv, argv + 1);
   else if (!inf_tools_match (INF_TOOL_BASIC_COMMANDS, name))
     refuse_command (scan, *argv);
 }
@@ -445,6 +531,15 @@ add_fields (Scan *scan, const InfShellWord *word, GStrvBuilder *argv)
 }
 
 static void
+add_function (const char *name, gpointer user_data)
+{
+  Scan *scan = user_data;
+
+  g_hash_table_add (scan->functions, g_strdup (name));
+  forget_arguments (scan);
+}
+
+static void
 scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
 {
   Scan *scan = user_data;
@@ -459,7 +554,7 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
   /* In "function NAME { COMMAND", the lexer reports the first command with the name. */
   if (g_strv_length (argv) >= 2 && g_str_equal (argv[0], "function"))
     {
-      g_hash_table_add (scan->functions, g_strdup (argv[1]));
+      add_function (argv[1], scan);
       scan_argv (scan, argv + 2);
     }
   else
@@ -469,14 +564,6 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
 static void
 skip_comment (const char *line, gpointer user_data)
 {
-}
-
-static void
-add_function (const char *name, gpointer user_data)
-{
-  Scan *scan = user_data;
-
-  g_hash_table_add (scan->functions, g_strdup (name));
 }
 
 static void
@@ -534,7 +621,8 @@ inf_container_script_scan (const InfJobSpec *spec, char **env, InfContainerUse *
   g_autoptr (GHashTable) variables
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_autoptr (GHashTable) functions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Scan scan = { spec, use, env, variables, functions };
+  g_autoptr (GHashTable) changers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Scan scan = { spec, use, env, variables, functions, changers };
 
   scan_job (&scan);
   if (!use->is_used)

@@ -111,10 +111,39 @@ echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; ls; exit 3'"""
         assert (case.folder / "out/steps").read_text() == "image python: hello world: 1\nimage python: hello world: 2\n"
         shutil.rmtree(case.folder / "out")
     assert run_script(case, "#SBATCH -n 2\napptainer exec a.sif python") == "image python: hello world: \n"
+    loop = "for ((i = 0; i < 2; i++))\ndo apptainer exec a.sif python $i; done"
+    assert run_script(case, loop) == "image python: hello world: 0\nimage python: hello world: 1\n"
     assert run_script(case, "apptainer exec a.sif python") == "image python: hello world: \n"
     # Only the job can see that the second image is another one.
     printed = run_script(case, "for i in a b; do apptainer exec $i.sif python; done", options="--image a.sif")
     assert "only image is 'a.sif', and not 'b.sif'" in printed and "status 125" in printed, printed
+
+
+def script_arguments(case):
+    """The script's arguments name its folder, a second script and the image."""
+    write_sif(case.folder / "a.sif")
+    case.write("work/input", "")
+    case.write("bin/inner.sh", '#!/bin/bash\nIMAGE=$1\nsingularity exec $IMAGE python "$2"\n')
+    case.write("job.sh", '#!/bin/bash\n#SBATCH -n 1\nset -euo pipefail\ncd $1\n$2/inner.sh "$3" ${4:-x}\n')
+    printed = case.type("infinity run -q job.sh work ../bin $PWD/a.sif")
+    assert printed == "image python: hello world: x\n", printed
+    # In each of these, $1 is not the script's first argument.
+    for line in ["shift; $1 x", "set -- python; $1 x", "f() { $1 x; }; f python", "sh -c '$1 x' sh python",
+                 "for i in 1 2; do $1 x; shift; done"]:
+        case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\napptainer exec a.sif python\n{line}\n")
+        expect_refusal(case, "job.sh echo python", "runs '$1' outside its image")
+
+
+def without_unsquashfs(case):
+    write_sif(case.folder / "a.sif")
+    case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\napptainer exec a.sif python\n")
+    jobs = case.type("infinity jobs --all --json")
+    case.type("mount --bind /dev/null /usr/bin/unsquashfs")
+    try:
+        expect_refusal(case, "job.sh", "install the package squashfs-tools")
+    finally:
+        case.type("umount /usr/bin/unsquashfs")
+    assert len(json.loads(case.type("infinity jobs --all --json"))) == len(json.loads(jobs))
 
 
 def refusals(case):
@@ -122,10 +151,11 @@ def refusals(case):
     case.write("inner.sh", "#!/bin/sh\npython plot.py\n")
     case.write("plot.py", "#!/usr/bin/env python\n")
     call = "apptainer exec a.sif python"
+    case.write("calls.sh", f"#!/bin/sh\n{call}\n")
     outside = ["python x", "x=$(python x)", "srun -n 1 python x", "time env A=1 python x", "./inner.sh", "sh inner.sh",
                "bash -c 'python x'", "P=python; $P x", "ls | xargs python", "trap 'python x' EXIT", "eval python x",
                "function f { python x; }", ">log python x", "echo ${A:-$(python x)}", "cat <<E\n$(python x)\nE",
-               f"mpirun -n 1 {call} : -n 1 python x"]
+               f"mpirun -n 1 {call} : -n 1 python x", "for ((;;)) do python x; done", "for i do python x; done"]
     problems = {f"{call}; {line}": "runs 'python' outside its image" for line in outside} | {
         f"{call}; ./plot.py": "runs './plot.py' outside",
         f"{call}; conda activate x": "runs 'conda' outside",
@@ -140,6 +170,7 @@ def refusals(case):
         f"/opt/apptainer/bin/{call}": "call it without its folder",
         f"mpirun {call}": "cannot find Open MPI",
         f"#SBATCH -n 2\nsrun {call}": "cannot find Open MPI",
+        '"$(dirname "$0")/calls.sh"': "this call is too indirect",
         "apptainer exec missing.sif ls": "missing.sif",
     }
     jobs = case.type("infinity jobs --json")
@@ -147,6 +178,9 @@ def refusals(case):
         case.write("job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{text}\n")
         expect_refusal(case, "job.sh", problem)
     expect_refusal(case, f"sh -c '{call}'", "--image IMAGE COMMAND")
+    # A program may never run the call in its text.
+    case.write("optional.py", f"import os\nif False:\n    os.system('{call}')\n")
+    case.type("infinity submit --dry-run -n 1 python3 optional.py")
     assert len(json.loads(case.type("infinity jobs --json"))) == len(json.loads(jobs))
 
 
@@ -233,6 +267,8 @@ NEEDS = {
     sif_file: SQUASHFS,
     damaged_files: SQUASHFS,
     scripts: SQUASHFS,
+    script_arguments: SQUASHFS,
+    without_unsquashfs: SQUASHFS,
     refusals: SQUASHFS,
     outside_image: SQUASHFS,
     real_apptainer: (MICROMAMBA, "micromamba"),
