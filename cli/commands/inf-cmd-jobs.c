@@ -804,8 +804,10 @@ run_wait (char **arguments, GError **error)
 
   for (guint i = 1; i < g_strv_length (arguments) && !*error && !is_interrupted; i++)
     {
+      /* An outcome can start with lines that don't name their job. */
+      if (!inf_list_options.is_quiet)
+        inf_terminal_message ("\nWaiting for job %s.", arguments[i]);
       int later_status = wait_for_job (arguments[i], &is_interrupted, error);
-
       if (status == 0 || is_interrupted)
         status = later_status;
     }

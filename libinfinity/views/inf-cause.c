@@ -684,7 +684,8 @@ describe (const InfCause *cause, InfCauseStyle style)
   /* These details are complete English messages, which the code's text would only repeat. */
   if (is_message (style) && *cause->detail
       && (cause->code == INF_CAUSE_SAVING_FAILED || cause->code == INF_CAUSE_NODE_FAILED
-          || cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM))
+          || cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM
+          || cause->code == INF_CAUSE_AWAITING_JOB))
     return g_strdup (cause->detail);
 
   GString *text = g_string_new (NULL);

@@ -178,6 +178,7 @@ def retries_ask_too(grid):
 
 def unprintable_names(grid):
     grid.type(r"""mkdir a b; touch .infinityignore a/Icons b/cafe "a/$(printf 'Icon\r')" """)
+    assert "\na/Icon" in grid.type(f"{RUN} --dry-run /bin/true").split("SKIPPED")[1]
     expect(list_sent(grid, "true"), ["a/Icons", "b/cafe"])
     for name in r"Icon\r", r"caf\351", r"#1 [\342\200\213]":
         grid.type(f"""name=$(printf '{name}'); echo 1 | tee "a/$name" >"b/$name" """)
@@ -186,7 +187,7 @@ def unprintable_names(grid):
         grid.write(".infinityignore", grid.read(".infinityignore") + refusal.split(".infinityignore: ")[1])
         expect(list_sent(grid, "true"), ["a/Icons", "b/cafe"])
     grid.type(r"""ln -s cafe "b/$(printf 'link\r')" """)
-    assert "cannot send 1 input" in grid.type(f"{RUN} /bin/true 2>&1", status=125)
+    assert "cannot send input '" in grid.type(f"{RUN} /bin/true 2>&1", status=125)
 
 
 def wait_for_several(grid):
@@ -194,6 +195,7 @@ def wait_for_several(grid):
         grid.type(f"infinity submit --no-software --name ends{status} /bin/sh -c 'exit {status}'")
     printed = grid.type("infinity job wait ends0-1 ends3-1 ends4-1 ends0-1 2>&1", status=3)
     expect(printed.count("Job ends"), 4)
+    assert printed.index("Job ends0-1") < printed.index("\n\nWaiting for job ends3-1.") < printed.index("Job ends3-1"), printed
     grid.type("infinity job wait ends0-1 ends0-1")
     refusal = grid.type("infinity job wait ends0-1 absent 2>&1", status=125)
     assert "'absent'" in refusal and "Job ends" not in refusal, refusal

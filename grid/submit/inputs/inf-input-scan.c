@@ -239,10 +239,12 @@ may_be_missed (const Walk *walk, const char *source, const struct stat *info)
 
 /* No job misses an empty file, such as the "Icon\r" of macOS. */
 static void
-note_unprintable (Walk *walk, const char *source, const struct stat *info)
+note_unprintable (Walk *walk, const char *source, const char *place, const struct stat *info)
 {
   if (S_ISDIR (info->st_mode) || info->st_size > 0)
     g_ptr_array_add (walk->unprintable, g_strdup (source));
+  else
+    skip (walk, place, info, FALSE);
 }
 
 /* Skipping these would make `cat data/…` omit them silently. */
@@ -257,11 +259,17 @@ refuse_unprintable (const Walk *walk, GError **error)
   g_autofree char *path = inf_display_path (first);
   g_autofree char *shown = g_strescape (path, NULL);
   g_autofree char *pattern = inf_ignore_file_make_pattern (strrchr (first, '/') + 1);
+  if (n_paths == 1)
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "cannot send input '%s', whose name is not printable UTF-8; rename it, or "
+        "add this line to " INF_IGNORE_FILE_NAME ": %s",
+        shown, pattern);
   return inf_error_set (error, INF_ERROR_INVALID,
-                        "cannot send %u %s not printable UTF-8, such as '%s'; rename it, or add "
-                        "this line to " INF_IGNORE_FILE_NAME ": %s",
-                        n_paths, n_paths == 1 ? "input whose name is" : "inputs whose names are",
-                        shown, pattern);
+                        "cannot send %u inputs whose names are not printable UTF-8, such as '%s'; "
+                        "rename them, or skip that name with this line in " INF_IGNORE_FILE_NAME
+                        ": %s",
+                        n_paths, shown, pattern);
 }
 
 /* Adds one entry of an input directory. @below is the path of @source relative to the top of that
@@ -306,7 +314,7 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
   else if (g_strcmp0 (source, walk->spec->image) == 0)
     skip (walk, place, &info, FALSE);
   else if (!inf_file_name_is_printable (strrchr (source, '/') + 1))
-    note_unprintable (walk, source, &info);
+    note_unprintable (walk, source, place, &info);
   else if (disabled)
     add_disabled_link (walk, source, place, disabled, &own, ret_is_added);
   else if (S_ISLNK (own.st_mode))

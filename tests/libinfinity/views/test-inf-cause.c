@@ -66,6 +66,9 @@ test_losses (void)
          "Cannot get cores from {detail}: too busy.");
   check ("{'code': <'launching-timeout'>}", "Timed out starting the program.");
   check ("{'code': <'staging-failed'>, 'host': <''>}", "Cannot send the job's files.");
+  check_style (
+      "{'code': <'awaiting-job'>, 'other': <'a-1'>, 'detail': <'reading the input files'>}",
+      INF_CAUSE_STYLE_MESSAGE, "reading the input files");
 }
 
 static void
