@@ -440,7 +440,7 @@ load_entry (InfFileCache *cache, const char *name, const char *dir)
   return TRUE;
 }
 
-/* Jobs pin their manifest in the store, also across restarts, and this keeps their image. */
+/* Jobs pin their image's id in the store, also across restarts. */
 static gboolean
 is_pinned (InfFileCache *cache, InfCacheEntry *entry)
 {

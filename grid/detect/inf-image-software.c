@@ -1,5 +1,6 @@
 #include "grid/detect/inf-image-software.h"
 
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "grid/detect/inf-image-variables.h"
@@ -7,22 +8,46 @@
 #include "grid/image/inf-image-layout.h"
 #include "grid/image/inf-image-unpack.h"
 #include "grid/image/inf-image.h"
+#include "grid/software/inf-launch-paths.h"
 #include "libinfinity/spec/inf-container-script.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
+#include "libinfinity/spec/inf-tools.h"
+
+#include <string.h>
+
+/* The PATH of a script that calls Apptainer. It has links to the image's basic commands. */
+#define BASIC_DIR "/.infinity-basic"
+
+/* Scripts start with the shells, and Open MPI looks for its helpers in PATH. */
+static const char *const helpers[] = { "sh", "bash", "dash", "orted", "prted", "prterun", NULL };
+
+/* Returns: (transfer full) (nullable): the path of the image's program @name in @search_path */
+static char *
+find_program (const InfSoftware *software, const char *search_path, const char *name)
+{
+  g_auto (GStrv) dirs = g_strsplit (search_path, ":", -1);
+
+  for (char **dir = dirs; *dir; dir++)
+    if (inf_image_find_program (software->manifest, *dir, name))
+      return g_build_filename (*dir, name, NULL);
+  return NULL;
+}
+
+static const char *
+get_search_path (const InfSoftware *software)
+{
+  return g_environ_getenv (software->env, "PATH");
+}
 
 static gboolean
 has_program (const InfSoftware *software, const InfJobSpec *spec)
 {
-  const char *path = g_environ_getenv (spec->env, "PATH");
-  g_auto (GStrv) dirs
-      = g_strsplit (path ? path : g_environ_getenv (software->env, "PATH"), ":", -1);
+  const char *search_path = g_environ_getenv (spec->env, "PATH") ?: get_search_path (software);
+  g_autofree char *path = find_program (
+      software, g_path_is_absolute (spec->program) ? "/" : search_path, spec->program);
 
-  if (g_path_is_absolute (spec->program))
-    return inf_image_find_program (software->manifest, "/", spec->program) != NULL;
-  for (char **dir = dirs; *dir; dir++)
-    if (inf_image_find_program (software->manifest, *dir, spec->program))
-      return TRUE;
-  return FALSE;
+  return path != NULL;
 }
 
 static gboolean
@@ -49,17 +74,139 @@ check_shell (const InfSoftware *software, const InfJobSpec *spec, GError **error
   return TRUE;
 }
 
-/* Gives the job its `apptainer`, which sets the image's variables for its command only. */
-static void
-add_stand_ins (InfSoftware *software, const InfJobSpec *spec)
+static gboolean
+check_basic_commands (const InfSoftware *software, const InfJobSpec *spec,
+                      const InfContainerUse *use, GError **error)
 {
+  GHashTableIter iter;
+  gpointer name;
+
+  g_hash_table_iter_init (&iter, use->programs);
+  while (g_hash_table_iter_next (&iter, &name, NULL))
+    {
+      g_autofree char *path = find_program (software, get_search_path (software), name);
+
+      if (!path)
+        return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                              "the script runs in image '%s', which has no '%s'" INF_HINT
+                              "remove that command from the script, or add it to the image",
+                              spec->image, (char *)name);
+    }
+  return TRUE;
+}
+
+static void
+link_programs (InfManifest *manifest, const InfSoftware *software, const char *const *names)
+{
+  for (; *names; names++)
+    {
+      g_autofree char *target = find_program (software, get_search_path (software), *names);
+      g_autofree char *path = g_build_filename (BASIC_DIR, *names, NULL);
+
+      if (target)
+        inf_manifest_add (manifest, &(InfTreeEntry){ path, target, INF_ENTRY_LINK });
+    }
+}
+
+/* Returns: whether @image has nothing at @path, and nothing but directories above it */
+static gboolean
+is_free (const InfManifest *image, const char *path)
+{
+  g_autofree char *above = g_strdup (path);
+
+  for (; *above; *strrchr (above, '/') = '\0')
+    {
+      const InfTreeEntry *entry = inf_tree_lookup (image->entries, above);
+
+      if (entry)
+        return entry->kind == INF_ENTRY_DIRECTORY && !g_str_equal (above, path);
+    }
+  return TRUE;
+}
+
+/* A mount point is visible even in the job's folder, and is never an output.
+ * Returns: whether @entry was added */
+static gboolean
+add_placeholder (InfManifest *manifest, const InfManifest *image, const InfTreeEntry *entry)
+{
+  g_autofree char *dir = g_path_get_dirname (entry->path);
+  /* The job's inputs may have the same links as this machine. */
+  g_autofree char *real_dir = inf_path_resolve (dir);
+  g_autofree char *path = g_build_filename (real_dir, strrchr (entry->path, '/'), NULL);
+  InfTreeEntry placeholder = *entry;
+
+  if (!inf_manifest_path_is_valid (path) || !is_free (image, path))
+    return FALSE;
+  placeholder.path = path;
+  inf_manifest_add (manifest, &placeholder);
+  inf_manifest_add_mount_point (manifest, path);
+  return TRUE;
+}
+
+/* Scripts test whether their image exists and is not empty. Any small file's content serves. */
+static void
+add_image_file (InfManifest *manifest, const InfManifest *image, const char *path)
+{
+  const InfTreeEntry *shell = inf_manifest_resolve (image, "/bin/sh");
+
+  if (!shell)
+    return;
+  InfTreeEntry file = *shell;
+  file.path = path;
+  file.mode = 0644;
+  add_placeholder (manifest, image, &file);
+}
+
+/* As in other jobs, the user's startup files are not sent, because they often hold secrets. */
+static void
+skip_startup_files (InfManifest *manifest, InfSoftware *software, const InfJobSpec *spec,
+                    const InfContainerUse *use)
+{
+  GHashTableIter iter;
+  gpointer path;
+
+  g_hash_table_iter_init (&iter, use->startup_files);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    {
+      const InfTreeEntry link = { path, INF_STEP_FUNCTIONS_FILE, INF_ENTRY_LINK };
+
+      if (inf_job_spec_sends_path (spec, NULL, path)
+          || !add_placeholder (manifest, software->manifest, &link)
+          || g_str_has_prefix (path, "/etc/"))
+        continue;
+      g_autofree char *shown = inf_display_path (path);
+      g_autofree char *warning = g_strdup_printf ("the job skips %s", shown);
+      inf_set_strv (&software->warnings, g_strdupv ((char *[]){ warning, NULL }));
+    }
+}
+
+/* Gives the job its `apptainer`, which sets the image's variables for its command only. The rest of
+ * the script finds only basic commands, in case the scan has missed another one. */
+static gboolean
+add_stand_ins (InfSoftware *software, const InfJobSpec *spec, const InfContainerUse *use,
+               GError **error)
+{
+  InfManifest *image = software->manifest;
+  g_autoptr (InfManifest) manifest = inf_manifest_new (image->arch, image->release);
   g_autofree char *script = inf_replay_dup_script ("apptainer.sh");
   g_autofree char *path = g_canonicalize_filename (spec->image, "/");
   g_autofree char *quoted = g_shell_quote (path);
-  char **env = g_environ_setenv (NULL, "PATH", g_environ_getenv (software->env, "PATH"), TRUE);
 
+  for (guint i = 0; i < image->entries->len; i++)
+    inf_manifest_add (manifest, inf_tree_get (image->entries, i));
+  link_programs (manifest, software, helpers);
+  link_programs (manifest, software, inf_tools_get (INF_TOOL_SHELL_COMMANDS));
+  link_programs (manifest, software, inf_tools_get (INF_TOOL_BASIC_COMMANDS));
+  link_programs (manifest, software, inf_tools_get (INF_TOOL_WRAPPER_COMMANDS));
+  add_image_file (manifest, image, path);
+  skip_startup_files (manifest, software, spec, use);
+  if (!inf_manifest_finish (manifest, error))
+    return FALSE;
+  software->manifest = g_steal_pointer (&manifest);
+  inf_manifest_unref (image);
   software->functions = g_strdup_printf ("%s_infinity_image=%s\n", script, quoted);
-  inf_set_strv (&software->env, env);
+  inf_set_strv (&software->env, g_environ_setenv (NULL, "PATH", BASIC_DIR, TRUE));
+  return TRUE;
 }
 
 /**
@@ -137,10 +284,11 @@ inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, Inf
                    spec->image);
       return NULL;
     }
-  if (use.is_used && !check_shell (software, spec, error))
+  if (use.is_used
+      && (!check_shell (software, spec, error)
+          || !check_basic_commands (software, spec, &use, error)
+          || !add_stand_ins (software, spec, &use, error)))
     return NULL;
-  if (use.is_used)
-    add_stand_ins (software, spec);
   /* The image's own variables describe its software, so they take precedence. */
   for (char **entry = spec->software_env; entry && *entry; entry++)
     {

@@ -145,6 +145,7 @@ read_archive (int fd, const char *path, const struct stat *info, InfFileCache *c
   if (software)
     {
       software->content_dir = g_strdup (inf_store_get_dir (cache->store));
+      software->image_id = entry->id;
       software->pins = inf_store_pins_new (cache->store);
       inf_store_pins_add (software->pins, &entry->id);
     }
@@ -166,7 +167,7 @@ read_archive (int fd, const char *path, const struct stat *info, InfFileCache *c
  * Unpacks an image, unless the same file was unpacked before. Blocks.
  *
  * Returns: (transfer full) (nullable): the environment. Its files stay in the cache while it exists
- *   or its manifest is pinned in the store
+ *   or its `image_id` is pinned in the store
  */
 InfSoftware *
 inf_image_read (const char *path, InfFileCache *cache, InfCopy *copy, GError **error)

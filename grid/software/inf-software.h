@@ -49,6 +49,7 @@ typedef enum
  * @origins: (nullable): one byte for each entry of @manifest, with its #InfOrigin
  * @content_dir: (nullable): for an image, the directory of the store that holds its files. %NULL if
  *   each file is at its own path
+ * @image_id: for an image, the id whose pin keeps it in the cache; not saved
  * @env: (array zero-terminated=1): NAME=VALUE entries that activate the environment in the job
  * @functions: (nullable): a shell script that defines the job's `conda` and `module`
  * @activated_env: (array zero-terminated=1): the NAME=VALUE entries that those functions set
@@ -68,6 +69,7 @@ typedef struct
   GPtrArray *parts;
   GBytes *origins;
   char *content_dir;
+  InfObjectId image_id;
   char **env;
   char *functions;
   char **activated_env;

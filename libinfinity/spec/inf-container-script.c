@@ -41,7 +41,7 @@
   "^(APPTAINER|SINGULARITY)_(APP|APPNAME|CLEANENV|CONTAINALL|ENV_FILE|FAKEROOT|HOME|MOUNT|"        \
   "OVERLAY|OVERLAYIMAGE|PWD|CWD|WRITABLE\\w*)$"
 /* The job has no such files of the user. */
-#define STARTUP_FILE "/\\.(bashrc|bash_profile|profile)$|^/etc/profile"
+#define STARTUP_FILE "/\\.(bashrc|bash_profile|profile|zshrc)$|^/etc/(profile|bashrc$)"
 
 typedef struct
 {
@@ -363,6 +363,15 @@ scan_file (Scan *scan, const char *name)
 }
 
 static void
+note_startup_file (Scan *scan, const char *name)
+{
+  char *path = locate (scan, name);
+
+  if (path)
+    g_hash_table_add (scan->use->startup_files, path);
+}
+
+static void
 scan_shell (Scan *scan, char **argv)
 {
   gboolean is_inline = FALSE;
@@ -378,7 +387,9 @@ scan_shell (Scan *scan, char **argv)
     refuse_command (scan, argv[0]);
   else if (is_inline)
     scan_code (scan, *arg);
-  else if (!matches (STARTUP_FILE, *arg))
+  else if (matches (STARTUP_FILE, *arg))
+    note_startup_file (scan, *arg);
+  else
     scan_file (scan, *arg);
 }
 
@@ -399,25 +410,13 @@ scan_new_shell (Scan *scan, char **argv, gboolean is_shell_named)
   scan->is_in_launcher = was_in_launcher;
 }
 
-/* Notices the uses of Apptainer and of the image among the arguments of another command. */
+/* Notices a call of Apptainer through a command that the scan does not know. */
 static void
 scan_arguments (Scan *scan, char **argv)
 {
-  gboolean is_test = matches ("^(\\[\\[?|test)$", argv[0]);
-
   for (char **arg = argv + 1; *arg; arg++)
-    {
-      g_autofree char *path
-          = is_test && matches ("^-[efrs]$", arg[-1]) ? locate (scan, *arg) : NULL;
-
-      if (path && g_strcmp0 (path, scan->spec->image ?: scan->use->image) == 0)
-        refuse (scan, "the script tests for ", *arg,
-                ", which is the job's root and not one of its "
-                "files" INF_HINT "remove the test");
-      if (inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, arg[-1]) && matches ("^(exec|run)$", *arg)
-          && !inf_tools_match (INF_TOOL_BASIC_COMMANDS, argv[0]))
-        scan->use->is_used = TRUE;
-    }
+    if (inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, arg[-1]) && matches ("^(exec|run)$", *arg))
+      scan->use->is_used = TRUE;
 }
 
 /* Returns: whether @argv is one of the shell's commands that affect the scan */
@@ -472,6 +471,8 @@ skip_prefixes (Scan *scan, char **argv)
     else if (inf_tools_match (INF_TOOL_WRAPPER_COMMANDS, get_base_name (*argv))
              && !(g_str_equal (*argv, "command") && g_strcmp0 (argv[1], "-v") == 0))
       {
+        if (!matches ("^(command|exec|time)$", *argv))
+          g_hash_table_add (scan->use->programs, g_strdup (get_base_name (*argv)));
         is_wrapped = TRUE;
         is_in_shell &= g_str_equal (*argv, "time");
       }
@@ -489,7 +490,10 @@ scan_argv (Scan *scan, char **words)
     return;
   const char *name = get_base_name (*argv);
   gboolean is_installed = matches ("^((/usr)?/bin/)?[^/]*$", *argv);
-  scan_arguments (scan, argv);
+  gboolean is_basic = inf_tools_match (INF_TOOL_BASIC_COMMANDS, name);
+  gboolean is_allowed = is_basic || inf_tools_match (INF_TOOL_SHELL_COMMANDS, name);
+  if (!is_allowed)
+    scan_arguments (scan, argv);
   if (inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, name))
     scan_container (scan, argv);
   else if (matches ("^(srun|mpirun|mpiexec)$", *argv) && !scan->is_in_launcher)
@@ -498,7 +502,9 @@ scan_argv (Scan *scan, char **words)
     scan_shell (scan, argv);
   else if (!is_installed || matches ("^(sh|bash|dash)$", name))
     scan_new_shell (scan, argv, is_installed);
-  else if (!inf_tools_match (INF_TOOL_BASIC_COMMANDS, name))
+  else if (is_basic)
+    g_hash_table_add (scan->use->programs, g_strdup (name));
+  else if (!is_allowed)
     refuse_command (scan, *argv);
 }
 
@@ -603,11 +609,14 @@ inf_container_script_scan (const InfJobSpec *spec, char **env, InfContainerUse *
   g_autoptr (GHashTable) functions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   Scan scan = { spec, use, env, variables, functions };
 
+  use->programs = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  use->startup_files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   scan_job (&scan);
   if (!use->is_used)
     return;
   /* A loop or a function can use what a later line defines, which the second pass knows. */
   g_clear_error (&use->problem);
+  g_hash_table_remove_all (use->programs);
   scan_job (&scan);
   check_environment (&scan, env);
   check_environment (&scan, spec->env);
@@ -619,5 +628,7 @@ void
 inf_container_use_clear (InfContainerUse *use)
 {
   g_clear_pointer (&use->image, g_free);
+  g_clear_pointer (&use->programs, g_hash_table_unref);
+  g_clear_pointer (&use->startup_files, g_hash_table_unref);
   g_clear_error (&use->problem);
 }

@@ -6,6 +6,8 @@
  * InfContainerUse:
  * @is_used: whether the job calls Apptainer or Singularity
  * @image: (nullable): the absolute path of the image that it names
+ * @programs: the set of the basic commands and wrappers that it runs outside the image
+ * @startup_files: the set of the absolute paths of the shells' startup files that it reads
  * @problem: (nullable): the first reason why the job cannot run with that image as its root
  */
 typedef struct
@@ -14,6 +16,8 @@ typedef struct
   gboolean calls_mpirun;
   gboolean calls_srun;
   char *image;
+  GHashTable *programs;
+  GHashTable *startup_files;
   GError *problem;
 } InfContainerUse;
 

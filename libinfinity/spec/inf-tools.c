@@ -69,8 +69,9 @@ static const struct
   [INF_TOOL_CACHE_STAMPS] = { "CacheStamps" },
 
   /* Commands that run a program in an image. A script that calls one may otherwise run only the
-   * basic commands, also through the wrappers, because it gets the image's versions of them. */
+   * shell's and the basic commands, also through the wrappers, because it gets the image's. */
   [INF_TOOL_CONTAINER_COMMANDS] = { "ContainerCommands" },
+  [INF_TOOL_SHELL_COMMANDS] = { "ShellCommands" },
   [INF_TOOL_BASIC_COMMANDS] = { "BasicCommands" },
   [INF_TOOL_WRAPPER_COMMANDS] = { "WrapperCommands" },
 

@@ -105,11 +105,11 @@ mkdir -p out
 for i in 1 2; do step $i; done >out/steps
 srun apptainer run --env GREETING=hi "$IMAGE" x
 echo "outside: ${GREETING:-unset}"
-echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; ls; exit 3'"""
+echo input | apptainer exec a.sif sh -c 'cat; echo $COMPUTED; exit 3'"""
     for shell in ("bash", "sh"):
         printed = run_script(case, text, shell)
         assert printed.startswith("image python: hi: run x\noutside: unset\ninput\nodd\n"), printed
-        assert "a.sif" not in printed and printed.endswith("status 3\n"), printed
+        assert printed.endswith("status 3\n"), printed
         assert (case.folder / "out/steps").read_text() == "image python: hello world: 1\nimage python: hello world: 2\n"
         shutil.rmtree(case.folder / "out")
     assert run_script(case, "#SBATCH -n 2\napptainer exec a.sif python") == "image python: hello world: \n"
@@ -127,6 +127,42 @@ python() { apptainer exec a.sif python "$@"; }
 export -f python
 time python 1; bash -c 'python 2'""")
     assert re.findall("hello world: (.)", printed) == ["1", "2"], printed
+
+
+def surroundings(case):
+    """The script sees a file for its image, no startup file, and only basic commands."""
+    write_sif(case.folder / "a.sif")
+    (case.folder / "images").mkdir()
+    (case.folder / "linked").symlink_to("images")
+    shutil.copy(case.folder / "a.sif", case.folder / "images/b.sif")
+    whole = (case.folder / "a.sif").read_bytes()
+    for shell, image in ("bash", "a.sif"), ("sh", "images/b.sif"), ("bash", "linked/b.sif"):
+        printed = run_script(case, f"""set -e
+. ~/.bashrc
+. /etc/profile.d/modules.sh
+SIF={image}
+[ -f $SIF ]; [ -r $SIF ]; [ -s $SIF ]; ls $SIF
+apptainer exec $SIF python >out""", shell)
+        assert printed.endswith(f"{image}\n") and "No such" not in printed, printed
+        assert "the job skips ~/.bashrc" in printed, printed
+        assert "image python" in (case.folder / "out").read_text()
+        assert (case.folder / image).read_bytes() == whole
+        (case.folder / "out").unlink()
+    printed = run_script(case, "apptainer exec a.sif ls /opt/hard; P=ls; printf -v P python; $P")
+    assert "python: command not found" in printed and "image python" not in printed, printed
+
+
+def waiting_job(case):
+    """A job that waits keeps its image in the cache, although it has a manifest of its own."""
+    write_sif(case.folder / "held.sif")
+    case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\napptainer exec held.sif python >out\n")
+    case.type("infinity submit --name first --host ash --slots all --no-software /bin/sh -c 'while :; do :; done'")
+    case.type("infinity submit --name second --host ash job.sh")
+    case.type("infinity cache clear")
+    cached = case.type("infinity cache --json")
+    assert "held.sif" in cached, cached
+    case.type("infinity job cancel first-1; infinity job wait second-1")
+    assert "image python" in (case.folder / "out").read_text()
 
 
 def refusals(case):
@@ -149,7 +185,8 @@ def refusals(case):
         "apptainer exec -B $PWD:/data a.sif ls": "renames a path",
         f"export APPTAINER_BIND=/a,/b:/c; {call}": "the bind '/b:/c' renames",
         "apptainer exec --overlay o.img a.sif ls": "option '--overlay'",
-        f"[ -f a.sif ] || exit; {call}": "tests for 'a.sif'",
+        f"{call} | cut -c 1": "which has no 'cut'",
+        f"timeout 9 {call}": "which has no 'timeout'",
         f"/opt/apptainer/bin/{call}": "call it without its folder",
         f"mpirun {call}": "cannot find Open MPI",
         f"#SBATCH -n 2\nsrun {call}": "cannot find Open MPI",
@@ -184,6 +221,8 @@ def outside_image(case):
         printed = case.type("infinity run inside.sh 2>&1 </dev/null || echo refused", project)
         assert name in printed and printed.endswith("refused\n"), printed
     assert "image python" in case.type("infinity run -q --image ../a.sif job.sh", project)
+    case.write("project/tests.sh", "#!/bin/sh\n#SBATCH -n 1\n[ -f ../a.sif ] && apptainer exec ../a.sif python\n")
+    assert "image python" in case.type("infinity run -q --image ../a.sif tests.sh", project)
     for reply in ("n", "y"):
         shown = terminal.converse(case.lab, SUBMITTER, project, "infinity run job.sh || true", lambda _: f"{reply}\n")
         assert ("image python" in shown) == (reply == "y"), shown
@@ -250,6 +289,8 @@ NEEDS = {
     sif_file: SQUASHFS,
     damaged_files: SQUASHFS,
     scripts: SQUASHFS,
+    surroundings: SQUASHFS,
+    waiting_job: SQUASHFS,
     refusals: SQUASHFS,
     outside_image: SQUASHFS,
     real_apptainer: (MICROMAMBA, "micromamba"),

@@ -496,7 +496,8 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfJobFindings *findings, InfInpu
 
 /* Copies the own and generated files that the store lacks, and caches them for later snapshots.
  *
- * Returns: (transfer full) (nullable): an #InfObject for each such file, copied or not */
+ * Returns: (transfer full) (nullable): an #InfObject for each such file, copied or not, and for
+ *   the image */
 static GBytes *
 save_software (const InfSoftware *software, const InfJobContext *context, InfStorePins *pins,
                InfCopy *copy, GError **error)
@@ -504,6 +505,14 @@ save_software (const InfSoftware *software, const InfJobContext *context, InfSto
   g_autoptr (GArray) saved = g_array_new (FALSE, FALSE, sizeof (InfObject));
   g_autoptr (InfStorePins) synced = inf_store_pins_new (context->store);
 
+  /* The manifest of a script that calls Apptainer is not the image's own. */
+  if (software->content_dir)
+    {
+      const InfObject image = { .id = software->image_id };
+
+      g_array_append_val (saved, image);
+      inf_store_pins_add (pins, &image.id);
+    }
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
       const InfTreeEntry *file = inf_tree_get (software->manifest->entries, i);

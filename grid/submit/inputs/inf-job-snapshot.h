@@ -71,7 +71,7 @@ typedef struct
   /*< private >*/
   GPtrArray *large_files; /* those of @files that were hashed but not copied */
   GBytes *software_fields;
-  GBytes *saved_software; /* the InfObject of each copied file, to pin it without the manifest */
+  GBytes *saved_software; /* the InfObject of each copied file and of the image, for pinning */
   /* The saved form is positional, so these keep the places of fields that 0.10.0 wrote. */
   struct
   {
