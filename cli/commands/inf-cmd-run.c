@@ -375,7 +375,8 @@ check_plan (InfJobSpec *spec, GError **error)
   if (spec->is_attached && !confirm_low_balance (spec, plan, error))
     return NULL;
   /* The maximum cost is for this limit, although the hosts may allow another by now. */
-  inf_job_spec_set_time_limit (spec, plan->time_limit_us);
+  if (spec->is_workflow && !spec->has_time_limit)
+    inf_job_spec_set_time_limit (spec, plan->time_limit_us);
   spec->has_max_cost = !plan->lists_tasks_later;
   spec->max_cost_ucredits = spec->has_max_cost ? plan->worst_case : 0;
   return g_steal_pointer (&plan);
