@@ -572,13 +572,13 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="tasks" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the value and the answer of each task that is done, if both are finite numbers,
-         sorted by value. The value is the task's line, or else its index. Of more than 2,000
-         points, it returns those with the smallest and largest answers in 1,000 equal groups.
-         The first and last of an array's indices surround them, with the answer NaN. -->
-    <method name="ListAnswers">
+    <!-- Returns a file that has the same tasks as a CSV table, with a header and one line for each.
+         The file does not change. -->
+    <method name="OpenTaskTable">
+      <annotation name="org.gtk.GDBus.C.UnixFD" value="true"/>
       <arg name="job" type="s" direction="in"/>
-      <arg name="points" type="a(dd)" direction="out"/>
+      <arg name="state" type="s" direction="in"/>
+      <arg name="table" type="h" direction="out"/>
     </method>
     <!-- Returns up to 1 MiB of an array task's standard output and error, starting at OFFSET.
          Empty DATA means the end. -->

@@ -127,3 +127,21 @@ inf_file_prompt_open_as_text (GtkWidget *parent, const char *path)
     inf_message_dialog_show (GTK_WINDOW (gtk_widget_get_root (parent)), _ ("Could Not Open File"),
                              error ? error->message : _ ("No text editor is installed"));
 }
+
+static void
+on_bytes_saved (GObject *file, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GtkWindow) window = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!g_file_replace_contents_finish (G_FILE (file), result, NULL, &error))
+    inf_message_dialog_show (window, _ ("Could Not Save File"), error->message);
+}
+
+/* Writes a @file that the user has chosen, in the background. A dialog reports a failure. */
+void
+inf_file_prompt_save_bytes (GtkWidget *parent, GFile *file, GBytes *content)
+{
+  g_file_replace_contents_bytes_async (file, content, NULL, FALSE, G_FILE_CREATE_NONE, NULL,
+                                       on_bytes_saved, g_object_ref (gtk_widget_get_root (parent)));
+}

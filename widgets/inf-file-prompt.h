@@ -13,4 +13,5 @@ GtkFileChooser *inf_file_prompt_new_full (gpointer owner, GtkWidget *parent, con
 void inf_file_prompt_set_last_folder (const char *path);
 void inf_file_prompt_close (gpointer owner);
 const char *inf_file_prompt_get_downloads (void);
+void inf_file_prompt_save_bytes (GtkWidget *parent, GFile *file, GBytes *content);
 void inf_file_prompt_open_as_text (GtkWidget *parent, const char *path);

@@ -12,11 +12,11 @@ show_whole_text (GtkInscription *cell, int x, int y, gboolean is_keyboard, GtkTo
 }
 
 static void
-set_up_cell (GtkListItemFactory *factory, GtkListItem *item, gpointer n_chars)
+set_up_cell (GtkListItemFactory *factory, GtkListItem *item)
 {
-  GtkWidget *cell = g_object_new (GTK_TYPE_INSCRIPTION, "min-chars", GPOINTER_TO_UINT (n_chars),
-                                  "text-overflow", GTK_INSCRIPTION_OVERFLOW_ELLIPSIZE_END, "valign",
-                                  GTK_ALIGN_CENTER, "has-tooltip", TRUE, NULL);
+  GtkWidget *cell
+      = g_object_new (GTK_TYPE_INSCRIPTION, "text-overflow", GTK_INSCRIPTION_OVERFLOW_ELLIPSIZE_END,
+                      "valign", GTK_ALIGN_CENTER, "has-tooltip", TRUE, NULL);
 
   g_signal_connect (cell, "query-tooltip", G_CALLBACK (show_whole_text), NULL);
   gtk_list_item_set_child (item, cell);
@@ -24,20 +24,20 @@ set_up_cell (GtkListItemFactory *factory, GtkListItem *item, gpointer n_chars)
 
 /**
  * inf_text_column_new:
- * @n_chars: the least width
  *
  * Creates a resizable column of #GtkInscription cells. Their size does not depend on their text, so
- * scrolling only lays out the visible ones. Connect to the factory's "bind" to fill them.
+ * scrolling only lays out the visible ones. Connect to the factory's "bind" to fill them, and to
+ * set their "min-chars".
  *
  * Returns: (transfer full): the column
  */
 GtkColumnViewColumn *
-inf_text_column_new (const char *title, guint n_chars)
+inf_text_column_new (const char *title)
 {
   GtkListItemFactory *factory = gtk_signal_list_item_factory_new ();
   GtkColumnViewColumn *column = gtk_column_view_column_new (title, factory);
 
-  g_signal_connect (factory, "setup", G_CALLBACK (set_up_cell), GUINT_TO_POINTER (n_chars));
+  g_signal_connect (factory, "setup", G_CALLBACK (set_up_cell), NULL);
   gtk_column_view_column_set_resizable (column, TRUE);
   return column;
 }

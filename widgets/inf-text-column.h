@@ -2,5 +2,5 @@
 
 #include <gtk/gtk.h>
 
-GtkColumnViewColumn *inf_text_column_new (const char *title, guint n_chars);
+GtkColumnViewColumn *inf_text_column_new (const char *title);
 void inf_text_column_set_cell (GtkInscription *cell, const char *text);

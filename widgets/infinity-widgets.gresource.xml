@@ -14,6 +14,7 @@
     <file preprocess="xml-stripblanks" alias="inf-add-peer-window.ui">peers/inf-add-peer-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-peer-window.ui">peers/inf-peer-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-peers-page.ui">peers/inf-peers-page.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-csv-plot.ui">preview/inf-csv-plot.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-csv-view.ui">preview/inf-csv-view.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-preview.ui">preview/inf-preview.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-main-window.ui">app/inf-main-window.ui</file>

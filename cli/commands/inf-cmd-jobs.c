@@ -19,6 +19,7 @@
 #include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
+#include "libinfinity/client/inf-reply.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -37,6 +38,7 @@ static char *opt_state;
 static gboolean opt_follow;
 static char *opt_tail;
 static gboolean opt_failed;
+static gboolean opt_csv;
 static gboolean opt_send_missing;
 static char *opt_host;
 static InfRecordOptions limit_options = { &inf_job_limits_type };
@@ -227,13 +229,41 @@ run_show (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+static gboolean
+print_task_table (InfDBusJobs1 *jobs, const char *name, const char *state, GError **error)
+{
+  g_autoptr (GUnixFDList) files = NULL;
+
+  if (!inf_dbus_jobs1_call_open_task_table_sync (jobs, name, state, NULL, NULL, &files, NULL,
+                                                 error))
+    return FALSE;
+  g_autoptr (GBytes) csv = inf_reply_map_file (files, error);
+  if (!csv)
+    return FALSE;
+  inf_terminal_write (g_bytes_get_data (csv, NULL), g_bytes_get_size (csv));
+  return TRUE;
+}
+
 static int
 run_tasks (char **arguments, GError **error)
 {
+  const char *state = opt_failed ? "failed" : "";
+
+  if (opt_csv
+      && (inf_list_options.is_json || inf_list_options.columns || inf_list_options.is_quiet))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "--csv cannot be combined with --json, --columns or --quiet");
+      return INF_EXIT_USAGE;
+    }
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
   g_autofree char *name = jobs ? choose_job (arguments[0], error) : NULL;
-  g_autoptr (GVariant) rows
-      = name ? list_rows (jobs, name, opt_failed ? "failed" : "", error) : NULL;
+  if (!name)
+    return INF_EXIT_FAILURE;
+  if (opt_csv)
+    return print_task_table (jobs, name, state, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+
+  g_autoptr (GVariant) rows = list_rows (jobs, name, state, error);
   const char *if_empty = opt_failed ? "No task has failed." : "No tasks are recorded for this job.";
 
   return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
@@ -825,6 +855,8 @@ static const GOptionEntry list_options[] = {
 };
 static const GOptionEntry task_options[] = {
   { "failed", 0, 0, G_OPTION_ARG_NONE, &opt_failed, "List only the tasks that failed", NULL },
+  { "csv", 0, 0, G_OPTION_ARG_NONE, &opt_csv,
+    "Print a CSV table, with a column for each named answer", NULL },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };

@@ -1,23 +1,23 @@
 #include "client-app/jobs/inf-array-panel.h"
 
 #include "client-app/jobs/inf-array-map.h"
-#include "client-app/jobs/inf-task-columns.h"
-#include "client-app/jobs/inf-task-list.h"
+#include "client-app/jobs/inf-task-sheet.h"
 #include "libinfinity/client/inf-reply.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-list-view.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-view.h"
-#include "widgets/plot/inf-plot.h"
+#include "widgets/preview/inf-csv-view.h"
 
 #include <glib/gi18n.h>
-#include <string.h>
+
+#define MAX_TABLE_HEIGHT 240
+#define NO_TASK GTK_INVALID_LIST_POSITION
 
 /**
  * InfArrayPanel:
  *
- * The tasks of an array or the steps of a workflow: a map, a plot of their answers, a table, and
- * the output of the selected one. Emits "plotted" when it has received the answers.
+ * The tasks of an array or the steps of a workflow: a map, their table with a plot of their
+ * answers, and the output of the selected one. Emits "loaded" when it shows a new table.
  */
 struct _InfArrayPanel
 {
@@ -25,28 +25,21 @@ struct _InfArrayPanel
 
   InfService *service;
   InfJobItem *job;
-  InfTaskList *list;
-  InfTaskItem *task;       /* the selected one, or NULL */
+  InfTaskSheet *sheet;
   gboolean is_user_choice; /* if not, the selection follows the most common error */
 
-  GCancellable *searching; /* set while the candidates are being listed */
-  guint first_candidate;
-  gboolean seeks_failure; /* the search continues in the next group if no candidate has failed */
-
-  GCancellable *reading; /* set while the task's output is being read */
+  InfArrayTaskView *task; /* the selected one, or NULL until it is loaded */
+  GCancellable *listing;  /* set while it is being loaded */
+  GCancellable *reading;  /* set while its output is being read */
   guint64 log_bytes;
 
-  GCancellable *plotting; /* set while the answers are being listed */
-  guint n_plotted;        /* the tasks that were done at that request */
-
   GtkLabel *heading;
+  GtkWidget *overview;
   InfArrayMap *map;
   GtkFlowBox *legend;
   GtkLabel *scale;
-  GtkWidget *figure;
-  InfPlot *plot;
-  GtkColumnView *table;
-  GtkSingleSelection *selection;
+  InfCsvView *table;
+  GtkWidget *advice;
   GtkLabel *problem;
   GtkWidget *output;
   GtkLabel *status;
@@ -56,9 +49,19 @@ struct _InfArrayPanel
 
 G_DEFINE_FINAL_TYPE (InfArrayPanel, inf_array_panel, GTK_TYPE_BOX)
 
-static void search (InfArrayPanel *self, guint position, guint n_candidates);
 static void read_log (InfArrayPanel *self);
-static void update_plot (InfArrayPanel *self);
+
+static const char *
+get_state_label (InfArrayTaskState state)
+{
+  static const char *const labels[] = {
+    [INF_ARRAY_TASK_QUEUED] = N_ ("Waiting"),      [INF_ARRAY_TASK_RUNNING] = N_ ("Running"),
+    [INF_ARRAY_TASK_DONE] = N_ ("Finished"),       [INF_ARRAY_TASK_FAILED] = N_ ("Failed"),
+    [INF_ARRAY_TASK_CANCELLED] = N_ ("Cancelled"),
+  };
+
+  return _ (labels[state]);
+}
 
 static const InfArrayView *
 get_tasks (InfArrayPanel *self)
@@ -82,20 +85,10 @@ cancel (GCancellable **request)
 static void
 update_map (InfArrayPanel *self)
 {
+  guint position = inf_csv_view_get_selected (self->table);
+
   inf_array_map_set (self->map, get_tasks (self)->map,
-                     self->task ? (int)(self->task->position / get_group_size (self)) : -1);
-}
-
-/* @message: (nullable): why the tasks could not be listed */
-static void
-show_problem (InfArrayPanel *self, const char *message)
-{
-  g_autofree char *text = NULL;
-
-  if (message)
-    text = g_strdup_printf (_ ("Could not update the table: %s"), message);
-  gtk_label_set_text (self->problem, text ? text : "");
-  gtk_widget_set_visible (GTK_WIDGET (self->problem), text != NULL);
+                     position == NO_TASK ? -1 : (int)(position / get_group_size (self)));
 }
 
 static void
@@ -130,26 +123,26 @@ read_log (InfArrayPanel *self)
   if (!jobs || self->reading)
     return;
   self->reading = g_cancellable_new ();
-  inf_dbus_jobs1_call_read_task_log (jobs, self->job->view.id, self->task->view->index,
-                                     self->log_bytes, self->reading, on_log_read, self);
+  inf_dbus_jobs1_call_read_task_log (jobs, self->job->view.id, self->task->index, self->log_bytes,
+                                     self->reading, on_log_read, self);
 }
 
 /* "Task 7 · data/x.fa · Failed · exit status 1 · elm · 4 s" */
 static char *
 describe_task (InfArrayPanel *self)
 {
-  const InfArrayTaskView *task = self->task->view;
+  const InfArrayTaskView *task = self->task;
   g_autofree char *status = g_strdup_printf (_ ("exit status %d"), task->exit_status);
-  g_autofree char *reason = inf_task_item_explain (self->task);
+  g_autofree char *reason = inf_cause_explain (task->cause, INF_CAUSE_STYLE_SENTENCE);
   g_autofree char *time = inf_ui_format_run_time (task->run_us);
   g_autofree char *index = g_strdup_printf ("%u", task->index);
   gboolean is_step = self->job->view.is_workflow;
   /* The output below has the program's own error. A screen reader would repeat the text every
    * second if it had the time of a running task. */
   const char *parts[] = { is_step ? "" : task->value,
-                          inf_task_state_get_label (task->state),
+                          get_state_label (task->state),
                           task->exit_status > 0 ? status : "",
-                          inf_cause_is (task->cause, INF_CAUSE_EXITED) ? "" : reason,
+                          inf_cause_is (task->cause, INF_CAUSE_EXITED) ? "" : reason ?: task->reason,
                           task->host,
                           task->exit_status >= 0 ? time : "" };
   GString *text = g_string_new (NULL);
@@ -167,19 +160,21 @@ describe_task (InfArrayPanel *self)
 static void
 reset_output (InfArrayPanel *self, const char *status)
 {
+  gboolean has_selection = inf_csv_view_get_selected (self->table) != NO_TASK;
+
   cancel (&self->reading);
   self->log_bytes = 0;
   gtk_label_set_text (self->status, status);
   inf_log_view_clear (self->log);
-  inf_log_view_set_loading (self->log, self->task != NULL);
-  gtk_widget_set_visible (GTK_WIDGET (self->log), self->task != NULL);
+  inf_log_view_set_loading (self->log, has_selection);
+  gtk_widget_set_visible (GTK_WIDGET (self->log), has_selection);
 }
 
 static void
 show_task (InfArrayPanel *self)
 {
   g_autofree char *text = describe_task (self);
-  gboolean has_ended = self->task->view->state >= INF_ARRAY_TASK_DONE;
+  gboolean has_ended = self->task->state >= INF_ARRAY_TASK_DONE;
 
   if (!g_str_equal (text, gtk_label_get_text (self->status)))
     {
@@ -192,85 +187,7 @@ show_task (InfArrayPanel *self)
 }
 
 static void
-show_selection (InfArrayPanel *self)
-{
-  update_map (self);
-  if (!self->task)
-    reset_output (self, self->job->view.is_workflow ? _ ("Select a step to see its output")
-                                                    : _ ("Select a task to see its output"));
-  else if (!self->task->view)
-    reset_output (self, "");
-  else
-    show_task (self);
-}
-
-static void
-on_selected (InfArrayPanel *self)
-{
-  InfTaskItem *task = gtk_single_selection_get_selected_item (self->selection);
-
-  if (task == self->task)
-    return;
-  cancel (&self->searching);
-  if (self->task)
-    g_signal_handlers_disconnect_by_func (self->task, show_task, self);
-  g_set_object (&self->task, task);
-  if (task)
-    g_signal_connect_object (task, "loaded", G_CALLBACK (show_task), self, G_CONNECT_SWAPPED);
-  self->is_user_choice = TRUE;
-  show_selection (self);
-}
-
-static gboolean
-scroll_to_selection (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
-{
-  InfArrayPanel *self = INF_ARRAY_PANEL (widget);
-  /* GTK 4.8 has the action only on the list inside a column view. */
-  GtkWidget *rows = gtk_widget_get_last_child (GTK_WIDGET (self->table));
-
-  if (self->task)
-    gtk_widget_activate_action (rows, "list.scroll-to-item", "u", self->task->position);
-  return G_SOURCE_REMOVE;
-}
-
-/* A table that has no height yet cannot scroll to a row. */
-static void
-on_table_resized (GtkWidget *self)
-{
-  gtk_widget_add_tick_callback (self, scroll_to_selection, NULL, NULL);
-}
-
-/* @position may be %GTK_INVALID_LIST_POSITION. */
-static void
-select_task (InfArrayPanel *self, guint position, gboolean is_user_choice)
-{
-  gboolean is_new = position != gtk_single_selection_get_selected (self->selection);
-
-  gtk_single_selection_set_selected (self->selection, position);
-  self->is_user_choice = is_user_choice;
-  if (is_new || is_user_choice)
-    scroll_to_selection (GTK_WIDGET (self), NULL, NULL);
-}
-
-/* Selects the first failed task from @position on, or else from the start. */
-static void
-find_failure (InfArrayPanel *self, guint position)
-{
-  const char *map = get_tasks (self)->map;
-  guint size = get_group_size (self), n_skipped = position % size;
-  const char *start = map + MIN (position / size, strlen (map));
-  const char *found = strchr (start, 'f') ?: strchr (map, 'f');
-
-  if (!found)
-    return;
-  if (found != start)
-    n_skipped = 0;
-  search (self, (guint)(found - map) * size + n_skipped, size - n_skipped);
-  self->seeks_failure = n_skipped > 0;
-}
-
-static void
-on_candidates_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
+on_task_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
 {
   InfArrayPanel *self = user_data;
   g_autoptr (GError) error = NULL;
@@ -279,93 +196,153 @@ on_candidates_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
   inf_dbus_jobs1_call_list_array_tasks_finish (INF_DBUS_JOBS1 (jobs), NULL, &reply, result, &error);
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  g_clear_object (&self->searching);
+  g_clear_object (&self->listing);
+  if (error)
+    {
+      g_dbus_error_strip_remote_error (error);
+      inf_log_view_set_loading (self->log, FALSE);
+      inf_log_view_set_error (self->log, error->message);
+      return;
+    }
 
-  g_autoptr (GPtrArray) tasks
-      = reply ? inf_reply_decode_list (&inf_array_task_view_type, reply) : NULL;
-  guint size = get_group_size (self);
-  for (guint i = 0; tasks && i < tasks->len; i++)
-    if (((InfArrayTaskView *)tasks->pdata[i])->state == INF_ARRAY_TASK_FAILED)
-      {
-        select_task (self, self->first_candidate + i, TRUE);
-        return;
-      }
-  if (self->seeks_failure)
-    find_failure (self, (self->first_candidate / size + 1) * size);
-  else
-    select_task (self, self->first_candidate, TRUE);
+  g_autoptr (GPtrArray) tasks = inf_reply_decode_list (&inf_array_task_view_type, reply);
+  if (tasks->len == 0)
+    return;
+  inf_record_unref (self->task);
+  self->task = inf_record_ref (tasks->pdata[0]);
+  show_task (self);
 }
 
-/* Selects the first failed task of the @n_candidates from @position on, or else the first one. */
 static void
-search (InfArrayPanel *self, guint position, guint n_candidates)
+load_task (InfArrayPanel *self)
 {
   InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
+  guint position = inf_csv_view_get_selected (self->table);
 
-  cancel (&self->searching);
-  if (!jobs)
+  if (!jobs || self->listing || position == NO_TASK)
     return;
-  self->searching = g_cancellable_new ();
-  self->first_candidate = position;
-  self->seeks_failure = FALSE;
-  inf_dbus_jobs1_call_list_array_tasks (jobs, self->job->view.id, "", position, n_candidates,
-                                        self->searching, on_candidates_listed, self);
+  self->listing = g_cancellable_new ();
+  inf_dbus_jobs1_call_list_array_tasks (jobs, self->job->view.id, "", position, 1, self->listing,
+                                        on_task_listed, self);
+}
+
+static void
+show_selection (InfArrayPanel *self)
+{
+  const char *prompt = self->job->view.is_workflow ? _ ("Select a step to see its output")
+                                                   : _ ("Select a task to see its output");
+
+  cancel (&self->listing);
+  g_clear_pointer (&self->task, inf_record_unref);
+  update_map (self);
+  reset_output (self, inf_csv_view_get_selected (self->table) == NO_TASK ? prompt : "");
+  load_task (self);
+}
+
+static void
+on_selected (InfArrayPanel *self)
+{
+  self->is_user_choice = TRUE;
+  show_selection (self);
+}
+
+/* The plot and the table can fill the window. */
+static void
+scroll_to_output (InfArrayPanel *self)
+{
+  GtkViewport *viewport = GTK_VIEWPORT (gtk_widget_get_ancestor (self->output, GTK_TYPE_VIEWPORT));
+  graphene_rect_t bounds;
+  int height;
+
+  if (!gtk_widget_compute_bounds (self->output, gtk_viewport_get_child (viewport), &bounds))
+    return;
+  /* The log may have just appeared, and have no size yet. */
+  gtk_widget_measure (self->output, GTK_ORIENTATION_VERTICAL, (int)bounds.size.width, &height, NULL,
+                      NULL, NULL);
+  gtk_adjustment_clamp_page (gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (viewport)),
+                             bounds.origin.y, bounds.origin.y + height);
+}
+
+/* Returns: the position of the first failed task from @start to before @end, or %NO_TASK */
+static guint
+find_failure (InfArrayPanel *self, guint start, guint end)
+{
+  const InfCsv *table = inf_task_sheet_get_table (self->sheet);
+
+  if (!table)
+    return NO_TASK;
+  guint state = inf_csv_find_column (table, "state");
+  for (guint row = start; row < MIN (end, table->rows->len); row++)
+    if (g_str_equal (inf_csv_get_cell (table, row, state), "failed"))
+      return row;
+  return NO_TASK;
 }
 
 static void
 on_cell_chosen (InfArrayPanel *self, int cell)
 {
-  guint size = get_group_size (self);
+  guint size = get_group_size (self), start = cell * size;
+  guint failed = find_failure (self, start, start + size);
 
-  select_task (self, cell * size, TRUE);
-  if (size > 1 && get_tasks (self)->map[cell] == 'f')
-    search (self, cell * size, size);
+  inf_csv_view_select (self->table, failed == NO_TASK ? start : failed);
 }
 
 static void
 on_next_failed (InfArrayPanel *self)
 {
-  find_failure (self, self->task ? self->task->position + 1 : 0);
+  guint selected = inf_csv_view_get_selected (self->table);
+  guint later = selected == NO_TASK ? NO_TASK : find_failure (self, selected + 1, G_MAXUINT);
+
+  inf_csv_view_select (self->table, later == NO_TASK ? find_failure (self, 0, G_MAXUINT) : later);
 }
 
 static void
-on_answers_listed (GObject *jobs, GAsyncResult *result, gpointer user_data)
+on_download (InfArrayPanel *self)
 {
-  InfArrayPanel *self = user_data;
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) reply = NULL;
-  gsize n_points;
-
-  inf_dbus_jobs1_call_list_answers_finish (INF_DBUS_JOBS1 (jobs), &reply, result, &error);
-  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    return;
-  g_clear_object (&self->plotting);
-  if (error)
-    {
-      /* The next update retries. The table reports a lasting error. */
-      self->n_plotted = G_MAXUINT;
-      return;
-    }
-
-  const InfPlotPoint *points = g_variant_get_fixed_array (reply, &n_points, sizeof *points);
-  inf_plot_set_points (self->plot, points, n_points, FALSE);
-  gtk_widget_set_visible (self->figure, n_points > 0);
-  g_signal_emit_by_name (self, "plotted");
-  update_plot (self);
+  inf_task_sheet_download (self->sheet, GTK_WIDGET (self));
 }
 
 static void
-update_plot (InfArrayPanel *self)
+select_common_error (InfArrayPanel *self)
 {
-  InfDBusJobs1 *jobs = inf_service_get_jobs (self->service);
-  guint n_done = self->job->view.array.n_done;
+  const InfArrayView *tasks = get_tasks (self);
+  guint position = tasks->n_errors > 0 ? tasks->error_position : NO_TASK;
 
-  if (!jobs || self->plotting || n_done == self->n_plotted)
+  if (self->is_user_choice || position == inf_csv_view_get_selected (self->table))
     return;
-  self->n_plotted = n_done;
-  self->plotting = g_cancellable_new ();
-  inf_dbus_jobs1_call_list_answers (jobs, self->job->view.id, self->plotting, on_answers_listed,
-                                    self);
+  inf_csv_view_select (self->table, position);
+  self->is_user_choice = FALSE;
+}
+
+/* Plots the first answer against the first numeric part of the values, or else against the task.
+ * See #InfTaskCsv for the order of the columns. */
+static void
+show_table (InfArrayPanel *self, InfCsv *table)
+{
+  guint state = inf_csv_find_column (table, "state");
+  guint x = inf_csv_find_numeric (table, 1, state);
+  guint y = inf_csv_find_numeric (table, state, inf_csv_find_column (table, "time_s"));
+  gboolean has_answers = !self->job->view.is_workflow && get_tasks (self)->n_done > 0;
+
+  inf_csv_view_set_error_cell (self->table, state, "failed");
+  inf_csv_view_set_table (self->table, table, x == INF_CSV_NO_COLUMN ? 0 : x, y);
+  gtk_widget_set_visible (self->advice, has_answers && y == INF_CSV_NO_COLUMN);
+  select_common_error (self);
+}
+
+static void
+on_loaded (InfArrayPanel *self)
+{
+  InfCsv *table = inf_task_sheet_get_table (self->sheet);
+  const char *problem = inf_task_sheet_get_problem (self->sheet);
+  g_autofree char *text = g_strdup_printf (_ ("Could not update the table: %s"), problem ?: "");
+
+  gtk_label_set_text (self->problem, text);
+  gtk_widget_set_visible (GTK_WIDGET (self->problem), problem != NULL);
+  if (!table || problem || !get_tasks (self))
+    return;
+  show_table (self, table);
+  g_signal_emit_by_name (self, "loaded");
 }
 
 static void
@@ -377,19 +354,19 @@ update (InfArrayPanel *self)
     return;
   g_autofree char *scale = g_strdup_printf (
       ngettext ("%u task per square", "%u tasks per square", tasks->group_size), tasks->group_size);
+  gboolean has_failures = tasks->n_failed > 0;
 
-  inf_task_list_refresh (self->list, tasks->n_tasks);
+  inf_task_sheet_refresh (self->sheet);
   update_map (self);
-  update_plot (self);
-  gtk_label_set_text (self->scale, tasks->group_size > 1 ? scale : "");
-  gtk_widget_set_visible (self->next_failed, tasks->n_failed > 0);
+  gtk_label_set_text (self->scale, scale);
+  gtk_widget_set_visible (GTK_WIDGET (self->scale), tasks->group_size > 1);
+  gtk_widget_set_visible (self->overview, self->job->is_active || has_failures);
+  gtk_widget_set_visible (self->next_failed, has_failures);
   /* After a failure, its output matters more than the table. */
   gtk_box_reorder_child_after (GTK_BOX (self), self->output,
-                               tasks->n_failed > 0 ? gtk_widget_get_parent (self->figure)
-                                                   : GTK_WIDGET (self->problem));
-  if (!self->is_user_choice)
-    select_task (self, tasks->n_errors > 0 ? tasks->error_position : GTK_INVALID_LIST_POSITION,
-                 FALSE);
+                               has_failures ? self->overview : GTK_WIDGET (self->problem));
+  select_common_error (self);
+  load_task (self);
 }
 
 static void
@@ -397,13 +374,10 @@ inf_array_panel_dispose (GObject *object)
 {
   InfArrayPanel *self = INF_ARRAY_PANEL (object);
 
-  cancel (&self->searching);
+  cancel (&self->listing);
   cancel (&self->reading);
-  cancel (&self->plotting);
-  if (self->list)
-    g_signal_handlers_disconnect_by_data (self->selection, self);
-  g_clear_object (&self->task);
-  g_clear_object (&self->list);
+  g_clear_pointer (&self->task, inf_record_unref);
+  g_clear_object (&self->sheet);
   g_clear_object (&self->service);
   g_clear_object (&self->job);
   G_OBJECT_CLASS (inf_array_panel_parent_class)->dispose (object);
@@ -415,9 +389,9 @@ inf_array_panel_class_init (InfArrayPanelClass *klass)
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->dispose = inf_array_panel_dispose;
-  g_signal_new ("plotted", INF_TYPE_ARRAY_PANEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 0);
-  g_type_ensure (INF_TYPE_PLOT);
+  g_signal_new ("loaded", INF_TYPE_ARRAY_PANEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
+  g_type_ensure (INF_TYPE_CSV_VIEW);
   g_type_ensure (INF_TYPE_ARRAY_MAP);
   g_type_ensure (INF_TYPE_LOG_VIEW);
   gtk_widget_class_set_template_from_resource (widget_class,
@@ -426,11 +400,10 @@ inf_array_panel_class_init (InfArrayPanelClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, legend);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, scale);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, heading);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, figure);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, plot);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, overview);
+  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, advice);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, output);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, table);
-  gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, selection);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, problem);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, status);
   gtk_widget_class_bind_template_child (widget_class, InfArrayPanel, next_failed);
@@ -438,16 +411,14 @@ inf_array_panel_class_init (InfArrayPanelClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_cell_chosen);
   gtk_widget_class_bind_template_callback (widget_class, on_selected);
   gtk_widget_class_bind_template_callback (widget_class, on_next_failed);
+  gtk_widget_class_bind_template_callback (widget_class, on_download);
+  gtk_widget_class_bind_template_callback (widget_class, scroll_to_output);
 }
 
 static void
 inf_array_panel_init (InfArrayPanel *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_list_view_skip_on_tab (GTK_WIDGET (self->table));
-  g_signal_connect_object (gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (self->table)),
-                           "notify::page-size", G_CALLBACK (on_table_resized), self,
-                           G_CONNECT_SWAPPED);
   for (guint i = 0; inf_array_task_state_names[i]; i++)
     {
       GtkWidget *entry = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
@@ -456,7 +427,7 @@ inf_array_panel_init (InfArrayPanel *self)
       inf_array_map_set (INF_ARRAY_MAP (sample), (char[]){ *inf_array_task_state_names[i], 0 }, -1);
       gtk_widget_set_valign (sample, GTK_ALIGN_CENTER);
       gtk_box_append (GTK_BOX (entry), sample);
-      gtk_box_append (GTK_BOX (entry), gtk_label_new (inf_task_state_get_label (i)));
+      gtk_box_append (GTK_BOX (entry), gtk_label_new (get_state_label (i)));
       gtk_flow_box_append (self->legend, entry);
       gtk_widget_set_focusable (gtk_widget_get_parent (entry), FALSE);
     }
@@ -470,24 +441,19 @@ inf_array_panel_new (InfService *service, InfJobItem *job)
 
   self->service = g_object_ref (service);
   self->job = g_object_ref (job);
-  self->list = inf_task_list_new (service, job->view.id);
+  self->sheet = inf_task_sheet_new (service, job);
   gtk_label_set_text (self->heading, job->view.is_workflow ? _ ("Steps") : _ ("Tasks"));
-  inf_task_columns_add (self->table, job->view.is_workflow ? _ ("Step") : _ ("Value"));
-  gtk_single_selection_set_model (self->selection, G_LIST_MODEL (self->list));
+  inf_csv_view_embed (self->table, MAX_TABLE_HEIGHT, gtk_label_get_text (self->heading));
   show_selection (self);
-  g_signal_connect_object (self->list, "replied", G_CALLBACK (show_problem), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->sheet, "loaded", G_CALLBACK (on_loaded), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (service, "notify::state", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (job, "changed", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
   update (self);
   return GTK_WIDGET (self);
 }
 
-/* Returns whether the panel shows a plot or a failed task. */
 gboolean
-inf_array_panel_has_findings (InfArrayPanel *self)
+inf_array_panel_has_plot (InfArrayPanel *self)
 {
-  const InfArrayView *tasks = get_tasks (self);
-
-  return gtk_widget_get_visible (self->figure) || (tasks && tasks->n_failed > 0);
+  return inf_csv_view_has_plot (self->table);
 }

@@ -9,4 +9,4 @@
 G_DECLARE_FINAL_TYPE (InfArrayPanel, inf_array_panel, INF, ARRAY_PANEL, GtkBox)
 
 GtkWidget *inf_array_panel_new (InfService *service, InfJobItem *job);
-gboolean inf_array_panel_has_findings (InfArrayPanel *self);
+gboolean inf_array_panel_has_plot (InfArrayPanel *self);

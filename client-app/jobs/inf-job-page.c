@@ -46,6 +46,7 @@ struct _InfJobPage
   AdwBin *tasks;
   InfLogView *log;
   GtkLabel *banners;
+  GtkWidget *state; /* the progress or the outcome */
   GtkWidget *gallery;
 };
 
@@ -58,17 +59,33 @@ choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
   return inf_hint_remove (*of_job ? of_job : of_result);
 }
 
-/* The results come first, unless the tasks have a plot, or an error to read. */
+/* A sweep that needs no attention leads with its plot. Otherwise the state comes first, and then
+ * the results, unless the tasks have a plot, or an error to read. */
 static void
-place_gallery (InfJobPage *self)
+arrange (InfJobPage *self)
 {
-  GtkWidget *page = gtk_widget_get_parent (self->gallery);
+  const InfJobView *job = &self->job->view;
+  const InfArrayView *counts = inf_job_view_get_tasks (job);
+  GtkWidget *tasks = GTK_WIDGET (self->tasks);
   GtkWidget *panel = adw_bin_get_child (self->tasks);
-  gboolean tasks_lead = panel && inf_array_panel_has_findings (INF_ARRAY_PANEL (panel));
+  gboolean has_plot = panel && inf_array_panel_has_plot (INF_ARRAY_PANEL (panel));
+  gboolean is_fine = job->state == INF_JOB_DONE && job->delivery == INF_DELIVERY_COMPLETE
+                     && job->remedy.code == INF_REMEDY_NONE;
+  GtkWidget *order[] = { self->state, self->gallery, tasks };
 
-  gtk_box_reorder_child_after (GTK_BOX (page), self->gallery,
-                               tasks_lead ? GTK_WIDGET (self->tasks)
-                                          : gtk_widget_get_first_child (page));
+  if (has_plot || (counts && counts->n_failed > 0))
+    {
+      order[1] = tasks;
+      order[2] = self->gallery;
+    }
+  if (has_plot && is_fine)
+    {
+      order[0] = tasks;
+      order[1] = self->state;
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (order); i++)
+    gtk_box_reorder_child_after (GTK_BOX (gtk_widget_get_parent (tasks)), order[i],
+                                 i > 0 ? order[i - 1] : NULL);
 }
 
 static void
@@ -76,7 +93,7 @@ add_tasks (InfJobPage *self)
 {
   GtkWidget *panel = inf_array_panel_new (inf_client_model_get_service (self->model), self->job);
 
-  g_signal_connect_object (panel, "plotted", G_CALLBACK (place_gallery), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (panel, "loaded", G_CALLBACK (arrange), self, G_CONNECT_SWAPPED);
   adw_bin_set_child (self->tasks, panel);
 }
 
@@ -95,7 +112,7 @@ update_details (gpointer user_data)
   gtk_label_set_text (self->name, gtk_widget_has_css_class (GTK_WIDGET (self), "narrow")
                                       ? self->job->view.name
                                       : self->job->tag);
-  place_gallery (self);
+  arrange (self);
   if (gtk_widget_get_mapped (GTK_WIDGET (self)))
     inf_job_result_poll (self->result);
   g_clear_handle_id (&self->clock_id, g_source_remove);
@@ -276,6 +293,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, banners);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, gallery);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, state);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, choose_notice);
   gtk_widget_class_bind_template_callback (widget_class, on_result_changed);

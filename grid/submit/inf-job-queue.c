@@ -22,7 +22,6 @@
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-log.h"
-#include "grid/submit/task/inf-task-answers.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "results/inf-result-merger.h"
@@ -1370,40 +1369,24 @@ get_steps (InfJobQueue *self, InfJob *job)
   return self->last_steps;
 }
 
-/* See inf_task_table_describe(). This function and the next three also fail like
- * inf_task_table_load(). */
-GPtrArray *
-inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state, guint offset,
-                          guint limit, guint *ret_total, GError **error)
+/* This function and the next two fail like inf_task_table_load(). */
+gboolean
+inf_job_queue_query_tasks (InfJobQueue *jobs, InfJob *job, InfTaskQuery *query, GError **error)
 {
   InfStepTable *steps = get_steps (jobs, job);
   g_auto (Tasks) tasks = { 0 };
 
   if (steps)
-    return inf_step_table_describe (steps, state, offset, limit, ret_total);
-  if (!inf_job_is_array (job))
-    return inf_task_describe_only (job, state, offset, limit, ret_total);
-  if (inf_array_awaits_tasks (job))
+    inf_step_table_query (steps, query);
+  else if (!inf_job_is_array (job))
+    inf_task_query_only (job, query);
+  else if (!inf_array_awaits_tasks (job))
     {
-      *ret_total = 0;
-      return inf_record_list_new ();
+      if (!open_tasks (jobs, job, &tasks, error))
+        return FALSE;
+      inf_task_table_query (tasks.table, tasks.rows, query);
     }
-  return open_tasks (jobs, job, &tasks, error)
-             ? inf_task_table_describe (tasks.table, tasks.rows, state, offset, limit, ret_total)
-             : NULL;
-}
-
-/* See inf_task_answers_list_points(). A job that is no array has none. */
-GArray *
-inf_job_queue_list_answers (InfJobQueue *jobs, InfJob *job, GError **error)
-{
-  g_auto (Tasks) tasks = { 0 };
-
-  if (!inf_job_is_array (job) || inf_array_awaits_tasks (job))
-    return g_array_new (FALSE, FALSE, sizeof (InfTaskAnswer));
-  if (!open_tasks (jobs, job, &tasks, error))
-    return NULL;
-  return inf_task_answers_list_points (tasks.table, tasks.rows);
+  return TRUE;
 }
 
 /* See inf_array_log_read_task(). */

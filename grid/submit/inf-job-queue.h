@@ -2,6 +2,7 @@
 
 #include "grid/submit/plan/inf-plan.h"
 #include "grid/submit/run/inf-active-job.h"
+#include "grid/submit/task/inf-task-query.h"
 
 #include <gio/gio.h>
 
@@ -42,9 +43,8 @@ gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs, gboolean counts_detached);
 
-GPtrArray *inf_job_queue_list_tasks (InfJobQueue *jobs, InfJob *job, const char *state,
-                                     guint offset, guint limit, guint *ret_total, GError **error);
-GArray *inf_job_queue_list_answers (InfJobQueue *jobs, InfJob *job, GError **error);
+gboolean inf_job_queue_query_tasks (InfJobQueue *jobs, InfJob *job, InfTaskQuery *query,
+                                    GError **error);
 GBytes *inf_job_queue_read_task_log (InfJobQueue *jobs, InfJob *job, guint index, guint64 offset,
                                      GError **error);
 gboolean inf_job_queue_cancel_tasks (InfJobQueue *jobs, InfJob *job, const char *indices,

@@ -1,4 +1,5 @@
 #include "libinfinity/client/inf-reply.h"
+#include "common/inf-error.h"
 
 /* Decodes the records in infinityd's replies, signals and properties, for callers that cannot
  * return a GError. An invalid record is reported to one function for the whole program, so that it
@@ -87,4 +88,25 @@ inf_reply_decode_policy (InfSettings *settings, GVariant *policy)
       if (value)
         inf_reply_decode_field (&inf_settings_type, field, settings, value);
     }
+}
+
+/**
+ * inf_reply_map_file:
+ * @files: (nullable): those of a reply, whose first one is a file that does not change
+ *
+ * Returns: (transfer full) (nullable): its content
+ */
+GBytes *
+inf_reply_map_file (GUnixFDList *files, GError **error)
+{
+  int n_files = 0;
+  const int *fds = files ? g_unix_fd_list_peek_fds (files, &n_files) : NULL;
+
+  if (n_files == 0)
+    {
+      inf_error_set (error, INF_ERROR_FAILED, "infinityd sent no file");
+      return NULL;
+    }
+  g_autoptr (GMappedFile) mapped = g_mapped_file_new_from_fd (fds[0], FALSE, error);
+  return mapped ? g_mapped_file_get_bytes (mapped) : NULL;
 }

@@ -3,6 +3,8 @@
 #include "common/record/inf-record.h"
 #include "libinfinity/views/host/inf-settings.h"
 
+#include <gio/gunixfdlist.h>
+
 typedef void (*InfReplyErrorFunc) (const char *message);
 
 void inf_reply_set_error_func (InfReplyErrorFunc func);
@@ -13,3 +15,4 @@ GPtrArray *inf_reply_decode_list (const InfRecordType *type, GVariant *value);
 gboolean inf_reply_decode_field (const InfRecordType *type, const InfField *field, gpointer record,
                                  GVariant *value);
 void inf_reply_decode_policy (InfSettings *settings, GVariant *policy);
+GBytes *inf_reply_map_file (GUnixFDList *files, GError **error);

@@ -3,7 +3,6 @@
 #include "libinfinity/views/inf-cause.h"
 
 #define INF_ARRAY_MAX_MAP_LENGTH 1000
-#define INF_ARRAY_MAX_POINTS 2000
 
 typedef enum
 {

@@ -16,32 +16,21 @@
 #define N_STEPS 10
 
 static void
-serve_tasks (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
+add_table (InfDesktopNode *node, guint n_tasks)
 {
-  GVariantBuilder tasks = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  guint first, limit;
+  g_autoptr (GString) csv = g_string_new ("task,value,state,loss,accuracy,time_s,host,output\n");
 
-  if (!g_str_equal (method, "Jobs1.ListArrayTasks"))
-    return;
-  g_variant_get (arguments, "(ssuu)", NULL, NULL, &first, &limit);
-  for (guint i = first; i < first + limit; i++)
-    {
-      g_autofree char *answer = g_strdup_printf ("answer %u", i);
-
-      g_variant_builder_add_parsed (&tasks, "{'index': <%u>, 'state': <'done'>, 'answer': <%s>}", i,
-                                    answer);
-    }
-  inf_desktop_node_answer (node, method, g_variant_new ("(uaa{sv})", 0, &tasks));
+  for (guint i = 0; i < n_tasks; i++)
+    g_string_append_printf (csv, "%u,%u,done,%u,0.%u,1.5,elm,answer %u\n", i, i, i * 7919 % 1000, i,
+                            i);
+  inf_desktop_node_answer (node, "Jobs1.OpenTaskTable", g_variant_new_string (csv->str));
 }
 
 static void
-add_answers (InfDesktopNode *node)
+count_loads (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer n_loads)
 {
-  GVariantBuilder points = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(dd)"));
-
-  for (guint i = 0; i < INF_ARRAY_MAX_POINTS; i++)
-    g_variant_builder_add (&points, "(dd)", (double)i, (double)(i * 7919 % 1000));
-  inf_desktop_node_answer (node, "Jobs1.ListAnswers", g_variant_new ("(a(dd))", &points));
+  if (g_str_equal (method, "Jobs1.OpenTaskTable"))
+    ++*(guint *)n_loads;
 }
 
 static void
@@ -62,6 +51,7 @@ main (int argc, char **argv)
 {
   InfClientFixture fixture = { 0 };
   guint n_tasks = argc == 2 ? (guint)atoi (argv[1]) : 0;
+  guint n_loads = 0;
 
   if (n_tasks < INF_ARRAY_MAX_MAP_LENGTH)
     return EXIT_FAILURE;
@@ -75,8 +65,8 @@ main (int argc, char **argv)
   inf_client_window_show_job (fixture.window, JOB);
   INF_GUI_WAIT (inf_gui_test_find (fixture.root, GTK_TYPE_BUTTON, "All Jobs"));
   inf_gui_test_settle (fixture.root);
-  inf_desktop_node_set_hook (fixture.node, serve_tasks, NULL);
-  add_answers (fixture.node);
+  inf_desktop_node_set_hook (fixture.node, count_loads, &n_loads);
+  add_table (fixture.node, n_tasks);
 
   inf_loop_probe_begin ();
   report (&fixture, n_tasks, 0);
@@ -85,7 +75,10 @@ main (int argc, char **argv)
 
   inf_loop_probe_begin ();
   for (guint i = 1; i <= N_STEPS; i++)
-    report (&fixture, n_tasks, i);
+    {
+      report (&fixture, n_tasks, i);
+      INF_GUI_WAIT (n_loads > i);
+    }
   double changing_ms = inf_loop_probe_end ();
 
   GtkWidget *table = inf_gui_test_find (fixture.root, GTK_TYPE_COLUMN_VIEW, NULL);

@@ -209,8 +209,17 @@ def plot_the_magnet(lab, client, steps):
         client.wait_shows("Runs 2 tasks")
         name = submit(lab, client)
         lab.on("oak", "job", "wait", name)
-        client.wait_shows("Answers Against Values")
-        client.wait_shows(lab.json_on("oak", "job", "tasks", name)[0]["answer"])
+        client.wait("the plot", lambda: client.find("Plot"))
+        client.wait_shows(lab.json_on("oak", "job", "tasks", name)[1]["answer"])
+    with steps.step("the table and the plot are saved"):
+        table, picture = (pathlib.Path(get_folder(), file) for file in (f"{name}.csv", "plot.png"))
+        client.press("Save Table…")
+        client.press("Save")
+        wait_for("the table", lambda: table.exists() and table.read_text().split() == lab.on("oak", "job", "tasks", "--csv").split())
+        client.press("Plot Menu")
+        client.press("Save as Picture…")
+        client.press("Save")
+        wait_for("the picture", lambda: picture.exists() and picture.read_bytes().startswith(b"\x89PNG"))
 
 
 def watch_a_running_job(lab, client, host, steps):

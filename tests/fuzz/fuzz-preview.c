@@ -22,7 +22,7 @@ LLVMFuzzerTestOneInput (const guint8 *file, gsize n_bytes)
   for (guint column = 0; csv && column < csv->n_columns; column++)
     {
       g_assert (g_utf8_validate (inf_csv_get_cell (csv, 0, column), -1, NULL));
-      inf_csv_is_numeric (csv, column);
+      g_assert (g_utf8_validate (csv->columns[column].label, -1, NULL));
     }
   return 0;
 }

@@ -3,6 +3,8 @@
 
 usage: test-arrays.py BUILD-DIR [GROUP|CASE…]"""
 
+import csv
+import io
 import json
 import pathlib
 import re
@@ -792,6 +794,29 @@ esac""")
     await_value(lambda: [peer["hosting"] for peer in grid.query("peers") if peer["name"] in ("elm", "ash")], [True] * 2)
 
 
+def tasks_are_a_table(grid):
+    def read_table(arguments=""):
+        return list(csv.DictReader(io.StringIO(grid.type(f"infinity job tasks --csv {arguments}"))))
+
+    grid.write("lines", "".join(f"{mass} {n}\n" for mass in (0.5, -1) for n in (1, 2, 3)))
+    grid.script("task", """set -- $1
+[ "$*" != '-1 3' ] || { echo '=HYPERLINK("x")' >&2; exit 1; }
+echo "energy = $1$2 eV, steps=$2" """)
+    grid.type("infinity run -q --each-line lines ./task", status=TASKS_FAILED)
+    table = read_table()
+    expect([(row["value_1"], row["value_2"], row["energy"], row["steps"]) for row in table[2:5]],
+           [("0.5", "3", "0.53", "3"), ("-1", "1", "-11", "1"), ("-1", "2", "-12", "2")])
+    expect([row["state"] for row in table], ["done"] * 5 + ["failed"])
+    expect([(row["task"], row["error"]) for row in read_table("--failed")], [("6", "'=HYPERLINK(\"x\")")])
+    expect(sorted(path.name for path in grid.folder.iterdir()), ["lines", "task"])
+    grid.type("infinity job tasks --csv --json", status=2)
+
+    # This table needs several pages, and none of its tasks can start.
+    grid.type("infinity submit --name many --host fir --array 1-25000 true")
+    expect([row["task"] for row in read_table("many-1")], list(map(str, numbers(1, 25000))))
+    grid.type("infinity job cancel many-1")
+
+
 def typo_stops_the_array(grid):
     grid.write("typo.py", "import sys, time\ntime.sleep(0.2)\nopen(f'dta/{sys.argv[1]}')\n")
     printed = grid.type("infinity run --array 1-500 /usr/bin/python3 typo.py {} 2>&1", status=TASKS_FAILED)
@@ -819,7 +844,8 @@ def slow_success_continues_the_array(grid):
 
 GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
-               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task, tasks_have_answers],
+               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task, tasks_have_answers,
+               tasks_are_a_table],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,

@@ -1,6 +1,7 @@
 #include "tests/widgets/inf-desktop-node.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "inf-dbus.h"
 
@@ -133,6 +134,20 @@ return_log (InfDesktopNode *node, GDBusMethodInvocation *invocation)
       invocation, g_variant_new_parsed ("(@ah [0, 1],)"), files);
 }
 
+/* The answer for a method that returns a file is that file's text. */
+static void
+return_file (GDBusMethodInvocation *invocation, GVariant *answer)
+{
+  int fd = memfd_create ("answer", MFD_CLOEXEC);
+  g_autoptr (GUnixFDList) files = g_unix_fd_list_new_from_array (&fd, 1);
+  gsize size_bytes = 0;
+  const char *text = answer ? g_variant_get_string (answer, &size_bytes) : "";
+
+  g_assert_true (inf_fd_write_all (fd, text, size_bytes));
+  g_dbus_method_invocation_return_value_with_unix_fd_list (invocation, g_variant_new ("(h)", 0),
+                                                           files);
+}
+
 static void
 on_call (GDBusConnection *connection, const char *sender, const char *path, const char *interface,
          const char *method, GVariant *arguments, GDBusMethodInvocation *invocation,
@@ -159,6 +174,8 @@ on_call (GDBusConnection *connection, const char *sender, const char *path, cons
         GPOINTER_TO_INT (g_hash_table_lookup (node->codes, name)) ?: INF_ERROR_DENIED, failure);
   else if (node->log && g_str_equal (name, "Jobs1.OpenLog"))
     return_log (node, invocation);
+  else if (g_str_equal (name, "Jobs1.OpenTaskTable"))
+    return_file (invocation, answer);
   else
     g_dbus_method_invocation_return_value (
         invocation,

@@ -1,7 +1,7 @@
 # Tests that need no display.
 foreach path : ['../libinfinity/client/inf-item',
     'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
-    'plot/inf-axis', 'plot/inf-series',
+    'plot/inf-axis', 'plot/inf-scatter', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-csv', 'preview/inf-preview-kind']
   name = fs.name(path)
   test(name,

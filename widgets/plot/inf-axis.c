@@ -4,6 +4,7 @@
 
 #define MIN_MAGNITUDE 1e-290
 #define MAX_MAGNITUDE 1e300
+#define MAX_PLAIN_EXPONENT 4
 
 /* Rounds @step up to 1, 2 or 5 times a power of ten. */
 static double
@@ -75,6 +76,26 @@ inf_axis_fit_any (InfAxis *axis, double lowest, double highest, guint max_ticks)
   else if (highest - lowest <= magnitude * 1e-9)
     margin = magnitude / 10;
   inf_axis_fit (axis, lowest - margin, highest + margin, max_ticks);
+}
+
+/* Like inf_axis_fit(), for the exponents of a logarithmic axis, whose ticks are whole numbers. */
+void
+inf_axis_fit_exponents (InfAxis *axis, double lowest, double highest, guint max_ticks)
+{
+  inf_axis_fit (axis, floor (lowest), ceil (highest), max_ticks);
+  if (axis->step < 1)
+    set_steps (axis, lowest, highest, 1);
+}
+
+/* Returns: (transfer full): ten to the power of a tick of inf_axis_fit_exponents() */
+char *
+inf_axis_format_power (const InfAxis *axis, guint index)
+{
+  int exponent = (int)lround (inf_axis_get_tick (axis, index));
+
+  if (ABS (exponent) <= MAX_PLAIN_EXPONENT)
+    return g_strdup_printf ("%g", pow (10, exponent));
+  return g_strdup_printf ("1e%d", exponent);
 }
 
 /* Returns: (transfer full): the number at a tick, with enough digits to differ from the others */

@@ -19,7 +19,9 @@ typedef struct
 
 void inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks);
 void inf_axis_fit_any (InfAxis *axis, double lowest, double highest, guint max_ticks);
+void inf_axis_fit_exponents (InfAxis *axis, double lowest, double highest, guint max_ticks);
 char *inf_axis_format_tick (const InfAxis *axis, guint index);
+char *inf_axis_format_power (const InfAxis *axis, guint index);
 gint64 inf_axis_choose_time_step (gint64 span_us, guint max_steps);
 double inf_axis_get_tick (const InfAxis *axis, guint index);
 double inf_axis_get_fraction (const InfAxis *axis, double value);

@@ -9,8 +9,7 @@
 #define MAX_TICKS 4
 #define MIN_WIDTH 120
 #define HEIGHT 130
-#define TIME_LABEL_LINES 6   /* the space for each time label, in line heights */
-#define NUMBER_LABEL_LINES 4 /* likewise, for each number on an x axis */
+#define TIME_LABEL_LINES 6 /* the space for each time label, in line heights */
 #define GAP 6
 #define DEFAULT_WINDOW_US (2 * 60 * G_USEC_PER_SEC)
 
@@ -19,8 +18,6 @@
  *
  * A live line plot of an #InfSeries. The newest sample is at the right edge. It redraws only when
  * a sample arrives. Its accessible description summarizes the data.
- *
- * With inf_plot_set_points(), it plots numbers against numbers instead.
  */
 struct _InfPlot
 {
@@ -33,7 +30,6 @@ struct _InfPlot
   PangoLayout *ticks[MAX_TICKS + 1];
   int tick_width;
   int tick_height;
-  InfScatter *scatter; /* NULL for a time series */
 };
 
 G_DEFINE_FINAL_TYPE (InfPlot, inf_plot, GTK_TYPE_WIDGET)
@@ -50,10 +46,7 @@ layout_ticks (InfPlot *self)
       g_clear_object (&self->ticks[i]);
       if (i >= self->axis.n_ticks)
         continue;
-      if (self->scatter)
-        text = inf_axis_format_tick (&self->axis, i);
-      else
-        text = inf_ui_format_percent (inf_axis_get_tick (&self->axis, i));
+      text = inf_ui_format_percent (inf_axis_get_tick (&self->axis, i));
       self->ticks[i] = gtk_widget_create_pango_layout (GTK_WIDGET (self), text);
       pango_layout_get_pixel_size (self->ticks[i], &width, &self->tick_height);
       self->tick_width = MAX (self->tick_width, width);
@@ -187,27 +180,6 @@ draw_x_tick (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area, 
 }
 
 static void
-draw_scatter (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area,
-              const GdkRGBA *text)
-{
-  guint max_ticks = MAX (area->size.width / (NUMBER_LABEL_LINES * MAX (self->tick_height, 1)), 3);
-  graphene_rect_t bounds;
-  InfAxis x_axis;
-
-  inf_axis_fit_any (&x_axis, self->scatter->lowest.x, self->scatter->highest.x, max_ticks);
-  for (guint i = 0; i < x_axis.n_ticks; i++)
-    {
-      g_autofree char *label = inf_axis_format_tick (&x_axis, i);
-
-      draw_x_tick (self, snapshot, area, text, (double)i / (x_axis.n_ticks - 1), label);
-    }
-  graphene_rect_inset_r (area, -GAP, -GAP, &bounds);
-  cairo_t *cr = gtk_snapshot_append_cairo (snapshot, &bounds);
-  inf_scatter_draw (self->scatter, cr, &x_axis, &self->axis, area, &self->layer.color);
-  cairo_destroy (cr);
-}
-
-static void
 draw_time_axis (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area,
                 const GdkRGBA *text)
 {
@@ -239,7 +211,7 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   GdkRGBA text;
   cairo_t *cr;
 
-  if ((!self->layer.series && !self->scatter) || !self->ticks[0])
+  if (!self->layer.series || !self->ticks[0])
     return;
   area = GRAPHENE_RECT_INIT (left, half, (float)gtk_widget_get_width (widget) - left,
                              (float)gtk_widget_get_height (widget) - 3 * half - GAP);
@@ -247,11 +219,6 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   draw_grid (self, snapshot, &area, &text);
   if (!gtk_style_context_lookup_color (context, "accent_color", &self->layer.color))
     self->layer.color = text;
-  if (self->scatter)
-    {
-      draw_scatter (self, snapshot, &area, &text);
-      return;
-    }
   if (!inf_series_get_length (self->layer.series))
     return;
   self->layer.end_us
@@ -289,7 +256,6 @@ static void
 inf_plot_finalize (GObject *object)
 {
   g_free (INF_PLOT (object)->summary);
-  g_clear_pointer (&INF_PLOT (object)->scatter, inf_scatter_free);
   G_OBJECT_CLASS (inf_plot_parent_class)->finalize (object);
 }
 
@@ -314,26 +280,6 @@ inf_plot_init (InfPlot *self)
 {
   self->layer.window_us = DEFAULT_WINDOW_US;
   gtk_widget_add_css_class (GTK_WIDGET (self), "caption");
-}
-
-/* Draws the untrusted @points in a plot that has no series. See inf_scatter_new(). */
-void
-inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points, gboolean is_joined)
-{
-  InfScatter *scatter = inf_scatter_new (points, n_points, is_joined);
-  g_autofree char *summary
-      /* Translators: describes a plot for screen readers; the ranges of its y and x axes */
-      = g_strdup_printf (_ ("Ranges from %g to %g, for values from %g to %g"), scatter->lowest.y,
-                         scatter->highest.y, scatter->lowest.x, scatter->highest.x);
-
-  g_assert (!self->layer.series);
-  g_clear_pointer (&self->scatter, inf_scatter_free);
-  self->scatter = scatter;
-  inf_axis_fit_any (&self->axis, scatter->lowest.y, scatter->highest.y, MAX_TICKS);
-  layout_ticks (self);
-  gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                  summary, -1);
-  gtk_widget_queue_draw (GTK_WIDGET (self));
 }
 
 /**

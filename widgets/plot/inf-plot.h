@@ -1,6 +1,5 @@
 #pragma once
 
-#include "widgets/plot/inf-scatter.h"
 #include "widgets/plot/inf-series.h"
 
 #include <gtk/gtk.h>
@@ -11,5 +10,3 @@ G_DECLARE_FINAL_TYPE (InfPlot, inf_plot, INF, PLOT, GtkWidget)
 
 void inf_plot_set_series (InfPlot *self, InfSeries *series);
 void inf_plot_set_part (InfPlot *self, InfSeries *part);
-void inf_plot_set_points (InfPlot *self, const InfPlotPoint *points, gsize n_points,
-                          gboolean is_joined);

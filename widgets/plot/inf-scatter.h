@@ -1,31 +1,48 @@
 #pragma once
 
-#include "widgets/plot/inf-axis.h"
-
 #include <gtk/gtk.h>
 
-typedef struct
-{
-  double x;
-  double y;
-} InfPlotPoint;
-
 /**
- * InfScatter:
- * @points: (element-type InfPlotPoint): finite, and sorted by x
- * @lowest: the lowest x and the lowest y; 0 if there are no points
+ * InfScatterColumn:
+ * @title: names the axis
+ * @values: (nullable): an untrusted number for each row, which may be infinite or NaN. %NULL stands
+ *   for the row numbers, from 1
  *
- * The points of a plot with a numeric x axis.
+ * The data along one axis.
  */
 typedef struct
 {
-  GArray *points;
-  InfPlotPoint lowest;
-  InfPlotPoint highest;
-  gboolean is_joined;
-} InfScatter;
+  const char *title;
+  const double *values;
+  gboolean is_logarithmic;
+} InfScatterColumn;
 
-InfScatter *inf_scatter_new (const InfPlotPoint *points, gsize n_points, gboolean is_joined);
+/* How to draw an #InfScatter. @marked_row gets a ring; it is G_MAXUINT for none. */
+typedef struct
+{
+  int width;
+  int height;
+  const PangoFontDescription *font;
+  GdkRGBA text;
+  GdkRGBA accent;
+  guint marked_row;
+} InfScatterStyle;
+
+/**
+ * InfScatter:
+ *
+ * A plot of numbers against numbers, with its axes. It is no widget, so that the same code draws
+ * the window and a picture file.
+ */
+typedef struct _InfScatter InfScatter;
+
+InfScatter *inf_scatter_new (const InfScatterColumn *x, const InfScatterColumn *y, guint n_rows);
 void inf_scatter_free (InfScatter *self);
-void inf_scatter_draw (const InfScatter *self, cairo_t *cr, const InfAxis *x_axis,
-                       const InfAxis *y_axis, const graphene_rect_t *area, const GdkRGBA *color);
+
+guint inf_scatter_count_omitted (const InfScatter *self);
+char *inf_scatter_describe (const InfScatter *self);
+
+void inf_scatter_draw (const InfScatter *self, cairo_t *cr, const InfScatterStyle *style);
+gboolean inf_scatter_find_row (const InfScatter *self, const InfScatterStyle *style, double x,
+                               double y, guint *ret_row);
+GBytes *inf_scatter_render_png (const InfScatter *self, const PangoFontDescription *font);

@@ -2,10 +2,13 @@
 
 #include "common/inf-sanitize.h"
 
+#include <glib/gi18n.h>
 #include <math.h>
 #include <string.h>
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define MAX_LABEL_CHARS 24
+#define CHUNK_BYTES 65536
 
 /* Reads RFC 4180, but also accepts any line ending, rows of different lengths, and quotes within
  * unquoted cells. */
@@ -15,6 +18,8 @@ typedef struct
   const char *at;
   const char *end;
   char separator;
+  guint max_rows;
+  gboolean has_header; /* for certain */
 } Reader;
 
 static gboolean
@@ -93,6 +98,7 @@ make_printable (InfCsv *self, const GString *cell)
   return g_strconcat (line, g_str_has_suffix (line, "…") ? "" : "…", NULL);
 }
 
+/* Returns: (transfer container): the cells, which @self owns */
 static char **
 read_row (InfCsv *self, Reader *reader)
 {
@@ -103,7 +109,11 @@ read_row (InfCsv *self, Reader *reader)
     {
       read_cell (reader, cell);
       if (cells->len < INF_CSV_MAX_COLUMNS)
-        g_ptr_array_add (cells, make_printable (self, cell));
+        {
+          g_autofree char *text = make_printable (self, cell);
+
+          g_ptr_array_add (cells, g_string_chunk_insert (self->cells, text));
+        }
       else
         self->lacks_columns = TRUE;
       if (!is_at (reader, reader->separator))
@@ -145,19 +155,76 @@ read_rows (InfCsv *self, Reader *reader, gboolean is_whole)
     {
       while (is_at_line_break (reader))
         reader->at++;
-      if (reader->at == reader->end || self->rows->len == INF_CSV_MAX_ROWS)
+      if (reader->at == reader->end || self->rows->len == reader->max_rows)
         break;
-      g_auto (GStrv) row = read_row (self, reader);
+      g_autofree char **row = read_row (self, reader);
       /* The last cell may continue in the rest of the file. */
       if (!is_whole && reader->at == reader->end)
         break;
       self->n_columns = MAX (self->n_columns, g_strv_length (row));
-      if (!self->header && self->rows->len == 0 && !has_number (row))
+      if (!self->header && self->rows->len == 0 && (reader->has_header || !has_number (row)))
         self->header = g_steal_pointer (&row);
       else
         g_ptr_array_add (self->rows, g_steal_pointer (&row));
     }
   self->lacks_rows = !is_whole || reader->at < reader->end;
+}
+
+static char *
+make_label (const InfCsv *self, guint column)
+{
+  const char *title = inf_csv_get_title (self, column);
+
+  if (!*title)
+    return g_strdup_printf (_ ("Column %u"), column + 1);
+  if (g_utf8_strlen (title, -1) <= MAX_LABEL_CHARS)
+    return g_strdup (title);
+  g_autofree char *start = g_utf8_substring (title, 0, MAX_LABEL_CHARS);
+  return g_strconcat (start, "…", NULL);
+}
+
+/* A column is numeric if it has a finite number, and at least as many numbers as other texts. Some
+ * text is usual, such as "NA", or a header that each task has repeated. */
+static InfCsvColumn
+describe_column (const InfCsv *self, guint index)
+{
+  InfCsvColumn column = { .label = make_label (self, index) };
+  g_autofree double *numbers = g_new (double, self->rows->len);
+  gboolean has_finite = FALSE;
+  guint n_numbers = 0, n_texts = 0;
+
+  for (guint row = 0; row < self->rows->len; row++)
+    {
+      const char *cell = inf_csv_get_cell (self, row, index);
+
+      column.n_chars = MAX (column.n_chars, (guint)g_utf8_strlen (cell, -1));
+      numbers[row] = NAN;
+      if (parse_number (cell, &numbers[row]))
+        n_numbers++;
+      else if (*cell)
+        n_texts++;
+      if (isfinite (numbers[row]))
+        has_finite = TRUE;
+    }
+  if (has_finite && n_numbers >= n_texts)
+    column.numbers = g_steal_pointer (&numbers);
+  return column;
+}
+
+/* Returns: (transfer full) (nullable): the table, if it has rows */
+static InfCsv *
+read_table (Reader *reader, gboolean is_whole)
+{
+  g_autoptr (InfCsv) self = g_atomic_rc_box_new0 (InfCsv);
+
+  self->rows = g_ptr_array_new_with_free_func (g_free);
+  self->cells = g_string_chunk_new (CHUNK_BYTES);
+  read_rows (self, reader, is_whole);
+  if (self->rows->len == 0)
+    return NULL;
+  for (guint i = 0; i < self->n_columns; i++)
+    self->columns[i] = describe_column (self, i);
+  return g_steal_pointer (&self);
 }
 
 /**
@@ -178,26 +245,54 @@ inf_csv_parse (const char *name, GBytes *bytes, gboolean is_whole)
 
   if (size_bytes == 0)
     return NULL;
-  Reader reader = { text, text + size_bytes, choose_separator (name, text, size_bytes) };
+  Reader reader
+      = { text, text + size_bytes, choose_separator (name, text, size_bytes), INF_CSV_MAX_ROWS };
   if (!reader.separator)
     return NULL;
   if (size_bytes >= mark_bytes && memcmp (text, BYTE_ORDER_MARK, mark_bytes) == 0)
     reader.at += mark_bytes;
+  return read_table (&reader, is_whole);
+}
 
-  g_autoptr (InfCsv) self = g_new0 (InfCsv, 1);
-  self->rows = g_ptr_array_new_with_free_func ((GDestroyNotify)g_strfreev);
-  read_rows (self, &reader, is_whole);
-  if (self->rows->len == 0)
+/* Like inf_csv_parse(), for all of a table that Infinity has written, with commas and a header. It
+ * is slow for many rows, and any thread may call it. */
+InfCsv *
+inf_csv_parse_table (GBytes *bytes)
+{
+  gsize size_bytes;
+  const char *text = g_bytes_get_data (bytes, &size_bytes);
+
+  if (size_bytes == 0)
     return NULL;
-  return g_steal_pointer (&self);
+  Reader reader = { text, text + size_bytes, ',', G_MAXUINT, TRUE };
+  return read_table (&reader, TRUE);
+}
+
+InfCsv *
+inf_csv_ref (InfCsv *self)
+{
+  return g_atomic_rc_box_acquire (self);
+}
+
+static void
+clear_csv (gpointer data)
+{
+  InfCsv *self = data;
+
+  for (guint i = 0; i < self->n_columns; i++)
+    {
+      g_free (self->columns[i].label);
+      g_free (self->columns[i].numbers);
+    }
+  g_free (self->header);
+  g_ptr_array_unref (self->rows);
+  g_string_chunk_free (self->cells);
 }
 
 void
-inf_csv_free (InfCsv *self)
+inf_csv_unref (InfCsv *self)
 {
-  g_strfreev (self->header);
-  g_ptr_array_unref (self->rows);
-  g_free (self);
+  g_atomic_rc_box_release_full (self, clear_csv);
 }
 
 static const char *
@@ -221,36 +316,22 @@ inf_csv_get_cell (const InfCsv *self, guint row, guint column)
   return get_cell (self->rows->pdata[row], column);
 }
 
-/* Returns the cell's number, which may be infinite, or else NaN. */
-double
-inf_csv_get_number (const InfCsv *self, guint row, guint column)
+/* Returns: the first column with @title, or %INF_CSV_NO_COLUMN */
+guint
+inf_csv_find_column (const InfCsv *self, const char *title)
 {
-  double number = NAN;
-
-  parse_number (inf_csv_get_cell (self, row, column), &number);
-  return number;
+  for (guint i = 0; i < self->n_columns; i++)
+    if (g_str_equal (inf_csv_get_title (self, i), title))
+      return i;
+  return INF_CSV_NO_COLUMN;
 }
 
-/* Returns whether the column has a finite number, and at least as many numbers as other texts. Some
- * text is usual, such as "NA", or a header that each task has repeated. */
-gboolean
-inf_csv_is_numeric (const InfCsv *self, guint column)
+/* Returns: the first numeric column from @start to before @end, or %INF_CSV_NO_COLUMN */
+guint
+inf_csv_find_numeric (const InfCsv *self, guint start, guint end)
 {
-  gboolean has_finite = FALSE;
-  guint n_numbers = 0, n_texts = 0;
-
-  for (guint row = 0; row < self->rows->len; row++)
-    {
-      const char *cell = inf_csv_get_cell (self, row, column);
-      double number = NAN;
-      gboolean is_number = parse_number (cell, &number);
-
-      if (is_number)
-        n_numbers++;
-      else if (*cell)
-        n_texts++;
-      if (isfinite (number))
-        has_finite = TRUE;
-    }
-  return has_finite && n_numbers >= n_texts;
+  for (guint i = start; i < MIN (end, self->n_columns); i++)
+    if (self->columns[i].numbers)
+      return i;
+  return INF_CSV_NO_COLUMN;
 }

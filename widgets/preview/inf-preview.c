@@ -119,7 +119,7 @@ show_table_or_text (InfPreview *self)
 {
   GBytes *head = self->load->head;
   gboolean is_whole = g_bytes_get_size (head) >= inf_untrusted_file_get_size (self->load->file);
-  InfCsv *csv = inf_csv_parse (self->name, head, is_whole);
+  g_autoptr (InfCsv) csv = inf_csv_parse (self->name, head, is_whole);
 
   if (!csv)
     {

@@ -173,6 +173,13 @@ handle_open_channel (InfOp *op, GUnixFDList *received, const char *text, GError 
     inf_job_net_member_access_async (member, on_channel_opened, op);
 }
 
+static void
+handle_open_task_table (InfOp *op, GUnixFDList *received, const char *text, const char *state,
+                        GError **error)
+{
+  inf_ops_open_task_table (op, text, state, error);
+}
+
 static const InfBusMethod methods[] = {
   { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
   { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
@@ -193,7 +200,7 @@ static const InfBusMethod methods[] = {
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },
   { "OpenChannel", G_CALLBACK (handle_open_channel), INF_BUS_OP },
   { "ListArrayTasks", G_CALLBACK (inf_ops_list_array_tasks), INF_BUS_LARGE_OP },
-  { "ListAnswers", G_CALLBACK (inf_ops_list_answers) },
+  { "OpenTaskTable", G_CALLBACK (handle_open_task_table), INF_BUS_OP },
   { "ReadTaskLog", G_CALLBACK (inf_ops_read_task_log) },
   { "CancelTasks", G_CALLBACK (inf_ops_cancel_tasks), INF_BUS_OP },
   { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },

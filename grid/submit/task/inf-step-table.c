@@ -246,41 +246,31 @@ inf_step_table_summarize (InfStepTable *self)
                           .n_steps = view->n_tasks };
 }
 
-/* Like inf_task_table_describe(). */
-GPtrArray *
-inf_step_table_describe (const InfStepTable *self, const char *state, guint offset, guint limit,
-                         guint *ret_total)
+void
+inf_step_table_query (const InfStepTable *self, InfTaskQuery *query)
 {
-  GPtrArray *list = inf_record_list_new ();
-  guint n_matching = 0;
-
   for (guint i = 0; i < self->steps->len; i++)
     {
       const Step *step = self->steps->pdata[i];
       gboolean has_failed = step->state == INF_ARRAY_TASK_FAILED;
       gboolean has_exited = has_failed || step->state == INF_ARRAY_TASK_DONE;
 
-      if (!inf_task_state_matches (step->state, state))
-        continue;
-      n_matching++;
-      if (n_matching <= offset || list->len == limit)
+      if (!inf_task_query_count (query, step->state))
         continue;
       g_autoptr (InfCause) cause = has_failed ? explain_failure (step) : NULL;
       g_autofree char *reason = inf_task_line_format_reason (step->error_line);
-      inf_record_list_add (list, &inf_array_task_view_type,
-                           &(InfArrayTaskView){
-                               .index = step->id,
-                               .value = step->name,
-                               .state = step->state,
-                               .host = step->hosts,
-                               .run_us = step->run_us,
-                               .exit_status = has_exited ? (int)step->exit_status : -1,
-                               .reason = reason,
-                               .cause = cause,
-                           });
+      const InfArrayTaskView view = {
+        .index = step->id,
+        .value = step->name,
+        .state = step->state,
+        .host = step->hosts,
+        .run_us = step->run_us,
+        .exit_status = has_exited ? (int)step->exit_status : -1,
+        .reason = reason,
+        .cause = cause,
+      };
+      query->func (&view, query->user_data);
     }
-  *ret_total = n_matching;
-  return list;
 }
 
 /**

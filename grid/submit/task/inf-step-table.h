@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/submit/job/inf-job-store.h"
+#include "grid/submit/task/inf-task-query.h"
 
 /**
  * InfStepTable:
@@ -19,8 +20,7 @@ void inf_step_table_add_report (InfStepTable *self, const char *text);
 void inf_step_table_end_attempt (InfStepTable *self);
 InfStepCounts inf_step_table_summarize (InfStepTable *self);
 
-GPtrArray *inf_step_table_describe (const InfStepTable *self, const char *state, guint offset,
-                                    guint limit, guint *ret_total);
+void inf_step_table_query (const InfStepTable *self, InfTaskQuery *query);
 GBytes *inf_step_table_read_error (const InfStepTable *self, guint id, guint64 offset,
                                    GError **error);
 

@@ -97,10 +97,3 @@ inf_task_summary_fill (InfTaskSummary *self, InfArrayView *view)
   view->error_index = 0;
   g_clear_pointer (&view->error, inf_record_unref);
 }
-
-/* @filter: the name of a state, or "" for all */
-gboolean
-inf_task_state_matches (InfArrayTaskState state, const char *filter)
-{
-  return *filter == '\0' || g_str_equal (filter, inf_array_task_state_names[state]);
-}

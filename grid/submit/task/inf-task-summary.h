@@ -14,6 +14,4 @@ void inf_task_summary_free (InfTaskSummary *self);
 void inf_task_summary_add (InfTaskSummary *self, InfArrayTaskState state, guint error_hash);
 void inf_task_summary_fill (InfTaskSummary *self, InfArrayView *view);
 
-gboolean inf_task_state_matches (InfArrayTaskState state, const char *filter);
-
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskSummary, inf_task_summary_free)

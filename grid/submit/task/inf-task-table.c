@@ -331,49 +331,34 @@ get_host_name (const InfTaskTable *table, const InfTaskRow *row)
   return host->name;
 }
 
-/**
- * inf_task_table_describe:
- * @state: the name of a state, or "" for all tasks
- * @ret_total: (out): the number of matching tasks
- *
- * Returns: (transfer full) (element-type InfArrayTaskView): @limit of them from @offset on
- */
-GPtrArray *
-inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows, const char *state,
-                         guint offset, guint limit, guint *ret_total)
+/* @rows: from inf_task_table_list_rows() */
+void
+inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTaskQuery *query)
 {
-  GPtrArray *list = inf_record_list_new ();
-  guint n_matching = 0;
-
   for (guint i = 0; i < table->n_tasks; i++)
     {
       const InfTaskRow *row = rows[i];
       InfArrayTaskState shown = get_shown_state (table, row);
 
-      if (!inf_task_state_matches (shown, state))
-        continue;
-      n_matching++;
-      if (n_matching <= offset || list->len == limit)
+      if (!inf_task_query_count (query, shown))
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
       g_autoptr (InfCause) cause
           = shown == INF_ARRAY_TASK_FAILED ? explain_failure (table->job, row) : NULL;
       g_autofree char *reason = format_reason (row, cause);
-      inf_record_list_add (list, &inf_array_task_view_type,
-                           &(InfArrayTaskView){
-                               .index = inf_task_table_get_index (table, i),
-                               .value = value,
-                               .state = shown,
-                               .host = get_host_name (table, row),
-                               .run_us = row->run_us,
-                               .exit_status = row->exit_status,
-                               .answer = shown == INF_ARRAY_TASK_DONE ? row->line : NULL,
-                               .reason = reason,
-                               .cause = cause,
-                           });
+      const InfArrayTaskView view = {
+        .index = inf_task_table_get_index (table, i),
+        .value = value,
+        .state = shown,
+        .host = get_host_name (table, row),
+        .run_us = row->run_us,
+        .exit_status = row->exit_status,
+        .answer = shown == INF_ARRAY_TASK_DONE ? row->line : NULL,
+        .reason = reason,
+        .cause = cause,
+      };
+      query->func (&view, query->user_data);
     }
-  *ret_total = n_matching;
-  return list;
 }
 
 static InfArrayTaskState
@@ -390,13 +375,11 @@ get_only_task_state (InfJobState state)
   return INF_ARRAY_TASK_CANCELLED;
 }
 
-/* Like inf_task_table_describe() for a plain job, whose only task has the job's state. */
-GPtrArray *
-inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
-                        guint *ret_total)
+/* Like inf_task_table_query() for a plain job, whose only task has the job's state. */
+void
+inf_task_query_only (const InfJob *job, InfTaskQuery *query)
 {
   g_auto (InfJobStatus) status = { 0 };
-  GPtrArray *list = inf_record_list_new ();
 
   inf_job_status_init (&status, job, g_get_real_time ());
   InfArrayTaskView view = { .index = INF_TASK_ONLY_INDEX,
@@ -415,8 +398,6 @@ inf_task_describe_only (const InfJob *job, const char *state, guint offset, guin
     view.cause = job->cause;
   view.answer = status.program.answer;
 
-  *ret_total = inf_task_state_matches (view.state, state) ? 1 : 0;
-  if (offset < *ret_total && limit > 0)
-    inf_record_list_add (list, &inf_array_task_view_type, &view);
-  return list;
+  if (inf_task_query_count (query, view.state))
+    query->func (&view, query->user_data);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/submit/job/inf-job-store.h"
+#include "grid/submit/task/inf-task-query.h"
 #include "libinfinity/spec/inf-array-range.h"
 
 /* The number of a plain job's task. */
@@ -77,9 +78,7 @@ gboolean inf_task_table_commit (InfTaskTable *table, GArray *rows, InfJobCommit 
 const InfTaskRow **inf_task_table_list_rows (const InfTaskTable *table);
 void inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows,
                                InfArrayView *view);
-GPtrArray *inf_task_table_describe (const InfTaskTable *table, const InfTaskRow **rows,
-                                    const char *state, guint offset, guint limit, guint *ret_total);
-GPtrArray *inf_task_describe_only (const InfJob *job, const char *state, guint offset, guint limit,
-                                   guint *ret_total);
+void inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTaskQuery *query);
+void inf_task_query_only (const InfJob *job, InfTaskQuery *query);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskTable, inf_task_table_free)

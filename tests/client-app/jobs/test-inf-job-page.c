@@ -6,7 +6,7 @@
 #include "widgets/app/inf-sidebar.h"
 #include "widgets/inf-progress-bar.h"
 #include "widgets/log/inf-log-view.h"
-#include "widgets/plot/inf-plot.h"
+#include "widgets/preview/inf-csv-plot.h"
 
 #define CAN_RETRY(code) " 'can-retry': <true>, 'remedy': <{'code': <'" code "'>, 'retry': <true>}>,"
 #define RUNNING "job5running23456723456723456"
@@ -545,7 +545,23 @@ test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpoin
   g_assert_cmpfloat (gtk_adjustment_get_value (get_scroll_position (fixture)), ==, 0);
 }
 
-/* Tasks 5, 6 and 902 have failed. @user_data (nullable) counts the tasks that are listed. */
+/* Tasks 5, 6 and 902 have failed. The first @n_answers of the others have printed a number. */
+static void
+serve_table (InfClientFixture *fixture, guint n_tasks, guint n_answers)
+{
+  g_autoptr (GString) csv = g_string_new ("task,value,state,energy,time_s,host,error\n");
+
+  for (guint i = 1; i <= n_tasks; i++)
+    if (i == 5 || i == 6 || i == 902)
+      g_string_append_printf (csv, "%u,%u,failed,,0.1,elm,NameError: tau\n", i, i);
+    else if (i <= n_answers)
+      g_string_append_printf (csv, "%u,%u,done,%u.5,1.5,elm,\n", i, i, i);
+    else
+      g_string_append_printf (csv, "%u,%u,done,,1.5,elm,\n", i, i);
+  inf_desktop_node_answer (fixture->node, "Jobs1.OpenTaskTable", g_variant_new_string (csv->str));
+}
+
+/* Describes the tasks of serve_table(). */
 static void
 serve_tasks (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
 {
@@ -572,8 +588,6 @@ serve_tasks (InfDesktopNode *node, const char *method, GVariant *arguments, gpoi
                 "{'index': <%u>, 'state': <'done'>, 'answer': <%s>, 'run-us': <@x 1500000>}", i,
                 answer);
         }
-      if (user_data)
-        *(guint *)user_data += limit;
       inf_desktop_node_answer (node, method, g_variant_new ("(uaa{sv})", 3000, &tasks));
     }
   if (g_str_equal (method, "Jobs1.ReadTaskLog"))
@@ -622,25 +636,24 @@ report_tasks (InfClientFixture *fixture, guint n_done, int error_position)
 static void
 test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
 {
-  guint n_listed = 0;
-
   open_job (fixture, RUNNING);
-  inf_desktop_node_set_hook (fixture->node, serve_tasks, &n_listed);
-  inf_desktop_node_answer (fixture->node, "Jobs1.ListAnswers",
-                           g_variant_new_parsed ("(@a(dd) [],)"));
+  inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  serve_table (fixture, 100000, 0);
   report_tasks (fixture, 1, -1);
-  INF_GUI_WAIT (has_cell (fixture, "3.5") && has_cell (fixture, "NameError: tau"));
-  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL));
+  INF_GUI_WAIT (has_cell (fixture, "1.5") && has_cell (fixture, "NameError: tau"));
+  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_CSV_PLOT, NULL));
   g_assert_true (inf_gui_test_shows (fixture->root, "Select a task"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "For a plot"));
 
-  inf_desktop_node_answer (
-      fixture->node, "Jobs1.ListAnswers",
-      g_variant_new_parsed ("([(1.0, -0.5), (2.0, 0.25), (3.0, 0.6), (4.0, 0.7), (9.0, nan)],)"));
+  serve_table (fixture, 100000, 2000);
   report_tasks (fixture, 4, -1);
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL));
-  gtk_test_accessible_assert_property (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL),
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, INF_TYPE_CSV_PLOT, NULL));
+  GtkWidget *plot = inf_gui_test_find (fixture->root, INF_TYPE_CSV_PLOT, NULL);
+  gtk_test_accessible_assert_property (inf_gui_test_find (plot, GTK_TYPE_DRAWING_AREA, NULL),
                                        GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                       "Ranges from -0.5 to 0.7, for values from 1 to 9");
+                                       "energy from 1.5 to 2000.5, against value from 1 to 100000");
+  g_assert_true (has_cell (fixture, "3.5"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "For a plot"));
 
   /* The selection follows the most common error, until the user chooses a task. */
   report_tasks (fixture, 4, 4);
@@ -655,7 +668,6 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
   report_tasks (fixture, 5, 4);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5 of 100,000"));
   g_assert_true (gtk_selection_model_is_selected (selection, 99999));
-  g_assert_cmpuint (n_listed, <, 10000);
 
   /* Tab does not visit every row. */
   g_assert_true (gtk_widget_child_focus (table, GTK_DIR_TAB_FORWARD));
@@ -663,7 +675,7 @@ test_table_and_plot (InfClientFixture *fixture, gconstpointer data)
   g_assert_null (gtk_widget_get_focus_child (table));
 
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
-  inf_desktop_node_fail (fixture->node, "Jobs1.ListArrayTasks", "the list is damaged");
+  inf_desktop_node_fail (fixture->node, "Jobs1.OpenTaskTable", "the list is damaged");
   report_tasks (fixture, 6, 4);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could not update the table"));
 }
@@ -685,6 +697,7 @@ test_table_opens_at_failure (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  serve_table (fixture, 100000, 0);
   report_tasks (fixture, 4, 901);
   INF_GUI_WAIT (has_cell_in_view (fixture, "902"));
 }
@@ -698,11 +711,12 @@ test_workflow (InfClientFixture *fixture, gconstpointer data)
                           " 'workflow': <{'ended': <@u 12>, 'failed': <@u 1>, 'steps': <@u 40>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12 of 40 steps, 1 failed"));
   inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  serve_table (fixture, 6, 0);
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
       "{'workflow-steps': <{'tasks': <@u 6>, 'failed': <@u 2>, 'group-size': <@u 1>,"
       " 'map': <'ddddff'>, 'error-count': <@u 2>, 'error-position': <@u 4>}>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Step 5 · Failed") && has_cell (fixture, "4.5"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Step 5 · Failed") && has_cell (fixture, "1.5"));
   inf_client_fixture_shoot (fixture, "job-workflow");
   inf_jobs_scenario_tell (fixture->node, RUNNING,
                           "{'state': <'failed'>, 'failure': <'JobFailed'>, 'attempt': <@u 3>}");
@@ -724,8 +738,10 @@ test_array (InfClientFixture *fixture, gconstpointer data)
       states);
   open_job (fixture, RUNNING);
   inf_desktop_node_set_hook (fixture->node, serve_tasks, NULL);
+  serve_table (fixture, 3000, 1200);
   inf_jobs_scenario_tell (fixture->node, RUNNING, array);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1,197 of 3,000 done, 3 failed"));
+  INF_GUI_WAIT (has_cell (fixture, "3.5"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "1,197 of 3,000 done, 3 failed"));
   g_assert_true (inf_gui_test_shows (fixture->root, "about 2 min"));
   g_assert_false (inf_gui_test_shows (fixture->root, "Upload"));
 

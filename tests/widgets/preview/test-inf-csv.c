@@ -34,10 +34,10 @@ test_numbers_without_header (void)
   g_autoptr (InfCsv) csv = parse ("a.tsv", "1\tnan\t1,5\tNA\n2e3\tinf\t2x\t7\n", TRUE);
 
   g_assert_null (csv->header);
-  g_assert_cmpfloat (inf_csv_get_number (csv, 1, 0), ==, 2000);
-  g_assert_true (isnan (inf_csv_get_number (csv, 0, 2)));
-  g_assert_true (inf_csv_is_numeric (csv, 0) && inf_csv_is_numeric (csv, 3));
-  g_assert_false (inf_csv_is_numeric (csv, 1) || inf_csv_is_numeric (csv, 2));
+  g_assert_cmpfloat (csv->columns[0].numbers[1], ==, 2000);
+  g_assert_true (isnan (csv->columns[3].numbers[0]));
+  g_assert_true (csv->columns[0].numbers && csv->columns[3].numbers);
+  g_assert_false (csv->columns[1].numbers || csv->columns[2].numbers);
 }
 
 static void
@@ -51,7 +51,7 @@ test_limits (void)
   g_assert_true (csv->lacks_rows && csv->lacks_columns && csv->lacks_text);
   g_assert_cmpuint (csv->rows->len, ==, 1);
   g_assert_cmpuint (csv->n_columns, ==, INF_CSV_MAX_COLUMNS);
-  g_assert_true (isnan (inf_csv_get_number (csv, 0, 1)));
+  g_assert_null (csv->columns[1].numbers);
 }
 
 static void

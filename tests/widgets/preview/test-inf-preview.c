@@ -1,7 +1,6 @@
 #include "widgets/preview/inf-preview.h"
 
 #include "tests/widgets/inf-gui-test.h"
-#include "widgets/plot/inf-plot.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 #include <glib/gstdio.h>
@@ -108,19 +107,24 @@ test_table (Fixture *fixture, gconstpointer data)
                                      : "nan");
   write_file (fixture, "fall.csv", text->str, -1);
   show (fixture, "fall.csv");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "against time"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "against"));
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_INSCRIPTION, "free, falling"));
   g_assert_false (inf_gui_test_shows (fixture->root, "Only the"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-table");
 
   GtkWidget *table = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
-  GtkWidget *plot = inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL);
+  GtkWidget *plot = inf_gui_test_find (fixture->root, GTK_TYPE_DRAWING_AREA, NULL);
   click_cell (table, "phase");
   gtk_test_accessible_assert_property (plot, GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                       "Ranges from 0 to 1600, for values from 0 to 40");
+                                       "height from 0 to 1600, against time from 0 to 40");
   click_cell (table, "speed");
   gtk_test_accessible_assert_property (plot, GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
-                                       "Ranges from -1e+308 to 1e+308, for values from 0 to 40");
+                                       "speed from -1e+308 to 1e+308, against time from 0 to 40");
+  inf_gui_test_settle (fixture->root);
+  gtk_widget_activate_action (plot, "plot.logarithmic-y", NULL);
+  g_assert_true (inf_gui_test_shows (fixture->root, "1 point is missing"));
+  gtk_test_accessible_assert_property (plot, GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
+                                       "speed from 1e+308 to 1e+308, against time from 0 to 40");
   inf_gui_test_settle (fixture->root);
 
   for (guint i = 41; i < 20000; i++)

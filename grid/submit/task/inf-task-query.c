@@ -1,0 +1,11 @@
+#include "grid/submit/task/inf-task-query.h"
+
+/* Counts the next task, which has @state. Returns: whether the query's function must get it */
+gboolean
+inf_task_query_count (InfTaskQuery *query, InfArrayTaskState state)
+{
+  if (*query->state && !g_str_equal (query->state, inf_array_task_state_names[state]))
+    return FALSE;
+  query->n_matching++;
+  return query->n_matching > query->offset && query->n_matching - query->offset <= query->limit;
+}

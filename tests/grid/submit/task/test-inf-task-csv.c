@@ -1,0 +1,164 @@
+#include "grid/submit/task/inf-task-csv.h"
+
+#include <string.h>
+
+static char *
+finish (InfTaskCsv *csv)
+{
+  g_autoptr (GBytes) bytes = inf_task_csv_finish (csv);
+
+  return g_strndup (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
+}
+
+/* Returns: (transfer full): the table of one task that is done */
+static char *
+format_task (const char *line, const char *answer)
+{
+  g_autoptr (InfTaskCsv) csv = inf_task_csv_new (line != NULL);
+
+  inf_task_csv_add (csv, &(InfArrayTaskView){ 7, line, INF_ARRAY_TASK_DONE, .answer = answer });
+  return finish (csv);
+}
+
+static void
+test_rows (void)
+{
+  static const InfArrayTaskView tasks[] = {
+    { 1, "0.1", INF_ARRAY_TASK_DONE, "elm", 1500000, .answer = "loss=0.5" },
+    { 2, "0.2", INF_ARRAY_TASK_DONE, "ash", 2000, .answer = "top=1 loss=-3" },
+    { 3, "0.3", INF_ARRAY_TASK_FAILED, "elm", 1000, 2, .reason = "no \"mesh\", sorry" },
+    { 4, "0.4", INF_ARRAY_TASK_FAILED, "elm", 1000, 3 },
+    { 5, "0.5", INF_ARRAY_TASK_RUNNING, "elm", 9000 },
+    { 6, "0.6", INF_ARRAY_TASK_QUEUED },
+  };
+  g_autoptr (InfTaskCsv) csv = inf_task_csv_new (FALSE);
+
+  for (guint i = 0; i < G_N_ELEMENTS (tasks); i++)
+    inf_task_csv_add (csv, &tasks[i]);
+  g_autofree char *text = finish (csv);
+  g_assert_cmpstr (text, ==,
+                   "task,value,state,loss,top,time_s,host,error,output\n"
+                   "1,0.1,done,0.5,,1.500,elm,,loss=0.5\n"
+                   "2,0.2,done,-3,1,0.002,ash,,top=1 loss=-3\n"
+                   "3,0.3,failed,,,0.001,elm,\"no \"\"mesh\"\", sorry\",\n"
+                   "4,0.4,failed,,,0.001,elm,exit status 3,\n"
+                   "5,0.5,running,,,,elm,,\n"
+                   "6,0.6,queued,,,,,,\n");
+}
+
+static void
+test_answers (void)
+{
+  static const struct
+  {
+    const char *line;
+    const char *names;
+    const char *cells;
+  } cases[] = {
+    { "-4.2e-3", ",answer", ",-4.2e-3" },
+    { "1  2", ",answer,answer_2", ",1,2" },
+    { "energy = 4.2 eV", ",energy", ",4.2" },
+    { "loss=0.31 accuracy=0.88", ",loss,accuracy", ",0.31,0.88" },
+    { "a=1,b=2; c=ok", ",a,b,c", ",1,2,ok" },
+    { "Result: Accuracy: 88%, <E> = -1.5.", ",Accuracy,<E>", ",88,-1.5" },
+    { "{\"loss\": 0.5, \"name\": \"x\"}", ",loss", ",0.5" },
+    { "(β=2) E(0) = 3", ",β,E(0)", ",2,3" },
+    { "train loss=1 test loss=2 state=3", ",loss,loss_2,state_2", ",1,2,3" },
+    /* A part of a number must not pass for the number. */
+    { "n = 1,234 m=0.12… k=3k", ",n,m,k", ",\"1,234\",0.12…,3k" },
+    { "done at 2027-01-04T12:30:45, 12:30", "", "" },
+    { "Warning: 3 == 3 is odd: yes", ",Warning", ",3" },
+    { "finished", "", "" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = format_task (NULL, cases[i].line);
+      g_autofree char *header = g_strconcat ("task,value,state", cases[i].names, ",time_s,", NULL);
+      g_autofree char *row = g_strconcat ("\n7,7,done", cases[i].cells, ",0.000,", NULL);
+
+      if (!g_str_has_prefix (text, header) || !strstr (text, row))
+        g_error ("'%s' gives:\n%s", cases[i].line, text);
+    }
+}
+
+static void
+test_words (void)
+{
+  static const struct
+  {
+    const char *line;
+    const char *start;
+  } cases[] = {
+    { "0.1\t-5", "task,value,value_1,value_2,state,time_s,host\n7,0.1 -5,0.1,-5,done" },
+    { "1,, 3", "task,value,value_1,value_2,value_3,state,time_s,host\n7,\"1,, 3\",1,,3,done" },
+    { "x n=2 --rate -0.1",
+      "task,value,value_1,n,rate,state,time_s,host\n7,x n=2 --rate -0.1,x,2,-0.1," },
+    { "0.5", "task,value,state,time_s,host\n7,0.5,done" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = format_task (cases[i].line, NULL);
+
+      if (!g_str_has_prefix (text, cases[i].start))
+        g_error ("'%s' gives:\n%s", cases[i].line, text);
+    }
+}
+
+static void
+test_no_formulas (void)
+{
+  static const struct
+  {
+    const char *line;
+    const char *cell;
+  } cases[] = {
+    { "=1+1", ",'=1+1\n" },
+    { "\t\r +A1", ",'+A1\n" },
+    { "-2+3", ",'-2+3\n" },
+    { "@SUM(A1)", ",'@SUM(A1)\n" },
+    { "＝A1", ",'＝A1\n" },
+    { "x;=A1; \"-A1", ",\"x;'=A1;' \"\"-A1\"\n" },
+    { "x\n=A1\033[2J", ",x =A1 [2J\n" },
+    { "x=-A1", ",done,'-A1," },
+    { "+A1=3", ",state,'+A1," },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = format_task (NULL, cases[i].line);
+
+      if (!strstr (text, cases[i].cell))
+        g_error ("'%s' gives:\n%s", cases[i].line, text);
+    }
+}
+
+static void
+test_columns_are_bounded (void)
+{
+  g_autoptr (InfTaskCsv) csv = inf_task_csv_new (FALSE);
+
+  for (guint i = 0; i < 1000; i++)
+    {
+      g_autofree char *line = g_strdup_printf ("name%u=1", i);
+
+      inf_task_csv_add (csv,
+                        &(InfArrayTaskView){ i, .state = INF_ARRAY_TASK_DONE, .answer = line });
+    }
+  g_autofree char *text = finish (csv);
+  g_assert_nonnull (strstr (text, ",name15,time_s,host,output\n"));
+  g_assert_true (g_str_has_suffix (text, ",name999=1\n"));
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/task-csv/rows", test_rows);
+  g_test_add_func ("/task-csv/answers", test_answers);
+  g_test_add_func ("/task-csv/words", test_words);
+  g_test_add_func ("/task-csv/no-formulas", test_no_formulas);
+  g_test_add_func ("/task-csv/columns-are-bounded", test_columns_are_bounded);
+  return g_test_run ();
+}
