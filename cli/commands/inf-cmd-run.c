@@ -721,7 +721,7 @@ static const GOptionEntry submit_options[] = {
   "\n"                                                                                             \
   "--array, --each and --each-line run many tasks, each with the given size and time limit. In "   \
   "the arguments, {} is the task's number, file or line, {.} omits the extension, {/} the "        \
-  "directory, and {/.} both. {#} is always the task's number.\n"                                   \
+  "directory, and {/.} both. {#} is always the task's index, a whole number.\n"                    \
   "\n"                                                                                             \
   "A job file, NAME.infinity-job, can take the place of PROGRAM and its arguments. Options "       \
   "override the file. Its local paths are listed, and those that may be private need "             \
@@ -741,7 +741,7 @@ static const char common_options[]
       "  --to DIR           Copy the output files to DIR\n"
       "  --with PACKAGE     Also send an installed package or a folder of software\n"
       "\nMany tasks, where {} in the arguments stands for:\n"
-      "  --array INDICES    Each number, such as 1-100\n"
+      "  --array NUMBERS    Each number, such as 1-100 or 0.1-1.0:0.1\n"
       "  --each PATTERN     Each matching file\n"
       "  --each-line FILE   Each line of FILE\n"
       "\nThe job:\n"

@@ -412,6 +412,7 @@ add_variables (InfInputNames *self)
     }
 }
 
+/* @value, @number: as for inf_array_expand() */
 static void
 add_task (InfInputNames *self, const char *value, guint number)
 {
@@ -421,7 +422,7 @@ add_task (InfInputNames *self, const char *value, guint number)
   for (guint i = 0; i <= spec->commands->len; i++)
     for (char **arg = inf_job_spec_get_args (spec, i); *arg; arg++)
       {
-        g_autofree char *expanded = inf_array_expand (*arg, value, list ? number : 0);
+        g_autofree char *expanded = inf_array_expand (*arg, value, number);
 
         if (!g_str_equal (expanded, *arg))
           add_argument (self, expanded, list);
@@ -434,6 +435,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
                      const GPtrArray *task_values)
 {
   InfInputNames *self = g_new0 (InfInputNames, 1);
+  gboolean has_values = inf_array_has_values (spec);
 
   self->spec = spec;
   self->findings = findings;
@@ -443,7 +445,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  self->ignores_number = task_values && task_values->len > 1 && !spec->each && !spec->each_line;
+  self->ignores_number = task_values && task_values->len > 1 && !has_values;
   self->ignores_modes = inf_script_shows_strict_umask (spec, findings);
 
   add_own_ways (self);
@@ -466,7 +468,7 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
           g_hash_table_add (self->matches, g_steal_pointer (&match));
         }
       if (i < MAX_READ_TASKS)
-        add_task (self, task_values->pdata[i], i + 1);
+        add_task (self, task_values->pdata[i], has_values ? i + 1 : 0);
     }
   return self;
 }

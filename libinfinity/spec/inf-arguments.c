@@ -97,7 +97,7 @@ inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir)
   g_autoptr (GPtrArray) values
       = inf_job_spec_is_array (spec) ? inf_array_list_values (spec, NULL) : NULL;
   guint n_tasks = values ? MIN (values->len, MAX_CHECKED_TASKS) : 0;
-  gboolean has_list = spec->each || spec->each_line;
+  gboolean has_values = inf_array_has_values (spec);
 
   for (guint command = 0; command <= spec->commands->len; command++)
     {
@@ -108,7 +108,7 @@ inf_arguments_name_path_in (const InfJobSpec *spec, const char *dir)
           const char *value = values->pdata[i];
 
           if (g_utf8_validate (value, -1, NULL)
-              && task_names_path_in (spec, command, value, has_list ? i + 1 : 0, dir))
+              && task_names_path_in (spec, command, value, has_values ? i + 1 : 0, dir))
             return TRUE;
         }
     }

@@ -2,7 +2,10 @@
 
 #include "common/inf-error.h"
 #include "common/inf-slurm-syntax.h"
+#include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-job-spec.h"
+
+#include <string.h>
 
 /**
  * inf_array_range_parse:
@@ -29,13 +32,27 @@ inf_array_range_parse (InfArrayRange *range, const char *text, GError **error)
   return TRUE;
 }
 
+static gboolean
+number_decimals (InfArrayRange *range, const char *text, GError **error)
+{
+  guint n_tasks = inf_decimal_range_expand (text, NULL, 0, error);
+
+  if (n_tasks == 0)
+    return FALSE;
+  if (inf_array_range_parse_or_all (range, strchr (text, '%'), n_tasks, NULL))
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "invalid array '%s': expected a whole number after the %%", text);
+}
+
 /* Like inf_array_range_parse(), but if @text is %NULL or only a limit such as "%4", the indices are
- * 1 to @n_tasks. */
+ * 1 to @n_tasks. Decimals are numbered from 1 too. */
 gboolean
 inf_array_range_parse_or_all (InfArrayRange *range, const char *text, guint n_tasks, GError **error)
 {
   if (text && *text != '%')
-    return inf_array_range_parse (range, text, error);
+    return inf_decimal_range_is_meant (text) ? number_decimals (range, text, error)
+                                             : inf_array_range_parse (range, text, error);
 
   g_autofree char *all = g_strdup_printf ("1-%u%s", n_tasks, text ?: "");
   return inf_array_range_parse (range, all, error);

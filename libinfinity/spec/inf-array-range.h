@@ -7,7 +7,7 @@
  * @indices: (element-type guint32): ascending, without repetitions, and never empty
  * @max_running: the most tasks that may run at once; 0 for no limit
  *
- * The indices of an array's tasks. Tasks that stand for files or lines are numbered from 1.
+ * The indices of an array's tasks. Tasks for files, lines or decimals are numbered from 1.
  */
 typedef struct
 {

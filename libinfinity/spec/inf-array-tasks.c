@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-array-range.h"
+#include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
 
 #include <errno.h>
@@ -10,9 +11,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Each task of an array has a value: its index, file or line. The value replaces the placeholders
- * in the arguments, which are those of GNU parallel. The submitter expands them only to find the
- * files that a task names; the hosts use inf-placeholders.c, which cannot link GLib. */
+/* Each task of an array has a value: its index, file, line or decimal. The value replaces the
+ * placeholders in the arguments, which are those of GNU parallel. The submitter expands them only
+ * to find the files that a task names; the hosts use inf-placeholders.c, which cannot link GLib. */
 
 #define MAX_LINE_BYTES 8192
 #define MAX_LIST_MIB 64
@@ -197,13 +198,20 @@ inf_array_find_unsupported (const InfJobSpec *spec)
   return NULL;
 }
 
-/* Passes the file or line as the last argument, if no argument has a placeholder. */
+/* Returns: whether the values of the tasks differ from their indices */
+gboolean
+inf_array_has_values (const InfJobSpec *spec)
+{
+  return spec->each || spec->each_line || inf_decimal_range_is_meant (spec->array);
+}
+
+/* Passes the file, line or decimal as the last argument, if no argument has a placeholder. */
 void
 inf_array_complete_args (InfJobSpec *spec)
 {
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
 
-  if (!spec->each && !spec->each_line)
+  if (!inf_array_has_values (spec))
     return;
   if (has_placeholder (spec) || inf_array_find_unsupported (spec))
     return;
@@ -415,6 +423,8 @@ add_values (GPtrArray *values, const InfJobSpec *spec, GError **error)
     return add_matches (values, spec, error);
   if (spec->each_line)
     return add_lines (values, spec->each_line, error);
+  if (inf_decimal_range_is_meant (spec->array))
+    return inf_decimal_range_expand (spec->array, values, G_MAXUINT, error) > 0;
   return add_indices (values, spec->array, error);
 }
 
@@ -423,8 +433,8 @@ add_values (GPtrArray *values, const InfJobSpec *spec, GError **error)
  * @spec: an array
  * @error: #INF_ERROR_INVALID, also if there would be no task; or a #GFileError
  *
- * Lists the indices, the sorted matches, or the lines that are not blank. This includes the
- * matches and lines that --array does not select. Blocks.
+ * Lists the indices, the decimals, the sorted matches, or the lines that are not blank. This
+ * includes the matches and lines that --array does not select. Blocks.
  *
  * Returns: (transfer full) (nullable) (element-type filename): the value of each task
  */

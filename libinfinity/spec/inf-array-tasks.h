@@ -7,6 +7,7 @@ char *inf_array_expand (const char *arg, const char *value, guint number);
 char *inf_array_dup_folder (const char *arg);
 char **inf_array_list_words (const InfJobSpec *spec, guint command, const char *line);
 const char *inf_array_find_unsupported (const InfJobSpec *spec);
+gboolean inf_array_has_values (const InfJobSpec *spec);
 void inf_array_complete_args (InfJobSpec *spec);
 
 gboolean inf_array_matches_inputs (const InfJobSpec *spec);

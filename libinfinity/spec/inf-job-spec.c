@@ -249,8 +249,9 @@ static const InfField fields[] = {
     .flags = INF_FIELD_OPTIONAL, .key = "StepSlots",
     .help = "The slots that a job script's largest `srun` or `mpirun` needs" },
   { "array", INF_STRING (InfJobSpec, array), .flags = UNSET, .key = "Array", .option = "array",
-    .placeholder = "INDICES",
-    .help = "Run a task for each number, such as 1-100, 1,5,9 or 0-90:10%4; {} is the number" },
+    .placeholder = "NUMBERS",
+    .help = "Run a task for each number, such as 1-100, 1,5,9, 0-90:10%4 or 0.1-1.0:0.1; {} is the "
+            "number" },
   { "each", INF_STRING (InfJobSpec, each), .flags = UNSET, .key = "Each", .option = "each",
     .placeholder = "PATTERN",
     .help = "Run a task for each matching file, such as 'data/*.fa'; {} is the file" },

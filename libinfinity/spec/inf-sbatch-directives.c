@@ -4,6 +4,7 @@
 #include "common/inf-hint.h"
 #include "common/inf-slurm-options.h"
 #include "libinfinity/spec/inf-array-range.h"
+#include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -213,6 +214,11 @@ apply_array (InfScriptRequest *request, const InfSlurmOptions *options, GError *
 
   if (!options->array || request->given->array)
     return TRUE;
+  /* Slurm refuses them too, and the script would expect them in SLURM_ARRAY_TASK_ID. */
+  if (inf_decimal_range_is_meant (options->array))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "--array: Slurm's indices are whole numbers from 0" INF_HINT
+                          "write #INFINITY instead of #SBATCH, and read the number from $1");
   if (!inf_array_range_parse_or_all (&range, options->array, 1, error))
     {
       g_prefix_error (error, "--array: ");

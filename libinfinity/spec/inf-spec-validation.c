@@ -5,6 +5,7 @@
 #include "common/inf-name-list.h"
 #include "common/inf-slurm-syntax.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-host-slots.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -368,6 +369,9 @@ find_array_conflict (const InfJobSpec *spec)
   if (spec->each && spec->each_line)
     return "an array runs for files or for lines, but not for both" INF_HINT
            "use either --each or --each-line";
+  if ((spec->each || spec->each_line) && inf_decimal_range_is_meant (spec->array))
+    return "files and lines are selected by whole numbers, counting from 1" INF_HINT
+           "to vary two parameters, write each pair on a line of a file for --each-line";
   /* A path such as /dev/fd/63 would name one of infinityd's own files. */
   if (spec->each_line && !inf_job_folder_can_hold (spec->each_line))
     return "the lines need the full path of a regular file; save piped lines to a file first";

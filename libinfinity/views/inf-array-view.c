@@ -36,7 +36,7 @@ static const InfField task_fields[] = {
   { "index", INF_UINT32 (InfArrayTaskView, index),
     .help = "The task's SLURM_ARRAY_TASK_ID, or a step's job id" },
   { "value", INF_STRING (InfArrayTaskView, value),
-    .help = "Its file or line, a step's name, or empty" },
+    .help = "Its file, line or decimal, a step's name, or empty" },
   { "state", INF_ENUM (InfArrayTaskView, state, inf_array_task_state_names) },
   { "host", INF_STRING (InfArrayTaskView, host), .help = "The name of its first host, or empty" },
   { "run-us", INF_INT64 (InfArrayTaskView, run_us), .unit = INF_UNIT_MICROSECONDS,

@@ -60,6 +60,47 @@ def indices_and_variables(grid):
         for i in (3, 7, 11)})
 
 
+def decimal_ranges(grid):
+    tenths = [f"0.{i}" for i in numbers(1, 9)] + ["1.0"]
+    printed = grid.type("infinity run --array 0.1-1.0:0.1%2 sh -c 'echo {} {#} $SLURM_ARRAY_TASK_ID/$SLURM_ARRAY_TASK_MAX'")
+    expect(printed.splitlines(), [f"{value} {i} {i}/10" for i, value in enumerate(tenths, 1)])
+    expect(grid.tasks("", "value"), tenths)
+    expect(grid.type("infinity run --array -1.0-0:0.5,1e-3 echo").split(), ["-1.0", "-0.5", "0.0", "1e-3"])
+    grid.write("in-0.5-1", "named\n")
+    expect(grid.type("infinity run --no-project --array 0.5 cat in-{}-{#}"), "named\n")
+    grid.write("a.infinity-job", "[Infinity Job]\nVersion=1\nProgram=echo\nArray=0.001,0.01\n")
+    expect(grid.type("infinity run a.infinity-job").split(), ["0.001", "0.01"])
+    grid.script("job.sh", "#INFINITY --array 0.5-1:0.5\n#SBATCH -o %a.out\necho $1")
+    grid.type("infinity run job.sh")
+    expect(grid.read_all("*.out"), {"1.out": "0.5\n", "2.out": "1.0\n"})
+
+    grid.script("slurm.sh", "#SBATCH --array=0.5-1:0.5\ntrue")
+    for arguments, reason in (("slurm.sh", "#INFINITY"), ("--array 0.1-1.0 echo", "needs a step"),
+                              ("--array 0.5 --each '*.sh' cat", "whole numbers")):
+        printed = grid.type(f"infinity run {arguments} 2>&1", status=125)
+        assert reason in printed, printed
+
+
+def decimals_keep_their_tasks(grid):
+    grid.script("first", HOLD)
+    grid.script("sweep", "[ $1 != 0.2 ] && echo $1")
+    grid.type("infinity submit --name gate --array 1 ./first; infinity submit --name tenths --after gate-1 --array 0.1-0.3:0.1 ./sweep")
+    grid.await_held(1)
+    grid.type("infinity daemon stop; infinity daemon start")
+    grid.finish("gate-1")
+    grid.type("infinity job wait tenths-1", status=TASKS_FAILED)
+    grid.script("sweep", HOLD)
+    grid.type("infinity daemon stop; infinity daemon start; infinity job retry tenths-1")
+    grid.await_held(1)
+    grid.type("! infinity job cancel tenths-1_0.2 && ! infinity job cancel 'tenths-1_[0.2]'")
+    grid.type("infinity job cancel tenths-1_2; ! infinity job wait tenths-1")
+    expect(grid.tasks("tenths-1", "state"), ["done", "cancelled", "done"])
+    grid.script("sweep", "echo $1")
+    grid.type("infinity job retry tenths-1; infinity job wait tenths-1")
+    expect(grid.tasks("tenths-1", "answer"), ["0.1", "0.2", "0.3"])
+    expect(grid.type("infinity job log tenths-1_3"), "0.3\n")
+
+
 def hostile_names(grid):
     names = ["a b", "it's", '"', "$(touch owned)", "`touch owned`", ";touch owned", "-n", "*", "[a]", "{}", "{.}",
              "%a", "back\\slash", "größe", "two.dots"]
@@ -94,6 +135,8 @@ def indices_select_values(grid):
     expect(grid.type("infinity run --each '*.fa' --array %1 cat"), "abcd")
     grid.write("lines", "a b\n\nc d\ne f\n")
     expect(grid.type("infinity run --each-line lines --array 2-3 sh -c 'set -- $1; echo $2 $1' sh {}"), "d c\nf e\n")
+    grid.script("swap", "echo $2 $1")
+    expect(grid.type("infinity run --each-line lines sh -c './swap $1' sh {}"), "b a\nd c\nf e\n")
     assert "from 1 to 3" in grid.type("! infinity run --each-line lines --array 4 echo 2>&1")
 
 
@@ -819,7 +862,8 @@ def slow_success_continues_the_array(grid):
 
 GROUPS = {
     "basics": [slurm_script, indices_and_variables, hostile_names, files_go_to_one_host, output_is_whole_and_ordered,
-               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task, tasks_have_answers],
+               one_row_and_one_bill, failed_tasks_and_retry, plain_job_has_one_task, tasks_have_answers,
+               decimal_ranges, decimals_keep_their_tasks],
     "tasks": [percent_limits, cancel_tasks, cancel_array, tasks_with_several_cores, tasks_on_several_hosts, max_fails,
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,

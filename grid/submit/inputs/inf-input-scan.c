@@ -1056,7 +1056,7 @@ walk_init (Walk *walk, const InfScanRequest *request, gboolean is_counting)
   scan->program_paths = g_ptr_array_new_with_free_func (g_free);
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
   scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
-  if (request->task_values && (spec->each || spec->each_line))
+  if (request->task_values && inf_array_has_values (spec))
     scan->task_values = g_ptr_array_ref (request->task_values);
   *walk = (Walk){
     .scan = scan,

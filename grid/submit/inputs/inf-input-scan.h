@@ -19,7 +19,7 @@
  * @n_skipped_named: how many of those something names; these precede the others
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
  *   those that are sent as software
- * @task_values: (nullable) (element-type utf8): the files or lines of an array
+ * @task_values: (nullable) (element-type utf8): the files, lines or decimals of an array
  * @refused_match: (nullable): an array's list, or a match of its pattern, that is a link to a path
  *   that the job may not have
  * @task_paths: (nullable) (array zero-terminated=1): as in #InfJobSnapshot

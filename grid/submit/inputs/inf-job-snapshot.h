@@ -31,7 +31,7 @@
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Only its own and generated files are copied to the store
  * @software_changes: (array zero-terminated=1): the upgrades since submission that it includes
- * @task_values: (nullable): a NUL-terminated string for each file or line of an array
+ * @task_values: (nullable): a NUL-terminated string for each file, line or decimal of an array
  * @task_paths: (array zero-terminated=1): for each of those files, the job path of the file or
  * folder that only its task needs, or ""
  * @first_attempt: the attempt for which a retry has read the project, or 0

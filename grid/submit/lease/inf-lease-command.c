@@ -135,6 +135,7 @@ add_array_env (char **env, const InfJob *array)
   g_auto (InfArrayRange) range = { 0 };
   guint n_tasks = array->findings->n_tasks, first = 1, last = n_tasks, step = 1;
 
+  /* Without indices, as for files or decimals, the tasks are numbered from 1. */
   if (array->spec->array && inf_array_range_parse (&range, array->spec->array, NULL))
     {
       const guint32 *indices = (const guint32 *)range.indices->data;

@@ -3,11 +3,12 @@
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/task/inf-task-lines.h"
 #include "grid/submit/task/inf-task-summary.h"
+#include "libinfinity/spec/inf-array-tasks.h"
 
 #include <string.h>
 
-/* The job store has a journal for each array. Its first record holds the files or lines. Each later
- * one holds the rows that were committed together, and a NUL-terminated line for each. */
+/* The job store has a journal for each array. Its first record holds the values of the tasks. Each
+ * later one holds the rows that were committed together, and a NUL-terminated line for each. */
 
 #define SAVED_ROW_BYTES G_STRUCT_OFFSET (InfTaskRow, line)
 
@@ -110,7 +111,7 @@ apply (InfTaskTable *self, const InfTaskRecord *record)
 static gboolean
 read_journal (InfTaskTable *self, const GPtrArray *journal)
 {
-  gboolean has_values = self->job->spec->each || self->job->spec->each_line;
+  gboolean has_values = inf_array_has_values (self->job->spec);
 
   if (journal->len == 0)
     return FALSE;

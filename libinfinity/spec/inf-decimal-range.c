@@ -1,0 +1,138 @@
+#include "libinfinity/spec/inf-decimal-range.h"
+
+#include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-spec.h"
+
+#include <string.h>
+
+/* Expands the numbers of --array that cannot be indices, such as "0.1-1.0:0.1" or "-5,1e-3". A
+ * range counts in units of its last decimal place, so nothing is rounded. */
+
+/* The difference of two such numbers fits in a gint64. */
+#define MAX_DIGITS 18
+#define DECIMAL "(?:[0-9]+(?:\\.[0-9]+)?|\\.[0-9]+)"
+#define NUMBER "^-?" DECIMAL "(?:[eE][-+]?[0-9]{1,3})?$"
+#define RANGE "^(-?" DECIMAL ")-(-?" DECIMAL ")(?::(" DECIMAL "))?$"
+#define REGEX_FLAGS (G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY)
+
+/* The numbers are in units of the last decimal place. */
+typedef struct
+{
+  gint64 first;
+  gint64 last;
+  gint64 step;
+  int n_places;
+} Span;
+
+/* Returns: whether @text (nullable) has a decimal point, an exponent or a negative number. It may
+ *   still be invalid */
+gboolean
+inf_decimal_range_is_meant (const char *text)
+{
+  return text && g_regex_match_simple ("\\.[0-9]|[0-9][eE]|(^|,)-[0-9]", text, G_REGEX_RAW, 0);
+}
+
+static int
+count_places (const char *number)
+{
+  const char *point = strchr (number, '.');
+
+  return point ? (int)strlen (point + 1) : 0;
+}
+
+/* Sets @ret_units to 250 for "2.5" with two places. Returns %FALSE if that has too many digits. */
+static gboolean
+convert_to_units (const char *number, int n_places, gint64 *ret_units)
+{
+  g_autoptr (GString) digits = g_string_new (number);
+
+  g_string_replace (digits, ".", "", 1);
+  for (int i = count_places (number); i < n_places; i++)
+    g_string_append_c (digits, '0');
+  gsize n_digits = *number == '-' ? digits->len - 1 : digits->len;
+  if (n_digits > MAX_DIGITS)
+    return FALSE;
+  *ret_units = g_ascii_strtoll (digits->str, NULL, 10);
+  return TRUE;
+}
+
+static char *
+format_units (gint64 units, int n_places)
+{
+  GString *text = g_string_new (NULL);
+
+  g_string_printf (text, "%s%0*" G_GINT64_FORMAT, units < 0 ? "-" : "", n_places + 1, ABS (units));
+  if (n_places > 0)
+    g_string_insert_c (text, (gssize)text->len - n_places, '.');
+  return g_string_free (text, FALSE);
+}
+
+/* Returns: (nullable): what is wrong with @item */
+static const char *
+read_span (const GRegex *range, const char *item, Span *span)
+{
+  g_autoptr (GMatchInfo) match = NULL;
+
+  if (!g_regex_match (range, item, 0, &match))
+    return "expected numbers such as 0.001,0.01,1e-6, or a range without exponents such as "
+           "0.1-1.0:0.1";
+  g_autofree char *first = g_match_info_fetch (match, 1);
+  g_autofree char *last = g_match_info_fetch (match, 2);
+  g_autofree char *given_step = g_match_info_fetch (match, 3);
+  gboolean has_step = given_step && *given_step;
+  const char *step = has_step ? given_step : "1";
+
+  span->n_places = MAX (count_places (first), count_places (last));
+  if (span->n_places > 0 && !has_step)
+    return "a range with decimals needs a step, as in 0.1-1.0:0.1";
+  span->n_places = MAX (span->n_places, count_places (step));
+  if (!convert_to_units (first, span->n_places, &span->first)
+      || !convert_to_units (last, span->n_places, &span->last)
+      || !convert_to_units (step, span->n_places, &span->step))
+    return "the numbers of a range can have at most " G_STRINGIFY (MAX_DIGITS) " digits";
+  if (span->step == 0)
+    return "the step must be greater than 0";
+  if (span->last < span->first)
+    return "a range must start with its smaller number";
+  return NULL;
+}
+
+/**
+ * inf_decimal_range_expand:
+ * @text: numbers and ranges, separated by commas. A limit such as "%4" is ignored
+ * @values: (nullable) (element-type utf8): gets the first @max_values numbers, in the order of
+ *   @text. A single number keeps its spelling. Those of a range have as many decimal places as the
+ *   longest of its bounds and its step
+ * @error: #INF_ERROR_INVALID
+ *
+ * Returns: how many numbers @text stands for, or 0 on failure
+ */
+guint
+inf_decimal_range_expand (const char *text, GPtrArray *values, guint max_values, GError **error)
+{
+  g_autoptr (GRegex) number = g_regex_new (NUMBER, REGEX_FLAGS, 0, NULL);
+  g_autoptr (GRegex) range = g_regex_new (RANGE, REGEX_FLAGS, 0, NULL);
+  g_autofree char *list = g_strndup (text, strcspn (text, "%"));
+  g_auto (GStrv) items = g_strsplit (list, ",", -1);
+  gint64 n_values = 0;
+
+  if (!items[0])
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid array '%s': it has no numbers", text);
+  for (char **item = items; *item; item++)
+    {
+      gboolean is_single = g_regex_match (number, *item, 0, NULL);
+      Span span = { .step = 1 };
+      const char *problem = is_single ? NULL : read_span (range, *item, &span);
+
+      if (problem)
+        return inf_error_set (error, INF_ERROR_INVALID, "invalid array '%s': %s", text, problem);
+      n_values += (span.last - span.first) / span.step + 1;
+      if (n_values > INF_JOB_SPEC_MAX_TASKS)
+        return inf_error_set (error, INF_ERROR_INVALID, "an array can have at most %d tasks",
+                              INF_JOB_SPEC_MAX_TASKS);
+      for (gint64 at = span.first; values && values->len < max_values && at <= span.last;
+           at += span.step)
+        g_ptr_array_add (values, is_single ? g_strdup (*item) : format_units (at, span.n_places));
+    }
+  return (guint)n_values;
+}

@@ -1,0 +1,7 @@
+#pragma once
+
+#include <glib.h>
+
+gboolean inf_decimal_range_is_meant (const char *text);
+guint inf_decimal_range_expand (const char *text, GPtrArray *values, guint max_values,
+                                GError **error);
