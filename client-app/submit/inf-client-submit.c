@@ -287,9 +287,6 @@ on_draft_edited (InfClientSubmit *self)
   if (!self->planner)
     return;
   gtk_widget_set_visible (self->refusal, FALSE);
-  /* Only a job file or an earlier job brings this choice. */
-  if (!inf_job_draft_is_excluded (self->draft, "each-line"))
-    inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
   cancel_pending_run (self);
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
   update_software (self);
@@ -736,6 +733,7 @@ inf_client_submit_init (InfClientSubmit *self)
   inf_form_row_add_choice (self->run_row, "mpi", _ ("In Parallel (MPI)"));
   inf_form_row_add_choice (self->run_row, "each", _ ("For Each File"));
   inf_form_row_add_choice (self->run_row, "array", _ ("For Each Number"));
+  inf_form_row_add_choice (self->run_row, "each-line", _ ("For Each Line"));
   inf_form_row_add_choice (self->run_row, "workflow", _ ("As a Workflow"));
   g_object_set (self->run_row, "draft", self->draft, NULL);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));

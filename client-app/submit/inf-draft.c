@@ -365,11 +365,16 @@ write_array (InfJobDraft *self, InfJobSpec *spec)
   if (uses_array_field (self, "array"))
     write_field (self, "array", spec);
   if (!write_field (self, field, spec))
-    add_error (self, NULL, g_strdup (_ ("Enter the files or numbers to run the program for.")));
+    add_error (self, NULL,
+               g_strdup (runs_as (self, "each-line")
+                             ? _ ("Select a text file with a line for each task.")
+                             : _ ("Enter the files or numbers to run the program for.")));
   else if (spec->array
            && !inf_array_range_parse_or_all (&range, spec->array,
                                              spec->each || spec->each_line ? 1 : 0, NULL))
-    add_error (self, "array", g_strdup (_ ("Enter numbers such as 1-100, 1,5,9 or 0-90:10.")));
+    add_error (self, "array",
+               g_strdup (_ ("Enter numbers such as 1,5,9, a range such as 1-100, or a range and "
+                            "its step such as 0.1-1.0:0.1.")));
   else if (spec->each && *spec->each != '/' && !*inf_job_draft_get (self, "folder")
            && !*inf_job_draft_get (self, "working-dir"))
     add_error (self, field, g_strdup (_ ("Select a project folder, or enter a full path.")));

@@ -408,13 +408,10 @@ inf_form_row_init (InfFormRow *self)
   adw_preferences_row_set_use_markup (ADW_PREFERENCES_ROW (self), FALSE);
 }
 
-/* Adds an item to a row of the kind "choice", unless it has it. Add the first one before the draft.
- */
+/* Adds an item to a row of the kind "choice". Add the first one before the draft. */
 void
 inf_form_row_add_choice (InfFormRow *self, const char *value, const char *title)
 {
-  if (g_ptr_array_find_with_equal_func (self->choices, value, g_str_equal, NULL))
-    return;
   g_ptr_array_add (self->choices, g_strdup (value));
   gtk_string_list_append (GTK_STRING_LIST (gtk_drop_down_get_model (GTK_DROP_DOWN (self->control))),
                           title);

@@ -6,6 +6,7 @@
 #include "common/inf-hint.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-decimal-range.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -132,15 +133,28 @@ describe_matches (const InfPlanView *plan, const InfJobSpec *spec)
       count, command);
 }
 
+static char *
+describe_decimals (const InfJobSpec *spec)
+{
+  g_autoptr (GPtrArray) first = g_ptr_array_new_with_free_func (g_free);
+
+  if (inf_decimal_range_expand (spec->array, first, 1, NULL) == 0)
+    return NULL;
+  g_autofree char *command = format_first_command (spec, first->pdata[0], 1);
+  return g_strdup_printf (_ ("First command: %s"), command);
+}
+
 /* "First command: python3 sim.py 1", or %NULL unless @spec runs a command for each number */
 static char *
 describe_numbers (const InfJobSpec *spec)
 {
   g_auto (InfArrayRange) range = { 0 };
 
-  if (!spec->array || spec->each || spec->each_line || spec->is_script)
+  if (!spec->array || spec->each || spec->each_line)
     return NULL;
-  if (!inf_array_range_parse (&range, spec->array, NULL))
+  if (inf_decimal_range_is_meant (spec->array))
+    return describe_decimals (spec);
+  if (spec->is_script || !inf_array_range_parse (&range, spec->array, NULL))
     return NULL;
   g_autofree char *first = g_strdup_printf ("%u", g_array_index (range.indices, guint32, 0));
   g_autofree char *command = format_first_command (spec, first, 0);

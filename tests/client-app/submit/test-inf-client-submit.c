@@ -508,6 +508,48 @@ test_number_is_passed (InfClientFixture *fixture, gconstpointer data)
   type (fixture, "Run", "3");
   type (fixture, "Command", "bash sim.sh");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Every task runs the same command"));
+  type (fixture, "Numbers", "0.25-1");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "a range and its step"));
+  type (fixture, "Numbers", "0.25-1:0.25");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "First command: bash sim.sh 0.25"));
+  inf_client_fixture_shoot (fixture, "submit-decimals");
+}
+
+static void
+test_for_each_line (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = make_file (fixture, "params.txt", "1 2\n3 4\n");
+  g_autofree char *setting = g_strdup_printf ("'each-line': <'%s'>", path);
+
+  g_free (make_file (fixture, "sim.sh", "echo $1\n"));
+  open_ready (fixture);
+  select_task (fixture, "own");
+  drop (fixture, fixture->dir);
+  INF_GUI_WAIT (has_planned (fixture, "['sim.sh']"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "The whole line"));
+  type (fixture, "Run", "4");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Select a text file"));
+  InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
+      GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
+  inf_job_draft_set (draft, "each-line", path);
+  INF_GUI_WAIT (has_planned (fixture, setting) && can_run (fixture));
+  g_assert_true (inf_gui_test_shows (fixture->root, "The whole line"));
+  inf_client_fixture_shoot (fixture, "submit-lines");
+
+  g_autoptr (InfJobSpec) spec = inf_job_spec_copy (inf_job_draft_get_spec (draft));
+  type (fixture, "Run", "0");
+  INF_GUI_WAIT (!has_planned (fixture, setting));
+  inf_job_draft_load (draft, spec, NULL);
+  INF_GUI_WAIT (has_planned (fixture, setting));
+  g_assert_true (inf_gui_test_shows (fixture->root, "params.txt"));
+
+  g_autofree char *job
+      = make_file (fixture, "lines.infinity-job",
+                   "[Infinity Job]\nVersion=1\nProgram=echo\nEachLine=params.txt\n");
+  drop (fixture, job);
+  INF_GUI_WAIT (has_planned (fixture, "echo") && has_planned (fixture, setting));
+  select_task (fixture, "builtin:taskadd");
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "The whole line"));
 }
 
 static void
@@ -829,6 +871,7 @@ main (int argc, char **argv)
   ADD ("snakefile-selects-workflow", test_snakefile_selects_workflow);
   ADD ("sbatch-preselects-workflow", test_sbatch_preselects_workflow);
   ADD ("number-is-passed", test_number_is_passed);
+  ADD ("for-each-line", test_for_each_line);
   ADD ("recent-project", test_recent_project);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
