@@ -14,6 +14,12 @@
 #define OVERVIEW_COLUMN 14
 #define DESCRIPTION_COLUMN 28
 
+static const char overview_examples[]
+    = "infinity run python3 sim.py              Run your own program\n"
+      "infinity submit job.sh                   Submit a Slurm script\n"
+      "infinity run --array 1-100 ./sim {}      Run a task for each number\n"
+      "infinity run -n 8 ./solver               Run an MPI program as 8 processes";
+
 /* The lines of `infinity help`. A row without a summary uses the summary of its command. */
 static const struct
 {
@@ -174,9 +180,11 @@ append_examples (GString *out, const char *examples)
 char *
 inf_help_format_overview (void)
 {
-  GString *out = g_string_new ("Usage: infinity COMMAND [OPTION…] [ARGUMENT…]\n"
-                               "Run MPI programs on a grid of shared machines.\n");
+  GString *out = g_string_new (
+      "Usage: infinity COMMAND [OPTION…] [ARGUMENT…]\n"
+      "Run your programs on a grid of shared machines. They don't need to use MPI.\n");
 
+  append_examples (out, overview_examples);
   for (guint i = 0; i < G_N_ELEMENTS (overview); i++)
     {
       const char *name = overview[i].name, *summary = overview[i].summary;
@@ -186,8 +194,7 @@ inf_help_format_overview (void)
       append_row (out, name, summary ? summary : inf_command_lookup (name)->summary,
                   OVERVIEW_COLUMN);
     }
-  g_string_append (out, "\nExample: infinity run -n 4 taskadd --generate 1000\n"
-                        "Run 'infinity help COMMAND' for subcommands, options and examples,\n"
+  g_string_append (out, "\nRun 'infinity help COMMAND' for subcommands, options and examples,\n"
                         "'infinity help tasks' for the built-in tasks, or 'infinity --version'.\n");
   return g_string_free (out, FALSE);
 }

@@ -48,7 +48,8 @@ test_overview_fits_one_screen (void)
 
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpuint (assert_fits_80_columns (run->out->str), <=, 45);
-  g_assert_true (g_str_has_prefix (strstr (run->out->str, "\n  "), "\n  run "));
+  g_assert_true (g_str_has_prefix (strstr (run->out->str, "\n  "), "\n  infinity run python3 "));
+  g_assert_nonnull (strstr (run->out->str, "don't need to use MPI"));
 }
 
 static void
