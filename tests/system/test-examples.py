@@ -3,6 +3,7 @@
 
 usage: test-examples.py BUILD-DIR [CASE…]"""
 
+import csv
 import pathlib
 import re
 import shutil
@@ -53,8 +54,9 @@ def pictures_have_their_tasks_value(grid):
 def magnet(grid):
     """The whole curve would take a minute."""
     shutil.copytree(EXAMPLES / "magnet", grid.folder, dirs_exist_ok=True)
-    grid.type(read_commands(grid).replace("600-1500:25", "600-1500:900"))
-    cold, hot = (float(task["answer"]) for task in grid.query("job tasks ising.py-1"))
+    printed = grid.type(read_commands(grid).replace("600-1500:25", "600-1500:900"))
+    table = csv.DictReader(printed[printed.index("task,"):].splitlines())
+    cold, hot = (float(row["magnetization"]) for row in table)
     assert cold > 0.99 and hot < 0.2, (cold, hot)
 
 

@@ -38,4 +38,4 @@ total = 0
 for _ in range(N_SWEEPS):
     sweep()
     total += abs(sum(map(sum, spins)))
-print(f"{total / N_SWEEPS / SIZE ** 2:.4f}")
+print(f"magnetization = {total / N_SWEEPS / SIZE ** 2:.4f}")
