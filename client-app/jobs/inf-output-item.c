@@ -15,6 +15,19 @@
 
 G_DEFINE_FINAL_TYPE (InfOutputItem, inf_output_item, G_TYPE_OBJECT)
 
+/* Puts images first, and then sorts by name. Returns 0 for two versions of the same file. */
+int
+inf_output_item_compare (const InfOutputItem *one, const InfOutputItem *other)
+{
+  if (one->is_image != other->is_image)
+    return other->is_image - one->is_image;
+  int order = strverscmp (one->view->name, other->view->name);
+  /* Only running jobs can have files with the same name on several hosts. */
+  if (order == 0 && one->jobs && other->jobs)
+    return strcmp (one->view->host, other->view->host);
+  return order;
+}
+
 /* Returns (transfer full) a text such as "13 bytes from elm". */
 char *
 inf_output_item_describe (InfOutputItem *self)

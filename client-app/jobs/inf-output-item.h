@@ -20,6 +20,7 @@ struct _InfOutputItem
 
 InfOutputItem *inf_output_item_new (const InfJobFileView *view, InfDBusJobs1 *jobs,
                                     const char *location);
+int inf_output_item_compare (const InfOutputItem *one, const InfOutputItem *other);
 char *inf_output_item_describe (InfOutputItem *self);
 InfUntrustedFile *inf_output_item_open (gpointer item, GCancellable *cancellable, GError **error);
 void inf_output_item_save (InfOutputItem *self, InfClientModel *model, GFile *target);

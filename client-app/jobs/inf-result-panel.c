@@ -70,12 +70,7 @@ renew_cancellable (InfJobResult *self)
 static int
 compare_files (gconstpointer a, gconstpointer b)
 {
-  const InfOutputItem *one = *(InfOutputItem *const *)a, *other = *(InfOutputItem *const *)b;
-
-  if (one->is_image != other->is_image)
-    return other->is_image - one->is_image;
-  return strverscmp (one->view->name, other->view->name)
-             ?: strcmp (one->view->host, other->view->host);
+  return inf_output_item_compare (*(InfOutputItem *const *)a, *(InfOutputItem *const *)b);
 }
 
 static void

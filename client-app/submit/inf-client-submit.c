@@ -384,6 +384,15 @@ create_rows (InfClientSubmit *self)
 }
 
 static void
+open_last_project (InfClientSubmit *self)
+{
+  g_autoptr (GVariant) project = inf_recent_projects_dup_last (self->settings);
+
+  if (project)
+    inf_job_draft_load_project (self->draft, project);
+}
+
+static void
 on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfClientSubmit) self = user_data;
@@ -412,6 +421,8 @@ on_builtins_listed (GObject *source, GAsyncResult *result, gpointer user_data)
     create_rows (self);
   if (spec)
     inf_job_draft_load (self->draft, spec, self->pending_notice);
+  else if (!is_reload)
+    open_last_project (self);
   gtk_stack_set_visible_child_name (self->stack, "form");
 }
 
@@ -598,7 +609,14 @@ on_folder_chosen (InfClientSubmit *self)
 static void
 open_project (GtkWidget *widget, const char *action, GVariant *project)
 {
-  inf_job_draft_load_project (INF_CLIENT_SUBMIT (widget)->draft, project);
+  InfClientSubmit *self = INF_CLIENT_SUBMIT (widget);
+  GtkWidget *scroller
+      = gtk_widget_get_ancestor (GTK_WIDGET (self->recents), GTK_TYPE_SCROLLED_WINDOW);
+
+  inf_job_draft_load_project (self->draft, project);
+  /* The projects are below the form that they fill in. */
+  gtk_adjustment_set_value (gtk_scrolled_window_get_vadjustment (GTK_SCROLLED_WINDOW (scroller)),
+                            0);
 }
 
 /* A script that is dropped on a program is an input of that program, but replaces a script. */

@@ -36,6 +36,20 @@ inf_recent_projects_add (GSettings *settings, GVariant *project)
   g_settings_set_value (settings, KEY, g_variant_builder_end (&all));
 }
 
+/* Returns: (transfer full) (nullable): the project that ran last, unless its folder is gone */
+GVariant *
+inf_recent_projects_dup_last (GSettings *settings)
+{
+  g_autoptr (GVariant) all = g_settings_get_value (settings, KEY);
+
+  if (g_variant_n_children (all) == 0)
+    return NULL;
+  g_autoptr (GVariant) project = g_variant_get_child_value (all, 0);
+  if (!g_file_test (get_field (project, "folder"), G_FILE_TEST_IS_DIR))
+    return NULL;
+  return g_steal_pointer (&project);
+}
+
 static void
 append_label (GtkWidget *box, const char *text, const char *css_class)
 {

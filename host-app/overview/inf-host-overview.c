@@ -9,13 +9,12 @@
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
-#include "widgets/peers/inf-peer-graph.h"
 #include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
 #include <math.h>
 
-/* The host's state and price, what the owner and the grid use, the active jobs, and the grid. */
+/* The host's state and price, what the owner and the grid use, the active jobs, and its peers. */
 struct _InfHostOverview
 {
   AdwBin parent_instance;
@@ -28,7 +27,7 @@ struct _InfHostOverview
   GtkWidget *memory_jobs;
   GtkWidget *earned;
   GtkListBox *leases;
-  InfPeerGraph *graph;
+  AdwActionRow *grid;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostOverview, inf_host_overview, ADW_TYPE_BIN)
@@ -113,6 +112,28 @@ on_lease_activated (InfHostOverview *self, InfLeaseRow *row)
 }
 
 static void
+count_peers (InfHostOverview *self, GListModel *peers)
+{
+  guint n_peers = 0, n_neighbors = 0;
+
+  for (guint i = 0; i < g_list_model_get_n_items (peers); i++)
+    {
+      g_autoptr (InfPeerItem) peer = g_list_model_get_item (peers, i);
+
+      if (peer->is_self)
+        n_neighbors = peer->n_neighbors;
+      else if (peer->is_online)
+        n_peers++;
+    }
+  g_autofree char *online
+      = g_strdup_printf (ngettext ("%u peer online", "%u peers online", n_peers), n_peers);
+  g_autofree char *neighbors
+      = g_strdup_printf (ngettext ("%u neighbor", "%u neighbors", n_neighbors), n_neighbors);
+  g_autofree char *counts = g_strjoin (" · ", online, neighbors, NULL);
+  adw_action_row_set_subtitle (self->grid, counts);
+}
+
+static void
 start_usage (InfHostOverview *self)
 {
   inf_usage_start (self->usage, inf_host_model_get_service (self->model));
@@ -126,7 +147,6 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
   inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL,
                                offsetof (InfHostOverview, model));
-  g_type_ensure (INF_TYPE_PEER_GRAPH);
   g_type_ensure (INF_TYPE_USAGE);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-overview.ui");
@@ -137,7 +157,7 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, memory_jobs);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, earned);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, leases);
-  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, graph);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, grid);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, get_orientation);
   gtk_widget_class_bind_template_callback (widget_class, get_other_orientation);
@@ -176,5 +196,9 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
   g_object_set (self, "model", model, NULL);
   gtk_list_box_bind_model (self->leases, inf_host_model_get_leases (model), inf_lease_row_new, NULL,
                            NULL);
-  inf_peer_graph_set_list (self->graph, peers);
+  g_signal_connect_object (self->grid, "map", G_CALLBACK (inf_peer_list_hold), peers,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->grid, "unmap", G_CALLBACK (inf_peer_list_release), peers,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (peers, "changed", G_CALLBACK (count_peers), self, G_CONNECT_SWAPPED);
 }

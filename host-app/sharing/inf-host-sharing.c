@@ -39,6 +39,7 @@ struct _InfHostSharing
   GtkAdjustment *memory_bytes;
   GtkAdjustment *disk_bytes;
   AdwExpanderRow *hours;
+  AdwExpanderRow *busy;
   GtkBox *days;
   GtkBox *whole_days;
   GtkToggleButton *day[7];
@@ -346,6 +347,15 @@ on_changes (GObject *source, GAsyncResult *result, gpointer user_data)
   gtk_widget_set_visible (GTK_WIDGET (self->changes), text->len > 0);
 }
 
+/* Jobs yield to a busy owner even without this rule, so an unset one would mislead. Once turned
+ * off, the row stays until the page is left, so that the owner can undo that. */
+static void
+reveal_busy_row (InfHostSharing *self)
+{
+  if (adw_expander_row_get_enable_expansion (self->busy))
+    gtk_widget_set_visible (GTK_WIDGET (self->busy), TRUE);
+}
+
 static void
 inf_host_sharing_map (GtkWidget *widget)
 {
@@ -353,6 +363,8 @@ inf_host_sharing_map (GtkWidget *widget)
   InfDBusNode1 *node = inf_service_get_node (inf_host_model_get_service (self->model));
   InfDBusHost1 *host = inf_service_get_host (inf_host_model_get_service (self->model));
 
+  gtk_widget_set_visible (GTK_WIDGET (self->busy),
+                          adw_expander_row_get_enable_expansion (self->busy));
   GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->map (widget);
   if (host)
     inf_dbus_host1_call_list_changes (host, NULL, on_changes, g_object_ref (self));
@@ -396,6 +408,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, memory_bytes);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, disk_bytes);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, hours);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, busy);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, days);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, whole_days);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, from);
@@ -410,6 +423,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, format_cores);
   gtk_widget_class_bind_template_callback (widget_class, format_share);
   gtk_widget_class_bind_template_callback (widget_class, show_hours);
+  gtk_widget_class_bind_template_callback (widget_class, reveal_busy_row);
   gtk_widget_class_bind_template_callback (widget_class, show_internet);
   gtk_widget_class_bind_template_callback (widget_class, show_allowed);
   gtk_widget_class_bind_template_callback (widget_class, show_address);

@@ -47,8 +47,11 @@ def add_numbers(lab, client, host, steps):
         host.wait_shows("Disconnected")
         host.press("Connect")
         host.wait_shows("Ready for Jobs")
+    with steps.step("the client has opened on the last project"):
+        client.wait_shows("Runs 48 tasks")
     with steps.step("the submitter runs a file on three nodes"):
         client.bring_to_front()
+        client.press("Add Integers")
         client.press("Choose File…")
         client.type_location("Input File", os.path.join(get_folder(), "numbers.txt"))
         client.press("Select")

@@ -99,6 +99,7 @@ def lose_a_host(lab, client, steps):
         check_figures(lab, client, "lost-1", before)
     with steps.step("a refusal names the lost host and the next allowance"):
         wait_for("the lost host", lambda: "until its lost host ash returns, or until 2" in get_refusal())
+        client.press("Add Integers")
         client.type("Random Integers", "100")
         client.wait_shows("until its lost host ash returns")
         client.wait_shows("the next daily allowance is due")

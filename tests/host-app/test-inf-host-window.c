@@ -40,6 +40,10 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Network 5\u00a0MiB/s"));
   g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
   inf_host_fixture_shoot (fixture, "overview-hosting");
+  GtkWidget *grid = inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "Grid");
+  INF_GUI_WAIT (inf_gui_test_shows (grid, "4 peers online · 4 neighbors"));
+  gtk_widget_activate (grid);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5 nodes"));
 }
 
 static void
@@ -409,6 +413,29 @@ test_rules_are_shown_and_set (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
+test_busy_rule_is_shown_only_if_set (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open_page (fixture, "sharing");
+  g_assert_false (inf_gui_test_shows (fixture->root, "Pause When Busy"));
+  inf_desktop_node_set (fixture->node, "Host1.Policy", "{'busy-percent': <@u 40>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Pause When Busy"));
+  inf_gui_test_settle (fixture->root);
+  gtk_widget_grab_focus (find_control (fixture, "Load Threshold", GTK_TYPE_SPIN_BUTTON));
+  inf_host_fixture_shoot (fixture, "sharing-busy");
+
+  gtk_switch_set_active (find_control (fixture, "Pause When Busy", GTK_TYPE_SWITCH), FALSE);
+  INF_GUI_WAIT (
+      inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'busy-percent': <uint32 0>},)"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Pause When Busy"));
+  gtk_widget_activate_action (fixture->root, "win.show-page", "s", "overview");
+  inf_gui_test_settle (fixture->root);
+  gtk_widget_activate_action (fixture->root, "win.show-page", "s", "sharing");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Only During Set Hours"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Pause When Busy"));
+}
+
+static void
 test_edit_is_saved_on_quitting (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
@@ -529,6 +556,7 @@ main (int argc, char **argv)
   ADD ("plots-update-while-visible", test_plots_update_while_visible);
   ADD ("search-jobs", test_search_jobs);
   ADD ("rules-are-shown-and-set", test_rules_are_shown_and_set);
+  ADD ("busy-rule-is-shown-only-if-set", test_busy_rule_is_shown_only_if_set);
   ADD ("edit-is-saved-on-quitting", test_edit_is_saved_on_quitting);
   ADD ("defaults-are-real-amounts", test_defaults_are_real_amounts);
   ADD ("traffic-is-limited", test_traffic_is_limited);

@@ -29,7 +29,8 @@ is_control (GtkWidget *widget)
   if (GTK_IS_LIST_BOX_ROW (widget))
     return gtk_list_box_row_get_activatable (GTK_LIST_BOX_ROW (widget));
   /* Arrow keys replace the buttons inside these widgets. */
-  if (has_ancestor (widget, GTK_TYPE_SPIN_BUTTON) || has_ancestor (widget, GTK_TYPE_COLUMN_VIEW))
+  if (has_ancestor (widget, GTK_TYPE_SPIN_BUTTON) || has_ancestor (widget, GTK_TYPE_COLUMN_VIEW)
+      || has_ancestor (widget, GTK_TYPE_GRID_VIEW))
     return FALSE;
   return GTK_IS_BUTTON (widget) || GTK_IS_SWITCH (widget) || GTK_IS_TEXT (widget);
 }

@@ -312,7 +312,7 @@ test_incomplete_result_and_preview (InfClientFixture *fixture, gconstpointer dat
 
   /* In a low window, the page scrolls and the list of files keeps its height. */
   GtkWidget *list = inf_gui_test_find (inf_gui_test_find (fixture->root, INF_TYPE_JOB_PAGE, NULL),
-                                       GTK_TYPE_LIST_BOX, NULL);
+                                       GTK_TYPE_LIST_VIEW, NULL);
   int height = gtk_widget_get_height (list);
 
   gtk_window_set_default_size (GTK_WINDOW (fixture->window), 1000, 400);
@@ -320,7 +320,7 @@ test_incomplete_result_and_preview (InfClientFixture *fixture, gconstpointer dat
   inf_gui_test_settle (fixture->root);
   g_assert_cmpint (gtk_widget_get_height (list), ==, height);
 
-  gtk_widget_activate (inf_gui_test_find (list, ADW_TYPE_ACTION_ROW, "product.txt"));
+  inf_gui_test_click (list, "product.txt");
   INF_GUI_WAIT ((window = inf_client_fixture_find_dialog ()) != NULL);
   INF_GUI_WAIT (inf_gui_test_shows (window, "31415926"));
   gtk_window_close (GTK_WINDOW (window));
@@ -336,6 +336,51 @@ get_thumbnail_type (InfClientFixture *fixture, const char *name)
               : GTK_IMAGE_EMPTY;
 }
 
+static guint
+count_children (GtkWidget *widget)
+{
+  g_autoptr (GListModel) children = gtk_widget_observe_children (widget);
+
+  return g_list_model_get_n_items (children);
+}
+
+static void
+scroll_to_end (GtkWidget *list)
+{
+  GtkAdjustment *adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (list));
+
+  gtk_adjustment_set_value (adjustment, gtk_adjustment_get_upper (adjustment));
+}
+
+static void
+test_many_files_are_one_list (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GString) outputs
+      = g_string_new ("[('a.pgm', @t 9, 'aa', 'elm'), ('b.pgm', 9, 'aa', 'elm')");
+
+  write_file (fixture, "a.pgm", "P5 2 2 255\n ~~ ", -1);
+  write_file (fixture, "b.pgm", "P5 2 2 255\n~  ~", -1);
+  for (guint i = 1; i <= 20000; i++)
+    g_string_append_printf (outputs, ", ('out-%u.txt', 9, 'aa', 'elm')", i);
+  g_string_append_c (outputs, ']');
+  open_result (fixture, make_result (fixture, "sweep-1", "sweep", 1, TRUE, outputs->str));
+  INF_GUI_WAIT (get_thumbnail_type (fixture, "b.pgm") == GTK_IMAGE_PAINTABLE);
+  GtkWidget *page = inf_gui_test_find (fixture->root, INF_TYPE_JOB_PAGE, NULL);
+  GtkWidget *rows = inf_gui_test_find (page, GTK_TYPE_LIST_VIEW, NULL);
+  g_assert_cmpuint (count_children (rows), <, 500);
+  inf_client_fixture_shoot (fixture, "many-files");
+
+  /* Tab goes to the row's Save button, and then leaves the list. */
+  gtk_widget_grab_focus (inf_gui_test_find (rows, GTK_TYPE_BUTTON, "out-1.txt"));
+  gtk_widget_child_focus (fixture->root, GTK_DIR_TAB_FORWARD);
+  g_assert_cmpstr (gtk_widget_get_tooltip_text (gtk_root_get_focus (GTK_ROOT (fixture->root))), ==,
+                   "Save File");
+  gtk_widget_child_focus (fixture->root, GTK_DIR_TAB_FORWARD);
+  g_assert_null (gtk_widget_get_focus_child (rows));
+  scroll_to_end (rows);
+  INF_GUI_WAIT (inf_gui_test_shows (rows, "out-20000.txt"));
+}
+
 static void
 test_gallery (InfClientFixture *fixture, gconstpointer data)
 {
@@ -347,15 +392,16 @@ test_gallery (InfClientFixture *fixture, gconstpointer data)
       g_autofree char *name = g_strdup_printf ("n%u.pgm", i);
 
       g_string_append_printf (outputs, ", ('%s', 9, 'aa', 'elm')", name);
-      if (i <= 48 || i == 5000)
+      if (i <= 48 || i > 4990)
         write_file (fixture, name, i == 3 ? "P5 29000 29000 255\n" : "P5 2 2 255\n ~~ ", -1);
     }
   open_result (fixture, make_result (fixture, "sweep-1", "sweep", 1, TRUE,
                                      g_string_append_c (outputs, ']')->str));
-  INF_GUI_WAIT (get_thumbnail_type (fixture, "n48.pgm") == GTK_IMAGE_PAINTABLE);
+  INF_GUI_WAIT (get_thumbnail_type (fixture, "n16.pgm") == GTK_IMAGE_PAINTABLE);
   g_assert_cmpint (get_thumbnail_type (fixture, "n3.pgm"), ==, GTK_IMAGE_ICON_NAME);
   g_assert_true (inf_gui_test_shows (fixture->root, "table.csv"));
-  g_assert_false (inf_gui_test_shows (fixture->root, "n49.pgm"));
+  GtkWidget *tiles = inf_gui_test_find (fixture->root, GTK_TYPE_GRID_VIEW, NULL);
+  g_assert_cmpuint (count_children (tiles), <, 500);
   inf_jobs_scenario_tell (
       fixture->node, "jobidjobid",
       "{'command': <'python3 julia.py {}'>, 'folder': <'/home/ann/sweep'>,"
@@ -364,15 +410,12 @@ test_gallery (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "python3 julia.py {}"));
   inf_client_fixture_shoot (fixture, "gallery");
 
-  gtk_spin_button_set_value (
-      GTK_SPIN_BUTTON (inf_gui_test_find (fixture->root, GTK_TYPE_SPIN_BUTTON, NULL)), 105);
+  scroll_to_end (tiles);
   INF_GUI_WAIT (get_thumbnail_type (fixture, "n5000.pgm") == GTK_IMAGE_PAINTABLE);
   inf_keyboard_walk_check (fixture->root, "the gallery");
   gtk_editable_set_text (
       GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL)), "n3");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1,111 files"));
-  gtk_spin_button_set_value (
-      GTK_SPIN_BUTTON (inf_gui_test_find (fixture->root, GTK_TYPE_SPIN_BUTTON, NULL)), 1);
   inf_client_fixture_check_narrow (fixture);
   inf_gui_test_click (fixture->root, "n3.pgm");
   INF_GUI_WAIT ((viewer = inf_client_fixture_find_dialog ())
@@ -421,6 +464,7 @@ main (int argc, char **argv)
   ADD ("answer-and-download", test_answer_and_download);
   ADD ("incomplete-result-and-preview", test_incomplete_result_and_preview);
   ADD ("gallery", test_gallery);
+  ADD ("many-files-are-one-list", test_many_files_are_one_list);
   ADD ("remove-result", test_remove_result);
   status = g_test_run ();
   inf_gui_test_remove_dir (desktop);

@@ -547,6 +547,40 @@ test_recent_project (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+open_with_projects (InfClientFixture *fixture, const char *last_folder)
+{
+  g_settings_set_value (fixture->settings, "recent-projects",
+                        g_variant_new_parsed ("[{'folder': %s, 'command': 'echo last'},"
+                                              " {'folder': '/usr', 'command': 'echo older'},"
+                                              " {'folder': '/a/heat', 'command': './heat 4000'},"
+                                              " {'folder': '/a/slurm', 'command': './job.sh'}]",
+                                              last_folder));
+  open_ready (fixture);
+}
+
+static void
+test_opens_on_last_project (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "");
+  g_autofree char *folder = g_path_get_dirname (script);
+
+  open_with_projects (fixture, folder);
+  INF_GUI_WAIT (has_planned (fixture, "['last']"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  inf_client_fixture_shoot (fixture, "submit-last-project");
+  select_task (fixture, "builtin:taskadd");
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "Project Folder"));
+}
+
+static void
+test_missing_project_is_not_opened (InfClientFixture *fixture, gconstpointer data)
+{
+  open_with_projects (fixture, "/nonexistent/sweep");
+  g_assert_true (inf_gui_test_shows (fixture->root, "Recent Projects"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Project Folder"));
+}
+
+static void
 test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Jobs1.Preview", "cannot find <libmesh.so>");
@@ -830,6 +864,8 @@ main (int argc, char **argv)
   ADD ("sbatch-preselects-workflow", test_sbatch_preselects_workflow);
   ADD ("number-is-passed", test_number_is_passed);
   ADD ("recent-project", test_recent_project);
+  ADD ("opens-on-last-project", test_opens_on_last_project);
+  ADD ("missing-project-is-not-opened", test_missing_project_is_not_opened);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
   ADD ("advanced-options", test_advanced_options);

@@ -116,6 +116,25 @@ test_window_recovers_from_an_error (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_wraps_between_words (Fixture *fixture, gconstpointer data)
+{
+  GtkTextIter iter;
+
+  for (guint i = 0; i < 60; i++)
+    append (fixture, "convergence criterion ");
+  append (fixture, "reached\n");
+  INF_GUI_WAIT (sees (fixture, "reached"));
+  inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "log-wrapped");
+  GtkTextView *text = GTK_TEXT_VIEW (inf_gui_test_find (fixture->window, GTK_TYPE_TEXT_VIEW, NULL));
+  gtk_text_buffer_get_start_iter (gtk_text_view_get_buffer (text), &iter);
+  for (guint i = 0; i < 3; i++)
+    {
+      g_assert_true (gtk_text_view_forward_display_line (text, &iter));
+      g_assert_true (gtk_text_iter_starts_word (&iter));
+    }
+}
+
+static void
 test_follows_until_scrolled_away (Fixture *fixture, gconstpointer data)
 {
   append_lines (fixture, 1300);
@@ -299,6 +318,7 @@ main (int argc, char **argv)
   add ("/log-view/states-without-a-log", test_states_without_a_log);
   add ("/log-view/window-recovers-from-an-error", test_window_recovers_from_an_error);
   add ("/log-view/follows-until-scrolled-away", test_follows_until_scrolled_away);
+  add ("/log-view/wraps-between-words", test_wraps_between_words);
   add ("/log-view/flood-leaves-the-last-lines", test_flood_leaves_the_last_lines);
   add ("/log-view/progress-bar-is-overwritten", test_progress_bar_is_overwritten);
   add ("/log-view/searches", test_searches);
