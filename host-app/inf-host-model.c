@@ -14,6 +14,7 @@ static const InfField fields[] = {
   { "offer", INF_STRING (InfHostModel, offer) },
   { "connected", INF_BOOLEAN (InfHostModel, is_connected) },
   { "alone", INF_BOOLEAN (InfHostModel, is_alone) },
+  { "n-peers", INF_UINT32 (InfHostModel, n_peers) },
   { "snoozed", INF_BOOLEAN (InfHostModel, is_snoozed) },
   { "can-pause", INF_BOOLEAN (InfHostModel, can_pause) },
   { "sharing-off", INF_BOOLEAN (InfHostModel, is_sharing_off) },
@@ -72,6 +73,7 @@ read_state (InfHostModel *self, InfDBusHost1 *host)
   self->is_connected = g_strcmp0 (snapshot.node_state, "connected") == 0
                        || g_strcmp0 (snapshot.node_state, "connecting") == 0;
   self->is_alone = g_strcmp0 (detail->reason, "alone") == 0;
+  self->n_peers = inf_dbus_node1_get_peers_alive (node);
   self->is_snoozed = self->is_connected && g_str_equal (sharing->reason, "snoozed");
   self->is_sharing_off = self->is_connected && g_str_equal (sharing->state, "off");
   self->can_pause = self->is_connected && !self->is_snoozed && !self->is_sharing_off;

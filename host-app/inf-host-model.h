@@ -32,7 +32,8 @@ struct _InfHostModel
   char *offer;
   gboolean is_connected; /* or connecting */
   gboolean is_alone;     /* the only member of its grid */
-  gboolean is_snoozed;   /* paused by the owner rather than by a rule */
+  guint n_peers;
+  gboolean is_snoozed; /* paused by the owner rather than by a rule */
   gboolean can_pause;
   gboolean is_sharing_off;
   InfSettings policy; /* Host1.Policy, with real amounts for slots, memory and disk */

@@ -167,8 +167,11 @@ update (InfGallery *self)
 static void
 on_filter_changed (InfGallery *self)
 {
-  inf_output_view_clear (self->tiles);
-  inf_output_view_clear (self->rows);
+  g_autoptr (GPtrArray) none = g_ptr_array_new ();
+
+  /* Starts at the top, and is faster than removing thousands of scattered files. */
+  inf_output_view_set_files (self->tiles, none);
+  inf_output_view_set_files (self->rows, none);
   update (self);
 }
 

@@ -317,7 +317,8 @@ inf_output_view_size_allocate (GtkWidget *widget, int width, int height, int bas
   gtk_widget_allocate (INF_OUTPUT_VIEW (widget)->scroller, width, height, baseline, NULL);
 }
 
-/* Tab leaves the list instead of visiting thousands of files. The arrow keys move within it. */
+/* Tab leaves the list instead of visiting thousands of files, and the arrow keys move within it.
+ * Unlike with inf_list_view_skip_on_tab(), Tab still reaches the Save button of the current row. */
 static gboolean
 inf_output_view_focus (GtkWidget *widget, GtkDirectionType direction)
 {
@@ -444,6 +445,17 @@ merge_files (InfOutputView *self, const GPtrArray *files)
                        added->len);
 }
 
+/* GTK 4.8 keeps the focus on a removed widget, and crashes when it later moves to a label. */
+static void
+drop_removed_focus (InfOutputView *self)
+{
+  GtkRoot *root = gtk_widget_get_root (GTK_WIDGET (self));
+  GtkWidget *focus = root ? gtk_root_get_focus (root) : NULL;
+
+  if (focus && !gtk_widget_get_root (focus))
+    gtk_root_set_focus (root, NULL);
+}
+
 /* @files: of #InfOutputItem, in the order of inf_output_item_compare() */
 void
 inf_output_view_set_files (InfOutputView *self, const GPtrArray *files)
@@ -456,16 +468,12 @@ inf_output_view_set_files (InfOutputView *self, const GPtrArray *files)
     g_set_object (&get_cell (self, 0)->file, files->pdata[0]);
   else
     merge_files (self, files);
+  drop_removed_focus (self);
+  if (GTK_IS_GRID_VIEW (self->list))
+    gtk_grid_view_set_max_columns (GTK_GRID_VIEW (self->list), files->len == 1 ? 1 : MAX_COLUMNS);
   g_hash_table_iter_init (&iter, self->bound);
   while (g_hash_table_iter_next (&iter, NULL, &widgets))
     fill (widgets);
   gtk_widget_set_visible (GTK_WIDGET (self), files->len > 0);
   decode_next (self);
-}
-
-/* Makes the next files start at the top. That is also faster if they are mostly different. */
-void
-inf_output_view_clear (InfOutputView *self)
-{
-  g_list_store_remove_all (self->cells);
 }

@@ -10,4 +10,3 @@ G_DECLARE_FINAL_TYPE (InfOutputView, inf_output_view, INF, OUTPUT_VIEW, GtkWidge
 InfOutputView *inf_output_view_new_tiles (void);
 InfOutputView *inf_output_view_new_rows (void);
 void inf_output_view_set_files (InfOutputView *self, const GPtrArray *files);
-void inf_output_view_clear (InfOutputView *self);

@@ -20,6 +20,7 @@ struct _InfHostOverview
   AdwBin parent_instance;
 
   InfHostModel *model;
+  InfPeerList *peers;
   InfUsage *usage;
   GtkWidget *pause;
   InfPlot *cpu;
@@ -112,9 +113,11 @@ on_lease_activated (InfHostOverview *self, InfLeaseRow *row)
 }
 
 static void
-count_peers (InfHostOverview *self, GListModel *peers)
+count_peers (InfHostOverview *self)
 {
-  guint n_peers = 0, n_neighbors = 0;
+  GListModel *peers = G_LIST_MODEL (self->peers);
+  guint n_peers = self->model->n_peers;
+  guint n_neighbors = 0;
 
   for (guint i = 0; i < g_list_model_get_n_items (peers); i++)
     {
@@ -122,8 +125,6 @@ count_peers (InfHostOverview *self, GListModel *peers)
 
       if (peer->is_self)
         n_neighbors = peer->n_neighbors;
-      else if (peer->is_online)
-        n_peers++;
     }
   g_autofree char *online
       = g_strdup_printf (ngettext ("%u peer online", "%u peers online", n_peers), n_peers);
@@ -147,6 +148,8 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
   inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL,
                                offsetof (InfHostOverview, model));
+  inf_property_install_object (klass, "peers", INF_TYPE_PEER_LIST,
+                               offsetof (InfHostOverview, peers));
   g_type_ensure (INF_TYPE_USAGE);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-overview.ui");
@@ -193,12 +196,14 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
   g_signal_connect_object (pages, "map", G_CALLBACK (start_usage), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (pages, "unmap", G_CALLBACK (inf_usage_stop), self->usage,
                            G_CONNECT_SWAPPED);
-  g_object_set (self, "model", model, NULL);
+  g_object_set (self, "model", model, "peers", peers, NULL);
   gtk_list_box_bind_model (self->leases, inf_host_model_get_leases (model), inf_lease_row_new, NULL,
                            NULL);
   g_signal_connect_object (self->grid, "map", G_CALLBACK (inf_peer_list_hold), peers,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (self->grid, "unmap", G_CALLBACK (inf_peer_list_release), peers,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (model, "notify::n-peers", G_CALLBACK (count_peers), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (peers, "changed", G_CALLBACK (count_peers), self, G_CONNECT_SWAPPED);
 }

@@ -52,6 +52,7 @@ def add_numbers(lab, client, host, steps):
     with steps.step("the submitter runs a file on three nodes"):
         client.bring_to_front()
         client.press("Add Integers")
+        client.wait_shows("Random Integers")
         client.press("Choose File…")
         client.type_location("Input File", os.path.join(get_folder(), "numbers.txt"))
         client.press("Select")

@@ -41,9 +41,11 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
   inf_host_fixture_shoot (fixture, "overview-hosting");
   GtkWidget *grid = inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "Grid");
-  INF_GUI_WAIT (inf_gui_test_shows (grid, "4 peers online · 4 neighbors"));
+  INF_GUI_WAIT (inf_gui_test_shows (grid, "7 peers online · 4 neighbors"));
+  inf_desktop_node_set (fixture->node, "Node1.PeersAlive", "@u 4");
+  INF_GUI_WAIT (inf_gui_test_shows (grid, "4 peers online"));
   gtk_widget_activate (grid);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5 nodes"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cores busy"));
 }
 
 static void
@@ -421,7 +423,10 @@ test_busy_rule_is_shown_only_if_set (InfHostFixture *fixture, gconstpointer data
   inf_desktop_node_set (fixture->node, "Host1.Policy", "{'busy-percent': <@u 40>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Pause When Busy"));
   inf_gui_test_settle (fixture->root);
-  gtk_widget_grab_focus (find_control (fixture, "Load Threshold", GTK_TYPE_SPIN_BUTTON));
+  GtkWidget *scroller = gtk_widget_get_ancestor (
+      find_control (fixture, "Pause When Busy", GTK_TYPE_SWITCH), GTK_TYPE_SCROLLED_WINDOW);
+  gtk_adjustment_set_value (gtk_scrolled_window_get_vadjustment (GTK_SCROLLED_WINDOW (scroller)),
+                            500);
   inf_host_fixture_shoot (fixture, "sharing-busy");
 
   gtk_switch_set_active (find_control (fixture, "Pause When Busy", GTK_TYPE_SWITCH), FALSE);

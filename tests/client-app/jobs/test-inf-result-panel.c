@@ -379,6 +379,14 @@ test_many_files_are_one_list (InfClientFixture *fixture, gconstpointer data)
   g_assert_null (gtk_widget_get_focus_child (rows));
   scroll_to_end (rows);
   INF_GUI_WAIT (inf_gui_test_shows (rows, "out-20000.txt"));
+
+  /* The row with the focus can disappear. */
+  gtk_widget_grab_focus (inf_gui_test_find (rows, GTK_TYPE_BUTTON, "out-20000.txt"));
+  gtk_editable_set_text (GTK_EDITABLE (inf_gui_test_find (page, GTK_TYPE_SEARCH_ENTRY, NULL)),
+                         "b.pgm");
+  INF_GUI_WAIT (inf_gui_test_shows (page, "· 1 file"));
+  INF_GUI_WAIT (get_thumbnail_type (fixture, "b.pgm") == GTK_IMAGE_PAINTABLE);
+  inf_client_fixture_shoot (fixture, "only-image");
 }
 
 static void

@@ -124,7 +124,7 @@ test_wraps_between_words (Fixture *fixture, gconstpointer data)
     append (fixture, "convergence criterion ");
   append (fixture, "reached\n");
   INF_GUI_WAIT (sees (fixture, "reached"));
-  inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "log-wrapped");
+  inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "log-words");
   GtkTextView *text = GTK_TEXT_VIEW (inf_gui_test_find (fixture->window, GTK_TYPE_TEXT_VIEW, NULL));
   gtk_text_buffer_get_start_iter (gtk_text_view_get_buffer (text), &iter);
   for (guint i = 0; i < 3; i++)
