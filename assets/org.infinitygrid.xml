@@ -572,8 +572,8 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="tasks" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns a file that has the same tasks as a CSV table, with a header and one line for each.
-         The file does not change. -->
+    <!-- Returns a CSV file with a header, and a line for each task or step. STATE is as for
+         ListArrayTasks. The file does not change. -->
     <method name="OpenTaskTable">
       <annotation name="org.gtk.GDBus.C.UnixFD" value="true"/>
       <arg name="job" type="s" direction="in"/>

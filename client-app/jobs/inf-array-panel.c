@@ -322,11 +322,11 @@ show_table (InfArrayPanel *self, InfCsv *table)
   guint state = inf_csv_find_column (table, "state");
   guint x = inf_csv_find_numeric (table, 1, state);
   guint y = inf_csv_find_numeric (table, state, inf_csv_find_column (table, "time_s"));
-  gboolean has_answers = !self->job->view.is_workflow && get_tasks (self)->n_done > 0;
+  gboolean expects_answers = !self->job->view.is_workflow && get_tasks (self)->n_done > 0;
 
   inf_csv_view_set_error_cell (self->table, state, "failed");
   inf_csv_view_set_table (self->table, table, x == INF_CSV_NO_COLUMN ? 0 : x, y);
-  gtk_widget_set_visible (self->advice, has_answers && y == INF_CSV_NO_COLUMN);
+  gtk_widget_set_visible (self->advice, expects_answers && y == INF_CSV_NO_COLUMN);
   select_common_error (self);
 }
 

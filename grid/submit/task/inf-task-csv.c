@@ -44,7 +44,7 @@ struct _InfTaskCsv
   Group words;
   Group answers;
   gboolean has_errors;
-  gboolean has_outputs; /* that say more than their answers */
+  gboolean has_outputs; /* that are more than bare numbers, or may have lost answers */
 };
 
 static void
