@@ -40,6 +40,7 @@ struct _InfClientSubmit
 
   InfJobDraft *draft;
   InfPlanSummary *plan;
+  gboolean is_restoring; /* the last project, so the user expects no question */
   GtkStack *stack;
   AdwStatusPage *error_page;
   GtkFlowBox *recents;
@@ -385,8 +386,11 @@ open_last_project (InfClientSubmit *self)
 {
   g_autoptr (GVariant) project = inf_recent_projects_dup_last (self->settings);
 
-  if (project)
-    inf_job_draft_load_project (self->draft, project);
+  if (!project)
+    return;
+  self->is_restoring = TRUE;
+  inf_job_draft_load_project (self->draft, project);
+  self->is_restoring = FALSE;
 }
 
 static void
@@ -560,8 +564,8 @@ open_script (InfClientSubmit *self, const char *path)
   gboolean is_in_project = *folder && inf_path_is_within (path, folder);
 
   inf_job_draft_hold_script (self->draft, path, _ ("Reading the job script…"));
-  inf_job_file_open_async (GTK_WIDGET (self), path, is_in_project ? folder : NULL, on_script_read,
-                           g_strdup (path));
+  inf_job_file_open_async (GTK_WIDGET (self), path, is_in_project ? folder : NULL,
+                           !self->is_restoring, on_script_read, g_strdup (path));
 }
 
 static void
@@ -970,7 +974,7 @@ inf_client_submit_open_job_file (InfClientSubmit *self, GFile *file)
   const char *path = g_file_peek_path (file);
 
   if (path && g_utf8_validate (path, -1, NULL))
-    inf_job_file_open_async (GTK_WIDGET (self), path, NULL, on_job_file_opened,
+    inf_job_file_open_async (GTK_WIDGET (self), path, NULL, TRUE, on_job_file_opened,
                              g_path_get_basename (path));
   else
     inf_client_model_show_toast (self->model, _ ("Copy the job file to a local folder first"));

@@ -13,6 +13,7 @@ typedef struct
 {
   char *path;
   char *folder;
+  gboolean may_ask;
   InfJobSpec *spec;
   char *notice;
   char **risky_paths; /* those that need confirmation, escaped */
@@ -126,6 +127,10 @@ on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
   else if (!root)
     g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "the window was closed");
+  else if (opening->risky_paths[0] && !opening->may_ask)
+    g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_PERMISSION_DENIED, "%s",
+                             _ ("This script uses paths that need your approval. Click its project "
+                                "under Recent Projects."));
   else if (opening->risky_paths[0])
     confirm_paths (task, GTK_WINDOW (root), opening);
   else
@@ -135,19 +140,20 @@ on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_job_file_open_async:
  * @folder: (nullable): where a job script starts, instead of in its own folder
+ * @may_ask: %FALSE to fail instead of asking, for a file that the user has not just chosen
  *
  * Reads an untrusted job file or job script. If it uses paths that may be private, asks the user
  * first.
  */
 void
-inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder,
+inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder, gboolean may_ask,
                          GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (parent, NULL, callback, user_data);
   g_autoptr (GTask) review = g_task_new (NULL, NULL, on_reviewed, task);
   Opening *opening = g_new (Opening, 1);
 
-  *opening = (Opening){ .path = g_strdup (path), .folder = g_strdup (folder) };
+  *opening = (Opening){ .path = g_strdup (path), .folder = g_strdup (folder), .may_ask = may_ask };
   g_task_set_task_data (task, opening, opening_free);
   g_task_set_task_data (review, opening, NULL);
   g_task_run_in_thread (review, read_and_review);

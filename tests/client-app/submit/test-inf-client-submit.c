@@ -615,6 +615,20 @@ test_opens_on_last_project (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_last_project_asks_nothing (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_file (fixture, ".job.sh", "#!/bin/sh\n#SBATCH -n 1\n");
+
+  g_settings_set_value (
+      fixture->settings, "recent-projects",
+      g_variant_new_parsed ("[{'folder': %s, 'command': %s}]", fixture->dir, script));
+  inf_client_scenario_ready (fixture->node);
+  inf_client_fixture_open (fixture, "submit");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "need your approval"));
+  g_assert_false (can_run (fixture));
+}
+
+static void
 test_missing_project_is_not_opened (InfClientFixture *fixture, gconstpointer data)
 {
   open_with_projects (fixture, "/nonexistent/sweep");
@@ -908,6 +922,7 @@ main (int argc, char **argv)
   ADD ("for-each-line", test_for_each_line);
   ADD ("recent-project", test_recent_project);
   ADD ("opens-on-last-project", test_opens_on_last_project);
+  ADD ("last-project-asks-nothing", test_last_project_asks_nothing);
   ADD ("missing-project-is-not-opened", test_missing_project_is_not_opened);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
