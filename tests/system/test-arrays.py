@@ -850,7 +850,7 @@ echo "energy = $1$2 eV, steps=$2" """)
     expect([(row["value_1"], row["value_2"], row["energy"], row["steps"]) for row in table[2:5]],
            [("0.5", "3", "0.53", "3"), ("-1", "1", "-11", "1"), ("-1", "2", "-12", "2")])
     expect([row["state"] for row in table], ["done"] * 5 + ["failed"])
-    expect([(row["task"], row["error"]) for row in read_table("--failed")], [("6", "'=HYPERLINK(\"x\")")])
+    expect([(row["task"], row["failure"]) for row in read_table("--failed")], [("6", "'=HYPERLINK(\"x\")")])
     expect(sorted(path.name for path in grid.folder.iterdir()), ["lines", "task"])
     grid.type("infinity job tasks --csv --json", status=2)
 

@@ -341,7 +341,7 @@ static void
 append_header (InfTaskCsv *self, GString *csv)
 {
   static const char *const fixed[]
-      = { "task", "value", "state", "time_s", "host", "error", "output" };
+      = { "task", "value", "state", "time_s", "host", "failure", "output" };
   g_autoptr (GHashTable) taken = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (fixed); i++)
@@ -352,7 +352,7 @@ append_header (InfTaskCsv *self, GString *csv)
   append_names (csv, &self->answers, taken);
   g_string_append (csv, ",time_s,host");
   if (self->has_errors)
-    g_string_append (csv, ",error");
+    g_string_append (csv, ",failure");
   if (self->has_outputs)
     g_string_append (csv, ",output");
   g_string_append_c (csv, '\n');

@@ -549,7 +549,7 @@ test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpoin
 static void
 serve_table (InfClientFixture *fixture, guint n_tasks, guint n_answers)
 {
-  g_autoptr (GString) csv = g_string_new ("task,value,state,energy,time_s,host,error\n");
+  g_autoptr (GString) csv = g_string_new ("task,value,state,energy,time_s,host,failure\n");
 
   for (guint i = 1; i <= n_tasks; i++)
     if (i == 5 || i == 6 || i == 902)

@@ -37,7 +37,7 @@ test_rows (void)
     inf_task_csv_add (csv, &tasks[i]);
   g_autofree char *text = finish (csv);
   g_assert_cmpstr (text, ==,
-                   "task,value,state,loss,top,time_s,host,error,output\n"
+                   "task,value,state,loss,top,time_s,host,failure,output\n"
                    "1,0.1,done,0.5,,1.500,elm,,loss=0.5\n"
                    "2,0.2,done,-3,1,0.002,ash,,top=1 loss=-3\n"
                    "3,0.3,failed,,,0.001,elm,\"no \"\"mesh\"\", sorry\",\n"
@@ -59,6 +59,7 @@ test_answers (void)
     { "1  2", ",answer,answer_2", ",1,2" },
     { "energy = 4.2 eV", ",energy", ",4.2" },
     { "loss=0.31 accuracy=0.88", ",loss,accuracy", ",0.31,0.88" },
+    { "error = 1e-6", ",error", ",1e-6" },
     { "a=1,b=2; c=ok", ",a,b,c", ",1,2,ok" },
     { "Result: Accuracy: 88%, <E> = -1.5.", ",Accuracy,<E>", ",88,-1.5" },
     { "{\"loss\": 0.5, \"name\": \"x\"}", ",loss", ",0.5" },
