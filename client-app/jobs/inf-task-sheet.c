@@ -190,6 +190,9 @@ on_destination_chosen (gpointer user_data, GFile *file)
   if (jobs)
     inf_dbus_jobs1_call_open_task_table (jobs, self->job->view.id, "", NULL, NULL, on_downloaded,
                                          g_object_ref (self));
+  else if (self->parent)
+    inf_message_dialog_show (GTK_WINDOW (self->parent), _ ("Could Not Save File"),
+                             _ ("Infinity Is Not Running"));
 }
 
 /* Lets the user save the table. */

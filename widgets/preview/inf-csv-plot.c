@@ -299,11 +299,13 @@ set_items (GtkDropDown *chooser, const char *const *labels, guint n_labels)
     gtk_string_list_splice (items, 0, n_items, labels);
 }
 
-/* Lists the numeric columns of @csv, and selects the user's choice again by its name. */
+/* Lists the numeric columns of @csv, and selects the user's choice again by its title. Labels
+ * are shortened, so two can be the same. */
 static void
 update_choice (InfCsvPlot *self, Choice *choice, InfCsv *csv, guint default_column)
 {
-  const char *chosen = choice->is_user_choice ? get_label (self->csv, choice->column) : NULL;
+  const char *chosen
+      = choice->is_user_choice ? inf_csv_get_title (self->csv, choice->column) : NULL;
   const char *labels[G_N_ELEMENTS (choice->columns) + 1] = { 0 };
 
   choice->n_columns = 0;
@@ -318,7 +320,7 @@ update_choice (InfCsvPlot *self, Choice *choice, InfCsv *csv, guint default_colu
   for (guint i = 0; i < choice->n_columns; i++)
     {
       labels[i] = get_label (csv, choice->columns[i]);
-      if (g_strcmp0 (labels[i], chosen) != 0)
+      if (g_strcmp0 (inf_csv_get_title (csv, choice->columns[i]), chosen) != 0)
         continue;
       choice->column = choice->columns[i];
       choice->is_user_choice = TRUE;

@@ -179,8 +179,10 @@ make_label (const InfCsv *self, guint column)
     return g_strdup_printf (_ ("Column %u"), column + 1);
   if (g_utf8_strlen (title, -1) <= MAX_LABEL_CHARS)
     return g_strdup (title);
-  g_autofree char *start = g_utf8_substring (title, 0, MAX_LABEL_CHARS);
-  return g_strconcat (start, "…", NULL);
+  /* Related names often differ only at their end. */
+  g_autofree char *start = g_utf8_substring (title, 0, MAX_LABEL_CHARS / 2);
+  const char *end = g_utf8_offset_to_pointer (title + strlen (title), -MAX_LABEL_CHARS / 2);
+  return g_strconcat (start, "…", end, NULL);
 }
 
 /* A column is numeric if it has a finite number, and at least as many numbers as other texts. Some

@@ -6,10 +6,13 @@
 
 #define CHUNK_BYTES 65536
 
-/* Matches "NAME = VALUE" and "NAME: NUMBER", also in JSON. A comma before a digit is part of the
- * value, so that "1,234" does not pass for 1. */
+/* Matches "NAME = VALUE" and "NAME: NUMBER", also in JSON. */
 #define NAME_PATTERN "([^\\s=:,;{}\"'(\\[][^\\s=:,;{}\"']*+)[\"']?"
-#define VALUE_PATTERN "[\"']?((?:[^\\s=,;\"')}\\]]|,(?=\\d))++)"
+/* Digits that continue a number belong to its value, which is then a text. Otherwise "1,234",
+ * "1 234" and "1 x 10^3" would all pass for 1. A dash between spaces separates answers, and a word
+ * before an equals sign is the next name. */
+#define JOINT_PATTERN "(?<=\\d)(?:'|\\s*+[*/^+x×·eE]?\\s*+)(?=[-+]?\\d[^\\s=,;]*+(?!=))"
+#define VALUE_PATTERN "[\"']?((?:[^\\s=,;\"')}\\]]|,(?=\\d)|" JOINT_PATTERN ")++)"
 #define ANSWER_PATTERN NAME_PATTERN "\\s*(=|:(?=\\s*[-+.]*\\d))\\s*" VALUE_PATTERN
 
 typedef struct
@@ -221,6 +224,13 @@ trim_value (char *text)
     text[length - 1] = '\0';
 }
 
+/* C prints "-nan". Without its sign it needs no apostrophe, so its column stays numeric. */
+static const char *
+skip_sign_of_nan (const char *text)
+{
+  return g_ascii_strcasecmp (text, "-nan") == 0 ? text + 1 : text;
+}
+
 static void
 find_named_answers (InfTaskCsv *self, guint row, const GRegex *pattern, const char *line)
 {
@@ -236,7 +246,7 @@ find_named_answers (InfTaskCsv *self, guint row, const GRegex *pattern, const ch
       trim_value (value);
       /* Ordinary sentences have colons too. */
       if (has_letter (name) && (*sign == '=' || is_number (value)))
-        set_cell (self, &self->answers, row, name, value);
+        set_cell (self, &self->answers, row, name, skip_sign_of_nan (value));
     }
 }
 

@@ -79,13 +79,31 @@ inf_task_lines_free (InfTaskLines *self)
   g_free (self);
 }
 
+/* A progress display overwrites its line after a carriage return, and only its last version has
+ * the answers.
+ *
+ * Returns: (transfer full) (nullable): @text with newlines instead, or %NULL if it has no return */
+static char *
+split_at_returns (const char *text, gsize size_bytes)
+{
+  if (!memchr (text, '\r', size_bytes))
+    return NULL;
+
+  char *lines = g_memdup2 (text, size_bytes);
+  for (gsize i = 0; i < size_bytes; i++)
+    if (lines[i] == '\r')
+      lines[i] = '\n';
+  return lines;
+}
+
 /* Reads the next piece of the task's standard output or error. */
 void
 inf_task_lines_add (InfTaskLines *self, const char *text, gsize size_bytes, gboolean is_error)
 {
   InfProgressParser *parser = is_error ? self->error_parser : self->output_parser;
+  g_autofree char *lines = is_error ? NULL : split_at_returns (text, size_bytes);
 
-  inf_epilogue_feed_parser (&self->epilogue, parser, text, size_bytes, is_error);
+  inf_epilogue_feed_parser (&self->epilogue, parser, lines ?: text, size_bytes, is_error);
 }
 
 /* Returns: (transfer none): the epilogue, so that the caller can set its times and last file */

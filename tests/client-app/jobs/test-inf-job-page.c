@@ -702,6 +702,45 @@ test_table_opens_at_failure (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (has_cell_in_view (fixture, "902"));
 }
 
+static gboolean
+has_chosen_file (GtkWidget *dialog, GFile *expected)
+{
+  g_autoptr (GFile) file = gtk_file_chooser_get_file (GTK_FILE_CHOOSER (dialog));
+
+  return file && g_file_equal (file, expected);
+}
+
+static gboolean
+has_message (InfClientFixture *fixture, const char *text)
+{
+  GtkWidget *dialog = inf_client_fixture_find_dialog ();
+
+  return dialog && inf_gui_test_shows (dialog, text);
+}
+
+static void
+test_saving_table_needs_daemon (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GFile) file = g_file_new_build_filename (fixture->dir, "tasks.csv", NULL);
+  GtkWidget *dialog;
+
+  open_job (fixture, RUNNING);
+  serve_table (fixture, 3, 3);
+  report_tasks (fixture, 3, -1);
+  INF_GUI_WAIT (has_cell (fixture, "3.5"));
+  inf_gui_test_click (fixture->root, "Save Table…");
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
+  gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (dialog), g_file_peek_path (file));
+  INF_GUI_WAIT (has_chosen_file (dialog, file));
+
+  inf_desktop_node_free (fixture->node);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Infinity Is Not Running"));
+  gtk_dialog_response (GTK_DIALOG (dialog), GTK_RESPONSE_ACCEPT);
+  INF_GUI_WAIT (has_message (fixture, "Could Not Save File"));
+  gtk_window_destroy (GTK_WINDOW (inf_client_fixture_find_dialog ()));
+  fixture->node = inf_desktop_node_new (fixture->dir);
+}
+
 static void
 test_workflow (InfClientFixture *fixture, gconstpointer data)
 {
@@ -781,6 +820,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/array", test_array);
   INF_CLIENT_TEST ("/job-page/table-and-plot", test_table_and_plot);
   INF_CLIENT_TEST ("/job-page/table-opens-at-failure", test_table_opens_at_failure);
+  INF_CLIENT_TEST ("/job-page/saving-table-needs-daemon", test_saving_table_needs_daemon);
   INF_CLIENT_TEST ("/job-page/extend", test_extend);
   INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
   INF_CLIENT_TEST ("/job-page/last-checkpoint", test_last_checkpoint);

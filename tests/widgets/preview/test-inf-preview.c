@@ -1,6 +1,7 @@
 #include "widgets/preview/inf-preview.h"
 
 #include "tests/widgets/inf-gui-test.h"
+#include "widgets/preview/inf-csv-plot.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 #include <glib/gstdio.h>
@@ -133,6 +134,26 @@ test_table (Fixture *fixture, gconstpointer data)
   show (fixture, "long.csv");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Only the first 10,000 rows are shown"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-long-table");
+}
+
+static void
+test_plot_keeps_long_column (Fixture *fixture, gconstpointer data)
+{
+  static const char text[] = "x,validation_accuracy_of_top_1_in_percent_of_all,"
+                             "validation_accuracy_of_top_5_in_percent_of_all,"
+                             "validation_accuracy_of_top_9\n1,10,50,90\n2,11,51,91\n";
+  g_autoptr (GBytes) bytes = g_bytes_new_static (text, strlen (text));
+  g_autoptr (InfCsv) csv = inf_csv_parse_table (bytes);
+  g_autoptr (InfCsvPlot) plot = g_object_ref_sink (g_object_new (INF_TYPE_CSV_PLOT, NULL));
+
+  g_assert_cmpstr (csv->columns[3].label, ==, "validation_a…acy_of_top_9");
+  inf_csv_plot_set_table (plot, csv, 0, 3);
+  inf_csv_plot_choose_y (plot, 1);
+  inf_csv_plot_set_table (plot, csv, 0, 3);
+  gtk_test_accessible_assert_property (
+      inf_gui_test_find (GTK_WIDGET (plot), GTK_TYPE_DRAWING_AREA, NULL),
+      GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
+      "validation_a…rcent_of_all from 10 to 11, against x from 1 to 2");
 }
 
 static void
@@ -278,6 +299,7 @@ main (int argc, char **argv)
   inf_gui_test_init (&argc, &argv);
   ADD ("text", test_text);
   ADD ("table", test_table);
+  ADD ("plot-keeps-long-column", test_plot_keeps_long_column);
   ADD ("huge-number", test_huge_number);
   ADD ("many-lines", test_many_lines);
   ADD ("picture", test_picture);

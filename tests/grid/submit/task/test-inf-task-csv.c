@@ -1,5 +1,7 @@
 #include "grid/submit/task/inf-task-csv.h"
 
+#include "grid/submit/task/inf-task-lines.h"
+
 #include <string.h>
 
 static char *
@@ -66,6 +68,13 @@ test_answers (void)
     { "train loss=1 test loss=2 state=3", ",loss,loss_2,state_2", ",1,2,3" },
     /* A part of a number must not pass for the number. */
     { "n = 1,234 m=0.12… k=3k", ",n,m,k", ",\"1,234\",0.12…,3k" },
+    { "n = 1 234 567 m=1'234", ",n,m", ",1 234 567,1'234" },
+    { "E = 1.5 × 10^3 eV, F = 1.5 x 10^-3, G = 2 e-3", ",E,F,G", ",1.5 × 10^3,1.5 x 10^-3,2 e-3" },
+    { "pi = 4 * 785 / 1000, z = 2 + 3i", ",pi,z", ",4 * 785 / 1000,2 + 3i" },
+    { "Result: 3 / 4", "", "" },
+    { "E = 4.2 +/- 0.1 a=1 2b=3 x2=4", ",E,a,2b,x2", ",4.2,1,3,4" },
+    { "loss: 0.31 - top: 0.88 - 2s/epoch", ",loss,top", ",0.31,0.88" },
+    { "loss=-nan", ",loss", ",nan" },
     { "done at 2027-01-04T12:30:45, 12:30", "", "" },
     { "Warning: 3 == 3 is odd: yes", ",Warning", ",3" },
     { "finished", "", "" },
@@ -79,6 +88,23 @@ test_answers (void)
 
       if (!g_str_has_prefix (text, header) || !strstr (text, row))
         g_error ("'%s' gives:\n%s", cases[i].line, text);
+    }
+}
+
+static void
+test_overwritten_line (void)
+{
+  static const char *const outputs[] = { "loss=0.9\rloss=0.25\r", "\rloss=0.9\rloss=0.25\n",
+                                         "loss=0.9\r\nloss=0.25\r\n", "loss=0.9\rloss=0.25" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (outputs); i++)
+    {
+      InfTaskLines *lines = inf_task_lines_new ();
+
+      inf_task_lines_add (lines, outputs[i], strlen (outputs[i]), FALSE);
+      g_autofree char *answer = inf_task_lines_finish (lines, 0);
+      g_assert_cmpstr (answer, ==, "loss=0.25");
+      inf_task_lines_free (lines);
     }
 }
 
@@ -157,6 +183,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/task-csv/rows", test_rows);
   g_test_add_func ("/task-csv/answers", test_answers);
+  g_test_add_func ("/task-csv/overwritten-line", test_overwritten_line);
   g_test_add_func ("/task-csv/words", test_words);
   g_test_add_func ("/task-csv/no-formulas", test_no_formulas);
   g_test_add_func ("/task-csv/columns-are-bounded", test_columns_are_bounded);
