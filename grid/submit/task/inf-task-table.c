@@ -260,17 +260,19 @@ get_shown_state (const InfTaskTable *self, const InfTaskRow *row)
   return row->state;
 }
 
-/* Returns: (transfer full): why a task has failed */
-static InfCause *
-explain_failure (const InfJob *job, const InfTaskRow *row)
+/* Returns: why a task has failed. It borrows from @job, @row and @ret_detail, because copying a
+ *   cause would take most of the time for a table of failed tasks */
+static InfCause
+explain_failure (const InfJob *job, const InfTaskRow *row, char **ret_detail)
 {
   InfCause cause = { .code = INF_CAUSE_TASK_STOPPED, .detail = row->line };
-  g_autofree char *detail = NULL;
 
   if (row->stop == INF_TASK_STOP_NONE)
     {
-      detail = inf_epilogue_explain (&(InfEpilogue){ 0 }, row->exit_status, NULL, FALSE);
-      cause = (InfCause){ .code = INF_CAUSE_EXITED, .status = row->exit_status, .detail = detail };
+      *ret_detail = inf_epilogue_explain (&(InfEpilogue){ 0 }, row->exit_status, NULL, FALSE);
+      cause = (InfCause){ .code = INF_CAUSE_EXITED,
+                          .status = row->exit_status,
+                          .detail = *ret_detail };
       if (!inf_epilogue_is_crash (row->exit_status))
         inf_task_line_fill_cause (row->line, &cause);
     }
@@ -290,7 +292,7 @@ explain_failure (const InfJob *job, const InfTaskRow *row)
     cause.detail = "killed the task runner";
   else if (!row->line)
     cause.detail = "it exceeded a limit of its host";
-  return inf_cause_copy (&cause);
+  return cause;
 }
 
 /* Returns: (transfer full) (nullable): the @cause (nullable) of @row in short, for a table that
@@ -302,7 +304,9 @@ format_reason (const InfTaskRow *row, const InfCause *cause)
     return inf_task_line_format_reason (row->line);
   if (inf_cause_is (cause, INF_CAUSE_TASK_STOPPED))
     return g_strdup (cause->detail);
-  return inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+  /* Only a copy has a value in every field. */
+  g_autoptr (InfCause) copy = cause ? inf_cause_copy (cause) : NULL;
+  return inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
 }
 
 /* Sets all fields of @view except the time left and the discarded work. */
@@ -316,7 +320,9 @@ inf_task_table_summarize (const InfTaskTable *table, const InfTaskRow **rows, In
   inf_task_summary_fill (summary, view);
   if (view->n_errors == 0)
     return;
-  view->error = explain_failure (table->job, rows[view->error_position]);
+  g_autofree char *detail = NULL;
+  const InfCause cause = explain_failure (table->job, rows[view->error_position], &detail);
+  view->error = inf_cause_copy (&cause);
   view->error_index = inf_task_table_get_index (table, view->error_position);
 }
 
@@ -344,8 +350,15 @@ inf_task_table_query (const InfTaskTable *table, const InfTaskRow **rows, InfTas
       if (!inf_task_query_count (query, shown))
         continue;
       g_autofree char *value = table->values ? g_utf8_make_valid (table->values[i], -1) : NULL;
-      g_autoptr (InfCause) cause
-          = shown == INF_ARRAY_TASK_FAILED ? explain_failure (table->job, row) : NULL;
+      g_autofree char *detail = NULL;
+      InfCause failure;
+      InfCause *cause = NULL;
+
+      if (shown == INF_ARRAY_TASK_FAILED)
+        {
+          failure = explain_failure (table->job, row, &detail);
+          cause = &failure;
+        }
       g_autofree char *reason = format_reason (row, cause);
       const InfArrayTaskView view = {
         .index = inf_task_table_get_index (table, i),
