@@ -71,6 +71,15 @@ test_pictures_of_any_numbers (void)
   pango_font_description_free (font);
 }
 
+/* LeakSanitizer calls this. It cannot follow the offsets that Fontconfig stores as pointers. */
+__attribute__ ((visibility ("default"))) const char *__lsan_default_suppressions (void);
+
+const char *
+__lsan_default_suppressions (void)
+{
+  return "leak:libfontconfig";
+}
+
 int
 main (int argc, char **argv)
 {
