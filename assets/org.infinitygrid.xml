@@ -495,6 +495,16 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
     </method>
+    <!-- Like ListRange, but much faster: each job has only those of KEYS whose values are not the
+         default. -->
+    <method name="ListFields">
+      <arg name="filter" type="s" direction="in"/>
+      <arg name="offset" type="u" direction="in"/>
+      <arg name="limit" type="u" direction="in"/>
+      <arg name="keys" type="as" direction="in"/>
+      <arg name="total" type="u" direction="out"/>
+      <arg name="jobs" type="aa{sv}" direction="out"/>
+    </method>
     <!-- Returns the job's spec, which can be submitted again as a new job. The exception is a job
          that read standard input: its spec has the key "needs-stdin", which Submit rejects. -->
     <method name="GetSpec">

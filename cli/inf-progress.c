@@ -180,3 +180,13 @@ inf_progress_hide (InfProgress *progress)
     }
   progress->is_drawn = FALSE;
 }
+
+/* Shows that @n_done of @n_all items are done, unless that is all. */
+void
+inf_progress_count (InfProgress *progress, const char *label, guint n_done, guint n_all)
+{
+  g_autofree char *detail = g_strdup_printf ("%u of %u", n_done, n_all);
+
+  if (n_done < n_all)
+    inf_progress_update (progress, label, (double)n_done / n_all, detail);
+}

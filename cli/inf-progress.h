@@ -14,6 +14,7 @@ void inf_progress_free (InfProgress *progress);
 
 void inf_progress_update (InfProgress *progress, const char *label, double fraction,
                           const char *detail);
+void inf_progress_count (InfProgress *progress, const char *label, guint n_done, guint n_all);
 void inf_progress_hide (InfProgress *progress);
 
 char *inf_progress_render_bar (const char *label, double fraction, const char *detail, gsize width);

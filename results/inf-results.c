@@ -452,31 +452,20 @@ inf_results_list (InfResults *results, GError **error)
   return g_strv_builder_end (names);
 }
 
-/* Returns: the size of a result's output files and log */
+/* Returns: the disk space of the folder of the result @name, which also has the files that the
+ *   result has replaced; 0 if that cannot be read. Blocks */
 guint64
-inf_results_get_size_bytes (InfResults *results, const InfResultManifest *manifest)
+inf_results_get_size_bytes (InfResults *results, const char *name)
 {
-  g_autofree char *log = g_build_filename (results->dir, manifest->job_name, INF_RESULTS_LOG, NULL);
-  struct stat status;
+  g_autoptr (GFile) folder = g_file_new_build_filename (results->dir, name, NULL);
   guint64 size_bytes = 0;
 
-  if (lstat (log, &status) == 0)
-    size_bytes = (guint64)status.st_size;
-  for (guint i = 0; i < manifest->outputs->len; i++)
-    size_bytes += inf_tree_get (manifest->outputs, i)->object.size_bytes;
+  g_file_measure_disk_usage (folder, G_FILE_MEASURE_NONE, NULL, NULL, NULL, &size_bytes, NULL, NULL,
+                             NULL);
   return size_bytes;
 }
 
-/* Returns: the size of the result @name, or 0 if its manifest cannot be read */
-static guint64
-load_size_bytes (InfResults *results, const char *name)
-{
-  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, NULL);
-
-  return manifest ? inf_results_get_size_bytes (results, manifest) : 0;
-}
-
-/* Returns the size of all results. Blocks while it reads the manifests that are new since the last
+/* Returns the size of all results. Blocks while it measures those that are new since the last
  * call. */
 guint64
 inf_results_get_total_bytes (InfResults *results)
@@ -497,7 +486,7 @@ inf_results_get_total_bytes (InfResults *results)
       char *key = g_strdup_printf ("%s/%" G_GINT64_FORMAT, *name,
                                    inf_file_time_from_timespec (&status.st_ctim));
       const guint64 *known = previous ? g_hash_table_lookup (previous, key) : NULL;
-      guint64 size_bytes = known ? *known : load_size_bytes (results, *name);
+      guint64 size_bytes = known ? *known : inf_results_get_size_bytes (results, *name);
 
       g_hash_table_insert (results->sizes, key, g_memdup2 (&size_bytes, sizeof size_bytes));
       total_bytes += size_bytes;

@@ -32,7 +32,7 @@ GPtrArray *inf_results_load_notice_lists (InfResults *results, const char *name)
 
 GStrv inf_results_list (InfResults *results, GError **error);
 InfResultManifest *inf_results_load (InfResults *results, const char *name, GError **error);
-guint64 inf_results_get_size_bytes (InfResults *results, const InfResultManifest *manifest);
+guint64 inf_results_get_size_bytes (InfResults *results, const char *name);
 guint64 inf_results_get_total_bytes (InfResults *results);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);
 int inf_results_open_output (InfResults *results, const char *name, const char *path,

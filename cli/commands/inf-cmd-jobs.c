@@ -3,6 +3,7 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
+#include "cli/inf-progress.h"
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-array-report.h"
@@ -55,8 +56,10 @@ is_selected (GVariant *row)
 {
   const char *condition = "";
 
+  if (!selects_condition ())
+    return TRUE;
   g_variant_lookup (row, "condition", "&s", &condition);
-  return !selects_condition () || g_str_equal (condition, opt_state);
+  return g_str_equal (condition, opt_state);
 }
 
 static const char *
@@ -84,29 +87,45 @@ choose_filter (GError **error)
   return opt_all ? "" : "active";
 }
 
-/* Fetches the matching jobs, or the tasks of @array, in pages. Returns an `aa{sv}`, or NULL on
- * error. */
-static GVariant *
-list_rows (InfDBusJobs1 *jobs, const char *array, const char *filter, GError **error)
+/* Selects jobs, or else the tasks of @array.
+ * @keys: (nullable): the only fields that the jobs need */
+typedef struct
 {
-  GVariantBuilder builder;
+  const char *filter;
+  const char *array;
+  const char *const *keys;
+} Listing;
+
+static gboolean
+fetch_page (InfDBusJobs1 *jobs, const Listing *listing, guint offset, guint32 *ret_total,
+            GVariant **ret_rows, GError **error)
+{
+  if (listing->array)
+    return inf_dbus_jobs1_call_list_array_tasks_sync (jobs, listing->array, listing->filter, offset,
+                                                      ROWS_PER_PAGE, ret_total, ret_rows, NULL,
+                                                      error);
+  if (listing->keys)
+    return inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
+                                                 listing->keys, ret_total, ret_rows, NULL, error);
+  return inf_dbus_jobs1_call_list_range_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
+                                              ret_total, ret_rows, NULL, error);
+}
+
+/* Returns: (transfer full) (nullable): an `aa{sv}` */
+static GVariant *
+list_rows (InfDBusJobs1 *jobs, const Listing *listing, GError **error)
+{
+  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
   guint32 total = 0;
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (guint32 offset = 0; offset == 0 || offset < total;)
     {
       g_autoptr (GVariant) part = NULL;
-      gsize n_rows;
 
-      if (array ? !inf_dbus_jobs1_call_list_array_tasks_sync (
-              jobs, array, filter, offset, ROWS_PER_PAGE, &total, &part, NULL, error)
-                : !inf_dbus_jobs1_call_list_range_sync (jobs, filter, offset, ROWS_PER_PAGE, &total,
-                                                        &part, NULL, error))
-        {
-          g_variant_builder_clear (&builder);
-          return NULL;
-        }
-      n_rows = g_variant_n_children (part);
+      if (!fetch_page (jobs, listing, offset, &total, &part, error))
+        return NULL;
+      gsize n_rows = g_variant_n_children (part);
       for (gsize i = 0; i < n_rows; i++)
         {
           g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
@@ -116,6 +135,7 @@ list_rows (InfDBusJobs1 *jobs, const char *array, const char *filter, GError **e
       if (n_rows == 0)
         break;
       offset += (guint32)n_rows;
+      inf_progress_count (progress, "Listing", offset, total);
     }
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
@@ -162,7 +182,9 @@ run_rows (char **arguments, GError **error)
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
   jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
-  list = jobs ? list_rows (jobs, NULL, filter, error) : NULL;
+  gboolean needs_all_keys = inf_list_options.is_json || inf_list_options.columns;
+  const Listing listing = { filter, .keys = needs_all_keys ? NULL : inf_job_main_keys };
+  list = jobs ? list_rows (jobs, &listing, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
   status = inf_list_print (inf_job_columns, "id", list,
@@ -263,7 +285,7 @@ run_tasks (char **arguments, GError **error)
   if (opt_csv)
     return print_task_table (jobs, name, state, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 
-  g_autoptr (GVariant) rows = list_rows (jobs, name, state, error);
+  g_autoptr (GVariant) rows = list_rows (jobs, &(Listing){ state, name }, error);
   const char *if_empty = opt_failed ? "No task has failed." : "No tasks are recorded for this job.";
 
   return rows ? inf_list_print (inf_array_task_columns, "index", rows, if_empty, error)
@@ -501,7 +523,7 @@ run_cancel (char **arguments, GError **error)
     return cancel_jobs (jobs, arguments, error);
 
   /* The newest job comes first, so queued jobs don't start on the hosts that become free. */
-  g_autoptr (GVariant) rows = jobs ? list_rows (jobs, NULL, "active", error) : NULL;
+  g_autoptr (GVariant) rows = jobs ? list_rows (jobs, &(Listing){ "active" }, error) : NULL;
   g_autoptr (GPtrArray) active
       = rows ? inf_record_list_from_variant (&inf_job_view_type, rows, error) : NULL;
   if (!active)
@@ -768,9 +790,11 @@ run_get (char **arguments, GError **error)
 static int
 remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 {
-  g_autoptr (GVariant) list = list_rows (jobs, NULL, "", error);
+  static const char *const keys[] = { "id", "state", "finished-unix", NULL };
+  g_autoptr (GVariant) list = list_rows (jobs, &(Listing){ "", .keys = keys }, error);
   g_autoptr (GPtrArray) all
       = list ? inf_record_list_from_variant (&inf_job_view_type, list, error) : NULL;
+  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
   guint n_removed = 0;
 
   if (!all)
@@ -784,7 +808,9 @@ remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
       if (!inf_dbus_jobs1_call_remove_sync (jobs, job->id, NULL, error))
         return INF_EXIT_FAILURE;
       n_removed++;
+      inf_progress_count (progress, "Removing", i + 1, all->len);
     }
+  inf_progress_hide (progress);
   inf_terminal_message ("Removed %u job%s.", n_removed, n_removed == 1 ? "" : "s");
   return INF_EXIT_SUCCESS;
 }

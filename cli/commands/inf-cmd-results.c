@@ -3,6 +3,7 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
+#include "cli/inf-progress.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-display.h"
 #include "common/inf-error.h"
@@ -266,15 +267,18 @@ remove_old (InfDBusResults1 *results, gint64 before_unix_us, GError **error)
   old = inf_record_list_from_variant (&inf_result_view_type, list, error);
   if (!old)
     return INF_EXIT_FAILURE;
-  for (guint i = old->len; i-- > 0;)
+  g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
+  for (guint n_all = old->len, i = n_all; i-- > 0;)
     {
       const InfResultView *result = old->pdata[i];
 
+      inf_progress_count (progress, "Deleting", n_all - i, n_all);
       if (result->finished_unix >= before_unix_us)
         g_ptr_array_remove_index_fast (old, i);
       else if (!inf_dbus_results1_call_remove_sync (results, result->name, NULL, error))
         return INF_EXIT_FAILURE;
     }
+  inf_progress_hide (progress);
   print_total ("Deleted", old);
   return INF_EXIT_SUCCESS;
 }

@@ -220,6 +220,25 @@ const InfColumn inf_job_columns[] = {
   { .row_type = &inf_job_view_type },
 };
 
+/* The fields from which the id and the columns that are not extra are made. */
+const char *const inf_job_main_keys[] = { "id",
+                                          "name",
+                                          "state",
+                                          "condition",
+                                          "reason",
+                                          "cause",
+                                          "restart-cause",
+                                          "progress",
+                                          "progress-text",
+                                          "blocked",
+                                          "hosts",
+                                          "elapsed-us",
+                                          "array",
+                                          "workflow",
+                                          "finished-unix",
+                                          "delivery",
+                                          NULL };
+
 static const InfColumn detail_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "slurm-job-id", "Slurm ID", INF_CELL_TEXT },

@@ -11,8 +11,11 @@
  *   tuple   the members, then the end offsets of those with a variable size, in reverse order.
  *           The last member needs no offset. A tuple of fixed size is padded to its alignment.
  *   array   the items, then their end offsets if their size is variable
+ *   variant the value, a zero, and the value's type string
  *
  * Each value is aligned with zeros. Offsets have the smallest width that fits the container. */
+
+#define VARIANT_ALIGNMENT 8
 
 typedef struct
 {
@@ -260,39 +263,100 @@ take_value (Span container, gsize limit, gsize *position, gsize alignment, gsize
 }
 
 static gboolean read_tuple (const InfRecordType *type, gpointer record, Layout layout, Span span);
+static gboolean read_dictionary (const InfRecordType *type, gpointer record, Span span);
+
+/* The items of an array, which are taken in order. */
+typedef struct
+{
+  Span span;
+  Layout layout;
+  gsize n_items;
+  gsize n_taken;
+  gsize limit; /* where the items end */
+  gsize position;
+} Items;
+
+static gboolean
+open_items (Items *items, Span span, Layout layout)
+{
+  const gsize width = get_offset_width (span.size_bytes, 0);
+
+  *items = (Items){ .span = span, .layout = layout, .limit = span.size_bytes };
+  if (layout.fixed_bytes)
+    {
+      items->n_items = span.size_bytes / layout.fixed_bytes;
+      return span.size_bytes % layout.fixed_bytes == 0;
+    }
+  if (span.size_bytes == 0)
+    return TRUE;
+  items->limit = inf_le_read (span.data + span.size_bytes - width, width);
+  if (items->limit >= span.size_bytes || (span.size_bytes - items->limit) % width != 0)
+    return FALSE;
+  items->n_items = (span.size_bytes - items->limit) / width;
+  return width == get_offset_width (items->limit, items->n_items);
+}
+
+static gboolean
+take_item (Items *items, Span *ret_item)
+{
+  const gsize width = get_offset_width (items->span.size_bytes, 0);
+  const guint8 *offsets = items->span.data + items->limit;
+  const gsize end = items->layout.fixed_bytes
+                        ? items->position + items->layout.fixed_bytes
+                        : inf_le_read (offsets + items->n_taken * width, width);
+
+  items->n_taken++;
+  return take_value (items->span, items->limit, &items->position, items->layout.alignment, end,
+                     ret_item);
+}
 
 static gboolean
 read_list (const InfField *field, GPtrArray *list, Span span)
 {
-  const Layout item = get_record_layout (field->record);
-  const gsize width = get_offset_width (span.size_bytes, 0);
-  gsize limit = span.size_bytes, position = 0, n_items = 0;
+  Items items;
 
-  if (item.fixed_bytes)
-    n_items = limit / item.fixed_bytes;
-  else if (span.size_bytes > 0)
-    {
-      limit = inf_le_read (span.data + span.size_bytes - width, width);
-      if (limit >= span.size_bytes || (span.size_bytes - limit) % width != 0)
-        return FALSE;
-      n_items = (span.size_bytes - limit) / width;
-      if (width != get_offset_width (limit, n_items))
-        return FALSE;
-    }
-  if (!inf_field_check_length (field, n_items, "items", NULL))
+  if (!open_items (&items, span, get_record_layout (field->record))
+      || !inf_field_check_length (field, items.n_items, "items", NULL))
     return FALSE;
-  for (gsize i = 0; i < n_items; i++)
+  for (gsize i = 0; i < items.n_items; i++)
     {
-      gsize end = item.fixed_bytes ? position + item.fixed_bytes
-                                   : inf_le_read (span.data + limit + i * width, width);
       Span value;
 
       g_ptr_array_add (list, inf_record_new (field->record));
-      if (!take_value (span, limit, &position, item.alignment, end, &value)
-          || !read_tuple (field->record, list->pdata[i], item, value))
+      if (!take_item (&items, &value)
+          || !read_tuple (field->record, list->pdata[i], items.layout, value))
         return FALSE;
     }
-  return position == limit;
+  return TRUE;
+}
+
+static gboolean
+is_text (Span span)
+{
+  return span.size_bytes > 0 && span.data[span.size_bytes - 1] == '\0'
+         && g_utf8_validate_len ((const char *)span.data, span.size_bytes - 1, NULL);
+}
+
+static gboolean
+read_strv (const InfField *field, gpointer member, Span span)
+{
+  Items items;
+
+  if (!open_items (&items, span, get_signature_layout ("s"))
+      || !inf_field_check_length (field, items.n_items, "items", NULL))
+    return FALSE;
+
+  char **strv = g_new0 (char *, items.n_items + 1);
+  inf_set_strv (member, strv);
+  for (gsize i = 0; i < items.n_items; i++)
+    {
+      Span text;
+
+      if (!take_item (&items, &text) || !is_text (text))
+        return FALSE;
+      strv[i] = g_strdup ((const char *)text.data);
+    }
+  return TRUE;
 }
 
 static gboolean
@@ -313,9 +377,7 @@ read_text (const InfField *field, gpointer member, Span span)
 {
   const char *text = (const char *)span.data;
 
-  if (span.size_bytes == 0 || text[span.size_bytes - 1] != '\0'
-      || !g_utf8_validate_len (text, span.size_bytes - 1, NULL)
-      || !inf_field_check_string (field, text, NULL))
+  if (!is_text (span) || !inf_field_check_string (field, text, NULL))
     return FALSE;
   if (field->type == &inf_field_enum)
     return inf_enum_from_name (field->names, text, member);
@@ -362,7 +424,7 @@ read_field (const InfField *field, gpointer record, Layout layout, Span span)
   gpointer member = (char *)record + field->offset;
 
   if (field->presence)
-    return read_variant (field, record, span);
+    inf_field_set_present (field, record);
   if (is_little_endian_integer (field))
     return read_integer (field, member, span);
   if (field->type == &inf_field_boolean)
@@ -374,10 +436,14 @@ read_field (const InfField *field, gpointer record, Layout layout, Span span)
     return read_text (field, member, span);
   if (field->type == &inf_field_bytes || field->type == &inf_field_fixed_bytes)
     return read_bytes (field, member, span);
+  if (field->type == &inf_field_strv && !field->is_valid)
+    return read_strv (field, member, span);
   if (has_tuples (field, &inf_field_record))
     return read_tuple (field->record, member, layout, span);
   if (has_tuples (field, &inf_field_list))
     return read_list (field, *(GPtrArray **)member, span);
+  if (field->type == &inf_field_record && read_dictionary (field->record, member, span))
+    return TRUE;
   return read_variant (field, record, span);
 }
 
@@ -415,22 +481,89 @@ read_tuple (const InfRecordType *type, gpointer record, Layout layout, Span span
          && (!type->check || type->check (record, NULL));
 }
 
+/* Splits an item of `a{sv}`, which is like a tuple of two. */
+static gboolean
+split_entry (Span entry, Span *ret_key, Span *ret_variant)
+{
+  const gsize width = get_offset_width (entry.size_bytes, 0);
+  gsize position = 0;
+
+  if (entry.size_bytes < width)
+    return FALSE;
+  const gsize limit = entry.size_bytes - width;
+  return width == get_offset_width (limit, 1)
+         && take_value (entry, limit, &position, 1, inf_le_read (entry.data + limit, width),
+                        ret_key)
+         && take_value (entry, limit, &position, VARIANT_ALIGNMENT, limit, ret_variant)
+         && is_text (*ret_key);
+}
+
+/* Reads @field from a variant of its own type. */
+static gboolean
+read_boxed_field (const InfField *field, gpointer record, Span variant)
+{
+  g_autofree char *nested = field->type->signature ? NULL : inf_field_dup_signature (field);
+  const char *signature = nested ?: field->type->signature;
+  const gsize length = strlen (signature);
+  const Layout layout = get_field_layout (field);
+
+  if (variant.size_bytes <= length || (field->flags & INF_FIELD_KEY_FILE_ONLY))
+    return FALSE;
+  const Span value = { variant.data, variant.size_bytes - length - 1 };
+  const guint8 *separator = value.data + value.size_bytes;
+  if (*separator != '\0' || memcmp (separator + 1, signature, length) != 0)
+    return FALSE;
+  if (layout.fixed_bytes && layout.fixed_bytes != value.size_bytes)
+    return FALSE;
+  return read_field (field, record, layout, value);
+}
+
+/* Expects the keys in the order of the table, as this release writes them. */
+static gboolean
+read_dictionary (const InfRecordType *type, gpointer record, Span span)
+{
+  const InfField *field = type->fields, *end = type->fields + type->n_fields;
+  Items items;
+
+  if (!open_items (&items, span, get_signature_layout ("{sv}")))
+    return FALSE;
+  for (gsize i = 0; i < items.n_items; i++, field++)
+    {
+      Span entry, key, variant;
+
+      if (!take_item (&items, &entry) || !split_entry (entry, &key, &variant))
+        return FALSE;
+      for (; field < end && !g_str_equal (field->name, key.data); field++)
+        if (field->flags & INF_FIELD_REQUIRED)
+          return FALSE;
+      if (field == end || !read_boxed_field (field, record, variant))
+        return FALSE;
+    }
+  for (; field < end; field++)
+    if (field->flags & INF_FIELD_REQUIRED)
+      return FALSE;
+  return !type->check || type->check (record, NULL);
+}
+
 /**
  * inf_message_body_read:
  * @data: (array length=size_bytes): untrusted, and declared to have exactly the signature of @type
  *
  * Accepts only data that is in normal form, and that inf_record_from_variant() would accept.
  *
- * Returns: (transfer full) (nullable): the record, or %NULL if @data is invalid or @type is not a
- *   tuple
+ * Returns: (transfer full) (nullable): the record; %NULL if @data is invalid, or if it is a
+ *   dictionary whose keys are unknown or in another order
  */
 gpointer
 inf_message_body_read (const InfRecordType *type, const void *data, gsize size_bytes)
 {
-  if (type->form != INF_RECORD_TUPLE)
-    return NULL;
+  const Span span = { data, size_bytes };
   gpointer record = inf_record_new (type);
-  if (!read_tuple (type, record, get_record_layout (type), (Span){ data, size_bytes }))
+  gboolean is_read = type->form == INF_RECORD_TUPLE
+                         ? read_tuple (type, record, get_record_layout (type), span)
+                         : read_dictionary (type, record, span);
+
+  if (!is_read)
     g_clear_pointer (&record, inf_record_unref);
   return record;
 }

@@ -38,6 +38,13 @@ get_presence (const InfField *field, gconstpointer record)
   return (gboolean *)((char *)record + field->presence - 1);
 }
 
+/* @field must have INF_PRESENCE(). */
+void
+inf_field_set_present (const InfField *field, gpointer record)
+{
+  *get_presence (field, record) = TRUE;
+}
+
 static void
 clear_member (const InfField *field, gpointer member)
 {
@@ -239,7 +246,7 @@ inf_field_set (const InfField *field, gpointer record, GVariant *value, GError *
   clear_member (field, get_member (field, record));
   memcpy (get_member (field, record), member, field->size);
   if (field->presence)
-    *get_presence (field, record) = TRUE;
+    inf_field_set_present (field, record);
   return TRUE;
 }
 

@@ -78,5 +78,6 @@ void inf_record_append_signature (const InfRecordType *type, GString *out);
 char *inf_record_dup_signature (const InfRecordType *type);
 char *inf_field_dup_signature (const InfField *field);
 GVariant *inf_field_get (const InfField *field, gconstpointer record);
+void inf_field_set_present (const InfField *field, gpointer record);
 gboolean inf_field_is_omitted (const InfField *field, gconstpointer record);
 gboolean inf_field_set (const InfField *field, gpointer record, GVariant *value, GError **error);

@@ -33,7 +33,7 @@ static const InfField result_fields[] = {
   { "complete", INF_BOOLEAN (InfResultView, is_complete),
     .help = "Whether the job succeeded and no output file is missing" },
   { "size-bytes", INF_UINT64 (InfResultView, size_bytes), .unit = INF_UNIT_BYTES,
-    .help = "The size of the output files and the log" },
+    .help = "The disk space of its folder, with the log and the files that it has replaced" },
   { "outputs", INF_LIST (InfResultView, outputs, inf_output_file_view_type),
     .help = "The files and symbolic links" },
   { "missing", INF_LIST (InfResultView, missing, inf_missing_output_view_type),

@@ -1,12 +1,16 @@
 #!/usr/bin/python3
-"""Measures how long infinityd blocks other clients while it lists ten thousand jobs.
+"""Measures how long infinityd blocks other clients while it lists ten thousand jobs, and how much
+processor time the command and infinityd need together to list and to remove them.
 
 A second connection reads a property in a loop, and its slowest response is the stall. The
 jobs are copies of one real job, each with its own ID and name."""
 
+import base64
 import contextlib
 import multiprocessing
 import os
+import pathlib
+import resource
 import sqlite3
 import statistics
 import subprocess
@@ -43,7 +47,8 @@ def multiply(home, n_jobs):
             new_name = b"%0*d" % (len(name), i)
             new_id = i.to_bytes(16, "big")
             record = b"\0".join([*header, new_id + body[16:].replace(name, new_name, 1)])
-            copy = dict(job, id=f"{i:026d}", name=new_name.decode(), record=record,
+            copy = dict(job, id=base64.b32encode(new_id).decode().rstrip("=").lower(),
+                        name=new_name.decode(), record=record,
                         submitted_unix_us=job["submitted_unix_us"] - i)
             db.execute(f"INSERT INTO jobs VALUES ({','.join('?' * len(columns))})",
                        [copy[column] for column in columns])
@@ -85,6 +90,31 @@ def measure(home, work):
     return worst_s.value * 1000, took_s * 1000
 
 
+def get_processor_time_s(daemon_pid):
+    """Returns that of the daemon and of all commands so far."""
+    fields = pathlib.Path(f"/proc/{daemon_pid}/stat").read_text().rpartition(")")[2].split()
+    commands = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK") + commands.ru_utime + commands.ru_stime
+
+
+def measure_command(build, home, daemon_pid, *words):
+    """Returns the command's output, its processor time and its duration, in seconds."""
+    used_s, began = get_processor_time_s(daemon_pid), time.monotonic()
+    printed = infinity(build, home, *words)
+    return printed, get_processor_time_s(daemon_pid) - used_s, time.monotonic() - began
+
+
+def command_rows(build, home, daemon_pid, n_jobs):
+    listings = [measure_command(build, home, daemon_pid, "jobs", "--all") for _ in range(RUNS)]
+    assert all(printed.count("\n") == n_jobs + 1 for printed, _, _ in listings)
+    yield rows.Row(f"processor time of jobs --all, {n_jobs} jobs, median", "s",
+                   statistics.median(used_s for _, used_s, _ in listings), None, None, "<= 1")
+    _, used_s, took_s = measure_command(build, home, daemon_pid, "job", "rm", "--older-than", "1s")
+    assert infinity(build, home, "jobs", "--all", "--quiet") == ""
+    yield rows.Row(f"processor time of job rm, {n_jobs} jobs", "s", used_s, None, None, "<= 10")
+    yield rows.Row(f"duration of job rm, {n_jobs} jobs", "s", took_s, None, None, "<= 10")
+
+
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--jobs", type=int, default=10000)
@@ -115,6 +145,8 @@ def main():
                 limit_ms = 150 if what in ("List", "ListRange of the last 1000") else 50
                 table.append(rows.Row(f"stall during {what}, {options.jobs} jobs, median", "ms",
                                       statistics.median(stalls), None, None, f"<= {limit_ms}"))
+            daemon_pid = connection.get_stream().get_socket().get_credentials().get_unix_pid()
+            table += command_rows(options.build_dir, home, daemon_pid, options.jobs)
         finally:
             infinity(options.build_dir, home, "daemon", "stop")
     return rows.finish(table, options.json)

@@ -857,6 +857,8 @@ echo "energy = $1$2 eV, steps=$2" """)
     # This table needs several pages, and none of its tasks can start.
     grid.type("infinity submit --name many --host fir --array 1-25000 true")
     expect([row["task"] for row in read_table("many-1")], list(map(str, numbers(1, 25000))))
+    # The default columns are made from fewer keys than others.
+    expect(grid.type("infinity jobs --all"), grid.type("infinity jobs --all --columns name,state,progress,time,hosts,note"))
     grid.type("infinity job cancel many-1")
 
 

@@ -242,6 +242,15 @@ def byproducts_get_no_message(grid):
     assert "discarded: /tmp/table.\n" in printed and "in the result: ~/.ssh/config and ~/results/x.\n" in printed, printed
 
 
+def size_includes_replaced_files(grid):
+    make_project(grid)
+    grid.type("head -c 3M /dev/urandom >p/state")
+    run_script(grid, "head -c 2M /dev/urandom >state", "--name sized")
+    result = grid.query("results sized-1")
+    expect(result["size-bytes"], int(grid.type(f"du -s -B1 {result['directory']}").split()[0]))
+    assert result["size-bytes"] > 5 << 20, result
+
+
 def retry_names_one_backup(grid):
     make_project(grid)
     run_script(grid, "echo 1 | tee out >left; exit 1", "--name again", status=1)
@@ -257,4 +266,4 @@ run_cases({"all": [sibling_log, log_in_input, log_folder_with_symbols, submitit_
                    destination_in_moved_project, paths_from_subfolder, project_on_overlay,
                    moved_folders, earlier_results_and_programs, current_folder, folders_with_outputs,
                    one_reason_for_each_message, json_has_whole_lists, byproducts_get_no_message,
-                   retry_names_one_backup]}, n_hosts=2)
+                   size_includes_replaced_files, retry_names_one_backup]}, n_hosts=2)

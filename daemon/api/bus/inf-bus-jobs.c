@@ -190,6 +190,7 @@ static const InfBusMethod methods[] = {
   { "ListTasks", G_CALLBACK (handle_list_tasks) },
   { "List", G_CALLBACK (inf_ops_list_jobs), INF_BUS_LARGE_OP },
   { "ListRange", G_CALLBACK (inf_ops_list_job_range), INF_BUS_LARGE_OP },
+  { "ListFields", G_CALLBACK (inf_ops_list_job_fields), INF_BUS_LARGE_OP },
   { "GetSpec", G_CALLBACK (handle_get_spec) },
   { "Get", G_CALLBACK (inf_ops_get_job) },
   { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },

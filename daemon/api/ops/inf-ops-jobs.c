@@ -838,6 +838,7 @@ inf_ops_cancel_tasks (InfOp *op, const char *text, const char *indices, GError *
 typedef struct
 {
   gboolean has_total; /* whether the result starts with @total */
+  InfRecordType type; /* the fields to return */
   guint total;
   InfJobRows *rows; /* the selected jobs; NULL if the node is not connected */
   guint next;
@@ -864,7 +865,8 @@ describe_page (gpointer user_data)
     {
       g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
       if (job)
-        g_variant_builder_add_value (listing->builder, inf_view_describe_job (op->node, job));
+        g_variant_builder_add_value (listing->builder,
+                                     inf_view_describe_job_in_part (op->node, job, &listing->type));
     }
   if (listing->next < n_rows)
     return G_SOURCE_CONTINUE;
@@ -877,11 +879,10 @@ describe_page (gpointer user_data)
 /* A node that is not in a grid returns an empty list, not an error, so that status commands work.
  */
 static void
-list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean has_total,
-           GError **error)
+list_jobs (InfOp *op, const char *filter, guint offset, guint limit, Listing form, GError **error)
 {
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
-  Listing *listing = inf_op_set_data (op, &(Listing){ has_total }, sizeof *listing);
+  Listing *listing = inf_op_set_data (op, &form, sizeof form);
 
   if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
       && !g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
@@ -906,11 +907,31 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean ha
 void
 inf_ops_list_jobs (InfOp *op, const char *filter, GError **error)
 {
-  list_jobs (op, filter, 0, G_MAXUINT, FALSE, error);
+  list_jobs (op, filter, 0, G_MAXUINT, (Listing){ FALSE, inf_job_view_type }, error);
 }
 
 void
 inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit, GError **error)
 {
-  list_jobs (op, filter, offset, limit, TRUE, error);
+  list_jobs (op, filter, offset, limit, (Listing){ TRUE, inf_job_view_type }, error);
+}
+
+/* Most of the time for a long list goes into sending each key, so defaults are left out too. */
+void
+inf_ops_list_job_fields (InfOp *op, const char *filter, guint offset, guint limit,
+                         const char *const *keys, GError **error)
+{
+  InfField *fields = inf_op_own (op, g_new (InfField, inf_job_view_type.n_fields), g_free);
+  InfRecordType type = inf_job_view_type;
+
+  type.fields = fields;
+  type.n_fields = 0;
+  for (guint i = 0; i < inf_job_view_type.n_fields; i++)
+    if (g_strv_contains (keys, inf_job_view_type.fields[i].name))
+      {
+        fields[type.n_fields] = inf_job_view_type.fields[i];
+        fields[type.n_fields].flags |= INF_FIELD_OPTIONAL;
+        type.n_fields++;
+      }
+  list_jobs (op, filter, offset, limit, (Listing){ TRUE, type }, error);
 }

@@ -293,7 +293,7 @@ count_slots (const GPtrArray *usage)
 }
 
 static GVariant *
-describe_job (InfNode *node, InfJob *job, GPtrArray *notice_lists)
+describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *notice_lists)
 {
   const InfJobSpec *spec = job->spec;
   /* The node may have disconnected since the job was submitted. */
@@ -424,13 +424,20 @@ describe_job (InfNode *node, InfJob *job, GPtrArray *notice_lists)
 
   for (guint i = 0; i < status.hosts->len; i++)
     hosts[i] = ((InfJobHost *)status.hosts->pdata[i])->name;
-  return inf_record_to_variant (&inf_job_view_type, &view);
+  return inf_record_to_variant (type, &view);
 }
 
 GVariant *
 inf_view_describe_job (InfNode *node, InfJob *job)
 {
-  return describe_job (node, job, NULL);
+  return describe_job (node, job, &inf_job_view_type, NULL);
+}
+
+/* @type: has some of the fields of #inf_job_view_type */
+GVariant *
+inf_view_describe_job_in_part (InfNode *node, InfJob *job, const InfRecordType *type)
+{
+  return describe_job (node, job, type, NULL);
 }
 
 /* Also has the job's notice lists, which are too long for events and for lists of jobs. */
@@ -441,7 +448,7 @@ inf_view_describe_job_in_full (InfNode *node, InfJob *job)
   g_autoptr (GPtrArray) notice_lists
       = inf_job_is_finished (job) ? inf_results_load_notice_lists (results, job->name) : NULL;
 
-  return describe_job (node, job, notice_lists);
+  return describe_job (node, job, &inf_job_view_type, notice_lists);
 }
 
 GVariant *

@@ -71,7 +71,8 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *
     .directory = path,
     .finished_unix = manifest->ended_unix_us,
     .is_complete = g_str_equal (manifest->state, "done") && n_missing == 0,
-    .size_bytes = inf_results_get_size_bytes (inf_node_get_storage (node)->results, manifest),
+    .size_bytes
+    = inf_results_get_size_bytes (inf_node_get_storage (node)->results, manifest->job_name),
     .outputs = outputs,
     .missing = missing,
     .n_missing = n_missing,

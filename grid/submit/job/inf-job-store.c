@@ -464,6 +464,29 @@ find_slurm_id (InfJobStore *store, const char *text)
   return NULL;
 }
 
+/* Returns: (transfer full) (nullable): the job with that name or id, or else up to five whose name
+ *   or id starts with @text. Only the second search has to read all rows */
+static GPtrArray *
+find_jobs (InfJobStore *store, const char *text, GError **error)
+{
+  g_auto (InfDbQuery) exact
+      = inf_db_query (store->db, error,
+                      "SELECT " COLUMNS " FROM jobs WHERE id = ?1 OR name = ?1 "
+                      "ORDER BY submitted_unix_us DESC LIMIT 1",
+                      INF_DB_TEXT (text));
+  g_autoptr (GPtrArray) jobs = read_jobs (store, &exact, error);
+
+  if (!jobs || jobs->len > 0)
+    return g_steal_pointer (&jobs);
+  g_auto (InfDbQuery) prefix
+      = inf_db_query (store->db, error,
+                      "SELECT " COLUMNS " FROM jobs WHERE substr (name, 1, length (?1)) = ?1 "
+                      "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1) "
+                      "ORDER BY submitted_unix_us DESC LIMIT 5",
+                      INF_DB_TEXT (text));
+  return read_jobs (store, &prefix, error);
+}
+
 /**
  * inf_job_store_get:
  * @text: a job's name or id, a prefix of either, or its SLURM_JOB_ID
@@ -488,14 +511,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   g_autofree char *id = find_slurm_id (store, text);
   if (id)
     text = id;
-  g_auto (InfDbQuery) query
-      = inf_db_query (store->db, error,
-                      "SELECT " COLUMNS " FROM jobs "
-                      "WHERE id = ?1 OR (substr (name, 1, length (?1)) = ?1 "
-                      "OR length (?1) >= 4 AND substr (id, 1, length (?1)) = lower (?1)) "
-                      "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
-                      INF_DB_TEXT (text));
-  g_autoptr (GPtrArray) jobs = read_jobs (store, &query, error);
+  g_autoptr (GPtrArray) jobs = find_jobs (store, text, error);
   if (!jobs)
     return NULL;
   if (jobs->len == 0)
@@ -503,9 +519,8 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);
       return NULL;
     }
-  InfJob *first = jobs->pdata[0];
-  if (jobs->len == 1 || g_str_equal (first->name, text) || g_str_equal (first->id_text, text))
-    return inf_record_ref (first);
+  if (jobs->len == 1)
+    return inf_record_ref (jobs->pdata[0]);
   g_autofree char *names = name_candidates (jobs);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
                names);
