@@ -137,6 +137,18 @@ format_route (gconstpointer record)
   return *peer->address ? g_strdup (peer->address) : NULL;
 }
 
+/* Returns: (transfer full) (nullable): the cards of the #InfPeerView @record, if it lends any */
+char *
+inf_peer_columns_format_gpus (gconstpointer record)
+{
+  const InfPeerView *peer = record;
+  g_autofree char *memory = inf_quantity_format_size (peer->gpu_memory_bytes);
+
+  if (peer->gpus_total == 0)
+    return NULL;
+  return g_strdup_printf ("%u × %s, %s, %u free", peer->gpus_total, peer->gpu_model, memory, peer->gpus_free);
+}
+
 const InfColumn inf_peer_list_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
   { "address", "ADDRESS", INF_CELL_TEXT, .format_record = format_route },
@@ -164,6 +176,7 @@ const InfColumn inf_peer_list_columns[] = {
   { "arch", "ARCH", INF_CELL_TEXT, .is_extra = TRUE },
   { "level", "LEVEL", INF_CELL_TEXT, .is_extra = TRUE },
   { "physical-cores", "PHYSICAL CORES", INF_CELL_NUMBER, .is_extra = TRUE },
+  { "gpus-total", "GPUS", INF_CELL_TEXT, .format_record = inf_peer_columns_format_gpus, .is_extra = TRUE },
   { "speed", "SPEED", INF_CELL_NUMBER, .is_extra = TRUE },
   { "os", "OS", INF_CELL_NOTE, .is_extra = TRUE },
   { "offers", "OFFERS", INF_CELL_NOTE, .is_extra = TRUE },
@@ -180,6 +193,7 @@ const InfColumn inf_peer_record_columns[] = {
   { "via", "Connected via", INF_CELL_TEXT },
   { "cores", "Cores", INF_CELL_NUMBER },
   { "memory-bytes", "Memory", INF_CELL_SIZE },
+  { "gpus-total", "GPUs", INF_CELL_TEXT, .format_record = inf_peer_columns_format_gpus },
   { "slots-free", "Free slots", INF_CELL_NUMBER, .format_record = format_slots },
   { "load-milli", "Load", INF_CELL_MILLI },
   { "hosting", "Accepts jobs", INF_CELL_YES_NO },

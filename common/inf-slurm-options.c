@@ -227,52 +227,46 @@ parse_memory_per_cpu (InfSlurmReader *reader, const char *value)
   return store_memory (reader, value, true);
 }
 
-/* Returns whether the first @length bytes of @item, such as "gpu:a100:0", end with a count of 0. */
-static bool
-has_zero_count (const char *item, size_t length)
+/* Returns the length of the name at the start of @item, if it names GPUs as in "gpu", "gpu:2" and
+ * "gres/gpu=2". Otherwise returns 0. */
+static size_t
+measure_gpu_name (const char *item)
 {
-  size_t start = length;
+  size_t length = has_prefix (item, "gres/") || has_prefix (item, "gres:") ? strlen ("gres/") : 0;
 
-  while (start > 0 && item[start - 1] == '0')
-    start--;
-  if (start == length)
-    return false;
-  return start == 0 || item[start - 1] == ':' || item[start - 1] == '=';
+  if (!has_prefix (item + length, "gpu") || strcspn (item + length, ":=,") != strlen ("gpu"))
+    return 0;
+  length += strlen ("gpu");
+  return item[length] == ':' || item[length] == '=' ? length + 1 : length;
 }
 
-/* Returns whether @item names GPUs, as "gpu", "gpu:2" and "gres/gpu=2" do. */
-static bool
-names_gpus (const char *item)
-{
-  if (has_prefix (item, "gres/") || has_prefix (item, "gres:"))
-    item += strlen ("gres/");
-  return has_prefix (item, "gpu") && strcspn (item, ":=,") == strlen ("gpu");
-}
-
-/* Only the caller knows whether the user wants to run without the GPUs, so this just notes them.
+/* Replaces the earlier count. Only the caller knows whether the user wants to run without GPUs, so
+ * a request that no host can meet is no error here.
  *
  * @has_names: whether each item starts with the name of a resource, which need not be "gpu" */
 static bool
 store_resources (InfSlurmReader *reader, const char *value, bool has_names)
 {
-  const char *item = value;
+  InfSlurmGpus *gpus = &reader->options.gpus;
 
-  if (*value == '\0' || strcasecmp (value, "none") == 0)
-    return store_flag (&reader->options.has_zero_gpus);
-  for (;;)
+  *gpus = (InfSlurmGpus){ .option = get_name (reader),
+                          .is_per_rank = strstr (get_name (reader), "per-task") != NULL,
+                          .ranks_per_gpu = gpus->ranks_per_gpu };
+  for (const char *item = strcasecmp (value, "none") == 0 ? "" : value; *item;)
     {
       size_t length = strcspn (item, ",");
+      size_t name_length = has_names ? measure_gpu_name (item) : 0;
+      InfSlurmGpus other = { 0 };
 
-      if (has_zero_count (item, length))
-        reader->options.has_zero_gpus = true;
-      else if (!has_names || names_gpus (item))
-        reader->options.gpu_option = get_name (reader);
-      else
-        return fail_value (reader, value, "jobs cannot use generic resources");
-      if (item[length] == '\0')
-        return true;
-      item += length + 1;
+      inf_slurm_gpus_add (!has_names || name_length > 0 ? gpus : &other, item + name_length,
+                          length - name_length, !has_names);
+      if (other.count > 0)
+        return fail_value (reader, value, "the only generic resource is a whole GPU");
+      item += length + (item[length] == ',');
     }
+  if (gpus->count == 0)
+    gpus->ranks_per_gpu = 0;
+  return true;
 }
 
 /* @value: such as "2" or "a100:2" */
@@ -287,6 +281,13 @@ static bool
 parse_resources (InfSlurmReader *reader, const char *value)
 {
   return store_resources (reader, value, true);
+}
+
+static bool
+parse_ranks_per_gpu (InfSlurmReader *reader, const char *value)
+{
+  reader->options.gpus.option = get_name (reader);
+  return store_count (reader, value, &reader->options.gpus.ranks_per_gpu);
 }
 
 static bool
@@ -502,12 +503,12 @@ const InfSlurmOption inf_slurm_options[] = {
     .note = "only `block`" },
 
   { { "gpus", 'G', VALUE },              { YES,     YES,     YES },     parse_gpus,
-    .note = "[only 0](#scripts-that-request-gpus)" },
+    .note = "[on one host](#scripts-that-request-gpus)" },
   { { "gres", 0, VALUE },                { YES,     YES,     YES },     parse_resources },
   { { "gpus-per-node", 0, VALUE },       { YES,     YES,     YES },     parse_gpus },
   { { "gpus-per-socket", 0, VALUE },     { YES,     YES,     YES },     parse_gpus },
   { { "gpus-per-task", 0, VALUE },       { YES,     YES,     YES },     parse_gpus },
-  { { "ntasks-per-gpu", 0, VALUE },      { YES,     YES,     YES },     parse_gpus },
+  { { "ntasks-per-gpu", 0, VALUE },      { YES,     YES,     YES },     parse_ranks_per_gpu },
   { { "tres-per-task", 0, VALUE },       { YES,     YES,     YES },     parse_resources },
 
   { { "begin", 'b', VALUE },             { REFUSED, REFUSED, REFUSED }, .advice = STARTS_AT_ONCE },
@@ -613,6 +614,8 @@ apply_option (InfSlurmReader *reader, const InfSlurmWords *words, InfSlurmWordRe
     return fail (reader, "--%s needs a value", name);
   if (support == INF_SLURM_IGNORED)
     {
+      if (option->spelling.letter == 'p')
+        reader->options.partition = words->value;
       ignore (reader, name);
       return true;
     }

@@ -3,6 +3,7 @@
 /* The options of sbatch and srun. `infinity submit` and the commands inside a job all read them
  * with this table. The static infinity-step uses this file too, so it must not use GLib. */
 
+#include "common/inf-slurm-gpus.h"
 #include "common/inf-slurm-syntax.h"
 #include "common/inf-slurm-words.h"
 
@@ -57,10 +58,10 @@ typedef struct
   const char *signal_text;
   bool has_memory;
   bool is_memory_per_cpu;
-  uint64_t memory_bytes;  /* 0 for any amount */
-  const char *gpu_option; /* the name of an option that requests at least one GPU */
-  bool has_zero_gpus;     /* whether an option requests 0 GPUs */
+  uint64_t memory_bytes; /* 0 for any amount */
+  InfSlurmGpus gpus;
 
+  const char *partition; /* has no effect, but may show that a script expects a GPU */
   const char *name;
   const char *dir;
   const char *exported;

@@ -16,6 +16,20 @@ dup_release (const InfPeerView *peer)
   return g_strndup (peer->version, strcspn (peer->version, "+"));
 }
 
+/* Few hosts have cards, so a column would be mostly empty. */
+static void
+print_gpus (const GPtrArray *peers)
+{
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerView *peer = peers->pdata[i];
+      g_autofree char *gpus = inf_peer_columns_format_gpus (peer);
+
+      if (gpus)
+        inf_terminal_message ("GPUs of %s: %s.", peer->name, gpus);
+    }
+}
+
 static void
 print_outdated (const GPtrArray *peers)
 {
@@ -90,6 +104,7 @@ run_peers (char **arguments, GError **error)
     {
       g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
 
+      print_gpus (peers);
       print_outdated (peers);
       if (*detail->newer_peer)
         inf_terminal_message ("This node cannot work with %s until you update this node.",

@@ -9,7 +9,8 @@ const InfForeignOption inf_cluster_options[] = {
   { "J job-name", .equivalent = "name" },
   { "a", .equivalent = "array" },
   { "d dependency", .equivalent = "after" },
-  { "gres gpus-per-node gpus-per-task", .equivalent = "gpus" },
+  { "gres gpus-per-node", .equivalent = "gpus" },
+  { "gpus-per-task ntasks-per-gpu", .advice = "use --gpus with the number of cards for all ranks" },
   { "gmca", .equivalent = "mca" },
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice

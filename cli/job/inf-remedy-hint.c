@@ -114,6 +114,14 @@ describe (const InfRemedy *remedy, const char *name)
       return g_strdup (
           "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
+    case INF_REMEDY_NO_GPUS:
+      return g_strdup (
+          "an owner can lend cards with 'infinity host set --gpus all', or you can run "
+          "on processors with '--gpus 0'");
+    case INF_REMEDY_OTHER_GPU:
+      return g_strdup_printf ("if the program is right, the card or its driver may be too old for "
+                              "it; try another kind with --gpus '%s:%u'",
+                              remedy->names[0] ?: "", (guint)remedy->value);
     case INF_REMEDY_NAME_SOFTWARE:
       return g_strdup ("if the missing software is installed, add it with --with");
     case INF_REMEDY_SMALLER_JOB:

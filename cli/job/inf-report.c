@@ -437,6 +437,15 @@ format_memory (const InfJobView *job)
 }
 
 static char *
+format_gpus (const InfJobView *job)
+{
+  if (job->n_gpus == 0)
+    return NULL;
+  return g_strdup_printf ("%u%s%s%s", job->n_gpus, *job->gpu_model ? " × " : "", job->gpu_model,
+                          job->is_array ? " for each task" : "");
+}
+
+static char *
 format_outputs (const InfJobView *job, const InfResultView *result)
 {
   gboolean is_copied
@@ -500,6 +509,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("Git HEAD:", g_strdup (job->git_head));
   print_field ("CPU:", format_cpu (job));
   print_field ("Memory:", format_memory (job));
+  print_field ("GPUs:", format_gpus (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
   g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
   /* Each warning may end with a command to paste, so it gets a line of its own. */

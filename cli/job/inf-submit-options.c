@@ -9,6 +9,7 @@
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-host-slots.h"
+#include "libinfinity/spec/inf-job-gpus.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -41,7 +42,9 @@ const GOptionEntry inf_job_option_entries[] = {
   { "signal", 0, 0, G_OPTION_ARG_STRING, &inf_job_options.signal,
     "Signal a job script before its time limit, as in B:USR1@60 (default: none)", "SIGNAL" },
   { "gpus", 'G', 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.gpus,
-    "With 0, run scripts that request GPUs on processors (default: refuse them)", "N" },
+    "Use N NVIDIA cards of one host (experimental), or 0 to run a GPU script on processors "
+    "(default: as its script requests)",
+    "[TYPE:]N" },
   { "partition", 'p', 0, G_OPTION_ARG_FILENAME, &inf_job_options.partition,
     "Accept Slurm's partition and ignore it (default: none)", "NAME" },
   { "mca", 0, 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.mca,
@@ -175,25 +178,8 @@ apply_gpus (char **values, InfJobSpec *spec, GError **error)
 {
   /* "--gpus 0" overrides the other requests on the command line, as it does those of a script. */
   if (values && g_strv_contains ((const char *const *)values, "0"))
-    {
-      spec->ignores_gpus = TRUE;
-      return TRUE;
-    }
-  for (guint i = 0; values && values[i]; i++)
-    {
-      InfSlurmReader reader = { .context = INF_SLURM_IN_JOB };
-      char *words[] = { (char *)"--gpus", values[i], NULL };
-
-      if (!inf_slurm_read_directive (&reader, words) || reader.options.gpu_option)
-        {
-          g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                               "jobs cannot use GPUs or other generic resources; to run on "
-                               "processors, write '--gpus 0'");
-          return FALSE;
-        }
-      spec->ignores_gpus = TRUE;
-    }
-  return TRUE;
+    return inf_job_gpus_parse (spec, "0", error);
+  return !values || inf_job_gpus_parse (spec, values[g_strv_length (values) - 1], error);
 }
 
 /* The paths stay as they were written, until inf_job_script_apply() has read the script. */
@@ -513,7 +499,10 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
   else if (is_given (options, "ranks"))
     spec->all_slots = FALSE;
   spec->wait_for_hosts |= options->is_waiting;
-  if (options->partition)
+  if (options->partition && !options->gpus && inf_job_gpus_is_partition (options->partition))
+    inf_terminal_message (
+        "Ignored --partition, which gives the job no GPU; request one with --gpus 1.");
+  else if (options->partition)
     inf_terminal_message ("Ignored --partition, because the grid has one queue.");
   return apply_limits (options, spec, error) && apply_gpus (options->gpus, spec, error)
          && apply_script_options (options, spec, error)

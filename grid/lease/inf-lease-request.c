@@ -1,5 +1,6 @@
 #include "grid/lease/inf-lease-request.h"
 
+#include "common/inf-gpu-offer.h"
 #include "common/inf-name-list.h"
 
 #include <string.h>
@@ -40,6 +41,10 @@ static const InfField request_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "job-name", INF_STRING (InfLeaseRequest, job_name), .max = MAX_WORD_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
+  { "gpus", INF_UINT32 (InfLeaseRequest, gpus), .max = INF_GPU_MAX_CARDS,
+    .flags = INF_FIELD_OPTIONAL },
+  { "gpu-memory-bytes", INF_UINT64 (InfLeaseRequest, gpu_memory_bytes),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_request_type
     = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 3072 };

@@ -22,6 +22,8 @@
  * @min_duration_us: for a batch, the shortest duration that the host may grant instead
  * @slice_us: for a batch, how long it expects to keep its slots while other jobs wait
  * @job_name: the name of the job or its array, which the host shows to all members
+ * @gpus: the number of whole cards
+ * @gpu_memory_bytes: the least video memory of each
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
  */
@@ -41,6 +43,8 @@ typedef struct
   gint64 min_duration_us;
   gint64 slice_us;
   char *job_name;
+  guint gpus;
+  guint64 gpu_memory_bytes;
 } InfLeaseRequest;
 
 /**

@@ -1,6 +1,7 @@
 #include "grid/lease/inf-lease.h"
 
 #include "common/inf-error.h"
+#include "common/inf-gpu-offer.h"
 #include "common/record/inf-message.h"
 #include "discovery/identity/inf-signed.h"
 
@@ -37,6 +38,8 @@ static const InfField terms_fields[] = {
   { "grace-us", INF_INT64 (InfLeaseTerms, grace_us), .min = 0, .max = MAX_GRACE_US },
   { "signed-unix-us", INF_INT64 (InfLeaseTerms, signed_unix_us), .min = 0, .max = MAX_UNIX_US },
   { "expires-unix-us", INF_INT64 (InfLeaseTerms, expires_unix_us), .min = 0, .max = MAX_UNIX_US },
+  { "gpus", INF_UINT32 (InfLeaseTerms, gpus), .max = INF_GPU_MAX_CARDS,
+    .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType terms_type = { "lease", INF_FIELDS (InfLeaseTerms, terms_fields),
                                           .max_size_bytes = 1024, .check = check_terms };
@@ -143,6 +146,8 @@ find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
     return "a different job";
   if (terms->slots != request->slots)
     return "a different number of slots";
+  if (terms->gpus != request->gpus)
+    return "a different number of GPUs";
   if (terms->memory_bytes < request->memory_bytes)
     return "less memory";
   if (terms->price_ucredits > request->max_price_ucredits)

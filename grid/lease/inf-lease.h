@@ -18,6 +18,7 @@
  * @grace_us: how long the job keeps running after the paid time has ended
  * @signed_unix_us: the time of signing, by the host's clock
  * @expires_unix_us: @signed_unix_us plus the maximum duration; only the difference is used
+ * @gpus: the number of whole cards
  */
 typedef struct
 {
@@ -33,6 +34,7 @@ typedef struct
   gint64 grace_us;
   gint64 signed_unix_us;
   gint64 expires_unix_us;
+  guint gpus;
 } InfLeaseTerms;
 
 typedef struct _InfLease InfLease;

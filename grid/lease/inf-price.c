@@ -39,6 +39,19 @@ inf_price_rate (guint64 price_ucredits, guint slots, guint slots_total, guint64 
 }
 
 /**
+ * inf_price_add_gpus:
+ * @rate_ucredits: from inf_price_rate() with the same @price_ucredits
+ * @gpus_total: the cards that the node shares
+ *
+ * Returns: the rate of a lease that also has @gpus cards, whose share may be the largest
+ */
+guint64
+inf_price_add_gpus (guint64 rate_ucredits, guint64 price_ucredits, guint gpus, guint gpus_total)
+{
+  return gpus > 0 ? MAX (rate_ucredits, prorate (price_ucredits, gpus, gpus_total)) : rate_ucredits;
+}
+
+/**
  * inf_price_served_ms:
  *
  * Returns: @elapsed_us rounded up to milliseconds, or 0 if it is negative

@@ -10,6 +10,8 @@
 
 guint64 inf_price_rate (guint64 price_ucredits, guint slots, guint slots_total,
                         guint64 memory_bytes, guint64 memory_total_bytes);
+guint64 inf_price_add_gpus (guint64 rate_ucredits, guint64 price_ucredits, guint gpus,
+                            guint gpus_total);
 guint64 inf_price_served_ms (gint64 elapsed_us);
 guint64 inf_price_cost (guint64 price_ucredits, guint64 served_ms);
 guint64 inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits);

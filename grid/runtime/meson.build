@@ -25,6 +25,7 @@ tee_sources = step_base_sources + files(
   'tee/infinity-tee.c')
 
 step_sources = step_base_sources + files(
+  '../../common/inf-slurm-gpus.c',
   '../../common/inf-slurm-options.c',
   '../../common/inf-slurm-syntax.c',
   '../../common/inf-slurm-words.c',
@@ -41,6 +42,7 @@ step_sources = step_base_sources + files(
   'slurm/inf-srun-output.c',
   'slurm/inf-srun-rank.c',
   'slurm/inf-srun.c',
+  'slurm/inf-step-gpus.c',
   'slurm/inf-step-request.c',
   'step/inf-step-access.c',
   'step/inf-step-client.c',

@@ -275,7 +275,8 @@ add_leases (InfDispatcher *self, InfSchedule *schedule, Entry *entry, InfJobRunn
       if (!inf_lease_clients_holds_slots (runner->hosts, host))
         continue;
       inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
-                              inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
+                              inf_job_spec_get_memory_bytes (spec, host->slots), spec->gpus,
+                              left_us);
       if (!entry->array && (is_suspended || is_moving (entry)))
         inf_schedule_yield_lease (schedule, &host->peer_id, &entry->scheduled);
     }

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-slurm-words.h"
 #include "libinfinity/spec/inf-infinity-directives.h"
+#include "libinfinity/spec/inf-job-gpus.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-sbatch-directives.h"
 
@@ -145,6 +146,22 @@ choose_slots (const InfScriptRequest *request, InfJobSpec *spec, gboolean has_sc
   return TRUE;
 }
 
+/* With --ntasks-per-gpu, either of the two counts follows from the other. */
+static gboolean
+choose_gpus (const InfScriptRequest *request, InfJobSpec *spec, GError **error)
+{
+  if (spec->ignores_gpus)
+    {
+      spec->gpus = 0;
+      return TRUE;
+    }
+  if (spec->gpus == 0 && !inf_job_gpus_apply (spec, &request->gpus, error))
+    return FALSE;
+  if (spec->gpus > 0 && spec->ranks == 0 && !spec->has_slots && !spec->all_slots)
+    spec->ranks = spec->gpus * request->gpus.ranks_per_gpu;
+  return TRUE;
+}
+
 /* @blank: a new spec, which has the defaults */
 static gboolean
 is_set (const InfField *field, const InfJobSpec *spec, const InfJobSpec *blank)
@@ -253,7 +270,8 @@ merge (const InfScriptRequest *request, InfJobSpec *spec, GError **error)
   spec->has_script_outputs = wanted->outputs[0] && !spec->outputs[0];
   merge_variables (spec, wanted);
   merge_files (spec, wanted);
-  if (!merge_fields (spec, wanted, error) || !choose_slots (request, spec, has_script_nodes, error))
+  if (!merge_fields (spec, wanted, error) || !choose_slots (request, spec, has_script_nodes, error)
+      || !choose_gpus (request, spec, error))
     return FALSE;
   inf_project_folder_apply (spec, TRUE);
   return inf_sbatch_directives_place_paths (spec, error);
@@ -295,6 +313,8 @@ inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
       g_prefix_error (error, "%s: ", file_name);
       return FALSE;
     }
+  if (request.names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
+    inf_script_request_ignore (&request, "the GPUs of its partition (request one with --gpus 1)");
   *ret_notice = format_notice (ignored, file_name);
   return TRUE;
 }

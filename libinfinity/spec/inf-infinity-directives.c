@@ -6,6 +6,7 @@
 #include "common/record/inf-record-options.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-gpus.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -366,7 +367,7 @@ make_argv (char **words)
 }
 
 static gboolean
-parse_words (InfRecordOptions *options, char **words, GError **error)
+parse_words (InfRecordOptions *options, InfJobSpec *wanted, char **words, GError **error)
 {
   g_autoptr (GOptionContext) context = g_option_context_new (NULL);
   g_auto (GStrv) argv = make_argv (words);
@@ -387,10 +388,12 @@ parse_words (InfRecordOptions *options, char **words, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "to select the files that are copied back, write --retrieve; to name the "
                           "script's log, write '#SBATCH --output'");
-  if (gpus)
+  if (gpus && !inf_job_gpus_parse (wanted, gpus, error))
+    return FALSE;
+  if (wanted->ignores_gpus)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a script cannot turn off its own requests for GPUs" INF_HINT
-                          "--gpus works only on the command line, before the script's name");
+                          "--gpus 0 works only on the command line, before the script's name");
   if (argv[1])
     return inf_error_set (error, INF_ERROR_INVALID, "expected an option, not '%s'", argv[1]);
   return TRUE;
@@ -403,7 +406,7 @@ inf_infinity_directive_read (const InfJobSpec *given, InfJobSpec *wanted, char *
 {
   g_auto (InfRecordOptions) options = { .type = &inf_job_spec_type };
 
-  if (!parse_words (&options, words, error))
+  if (!parse_words (&options, wanted, words, error))
     return FALSE;
   g_autoptr (GVariant) values = inf_record_options_parse (&options, error);
   if (!values)

@@ -227,8 +227,8 @@ scan_gpu_request (Scan *scan, const InfShellWord *words, guint n_words)
     args[i - 1] = words[i].text;
   /* srun reports other problems itself. */
   inf_slurm_read_arguments (&reader, args);
-  const char *option = reader.options.gpu_option;
-  if (option)
+  const char *option = reader.options.gpus.option;
+  if (inf_slurm_gpus_are_requested (&reader.options.gpus))
     note_use (scan, &scan->gpu_option, option, strlen (option));
 }
 
@@ -510,8 +510,8 @@ apply_container (InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
-/* Refuses launcher calls that request GPUs, and sets the slots that the largest call needs, or 0 if
- * that is unknown. */
+/* Refuses launcher calls that request GPUs in a job without any, and sets the slots that the
+ * largest call needs, or 0 if that is unknown. */
 static gboolean
 apply_launches (InfJobSpec *spec, const char *path, GError **error)
 {
@@ -524,12 +524,12 @@ apply_launches (InfJobSpec *spec, const char *path, GError **error)
   for (char **entry = spec->env; *entry; entry++)
     scan_variable (&scan, *entry);
   scan_file (&scan, path);
-  if (scan.gpu_option.name && !spec->ignores_gpus)
-    return inf_error_set (
-        error, INF_ERROR_INVALID,
-        "'%s' calls srun with --%s, but jobs cannot use GPUs" INF_HINT "to run it on "
-        "processors, give '--gpus 0' on the command line, before the script's name",
-        scan.gpu_option.file, scan.gpu_option.name);
+  if (scan.gpu_option.name && spec->gpus == 0 && !spec->ignores_gpus)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "'%s' calls srun with --%s, but the job requests no GPU" INF_HINT
+                          "before the script's name, "
+                          "give '--gpus 1', or '--gpus 0' to run it on processors",
+                          scan.gpu_option.file, scan.gpu_option.name);
   spec->step_slots = scan.oversubscribes ? 0 : (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
   return TRUE;
 }

@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 #include "common/inf-error.h"
+#include "common/inf-gpu-offer.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-options.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -171,6 +172,17 @@ static const InfField fields[] = {
   { "memory-per-slot-bytes", INF_UINT64 (InfJobSpec, memory_per_slot_bytes), .unit = INF_UNIT_BYTES,
     .max = G_MAXINT64 / INF_JOB_SPEC_MAX_SLOTS, .flags = INF_FIELD_OPTIONAL,
     .key = "MemoryPerSlotBytes", .help = "Memory for each slot, unless `memory-bytes` is set" },
+  { "gpus", INF_UINT32 (InfJobSpec, gpus), .max = INF_GPU_MAX_CARDS, .flags = INF_FIELD_OPTIONAL,
+    .key = "Gpus", .help = "The number of NVIDIA cards, all on one host" },
+  { "gpus-per-rank", INF_UINT32 (InfJobSpec, gpus_per_rank), .max = INF_GPU_MAX_CARDS,
+    .flags = INF_FIELD_OPTIONAL, .key = "GpusPerRank",
+    .help = "The cards that a job script's `srun` gives each rank" },
+  { "gpu-memory-bytes", INF_UINT64 (InfJobSpec, gpu_memory_bytes), .unit = INF_UNIT_BYTES,
+    .max = G_MAXINT64, .flags = INF_FIELD_OPTIONAL, .key = "GpuMemoryBytes", .option = "gpu-memory",
+    .help = "Use only GPUs with at least SIZE of video memory each", .default_help = "any" },
+  { "gpu-type", INF_STRING (InfJobSpec, gpu_type), .max = INF_GPU_OFFER_MODEL_MAX_BYTES,
+    .flags = UNSET | INF_FIELD_SANITIZED, .key = "GpuType",
+    .help = "The preferred model of GPU, such as `a100`" },
   { "max-price-ucredits", INF_UINT64 (InfJobSpec, max_price_ucredits),
     .unit = INF_UNIT_MICROCREDITS, .max = G_MAXINT64, .key = "MaxPrice", .option = "max-price",
     .help = "Use only hosts that charge at most CREDITS per second for the whole node",

@@ -94,6 +94,10 @@ typedef struct
   guint64 time_limit_us;
   guint64 memory_bytes;          /* 0 for a share in proportion to the slots */
   guint64 memory_per_slot_bytes; /* replaces that share */
+  guint gpus;                    /* whole cards, for the job or for each task of an array */
+  guint gpus_per_rank;           /* if not 0, a script's srun gives each rank that many */
+  guint64 gpu_memory_bytes;      /* the least that each card has; 0 for any */
+  char *gpu_type;                /* the preferred model, or NULL; see inf_gpu_model_is_of_type() */
   guint64 max_price_ucredits;    /* of a whole node; 0 for the default */
   guint64 max_cost_ucredits;
   gboolean has_max_cost;
@@ -125,7 +129,7 @@ typedef struct
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
   char *script_dir;      /* where it starts, relative to @working_dir; NULL for that directory */
   char *signal;          /* as for sbatch --signal */
-  gboolean ignores_gpus; /* its requests for GPUs are ignored instead of refused */
+  gboolean ignores_gpus; /* it runs on processors, whatever its scripts request */
 
   /* At most one of the first three makes the job an array; see inf-array-range.h. */
   char *array;

@@ -8,6 +8,7 @@
 #include "libinfinity/spec/inf-dependency.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-job-gpus.h"
 #include "libinfinity/spec/inf-job-name.h"
 
 #include <string.h>
@@ -83,19 +84,15 @@ apply_time_limit (InfScriptRequest *request, const InfSlurmOptions *options, GEr
   return TRUE;
 }
 
-static gboolean
-apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options, GError **error)
+static void
+apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options)
 {
-  if (!options->gpu_option)
-    return TRUE;
-  if (!request->given->ignores_gpus)
-    return inf_error_set (
-        error, INF_ERROR_INVALID,
-        "--%s is not supported: jobs cannot use GPUs" INF_HINT "to run the script on "
-        "processors, give '--gpus 0' on the command line, before the script's name",
-        options->gpu_option);
-  ignore_option (request, options->gpu_option);
-  return TRUE;
+  if (options->partition)
+    request->names_gpu_partition = inf_job_gpus_is_partition (options->partition);
+  if (request->given->ignores_gpus && inf_slurm_gpus_are_requested (&options->gpus))
+    ignore_option (request, options->gpus.option);
+  else
+    request->gpus = options->gpus;
 }
 
 /* The name becomes that of a folder. */
@@ -266,7 +263,7 @@ apply_others (InfJobSpec *wanted, const InfSlurmOptions *options)
 gboolean
 inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **error)
 {
-  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB };
+  InfSlurmReader reader = { .context = INF_SLURM_IN_JOB, .options.gpus = request->gpus };
   const InfSlurmOptions *options = &reader.options;
 
   if (!inf_slurm_read_directive (&reader, words))
@@ -278,10 +275,11 @@ inf_sbatch_directive_read (InfScriptRequest *request, char **words, GError **err
   for (guint i = 0; i < reader.n_ignored; i++)
     ignore_option (request, reader.ignored[i]);
   apply_others (request->wanted, options);
+  apply_gpus (request, options);
   return apply_counts (request, options, error) && apply_time_limit (request, options, error)
-         && apply_gpus (request, options, error) && apply_name (request, options, error)
-         && apply_paths (request, options, error) && apply_export (request, options, error)
-         && apply_dependency (request, options, error) && apply_array (request, options, error);
+         && apply_name (request, options, error) && apply_paths (request, options, error)
+         && apply_export (request, options, error) && apply_dependency (request, options, error)
+         && apply_array (request, options, error);
 }
 
 static gboolean

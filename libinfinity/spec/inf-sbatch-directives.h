@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-slurm-gpus.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 /* What the directives of a job script request, as far as they have been read. */
@@ -13,6 +14,8 @@ typedef struct
   guint ranks_per_node;
   guint max_nodes;
   gboolean is_exclusive;
+  InfSlurmGpus gpus; /* likewise these become a number of cards */
+  gboolean names_gpu_partition;
 } InfScriptRequest;
 
 void inf_script_request_ignore (InfScriptRequest *request, const char *what);

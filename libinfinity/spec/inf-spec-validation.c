@@ -383,6 +383,21 @@ find_array_conflict (const InfJobSpec *spec)
 }
 
 static const char *
+find_gpu_conflict (const InfJobSpec *spec)
+{
+  if (spec->gpus == 0)
+    return spec->gpu_memory_bytes > 0 && !spec->ignores_gpus
+               ? "the job requests video memory, but no GPU" INF_HINT "add --gpus 1"
+               : NULL;
+  if (spec->nodes > 1)
+    return "a job with GPUs runs on one host, but this one requests several" INF_HINT
+           "use --nodes 1, or run on processors with --gpus 0";
+  if (spec->kind == INF_PROGRAM_BUILTIN)
+    return "a built-in task cannot use GPUs";
+  return NULL;
+}
+
+static const char *
 find_software_conflict (const InfJobSpec *spec)
 {
   if (spec->no_software && (spec->image || spec->with[0]))
@@ -475,7 +490,7 @@ validate_hosts (const InfJobSpec *spec, GError **error)
 gboolean
 inf_job_spec_check (const InfJobSpec *spec, GError **error)
 {
-  const char *conflict = find_array_conflict (spec);
+  const char *conflict = find_array_conflict (spec) ?: find_gpu_conflict (spec);
   const char *unsupported = inf_job_spec_is_array (spec) ? inf_array_find_unsupported (spec) : NULL;
 
   if (unsupported)

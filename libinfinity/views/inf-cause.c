@@ -117,6 +117,9 @@ static const Code codes[INF_N_CAUSES] = {
   = { "too-few-hosts", SHORTAGE, N_ ("not enough hosts: {found} of {requested} available") },
   [INF_CAUSE_TOO_MANY_RANKS]
   = { "too-many-ranks", SHORTAGE, N_ ("not enough free cores: {found} of {requested} available") },
+  [INF_CAUSE_NO_GPUS]
+  = { "no-gpus", SHORTAGE,
+      N_ ("no host shares enough suitable GPUs: at most {found}, {requested} needed") },
   [INF_CAUSE_TOO_FEW_CREDITS]
   = { "too-few-credits", FREE_CREDITS | NEEDED_CREDITS | PRICE,
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
@@ -132,6 +135,8 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_HOSTS_BUSY]
   = { "hosts-busy", SHORTAGE,
       N_ ("other jobs or the owners are using the cores or memory that this job needs") },
+  [INF_CAUSE_GPUS_BUSY]
+  = { "gpus-busy", SHORTAGE, N_ ("the hosts with GPUs are busy, paused or offline") },
   [INF_CAUSE_SLOTS_HELD] = { "slots-held", OTHER | PROGRAM | TIME,
                              N_ ("waiting for {other}'s {program}, which ends by {time}"),
                              N_ ("waiting for {other}'s {program}, which is suspended") },
@@ -177,6 +182,10 @@ static const Code codes[INF_N_CAUSES] = {
                                 N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,
                                     N_ ("{bytes} of memory, {requested} needed") },
+  [INF_CAUSE_TOO_FEW_GPUS] = { "too-few-gpus", FREE_SLOTS | TOTAL_SLOTS | REQUESTED,
+                               N_ ("{free} of {total} GPUs free, {requested} needed") },
+  [INF_CAUSE_TOO_LITTLE_GPU_MEMORY] = { "too-little-gpu-memory", MEMORY | REQUESTED_MEMORY,
+                                        N_ ("{bytes} of video memory, {requested} needed") },
   [INF_CAUSE_SUSPENDED] = { "suspended", FIRST, N_ ("suspended: {first}") },
   [INF_CAUSE_SLOTS_SUSPENDED] = { "slots-suspended", FOUND | REQUESTED | FIRST,
                                   N_ ("{found} of {requested} cores suspended: {first}") },
@@ -275,6 +284,7 @@ static const Code codes[INF_N_CAUSES] = {
 static const InfRemedyCode usual_remedies[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_FEW_HOSTS] = INF_REMEDY_MORE_HOSTS,
   [INF_CAUSE_TOO_MANY_RANKS] = INF_REMEDY_MORE_HOSTS,
+  [INF_CAUSE_NO_GPUS] = INF_REMEDY_NO_GPUS,
   [INF_CAUSE_TOO_FEW_CREDITS] = INF_REMEDY_CREDITS,
   [INF_CAUSE_ABOVE_MAX_COST] = INF_REMEDY_ACCEPT_PRICES,
   [INF_CAUSE_CANNOT_LAUNCH] = INF_REMEDY_FIX,

@@ -143,6 +143,8 @@ typedef struct
   guint64 cpu_us;
   guint64 reserved_cpu_us;
   guint n_cores;
+  guint n_gpus;
+  const char *gpu_model;
   guint64 peak_memory_bytes;
   guint64 memory_limit_bytes;
   const char *git_head;

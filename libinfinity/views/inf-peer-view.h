@@ -45,6 +45,10 @@ typedef struct
   guint speed;
   const char *level;
   guint64 memory_bytes;
+  guint gpus_total;
+  guint gpus_free;
+  const char *gpu_model;
+  guint64 gpu_memory_bytes;
   guint slots_total;
   guint slots_free;
   guint owner_cores;

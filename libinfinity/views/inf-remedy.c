@@ -20,6 +20,8 @@ const char *const inf_remedy_names[INF_N_REMEDIES + 1] = {
   [INF_REMEDY_CPUS_PER_RANK] = "cpus-per-rank",
   [INF_REMEDY_HOSTS] = "hosts",
   [INF_REMEDY_INTERNET] = "internet",
+  [INF_REMEDY_NO_GPUS] = "no-gpus",
+  [INF_REMEDY_OTHER_GPU] = "other-gpu",
   [INF_REMEDY_NAME_SOFTWARE] = "name-software",
   [INF_REMEDY_SMALLER_JOB] = "smaller-job",
   [INF_REMEDY_NETWORK] = "network",
@@ -41,7 +43,8 @@ static const InfField fields[] = {
   { "value", INF_UINT64 (InfRemedy, value),
     .help = "The new value of a setting, in the unit of the job spec; otherwise 0" },
   { "names", INF_STRV (InfRemedy, names),
-    .help = "The paths to send, which a host has named, or the program that hosts lack" },
+    .help
+    = "The paths to send, which a host has named; the program that hosts lack; or a model of GPU" },
   { "retry", INF_BOOLEAN (InfRemedy, is_retry),
     .help = "Whether it retries the job, instead of submitting a new one" },
 };

@@ -196,6 +196,30 @@ describe_suspended_time (const InfJob *job)
       time);
 }
 
+/* PyTorch and others use the processor if they find no card, and exit with 0. */
+static const char *
+describe_idle_gpus (const InfJob *job, const InfResourceUse *use)
+{
+  if (job->spec->gpus == 0 || use->n_idle_gpu_leases == 0 || job->outcome == INF_JOB_OUTCOME_CANCELLED)
+    return NULL;
+  if (use->n_idle_gpu_leases >= use->n_gpu_leases)
+    return "The job never opened its GPU, so it ran only on the processor. Check that its software "
+           "was built for CUDA.";
+  return inf_job_is_array (job) ? "Some tasks never opened their GPU, so they ran only on the processor."
+                                : "An attempt of the job never opened its GPU, so it ran only on the processor.";
+}
+
+/* The type is only a preference. */
+static char *
+describe_other_gpu (const InfJob *job)
+{
+  const char *model = inf_view_get_gpu_model (job);
+
+  if (!model || !job->spec->gpu_type || inf_gpu_model_is_of_type (model, job->spec->gpu_type))
+    return NULL;
+  return g_strdup_printf ("No GPU of the type '%s' was available, so the job got %s.", job->spec->gpu_type, model);
+}
+
 static char *
 join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, const InfRemedy *remedy,
               const GArray *shares)
@@ -211,8 +235,10 @@ join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, cons
   /* Healthy programs look for optional software too. */
   g_autofree char *missed_software
       = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE ? describe_missed (software) : NULL;
+  const char *idle_gpus = has_ended ? describe_idle_gpus (job, &status->resources) : NULL;
+  g_autofree char *other_gpu = describe_other_gpu (job);
   const char *parts[] = {
-    suspended,    status->notices.text, job->delivery.export_notice, job->delivery.export_errors,
+    idle_gpus, other_gpu, suspended,    status->notices.text, job->delivery.export_notice, job->delivery.export_errors,
     missed_paths, missed_software
   };
   GString *text = g_string_new (NULL);
@@ -418,6 +444,8 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .n_cores = inf_job_is_array (job) ? 0 : count_slots (usage),
     .cpu_us = status.resources.cpu_us,
     .reserved_cpu_us = status.resources.reserved_cpu_us,
+    .n_gpus = spec->gpus,
+    .gpu_model = inf_view_get_gpu_model (job),
     .peak_memory_bytes = status.resources.peak_memory_bytes,
     .memory_limit_bytes = status.resources.memory_limit_bytes,
   };

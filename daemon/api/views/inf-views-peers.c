@@ -71,6 +71,7 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
   g_autofree char *level
       = info->processor.level ? g_strdup_printf ("x86-64-v%u", info->processor.level) : NULL;
   gboolean is_taken = info->slots_withheld > 0 || inf_peer_info_is_owner_using_all (info);
+  g_autofree char *gpu_model = inf_gpu_offer_describe_model (&info->gpus);
   InfPeerView view = {
     .id = id,
     .name = info->name,
@@ -85,6 +86,10 @@ inf_view_describe_peer (InfNode *node, const InfPeerInfo *info)
     .speed = info->processor.speed,
     .level = level,
     .memory_bytes = info->memory_bytes,
+    .gpus_total = info->gpus.n_cards,
+    .gpus_free = info->hosting ? inf_gpu_offer_count_free (&info->gpus, 0) : 0,
+    .gpu_model = gpu_model,
+    .gpu_memory_bytes = inf_gpu_offer_get_max_memory_bytes (&info->gpus),
     .slots_total = info->slots_total,
     .slots_free = info->hosting ? info->slots_free : 0,
     .owner_cores = info->owner_cores,

@@ -5,6 +5,8 @@
 /* Chooses a job's one remedy. It starts from that of the cause, and adds what the job has reported
  * and what the grid offers now. */
 
+#define EARLY_FAILURE_US (5 * G_TIME_SPAN_MINUTE)
+
 /* Takes @names, which may be %NULL for none. */
 static void
 replace (InfRemedy *remedy, InfRemedyCode code, char **names)
@@ -75,6 +77,30 @@ adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
     add_reports (remedy, job, may_send);
 }
 
+/* Returns: (transfer none) (nullable): the model of the cards on the job's last host */
+const char *
+inf_view_get_gpu_model (const InfJob *job)
+{
+  g_autoptr (GPtrArray) hosts = job->spec->gpus > 0 ? inf_job_list_last_hosts (job) : NULL;
+
+  return hosts && hosts->len > 0 ? ((InfJobHost *)hosts->pdata[hosts->len - 1])->gpu_model : NULL;
+}
+
+/* No self-test shows that a card or its driver is too old for the program, which then fails early. */
+static void
+offer_other_gpu (InfRemedy *remedy, const InfJobContext *context, const InfJob *job)
+{
+  const InfResourceUse *use = &job->resources;
+  g_autofree char *model = NULL;
+
+  if (use->n_gpu_leases > 0 && job->ending.run_us < EARLY_FAILURE_US)
+    model = inf_job_planner_find_other_gpu (context, job->spec, job->findings, inf_view_get_gpu_model (job));
+  if (!model)
+    return;
+  replace (remedy, INF_REMEDY_OTHER_GPU, g_strsplit (model, "\n", 1));
+  remedy->value = job->spec->gpus;
+}
+
 /**
  * inf_view_choose_remedy:
  * @cause: (nullable): the one that users see
@@ -108,6 +134,8 @@ inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
     adapt_to_ended_job (remedy, job, root);
   else if (remedy->code == INF_REMEDY_FIX || remedy->code == INF_REMEDY_REPEAT)
     replace (remedy, INF_REMEDY_NONE, NULL); /* a waiting job tries again by itself */
+  if (context && remedy->code == INF_REMEDY_FIX && inf_cause_is (root, INF_CAUSE_EXITED) && !inf_job_is_array (job))
+    offer_other_gpu (remedy, context, job);
 
   remedy->is_retry = can_retry && remedy->code != INF_REMEDY_NONE;
   if (inf_remedy_needs_edit (remedy))

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-gpu-offer.h"
 #include "common/inf-protocols.h"
 #include "discovery/gossip/message/inf-coordinate.h"
 #include "discovery/identity/inf-certificate.h"
@@ -160,6 +161,7 @@ typedef struct
   guint cores;
   InfProcessor processor;
   guint64 memory_bytes;
+  InfGpuOffer gpus;
   guint32 disk_mib;   /* the limit for all jobs, or 0 if unknown */
   guint32 max_time_s; /* the limit for one job, or 0 for none */
   guint slots_total;

@@ -117,6 +117,12 @@ extensions_to_variant (const InfPeerRecordDraft *draft)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_AWAY, draft->away_until_unix_us);
   else if (draft->capacity->stops_jobs_unix_us > 0)
     add_time (&builder, INF_PEER_RECORD_EXTENSION_STOPS_JOBS, draft->capacity->stops_jobs_unix_us);
+  if (draft->capacity->gpus.n_cards > 0)
+    {
+      guint8 data[INF_GPU_OFFER_MAX_SIZE_BYTES];
+      gsize size = inf_gpu_offer_to_bytes (&draft->capacity->gpus, data);
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_GPUS, data, size);
+    }
   /* A full record omits the rest together with its neighbors. */
   if (draft->capacity->disk_mib > 0 && draft->neighbors)
     add_extension (&builder, INF_PEER_RECORD_EXTENSION_DISK,

@@ -58,6 +58,7 @@ typedef enum
 #define INF_PEER_RECORD_EXTENSION_PROCESSOR 10 /* an #InfProcessor, 2 + 2 + 1 bytes */
 #define INF_PEER_RECORD_EXTENSION_OWNER 11 /* the owner's cores and withheld slots, 2 + 2 bytes */
 #define INF_PEER_RECORD_EXTENSION_MAX_TIME 12 /* the time limit for jobs in seconds, 4 bytes */
+#define INF_PEER_RECORD_EXTENSION_GPUS 13     /* as in inf_gpu_offer_to_bytes() */
 
 /* A neighbor entry holds measurements of the path to another node. It is little-endian: that
  * node's 8-byte short ID, a 3-byte round-trip time in microseconds, and 1 byte of packet loss in

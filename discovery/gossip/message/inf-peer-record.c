@@ -454,6 +454,16 @@ read_processor (GVariant *body)
                    : (InfProcessor){ 0 };
 }
 
+static InfGpuOffer
+read_gpus (GVariant *body)
+{
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_GPUS);
+  gsize size;
+  const guint8 *data = extension_data (value, &size);
+
+  return inf_gpu_offer_from_bytes (data, size);
+}
+
 static void
 take_string (char **field, GVariant *body, guint index)
 {
@@ -488,6 +498,7 @@ inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
   info->owner_cores = owner & G_MAXUINT16;
   info->slots_withheld = owner >> 16;
   info->processor = read_processor (body);
+  info->gpus = read_gpus (body);
   info->disk_mib = read_uint32 (body, INF_PEER_RECORD_EXTENSION_DISK);
   info->max_time_s = read_uint32 (body, INF_PEER_RECORD_EXTENSION_MAX_TIME);
   info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;

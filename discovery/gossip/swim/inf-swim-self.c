@@ -268,6 +268,7 @@ major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
          || a->price_ucredits != b->price_ucredits || a->hosting != b->hosting
          || a->is_reclaimed != b->is_reclaimed || a->internet != b->internet
          || a->stops_jobs_unix_us != b->stops_jobs_unix_us || a->max_time_s != b->max_time_s
+         || memcmp (&a->gpus, &b->gpus, sizeof a->gpus) != 0
          || a->can_share_folder != b->can_share_folder || !g_str_equal (a->arch, b->arch)
          || !g_str_equal (a->os, b->os) || !g_str_equal (a->open_mpi_version, b->open_mpi_version)
          || !g_strv_equal ((const char *const *)a->offers, (const char *const *)b->offers);

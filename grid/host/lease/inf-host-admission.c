@@ -267,6 +267,7 @@ serve_extension (InfHostAdmission *self, InfRpcCall *call)
   InfLeaseRequest request = {
     .slots = inf_host_lease_get_terms (lease)->slots,
     .memory_bytes = inf_host_lease_get_terms (lease)->memory_bytes,
+    .gpus = inf_host_lease_get_terms (lease)->gpus,
     .max_price_ucredits = inf_host_lease_get_terms (lease)->price_ucredits,
     .duration_us = extension->duration_us,
     .program = (char *)inf_host_lease_get_program (lease),

@@ -180,9 +180,23 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
                           request->memory_bytes >> 20, policy->memory_bytes >> 20);
 }
 
+static char *
+check_gpus (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
+            const InfPeerId *submitter)
+{
+  guint n_suitable = inf_gpu_offer_count (&state->gpus, request->gpu_memory_bytes);
+
+  if (request->gpus <= n_suitable)
+    return NULL;
+  return g_strdup_printf (
+      "%u GPUs requested, but the host shares %u that are suitable; try other hosts", request->gpus,
+      n_suitable);
+}
+
 static const Check checks[] = {
-  check_hosting, check_containment, check_paused,   check_submitter, check_job_id, check_machine,
-  check_program, check_internet,    check_duration, check_slots,     check_memory, check_rate,
+  check_hosting, check_containment, check_paused,   check_submitter, check_job_id,
+  check_machine, check_program,     check_internet, check_duration,  check_slots,
+  check_memory,  check_gpus,        check_rate,
 };
 
 /**
@@ -242,6 +256,8 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
       > inf_host_policy_count_slots (policy, &state->peer_id, submitter))
     return inf_error_set (error, INF_ERROR_BUSY,
                           "lease refused: the host is busy with its owner's programs");
+  if (request->gpus > inf_gpu_offer_count_free (&state->gpus, request->gpu_memory_bytes))
+    return inf_error_set (error, INF_ERROR_BUSY, "lease refused: the host's GPUs are in use");
   return TRUE;
 }
 
@@ -287,8 +303,10 @@ inf_host_policy_get_rate (const InfHostPolicy *policy, const InfHostState *state
 {
   if (inf_peer_id_equal (submitter, &state->peer_id))
     return 0;
-  return inf_price_rate (policy->price_ucredits, request->slots, policy->slots,
-                         request->memory_bytes, policy->memory_bytes);
+  guint64 rate_ucredits = inf_price_rate (policy->price_ucredits, request->slots, policy->slots,
+                                          request->memory_bytes, policy->memory_bytes);
+  return inf_price_add_gpus (rate_ucredits, policy->price_ucredits, request->gpus,
+                             state->gpus.n_cards);
 }
 
 /**
@@ -310,6 +328,7 @@ inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *sta
     .host = *host,
     .slots = request->slots,
     .memory_bytes = request->memory_bytes,
+    .gpus = request->gpus,
     .advance_us = request->advance_us,
     .grace_us = policy->grace_us > 0 ? policy->grace_us : INF_PAY_GRACE_US,
     .signed_unix_us = now_unix_us,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-gpu-offer.h"
 #include "grid/host/lease/inf-pay-deadlines.h"
 #include "grid/lease/inf-lease.h"
 #include "libinfinity/views/host/inf-settings.h"
@@ -56,6 +57,7 @@ typedef struct
  * @arch: (nullable): for example "x86_64"
  * @open_mpi_version: (nullable): for example "4.1.4"; %NULL without Open MPI
  * @offers: (nullable) (array zero-terminated=1): installed programs that jobs may run
+ * @gpus: the cards that the host lends, and which of them are free
  *
  * The state of the host at the time of a request. All pointers are borrowed.
  */
@@ -70,6 +72,7 @@ typedef struct
   const char *arch;
   const char *open_mpi_version;
   const char *const *offers;
+  InfGpuOffer gpus;
 } InfHostState;
 
 void inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *request);

@@ -54,6 +54,8 @@
 #define INF_STEP_LIMIT_VARIABLE "INFINITY_LIMIT_US"
 /* If set, the job's controls are one line with the current value of that limit. */
 #define INF_STEP_EXTENSIBLE_VARIABLE "INFINITY_EXTENSIBLE"
+/* The numbers of all of the job's cards, such as "0,1". */
+#define INF_STEP_GPUS_VARIABLE "INFINITY_JOB_GPUS"
 /* If set, srun and sbatch ignore requests for GPUs. */
 #define INF_STEP_IGNORE_GPUS_VARIABLE "INFINITY_IGNORE_GPUS"
 

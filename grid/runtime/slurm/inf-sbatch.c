@@ -1,6 +1,7 @@
 #include "grid/runtime/slurm/inf-sbatch.h"
 
 #include "grid/runtime/slurm/inf-rank-placement.h"
+#include "grid/runtime/slurm/inf-step-gpus.h"
 #include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-client.h"
 #include "grid/runtime/step/inf-step-env.h"
@@ -287,11 +288,11 @@ inf_sbatch_main (char **argv)
   InfSlurmOptions options = read_options (words + 1);
 
   /* As for `infinity submit`, "--gpus 0" on the command line overrides the script. */
-  if (given.has_zero_gpus && !given.gpu_option)
+  if (given.gpus.option && !inf_slurm_gpus_are_requested (&given.gpus))
     setenv (INF_STEP_IGNORE_GPUS_VARIABLE, "1", 1);
   forget_calling_step ();
-  if (!inf_step_request_check_gpus (&options) || !check_fit (&options) || !check_dir (&options)
-      || !check_export (&options))
+  if (!inf_step_gpus_check (&options, inf_step_gpus_get_all ()) || !check_fit (&options)
+      || !check_dir (&options) || !check_export (&options))
     return EXIT_FAILURE;
   if (options.exported)
     inf_step_apply_export (options.exported);

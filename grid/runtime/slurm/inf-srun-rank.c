@@ -1,6 +1,7 @@
 #include "grid/runtime/slurm/inf-srun-rank.h"
 
 #include "grid/runtime/mpi/inf-step-exec.h"
+#include "grid/runtime/slurm/inf-step-gpus.h"
 #include "grid/runtime/step/inf-last-file.h"
 #include "grid/runtime/step/inf-step-env.h"
 #include "grid/runtime/step/inf-step-error.h"
@@ -216,6 +217,7 @@ inf_srun_rank_run (char **args)
     return INF_STEP_EXIT_FAILED;
   gethostname (host, sizeof host - 1);
   set_own_place (args[INF_SRUN_RANK_COUNTS], host);
+  inf_step_gpus_set_for_rank ((unsigned)atoi (getenv ("SLURM_PROCID")));
   inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
   inf_step_hosts_read (&hosts);
   for (unsigned i = 0; i < hosts.n; i++)

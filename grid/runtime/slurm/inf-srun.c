@@ -3,6 +3,7 @@
 #include "grid/runtime/slurm/inf-rank-placement.h"
 #include "grid/runtime/slurm/inf-srun-output.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/slurm/inf-step-gpus.h"
 #include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-client.h"
 #include "grid/runtime/step/inf-step-env.h"
@@ -103,7 +104,7 @@ read_options (char **args, InfSlurmOptions *ret_options)
       return false;
     }
   *ret_options = reader.options;
-  return inf_step_request_check_gpus (ret_options);
+  return true;
 }
 
 /* Returns the value of @variable if it is a positive number, and otherwise @fallback. */
@@ -149,6 +150,11 @@ apply_defaults (InfSlurmOptions *options)
     options->max_nodes = n_nodes;
   options->max_nodes = MIN (options->max_nodes, options->n_ranks);
   options->min_nodes = MIN (options->min_nodes, options->n_ranks);
+  /* The ranks inherit how the job's script has asked to share its cards. */
+  if (!options->gpus.option && get_number ("SLURM_GPUS_PER_TASK", 0) > 0)
+    options->gpus = (InfSlurmGpus){ .option = "gpus-per-task",
+                                    .count = get_number ("SLURM_GPUS_PER_TASK", 0),
+                                    .is_per_rank = true };
 }
 
 static bool
@@ -161,11 +167,16 @@ place_on_free_slots (const InfSlurmOptions *options, int slots_fd, unsigned *cou
   return inf_rank_placement_spread (&hosts, options, n_free, counts);
 }
 
-/* Waits until the ranks fit, and keeps their slots until this process exits. Returns false after
- * printing an error. */
+/* Waits until the ranks fit, and keeps their slots and cards until this process exits. Returns
+ * false after printing an error. */
 static bool
-reserve_slots (const InfSlurmOptions *options, unsigned *counts)
+reserve_slots (const InfSlurmOptions *options, unsigned *counts, unsigned *ret_cards)
 {
+  unsigned own_cards = inf_step_gpus_get_own ();
+  unsigned n_cards = inf_step_gpus_count_wanted (options);
+
+  if (!inf_step_gpus_check (options, own_cards))
+    return false;
   errno = 0;
   if (!inf_rank_placement_spread (&hosts, options, NULL, counts))
     {
@@ -175,7 +186,7 @@ reserve_slots (const InfSlurmOptions *options, unsigned *counts)
       return false;
     }
   if (options->overlaps || options->overcommits)
-    return true;
+    return inf_step_gpus_choose (-1, own_cards, n_cards, ret_cards);
 
   int fd = inf_step_slots_open (INF_STEP_SLOTS_SRUN);
   if (fd < 0)
@@ -184,7 +195,8 @@ reserve_slots (const InfSlurmOptions *options, unsigned *counts)
       return false;
     }
   unsigned long waited_us = 0;
-  while (!place_on_free_slots (options, fd, counts))
+  while (!place_on_free_slots (options, fd, counts)
+         || !inf_step_gpus_choose (fd, own_cards, n_cards, ret_cards))
     {
       if (waited_us == WAIT_NOTICE_US && inf_step_is_first_time (INF_STEP_DIR "/waited"))
         fprintf (stderr, "srun: waiting for slots that other steps use; --overlap shares them\n");
@@ -193,6 +205,7 @@ reserve_slots (const InfSlurmOptions *options, unsigned *counts)
     }
   for (unsigned i = 0; i < hosts.n; i++)
     inf_step_slots_take (fd, i, counts[i] * options->cpus_per_rank);
+  inf_step_gpus_take (fd, *ret_cards);
   inf_step_slots_commit (fd);
   return true;
 }
@@ -322,6 +335,7 @@ inf_srun_main (int argc, char **argv)
   unsigned counts[INF_STEP_MAX_HOSTS] = { 0 };
   InfSlurmOptions options;
   InfStepLaunch launch;
+  unsigned cards;
 
   forward_user_signals ();
   if (!read_options (argv + 1, &options))
@@ -338,11 +352,12 @@ inf_srun_main (int argc, char **argv)
   setenv ("PWD", dir, 1);
 
   apply_defaults (&options);
-  if (!reserve_slots (&options, counts))
+  if (!reserve_slots (&options, counts, &cards))
     return EXIT_FAILURE;
   if (options.exported)
     inf_step_apply_export (options.exported);
   set_variables (&options, &launch, counts);
+  inf_step_gpus_set_for_srun (&options, cards);
   if (!inf_srun_output_collect (&options, &hosts, counts))
     return EXIT_FAILURE;
 

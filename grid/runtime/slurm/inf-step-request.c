@@ -69,19 +69,6 @@ inf_step_request_read_sbatch (InfSlurmReader *reader, char **words)
   return true;
 }
 
-/* Returns false after printing an error, if @options request GPUs that the user has not waived. */
-bool
-inf_step_request_check_gpus (const InfSlurmOptions *options)
-{
-  if (!options->gpu_option || getenv (INF_STEP_IGNORE_GPUS_VARIABLE))
-    return true;
-  errno = 0;
-  inf_step_fail ("--%s is not supported: jobs cannot use GPUs; to run on processors, submit the "
-                 "job with '--gpus 0'",
-                 options->gpu_option);
-  return false;
-}
-
 /* Returns 0 for any amount. */
 unsigned
 inf_step_request_get_memory_mib (const InfSlurmOptions *options)

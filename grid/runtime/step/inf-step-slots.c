@@ -22,8 +22,8 @@ describe_slot (unsigned position, unsigned slot)
                          .l_len = 1 };
 }
 
-static bool
-is_free (int fd, unsigned position, unsigned slot)
+bool
+inf_step_slots_is_free (int fd, unsigned position, unsigned slot)
 {
   struct flock lock = describe_slot (position, slot);
 
@@ -58,9 +58,18 @@ inf_step_slots_count_free (int fd, unsigned position, unsigned n_slots)
   unsigned n_free = 0;
 
   for (unsigned slot = 0; slot < n_slots && slot < MAX_SLOTS_PER_HOST; slot++)
-    if (is_free (fd, position, slot))
+    if (inf_step_slots_is_free (fd, position, slot))
       n_free++;
   return n_free;
+}
+
+/* Returns whether the slot was free. It is then taken until this process exits. */
+bool
+inf_step_slots_take_one (int fd, unsigned position, unsigned slot)
+{
+  struct flock lock = describe_slot (position, slot);
+
+  return fcntl (fd, is_queue ? F_OFD_SETLK : F_SETLK, &lock) == 0;
 }
 
 /* Takes the host's first @n_slots free slots, until this process exits. */
@@ -68,12 +77,8 @@ void
 inf_step_slots_take (int fd, unsigned position, unsigned n_slots)
 {
   for (unsigned slot = 0; n_slots > 0 && slot < MAX_SLOTS_PER_HOST; slot++)
-    {
-      struct flock lock = describe_slot (position, slot);
-
-      if (fcntl (fd, is_queue ? F_OFD_SETLK : F_SETLK, &lock) == 0)
-        n_slots--;
-    }
+    if (inf_step_slots_take_one (fd, position, slot))
+      n_slots--;
 }
 
 /* Lets the next step choose. */

@@ -12,5 +12,7 @@ typedef enum
 
 int inf_step_slots_open (InfStepSlotPool pool);
 unsigned inf_step_slots_count_free (int fd, unsigned position, unsigned n_slots);
+bool inf_step_slots_is_free (int fd, unsigned position, unsigned slot);
+bool inf_step_slots_take_one (int fd, unsigned position, unsigned slot);
 void inf_step_slots_take (int fd, unsigned position, unsigned n_slots);
 void inf_step_slots_commit (int fd);

@@ -4,6 +4,7 @@
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
+#include "grid/runtime/slurm/inf-step-gpus.h"
 #include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-last-file.h"
 #include "grid/runtime/step/inf-step-clock.h"
@@ -113,6 +114,9 @@ set_variables (const InfStepStart *start, const char *submit_dir)
       "SLURM_ARRAY_ SLURM_STEP SLURM_MEM_PER_ SLURM_CPUS_PER_TASK= SLURM_NTASKS_PER_NODE= "
       "SLURM_OPEN_MODE= INFINITY_STDIN " INF_STEP_ALL_SLOTS_VARIABLE);
   set_host_variables (start);
+  inf_step_gpus_set_for_script (start->cards);
+  if (start->cards != 0 && options.gpus.is_per_rank)
+    inf_step_set_number ("SLURM_GPUS_PER_TASK", options.gpus.count);
   setenv ("SLURM_SUBMIT_DIR", submit_dir, 1);
   setenv ("SLURM_JOB_NAME", options.name, 1);
   inf_step_set_number ("SLURM_JOB_ID", start->id);

@@ -17,6 +17,7 @@ typedef struct
   unsigned last_index;
 
   long long left_us;                  /* until the workflow's time limit, or INF_SCRIPT_NEVER */
+  unsigned cards;                     /* see inf-step-gpus.h */
   unsigned ranks[INF_STEP_MAX_HOSTS]; /* on each of the job's hosts */
 } InfStepStart;
 

@@ -4,6 +4,7 @@
 #include "grid/runtime/slurm/inf-script-process.h"
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-script-timer.h"
+#include "grid/runtime/slurm/inf-step-gpus.h"
 #include "grid/runtime/slurm/inf-step-request.h"
 #include "grid/runtime/step/inf-step-client.h"
 #include "grid/runtime/step/inf-step-clock.h"
@@ -172,11 +173,12 @@ lose_connection (unsigned index)
   n_lost++;
 }
 
-/* Stores the slots in @connection, and the ranks of each host in @ranks. Returns false if there are
- * not enough free slots. */
+/* Stores the slots in @connection, and the ranks and cards in @start. Returns false if there are
+ * not enough free slots or cards. */
 static bool
-reserve_slots (const InfSlurmOptions *options, Connection *connection, unsigned *ranks)
+reserve_slots (const InfSlurmOptions *options, Connection *connection, InfStepStart *start)
 {
+  unsigned *ranks = start->ranks;
   unsigned n_free[INF_STEP_MAX_HOSTS];
   unsigned n_all_free = 0;
   int fd = inf_step_slots_open (INF_STEP_SLOTS_QUEUE);
@@ -192,7 +194,9 @@ reserve_slots (const InfSlurmOptions *options, Connection *connection, unsigned 
       n_free[i] = inf_step_slots_count_free (fd, i, hosts.items[i].n_cpus);
       n_all_free += n_free[i];
     }
-  if (!inf_rank_placement_pack (&hosts, options, n_free, ranks))
+  if (!inf_rank_placement_pack (&hosts, options, n_free, ranks)
+      || !inf_step_gpus_choose (fd, inf_step_gpus_get_all (), inf_step_gpus_count_wanted (options),
+                                &start->cards))
     {
       if (n_all_free < n_idle_slots)
         waits_for_srun = true;
@@ -207,6 +211,7 @@ reserve_slots (const InfSlurmOptions *options, Connection *connection, unsigned 
       inf_step_slots_take (fd, i, n_slots);
       connection->n_slots += n_slots;
     }
+  inf_step_gpus_take (fd, start->cards);
   inf_step_slots_commit (fd);
   connection->slots_fd = fd;
   n_idle_slots -= connection->n_slots;
@@ -263,7 +268,7 @@ start_step (InfQueuedStep *step)
   if ((uint64_t)options->n_ranks * options->cpus_per_rank > n_idle_slots)
     return false;
   InfStepStart start = describe_start (step);
-  if (!reserve_slots (options, &connection, start.ranks))
+  if (!reserve_slots (options, &connection, &start))
     return false;
 
   const char *nodes = inf_step_hosts_format_names (&hosts, start.ranks);

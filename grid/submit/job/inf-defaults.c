@@ -77,7 +77,10 @@ complete_nodes_and_slots (InfJobSpec *spec)
   if (spec->has_nodes && (spec->nodes > 0 || ranks == 0))
     return;
   spec->nodes = ranks > 0 ? 0 : 1;
-  if (n_named > 0)
+  /* A job with GPUs gets one of the hosts that it names. */
+  if (spec->gpus > 0 && spec->slots == 0)
+    spec->nodes = 1;
+  else if (n_named > 0 && spec->gpus == 0)
     spec->nodes = spec->slots > 0 || spec->all_slots ? n_named : MIN (n_named, ranks);
   else if (ranks > 0 && spec->slots > 0)
     spec->nodes = (ranks - 1) / MAX (inf_job_spec_fit_ranks (spec, spec->slots), 1) + 1;

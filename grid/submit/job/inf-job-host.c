@@ -22,6 +22,7 @@ static const InfField fields[] = {
   { "fault", INF_UINT32 (InfJobHost, fault), .max = INF_JOB_FAULT_FAILED,
     .flags = INF_FIELD_OPTIONAL },
   { "sent-outputs", INF_BOOLEAN (InfJobHost, has_sent_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "gpu-model", INF_STRING (InfJobHost, gpu_model), .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
 };
 
 void
@@ -83,6 +84,7 @@ inf_job_host_get_total (GPtrArray *totals, const InfJobHost *host)
   total->lease = INF_JOB_LEASE_CLOSED;
   total->address = g_strdup (host->address);
   total->cores = host->cores;
+  total->gpu_model = g_strdup (host->gpu_model);
   g_ptr_array_add (totals, total);
   return total;
 }

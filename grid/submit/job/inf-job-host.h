@@ -67,6 +67,7 @@ typedef struct
  * @run_number: the number of the run that used the host
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
+ * @gpu_model: (nullable): the model of the job's cards, for people
  * @run_us: how long the program ran; 0 until it has ended
  * @seen_unix_us: when the host last reported on the program, or 0
  * @has_sent_outputs: whether its final outputs were downloaded
@@ -92,6 +93,7 @@ typedef struct
   guint run_number;
   char *address;
   guint cores;
+  char *gpu_model;
   gint64 run_us;
   gint64 seen_unix_us;
   gboolean has_sent_outputs;

@@ -15,6 +15,7 @@ add_planned_host (InfRun *run, const InfJobHost *planned)
 
   host->address = g_strdup (planned->address);
   host->cores = planned->cores;
+  host->gpu_model = g_strdup (planned->gpu_model);
   host->index = run->hosts->len + 2;
   host->attempt = run->attempt;
   host->run_number = run->number;

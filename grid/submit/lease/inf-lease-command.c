@@ -76,6 +76,27 @@ add_slurm_env (char **env, InfRun *run)
   return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
 }
 
+/* The job sees only its own cards, numbered from 0. A variable from the user's shell would name the
+ * cards of another machine. */
+static char **
+add_gpu_env (char **env, const InfJobSpec *spec)
+{
+  g_autoptr (GString) list = g_string_new ("0");
+
+  for (guint i = 1; i < spec->gpus; i++)
+    g_string_append_printf (list, ",%u", i);
+  env = g_environ_setenv (env, "CUDA_VISIBLE_DEVICES", list->str, TRUE);
+  if (!spec->is_script)
+    return env;
+  env = g_environ_setenv (env, INF_STEP_GPUS_VARIABLE, list->str, TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_GPUS", list->str, TRUE);
+  env = set_number (env, "SLURM_GPUS", spec->gpus);
+  env = set_number (env, "SLURM_GPUS_PER_NODE", spec->gpus);
+  if (spec->gpus_per_rank > 0)
+    env = set_number (env, "SLURM_GPUS_PER_TASK", spec->gpus_per_rank);
+  return set_number (env, "SLURM_GPUS_ON_NODE", spec->gpus);
+}
+
 /* Returns how long after its start a script or an array's task gets SIGTERM. */
 static gint64
 get_script_limit_us (const InfRun *run)
@@ -213,6 +234,8 @@ make_rank_env (InfRun *run, gboolean has_stdin)
       env = add_slurm_env (env, run);
       env = add_script_options (env, run);
     }
+  if (spec->gpus > 0)
+    env = add_gpu_env (env, spec);
   if (spec->is_workflow)
     env = add_workflow_env (env);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;

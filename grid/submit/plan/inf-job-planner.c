@@ -34,6 +34,7 @@ candidate_of (const InfJobPlanner *planner, const InfPeerInfo *info, gint64 now_
     .slots_total = info->slots_total,
     .slots_free = info->slots_free + (info->is_self ? info->slots_withheld : 0),
     .memory_bytes = info->memory_bytes,
+    .gpus = info->gpus,
     .processor = info->processor,
     .load_milli = info->load_milli,
     .arch = info->arch,
@@ -187,7 +188,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
                            : 0;
 
   return (InfPlanRequest){
-    .nodes = spec->nodes,
+    .nodes = spec->gpus > 0 ? 1 : spec->nodes,
     .slots_per_node = spec->slots,
     .all_slots = spec->all_slots,
     .is_exclusive = spec->is_exclusive,
@@ -198,6 +199,9 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .excluded = (const char *const *)spec->excluded,
     .memory_bytes = spec->memory_bytes,
     .memory_per_slot_bytes = spec->memory_bytes > 0 ? 0 : spec->memory_per_slot_bytes,
+    .gpus = spec->gpus,
+    .gpu_memory_bytes = spec->gpu_memory_bytes,
+    .gpu_type = spec->gpu_type,
     .time_limit_us = (gint64)spec->time_limit_us,
     .max_price_ucredits = spec->max_price_ucredits,
     .default_max_price_ucredits = planner->default_max_price_ucredits,
@@ -237,7 +241,7 @@ inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanReque
  * @dropped: (nullable): the names of the hosts that could not run the job's program
  *
  * Returns: (transfer full): the hosts that @spec would get among the currently known nodes,
- *   if they were idle
+ *   if they were idle. If the job would wait for an absent host with GPUs, that counts as present
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
@@ -250,7 +254,41 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
   request.dropped = dropped;
   for (guint i = 0; i < planner.n_candidates; i++)
     planner.candidates[i].slots_free = planner.candidates[i].slots_total;
+  g_autoptr (InfPlan) plan = inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
+  if (!inf_cause_is (plan->cause, INF_CAUSE_GPUS_BUSY))
+    return g_steal_pointer (&plan);
+  for (guint i = 0; i < planner.n_candidates; i++)
+    {
+      planner.candidates[i].is_alive = TRUE;
+      planner.candidates[i].is_hosting = planner.candidates[i].slots_total > 0;
+    }
   return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
+}
+
+/**
+ * inf_job_planner_find_other_gpu:
+ * @model: (nullable): that of a card on which the job has failed
+ *
+ * Returns: (transfer full) (nullable): another model that the job could get
+ */
+char *
+inf_job_planner_find_other_gpu (const InfJobContext *context, const InfJobSpec *spec,
+                                const InfJobFindings *findings, const char *model)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+
+  inf_job_planner_init (&planner, context);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
+  for (guint i = 0; model && i < planner.n_candidates; i++)
+    {
+      InfPlanCandidate *host = &planner.candidates[i];
+
+      host->slots_free = host->slots_total;
+      if (*host->gpus.model && !inf_gpu_model_is_of_type (model, host->gpus.model)
+          && inf_plan_can_use (&request, host))
+        return g_strdup (host->gpus.model);
+    }
+  return NULL;
 }
 
 /* Returns: whether @spec would fit on the online nodes other than @host, if they were idle */
@@ -424,6 +462,8 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfRun *run,
   memcpy (request->job_id, run->id, sizeof request->job_id);
   request->slots = host->slots;
   request->memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
+  request->gpus = spec->gpus;
+  request->gpu_memory_bytes = spec->gpus > 0 ? spec->gpu_memory_bytes : 0;
   request->max_price_ucredits = host->price_ucredits;
   request->duration_us = MIN (run->limit_us, INF_LEASE_MAX_DURATION_US);
   request->advance_us = inf_job_get_advance_us (run->job);

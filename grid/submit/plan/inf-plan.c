@@ -68,9 +68,12 @@ inf_plan_request_get_memory_bytes (const InfPlanRequest *request, guint slots)
 static guint64
 rate_of (const InfPlanRequest *request, const InfPlanCandidate *candidate, guint slots)
 {
-  return inf_price_rate (price_of (candidate), slots, candidate->slots_total,
-                         inf_plan_request_get_memory_bytes (request, slots),
-                         candidate->memory_bytes);
+  guint64 rate_ucredits = inf_price_rate (price_of (candidate), slots, candidate->slots_total,
+                                          inf_plan_request_get_memory_bytes (request, slots),
+                                          candidate->memory_bytes);
+
+  return inf_price_add_gpus (rate_ucredits, price_of (candidate), request->gpus,
+                             candidate->gpus.n_cards);
 }
 
 /* A full id never matches a name, which could imitate it. */
@@ -154,6 +157,22 @@ find_platform_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
 }
 
 static InfCause
+find_gpu_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  guint n_suitable = inf_gpu_offer_count (&candidate->gpus, request->gpu_memory_bytes);
+  guint n_free = n_suitable - MIN (candidate->gpus_taken, n_suitable);
+
+  if (n_free >= request->gpus)
+    return (InfCause){ INF_CAUSE_NONE };
+  if (n_suitable == 0 && candidate->gpus.n_cards > 0)
+    return (InfCause){ INF_CAUSE_TOO_LITTLE_GPU_MEMORY,
+                       .memory_bytes = inf_gpu_offer_get_max_memory_bytes (&candidate->gpus),
+                       .requested_bytes = request->gpu_memory_bytes };
+  return (InfCause){ INF_CAUSE_TOO_FEW_GPUS, .free_slots = n_free, .total_slots = n_suitable,
+                     .requested = request->gpus };
+}
+
+static InfCause
 find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   guint slots = MAX (get_wanted_slots (request, candidate), slots_per_rank (request));
@@ -209,6 +228,8 @@ inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
   if (candidate->release_order > 0)
     return (InfCause){ INF_CAUSE_NEWER_RELEASE };
   InfCause mismatch = find_platform_mismatch (request, candidate);
+  if (!mismatch.code)
+    mismatch = find_gpu_mismatch (request, candidate);
   return mismatch.code ? mismatch : find_capacity_mismatch (request, candidate);
 }
 
@@ -281,8 +302,15 @@ grade_download (const Ranking *ranking, const InfPlanCandidate *candidate)
   return (ranking->most_cached_bytes - cached_bytes) / EQUAL_DOWNLOAD_BYTES;
 }
 
-/* Orders by the terms, then smallest download, most free slots, lowest load and lowest latency. The
- * id breaks ties, so that the same grid always gives the same plan. */
+/* Returns whether the job would take cores that a GPU job needs for an idle card. */
+static gboolean
+blocks_gpu (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  return request->gpus == 0 && candidate->gpus.free_mask != 0;
+}
+
+/* Orders by the terms, then hosts without an idle card, smallest download, most free slots, lowest
+ * load and lowest latency. The id breaks ties, so that the same grid always gives the same plan. */
 static int
 compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
 {
@@ -293,6 +321,8 @@ compare_candidates (gconstpointer a, gconstpointer b, gpointer user_data)
   const Ranking *ranking = user_data;
   int order = compare_terms (ranking->request, left, right);
 
+  if (order == 0)
+    order = blocks_gpu (ranking->request, left) - blocks_gpu (ranking->request, right);
   if (order == 0)
     order = compare_numbers (grade_download (ranking, left), grade_download (ranking, right));
   if (order == 0)
@@ -531,6 +561,13 @@ compare_rejections (gconstpointer a, gconstpointer b)
              : inf_peer_id_compare (&left->candidate->id, &right->candidate->id);
 }
 
+/* Most nodes have no card, and would crowd out those that do. */
+static gboolean
+is_worth_naming (const InfPlanRequest *request, const InfPlanCandidate *node)
+{
+  return request->gpus == 0 || node->gpus.n_cards > 0 || is_listed (request->hosts, node, NULL);
+}
+
 /* Makes @plan impossible for lack of hosts or slots. Adds the first few unusable nodes to @cause.
  */
 static void
@@ -544,7 +581,8 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
   InfCause mismatches[MAX_NAMED];
 
   for (const InfPlanCandidate *node = candidates; node < candidates + n_candidates; node++)
-    if (is_allowed (request, node) && inf_plan_find_mismatch (request, node).code)
+    if (is_allowed (request, node) && is_worth_naming (request, node)
+        && inf_plan_find_mismatch (request, node).code)
       g_array_append_vals (rejections, &(Rejection){ node->name, node }, 1);
   for (const char *const *entry = request->hosts; entry && *entry; entry++)
     {
@@ -582,16 +620,65 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
   set_impossible (plan, INF_ERROR_NO_HOSTS, &cause);
 }
 
+/* Returns the most suitable cards of any host that the job may use, even if it is offline. */
+static guint
+count_most_gpus (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                 guint n_candidates)
+{
+  guint most = 0;
+
+  for (const InfPlanCandidate *node = candidates; node < candidates + n_candidates; node++)
+    if (is_allowed (request, node) && !is_excluded (request, node))
+      most = MAX (most, inf_gpu_offer_count (&node->gpus, request->gpu_memory_bytes));
+  return most;
+}
+
+/* Returns whether a host that is offline or paused would do. A grid has few hosts with GPUs, so a
+ * job waits for one of those instead of failing. */
+static gboolean
+has_absent_host (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                 guint n_candidates)
+{
+  for (guint i = 0; i < n_candidates; i++)
+    {
+      InfPlanCandidate back = candidates[i];
+
+      if (back.is_alive && back.is_hosting)
+        continue;
+      back.is_alive = TRUE;
+      back.is_hosting = back.slots_total > 0;
+      back.slots_free = back.slots_total;
+      back.gpus_taken = 0;
+      if (inf_plan_can_use (request, &back))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 static void
 explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
                        const InfPlanCandidate *candidates, guint n_candidates, guint n_usable)
 {
   InfPlanRequest least = *request;
+  guint most_gpus = count_most_gpus (request, candidates, n_candidates);
 
+  if (most_gpus < request->gpus)
+    {
+      set_shortage (plan,
+                    (InfCause){ INF_CAUSE_NO_GPUS, .found = most_gpus, .requested = request->gpus },
+                    request, candidates, n_candidates);
+      return;
+    }
   least.nodes = MAX (request->nodes, 1);
   InfCause cause = { INF_CAUSE_TOO_FEW_HOSTS, .found = n_usable, .requested = least.nodes };
-  find_remedy (&cause, &least, candidates, n_candidates);
+  gboolean waits = request->gpus > 0 && has_absent_host (request, candidates, n_candidates);
+  if (waits)
+    cause.code = INF_CAUSE_GPUS_BUSY;
+  else
+    find_remedy (&cause, &least, candidates, n_candidates);
   set_shortage (plan, cause, request, candidates, n_candidates);
+  if (waits)
+    plan->code = INF_ERROR_BUSY;
 }
 
 static void
@@ -864,6 +951,7 @@ inf_plan_should_avoid_submitter (const InfPlanRequest *request, const InfPlanCan
       nodes[i].lacks_address = FALSE;
       nodes[i].is_hosting = nodes[i].slots_total > 0;
       nodes[i].slots_free = nodes[i].slots_total;
+      nodes[i].gpus_taken = 0;
     }
   g_autoptr (InfPlan) plan = make_plan (request, nodes, n_candidates);
   return plan->hosts->len > 0;
@@ -937,8 +1025,16 @@ restrict_slots (InfPlanCandidate host, InfProcessor least)
   return host;
 }
 
-/* Returns whether the job fits on slots that meet @least, stay available, and cost at most the
- * usual price. A host therefore cannot earn a higher price by claiming a better processor. */
+/* A host must stay available and cost at most the usual price. It therefore cannot earn a higher
+ * price by claiming better hardware. */
+static gboolean
+may_be_preferred (const InfPlanRequest *request, const InfPlanCandidate *host)
+{
+  return price_of (host) <= request->default_max_price_ucredits / MAX_PRICE_FACTOR
+         && count_missing_us (host, request->expected_us) == 0 && inf_plan_can_use (request, host);
+}
+
+/* Returns whether the job fits on slots that meet @least. */
 static gboolean
 fits_on_processors (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                     guint n_candidates, InfProcessor least)
@@ -949,9 +1045,7 @@ fits_on_processors (const InfPlanRequest *request, const InfPlanCandidate *candi
   for (guint i = 0; i < n_candidates; i++)
     {
       hosts[i] = restrict_slots (candidates[i], least);
-      if (price_of (&hosts[i]) <= request->default_max_price_ucredits / MAX_PRICE_FACTOR
-          && count_missing_us (&hosts[i], request->expected_us) == 0
-          && inf_plan_can_use (request, &hosts[i]))
+      if (may_be_preferred (request, &hosts[i]))
         g_ptr_array_add (usable, &hosts[i]);
     }
   return spread_over (request, usable).n_hosts > 0;
@@ -989,7 +1083,38 @@ choose_processor (const InfPlanRequest *request, const InfPlanCandidate *candida
   return least;
 }
 
-/* Like make_plan(), but prefers better processors if the credits and the user's choice allow. */
+static void
+keep_best_processors (const InfPlanRequest *request, InfPlanCandidate *hosts, guint n_hosts)
+{
+  InfProcessor least = choose_processor (request, hosts, n_hosts);
+
+  for (guint i = 0; i < n_hosts; i++)
+    hosts[i] = restrict_slots (hosts[i], least);
+}
+
+/* The preferred model is best, and otherwise more memory is better. */
+static guint64
+grade_gpus (const InfPlanRequest *request, const InfPlanCandidate *host)
+{
+  if (request->gpu_type && inf_gpu_model_is_of_type (host->gpus.model, request->gpu_type))
+    return G_MAXUINT64;
+  return inf_gpu_offer_get_max_memory_bytes (&host->gpus);
+}
+
+static void
+keep_best_gpus (const InfPlanRequest *request, InfPlanCandidate *hosts, guint n_hosts)
+{
+  guint64 best = 0;
+
+  for (guint i = 0; i < n_hosts; i++)
+    if (may_be_preferred (request, &hosts[i]))
+      best = MAX (best, grade_gpus (request, &hosts[i]));
+  for (guint i = 0; i < n_hosts; i++)
+    if (grade_gpus (request, &hosts[i]) < best)
+      hosts[i].slots_free = 0;
+}
+
+/* Like make_plan(), but prefers better hardware if the credits and the user's choice allow. */
 static InfPlan *
 make_fast_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                 guint n_candidates)
@@ -998,10 +1123,11 @@ make_fast_plan (const InfPlanRequest *request, const InfPlanCandidate *candidate
 
   if (!inf_plan_is_possible (any) || (request->hosts && request->hosts[0]))
     return g_steal_pointer (&any);
-  InfProcessor least = choose_processor (request, candidates, n_candidates);
-  g_autofree InfPlanCandidate *hosts = g_new (InfPlanCandidate, n_candidates);
-  for (guint i = 0; i < n_candidates; i++)
-    hosts[i] = restrict_slots (candidates[i], least);
+  g_autofree InfPlanCandidate *hosts = g_memdup2 (candidates, n_candidates * sizeof *hosts);
+  if (request->gpus > 0)
+    keep_best_gpus (request, hosts, n_candidates);
+  else
+    keep_best_processors (request, hosts, n_candidates);
   g_autoptr (InfPlan) fast = make_plan (request, hosts, n_candidates);
   return inf_plan_ref (grade_funding (fast) >= grade_funding (any) ? fast : any);
 }
@@ -1239,7 +1365,9 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && one->all_slots == other->all_slots && one->is_exclusive == other->is_exclusive
          && one->ranks == other->ranks && one->cpus_per_rank == other->cpus_per_rank
          && one->memory_bytes == other->memory_bytes
-         && one->memory_per_slot_bytes == other->memory_per_slot_bytes
+         && one->memory_per_slot_bytes == other->memory_per_slot_bytes && one->gpus == other->gpus
+         && one->gpu_memory_bytes == other->gpu_memory_bytes
+         && g_strcmp0 (one->gpu_type, other->gpu_type) == 0
          && one->time_limit_us == other->time_limit_us
          && one->max_price_ucredits == other->max_price_ucredits
          && one->has_budget == other->has_budget && one->budget_ucredits == other->budget_ucredits

@@ -26,6 +26,8 @@
  * @has_overbilled: whether the node has billed the submitter for more time than had passed
  * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
+ * @gpus: the cards that the node lends
+ * @gpus_taken: how many of the cards that suit the request are unavailable
  * @load_milli: the load average times 1000
  * @arch: (nullable): the node's architecture, such as "x86_64"
  * @open_mpi_version: (nullable): the node's Open MPI version, such as "4.1.4"; %NULL if not
@@ -59,6 +61,8 @@ typedef struct
   guint slots_total;
   guint slots_free;
   guint64 memory_bytes;
+  InfGpuOffer gpus;
+  guint gpus_taken;
   InfProcessor processor;
   guint load_milli;
   const char *arch;
@@ -89,6 +93,9 @@ typedef struct
  * @dropped: (nullable) (array zero-terminated=1): likewise, because they cannot run the program
  * @memory_bytes: the memory needed on each host; 0 for any
  * @memory_per_slot_bytes: the memory needed for each slot; 0 if @memory_bytes is set
+ * @gpus: the number of cards; @nodes is then 1
+ * @gpu_memory_bytes: the least video memory of each
+ * @gpu_type: (nullable): the preferred model
  * @time_limit_us: the maximum running time, greater than 0
  * @expected_us: how long the hosts should stay available, if there is a choice
  * @max_price_ucredits: the highest price per second of a whole node; 0 for the default
@@ -123,6 +130,9 @@ typedef struct
   const char *const *dropped;
   guint64 memory_bytes;
   guint64 memory_per_slot_bytes;
+  guint gpus;
+  guint64 gpu_memory_bytes;
+  const char *gpu_type;
   gint64 time_limit_us;
   gint64 expected_us;
   guint64 max_price_ucredits;

@@ -18,6 +18,7 @@ typedef struct
 {
   guint slots;
   guint64 memory_bytes;
+  guint gpus;
   gint64 time_us;             /* when a lease ends, or a reservation begins */
   const InfScheduleJob *heir; /* may use the slots of this lease; or NULL */
 } Booking;
@@ -25,7 +26,8 @@ typedef struct
 typedef struct
 {
   const InfPlanCandidate *candidate;
-  guint share; /* slots that other submitters have not leased or reserved */
+  guint share;    /* slots that other submitters have not leased or reserved */
+  guint own_gpus; /* of the leases from before this pass */
   gboolean has_offered;
   InfCause *holder;             /* may be NULL */
   GArray *leases;               /* the Booking entries on this host */
@@ -142,9 +144,10 @@ inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint shar
 /* Adds a lease or reservation to @bookings. A job without a memory request gets a share of the
  * host's memory in proportion to its slots. */
 static void
-add_booking (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gint64 time_us)
+add_booking (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, guint gpus,
+             gint64 time_us)
 {
-  Booking booking = { slots, memory_bytes, time_us };
+  Booking booking = { slots, memory_bytes, gpus, time_us };
 
   if (memory_bytes == 0)
     booking.memory_bytes
@@ -161,13 +164,14 @@ add_booking (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gi
  */
 void
 inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slots,
-                        guint64 memory_bytes, gint64 left_us)
+                        guint64 memory_bytes, guint gpus, gint64 left_us)
 {
   Host *found = g_hash_table_lookup (schedule->by_id, host);
 
   if (!found)
     return;
-  add_booking (found, found->leases, slots, memory_bytes, MAX (left_us, 1));
+  add_booking (found, found->leases, slots, memory_bytes, gpus, MAX (left_us, 1));
+  found->own_gpus += gpus;
   if (!found->has_offered)
     found->share = MIN (found->share + slots, found->candidate->slots_total);
 }
@@ -230,6 +234,25 @@ count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
   return (guint)MIN (slots, free_bytes / (job->request.memory_per_slot_bytes ?: slot_bytes));
 }
 
+/* Likewise returns how many of the cards that suit @job are unavailable. Gossip does not say who
+ * has a card, so this node's own leases explain as many of the busy ones as they can. */
+static guint
+count_taken_gpus (const Host *host, const InfScheduleJob *job, Booking taken)
+{
+  const InfGpuOffer *offer = &host->candidate->gpus;
+  guint n_busy = inf_gpu_offer_count (offer, job->request.gpu_memory_bytes)
+                 - inf_gpu_offer_count_free (offer, job->request.gpu_memory_bytes);
+
+  for (guint i = 0; i < host->leases->len; i++)
+    {
+      const Booking *lease = &g_array_index (host->leases, Booking, i);
+
+      if (lease->time_us > taken.time_us && lease->heir != job)
+        taken.gpus += lease->gpus;
+    }
+  return taken.gpus + n_busy - MIN (n_busy, host->own_gpus);
+}
+
 typedef enum
 {
   SLOTS_UNRESERVED, /* free now, and not reserved while this job runs */
@@ -246,6 +269,8 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
   view.slots_free = which == SLOTS_ALL
                         ? view.slots_total
                         : count_free_slots (host, job, (Booking){ .time_us = time_us });
+  if (which != SLOTS_ALL && job->request.gpus > 0)
+    view.gpus_taken = count_taken_gpus (host, job, (Booking){ .time_us = time_us });
   for (guint i = 0; which == SLOTS_UNRESERVED && i < host->reservations->len; i++)
     {
       Booking reserved = g_array_index (host->reservations, Booking, i);
@@ -256,6 +281,8 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
       if (job->is_array)
         reserved.time_us = 0;
       view.slots_free = MIN (view.slots_free, count_free_slots (host, job, reserved));
+      if (job->request.gpus > 0)
+        view.gpus_taken = MAX (view.gpus_taken, count_taken_gpus (host, job, reserved));
     }
   int refusal = job->refusers ? GPOINTER_TO_INT (g_hash_table_lookup (job->refusers, &view.id)) : 0;
   view.has_failed = refusal == INF_ERROR_REFUSED;
@@ -399,7 +426,8 @@ reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
         wanted = MIN (usual_slots, view.slots_total);
       if (!is_spare || !earliest)
         add_booking (host, host->reservations, wanted,
-                     inf_plan_request_get_memory_bytes (&job->request, wanted), time_us);
+                     inf_plan_request_get_memory_bytes (&job->request, wanted), job->request.gpus,
+                     time_us);
       self->awaits_offers |= may_have_more_slots (host);
       if (host->waiter)
         continue;
@@ -418,7 +446,7 @@ assign_hosts (InfSchedule *self, const InfScheduleJob *job, InfPlan *plan)
 
       add_booking (host, host->leases, planned->slots,
                    inf_plan_request_get_memory_bytes (&job->request, planned->slots),
-                   MAX (job->expected_us, 1));
+                   job->request.gpus, MAX (job->expected_us, 1));
       self->escrow_ucredits += planned->escrow_ucredits;
     }
   return inf_plan_ref (plan);
@@ -507,10 +535,10 @@ place (InfSchedule *self, const InfScheduleJob *job)
   if (!is_busy || self->n_waiters > 1)
     return inf_plan_ref (verdict);
   const InfCause *shortage = plan->cause;
-  return inf_plan_new_busy (
-      &(InfCause){ INF_CAUSE_HOSTS_BUSY, .found = shortage->found, .requested = shortage->requested,
-                   .unusable = shortage->unusable, .n_more_unusable = shortage->n_more_unusable,
-                   .then = find_first_holder (self, job) });
+  return inf_plan_new_busy (&(InfCause){
+      job->request.gpus > 0 ? INF_CAUSE_GPUS_BUSY : INF_CAUSE_HOSTS_BUSY, .found = shortage->found,
+      .requested = shortage->requested, .unusable = shortage->unusable,
+      .n_more_unusable = shortage->n_more_unusable, .then = find_first_holder (self, job) });
 }
 
 /**

@@ -36,7 +36,7 @@ void inf_schedule_set_sent_files (InfSchedule *schedule, const InfSentFiles *sen
 void inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share,
                              InfCause *holder);
 void inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slots,
-                             guint64 memory_bytes, gint64 left_us);
+                             guint64 memory_bytes, guint gpus, gint64 left_us);
 void inf_schedule_yield_lease (InfSchedule *schedule, const InfPeerId *host,
                                const InfScheduleJob *job);
 void inf_schedule_add_unreachable_pair (InfSchedule *schedule, const InfPeerId *one,

@@ -272,6 +272,8 @@ make_job_host (InfActiveJob *self, const InfPlanHost *planned)
 
   if (info)
     host->cores = info->cores;
+  if (info && self->driver->job->spec->gpus > 0)
+    host->gpu_model = inf_gpu_offer_describe_model (&info->gpus);
   if (address)
     host->address = g_strdup (g_network_address_get_hostname (G_NETWORK_ADDRESS (address)));
   return host;

@@ -94,6 +94,8 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
   g_autoptr (GArray) neighbors = g_array_new (FALSE, TRUE, sizeof (InfNeighbor));
 
   g_array_set_size (neighbors, 50);
+  for (guint i = 0; i < 20; i++)
+    inf_gpu_offer_add (&fixture->capacity->gpus, name, G_MAXUINT64, i % 2);
   memset (addresses, 0x20, sizeof addresses);
   for (guint i = 0; i < 100; i++)
     g_strv_builder_add (builder, i % 3 ? "a program" : "a\nline");
@@ -126,6 +128,8 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
   g_assert_true (g_utf8_validate (info->os, -1, NULL));
   g_assert_cmpuint (strlen (info->os), ==, 39);
   g_assert_cmpstr (info->public_address, ==, name);
+  g_assert_cmpuint (info->gpus.n_cards, ==, INF_GPU_MAX_CARDS);
+  g_assert_cmpmem (&info->gpus, sizeof info->gpus, &fixture->capacity->gpus, sizeof info->gpus);
   g_assert_true (g_str_has_suffix (info->version, "+1a2b3c4d"));
   g_assert_cmpstr (info->arch, ==, "");
   g_assert_cmpuint (g_strv_length (info->offers), >, 5);

@@ -78,7 +78,7 @@ test_only_short_jobs_are_backfilled (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
-  inf_schedule_add_lease (schedule, ELM, 2, 0, 5 * MINUTE);
+  inf_schedule_add_lease (schedule, ELM, 2, 0, 0, 5 * MINUTE);
   expect (schedule, job_of (3, 2, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 6), "behind-earlier-jobs");
   expect (schedule, job_of (1, 1, 5), "ash");
@@ -89,7 +89,7 @@ test_a_long_job_gets_unreserved_slots (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
-  inf_schedule_add_lease (schedule, ELM, 2, 0, 5 * MINUTE);
+  inf_schedule_add_lease (schedule, ELM, 2, 0, 0, 5 * MINUTE);
   expect (schedule, job_of (3, 1, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 50), "ash");
   expect (schedule, job_of (1, 1, 50), "fir");
@@ -129,8 +129,8 @@ test_a_refused_job_keeps_its_slice (void)
 
   g_hash_table_insert (refusers, ELM, GINT_TO_POINTER (INF_ERROR_BUSY));
   job->refusers = refusers;
-  inf_schedule_add_lease (schedule, ASH, 2, 0, MINUTE);
-  inf_schedule_add_lease (schedule, FIR, 2, 0, MINUTE);
+  inf_schedule_add_lease (schedule, ASH, 2, 0, 0, MINUTE);
+  inf_schedule_add_lease (schedule, FIR, 2, 0, 0, MINUTE);
   expect (schedule, job, "hosts-busy");
   expect (schedule, job_of (1, 2, 1), "behind-earlier-jobs");
 }
