@@ -352,6 +352,14 @@
     <method name="GetSensors">
       <arg name="sensors" type="a{sv}" direction="out"/>
     </method>
+    <!-- The cards that have been found, each as the view "GPU". It is empty until the owner shares
+         a card, or TestGpus is called. -->
+    <property name="Gpus" type="aa{sv}" access="read"/>
+    <!-- Finds all cards, and runs the self-test on those that are shared and not in use. Returns
+         the new value of Gpus. This can take two minutes for each card. -->
+    <method name="TestGpus">
+      <arg name="gpus" type="aa{sv}" direction="out"/>
+    </method>
     <!-- Returns leases that have ended, newest first. Skips OFFSET and returns up to LIMIT (at
          most 1000). -->
     <method name="ListPastLeases">

@@ -28,6 +28,7 @@ cli_src = files(
   'inf-completion.c',
   'inf-dht-transfer.c',
   'inf-exit.c',
+  'inf-gpu-text.c',
   'inf-handover.c',
   'inf-help.c',
   'job/inf-array-report.c',

@@ -26,6 +26,7 @@ inf_job_context_new (const InfJobContext *parts)
     .results = inf_results_ref (parts->results),
     .software_finder = inf_software_finder_ref (parts->software_finder),
     .file_cache = inf_file_cache_ref (parts->file_cache),
+    .gpus = g_object_ref (parts->gpus),
     .blocked_reason = g_strdup (parts->blocked_reason),
   };
   return context;
@@ -45,6 +46,7 @@ clear (gpointer data)
   InfJobContext *context = data;
 
   g_free ((char *)context->blocked_reason);
+  g_object_unref (context->gpus);
   inf_file_cache_unref (context->file_cache);
   inf_software_finder_unref (context->software_finder);
   inf_results_unref (context->results);

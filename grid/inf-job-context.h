@@ -9,6 +9,7 @@
 #include "grid/credits/inf-balance-checker.h"
 #include "grid/credits/inf-ledger.h"
 #include "grid/detect/inf-software-finder.h"
+#include "grid/runtime/gpu/inf-gpu-pool.h"
 #include "grid/runtime/net/inf-job-net.h"
 #include "results/inf-results.h"
 
@@ -20,6 +21,7 @@
  * @ledger: the node's account
  * @software_finder: finds the software of the jobs that this node submits
  * @file_cache: the software environments of the jobs that this node hosts
+ * @gpus: this machine's cards
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
  *
  * The node's services that job and lease code depends on. The fields are read-only. The context
@@ -43,6 +45,7 @@ typedef struct
   InfResults *results;
   InfSoftwareFinder *software_finder;
   InfFileCache *file_cache;
+  InfGpuPool *gpus;
   const char *blocked_reason;
 } InfJobContext;
 

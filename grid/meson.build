@@ -8,11 +8,11 @@ subdir('lease')
 subdir('credits')
 
 job_context_lib = static_library('inf-job-context', 'inf-job-context.c',
-  dependencies: [grid_credits_dep, grid_detect_dep, grid_net_dep, gossip_dep, files_dep])
+  dependencies: [grid_credits_dep, grid_detect_dep, grid_gpu_dep, grid_net_dep, gossip_dep, files_dep])
 
 job_context_dep = declare_dependency(
   link_with: job_context_lib,
-  dependencies: [grid_credits_dep, grid_detect_dep, grid_net_dep, gossip_dep, files_dep])
+  dependencies: [grid_credits_dep, grid_detect_dep, grid_gpu_dep, grid_net_dep, gossip_dep, files_dep])
 
 subdir('host')
 subdir('submit')
@@ -45,7 +45,7 @@ infinity_mpi = shared_module('infinity-mpi', 'runtime/mpi/infinity-mpi.c', name_
   link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)
 
-# These two run in every job's sandbox, whose C library may be any version or missing. The
+# These three run in every job's sandbox, whose C library may be any version or missing. The
 # sanitizers cannot be linked statically.
 static_c_args = ['-fno-sanitize=all']
 static_link_args = ['-static-pie', '-fno-sanitize=all']
@@ -58,6 +58,15 @@ infinity_step = executable('infinity-step', step_sources, write_mark_source, '..
 infinity_tee = executable('infinity-tee', tee_sources, include_directories: root_inc,
   c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: [infinity_opens, infinity_mpi],
   install: true, install_dir: libexec_dir)
+
+infinity_add_driver = executable('infinity-add-driver', 'runtime/sandbox/infinity-add-driver.c',
+  include_directories: root_inc, c_args: static_c_args, link_args: static_link_args, pie: true,
+  install: true, install_dir: libexec_dir)
+
+# It loads the host's driver, which the sanitizers would disturb.
+infinity_gpu_test = executable('infinity-gpu-test', 'runtime/gpu/infinity-gpu-test.c',
+  include_directories: root_inc, c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all',
+  link_depends: [infinity_add_driver, infinity_opens], install: true, install_dir: libexec_dir)
 
 # The server and the client of a job's shared folder.
 infinity_folder = executable('infinity-folder', 'runtime/folder/infinity-folder.c',

@@ -1,5 +1,6 @@
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
+#include "cli/inf-gpu-text.h"
 #include "cli/inf-hosted-text.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
@@ -74,6 +75,7 @@ static int
 run_set (char **arguments, GError **error)
 {
   g_autoptr (GVariant) policy = inf_record_options_parse (&set_options, error);
+  const char *gpus = "";
   InfDBusHost1 *host;
 
   if (!policy)
@@ -92,6 +94,9 @@ run_set (char **arguments, GError **error)
   inf_idle_warning_print (host, policy);
   inf_idle_warning_print_if_guest (policy);
   inf_hosted_text_print_jobs (host, FALSE);
+  g_variant_lookup (policy, "gpus", "&s", &gpus);
+  if (*gpus && !inf_gpu_text_run_test (host, !g_str_equal (gpus, "all"), error))
+    return INF_EXIT_FAILURE;
   return INF_EXIT_SUCCESS;
 }
 
@@ -228,14 +233,18 @@ run_show (char **arguments, GError **error)
       insert_all (&dict, inf_dbus_host1_get_policy (host));
       insert_all (&dict, inf_dbus_host1_get_state (host));
       g_variant_dict_insert (&dict, "blocked-reason", "s", blocked_reason);
+      if (inf_dbus_host1_get_gpus (host))
+        g_variant_dict_insert_value (&dict, "cards", inf_dbus_host1_get_gpus (host));
     }
   else
     {
       g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+      g_autofree char *cards = inf_gpu_text_format_cards (host);
       InfSettings settings;
 
       inf_reply_decode_policy (&settings, inf_dbus_host1_get_policy (host));
       add_lines (columns, &dict, view, &settings, blocked_reason);
+      add_line (columns, &dict, "Cards", cards);
     }
   g_autoptr (GVariant) row = g_variant_ref_sink (g_variant_dict_end (&dict));
   return inf_list_print_record (&g_array_index (columns, InfColumn, 0), row);

@@ -1,4 +1,5 @@
 #include "cli/inf-command.h"
+#include "cli/inf-gpu-text.h"
 #include "cli/inf-hosted-text.h"
 #include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
@@ -458,6 +459,7 @@ run_status (char **arguments, GError **error)
       InfDBusHost1 *host = inf_client_get_host (client, NULL);
 
       inf_hosted_text_print_jobs (host, TRUE);
+      inf_gpu_text_print_status (host);
       print_offers (client);
       print_inhibit_warning (host);
       inf_idle_warning_print (host, inf_dbus_host1_get_policy (host));

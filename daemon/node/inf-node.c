@@ -14,6 +14,7 @@ struct _InfNode
   InfBuiltinCatalog *builtins;
   InfStorage *storage;
   InfUsageMonitor *resources;
+  InfGpuPool *gpus;
   InfAccount *account;
   InfConnector *connector;
   InfSharing *sharing;
@@ -31,6 +32,7 @@ inf_node_finalize (GObject *object)
     inf_connector_close (self->connector);
   g_clear_pointer (&self->sharing, inf_sharing_free);
   g_clear_object (&self->connector);
+  g_clear_object (&self->gpus);
   g_clear_pointer (&self->account, inf_account_free);
   g_clear_pointer (&self->resources, inf_usage_monitor_free);
   g_clear_pointer (&self->storage, inf_storage_free);
@@ -62,6 +64,7 @@ static void
 inf_node_init (InfNode *self)
 {
   inf_machine_init (&self->machine);
+  self->gpus = inf_gpu_pool_new ();
 }
 
 static InfSession *
@@ -162,6 +165,7 @@ inf_node_new (const char *state_dir, GError **error)
     .machine = &self->machine,
     .settings = &self->settings,
     .resources = self->resources,
+    .gpus = self->gpus,
   };
   self->builtins = inf_builtin_catalog_load (builtins);
   self->connector = inf_connector_new (self->account, &parts);
@@ -388,6 +392,12 @@ InfUsageMonitor *
 inf_node_get_resources (InfNode *node)
 {
   return node->resources;
+}
+
+InfGpuPool *
+inf_node_get_gpus (InfNode *node)
+{
+  return node->gpus;
 }
 
 /**

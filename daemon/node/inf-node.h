@@ -53,4 +53,5 @@ InfRegistry *inf_node_get_registry (InfNode *node);
 InfHostService *inf_node_get_host_service (InfNode *node);
 InfJobQueue *inf_node_get_jobs (InfNode *node);
 InfChat *inf_node_get_chat (InfNode *node);
+InfGpuPool *inf_node_get_gpus (InfNode *node);
 InfJobContext *inf_node_get_context (InfNode *node);

@@ -78,6 +78,7 @@ create_context (InfSession *self)
     .results = storage->results,
     .software_finder = storage->software_finder,
     .file_cache = storage->file_cache,
+    .gpus = self->parts.gpus,
     .blocked_reason = self->parts.machine->blocked_reason,
   };
 

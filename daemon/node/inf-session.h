@@ -24,6 +24,7 @@ typedef struct
   const InfMachine *machine;
   const InfSettings *settings;
   InfUsageMonitor *resources;
+  InfGpuPool *gpus;
   InfKeypair *keypair;
   InfMembership *membership;
   InfLedger *ledger;

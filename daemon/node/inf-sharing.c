@@ -11,6 +11,7 @@ struct _InfSharing
   const InfSettings *settings;
   const InfMachine *machine;
   InfUsageMonitor *resources;
+  InfGpuPool *gpus;
   InfTraffic *traffic;
   InfCapacityChanged changed;
   gpointer user_data;
@@ -115,6 +116,7 @@ on_verdict_changed (gpointer user_data)
 {
   InfSharing *self = user_data;
 
+  inf_gpu_pool_set_owner_idle (self->gpus, inf_owner_is_away (self->owner));
   apply_verdict (self);
   update_inhibitor (self);
   self->changed (self->user_data);
@@ -157,6 +159,22 @@ on_capacity_changed (InfSharing *self)
 }
 
 static void
+on_gpus_changed (InfSharing *self)
+{
+  const GPtrArray *gpus = inf_gpu_pool_list_offered (self->gpus);
+  gboolean shares_screen = FALSE;
+
+  for (guint i = 0; i < gpus->len; i++)
+    {
+      const InfGpu *gpu = gpus->pdata[i];
+
+      shares_screen |= gpu->drives_screen;
+    }
+  inf_owner_set_shares_screen (self->owner, shares_screen);
+  self->changed (self->user_data);
+}
+
+static void
 on_session_opened (InfSharing *self, InfSession *session)
 {
   g_signal_connect_swapped (session, "capacity-changed", G_CALLBACK (on_capacity_changed), self);
@@ -189,6 +207,7 @@ inf_sharing_new (InfConnector *connector, const InfAccount *account, const InfSe
     .settings = parts->settings,
     .machine = parts->machine,
     .resources = parts->resources,
+    .gpus = parts->gpus,
     .traffic = parts->storage->traffic,
     .changed = changed,
     .user_data = user_data,
@@ -196,6 +215,7 @@ inf_sharing_new (InfConnector *connector, const InfAccount *account, const InfSe
     .inhibitor = inf_suspend_inhibitor_new (changed, user_data),
   };
   g_signal_connect_swapped (connector, "session-opened", G_CALLBACK (on_session_opened), self);
+  g_signal_connect_swapped (self->gpus, "changed", G_CALLBACK (on_gpus_changed), self);
   g_signal_connect_swapped (connector, "grid-changed", G_CALLBACK (apply_limits), self);
   g_signal_connect_swapped (inf_usage_monitor_get_jobs (self->resources), "shrunk",
                             G_CALLBACK (on_capacity_changed), self);
@@ -208,6 +228,7 @@ inf_sharing_free (InfSharing *self)
 {
   g_signal_handlers_disconnect_by_data (self->connector, self);
   g_signal_handlers_disconnect_by_data (inf_usage_monitor_get_jobs (self->resources), self);
+  g_signal_handlers_disconnect_by_data (self->gpus, self);
   inf_owner_free (self->owner);
   inf_suspend_inhibitor_free (self->inhibitor);
   g_free (self);
@@ -227,6 +248,7 @@ inf_sharing_apply_settings (InfSharing *self)
           self->settings->rules.month_bytes };
 
   inf_traffic_set_limits (self->traffic, &limits);
+  inf_gpu_pool_set_enabled (self->gpus, self->settings->gpus);
   apply_rules (self);
   if (session)
     inf_session_apply_settings (session);

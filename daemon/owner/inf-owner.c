@@ -5,6 +5,7 @@
 #include "daemon/owner/inf-sensors.h"
 
 #define INTERVAL_S 5
+#define AWAY_S (10 * 60)
 #define POWER_SUPPLIES "/sys/class/power_supply"
 /* The weight of the newest sample in the moving average of the CPU load. A burst of a few
  * seconds should not pause sharing. */
@@ -22,6 +23,8 @@ struct _InfOwner
   gboolean has_battery;
   InfPower power;      /* at the last evaluation */
   gboolean is_refused; /* likewise; another node has the machine */
+  gboolean is_away;    /* likewise */
+  gboolean shares_screen;
 
   InfLoadMeter meter;
   double busy_percent; /* the owner's average load; -1 if not known yet */
@@ -58,17 +61,19 @@ evaluate (InfOwner *self)
   InfOwnerVerdict before = self->verdict;
   InfPower power_before = self->power;
   gboolean was_refused = self->is_refused;
+  gboolean was_away = self->is_away;
   InfOwnerSensors sensors;
   const char *idle_source;
 
   read_sensors (self, &sensors, &idle_source);
+  self->is_away = self->shares_screen && sensors.idle_s >= AWAY_S;
   self->power = sensors.power;
   self->is_refused = sensors.is_shared_by_other_node;
   self->verdict = inf_owner_rules_evaluate (&self->rules, &sensors, now, before.reason);
   /* While the owner uses the machine, the expected end of the pause changes constantly. Do not
    * report those changes. */
   if (self->verdict.reason != before.reason || self->power != power_before
-      || self->is_refused != was_refused
+      || self->is_refused != was_refused || self->is_away != was_away
       || self->verdict.hours_end_unix_us != before.hours_end_unix_us
       || (self->verdict.reason != INF_OWNER_IN_USE
           && self->verdict.until_unix_us != before.until_unix_us))
@@ -94,7 +99,7 @@ needs_timer (const InfOwner *self)
   const InfOwnerRules *rules = &self->rules;
 
   return (self->claim && !inf_machine_claim_is_listening (self->claim)) || rules->hours.n_ranges > 0
-         || rules->idle_minutes > 0 || self->has_battery || rules->busy_percent > 0
+         || self->idle_watch || self->has_battery || rules->busy_percent > 0
          || rules->month_bytes > 0
          || (rules->snoozed_until_unix_us > 0
              && rules->snoozed_until_unix_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
@@ -139,6 +144,15 @@ reevaluate (gpointer user_data)
     g_clear_handle_id (&self->timer, g_source_remove);
 }
 
+static void
+update_idle_watch (InfOwner *self)
+{
+  if (self->rules.idle_minutes == 0 && !self->shares_screen)
+    g_clear_pointer (&self->idle_watch, inf_idle_watch_free);
+  else if (!self->idle_watch)
+    self->idle_watch = inf_idle_watch_new (reevaluate, self);
+}
+
 /**
  * inf_owner_set_rules:
  *
@@ -148,10 +162,7 @@ void
 inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules)
 {
   owner->rules = *rules;
-  if (rules->idle_minutes == 0)
-    g_clear_pointer (&owner->idle_watch, inf_idle_watch_free);
-  else if (!owner->idle_watch)
-    owner->idle_watch = inf_idle_watch_new (reevaluate, owner);
+  update_idle_watch (owner);
   if (rules->busy_percent > 0 && owner->meter.times.total == 0)
     sample_cpu (owner);
   reevaluate (owner);
@@ -174,6 +185,24 @@ inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing)
   else
     g_clear_pointer (&owner->claim, inf_machine_claim_free);
   reevaluate (owner);
+}
+
+/* @shares_screen: whether a card that drives a screen is offered, so that the idle time matters */
+void
+inf_owner_set_shares_screen (InfOwner *owner, gboolean shares_screen)
+{
+  if (owner->shares_screen == shares_screen)
+    return;
+  owner->shares_screen = shares_screen;
+  update_idle_watch (owner);
+  reevaluate (owner);
+}
+
+/* Returns whether a screen's card is offered, and nobody has used the machine for ten minutes. */
+gboolean
+inf_owner_is_away (InfOwner *owner)
+{
+  return owner->is_away;
 }
 
 gboolean

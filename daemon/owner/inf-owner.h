@@ -14,7 +14,8 @@ typedef struct _InfOwner InfOwner;
 
 /**
  * InfOwnerFuncs:
- * @changed: called when the decision to host or pause (the verdict) has changed
+ * @changed: called when the decision to host or pause (the verdict), or inf_owner_is_away(), has
+ *   changed
  * @own_ticks: returns the CPU time that this node and its jobs have used, in clock ticks
  * @month_bytes: returns the file traffic of this month, in bytes
  */
@@ -29,6 +30,8 @@ InfOwner *inf_owner_new (const InfOwnerFuncs *funcs, gpointer user_data);
 void inf_owner_free (InfOwner *owner);
 void inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules);
 void inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing);
+void inf_owner_set_shares_screen (InfOwner *owner, gboolean shares_screen);
+gboolean inf_owner_is_away (InfOwner *owner);
 gboolean inf_owner_is_on_battery (InfOwner *owner);
 gboolean inf_owner_is_refused (InfOwner *owner);
 InfOwnerVerdict inf_owner_get_verdict (InfOwner *owner);

@@ -19,6 +19,7 @@
 #include "common/inf-slurm-options.h"
 #include "grid/runtime/array/inf-task-agent.h"
 #include "grid/runtime/array/inf-task-runner.h"
+#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/runtime/slurm/inf-sbatch.h"
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
@@ -39,6 +40,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,6 +185,27 @@ is_in_workflow (void)
   return getenv (INF_STEP_WORKFLOW_VARIABLE) != NULL;
 }
 
+/* Puts the programs of the host's driver, such as nvidia-smi, into the PATH of ranks and scripts.
+ */
+static bool
+create_device_links (void)
+{
+  glob_t programs = { 0 };
+  bool is_done = true;
+
+  glob (INF_DEVICE_PROGRAM_DIR "/*", 0, NULL, &programs);
+  for (size_t i = 0; is_done && i < programs.gl_pathc; i++)
+    {
+      const char *path = programs.gl_pathv[i];
+      const char *name = strrchr (path, '/') + 1;
+
+      is_done = create_link (INF_STEP_STUB_DIR, name, path)
+                && create_link (INF_STEP_COMMAND_DIR, name, path);
+    }
+  globfree (&programs);
+  return is_done;
+}
+
 /* Creates the stubs that ranks find in PATH, and the commands that a job script finds there. */
 static bool
 create_commands (void)
@@ -190,6 +213,8 @@ create_commands (void)
   if (!create_links (INF_STEP_STUB_DIR, launchers, INF_TEE_PATH))
     return false;
   if (!create_links (INF_STEP_COMMAND_DIR, commands, INF_STEP_PATH))
+    return false;
+  if (!create_device_links ())
     return false;
   if (is_in_workflow ())
     return create_link (INF_STEP_COMMAND_DIR, "scancel", INF_STEP_PATH);

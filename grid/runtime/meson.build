@@ -2,6 +2,7 @@ subdir('preload')
 subdir('folder')
 subdir('internet')
 subdir('sandbox')
+subdir('gpu')
 subdir('mpi')
 subdir('net')
 

@@ -46,6 +46,7 @@
 
 static const InfRecordType *const records[] = {
   &inf_cache_entry_view_type,
+  &inf_gpu_view_type,
   &inf_sensors_view_type,
   &inf_settings_type,
   &inf_sharing_view_type,

@@ -18,6 +18,7 @@ import tempfile
 TIMEOUT_S = 60
 PROGRAMS = ("infinity", "infinityd", "taskadd", "taskmult", "taskfetch")
 HELPERS = ("infinity-sandbox", "infinity-step", "infinity-tee", "infinity-folder", "infinity-chat-rank",
+           "infinity-add-driver", "infinity-gpu-test",
            "infinity-idle", "infinity-mmap.so", "infinity-opens.so", "infinity-mpi.so", "allow-namespaces.sh")
 DATA = ("share/infinity/dbus/org.infinitygrid.xml", "share/infinity/tasks/taskadd.task",
         "share/infinity/tasks/taskmult.task", "share/infinity/tasks/taskfetch.task",

@@ -14,7 +14,7 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
 
 # Programs that run inside the lab.
 grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
-  infinity_chat_rank, task_programs, task_forms]
+  infinity_gpu_test, infinity_chat_rank, task_programs, task_forms]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 script_ranks = executable('ranks', 'job-scripts/ranks.c', dependencies: [mpi_dep, dependency('openmp')])

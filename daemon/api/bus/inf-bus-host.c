@@ -9,6 +9,7 @@ export_properties (InfNode *node, gpointer user_data)
   inf_dbus_host1_set_policy (
       skeleton, inf_record_to_variant (&inf_settings_type, inf_node_get_settings (node)));
   inf_dbus_host1_set_blocked_reason (skeleton, blocked_reason ? blocked_reason : "");
+  inf_dbus_host1_set_gpus (skeleton, inf_view_list_gpus (node));
   inf_dbus_host1_set_state (skeleton, inf_sharing_describe (inf_node_get_sharing (node)));
 }
 
@@ -46,6 +47,7 @@ static const InfBusMethod methods[] = {
   { "Pause", G_CALLBACK (inf_ops_pause) },
   { "Resume", G_CALLBACK (inf_ops_resume) },
   { "GetSensors", G_CALLBACK (handle_get_sensors) },
+  { "TestGpus", G_CALLBACK (inf_ops_test_gpus), INF_BUS_OP },
   { "ListPastLeases", G_CALLBACK (inf_view_list_past_leases) },
   { "ListCache", G_CALLBACK (inf_ops_list_cache), INF_BUS_OP },
   { "ClearCache", G_CALLBACK (inf_ops_clear_cache), INF_BUS_OP },

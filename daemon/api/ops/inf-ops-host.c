@@ -50,6 +50,21 @@ inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
          && inf_node_set_settings (node, &settings, error);
 }
 
+static void
+on_gpus_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+
+  inf_gpu_pool_scan_finish (INF_GPU_POOL (source), result, NULL);
+  inf_op_return (op, inf_view_list_gpus (op->node), NULL);
+}
+
+void
+inf_ops_test_gpus (InfOp *op, GError **error)
+{
+  inf_gpu_pool_scan_async (inf_node_get_gpus (op->node), on_gpus_scanned, op);
+}
+
 /* Converts the arguments of Host1.Pause to the time at which the pause ends. */
 static gboolean
 read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **error)

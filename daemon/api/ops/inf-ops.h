@@ -6,6 +6,7 @@
 /* The operations. Unless a definition says otherwise, the arguments, results and errors are those
  * of the D-Bus method in assets/org.infinitygrid.xml. Several results form a tuple. */
 
+void inf_ops_test_gpus (InfOp *op, GError **error);
 void inf_ops_list_cache (InfOp *op, GError **error);
 void inf_ops_clear_cache (InfOp *op, GError **error);
 

@@ -59,6 +59,7 @@ GVariant *inf_view_get_usual_price (InfNode *node, GError **error);
 GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostedJob *job);
+GVariant *inf_view_list_gpus (InfNode *node);
 GVariant *inf_view_list_leases (InfNode *node);
 GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error);
 

@@ -14,6 +14,7 @@
 #include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-lookups.h"
 #include "grid/runtime/preload/inf-write-mark.h"
+#include "grid/runtime/sandbox/inf-device-paths.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -70,12 +71,28 @@ watch_stream (FILE *stream, const char *path, const char *mode)
   return stream;
 }
 
+/* NVIDIA's driver names its threads through /proc, and gives up if that fails. /proc must stay
+ * read-only, so a job with a device writes the names to /dev/null. */
+static const char *
+skip_thread_name (const char *path, int flags)
+{
+  static const char prefix[] = "/proc/self/task/";
+
+  if (!path || (flags & O_ACCMODE) == O_RDONLY || strncmp (path, prefix, sizeof prefix - 1) != 0)
+    return path;
+  if (strcmp (strrchr (path, '/'), "/comm") != 0)
+    return path;
+  bool has_device = syscall (SYS_faccessat, AT_FDCWD, INF_DEVICE_DIR, F_OK) == 0;
+  return has_device ? "/dev/null" : path;
+}
+
 /* Each function has a second version for large files, whose name has the @suffix 64. Programs that
  * are built with _FORTIFY_SOURCE call those that end in _2. */
 #define DEFINE_FUNCTIONS(suffix)                                                                   \
   INF_INTERCEPT (int, open##suffix, (const char *path, int flags, ...))                            \
   {                                                                                                \
     InfByteCodePath buffer;                                                                        \
+    path = skip_thread_name (path, flags);                                                         \
     path = inf_byte_code_redirect (path, flags, &buffer);                                          \
     int fd = INF_NEXT (open##suffix) (path, flags, READ_MODE (flags));                             \
     return watch_open (fd, AT_FDCWD, path, flags);                                                 \
@@ -102,6 +119,7 @@ watch_stream (FILE *stream, const char *path, const char *mode)
   }                                                                                                \
   INF_INTERCEPT (FILE *, fopen##suffix, (const char *path, const char *mode))                      \
   {                                                                                                \
+    path = skip_thread_name (path, convert_mode (mode));                                           \
     return watch_stream (INF_NEXT (fopen##suffix) (path, mode), path, mode);                       \
   }                                                                                                \
   INF_INTERCEPT (FILE *, freopen##suffix, (const char *path, const char *mode, FILE *stream))      \

@@ -2,6 +2,7 @@
 
 #include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
+#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 
 static gboolean
@@ -65,6 +66,19 @@ add_env (GStrvBuilder *argv, InfSandboxConfig *config)
 }
 
 static void
+add_device_nodes (GStrvBuilder *argv, InfSandboxConfig *config)
+{
+  for (guint i = 0; i < config->device_nodes->len; i++)
+    {
+      const InfDeviceFile *node = config->device_nodes->pdata[i];
+      g_autofree char *from = g_strdup_printf (INF_STAGING_NODE_FORMAT, i);
+      g_autofree char *to = g_build_filename ("/dev", node->name, NULL);
+
+      g_strv_builder_add_many (argv, "--dev-bind", from, to, NULL);
+    }
+}
+
+static void
 add_isolation (GStrvBuilder *argv, InfSandboxConfig *config)
 {
   const InfSandboxHost *own = config->hosts->pdata[0];
@@ -102,11 +116,14 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, const char *cons
   /* A shared mapping of /dev/zero is anonymous memory; see infinity-mmap.c. */
   if (config->polls_memory)
     g_strv_builder_add_many (argv, "--dev-bind", "/dev/full", "/dev/zero", NULL);
+  add_device_nodes (argv, config);
   add_env (argv, config);
   /* Make these read-only. A job could otherwise fill memory by writing to /dev, and raise
    * its priority through /proc. */
   g_strv_builder_add_many (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--chdir", cwd,
                            "--", NULL);
+  if (inf_sandbox_config_has_device (config))
+    g_strv_builder_add (argv, INF_DEVICE_STARTER_PATH);
   g_strv_builder_addv (argv, (const char **)command);
   return g_strv_builder_end (argv);
 }

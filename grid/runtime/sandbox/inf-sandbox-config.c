@@ -2,6 +2,7 @@
 
 #include "common/inf-paths.h"
 #include "common/record/inf-field-filename.h"
+#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/software/inf-manifest.h"
 
 #include <arpa/inet.h>
@@ -10,7 +11,7 @@
 /* The job network: 10.77.0.0/16. */
 #define NETWORK 0x0a4d0000u
 #define DEFAULT_MEMORY_BYTES (256 << 20)
-#define MAX_BINDS 64
+#define MAX_BINDS 256
 #define MAX_ENV 256
 #define MAX_NAME_BYTES 63
 #define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "-"
@@ -75,6 +76,8 @@ static const InfField config_fields[] = {
   { "shared-paths", INF_FILENAMES (InfSandboxConfig, shared_paths),
     .is_valid = inf_manifest_path_is_valid },
   { "home", INF_FILENAME (InfSandboxConfig, home), .initial_text = INF_SANDBOX_JOB_DIR },
+  { "device-nodes", INF_LIST (InfSandboxConfig, device_nodes, inf_device_file_type),
+    .flags = INF_FIELD_OPTIONAL, .max = MAX_BINDS },
 };
 const InfRecordType inf_sandbox_config_type
     = { "sandbox configuration", INF_FIELDS (InfSandboxConfig, config_fields),
@@ -242,6 +245,42 @@ inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const ch
   inf_set_string (&variable->name, g_strdup (name));
   inf_set_string (&variable->value, g_strdup (value));
   g_ptr_array_add (config->env, variable);
+}
+
+/**
+ * inf_sandbox_config_set_device:
+ * @device: has at least one node
+ *
+ * Gives the job the nodes, driver and variables of @device, and a whole /sys. The sandbox then
+ * fails to start unless a cgroup limits its memory. Call this at most once.
+ */
+void
+inf_sandbox_config_set_device (InfSandboxConfig *config, const InfDevice *device)
+{
+  g_autofree char *starter = inf_paths_helper ("infinity-add-driver");
+
+  inf_sandbox_config_add_bind (config, starter, INF_DEVICE_STARTER_PATH);
+  for (guint i = 0; i < device->nodes->len; i++)
+    g_ptr_array_add (config->device_nodes, inf_record_ref (device->nodes->pdata[i]));
+  for (guint i = 0; i < device->files->len; i++)
+    {
+      const InfDeviceFile *file = device->files->pdata[i];
+      g_autofree char *path = g_build_filename (INF_DEVICE_DIR, file->name, NULL);
+
+      inf_sandbox_config_add_bind (config, file->host_path, path);
+    }
+  for (char **variable = device->variables; *variable; variable++)
+    {
+      g_auto (GStrv) parts = g_strsplit (*variable, "=", 2);
+
+      inf_sandbox_config_set_env (config, parts[0], parts[1]);
+    }
+}
+
+gboolean
+inf_sandbox_config_has_device (const InfSandboxConfig *config)
+{
+  return config->device_nodes->len > 0;
 }
 
 /**

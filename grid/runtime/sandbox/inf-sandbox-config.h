@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
+#include "grid/runtime/sandbox/inf-device.h"
 
 #include <gio/gio.h>
 
@@ -72,6 +73,7 @@ typedef struct _InfSandboxConfig
   char **software_mounts;
   char **shared_paths;
   char *home;              /* $HOME and the directory in /etc/passwd; /job by default */
+  GPtrArray *device_nodes; /* of InfDeviceFile; empty without a device */
   gboolean guards_sockets; /* whether the job may get direct sockets */
   gboolean polls_memory;   /* not sent: the supervisor sets it if no cgroup limits memory */
   int cpu_group_fd;        /* not sent: from inf_cgroup_open_cpu_group() */
@@ -91,6 +93,7 @@ void inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const c
 void inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
                                   const char *sandbox_path);
 void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value);
+void inf_sandbox_config_set_device (InfSandboxConfig *config, const InfDevice *device);
 void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot);
 
 void inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
@@ -100,6 +103,7 @@ void inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *p
 
 const char *inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config);
 char *inf_sandbox_config_dup_cache_path (InfSandboxConfig *config);
+gboolean inf_sandbox_config_has_device (const InfSandboxConfig *config);
 gboolean inf_sandbox_config_mounts_folder (InfSandboxConfig *config);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxConfig, inf_record_unref)

@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "grid/runtime/preload/inf-lookup-table.h"
+#include "grid/runtime/sandbox/inf-device-watch.h"
 #include "grid/runtime/sandbox/inf-sandbox-requests.h"
 
 #include <glib-unix.h>
@@ -58,6 +59,8 @@ struct _InfSandbox
   guint64 exceeded_memory_bytes;
   InfSandboxDiscarded *discarded; /* nullable */
   InfResourceUse use;
+  InfDeviceWatch *device_watch; /* NULL unless the sandbox is running with a device */
+  gboolean has_opened_device;   /* the watch's last result */
 
   InfSandboxConnectFunc connect_func;
   gpointer connect_data;
@@ -111,6 +114,7 @@ inf_sandbox_finalize (GObject *object)
   g_clear_object (&self->supervisor);
   g_clear_pointer (&self->context, g_main_context_unref);
   inf_record_unref (self->config);
+  g_clear_pointer (&self->device_watch, inf_device_watch_free);
   g_free (self->reason);
   g_bytes_unref (self->lookups);
   inf_record_unref (self->discarded);
@@ -166,6 +170,15 @@ gboolean
 inf_sandbox_is_over_limit (InfSandbox *self)
 {
   return self->is_over_limit;
+}
+
+/* Returns whether the job has opened a node of its device that is not shared. This may wrongly be
+ * %TRUE, if another program on this machine has opened it while the sandbox was running. */
+gboolean
+inf_sandbox_has_opened_device (InfSandbox *self)
+{
+  return self->device_watch ? inf_device_watch_was_opened (self->device_watch)
+                            : self->has_opened_device;
 }
 
 /* Returns the memory limit if the sandbox ended because the job exceeded it, and otherwise 0. */
@@ -323,6 +336,8 @@ handle_ready (InfSandbox *self, InfSocketMessage *message)
   g_autoptr (GTask) start = g_steal_pointer (&self->start);
   clear_source (&self->timer);
   clear_source (&self->cancelling);
+  if (inf_sandbox_config_has_device (self->config))
+    self->device_watch = inf_device_watch_new (self->config->device_nodes);
   self->state = STATE_RUNNING;
   g_task_return_boolean (start, TRUE);
 }
@@ -425,6 +440,8 @@ finish_ended (InfSandbox *self)
   /* Set the state first, because the callbacks may stop the sandbox. */
   self->state = STATE_ENDED;
   inf_fd_clear (&self->overlay_fd);
+  self->has_opened_device = inf_sandbox_has_opened_device (self);
+  g_clear_pointer (&self->device_watch, inf_device_watch_free);
   self->lookups = inf_sandbox_dup_lookups (self);
   inf_fd_clear (&self->lookups_fd);
   if (start)

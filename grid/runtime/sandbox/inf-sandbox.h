@@ -46,6 +46,7 @@ InfSandbox *inf_sandbox_new (InfSandboxConfig *config);
 
 gboolean inf_sandbox_is_running (InfSandbox *sandbox);
 gboolean inf_sandbox_is_over_limit (InfSandbox *sandbox);
+gboolean inf_sandbox_has_opened_device (InfSandbox *sandbox);
 guint64 inf_sandbox_get_exceeded_memory_bytes (InfSandbox *self);
 int inf_sandbox_get_overlay_fd (InfSandbox *self);
 gint64 inf_sandbox_get_pid (InfSandbox *sandbox);

@@ -80,6 +80,26 @@ const InfRecordType inf_cache_entry_view_type
     = { "cache entry", INF_FIELDS (InfCacheEntryView, cache_entry_fields),
         .form = INF_RECORD_DICTIONARY };
 
+static const char *const gpu_states[] = { "off", "unavailable", "free", "taken", "screen", NULL };
+
+static const InfField gpu_fields[] = {
+  { "address", INF_STRING (InfGpuView, address), .help = "the PCI address" },
+  { "state", INF_ENUM (InfGpuView, state, gpu_states),
+    .help = "off: not shared. unavailable: see problem. taken: a job has it. screen: it drives a "
+            "screen, and the machine has not been idle for ten minutes" },
+  { "model", INF_STRING (InfGpuView, model), .help = "empty until it has passed a self-test" },
+  { "memory-bytes", INF_UINT64 (InfGpuView, memory_bytes), .unit = INF_UNIT_BYTES,
+    .help = "its video memory" },
+  { "details", INF_STRING (InfGpuView, details),
+    .help = "its compute capability and the driver's CUDA version" },
+  { "drives-screen", INF_BOOLEAN (InfGpuView, drives_screen),
+    .help = "whether a screen is connected to it" },
+  { "problem", INF_STRING (InfGpuView, problem), .help = "why it cannot be offered, in English" },
+};
+
+const InfRecordType inf_gpu_view_type
+    = { "GPU", INF_FIELDS (InfGpuView, gpu_fields), .form = INF_RECORD_DICTIONARY };
+
 /* -1 means that a client has received no sample yet. */
 static const InfField sample_fields[] = {
   { "cpu", INF_DOUBLE (InfSample, values[INF_SAMPLE_CPU]), .initial = -1 },

@@ -50,6 +50,27 @@ typedef struct
   gboolean is_in_use;
 } InfCacheEntryView;
 
+typedef enum
+{
+  INF_GPU_OFF,
+  INF_GPU_UNAVAILABLE,
+  INF_GPU_FREE,
+  INF_GPU_TAKEN,
+  INF_GPU_SCREEN,
+} InfGpuState;
+
+/* An item of the property Host1.Gpus. */
+typedef struct
+{
+  const char *address;
+  InfGpuState state;
+  const char *model;
+  guint64 memory_bytes;
+  const char *details;
+  gboolean drives_screen;
+  const char *problem;
+} InfGpuView;
+
 /* A change that an administrator made to this host. */
 typedef struct
 {
@@ -99,7 +120,7 @@ typedef struct
 } InfEarningDay;
 
 extern const InfRecordType inf_sharing_view_type, inf_sensors_view_type, inf_cache_entry_view_type,
-    inf_sample_type, inf_earning_day_type, inf_remote_change_type;
+    inf_gpu_view_type, inf_sample_type, inf_earning_day_type, inf_remote_change_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSensorsView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSharingView, inf_record_unref)

@@ -256,6 +256,30 @@ parse_pause_action (const char *text, GError **error)
   return NULL;
 }
 
+static gboolean
+is_gpu_list (const char *text)
+{
+  return g_regex_match_simple ("^(all|([0-9a-f]{4,8}:[0-9a-f]{2}:[0-9a-f]{2}\\.[0-7])(,(?2))*)$",
+                               text, G_REGEX_DOLLAR_ENDONLY, 0);
+}
+
+/* Accepts addresses as nvidia-smi and lspci print them: with a longer domain, or without one. */
+static GVariant *
+parse_gpus_option (const char *text, GError **error)
+{
+  g_autofree char *lower = g_ascii_strdown (g_str_equal (text, "none") ? "" : text, -1);
+  g_auto (GStrv) addresses = g_strsplit (lower, ",", -1);
+
+  for (char **address = addresses; *address; address++)
+    {
+      if (strlen (*address) == strlen ("01:00.0"))
+        inf_set_string (address, g_strconcat ("0000:", *address, NULL));
+      else if (g_str_has_prefix (*address, "0000") && strcspn (*address, ":") == 8)
+        inf_set_string (address, g_strdup (*address + 4));
+    }
+  return g_variant_new_take_string (g_strjoinv (",", addresses));
+}
+
 static const char *const supernode_modes[] = { "auto", "yes", "no", NULL };
 
 static const InfField fields[] = {
@@ -289,6 +313,11 @@ static const InfField fields[] = {
   { "offers", INF_CHARS (InfSettings, offers), .key = "host/offers", .option = "offers",
     .placeholder = "PROGRAMS", .label = "Offered programs", .zero_help = "none",
     .help = "Let jobs run these installed programs, comma-separated" },
+  { "gpus", INF_CHARS (InfSettings, gpus), .flags = INF_FIELD_NULLABLE, .is_valid = is_gpu_list,
+    .expected = "all, none, or PCI addresses such as 0000:01:00.0", .key = "host/gpus",
+    .option = "gpus", .placeholder = "all|none|ADDRESS,…", .parse_option = parse_gpus_option,
+    .label = "Shared GPUs", .zero_help = "none",
+    .help = "Let jobs use these NVIDIA cards; experimental: not yet run on a real card" },
   { "disk-bytes", INF_UINT64 (InfSettings, disk_bytes), .unit = INF_UNIT_BYTES,
     .flags = INF_FIELD_NULLABLE, .min = MIN_DISK_BYTES, .max = G_MAXINT64, .key = "host/disk-bytes",
     .option = "disk", .label = "Disk", .zero_help = "25% of the disk",

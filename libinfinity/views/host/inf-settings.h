@@ -4,6 +4,7 @@
 #include "libinfinity/views/host/inf-internet-policy.h"
 
 #define INF_SETTINGS_MAX_OFFERS_BYTES 1000
+#define INF_SETTINGS_MAX_GPUS_BYTES 255
 #define INF_SETTINGS_MAX_ALLOWED 256
 #define INF_SETTINGS_NODE_ID_SIZE_BYTES 32
 #define INF_SCHEDULE_MAX_RANGES 64
@@ -91,6 +92,7 @@ typedef struct
   guint grace_s;
   guint submitter_timeout_s;
   char offers[INF_SETTINGS_MAX_OFFERS_BYTES + 1];
+  char gpus[INF_SETTINGS_MAX_GPUS_BYTES + 1]; /* "all", or PCI addresses with commas between them */
   guint64 disk_bytes;
   guint64 upload_bytes_s;
   guint64 download_bytes_s;

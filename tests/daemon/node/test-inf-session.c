@@ -51,6 +51,7 @@ make_parts (Fixture *fixture)
   parts->settings = &fixture->settings;
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);
   parts->resources = inf_usage_monitor_new (fixture->dir, NULL);
+  parts->gpus = inf_gpu_pool_new ();
 }
 
 static void

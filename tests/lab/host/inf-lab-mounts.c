@@ -85,6 +85,10 @@ mount_run (GError **error)
   if (mkdir ("/run/lock", 01777) < 0 || mkdir ("/run/user", 0755) < 0
       || mkdir (INF_LAB_RUNTIME_DIR, 0700) < 0)
     return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount /run");
+  /* A sandbox can mount a sysfs for a device only if some sysfs has nothing mounted over it. */
+  if (mkdir ("/run/sysfs", 0755) < 0
+      || mount ("sysfs", "/run/sysfs", "sysfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
+    g_debug ("cannot mount /run/sysfs: %s", g_strerror (errno));
   return TRUE;
 }
 

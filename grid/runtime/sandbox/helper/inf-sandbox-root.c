@@ -7,6 +7,7 @@
 #include "grid/runtime/sandbox/helper/inf-shared-paths.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 #include "grid/runtime/sandbox/helper/inf-system-tree.h"
+#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
 #include "grid/software/inf-launch-paths.h"
@@ -14,7 +15,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* If the job's folder is on another host, its server may not be up until the first command starts,
@@ -68,12 +71,47 @@ add_binds (InfMountTree *tree, GPtrArray *binds, GError **error)
 }
 
 static gboolean
-add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
+add_parts_of_sys (InfMountTree *tree, GError **error)
 {
   for (guint i = 0; i < G_N_ELEMENTS (sys_paths); i++)
     add_path (tree, sys_paths[i], sys_paths[i], INF_MOUNT_READ_ONLY, NULL);
-  if (!add_path (tree, INF_STAGING_INTERFACES, "/sys/class/net", INF_MOUNT_READ_ONLY, error))
-    return FALSE;
+  return add_path (tree, INF_STAGING_INTERFACES, "/sys/class/net", INF_MOUNT_READ_ONLY, error);
+}
+
+/* Drivers find their hardware in /sys. A new sysfs shows only the job's network interfaces. */
+static gboolean
+add_new_sys (InfMountTree *tree, GError **error)
+{
+  const unsigned long flags = MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC;
+
+  if (mount ("sys", INF_STAGING_SYSFS, "sysfs", flags, NULL) < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount a new /sys for the device");
+  return add_path (tree, INF_STAGING_SYSFS, "/sys", INF_MOUNT_READ_ONLY, error);
+}
+
+/* Moves the software's cache aside without reading it; see infinity-add-driver.c. */
+static gboolean
+add_loader_cache (InfMountTree *tree, InfPathFd system_fd, GError **error)
+{
+  g_auto (InfPathFd) old_fd = inf_path_fd_open (system_fd, INF_LOADER_CACHE_PATH);
+
+  if (inf_path_fd_get_type (old_fd) == S_IFREG)
+    inf_mount_tree_add (tree, INF_DEVICE_OLD_CACHE_PATH, INF_MOUNT_READ_ONLY, g_steal_fd (&old_fd));
+  return add_path (tree, INF_STAGING_LOADER_CACHE, INF_LOADER_CACHE_PATH, INF_MOUNT_WRITABLE,
+                   error);
+}
+
+static gboolean
+add_hardware (InfMountTree *tree, InfSandboxConfig *config, InfPathFd system_fd, GError **error)
+{
+  if (!inf_sandbox_config_has_device (config))
+    return add_parts_of_sys (tree, error);
+  return add_new_sys (tree, error) && add_loader_cache (tree, system_fd, error);
+}
+
+static gboolean
+add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
+{
   for (guint i = 0; i < G_N_ELEMENTS (etc_names); i++)
     {
       g_autofree char *from = g_strconcat (INF_STAGING_DIR "/etc/", etc_names[i], NULL);
@@ -122,7 +160,7 @@ assemble (InfSandboxConfig *config, GError **error)
          && (config->shared_paths[0]
              || add_path (tree, folder, INF_SANDBOX_JOB_DIR, INF_MOUNT_WRITABLE, error))
          && inf_shared_paths_add (tree, config, system_fd, folder_fd, error)
-         && add_own_files (tree, config, error)
+         && add_hardware (tree, config, system_fd, error) && add_own_files (tree, config, error)
          && inf_mount_tree_mount (tree, INF_STAGING_ROOT, error);
 }
 

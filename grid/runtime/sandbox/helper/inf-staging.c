@@ -30,6 +30,8 @@
  *   /tmp/usr         the mount point for the overlay of a layer and the host's /usr
  *   /tmp/root        the mount point for the job's root; see inf-sandbox-root.c
  *   /tmp/bind-N      the N-th read-only bind mount
+ *   /tmp/node-N      the N-th node of the device, if any
+ *   /tmp/sys, loader with a device: the mount point for a new sysfs, and the loader's cache
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf, ld.so.preload
  *   /tmp/tmp, shm    the job's tmpfs mounts
  *   /tmp/empty       an empty file, mounted over files that must be hidden
@@ -84,6 +86,14 @@ open_sources (GArray *sources, InfSandboxConfig *config, GError **error)
       InfSandboxBind *bind = g_ptr_array_index (config->binds, i);
       g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i);
       if (!add_source (sources, bind->host_path, target, error))
+        return FALSE;
+    }
+  for (guint i = 0; i < config->device_nodes->len; i++)
+    {
+      const InfDeviceFile *node = config->device_nodes->pdata[i];
+      g_autofree char *target = g_strdup_printf (INF_STAGING_NODE_FORMAT, i);
+
+      if (!add_source (sources, node->host_path, target, error))
         return FALSE;
     }
   return add_source (sources, portable ?: "", INF_STAGING_PORTABLE, error);
@@ -201,6 +211,18 @@ create_zeroed_file (const char *path, gsize size_bytes, GError **error)
   return TRUE;
 }
 
+/* The job can write to the loader's cache, so that file has a small tmpfs of its own. */
+static gboolean
+prepare_for_device (GError **error)
+{
+  g_autofree char *dir = g_path_get_dirname (INF_STAGING_LOADER_CACHE);
+
+  if (mkdir (INF_STAGING_SYSFS, 0755) < 0 || mkdir (dir, 0755) < 0
+      || mount ("loader", dir, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=2m") < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", dir);
+  return create_zeroed_file (INF_STAGING_LOADER_CACHE, 0, error);
+}
+
 /* Mounts the job's /tmp and /dev/shm. They are mounted here instead of by bubblewrap, so that
  * their usage can be measured. */
 static gboolean
@@ -268,6 +290,8 @@ inf_staging_mount (InfSandboxConfig *config, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
       return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
+  if (inf_sandbox_config_has_device (config) && !prepare_for_device (error))
+    return FALSE;
   return write_files (config, error)
          && create_zeroed_file (INF_STAGING_LOOKUPS, sizeof (InfLookupTable), error)
          && create_zeroed_file (INF_STAGING_CLOCK, sizeof (InfJobClock), error)

@@ -16,6 +16,9 @@
 #define INF_STAGING_INTERFACES INF_STAGING_DIR "/net"
 #define INF_STAGING_FOLDER_PROGRAM INF_STAGING_DIR "/folder"
 #define INF_STAGING_PORTABLE INF_STAGING_DIR "/helpers"
+#define INF_STAGING_NODE_FORMAT INF_STAGING_DIR "/node-%u"
+#define INF_STAGING_SYSFS INF_STAGING_DIR "/sys"
+#define INF_STAGING_LOADER_CACHE INF_STAGING_DIR "/loader/cache"
 #define INF_STAGING_PRELOAD_LIST INF_STAGING_DIR "/etc/ld.so.preload"
 /* The path of infinity-mmap.so inside the sandbox. */
 #define INF_MMAP_LIBRARY_PATH "/infinity/mmap.so"

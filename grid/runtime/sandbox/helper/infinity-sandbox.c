@@ -62,6 +62,11 @@ report_failure (int control_fd, const char *reason)
 static gboolean
 isolate (Supervisor *supervisor, GError **error)
 {
+  /* Without a cgroup, the seccomp filter denies memfd_create(), which drivers need. */
+  if (supervisor->config->polls_memory && inf_sandbox_config_has_device (supervisor->config))
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                          "a job with a device needs a cgroup that limits its memory, and this "
+                          "node cannot create one");
   if (supervisor->cgroup && !inf_cgroup_enter (supervisor->cgroup, error))
     return FALSE;
   if (!supervisor->drops_user)
