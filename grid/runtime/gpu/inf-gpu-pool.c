@@ -12,7 +12,7 @@ struct _InfGpuPool
   GObject parent;
 
   char **enabled;     /* addresses, or "all" */
-  GPtrArray *all;     /* of InfGpu; never shrinks, because claims point to them */
+  GPtrArray *all;     /* of InfGpu; those that are taken stay, because claims point to them */
   GPtrArray *offered; /* borrowed from @all */
   gboolean is_owner_idle;
   gboolean is_scanning;
@@ -232,6 +232,20 @@ list_taken (const GPtrArray *gpus)
   return g_strv_builder_end (addresses);
 }
 
+static void
+remove_missing (InfGpuPool *self, const Survey *survey)
+{
+  for (guint i = self->all->len; i > 0; i--)
+    {
+      const InfGpu *gpu = self->all->pdata[i - 1];
+      gboolean is_found
+          = g_ptr_array_find_with_equal_func (survey->cards, gpu->address, has_address, NULL);
+
+      if (!is_found && !gpu->is_taken && !is_listed (survey->skipped, gpu->address))
+        g_ptr_array_remove_index (self->all, i - 1);
+    }
+}
+
 static void scan (InfGpuPool *self);
 
 static void
@@ -246,6 +260,7 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
       scan (self);
       return;
     }
+  remove_missing (self, survey);
   store_results (self, survey->cards);
   g_autoptr (GPtrArray) waiting = g_steal_pointer (&self->waiting);
   self->waiting = g_ptr_array_new_with_free_func (g_object_unref);
@@ -308,7 +323,7 @@ inf_gpu_pool_scan_finish (InfGpuPool *self, GAsyncResult *result, GError **error
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
-/* Returns: (transfer none) (element-type InfGpu): the cards that any scan has found */
+/* Returns: (transfer none) (element-type InfGpu): the cards that the last scan has found */
 const GPtrArray *
 inf_gpu_pool_list_all (InfGpuPool *self)
 {

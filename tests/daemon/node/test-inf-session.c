@@ -82,6 +82,7 @@ disconnect_and_lock (Fixture *fixture)
   InfSessionParts *parts = &fixture->parts;
 
   g_clear_object (&fixture->session);
+  g_clear_object (&parts->gpus);
   g_clear_pointer (&parts->resources, inf_usage_monitor_free);
   g_clear_pointer (&fixture->storage, inf_storage_free);
   g_clear_pointer (&parts->ledger, inf_ledger_close);

@@ -1,6 +1,7 @@
 subdir('folder')
 subdir('internet')
 subdir('sandbox')
+subdir('gpu')
 subdir('mpi')
 subdir('net')
 subdir('preload')

@@ -118,6 +118,8 @@ make_environment (const char *host, char **base, const char *const *settings)
   env = g_environ_setenv (env, "INFINITY_PROCESSOR", "500,1024,3", FALSE);
   /* All hosts share the real machine, so each would take the others for its owner. */
   env = g_environ_setenv (env, "INFINITY_LOAD", INF_LAB_HOME "/owner-load", TRUE);
+  /* Nor may they all offer its cards. */
+  env = g_environ_setenv (env, "INFINITY_GPUS", INF_LAB_HOME "/gpus/cards", TRUE);
   env = g_environ_setenv (env, "INFINITY_LAB_HOST", host, TRUE);
   /* Without this variable, Mesa ignores $HOME and uses the home directory of the real root. */
   env = g_environ_setenv (env, "XDG_CACHE_HOME", INF_LAB_HOME "/.cache", TRUE);
