@@ -23,7 +23,7 @@ def address(index):
 
 
 def has_cgroups(grid, host):
-    return any(each["name"] == "cgroups" and each["works"] for each in grid.query("status", host)["capabilities"])
+    return any(each["name"] == "cgroups" and each["available"] for each in grid.query("status", host)["capabilities"])
 
 
 def _write(grid, host, name, text, mode):

@@ -3,6 +3,7 @@
 
 usage: test-gpu-owner.py BUILD-DIR [CASE…]"""
 
+import os
 import sys
 
 sys.dont_write_bytecode = True
@@ -55,8 +56,12 @@ def screen_waits_for_idle_time(grid):
     if not has_cgroups(grid, HOST):
         return NO_CGROUPS
     give_cards(grid, HOST, drives_screen=True, is_shared=False)
+    # The lab's hosts see the real machine's terminals, and a new one counts as used.
+    terminal = os.openpty()
     expect_words(share(grid), "ten idle minutes")
     expect(list_states(grid, HOST), ["screen"])
+    for end in terminal:
+        os.close(end)
     return None
 
 
