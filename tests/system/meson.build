@@ -14,7 +14,7 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
 
 # Programs that run inside the lab.
 grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
-  infinity_chat_rank, task_programs, task_forms]
+  infinity_gpu_test, infinity_chat_rank, task_programs, task_forms]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 script_ranks = executable('ranks', 'job-scripts/ranks.c', dependencies: [mpi_dep, dependency('openmp')])
@@ -424,6 +424,8 @@ foreach group : ['cgroups', 'signals']
   test('grid-suspension-' + group, find_program('test-suspension.py'), args: [meson.project_build_root(), group],
     suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 endforeach
+test('grid-gpu-owner', find_program('test-gpu-owner.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: [grid_programs, stand_in_cuda])
 test('grid-sleep', find_program('test-sleep.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',

@@ -51,6 +51,7 @@ make_parts (Fixture *fixture)
   parts->settings = &fixture->settings;
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);
   parts->resources = inf_usage_monitor_new (fixture->dir, NULL);
+  parts->gpus = inf_gpu_pool_new ();
 }
 
 static void
@@ -81,6 +82,7 @@ disconnect_and_lock (Fixture *fixture)
   InfSessionParts *parts = &fixture->parts;
 
   g_clear_object (&fixture->session);
+  g_clear_object (&parts->gpus);
   g_clear_pointer (&parts->resources, inf_usage_monitor_free);
   g_clear_pointer (&fixture->storage, inf_storage_free);
   g_clear_pointer (&parts->ledger, inf_ledger_close);
