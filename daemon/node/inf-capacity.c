@@ -50,6 +50,8 @@ publish (InfCapacity *self)
   info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
   info->disk_mib
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
+  if (is_host)
+    info->gpus = inf_gpu_pool_get_offer (self->host->gpus);
   info->max_time_s = self->settings->max_lease_s;
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
@@ -165,6 +167,7 @@ inf_capacity_new (const InfMachine *machine, const InfSettings *settings, InfHos
   self->allowed = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   self->load_timer = g_timeout_add_seconds (LOAD_INTERVAL_S, on_load_timer, self);
   g_signal_connect_swapped (host->leases, "capacity-changed", G_CALLBACK (publish_soon), self);
+  g_signal_connect_swapped (host->gpus, "changed", G_CALLBACK (publish_soon), self);
   g_signal_connect_swapped (host->leases, "sandbox-failed", G_CALLBACK (probe_again), self);
   return self;
 }
@@ -177,6 +180,7 @@ inf_capacity_free (InfCapacity *capacity)
   g_cancellable_cancel (capacity->probe);
   g_clear_object (&capacity->probe);
   g_signal_handlers_disconnect_by_data (capacity->host->leases, capacity);
+  g_signal_handlers_disconnect_by_data (capacity->host->gpus, capacity);
   /* Reset the host's policy, because it borrows the allow list that is freed below. */
   inf_host_admission_set_policy (capacity->host->admission,
                                  &(InfHostPolicy){ .disk_bytes = capacity->settings->disk_bytes });

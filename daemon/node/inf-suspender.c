@@ -18,6 +18,7 @@ typedef struct
     SLOT_EXCESS, /* an array's slot that must end, but whose task runner has not been told yet */
     SLOT_ENDING,
   } slot;
+  gboolean is_stopped; /* instead of frozen, because it has GPUs */
 } Note;
 
 #define NOTE_KEY "inf-suspender-note"
@@ -59,6 +60,7 @@ get_note (InfHostLease *lease)
     return note;
   note = g_new0 (Note, 1);
   note->load.slots = inf_host_lease_get_terms (lease)->slots;
+  note->load.has_gpus = inf_host_lease_get_terms (lease)->gpus > 0;
   note->load.is_exempt
       = inf_host_lease_is_submitter (lease, inf_keypair_get_peer_id (context->keypair));
   g_object_set_data_full (G_OBJECT (lease), NOTE_KEY, note, g_free);
@@ -89,6 +91,33 @@ list_loads (GPtrArray *leases)
 }
 
 static void
+stop_lease (InfSuspender *self, InfHostLease *lease, const char *reason)
+{
+  inf_host_lease_withdraw_async (lease, reason, get_policy (self)->notice_s, NULL, NULL);
+}
+
+/* A frozen job would keep its cards, so a lease with GPUs is stopped instead. */
+static void
+suspend (InfSuspender *self, InfHostLease *lease, InfSuspensionReason reason, gint64 until_unix_us)
+{
+  Note *note = get_note (lease);
+
+  if (!note->load.has_gpus)
+    {
+      inf_host_lease_suspend (lease, reason, until_unix_us);
+      return;
+    }
+  gboolean has_lost_gpus
+      = inf_lease_sandbox_has_lost_gpus (inf_host_lease_get_parts (lease)->sandbox);
+  if (note->is_stopped || (reason == INF_SUSPENSION_NONE && !has_lost_gpus))
+    return;
+  note->is_stopped = TRUE;
+  stop_lease (self, lease,
+              has_lost_gpus ? "the owner has taken the GPU back"
+                            : "the host has paused, and a job with a GPU cannot be suspended");
+}
+
+static void
 apply_to_lease (InfSuspender *self, InfHostLease *lease)
 {
   Note *note = get_note (lease);
@@ -101,13 +130,13 @@ apply_to_lease (InfSuspender *self, InfHostLease *lease)
         inf_lease_sandbox_end_slice (inf_host_lease_get_parts (lease)->sandbox);
     }
   if (self->is_asleep)
-    inf_host_lease_suspend (lease, INF_SUSPENSION_ASLEEP, self->pause_end_unix_us);
+    suspend (self, lease, INF_SUSPENSION_ASLEEP, self->pause_end_unix_us);
   else if (self->pause != INF_SUSPENSION_NONE && !ignores_pause)
-    inf_host_lease_suspend (lease, self->pause, self->pause_end_unix_us);
+    suspend (self, lease, self->pause, self->pause_end_unix_us);
   else if (note->load.is_starved)
-    inf_host_lease_suspend (lease, INF_SUSPENSION_IN_USE, 0);
+    suspend (self, lease, INF_SUSPENSION_IN_USE, 0);
   else
-    inf_host_lease_suspend (lease, INF_SUSPENSION_NONE, 0);
+    suspend (self, lease, INF_SUSPENSION_NONE, 0);
 }
 
 /* Slots beyond the cores are shares of a core, which the owner's load reduces in proportion. */
@@ -140,12 +169,6 @@ apply (InfSuspender *self)
 }
 
 static void
-stop_lease (InfSuspender *self, InfHostLease *lease, const char *reason)
-{
-  inf_host_lease_withdraw_async (lease, reason, get_policy (self)->notice_s, NULL, NULL);
-}
-
-static void
 sample_load (InfSuspender *self, GPtrArray *loads)
 {
   guint64 own_ticks = inf_usage_monitor_get_own_ticks (self->resources);
@@ -163,22 +186,28 @@ sample_load (InfSuspender *self, GPtrArray *loads)
 static void
 check_memory (InfSuspender *self, GPtrArray *leases, GPtrArray *loads)
 {
-  gboolean has_frozen = FALSE;
+  gboolean has_candidates = FALSE;
 
   for (guint i = 0; i < leases->len; i++)
     {
       InfLoadLease *load = loads->pdata[i];
 
+      has_candidates |= load->is_frozen || load->has_gpus;
       if (!load->is_frozen)
         continue;
       InfLeaseUsage usage = inf_usage_monitor_measure_lease (self->resources, leases->pdata[i]);
       load->memory_bytes = (guint64)MAX (usage.memory_bytes, 0);
-      has_frozen = TRUE;
     }
-  if (!has_frozen || self->is_asleep)
+  if (!has_candidates || self->is_asleep)
     return;
   int index = inf_load_rules_evict (loads, inf_memory_read_available_share ());
-  if (index >= 0)
+  if (index < 0)
+    return;
+  /* The job may be taking more with every second of a grace period. */
+  if (((InfLoadLease *)loads->pdata[index])->has_gpus)
+    inf_host_lease_withdraw_async (leases->pdata[index], "the host ran short of memory", 0, NULL,
+                                   NULL);
+  else
     stop_lease (self, leases->pdata[index], "the host needs the memory of the suspended job");
 }
 
@@ -284,6 +313,7 @@ inf_suspender_new (const InfMachine *machine, InfUsageMonitor *resources, InfHos
   self->rules.resume_after_us
       = inf_clock_scale_timeout (INF_LOAD_RESUME_AFTER_S) * G_TIME_SPAN_SECOND;
   g_signal_connect_swapped (host->leases, "lease-changed", G_CALLBACK (on_lease_changed), self);
+  g_signal_connect_swapped (host->gpus, "changed", G_CALLBACK (apply), self);
   return self;
 }
 
@@ -291,6 +321,7 @@ void
 inf_suspender_free (InfSuspender *self)
 {
   g_signal_handlers_disconnect_by_data (self->host->leases, self);
+  g_signal_handlers_disconnect_by_data (self->host->gpus, self);
   g_clear_handle_id (&self->timer, g_source_remove);
   g_cancellable_cancel (self->measuring);
   g_clear_object (&self->measuring);

@@ -98,7 +98,8 @@ inf_load_rules_count_offered (const InfLoadRules *self, guint cores, guint slots
  * @available_share: the part of the machine's memory that is available, from 0 to 1
  *
  * Frozen jobs cannot be swapped out, so the largest must end when memory is short. The next one is
- * chosen only when that one has gone, because its memory may be enough.
+ * chosen only when that one has gone, because its memory may be enough. What a GPU's driver
+ * allocates escapes the job's limit and cannot be measured, so the newest such lease ends first.
  *
  * Returns: the index of the lease to stop now, or -1
  */
@@ -116,7 +117,9 @@ inf_load_rules_evict (GPtrArray *leases, double available_share)
 
       if (lease->is_evicted)
         return -1;
-      if (lease->is_frozen && (!largest || lease->memory_bytes > largest->memory_bytes))
+      gboolean is_larger
+          = !largest || (!largest->has_gpus && lease->memory_bytes > largest->memory_bytes);
+      if (lease->has_gpus || (lease->is_frozen && is_larger))
         {
           largest = lease;
           index = (int)i;

@@ -21,13 +21,14 @@ typedef struct
   double owner_cores;
 } InfLoadSample;
 
-/* A lease that holds slots. The caller keeps it between samples, and sets the first four fields. */
+/* A lease that holds slots. The caller keeps it between samples, and sets the first five fields. */
 typedef struct
 {
   guint slots;
   guint64 memory_bytes; /* in use; needed only while it is frozen */
   gboolean is_exempt;   /* the owner's own job */
   gboolean is_frozen;   /* for any reason */
+  gboolean has_gpus;
 
   gboolean is_starved; /* must be suspended */
   gboolean is_evicted; /* must be stopped */

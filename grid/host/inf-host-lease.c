@@ -1049,6 +1049,7 @@ settle (InfHostLease *self)
 {
   inf_lease_files_end_cache (self->parts.files, get_outcome (self));
   inf_lease_files_release_software (self->parts.files);
+  inf_lease_sandbox_release_gpus (self->parts.sandbox);
   inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)
     {

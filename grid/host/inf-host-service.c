@@ -279,6 +279,7 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_checkpoint_replicate, inf_lease_checkpoints_serve_replicate, self },
   };
 
+  self->gpus = context->gpus;
   self->leases = inf_lease_table_new (context);
   self->admission = inf_host_admission_new (context, self->leases);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)

@@ -19,6 +19,7 @@ struct _InfHostService
 
   InfLeaseTable *leases;
   InfHostAdmission *admission;
+  InfGpuPool *gpus; /* the context's */
 
   /*< private >*/
   InfLeaseUsageFunc report_usage; /* NULL if leases are not measured */

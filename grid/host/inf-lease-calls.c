@@ -98,15 +98,35 @@ is_for_this_lease (const InfLeasePrepare *prepare, const InfLeaseTerms *terms, G
 }
 
 static void
-on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
+end_prepare (Pending *pending, GError **error)
+{
+  if (*error)
+    check_not_ended (pending->lease, error);
+  inf_host_lease_handle (pending->lease, *error ? INF_LEASE_ON_STAGING_FAILED : INF_LEASE_ON_STAGED);
+  reply_or_fail (pending->call, NULL, *error);
+}
+
+static void
+on_gpus_tested (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Pending) pending = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_files_stage_finish (result, &error))
-    check_not_ended (pending->lease, &error);
-  inf_host_lease_handle (pending->lease, error ? INF_LEASE_ON_STAGING_FAILED : INF_LEASE_ON_STAGED);
-  reply_or_fail (pending->call, NULL, error);
+  inf_lease_sandbox_test_gpus_finish (result, &error);
+  end_prepare (pending, &error);
+}
+
+static void
+on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Pending) pending = user_data;
+  InfLeaseSandbox *sandbox = inf_host_lease_get_parts (pending->lease)->sandbox;
+  g_autoptr (GError) error = NULL;
+
+  if (inf_lease_files_stage_finish (result, &error) && inf_host_lease_get_terms (pending->lease)->gpus > 0)
+    inf_lease_sandbox_test_gpus_async (sandbox, on_gpus_tested, g_steal_pointer (&pending));
+  else
+    end_prepare (pending, &error);
 }
 
 /* @leader: (nullable): see inf_lease_files_stage_async() */

@@ -19,7 +19,7 @@ get_problem (const InfGpu *gpu, InfGpuState state)
 {
   if (*gpu->problem || state != INF_GPU_UNAVAILABLE)
     return gpu->problem;
-  return gpu->has_passed ? "a host offers at most " G_STRINGIFY (INF_GPU_MAX_OFFERED) " cards"
+  return gpu->has_passed ? "a host offers at most " G_STRINGIFY (INF_GPU_MAX_CARDS) " cards"
                          : "it has not been tested yet";
 }
 

@@ -1,6 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "grid/submit/plan/inf-job-planner.h"
+#include "grid/submit/job/inf-job-status.h"
 
 /* Chooses a job's one remedy. It starts from that of the cause, and adds what the job has reported
  * and what the grid offers now. */

@@ -69,6 +69,7 @@ current_state (InfHostAdmission *self, const InfPeerId *submitter)
     .arch = self->arch,
     .open_mpi_version = self->open_mpi_version,
     .offers = (const char *const *)self->offers,
+    .gpus = inf_gpu_pool_get_offer (self->context->gpus),
   };
 
   for (guint i = 0; i < self->leases->all->len; i++)
@@ -201,6 +202,8 @@ add_lease (InfHostAdmission *self, InfLease *lease, const InfLeaseRequest *reque
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 
   inf_lease_sandbox_set_forward_reason (parts->sandbox, self->policy.forward_reason);
+  if (request->gpus > 0)
+    inf_lease_sandbox_claim_gpus (parts->sandbox, request->gpu_memory_bytes);
   if (request->internet)
     inf_lease_sandbox_allow_internet (parts->sandbox, self->policy.internet, request->internet,
                                       inf_host_lease_get_submitter_name (held));

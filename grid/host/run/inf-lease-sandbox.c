@@ -30,6 +30,9 @@ struct _InfLeaseSandbox
   int controls_fd;            /* the FIFO for the task runner of a batch, or -1 */
   int last_file_fd;           /* the FIFO at %INF_LAST_FILE_PATH, or -1 */
   InfLeaseInternet *internet; /* NULL without internet access */
+  InfGpuClaim *gpus;          /* NULL without cards, and once the lease has ended */
+  InfDevice *device;          /* those cards, once they have passed the self-test */
+  gboolean has_opened_device; /* in a sandbox that was replaced */
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
   InfDirectSockets *direct; /* NULL with one host, or with a @forward_reason */
@@ -61,6 +64,8 @@ inf_lease_sandbox_finalize (GObject *object)
   g_clear_object (&self->tasks);
   g_clear_object (&self->direct);
   g_clear_object (&self->sandbox);
+  inf_lease_sandbox_release_gpus (self);
+  inf_record_unref (self->device);
   g_object_unref (self->cancellable);
   g_byte_array_unref (self->past_lookups);
   inf_lease_log_free (self->log);
@@ -116,6 +121,63 @@ void
 inf_lease_sandbox_set_forward_reason (InfLeaseSandbox *self, InfForwardReason reason)
 {
   self->forward_reason = reason;
+}
+
+/* Takes the lease's cards. The caller has checked that they are free. */
+void
+inf_lease_sandbox_claim_gpus (InfLeaseSandbox *self, guint64 min_memory_bytes)
+{
+  self->gpus = inf_gpu_pool_claim (self->context->gpus, inf_lease_get_terms (self->lease)->gpus,
+                                   min_memory_bytes);
+}
+
+static void
+on_gpus_tested (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfLeaseSandbox *self = g_task_get_source_object (task);
+  GError *error = NULL;
+
+  self->device = inf_gpu_claim_test_finish (result, &error);
+  if (self->device)
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+/* Runs the self-test on the lease's cards, because CUDA often breaks after a sleep.
+ * Call this once, before inf_lease_sandbox_create(). */
+void
+inf_lease_sandbox_test_gpus_async (InfLeaseSandbox *self, GAsyncReadyCallback callback,
+                                   gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (self, self->cancellable, callback, user_data);
+
+  if (self->gpus)
+    inf_gpu_claim_test_async (self->gpus, self->cancellable, on_gpus_tested, g_steal_pointer (&task));
+  else
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "the lease has no GPU");
+}
+
+/* @error: #INF_ERROR_FAILED, or %G_IO_ERROR_CANCELLED */
+gboolean
+inf_lease_sandbox_test_gpus_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+/* Returns whether the owner has taken back one of the lease's cards. */
+gboolean
+inf_lease_sandbox_has_lost_gpus (InfLeaseSandbox *self)
+{
+  return self->gpus && inf_gpu_claim_is_revoked (self->gpus);
+}
+
+/* Call this once all of the lease's processes have ended. */
+void
+inf_lease_sandbox_release_gpus (InfLeaseSandbox *self)
+{
+  g_clear_pointer (&self->gpus, inf_gpu_claim_free);
 }
 
 static void
@@ -233,6 +295,8 @@ make_sandbox (InfLeaseSandbox *self, const char *controls_path, const char *last
   inf_sandbox_config_add_bind (config, last_file_path, INF_LAST_FILE_PATH);
   if (software)
     add_software (config, software, manifest);
+  if (self->device)
+    inf_sandbox_config_set_device (config, self->device);
   config->limits = limits;
   config->guards_sockets = guards_sockets;
   InfSandbox *sandbox = inf_sandbox_new (config);
@@ -293,6 +357,11 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
   g_autofree char *controls_path = g_build_filename (dir, "controls", NULL);
   g_autofree char *last_file_path = g_build_filename (dir, "last-file", NULL);
 
+  if (inf_lease_get_terms (self->lease)->gpus > 0 && !(self->gpus && self->device))
+    {
+      inf_error_set (error, INF_ERROR_FAILED, "the lease has no working GPU");
+      return NULL;
+    }
   if (!open_fifo (controls_path, 0644, &self->controls_fd, error))
     return NULL;
   if (!open_fifo (last_file_path, 0622, &self->last_file_fd, error))
@@ -315,6 +384,8 @@ inf_lease_sandbox_create (InfLeaseSandbox *self, GError **error)
       inf_job_net_member_set_direct (self->net_member, self->direct);
     }
   g_signal_connect_object (sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
+  if (self->sandbox)
+    self->has_opened_device |= inf_sandbox_has_opened_device (self->sandbox);
   g_set_object (&self->sandbox, sandbox);
   return self->sandbox;
 }
@@ -698,6 +769,9 @@ inf_lease_sandbox_get_resource_use (InfLeaseSandbox *self)
   InfResourceUse use = inf_sandbox_get_resource_use (self->sandbox);
 
   inf_resource_use_add (&use, &self->past_use);
+  use.n_gpu_leases = self->device != NULL;
+  use.n_idle_gpu_leases
+      = self->device && !self->has_opened_device && !inf_sandbox_has_opened_device (self->sandbox);
   return use;
 }
 

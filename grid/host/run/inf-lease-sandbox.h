@@ -25,6 +25,13 @@ void inf_lease_sandbox_allow_internet (InfLeaseSandbox *sandbox, const InfIntern
                                        const char *names, const char *submitter_name);
 void inf_lease_sandbox_set_forward_reason (InfLeaseSandbox *sandbox, InfForwardReason reason);
 
+void inf_lease_sandbox_claim_gpus (InfLeaseSandbox *sandbox, guint64 min_memory_bytes);
+void inf_lease_sandbox_test_gpus_async (InfLeaseSandbox *sandbox, GAsyncReadyCallback callback,
+                                        gpointer user_data);
+gboolean inf_lease_sandbox_test_gpus_finish (GAsyncResult *result, GError **error);
+gboolean inf_lease_sandbox_has_lost_gpus (InfLeaseSandbox *sandbox);
+void inf_lease_sandbox_release_gpus (InfLeaseSandbox *sandbox);
+
 InfSandbox *inf_lease_sandbox_create (InfLeaseSandbox *sandbox, GError **error);
 gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *incoming,
                                  InfLeaseSpool *spool, InfLeaseTasks *tasks,

@@ -113,7 +113,7 @@ update (InfGpuPool *self)
       gpu->is_enabled = is_listed (self->enabled, gpu->address);
       /* A card that is enabled again must not be offered before its next test. */
       gpu->has_passed &= gpu->is_enabled;
-      if (gpu->has_passed && self->offered->len < INF_GPU_MAX_OFFERED)
+      if (gpu->has_passed && self->offered->len < INF_GPU_MAX_CARDS)
         g_ptr_array_add (self->offered, gpu);
     }
   if (self->changed_id == 0)
@@ -331,7 +331,7 @@ inf_gpu_pool_list_all (InfGpuPool *self)
 }
 
 /* Returns: (transfer none) (element-type InfGpu): the cards that the owner has enabled and that
- *   have passed the self-test; at most %INF_GPU_MAX_OFFERED */
+ *   have passed the self-test; at most %INF_GPU_MAX_CARDS */
 const GPtrArray *
 inf_gpu_pool_list_offered (InfGpuPool *self)
 {
@@ -398,6 +398,22 @@ set_taken (InfGpuClaim *claim, gboolean is_taken)
   update (claim->pool);
 }
 
+/* Returns the offered cards as other nodes see them. */
+InfGpuOffer
+inf_gpu_pool_get_offer (InfGpuPool *self)
+{
+  const GPtrArray *gpus = inf_gpu_pool_list_offered (self);
+  InfGpuOffer offer = { 0 };
+
+  for (guint i = 0; i < gpus->len; i++)
+    {
+      const InfGpu *gpu = gpus->pdata[i];
+
+      inf_gpu_offer_add (&offer, gpu->model, gpu->memory_bytes, inf_gpu_is_free (self, gpu));
+    }
+  return offer;
+}
+
 /**
  * inf_gpu_pool_claim:
  * @n_cards: at least 1
@@ -432,15 +448,6 @@ inf_gpu_claim_free (InfGpuClaim *claim)
   g_ptr_array_unref (claim->gpus);
   g_object_unref (claim->pool);
   g_free (claim);
-}
-
-/* Returns: (transfer none): the model of the first card; valid until the main loop runs */
-const char *
-inf_gpu_claim_get_model (InfGpuClaim *claim)
-{
-  const InfGpu *first = claim->gpus->pdata[0];
-
-  return first->model;
 }
 
 /* Returns whether the owner has withdrawn one of the cards, or uses its screen again. */

@@ -1,10 +1,9 @@
 #pragma once
 
+#include "common/inf-gpu-offer.h"
 #include "grid/runtime/sandbox/inf-device.h"
 
 #include <gio/gio.h>
-
-#define INF_GPU_MAX_OFFERED 8
 
 /**
  * InfGpu:
@@ -55,12 +54,11 @@ gboolean inf_gpu_pool_scan_finish (InfGpuPool *pool, GAsyncResult *result, GErro
 
 const GPtrArray *inf_gpu_pool_list_all (InfGpuPool *pool);
 const GPtrArray *inf_gpu_pool_list_offered (InfGpuPool *pool);
-guint inf_gpu_pool_count_free (InfGpuPool *pool, guint64 min_memory_bytes);
+InfGpuOffer inf_gpu_pool_get_offer (InfGpuPool *pool);
 gboolean inf_gpu_is_free (InfGpuPool *pool, const InfGpu *gpu);
 
 InfGpuClaim *inf_gpu_pool_claim (InfGpuPool *pool, guint n_cards, guint64 min_memory_bytes);
 void inf_gpu_claim_free (InfGpuClaim *claim);
-const char *inf_gpu_claim_get_model (InfGpuClaim *claim);
 gboolean inf_gpu_claim_is_revoked (InfGpuClaim *claim);
 void inf_gpu_claim_test_async (InfGpuClaim *claim, GCancellable *cancellable,
                                GAsyncReadyCallback callback, gpointer user_data);

@@ -44,7 +44,7 @@ queue_step (const char *script)
 
   g_assert_cmpint (inf_directive_lines_next (&lines), ==, INF_DIRECTIVE_SBATCH);
   g_autofree char **words = inf_directive_lines_split (&lines);
-  if (!inf_slurm_read_directive (&reader, words) || reader.options.gpu_option)
+  if (!inf_slurm_read_directive (&reader, words))
     return INF_SLURM_REFUSED;
   return reader.n_ignored > 0 ? INF_SLURM_IGNORED : INF_SLURM_SUPPORTED;
 }
