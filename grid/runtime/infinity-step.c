@@ -19,7 +19,6 @@
 #include "common/inf-slurm-options.h"
 #include "grid/runtime/array/inf-task-agent.h"
 #include "grid/runtime/array/inf-task-runner.h"
-#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/runtime/slurm/inf-sbatch.h"
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/slurm/inf-srun-rank.h"
@@ -37,6 +36,7 @@
 #include "grid/runtime/step/inf-step-text.h"
 #include "grid/runtime/workflow/inf-workflow-step.h"
 #include "grid/runtime/workflow/inf-workflow.h"
+#include "grid/software/inf-device-paths.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -363,6 +363,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Grace period (s):     30\n"
                    "Submitter timeout:    1m00s\n"
                    "Offered programs:     none\n"
+                   "Shared GPUs:          none\n"
                    "Disk:                 25% of the disk\n"
                    "Upload per second:    unlimited\n"
                    "Download per second:  unlimited\n"

@@ -14,7 +14,7 @@
 #include "grid/runtime/preload/inf-first-access.h"
 #include "grid/runtime/preload/inf-lookups.h"
 #include "grid/runtime/preload/inf-write-mark.h"
-#include "grid/runtime/sandbox/inf-device-paths.h"
+#include "grid/software/inf-device-paths.h"
 
 #include <errno.h>
 #include <fcntl.h>

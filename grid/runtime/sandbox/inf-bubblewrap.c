@@ -2,8 +2,8 @@
 
 #include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
-#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/software/inf-device-paths.h"
 
 static gboolean
 is_portable (void)

@@ -2,7 +2,7 @@
 
 #include "common/inf-paths.h"
 #include "common/record/inf-field-filename.h"
-#include "grid/runtime/sandbox/inf-device-paths.h"
+#include "grid/software/inf-device-paths.h"
 #include "grid/software/inf-manifest.h"
 
 #include <arpa/inet.h>

@@ -10,7 +10,7 @@
  * All offsets count from the header. The old cache is appended whole to the new one, so that its
  * offsets all grow by the same amount. */
 
-#include "grid/runtime/sandbox/inf-device-paths.h"
+#include "grid/software/inf-device-paths.h"
 
 #include <ctype.h>
 #include <errno.h>

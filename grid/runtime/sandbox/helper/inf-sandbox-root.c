@@ -7,9 +7,9 @@
 #include "grid/runtime/sandbox/helper/inf-shared-paths.h"
 #include "grid/runtime/sandbox/helper/inf-staging.h"
 #include "grid/runtime/sandbox/helper/inf-system-tree.h"
-#include "grid/runtime/sandbox/inf-device-paths.h"
 #include "grid/runtime/sandbox/inf-job-clock.h"
 #include "grid/runtime/sandbox/inf-sandbox-config.h"
+#include "grid/software/inf-device-paths.h"
 #include "grid/software/inf-launch-paths.h"
 
 #include <errno.h>

@@ -208,6 +208,10 @@ test_job_reaches_only_its_cards (Fixture *fixture)
                  "sort -u",
                  "/dev/nvidia1 /dev/nvidiactl\n1\nro\n");
   g_assert_false (fixture->has_opened);
+  /* The stand-in's nodes are regular files, so try a character device too. */
+  inf_device_add_node (device, "/dev/full", "real", FALSE);
+  assert_output (fixture, device, NULL, "head -c 3 <>/dev/real | wc -c", "3\n");
+  g_assert_true (fixture->has_opened);
   assert_output (fixture, NULL, NULL, "echo /dev/nvidia* /infinity/dev* /sys/bu*",
                  "/dev/nvidia* /infinity/dev* /sys/bu*\n");
 }

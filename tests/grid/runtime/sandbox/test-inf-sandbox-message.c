@@ -189,7 +189,7 @@ test_rejects_invalid_configurations (void)
   inf_sandbox_config_add_software_mount (config, "opt");
   assert_bad_config (config);
   config = inf_sandbox_config_new ("/job", 2);
-  for (guint i = 0; i < 100; i++)
+  for (guint i = 0; i < 300; i++)
     inf_sandbox_config_add_bind (config, "/x", "/y");
   assert_bad_config (config);
 }
