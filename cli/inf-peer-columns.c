@@ -146,7 +146,8 @@ inf_peer_columns_format_gpus (gconstpointer record)
 
   if (peer->gpus_total == 0)
     return NULL;
-  return g_strdup_printf ("%u × %s, %s, %u free", peer->gpus_total, peer->gpu_model, memory, peer->gpus_free);
+  return g_strdup_printf ("%u × %s, %s, %u free", peer->gpus_total, peer->gpu_model, memory,
+                          peer->gpus_free);
 }
 
 const InfColumn inf_peer_list_columns[] = {
@@ -176,7 +177,8 @@ const InfColumn inf_peer_list_columns[] = {
   { "arch", "ARCH", INF_CELL_TEXT, .is_extra = TRUE },
   { "level", "LEVEL", INF_CELL_TEXT, .is_extra = TRUE },
   { "physical-cores", "PHYSICAL CORES", INF_CELL_NUMBER, .is_extra = TRUE },
-  { "gpus-total", "GPUS", INF_CELL_TEXT, .format_record = inf_peer_columns_format_gpus, .is_extra = TRUE },
+  { "gpus-total", "GPUS", INF_CELL_TEXT, .format_record = inf_peer_columns_format_gpus,
+    .is_extra = TRUE },
   { "speed", "SPEED", INF_CELL_NUMBER, .is_extra = TRUE },
   { "os", "OS", INF_CELL_NOTE, .is_extra = TRUE },
   { "offers", "OFFERS", INF_CELL_NOTE, .is_extra = TRUE },

@@ -9,7 +9,8 @@ static const InfField fields[] = {
   { "peak-memory-bytes", INF_UINT64 (InfResourceUse, peak_memory_bytes) },
   { "memory-limit-bytes", INF_UINT64 (InfResourceUse, memory_limit_bytes) },
   { "gpu-leases", INF_UINT64 (InfResourceUse, n_gpu_leases), .flags = INF_FIELD_OPTIONAL },
-  { "idle-gpu-leases", INF_UINT64 (InfResourceUse, n_idle_gpu_leases), .flags = INF_FIELD_OPTIONAL },
+  { "idle-gpu-leases", INF_UINT64 (InfResourceUse, n_idle_gpu_leases),
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_resource_use_type = { "resource use", INF_FIELDS (InfResourceUse, fields) };
 

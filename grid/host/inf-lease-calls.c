@@ -102,7 +102,8 @@ end_prepare (Pending *pending, GError **error)
 {
   if (*error)
     check_not_ended (pending->lease, error);
-  inf_host_lease_handle (pending->lease, *error ? INF_LEASE_ON_STAGING_FAILED : INF_LEASE_ON_STAGED);
+  inf_host_lease_handle (pending->lease,
+                         *error ? INF_LEASE_ON_STAGING_FAILED : INF_LEASE_ON_STAGED);
   reply_or_fail (pending->call, NULL, *error);
 }
 
@@ -123,7 +124,8 @@ on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
   InfLeaseSandbox *sandbox = inf_host_lease_get_parts (pending->lease)->sandbox;
   g_autoptr (GError) error = NULL;
 
-  if (inf_lease_files_stage_finish (result, &error) && inf_host_lease_get_terms (pending->lease)->gpus > 0)
+  if (inf_lease_files_stage_finish (result, &error)
+      && inf_host_lease_get_terms (pending->lease)->gpus > 0)
     inf_lease_sandbox_test_gpus_async (sandbox, on_gpus_tested, g_steal_pointer (&pending));
   else
     end_prepare (pending, &error);

@@ -218,8 +218,10 @@ static const InfField job_fields[] = {
     .help = "The most memory that one lease has used; 0 if unknown" },
   { "memory-limit-bytes", INF_UINT64 (InfJobView, memory_limit_bytes), .unit = INF_UNIT_BYTES,
     .help = "The memory limit of that lease; 0 if unknown" },
-  { "gpus", INF_UINT32 (InfJobView, n_gpus), .flags = INF_FIELD_OPTIONAL, .help = "The cards of the job, or of each task; missing if none" },
-  { "gpu-model", INF_STRING (InfJobView, gpu_model), .flags = INF_FIELD_OPTIONAL, .help = "Their model on its last host; missing until it has one" },
+  { "gpus", INF_UINT32 (InfJobView, n_gpus), .flags = INF_FIELD_OPTIONAL,
+    .help = "The cards of the job, or of each task; missing if none" },
+  { "gpu-model", INF_STRING (InfJobView, gpu_model), .flags = INF_FIELD_OPTIONAL,
+    .help = "Their model on its last host; missing until it has one" },
   { "git-head", INF_STRING (InfJobView, git_head), .flags = INF_FIELD_OPTIONAL,
     .help = "Git's HEAD at submission; the files may have had uncommitted changes" },
 };

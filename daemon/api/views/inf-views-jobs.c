@@ -200,13 +200,15 @@ describe_suspended_time (const InfJob *job)
 static const char *
 describe_idle_gpus (const InfJob *job, const InfResourceUse *use)
 {
-  if (job->spec->gpus == 0 || use->n_idle_gpu_leases == 0 || job->outcome == INF_JOB_OUTCOME_CANCELLED)
+  if (job->spec->gpus == 0 || use->n_idle_gpu_leases == 0
+      || job->outcome == INF_JOB_OUTCOME_CANCELLED)
     return NULL;
   if (use->n_idle_gpu_leases >= use->n_gpu_leases)
     return "The job never opened its GPU, so it ran only on the processor. Check that its software "
            "was built for CUDA.";
-  return inf_job_is_array (job) ? "Some tasks never opened their GPU, so they ran only on the processor."
-                                : "An attempt of the job never opened its GPU, so it ran only on the processor.";
+  return inf_job_is_array (job)
+             ? "Some tasks never opened their GPU, so they ran only on the processor."
+             : "An attempt of the job never opened its GPU, so it ran only on the processor.";
 }
 
 /* The type is only a preference. */
@@ -217,7 +219,8 @@ describe_other_gpu (const InfJob *job)
 
   if (!model || !job->spec->gpu_type || inf_gpu_model_is_of_type (model, job->spec->gpu_type))
     return NULL;
-  return g_strdup_printf ("No GPU of the type '%s' was available, so the job got %s.", job->spec->gpu_type, model);
+  return g_strdup_printf ("No GPU of the type '%s' was available, so the job got %s.",
+                          job->spec->gpu_type, model);
 }
 
 static char *
@@ -237,10 +240,14 @@ join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, cons
       = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE ? describe_missed (software) : NULL;
   const char *idle_gpus = has_ended ? describe_idle_gpus (job, &status->resources) : NULL;
   g_autofree char *other_gpu = describe_other_gpu (job);
-  const char *parts[] = {
-    idle_gpus, other_gpu, suspended,    status->notices.text, job->delivery.export_notice, job->delivery.export_errors,
-    missed_paths, missed_software
-  };
+  const char *parts[] = { idle_gpus,
+                          other_gpu,
+                          suspended,
+                          status->notices.text,
+                          job->delivery.export_notice,
+                          job->delivery.export_errors,
+                          missed_paths,
+                          missed_software };
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)

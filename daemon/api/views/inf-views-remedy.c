@@ -1,7 +1,7 @@
 #include "daemon/api/views/inf-views.h"
 
-#include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/job/inf-job-status.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 /* Chooses a job's one remedy. It starts from that of the cause, and adds what the job has reported
  * and what the grid offers now. */
@@ -87,7 +87,8 @@ inf_view_get_gpu_model (const InfJob *job)
   return hosts && hosts->len > 0 ? ((InfJobHost *)hosts->pdata[hosts->len - 1])->gpu_model : NULL;
 }
 
-/* No self-test shows that a card or its driver is too old for the program, which then fails early. */
+/* No self-test shows that a card or its driver is too old for the program, which then fails early.
+ */
 static void
 offer_other_gpu (InfRemedy *remedy, const InfJobContext *context, const InfJob *job)
 {
@@ -95,7 +96,8 @@ offer_other_gpu (InfRemedy *remedy, const InfJobContext *context, const InfJob *
   g_autofree char *model = NULL;
 
   if (use->n_gpu_leases > 0 && job->ending.run_us < EARLY_FAILURE_US)
-    model = inf_job_planner_find_other_gpu (context, job->spec, job->findings, inf_view_get_gpu_model (job));
+    model = inf_job_planner_find_other_gpu (context, job->spec, job->findings,
+                                            inf_view_get_gpu_model (job));
   if (!model)
     return;
   replace (remedy, INF_REMEDY_OTHER_GPU, g_strsplit (model, "\n", 1));
@@ -135,7 +137,8 @@ inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
     adapt_to_ended_job (remedy, job, root);
   else if (remedy->code == INF_REMEDY_FIX || remedy->code == INF_REMEDY_REPEAT)
     replace (remedy, INF_REMEDY_NONE, NULL); /* a waiting job tries again by itself */
-  if (context && remedy->code == INF_REMEDY_FIX && inf_cause_is (root, INF_CAUSE_EXITED) && !inf_job_is_array (job))
+  if (context && remedy->code == INF_REMEDY_FIX && inf_cause_is (root, INF_CAUSE_EXITED)
+      && !inf_job_is_array (job))
     offer_other_gpu (remedy, context, job);
 
   remedy->is_retry = can_retry && remedy->code != INF_REMEDY_NONE;

@@ -154,7 +154,8 @@ inf_lease_sandbox_test_gpus_async (InfLeaseSandbox *self, GAsyncReadyCallback ca
   g_autoptr (GTask) task = g_task_new (self, self->cancellable, callback, user_data);
 
   if (self->gpus)
-    inf_gpu_claim_test_async (self->gpus, self->cancellable, on_gpus_tested, g_steal_pointer (&task));
+    inf_gpu_claim_test_async (self->gpus, self->cancellable, on_gpus_tested,
+                              g_steal_pointer (&task));
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "the lease has no GPU");
 }

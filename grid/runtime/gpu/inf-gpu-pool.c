@@ -365,14 +365,6 @@ list_free (InfGpuPool *self, guint64 min_memory_bytes)
   return gpus;
 }
 
-guint
-inf_gpu_pool_count_free (InfGpuPool *self, guint64 min_memory_bytes)
-{
-  g_autoptr (GPtrArray) gpus = list_free (self, min_memory_bytes);
-
-  return gpus->len;
-}
-
 /* The owner can take back a card that drives a screen at any moment, so those come last. */
 static int
 compare_preference (gconstpointer a, gconstpointer b)

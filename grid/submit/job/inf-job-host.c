@@ -22,7 +22,8 @@ static const InfField fields[] = {
   { "fault", INF_UINT32 (InfJobHost, fault), .max = INF_JOB_FAULT_FAILED,
     .flags = INF_FIELD_OPTIONAL },
   { "sent-outputs", INF_BOOLEAN (InfJobHost, has_sent_outputs), .flags = INF_FIELD_OPTIONAL },
-  { "gpu-model", INF_STRING (InfJobHost, gpu_model), .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
+  { "gpu-model", INF_STRING (InfJobHost, gpu_model),
+    .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
 };
 
 void

@@ -254,7 +254,8 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
   request.dropped = dropped;
   for (guint i = 0; i < planner.n_candidates; i++)
     planner.candidates[i].slots_free = planner.candidates[i].slots_total;
-  g_autoptr (InfPlan) plan = inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
+  g_autoptr (InfPlan) plan
+      = inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
   if (!inf_cause_is (plan->cause, INF_CAUSE_GPUS_BUSY))
     return g_steal_pointer (&plan);
   for (guint i = 0; i < planner.n_candidates; i++)
