@@ -29,7 +29,7 @@ static const InfCommand *const groups[] = {
   inf_commands_host,    inf_commands_sharing,  inf_commands_run,  inf_commands_jobs,
   inf_commands_results, inf_commands_files,    inf_commands_dht,  inf_commands_credits,
   inf_commands_members, inf_commands_chat,     inf_commands_web,  inf_commands_cache,
-  inf_commands_daemon,  inf_commands_help,
+  inf_commands_daemon,  inf_commands_deploy,   inf_commands_help,
 };
 
 void

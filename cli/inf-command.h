@@ -85,6 +85,7 @@ extern const InfCommand inf_commands_status[];
 extern const InfCommand inf_commands_daemon[];
 extern const InfCommand inf_commands_identity[];
 extern const InfCommand inf_commands_grid[];
+extern const InfCommand inf_commands_deploy[];
 extern const InfCommand inf_commands_members[];
 extern const InfCommand inf_commands_peers[];
 extern const InfCommand inf_commands_host[];

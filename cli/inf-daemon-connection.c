@@ -13,6 +13,13 @@ inf_daemon_connection_open (GError **error)
   return client;
 }
 
+/* Returns: (transfer none) (nullable): the connection, if the command has opened it */
+InfClient *
+inf_daemon_connection_get (void)
+{
+  return client;
+}
+
 void
 inf_daemon_connection_close (void)
 {

@@ -6,6 +6,7 @@ cli_src = files(
   'commands/inf-cmd-chat.c',
   'commands/inf-cmd-credits.c',
   'commands/inf-cmd-daemon.c',
+  'commands/inf-cmd-deploy.c',
   'commands/inf-cmd-files.c',
   'commands/inf-cmd-grid.c',
   'commands/inf-cmd-members.c',

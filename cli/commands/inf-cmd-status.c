@@ -358,6 +358,7 @@ print_membership_facts (InfDBusNode1 *node, const InfNodeView *view, GError **er
   gboolean is_solo = n_members == 1 && !inf_dbus_node1_get_has_recovery_key (node);
 
   print_fact ("grid-id", view->grid_id);
+  print_fact ("name", view->name);
   for (gsize i = 0; i < n_members; i++)
     {
       g_autoptr (GVariant) member = g_variant_get_child_value (members, i);
@@ -403,6 +404,32 @@ print_problem_facts (InfDBusNode1 *node)
     }
 }
 
+/* Prints whether the node is managed, and the jobs that hold slots on it. */
+static void
+print_host_facts (InfDBusHost1 *host)
+{
+  g_autoptr (GVariant) leases = NULL;
+  InfSettings policy;
+
+  inf_reply_decode_policy (&policy, inf_dbus_host1_get_policy (host));
+  print_fact ("managed", policy.is_managed ? "yes" : "no");
+  inf_record_clear (&inf_settings_type, &policy);
+  if (!inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, NULL))
+    return;
+  for (gsize i = 0; i < g_variant_n_children (leases); i++)
+    {
+      g_autoptr (GVariant) value = g_variant_get_child_value (leases, i);
+      g_autoptr (InfLeaseView) lease = inf_reply_decode (&inf_lease_view_type, value);
+
+      if (!lease || lease->state >= INF_HOST_LEASE_STOPPED)
+        continue;
+      const char *name = *lease->job_name ? lease->job_name : lease->program;
+      g_autofree char *text
+          = g_strdup_printf ("%.10s %s %s", lease->id, lease->submitter_name, name);
+      print_fact ("lease", text);
+    }
+}
+
 /* Serves shell scripts such as infinity-deploy, which have no JSON parser. */
 static int
 run_porcelain (GError **error)
@@ -434,6 +461,9 @@ run_porcelain (GError **error)
   else if (!print_membership_facts (node, view, error))
     return INF_EXIT_FAILURE;
   print_fact ("hosting", hosting);
+  InfDBusHost1 *host = inf_client_get_host (client, NULL);
+  if (host)
+    print_host_facts (host);
   print_problem_facts (node);
   return INF_EXIT_SUCCESS;
 }

@@ -1,14 +1,19 @@
 #include "cli/job/inf-remedy-hint.h"
 
+#include "cli/inf-daemon-connection.h"
 #include "cli/inf-text.h"
 #include "common/inf-credits.h"
 #include "common/inf-hint.h"
 #include "common/inf-network-advice.h"
+#include "libinfinity/client/inf-reply.h"
+#include "libinfinity/views/inf-member-view.h"
 
 /* Turns a remedy into a line for the terminal. A path from a host is never part of a command there,
  * so pasting that sends nothing without the question. */
 
 #define MIB (1 << 20)
+/* About a day of one node at the default price. */
+#define SUGGESTED_GRANT "100000"
 
 static char *
 format_memory_option (guint64 size_bytes)
@@ -70,6 +75,55 @@ format_repetition (const InfRemedy *remedy, const char *name, const char *option
   return option ? g_strconcat ("try ", option, NULL) : g_strdup ("submit the job again");
 }
 
+/* Returns: (transfer full): how @node gets a grant. Most administrators cannot sign one. */
+static char *
+describe_grant (InfDBusNode1 *node)
+{
+  const char *name = inf_dbus_node1_get_name (node);
+  g_autofree char *command = g_strdup_printf ("infinity credits grant %s " SUGGESTED_GRANT, name);
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GPtrArray) members = NULL;
+
+  if (inf_dbus_node1_call_list_members_sync (node, &reply, NULL, NULL))
+    members = inf_record_list_from_variant (&inf_member_view_type, reply, NULL);
+  for (guint i = 0; members && i < members->len; i++)
+    {
+      const InfMemberView *member = members->pdata[i];
+
+      if (member->role != INF_ROLE_FOUNDER)
+        continue;
+      if (g_strcmp0 (member->name, name) == 0)
+        return g_strdup_printf ("add credits with '%s'", command);
+      return g_strdup_printf ("ask the founder to run '%s' on %s", command, member->name);
+    }
+  return g_strdup_printf ("add credits with '%s --recovery'", command);
+}
+
+/* Returns: (transfer full): the ways to pay for a job that are open to this node. The job's cause
+ * already says when the next allowance comes. */
+static char *
+describe_credits (void)
+{
+  InfClient *client = inf_daemon_connection_get ();
+  InfDBusNode1 *node = client ? inf_client_get_node (client, NULL) : NULL;
+  InfDBusHost1 *host = client ? inf_client_get_host (client, NULL) : NULL;
+  InfDBusCredits1 *credits = client ? inf_client_get_credits (client, NULL) : NULL;
+  InfSettings policy;
+
+  if (!node || !host || !credits)
+    return g_strdup ("ask the grid's founder for credits");
+  g_autofree char *grant = describe_grant (node);
+  GString *text = g_string_new (grant);
+
+  if (inf_dbus_credits1_get_available (credits) > 0)
+    g_string_prepend (text, "try fewer --nodes or a lower --max-price, or ");
+  inf_reply_decode_policy (&policy, inf_dbus_host1_get_policy (host));
+  if (!policy.hosting)
+    g_string_append (text, ", or earn credits with 'infinity host start'");
+  inf_record_clear (&inf_settings_type, &policy);
+  return g_string_free (text, FALSE);
+}
+
 /* @name: the job's, or "" for a plan */
 static char *
 describe (const InfRemedy *remedy, const char *name)
@@ -123,8 +177,7 @@ describe (const InfRemedy *remedy, const char *name)
     case INF_REMEDY_MORE_HOSTS:
       return g_strdup ("run 'infinity host start' on more nodes");
     case INF_REMEDY_CREDITS:
-      return g_strdup (
-          "try fewer --nodes or a lower --max-price, or earn credits with 'infinity host start'");
+      return describe_credits ();
     case INF_REMEDY_FIX:
       return g_strconcat ("fix the cause, and then ", repeat, NULL);
     case INF_REMEDY_ACCEPT_PRICES:

@@ -94,7 +94,7 @@ inf_remedy_text_describe (const InfRemedy *remedy)
     = N_ ("A router or firewall probably blocks the connection. Open or forward "
           "the port of one node and set its public address, or use a VPN."),
     [INF_REMEDY_CREDITS]
-    = N_ ("Request fewer nodes or a shorter time limit, or earn credits by sharing this node."),
+    = N_ ("Request fewer nodes or a shorter time limit, or ask the grid’s founder for credits."),
     [INF_REMEDY_FIX] = N_ ("Fix the cause first."),
     [INF_REMEDY_ACCEPT_PRICES] = N_ ("Retry to accept the current prices."),
     [INF_REMEDY_SAVE]

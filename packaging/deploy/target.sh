@@ -5,7 +5,8 @@
 # it may use only POSIX utilities and tar. See docs/internals/packaging.md.
 #
 # A step ends with a reply, which is a word and some text. "ok" and "failed" are final, and their
-# text is for the user.
+# text is for the user. In that text, infinity-deploy turns a command in single quotes into one that
+# runs here through ssh.
 set -eu
 
 prefix=$HOME/.local
@@ -22,6 +23,18 @@ max_ahead_s=300
 reply() {
   printf '\ninfinity-deploy-reply %s %s\n' "$1" "${2:-}"
   exit 0
+}
+
+# fact KEY VALUE: reports something besides the reply.
+fact() { printf '\ninfinity-deploy-fact %s %s\n' "$1" "$2"; }
+
+# report_program: says how ssh can run infinity here. Its PATH usually lacks ~/.local/bin.
+report_program() {
+  if [ -e "$prefix/bin/infinity" ]; then
+    fact program .local/bin/infinity
+  else
+    fact program "$(command -v infinity || true)"
+  fi
 }
 
 die() {
@@ -124,6 +137,7 @@ tidy() {
 # the others often follow from it.
 read_status() {
   state_dir='' connection='' grid='' role='' cores='' tester='' hosting='' problem=''
+  node_name='' managed='' lease=''
   # A node may be restarting after an upgrade. The status is 3 if it is not running.
   for pause_s in 0 2 5; do
     sleep "$pause_s"
@@ -137,6 +151,9 @@ read_status() {
       state-directory) state_dir=$value ;;
       connection) connection=$value ;;
       grid-id) grid=$value ;;
+      name) node_name=$value ;;
+      managed) managed=$value ;;
+      lease) lease=${lease:-$value} ;;
       role) role=$value ;;
       cores) cores=$value ;;
       port-tested-by) tester=$value ;;
@@ -170,17 +187,47 @@ is_not_restarting() { is_running || ! has_daemon; }
 
 is_port_tested() { [ -n "$tester" ]; }
 
+is_clone() { [ "$connection" = cloned ]; }
+
+# A node on new hardware looks for its original before it contacts any peer.
+has_found_peer_or_original() { is_port_tested || is_clone; }
+
+# check_clone: waits until the node knows whether it is a copy. Only an original that answers now
+# counts: if that is gone, this machine is the member, as after restoring a backup.
+check_clone() {
+  if is_clone; then
+    "$infinity" connect
+    read_status
+  fi
+  await_peer
+}
+
+# await_peer: a peer can test the port only once it has heard of this node.
+await_peer() { has_found_peer_or_original || await has_found_peer_or_original || true; }
+
+# save_grid: the note is part of the state, so it also serves a renamed or cloned machine.
+save_grid() { [ ! -e "$record" ] || echo "$grid" >"$state_dir/deploy-grid"; }
+
+# mark_new: makes the node managed when it joins, which may be in a later run. Setting that now
+# would also apply to a grid that its owner joins instead.
+mark_new() { : >"$state_dir/deploy-new"; }
+
 # check_grid: ends the step unless the node is in our grid, or in none that matters.
 check_grid() {
   if ! is_running; then
     # Only a running node says which grid it is in, and starting it could upgrade its state.
     is_stopped_member || return 0
-    [ "$(cat "$record" 2>/dev/null)" != "$our_grid" ] || return 0
+    # Release 0.11.0 saved the grid in the machine's record.
+    [ "$(cat "$state_dir/deploy-grid" 2>/dev/null || cat "$record" 2>/dev/null)" != "$our_grid" ] || return 0
     reply failed "left alone, because its node is stopped and may be in another grid;\
- run 'infinity daemon start' there and retry"
+ run 'infinity daemon start' and retry"
   fi
   case $connection in
-    locked | moved) reply failed "left alone, because its identity is locked; run 'infinity identity unlock' there" ;;
+    locked) reply failed "left alone, because its identity is locked; run 'infinity identity unlock'" ;;
+    moved)
+      reply failed "left alone, because its identity was moved to another machine;\
+ to use it here, run 'infinity identity unlock --reclaim'"
+      ;;
   esac
   case $role in none | solo) return 0 ;; esac
   is_member || reply failed "left alone, because it is a member of another grid"
@@ -193,7 +240,7 @@ start_node() {
   user=$(id -un)
   linger_mark=/var/lib/systemd/linger/$user
   if [ ! -d /run/systemd/system ]; then
-    note="; to start it at boot, see 'infinity daemon enable' there"
+    note="; to start it at boot, see 'infinity daemon enable'"
     start_daemon
     return
   fi
@@ -203,19 +250,22 @@ start_node() {
   if "$infinity" daemon enable; then
     return
   elif [ -e "$linger_mark" ]; then
-    note="; it does not start at boot, because 'infinity daemon enable' fails there"
+    note="; it does not start at boot, because 'infinity daemon enable' fails"
     start_daemon
   else
-    note="; it may stop at logout, until 'sudo loginctl enable-linger $user' is run there"
+    note="; it may stop at logout, until you run 'sudo loginctl enable-linger $user'"
   fi
 }
 
 # check_member WHAT: ends the step if the node has a problem.
 check_member() {
-  # A peer can test the port only once it has heard of this node.
-  is_port_tested || await is_port_tested || true
-  [ -z "$problem" ] || reply failed "$1. $problem"
-  is_port_tested || reply failed "$1, but no other node could test its port; see 'infinity status' there"
+  case $problem in
+    '') ;;
+    *'To fix this: infinity '*) reply failed "$1. ${problem%%: infinity *}, run 'infinity ${problem#*: infinity }'" ;;
+    *'To fix this: '*) reply failed "$1. ${problem%%To fix this: *}To fix this on that machine: ${problem#*To fix this: }" ;;
+    *) reply failed "$1. $problem" ;;
+  esac
+  is_port_tested || reply failed "$1, but no other node could test its port; see 'infinity status'"
 }
 
 # report_member WHAT
@@ -255,6 +305,19 @@ step_copy() {
 # print_release DIR: prints the version of that build, such as 0.11.0.
 print_release() { "$1/bin/infinity" --version | sed 's/^[^0-9]*//; s/[^0-9.].*//'; }
 
+check_programs_run() {
+  code=0
+  "$build/bin/infinity" --version >/dev/null 2>&1 || code=$?
+  [ "$code" != 126 ] ||
+    reply failed "programs cannot run in its home directory, $HOME, which is probably mounted noexec;\
+ ask its administrator to change that, or to install the Debian package"
+}
+
+check_can_invite() {
+  [ "$can_invite" = yes ] ||
+    reply failed "not a member, and only an administrator can add it; run this command on one"
+}
+
 # A newer release may have converted the node's state, which an older one then refuses.
 check_release() {
   [ -e "$root/current" ] || return 0
@@ -268,16 +331,16 @@ check_release() {
 # step_prepare GRID-ID CAN-INVITE UNIX-TIME: installs the build and starts the node. Replies "ready"
 # if the node needs an invite, with a note for the final line.
 step_prepare() {
-  our_grid=$1 note='' outcome="already a member"
+  our_grid=$1 can_invite=$2 note='' outcome="already a member"
   ahead_s=$(($(date +%s) - $3))
   has_build || reply missing
+  check_programs_run
   check_release
   infinity=$build/bin/infinity
   await is_not_restarting || true
   check_grid
-  if [ "$2" = no ] && ! is_member && ! is_stopped_member; then
-    reply failed "not a member, and only an administrator can add it; run this command on one"
-  fi
+  is_member || is_stopped_member || check_can_invite
+  old_state=$(ls -A "$state_dir" 2>/dev/null || true)
 
   if is_running && ! has_daemon; then
     note="; its node belongs to another installation, which was not changed"
@@ -288,20 +351,28 @@ step_prepare() {
       outcome=started
     fi
     activate
+    report_program
     # The node must be started through the link, or it would not notice an upgrade.
     infinity=$prefix/bin/infinity
     start_node
-    is_running || await is_running || die "its node does not start; see 'journalctl --user -u infinityd' there"
+    is_running || await is_running || die "its node does not start; see 'journalctl --user -u infinityd'"
+    [ -n "$old_state" ] || mark_new
     check_grid
   fi
-  if ! is_member && [ "$ahead_s" -gt "$max_ahead_s" ]; then
+  if is_member; then
+    # The old build may complain that the other nodes are newer.
+    if [ "$outcome" != upgraded ] || is_clone; then check_clone; fi
+    if ! is_clone; then
+      save_grid
+      [ "$outcome" = upgraded ] || check_member "$outcome"
+      report_member "$outcome"
+    fi
+  fi
+  check_can_invite
+  if [ "$ahead_s" -gt "$max_ahead_s" ]; then
     reply failed "its clock is $((ahead_s / 60)) minutes ahead, so it would refuse the invite; set the clock and retry"
   fi
-  is_member || reply ready "$note"
-  [ ! -e "$record" ] || echo "$grid" >"$record"
-  # The old build may complain that the other nodes are newer.
-  [ "$outcome" = upgraded ] || check_member "$outcome"
-  report_member "$outcome"
+  reply ready "$note"
 }
 
 # step_join: reads the invite from standard input.
@@ -309,11 +380,50 @@ step_join() {
   note=''
   infinity=$build/bin/infinity
   ! is_current "$id" || infinity=$prefix/bin/infinity
+  read_status </dev/null
+  old_connection=$connection
+  # The node itself gives a clone a new key, and moves the copied state aside.
   "$infinity" grid join
   read_status
-  [ ! -e "$record" ] || echo "$grid" >"$record"
-  check_member joined
-  report_member joined
+  save_grid
+  outcome=joined
+  usual_name=$(echo "${host%%.*}" | tr '[:upper:]' '[:lower:]')
+  [ "${node_name:-$usual_name}" = "$usual_name" ] || outcome="joined as $node_name"
+  if [ "$old_connection" = cloned ]; then
+    mark_new
+    note="; it was a copy of another node, and the copied state is now in $state_dir/cloned-*"
+  else
+    case $node_name in "$usual_name"-[0-9]*) fact taken-name "$usual_name" ;; esac
+  fi
+  if [ -e "$state_dir/deploy-new" ]; then
+    "$infinity" host set --managed yes >/dev/null
+    rm "$state_dir/deploy-new"
+    fact managed yes
+  fi
+  await_peer
+  check_member "$outcome"
+  report_member "$outcome"
+}
+
+# check_idle: ends the step if the node runs a job, or has submitted one that is still active.
+check_idle() {
+  if [ -n "$("$infinity" jobs --quiet)" ]; then
+    job=$("$infinity" jobs --columns name | tail -n 1)
+    reply failed "not removed, because its job $job is active; wait for it, or run 'infinity job cancel $job'"
+  fi
+  [ -n "$lease" ] || return 0
+  read -r lease_id submitter job <<END
+$lease
+END
+  reply failed "not removed, because it runs the job $job of $submitter; wait for it,\
+ or run 'infinity host stop-lease $lease_id'"
+}
+
+leave_grid() {
+  check_idle
+  "$infinity" grid leave
+  # Leaving turns this setting off, and deploying again restores it.
+  [ "$managed" != yes ] || mark_new
 }
 
 # step_tidy RUN-ID
@@ -337,8 +447,10 @@ step_remove() {
     "$infinity" daemon start
     read_status
     check_grid
+    await_peer
   fi
-  ! is_member || "$infinity" grid leave
+  # The membership of a clone is that of its original.
+  if is_member && ! is_clone; then leave_grid; fi
   # Disabling the service would affect every machine with this home directory.
   # `infinity daemon enable` deletes this file.
   unit=${XDG_CONFIG_HOME:-$HOME/.config}/systemd/user/infinityd.service
@@ -348,7 +460,7 @@ step_remove() {
     systemctl --user daemon-reload 2>/dev/null || true
   fi
   ! is_running || "$infinity" daemon stop
-  rm -f "$record"
+  rm -f "$record" "$state_dir/deploy-grid"
   reply ok removed
 }
 
@@ -370,5 +482,8 @@ step=$1 id=$2
 build=$root/builds/$id
 shift 2
 # Keep error messages apart from whatever the user's profile has printed.
-[ "$step" = install ] || echo
+if [ "$step" != install ]; then
+  fact started "$step"
+  report_program
+fi
 "step_$step" "$@"

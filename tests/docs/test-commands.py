@@ -26,7 +26,7 @@ COST = rf"cost (?:nothing|{AMOUNT} credits?)"
 
 # These need root or a display, or run this test again. CI runs the demo, tests/vm installs the
 # packages, tests/install deploys over SSH, and the suite "gui" starts the apps.
-NOT_RUN = re.compile(r"\./dev (demo|test|package|install)\b|sudo apt install |infinity-(deploy |client$|host$)")
+NOT_RUN = re.compile(r"\./dev (demo|test|package|install)\b|sudo apt install |infinity deploy |infinity-(client|host)$")
 
 
 def parse(page):

@@ -22,6 +22,7 @@ from lab_grid import HOME, Lab, run
 BUSYBOX = "/bin/busybox"
 SSHD = "/usr/sbin/sshd"
 ROOT = f"{HOME}/.local/lib/infinity"
+STATE = f"{HOME}/.local/state/infinity"
 NEXT_BUILD = "0123456789abcdef"
 TOKEN = r"infinity:\w{20}"
 
@@ -36,7 +37,7 @@ printf '\033]0;title\007Welcome'
 exec /bin/sh "$@"
 """
 RUDE_SHELL = r"""#!/bin/sh
-printf 'infinity-deploy-reply failed \033[2J$(touch {directory}/evaluated)\n'
+printf 'infinity-deploy-reply failed \033[2J$(touch {directory}/evaluated) %s\n' "'infinity status; id'"
 """
 # The real ssh would read the configuration of the user who runs the test.
 SSH = """#!/bin/sh
@@ -46,7 +47,6 @@ case "$*" in *" hung "*) exec sleep 1234 ;; esac
 exec /usr/bin/ssh -F {config} "$@"
 """
 SSH_CONFIG = """Port 2222
-IdentityFile {directory}/key
 UserKnownHostsFile {directory}/known_hosts
 GlobalKnownHostsFile none
 Host eager
@@ -66,16 +66,33 @@ Host rude
 Host antique
   HostName ash
   User antique
+Host full noexec guarded
+  HostName {spare}
+Host full
+  User full
+Host noexec
+  User noexec
+Host guarded
+  HostKeyAlias guarded
+  IdentityFile {home}/.ssh/id_ed25519
+Host * !guarded
+  IdentityFile {directory}/key
 Host *
   User ada
 """
 SSHD_CONFIG = """HostKey {directory}/key
-AuthorizedKeysFile {directory}/key.pub
+AuthorizedKeysFile {directory}/key.pub .ssh/authorized_keys
 StrictModes no
 PidFile none
 Port 2222
 LogLevel ERROR
 """
+# Gives the answers that a user would type.
+ASKPASS = """#!/bin/sh
+case $1 in *yes/no*) echo yes ;; *password*) echo secret ;; *) echo ;; esac
+"""
+# The hash of "secret".
+PASSWORD = "$5$infinity$M4.b0TZecRcsXpvjoG4ruZ4rtYM3l26./QeqkB08xQ7"
 SYSTEM_NODE = r"""import socket, sys
 claim = socket.socket(socket.AF_UNIX)
 claim.bind("\0infinity-service-shares-this-machine")
@@ -87,7 +104,7 @@ sys.stdin.read()
 class SshLab(Lab):
     def _prepare(self):
         self.path = pathlib.Path(self.directory)
-        self.outsider, self.firewalled, self.restricted = self.hosts[5:]
+        self.outsider, self.firewalled, self.restricted, self.spare = self.hosts[5:]
         self.archive = run([str(SOURCE / "packaging/portable.sh"), sys.argv[1], self.directory]).strip()
         self.servers = []
         self.write_configuration()
@@ -110,19 +127,24 @@ class SshLab(Lab):
         path.chmod(0o755)
 
     def write_configuration(self):
-        names = {"directory": self.path, "log": self.path / "log", "config": self.path / "ssh_config"}
+        names = {"directory": self.path, "log": self.path / "log", "config": self.path / "ssh_config",
+                 "spare": self.spare, "home": HOME}
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(self.path / "key")])
         self.write("known_hosts", f"*:2222 {(self.path / 'key.pub').read_text()}")
         self.write("bin/ssh", SSH.format(**names))
+        self.write("askpass", ASKPASS)
         self.write("shell", LOGIN_SHELL.format(**names))
         self.write("rude-shell", RUDE_SHELL.format(**names))
         self.write("antique-shell", '#!/bin/sh\nexec setarch i686 sh "$@"\n')
         self.write("ssh_config", SSH_CONFIG.format(**names))
         self.write("sshd_config", SSHD_CONFIG.format(**names))
-        self.write("passwd", f"root:x:0:0::/root:/bin/sh\nada:*:1000:1000::{HOME}:{self.path}/shell\n"
+        self.write("passwd", f"root:x:0:0::/root:/bin/sh\nada:{PASSWORD}:1000:1000::{HOME}:{self.path}/shell\n"
+                             f"full:*:1000:1000::{self.path}/full:{self.path}/shell\n"
+                             f"noexec:*:1000:1000::{self.path}/noexec:{self.path}/shell\n"
                              f"rude:*:1000:1000::/:{self.path}/rude-shell\n"
                              f"antique:*:1000:1000::/:{self.path}/antique-shell\n")
-        (self.path / "shared-home").mkdir()
+        for home in "shared-home", "full", "noexec":
+            (self.path / home).mkdir()
 
     def make_bare_system(self):
         programs = [SSHD, "/usr/bin/unshare", *map(str, pathlib.Path("/usr/lib/openssh").glob("sshd-*"))]
@@ -148,6 +170,11 @@ class SshLab(Lab):
             setup.append(f"mount --bind {self.path}/shared-home {HOME}")
         if host in BARE:
             setup.append(f"mount --bind {self.path}/usr /usr")
+        if host == self.spare:
+            # sshd would give a terminal to the group "tty", which the lab does not map.
+            setup.append("mount --bind /dev/null /etc/group")
+            setup.append(f"mount -t tmpfs -o size=1m none {self.path}/full")
+            setup.append(f"mount -t tmpfs -o noexec none {self.path}/noexec")
         if host == self.restricted:
             server = f"unshare -r sh -c 'echo 1 >/proc/sys/user/max_user_namespaces; exec \"$@\"' - {server}"
         script = "; ".join([*setup, f"exec {server} -o 'SetEnv {' '.join(variables)}'"])
@@ -169,10 +196,27 @@ class SshLab(Lab):
 
     def deploy(self, *arguments, status=0):
         """Returns each machine's line."""
-        self.output = self.type(f"infinity-deploy {' '.join(arguments)} 2>&1 && echo 0 || echo $?")
+        self.output = self.type(f"infinity deploy {' '.join(arguments)} 2>&1 && echo 0 || echo $?")
         print("".join(f"# {line}\n" for line in self.output.splitlines()), end="")
         expect(self.output.split()[-1], str(status))
         return dict(re.findall(r"(?m)^([\w-]+): (.*)", self.output))
+
+    def paste(self, text, word, host=None):
+        """Runs the quoted commands in `text` that contain `word`, on oak or on that host."""
+        commands = [command for command in re.findall(r"(?<= )'([^']+)'", text) if word in command]
+        assert commands, text
+        line = f"export SSH_ASKPASS={self.path}/askpass SSH_ASKPASS_REQUIRE=force; "
+        line += f"{{ {' && '.join(commands)}; }} 2>&1"
+        return self.remote(host, line) if host else self.type(line)
+
+    def get_fact(self, host, key):
+        return re.search(f"(?m)^{key} (.*)", self.remote(host, "infinity status --porcelain"))[1]
+
+    def list_members(self):
+        return {member["name"]: member for member in json.loads(self.type("infinity grid members --json"))}
+
+    def wipe(self, host):
+        self.remote(host, "infinity daemon stop 2>&1 || true; rm -rf .local")
 
     def await_hosts(self, hosts):
         def list_hosts():
@@ -214,17 +258,29 @@ def first_run(lab):
         expect_line(lines, host, r"^joined, \d+ cores?; to start it at boot")
     expect_line(lines, "nickname", "same machine as ada@elm")
     expect_line(lines, "oak", "this machine")
-    expect_line(lines, "stranger", "host key.*'ssh stranger'")
+    expect_line(lines, "stranger", "host key is unknown.*'ssh-copy-id -i .*/key stranger'")
     expect_line(lines, "rude", r"^\[2J\$\(touch")
+    assert "ssh" not in lines["rude"], "a command with shell syntax was offered for pasting"
     expect_line(lines, "antique", "i686.*needs Linux on x86_64")
     assert "nowhere.invalid: cannot connect" in lab.output
     assert "recovery key" in lab.output
     assert "\033" not in lab.output and not (lab.path / "evaluated").exists()
     expect(lab.count_copies(), 3)
     lab.check_job(GOOD)
-    members = json.loads(lab.type("infinity grid members --json"))
-    expect([member["name"] for member in members if member["granted"]], ["oak"])
+    expect({name for name, member in lab.list_members().items() if member["granted"]}, {"oak", *GOOD})
     assert "no open invites" in lab.type("infinity grid invite --revoke 2>&1")
+
+
+def new_nodes_are_ordinary_and_managed(lab):
+    expect(lab.output.count("are managed"), 1)
+    output = lab.paste(lab.output, "pause")
+    for host in GOOD:
+        assert f"{host}: done" in output and "paused" in lab.get_fact(host, "hosting"), output
+    lab.type("infinity host --on all resume")
+    lab.await_hosts(GOOD)
+    await_value(lambda: lab.remote("ash", "mkdir -p job; cd job; infinity run -q --host elm printenv INFINITY_HOST || true"), "elm\n")
+    lab.remote("ash", "infinity host set --managed no")
+    expect(lab.type("infinity complete deploy --rem").split(), ["--remove"])
 
 
 def second_run(lab):
@@ -234,6 +290,144 @@ def second_run(lab):
         expect_line(lines, host, "^already a member")
     expect(lab.count_copies(), 3)
     expect(lab.remote("elm", "pidof infinityd"), before)
+    expect(lab.get_fact("ash", "managed"), "no")
+    assert "managed" not in lab.output
+
+
+def unusable_homes(lab):
+    lab.deploy("full", status=1)
+    assert "No space left on device" in lab.output and "Welcome" not in lab.output
+    expect_line(lab.deploy("noexec", status=1), "noexec", "programs cannot run in its home.*noexec")
+
+
+def cloned_disk(lab):
+    def restore():
+        lab.wipe(lab.spare)
+        lab.remote(lab.spare, f"tar -xf {lab.path}/disk.tar")
+
+    lab.remote("ash", f"infinity daemon stop; tar -cf {lab.path}/disk.tar .local; infinity daemon start")
+    members = lab.list_members().keys()
+
+    # The machine has found its original, which is gone by the time of deploying.
+    restore()
+    lab.remote(lab.spare, "infinity daemon start")
+    await_value(lambda: lab.get_fact(lab.spare, "connection"), "cloned")
+    lab.remote("ash", "infinity daemon stop")
+    expect_line(lab.deploy(lab.spare), lab.spare, "^already a member")
+    expect(lab.get_fact(lab.spare, "name"), "ash")
+    expect(lab.list_members().keys(), members)
+
+    restore()
+    expect_line(lab.deploy("ash"), "ash", "^started")
+    expect_line(lab.deploy(lab.spare), lab.spare, "^joined, .*copy of another node")
+    expect(lab.list_members().keys() - members, {lab.spare})
+    expect(lab.remote(lab.spare, f"cksum <$(echo {STATE}/cloned-*/identity)"), lab.remote("ash", f"cksum <{STATE}/identity"))
+    lab.check_job(GOOD)
+
+
+def reinstalled_machine(lab):
+    lab.wipe(lab.spare)
+    expect_line(lab.deploy(lab.spare), lab.spare, f"^joined as {lab.spare}-2")
+    lab.paste(lab.output, "grid remove")
+    expect(lab.get_fact(lab.spare, "name"), lab.spare)
+    expect(lab.get_fact(lab.spare, "managed"), "yes")
+
+
+def only_passwords(lab):
+    lab.type("mkdir -p .ssh")
+    lab.deploy("guarded", status=1)
+    assert "ssh-keygen" in lab.output
+    lab.paste(lab.output, "ssh-")
+    expect_line(lab.deploy("guarded"), "guarded", "^already a member")
+
+    # Now there is a key, and the host key is known.
+    lab.remote(lab.spare, "rm .ssh/authorized_keys")
+    lab.deploy("guarded", status=1)
+    assert "ssh-keygen" not in lab.output
+    lab.paste(lab.output, "ssh-")
+    lab.deploy("guarded")
+
+
+def advice_can_be_pasted(lab):
+    host = lab.spare
+    lab.remote(host, f"infinity host stop; infinity daemon stop; rm {STATE}/deploy-grid")
+    lab.paste(lab.deploy(host, status=1)[host], "daemon start")
+    line = lab.deploy(host)[host]
+    assert "@reboot" in lab.paste(line.replace("enable'", "enable || true'"), "daemon enable")
+    lab.paste(line, "host start")
+    expect(lab.get_fact(host, "hosting"), "yes")
+
+    lab.remote(host, "echo a-long-secret | infinity identity passphrase --passphrase-fd 0")
+    lab.remote(host, "infinity daemon stop; infinity daemon start")
+    command = re.search("'(ssh .* unlock)'", lab.deploy(host, status=1)[host])[1]
+    with subprocess.Popen(lab.shell_command(f"exec script -qefc {shlex.quote(command)} {lab.path}/screen"),
+                          stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as terminal:
+        screen = lab.path / "screen"
+        await_value(lambda: screen.exists() and "passphrase" in screen.read_text().lower(), True)
+        terminal.stdin.write(b"a-long-secret\n")
+        terminal.stdin.flush()
+        expect(terminal.wait(), 0)
+    expect_line(lab.deploy(host), host, "^already a member")
+
+
+def remove_during_a_job(lab):
+    host = lab.spare
+    await_value(lambda: lab.type(f"infinity run -q --host {host} true || echo failed"), "")
+    lab.type(f"infinity submit -q --name lengthy --no-requeue --host {host} sleep 1h")
+    await_value(lambda: "lengthy" in lab.remote(host, "infinity status --porcelain"), True)
+    lines = lab.deploy("--remove", host, status=1)
+    expect_line(lines, host, "job lengthy-1 of oak")
+    lab.paste(lines[host], "stop-lease")
+    lab.type("infinity job cancel --all || true")
+
+    lab.remote(host, "mkdir job; cd job; infinity submit -q --name own --host ash sleep 1h")
+    lines = lab.deploy("--remove", host, status=1)
+    expect_line(lines, host, "its job own-1 is active")
+    lab.paste(lines[host], "job cancel")
+    await_value(lambda: lab.type(f"infinity deploy --remove {host} || true"), f"{host}: removed\n")
+
+
+def advice_without_credits(lab):
+    """The spare machine joins a grid with an allowance, and then founds one without any credits."""
+    def run_job(host, other):
+        return lab.remote(host, f"mkdir -p job; cd job; infinity run -q --host {other} echo finished 2>&1 || true")
+
+    def get_advice(host, other):
+        await_value(lambda: "not enough credits" in run_job(host, other), True)
+        return run_job(host, other)
+
+    founder, member = lab.spare, lab.outsider
+    lab.wipe(founder)
+    lab.remote(founder, f"tar -xf {lab.path}/disk.tar .local/bin .local/lib")
+    lab.type(f"infinity grid invite --no-grant | ssh {founder} .local/bin/infinity grid join --node-name needy")
+    lab.paste(get_advice(founder, "ash"), "credits grant")
+    await_value(lambda: run_job(founder, "ash"), "finished\n")
+    await_value(lambda: lab.remote(founder, "infinity grid leave || echo failed"), "")
+
+    lab.remote(founder, f"mkdir bin; cp {lab.path}/bin/ssh bin; infinity grid create poor --grant 0")
+    lab.remote(member, f"{shlex.quote(lab.infinity)} grid leave --force; {shlex.quote(lab.infinity)} daemon stop")
+    output = lab.remote(founder, f"PATH=$HOME/bin:$PATH; infinity-deploy {member} 2>&1")
+    assert "joined" in output and "managed" not in output, output
+    expect(lab.get_fact(member, "managed"), "no")
+
+    # An appointed administrator cannot grant credits either.
+    advice = get_advice(member, founder)
+    lab.remote(founder, f"infinity grid appoint {member}")
+    await_value(lambda: lab.get_fact(member, "role"), "administrator")
+    expect(get_advice(member, founder), advice)
+    assert f"' on {founder}" in advice and "host start" not in advice and "--nodes" not in advice, advice
+    lab.paste(advice, "credits grant", founder)
+    await_value(lambda: run_job(member, founder), "finished\n")
+
+    # The founder has earned a little with that job.
+    lab.remote(founder, "infinity host stop")
+    lab.remote(member, "infinity host set --price 9")
+    advice = get_advice(founder, member)
+    assert "ask the founder" not in advice, advice
+    lab.paste(advice, "host start", founder)
+    expect(lab.get_fact(founder, "hosting"), "yes")
+    lab.paste(advice, "credits grant", founder)
+    await_value(lambda: run_job(founder, member), "finished\n")
 
 
 def unsuitable_machines(lab):
@@ -325,14 +519,15 @@ def nothing_is_forwarded(lab):
 
 
 def main():
-    cases = [install, first_run, second_run, unsuitable_machines, interruptions, upgrade, remove,
-             not_an_administrator, invite_stays_secret, nothing_is_forwarded]
+    cases = [install, first_run, new_nodes_are_ordinary_and_managed, second_run, unusable_homes, cloned_disk,
+             reinstalled_machine, only_passwords, advice_can_be_pasted, remove_during_a_job, unsuitable_machines,
+             advice_without_credits, interruptions, upgrade, remove, not_an_administrator, invite_stays_secret, nothing_is_forwarded]
     if not all(map(shutil.which, [BUSYBOX, SSHD, "/usr/bin/ssh"])):
         print("1..0 # SKIP busybox-static or openssh-server is not installed")
         return
     os.environ["LC_ALL"] = "C.UTF-8"
     print(f"1..{len(cases)}")
-    with SshLab(sys.argv[1], 8) as lab:
+    with SshLab(sys.argv[1], 9) as lab:
         for number, case in enumerate(cases, 1):
             case(lab)
             print(f"ok {number} {case.__name__}", flush=True)

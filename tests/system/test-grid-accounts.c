@@ -167,7 +167,8 @@ test_overdrawn_account_is_refused (void)
   await_amount (grid, "elm", "paid", grid_credits (grid, "ash", "earned"));
   grid_assert_prints (grid, "infinity credits audit | grep overdrawn", "elm *");
 
-  grid_refused (grid, 125, "earn credits", "elm", "run", "--host", "oak", "sleep", "600", NULL);
+  grid_refused (grid, 125, "credits grant elm", "elm", "run", "--host", "oak", "sleep", "600",
+                NULL);
   grid_set (grid, "oak", "--price", "0", "price", 0);
   grid_must (grid, "elm", "run", "--host", "oak", "true", NULL);
 
