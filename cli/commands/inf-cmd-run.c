@@ -364,7 +364,10 @@ check_plan (InfJobSpec *spec, GError **error)
                      spec->step_slots, (guint)plan->cause->found);
       return NULL;
     }
-  if (!plan->is_possible && (!spec->wait_for_hosts || spec->no_wait))
+  /* Hosts come and go, but a grid without cards is unlikely to get one while the job waits. */
+  gboolean may_wait
+      = spec->wait_for_hosts && !spec->no_wait && !inf_cause_is (plan->cause, INF_CAUSE_NO_GPUS);
+  if (!plan->is_possible && !may_wait)
     {
       g_autofree char *reason = inf_job_report_explain_plan (plan);
       g_autofree char *hint = inf_remedy_hint_for_cause (plan->cause);

@@ -5,6 +5,7 @@
 #include "cli/job/inf-local-path.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-array-tasks.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -185,6 +186,23 @@ resolve_program (const InfJobSpec *spec, guint index, gconstpointer is_builtin, 
   return NULL;
 }
 
+/* A command of the GPU's driver, such as nvidia-smi, exists only in the job's PATH. */
+static void
+start_driver_command (InfJobSpec *spec)
+{
+  g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
+
+  if (spec->gpus == 0 || !inf_tools_match (INF_TOOL_DRIVER_FILES, spec->program))
+    return;
+  g_autofree char *name = g_path_get_basename (spec->program);
+  g_strv_builder_add (args, name);
+  g_strv_builder_addv (args, (const char **)spec->args);
+  inf_set_strv (&spec->args, g_strv_builder_end (args));
+  inf_set_string (&spec->program, g_strdup ("env"));
+  if (!spec->name)
+    spec->name = g_steal_pointer (&name);
+}
+
 /**
  * inf_software_request_complete:
  * @is_builtin: whether the program is a built-in task, which never uses the active environment
@@ -199,6 +217,7 @@ inf_software_request_complete (InfJobSpec *spec, gboolean is_builtin, GError **e
 {
   g_auto (GStrv) environment = g_get_environ ();
 
+  start_driver_command (spec);
   for (char **item = spec->with; *item; item++)
     if (**item == '/' && !check_path ("--with", *item, error))
       return FALSE;

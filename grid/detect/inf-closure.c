@@ -391,7 +391,7 @@ report_missing (InfClosure *self, const char *path, GPtrArray *missing, InfUse u
     g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_NOT_FOUND, text);
 }
 
-/* Open MPI's optional plugins link these large libraries, but jobs have no access to GPUs. */
+/* Open MPI's optional plugins link these large libraries, which few jobs use. */
 static gboolean
 is_gpu_toolkit (const InfFile *library)
 {

@@ -19,6 +19,7 @@ struct _InfFileTree
   GString *scratch;
   GPtrArray *included;
   InfChooser chooser;
+  gboolean omits_driver;
 };
 
 InfFileTree *
@@ -44,6 +45,21 @@ inf_file_tree_free (InfFileTree *self)
   g_free (self);
 }
 
+/* Makes the files of a GPU's driver absent, because the job gets them from its host. Call this
+ * before the first lookup. */
+void
+inf_file_tree_omit_driver (InfFileTree *self)
+{
+  self->omits_driver = TRUE;
+}
+
+/* Returns: whether the job gets the library or command @name from its host */
+gboolean
+inf_file_tree_is_omitted (InfFileTree *self, const char *name)
+{
+  return self->omits_driver && inf_tools_match (INF_TOOL_DRIVER_FILES, name);
+}
+
 InfFileVersion
 inf_file_version_from_stat (const struct stat *info)
 {
@@ -65,7 +81,7 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   gssize length = 0;
   struct stat info;
 
-  if (lstat (path, &info) != 0
+  if (inf_file_tree_is_omitted (self, strrchr (path, '/') + 1) || lstat (path, &info) != 0
       || !(S_ISREG (info.st_mode) || S_ISDIR (info.st_mode) || S_ISLNK (info.st_mode)))
     return NULL;
   if (S_ISLNK (info.st_mode))

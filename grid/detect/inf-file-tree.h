@@ -85,6 +85,8 @@ typedef struct _InfFileTree InfFileTree;
 
 InfFileTree *inf_file_tree_new (void);
 void inf_file_tree_free (InfFileTree *self);
+void inf_file_tree_omit_driver (InfFileTree *self);
+gboolean inf_file_tree_is_omitted (InfFileTree *self, const char *name);
 
 InfFile *inf_file_tree_get_child (InfFileTree *self, InfFile *dir, const char *name);
 InfFile *inf_file_tree_lookup (InfFileTree *self, InfFile *dir, const char *path, GPtrArray *steps);

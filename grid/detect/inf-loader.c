@@ -289,7 +289,7 @@ inf_loader_list_libraries (InfLoader *self, InfFile *file, const char *path, gbo
                           inf_file_tree_resolve (self->tree, self->working_dir, found, NULL), found,
                           is_complete);
             }
-          else if (missing)
+          else if (missing && !inf_file_tree_is_omitted (self->tree, name))
             g_ptr_array_add (missing, g_strdup (name));
         }
     }

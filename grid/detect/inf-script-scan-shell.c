@@ -355,6 +355,8 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
       if (inf_scan_matches (LAUNCHERS, *word)
           || (word > argv && inf_scan_matches ("^[-0-9]|^\\$\\{?SLURM_|=", *word)))
         continue;
+      if (inf_file_tree_is_omitted (inf_trust_get_tree (scan->trust), *word))
+        return;
       g_autofree char *path = inf_scan_context_find_command (context, *word);
       g_autofree char *local = g_canonicalize_filename (*word, context->dir);
       if (path || !needs_installed_file (shell, *word))

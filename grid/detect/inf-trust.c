@@ -608,6 +608,8 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
   self->package_db = package_db;
   self->names = inf_input_names_new (spec, findings, NULL);
   self->tree = inf_file_tree_new ();
+  if (spec->gpus > 0)
+    inf_file_tree_omit_driver (self->tree);
   self->places = inf_job_places_new (self->tree, spec, findings);
   inf_file_tree_resolve (self->tree, NULL, "/usr", NULL)->checks_modes = TRUE;
   self->own_ways = g_ptr_array_new ();

@@ -37,6 +37,8 @@ static const struct
   /* A file of such a name has a token if it is beside one of the same tool's neighbors. */
   [INF_TOOL_LOGIN_NAMES] = { "LoginNames" },
   [INF_TOOL_LOGIN_NEIGHBORS] = { "LoginNeighbors" },
+  /* Names that a job with GPUs gets from its host. They are never sent, and never missing. */
+  [INF_TOOL_DRIVER_FILES] = { "DriverFiles", COMPONENT_START, "$" },
   /* Folders that are neither sent nor downloaded. */
   [INF_TOOL_CACHES] = { "Caches" },
   /* Folders that are not downloaded from a job's home directory. */

@@ -126,7 +126,7 @@ test_refusals_cost_nothing (void)
                  "infinity submit gpu.sh || infinity run bash job.sh ||\n"
                  "  (mkdir .ssh; cd .ssh; infinity submit ../job.sh) ||\n"
                  "  infinity jobs --all -q | cmp - before",
-                 "*gpu.sh:3: --gpus is not supported*'infinity submit job.sh'\n"
+                 "*no host shares enough suitable GPUs*'infinity submit job.sh'\n"
                  "*holds keys*--input\n");
   assert_prints ("job '#SBATCH -n 2\nsrun -n 3 ./ranks'\n"
                  "infinity submit ./job || infinity jobs --all -q | cmp - before",
@@ -149,8 +149,8 @@ test_http (void)
       "printf '#!/bin/sh\\n#SBATCH -n 2 -o up.out\\nsrun cat pi.py | grep -c ^import\\n' >up.sh\n"
       "api uploads -F 'spec={\"program\": \"up.sh\"}' -F input=@up.sh -F input=@pi.py >/dev/null\n"
       "wait_for up.sh-1; api 'results/up.sh-1/output?name=up.out'\n"
-      "sed -i '2i#SBATCH --gres=gpu' job.sh; post '{\"program\": \"'$PWD'/job.sh\"}'",
-      "Ignored in hybrid.sh\ntogether: 1\n2\n*job.sh:2: --gres is not supported*");
+      "sed -i '2i#SBATCH --gres=tmp:1G' job.sh; post '{\"program\": \"'$PWD'/job.sh\"}'",
+      "Ignored in hybrid.sh\ntogether: 1\n2\n*job.sh:2: --gres: *not supported*");
 }
 
 static void

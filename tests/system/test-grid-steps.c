@@ -60,7 +60,8 @@ test_srun (void)
       "steps 4 2(x2) elm ash\n"
       "0: 0 0 0 elm 50000\n1: 1 0 1 elm 50000\n2: 2 1 0 ash 50000\n3: 3 1 1 ash 50000\n"
       "elm\nash\nac x  y\nin\n3\n126\n"
-      "srun: --gres is not supported*\nsrun: cannot place 5 tasks*\nstatus 0\n1\n");
+      "srun: --gres requests 1 GPU, but the job has 0*\nsrun: cannot place 5 tasks*\nstatus "
+      "0\n1\n");
 }
 
 /* PATH comes first. Only the program's name leads to its library. */

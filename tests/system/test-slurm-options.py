@@ -122,7 +122,7 @@ def signal_after_extension(grid):
 def gpus(grid):
     grid.script("job.sh", "#SBATCH --gres=gpu:1 -o log\nsrun --gpus=1 echo ran")
     before = grid.type("infinity jobs --all -q")
-    expect_refusal(grid, f"{RUN} job.sh", "'--gpus 0' on the command line")
+    expect_refusal(grid, f"{RUN} job.sh", "'--gpus 0'")
     expect_refusal(grid, f"{RUN} --gpus 1 job.sh", "'--gpus 0'")
     expect(grid.type("infinity jobs --all -q"), before)
     expect_refusal(grid, f"{RUN} {SBATCH} job.sh", "'--gpus 0'", status=1)

@@ -61,7 +61,8 @@ is "$(sacct -o JobID,State,NodeList --parsable2 -j ${c}_0 -j ${c}_1 | xargs)" \
    "JobID|State|NodeList ${c}_0|CANCELLED| ${c}_1|COMPLETED|$here"
 is "$(cat ${c}_1_0)" 'x y'
 for option in -c3 -n5 -N3 --mem=99T -wnone; do refused 'never start' sbatch $option --wrap true; done
-for option in --gres=gpu:1 --begin=now -tx -dafterok:1; do refused supported sbatch $option --wrap true; done
+refused 'the job has 0' sbatch --gres=gpu:1 --wrap true
+for option in --begin=now -tx -dafterok:1; do refused supported sbatch $option --wrap true; done
 refused 'invalid array' sbatch -a 2-1 --wrap true
 refused RUNING squeue -t RUNING
 refused MaxRSS sacct -o MaxRSS

@@ -136,13 +136,13 @@ on_gpus_tested (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfLeaseSandbox *self = g_task_get_source_object (task);
-  GError *error = NULL;
+  g_autoptr (GError) error = NULL;
 
   self->device = inf_gpu_claim_test_finish (result, &error);
   if (self->device)
     g_task_return_boolean (task, TRUE);
   else
-    g_task_return_error (task, error);
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_REFUSED, "%s", error->message);
 }
 
 /* Runs the self-test on the lease's cards, because CUDA often breaks after a sleep.
@@ -157,10 +157,11 @@ inf_lease_sandbox_test_gpus_async (InfLeaseSandbox *self, GAsyncReadyCallback ca
     inf_gpu_claim_test_async (self->gpus, self->cancellable, on_gpus_tested,
                               g_steal_pointer (&task));
   else
-    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "the lease has no GPU");
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_REFUSED, "the lease has no GPU");
 }
 
-/* @error: #INF_ERROR_FAILED, or %G_IO_ERROR_CANCELLED */
+/* @error: #INF_ERROR_REFUSED, which makes the submitter try other hosts, or %G_IO_ERROR_CANCELLED
+ */
 gboolean
 inf_lease_sandbox_test_gpus_finish (GAsyncResult *result, GError **error)
 {

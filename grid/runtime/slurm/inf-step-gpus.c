@@ -92,9 +92,11 @@ inf_step_gpus_check (const InfSlurmOptions *options, unsigned available)
   if (n_wanted > 0 && options->gpus.refusal)
     inf_step_fail ("--%s: %s", options->gpus.option, options->gpus.refusal);
   else if (n_wanted > count_cards (available))
-    inf_step_fail ("--%s requests %u GPUs, but the job has %u; submit it with '--gpus %u', or with "
-                   "'--gpus 0' to run on processors",
-                   options->gpus.option, n_wanted, count_cards (available), n_wanted);
+    inf_step_fail (
+        "--%s requests %u GPU%s, but the job has %u; submit it with '--gpus %u', or with "
+        "'--gpus 0' to run on processors",
+        options->gpus.option, n_wanted, n_wanted == 1 ? "" : "s", count_cards (available),
+        n_wanted);
   else
     return true;
   return false;

@@ -11,7 +11,7 @@ static const char *const samples[][2] = {
   { "signal", "B:USR1@60" }, { "chdir", "." },          { "export", "ALL" },
   { "open-mode", "append" }, { "gpus", "0" },           { "dependency", "afterok:1" },
   { "gres", "none" },        { "gpus-per-node", "0" },  { "gpus-per-socket", "0" },
-  { "gpus-per-task", "0" },  { "ntasks-per-gpu", "0" }, { "tres-per-task", "gres/gpu=0" },
+  { "gpus-per-task", "0" },  { "ntasks-per-gpu", "1" }, { "tres-per-task", "gres/gpu=0" },
 };
 
 static const char *
@@ -111,10 +111,10 @@ test_same_answers_to_values (void)
     { "--time=1h30m", INF_SLURM_SUPPORTED },
     { "--time=1:2:3:4", INF_SLURM_REFUSED },
     { "--gres=gpu:0", INF_SLURM_SUPPORTED },
-    { "--gres=gpu", INF_SLURM_REFUSED },
-    { "--gres=gpu:a100", INF_SLURM_REFUSED },
+    { "--gres=gpu", INF_SLURM_SUPPORTED },
+    { "--gres=gpu:a100", INF_SLURM_SUPPORTED },
     { "--gres=gpu:0,tmp:1G", INF_SLURM_REFUSED },
-    { "-G10", INF_SLURM_REFUSED },
+    { "-G2", INF_SLURM_SUPPORTED },
     { "--distribution=cyclic", INF_SLURM_IGNORED },
     { "--signal=10", INF_SLURM_SUPPORTED },
     { "--signal=sigterm@0", INF_SLURM_SUPPORTED },
