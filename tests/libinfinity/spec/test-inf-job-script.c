@@ -119,7 +119,7 @@ test_syntax (void)
       "signal: <B:USR1@9>}" },
     { "#SBATCH -D a -o b", "'output-file': <'../c'>", "*output-file: <c>, script-dir: <a>}" },
     { "#SBATCH --gres=gpu:a100:0 --gpus-per-node=0", "", "*batch: <true>}" },
-    { "#SBATCH --gres=gpu:v100", "", "*gpus: <1>*gpu-type: <'v100'>*" },
+    { "#SBATCH --gres=gpu:v100", "", "*gpus: <1>*gpu-type: <v100>*" },
     { "#SBATCH --gpus-per-task=2\n#SBATCH -n 3", "", "*gpus: <6>, gpus-per-rank: <2>*" },
     { "#SBATCH -n 5 --ntasks-per-gpu=2", "", "*gpus: <3>*" },
     { "#SBATCH --ntasks-per-gpu=2\n#SBATCH --gpus 2", "", "*ranks: <4>*gpus: <2>*" },
