@@ -1,5 +1,6 @@
 #include "cli/inf-help.h"
 
+#include "cli/inf-adoption.h"
 #include "cli/inf-suggestion.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
@@ -273,6 +274,9 @@ inf_help_get_welcome (void)
 
   if ((state ? g_dir_read_name (state) != NULL : g_file_test (state_dir, G_FILE_TEST_EXISTS))
       || g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
+    return NULL;
+  g_auto (GStrv) adoptable = inf_adoption_list (NULL);
+  if (adoptable[0])
     return NULL;
   return "Infinity runs programs on a grid of shared machines. To get started:\n\n"
          "  infinity run hostname      Run a first job on this machine\n"

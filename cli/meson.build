@@ -21,6 +21,7 @@ cli_src = files(
   'commands/inf-cmd-status.c',
   'commands/inf-cmd-dht.c',
   'commands/inf-cmd-web.c',
+  'inf-adoption.c',
   'inf-argv.c',
   'inf-cli.c',
   'inf-command.c',

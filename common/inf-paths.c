@@ -69,12 +69,33 @@ make_machine_name (void)
   return g_strdup_printf ("%.*s-%.8s", MIN (length, 12), system.nodename, hash);
 }
 
+static char *
+get_default_dir (void)
+{
+  return g_build_filename (g_get_user_state_dir (), "infinity", NULL);
+}
+
+/* Returns: (transfer full) (nullable): this machine's entry in a default state directory that is
+ *   shared over the network. After `infinity daemon adopt`, it is a link to another entry. */
+char *
+inf_paths_machine_dir (void)
+{
+  const char *home = g_getenv ("INFINITY_HOME");
+  g_autofree char *dir = get_default_dir ();
+
+  if ((home && *home) || !is_on_network (dir))
+    return NULL;
+  g_autofree char *machine = make_machine_name ();
+  return g_build_filename (dir, machine, NULL);
+}
+
 /**
  * inf_paths_state_dir:
  *
  * Returns: (transfer full): the directory that holds all state of this user's node:
  *   `$INFINITY_HOME`, else `$XDG_STATE_HOME/infinity`. If the latter is on a network file system,
- *   each machine has its own subdirectory, `HOST-HASH`. It may not exist yet.
+ *   each machine has its own subdirectory, `HOST-HASH`, or the one that it has adopted. It may not
+ * exist yet.
  */
 char *
 inf_paths_state_dir (void)
@@ -83,9 +104,14 @@ inf_paths_state_dir (void)
 
   if (home && *home)
     return g_canonicalize_filename (home, NULL);
-  g_autofree char *dir = g_build_filename (g_get_user_state_dir (), "infinity", NULL);
-  g_autofree char *machine = is_on_network (dir) ? make_machine_name () : NULL;
-  return g_build_filename (dir, machine, NULL);
+  g_autofree char *dir = get_default_dir ();
+  g_autofree char *machine_dir = inf_paths_machine_dir ();
+  if (!machine_dir)
+    return g_steal_pointer (&dir);
+  g_autofree char *adopted = g_file_read_link (machine_dir, NULL);
+  if (adopted && !strchr (adopted, '/'))
+    return g_build_filename (dir, adopted, NULL);
+  return g_steal_pointer (&machine_dir);
 }
 
 /* Returns: whether @state_dir is on a network file system, and %INF_PATHS_LOCAL_DISK is a disk */

@@ -1,15 +1,21 @@
+#include "cli/inf-adoption.h"
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-user-unit.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "common/inf-hint.h"
 #include "common/inf-paths.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/client/inf-reply.h"
 
 #include <errno.h>
 #include <unistd.h>
+
+#define SERVICE_START_TIMEOUT_S 60
+#define POLL_US 50000
 
 /* The variables that choose the state directory. */
 static const char *const state_variables[] = { "INFINITY_HOME", "XDG_STATE_HOME", NULL };
@@ -185,13 +191,20 @@ run_tool (const char *const *argv)
 }
 
 static gboolean
+has_lingering (void)
+{
+  g_autofree char *mark = g_build_filename ("/var/lib/systemd/linger", g_get_user_name (), NULL);
+
+  return g_file_test (mark, G_FILE_TEST_EXISTS);
+}
+
+static gboolean
 enable_user_unit (GError **error)
 {
   g_autofree char *path
       = g_build_filename (g_get_user_config_dir (), "systemd/user/infinityd.service", NULL);
   g_autofree char *runtime_dir = g_strdup_printf ("/run/user/%u", (guint)getuid ());
   const char *user = g_get_user_name ();
-  g_autofree char *linger_mark = g_build_filename ("/var/lib/systemd/linger", user, NULL);
 
   if (inf_paths_is_system_node ())
     return inf_error_set (
@@ -199,8 +212,8 @@ enable_user_unit (GError **error)
         "this is the system service's node; run 'sudo systemctl enable --now infinity'");
   /* After su or sudo, this is unset, and only lingering starts the user's service manager. */
   g_setenv ("XDG_RUNTIME_DIR", runtime_dir, FALSE);
-  gboolean lingers = g_file_test (linger_mark, G_FILE_TEST_EXISTS)
-                     || run_tool ((const char *[]){ "loginctl", "enable-linger", user, NULL });
+  gboolean lingers
+      = has_lingering () || run_tool ((const char *[]){ "loginctl", "enable-linger", user, NULL });
   /* A running node may have jobs, so the service takes over only at the next boot. */
   g_autoptr (InfClient) running = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, NULL);
   if (!write_unit (path, error))
@@ -234,6 +247,97 @@ run_enable (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+/* Returns whether the node of @client runs as the systemd user service. */
+static gboolean
+is_user_service (InfClient *client)
+{
+  GIOStream *stream = g_dbus_connection_get_stream (inf_client_get_connection (client));
+  GSocket *socket = g_socket_connection_get_socket (G_SOCKET_CONNECTION (stream));
+  g_autoptr (GCredentials) peer = g_socket_get_credentials (socket, NULL);
+  g_autofree char *path
+      = g_strdup_printf ("/proc/%d/cgroup", peer ? g_credentials_get_unix_pid (peer, NULL) : 0);
+  g_autofree char *groups = NULL;
+
+  g_file_get_contents (path, &groups, NULL, NULL);
+  return groups && strstr (groups, "/infinityd.service");
+}
+
+/* If this fails, the caller starts the node as any command does. */
+static void
+restart_user_service (void)
+{
+  gint64 deadline_us = g_get_monotonic_time () + SERVICE_START_TIMEOUT_S * G_USEC_PER_SEC;
+
+  if (!run_tool ((const char *[]){ "systemctl", "--user", "restart", "infinityd", NULL }))
+    return;
+  while (g_get_monotonic_time () < deadline_us)
+    {
+      g_autoptr (InfClient) client
+          = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, NULL);
+
+      if (client)
+        return;
+      g_usleep (POLL_US);
+    }
+}
+
+/* Stops the node that this machine has had since its ID changed, unless that is in use. */
+static gboolean
+stop_unused_node (gboolean *ret_was_service, GError **error)
+{
+  g_autoptr (InfClient) client = NULL;
+  g_autoptr (GVariant) active = NULL;
+
+  /* Only a running node can say whether its grid has other members. */
+  if (inf_adoption_is_wanted (NULL))
+    {
+      client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, NULL);
+      if (!client)
+        return TRUE;
+    }
+  else
+    client = inf_client_connect (error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  if (!jobs)
+    return FALSE;
+  if (!inf_adoption_is_wanted (client))
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this machine's node is already in a grid" INF_HINT
+                          "run 'infinity grid leave' first");
+  inf_dbus_jobs1_call_list_sync (jobs, "active", &active, NULL, NULL);
+  if (active && g_variant_n_children (active) > 0)
+    return inf_error_set (error, INF_ERROR_BUSY,
+                          "this machine's node has active jobs" INF_HINT
+                          "wait for them or cancel them; see 'infinity jobs'");
+  *ret_was_service = is_user_service (client);
+  return run_stop (NULL, error) == INF_EXIT_SUCCESS;
+}
+
+static int
+run_adopt (char **arguments, GError **error)
+{
+  g_autofree char *replaced = NULL;
+  gboolean was_service = FALSE;
+  int lock_fd = inf_adoption_lock (arguments[0], error);
+
+  if (lock_fd < 0)
+    return INF_EXIT_FAILURE;
+  gboolean is_adopted = stop_unused_node (&was_service, error)
+                        && inf_adoption_link (arguments[0], &replaced, error);
+  inf_fd_clear (&lock_fd);
+  if (!is_adopted)
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("Adopted the state '%s'.", arguments[0]);
+  if (replaced)
+    inf_terminal_message ("The state that it replaces is now in '%s'.", replaced);
+  if (was_service)
+    restart_user_service ();
+  /* The unit is in the home directory, but lingering was a setting of the previous image. */
+  if (was_service && !has_lingering ())
+    inf_terminal_message ("To keep the node running after logout, run 'infinity daemon enable'.");
+  return run_start (NULL, error);
+}
+
 const InfCommand inf_commands_daemon[] = {
   { .name = "daemon start",
     .summary = "Start infinityd (other commands start it when needed)",
@@ -247,5 +351,15 @@ const InfCommand inf_commands_daemon[] = {
     .summary = "Start infinityd at boot, with a systemd user service",
     .examples = "infinity daemon enable",
     .run = run_enable },
+  { .name = "daemon adopt",
+    .arguments = "STATE",
+    .summary = "Use this machine's earlier state after its machine ID changed",
+    .details = "In a home directory on a network file system, a new system image hides the node's "
+               "state. 'infinity status' then names it. A state that is in use is refused. The "
+               "node restarts, and its present state is moved aside, not deleted.",
+    .examples = "infinity daemon adopt oak-5d41402a",
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .run = run_adopt },
   { NULL },
 };

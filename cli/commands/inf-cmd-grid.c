@@ -1,3 +1,4 @@
+#include "cli/inf-adoption.h"
 #include "cli/inf-command.h"
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-handover.h"
@@ -5,6 +6,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-identity-view.h"
@@ -60,6 +62,22 @@ create_grid (InfDBusNode1 *node, char **arguments, GError **error)
       inf_record_to_variant (&inf_grid_options_type, &grid_options), &recovery_key, NULL, error);
 }
 
+/* A founder whose state is only hidden would otherwise create a second grid. */
+static gboolean
+check_adoption (GError **error)
+{
+  InfClient *client = inf_daemon_connection_open (error);
+
+  if (!client)
+    return FALSE;
+  g_autofree char *advice = inf_adoption_format_advice (client);
+  if (!advice || opt_force)
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
+               "%s" INF_HINT "to create a new grid anyway, add --force", advice);
+  return FALSE;
+}
+
 static int
 run_create (char **arguments, GError **error)
 {
@@ -70,7 +88,7 @@ run_create (char **arguments, GError **error)
   if (opt_allowance
       && !inf_quantity_parse_credits (opt_allowance, &grid_options.allowance_ucredits, error))
     return INF_EXIT_USAGE;
-  if (!change_grid (create_grid, arguments, error))
+  if (!check_adoption (error) || !change_grid (create_grid, arguments, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Created grid '%s'. Run 'infinity grid invite' to add nodes.",
                         arguments[0]);
@@ -272,7 +290,8 @@ run_leave (char **arguments, GError **error)
 
 static const GOptionEntry create_options[] = {
   NODE_NAME_ENTRY,
-  FORCE_ENTRY,
+  { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force,
+    "Create it even if DHT keys may be lost, or an earlier state could be adopted", NULL },
   { "grant", 0, 0, G_OPTION_ARG_STRING, &opt_grant,
     "Starting credits for each member (default: 1000000)", "CREDITS" },
   { "allowance", 0, 0, G_OPTION_ARG_STRING, &opt_allowance,

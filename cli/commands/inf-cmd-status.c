@@ -1,3 +1,4 @@
+#include "cli/inf-adoption.h"
 #include "cli/inf-command.h"
 #include "cli/inf-hosted-text.h"
 #include "cli/inf-idle-warning.h"
@@ -22,6 +23,7 @@
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNodeView, inf_record_unref)
 
 static gboolean opt_porcelain;
+static gboolean can_adopt;
 
 static char *
 format_hosting (gconstpointer record)
@@ -52,6 +54,8 @@ format_grid (gconstpointer record)
 
   if (!node->has_account)
     return g_strdup ("unknown until you sign in");
+  if (!*node->grid && can_adopt)
+    return g_strdup ("none");
   if (!*node->grid)
     return g_strdup ("none; run 'infinity grid create' or 'infinity grid join'");
   if (node->detail.is_removed)
@@ -444,6 +448,9 @@ run_porcelain (GError **error)
     }
   print_fact ("state-directory", state_dir);
   g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
+  g_auto (GStrv) adoptable = inf_adoption_list (client);
+  for (guint i = 0; adoptable[i]; i++)
+    print_fact ("adoptable", adoptable[i]);
   if (!client)
     return INF_EXIT_UNREACHABLE;
   g_autoptr (GVariant) row = collect_status (client, error);
@@ -474,7 +481,11 @@ run_status (char **arguments, GError **error)
   if (opt_porcelain)
     return run_porcelain (error);
   g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
+  g_autofree char *adoption = inf_adoption_format_advice (client);
 
+  can_adopt = adoption != NULL;
+  if (adoption)
+    inf_terminal_message ("Warning: %s", adoption);
   if (!client)
     return INF_EXIT_UNREACHABLE;
   if (inf_remote_target)

@@ -137,7 +137,7 @@ tidy() {
 # the others often follow from it.
 read_status() {
   state_dir='' connection='' grid='' role='' cores='' tester='' hosting='' problem=''
-  node_name='' managed='' lease=''
+  node_name='' managed='' lease='' adoptable=''
   # A node may be restarting after an upgrade. The status is 3 if it is not running.
   for pause_s in 0 2 5; do
     sleep "$pause_s"
@@ -149,6 +149,7 @@ read_status() {
   while read -r key value; do
     case $key in
       state-directory) state_dir=$value ;;
+      adoptable) adoptable="${adoptable:+$adoptable or }'infinity daemon adopt $value'" ;;
       connection) connection=$value ;;
       grid-id) grid=$value ;;
       name) node_name=$value ;;
@@ -359,6 +360,9 @@ step_prepare() {
     [ -n "$old_state" ] || mark_new
     check_grid
   fi
+  [ -z "$adoptable" ] ||
+    reply failed "its home directory has a node's state from a machine of the same name; if that was this machine,\
+ run $adoptable and retry; otherwise, join it by hand with an invite"
   if is_member; then
     # The old build may complain that the other nodes are newer.
     if [ "$outcome" != upgraded ] || is_clone; then check_clone; fi

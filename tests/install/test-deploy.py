@@ -4,6 +4,7 @@ cases build on each other.
 
 usage: test-deploy.py BUILD-DIR"""
 
+import fcntl
 import json
 import os
 import pathlib
@@ -518,10 +519,67 @@ def nothing_is_forwarded(lab):
     expect(settings, {"forwardagent no", "forwardx11 no", "gssapidelegatecredentials no"})
 
 
+def new_system_image(lab):
+    """The state gets the name that another machine ID gave it. tests/vm changes the real ID."""
+    def on_yew(line):
+        return lab.remote("yew", f"cd .local/state/infinity; {{ {line}; }} 2>&1")
+
+    def read_node_id():
+        return json.loads(on_yew("infinity status --json"))["id"]
+
+    node_id = read_node_id()
+    on_yew("infinity daemon stop; mv yew-* yew-00000000")
+    # This machine's name only starts like ours. The other state has no grid.
+    on_yew("mkdir yew-11111111 yew-22222222; touch yew-11111111/membership; printf yew.far >yew-11111111/bus.lock")
+    advice = "'infinity daemon adopt yew-00000000'"
+    for command in "infinity", "infinity status", "infinity grid create again":
+        output = on_yew(f"! {command}")
+        assert advice in output and output.count("daemon adopt") == 1 and "grid create" not in output, output
+    assert "grid create" not in on_yew("infinity status")
+    for name in "yew-11111111", "yew-22222222", "../infinity/yew-00000000":
+        assert "is not the state" in on_yew(f"! infinity daemon adopt {name}")
+
+    # Without a recorded name, the directory's name decides.
+    on_yew(": >yew-11111111/bus.lock")
+    assert "adopt yew-11111111' (its full host name is unknown)" in on_yew("infinity status")
+    on_yew("rm yew-11111111/membership")
+
+    # A job creates a grid by itself, which must neither hide the advice nor be lost.
+    job = on_yew("cd; infinity submit -q sleep 1h").strip()
+    command = re.search("'(ssh .*?)'", lab.deploy("yew", status=1)["yew"])[1]
+    expect(command, "ssh yew .local/bin/infinity daemon adopt yew-00000000")
+    assert "active jobs" in lab.type(f"! {command} 2>&1")
+    on_yew(f"infinity job cancel {job}; infinity job wait {job} || true")
+    with open(lab.path / "shared-home/.local/state/infinity/yew-00000000/bus.lock", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert "is in use" in lab.type(f"! {command} 2>&1")
+        assert "daemon adopt" not in on_yew("infinity status")
+
+    lab.type(command)
+    expect(read_node_id(), node_id)
+    on_yew("test -s yew-*.replaced-*/membership")
+    expect_line(lab.deploy("yew"), "yew", "^already a member")
+    lab.check_job(["elm", "ash", "yew"])
+    on_yew("touch yew-22222222/membership")
+    assert "daemon adopt" not in on_yew("infinity status")
+    assert "already in a grid" in on_yew("! infinity daemon adopt yew-22222222")
+
+
+def new_system_image_of_founder(lab):
+    """Deploying must not create a second grid. This is a separate node on oak."""
+    output = lab.type(f"""export XDG_STATE_HOME={HOME}/nfs LD_PRELOAD={lab.path}/yew.so GRID_NFS=1; unset INFINITY_HOME
+        mkdir -p nfs/infinity/oak-00000000; touch nfs/infinity/oak-00000000/membership
+        infinity-deploy ash 2>&1 || echo refused
+        infinity grid create other --force 2>&1; infinity daemon stop""")
+    assert re.search("(?s)'infinity daemon adopt oak-00000000'.*refused.*Created grid 'other'", output), output
+    assert "ash:" not in output, output
+
+
 def main():
     cases = [install, first_run, new_nodes_are_ordinary_and_managed, second_run, unusable_homes, cloned_disk,
              reinstalled_machine, only_passwords, advice_can_be_pasted, remove_during_a_job, unsuitable_machines,
-             advice_without_credits, interruptions, upgrade, remove, not_an_administrator, invite_stays_secret, nothing_is_forwarded]
+             advice_without_credits, interruptions, upgrade, remove, not_an_administrator, invite_stays_secret, nothing_is_forwarded,
+             new_system_image, new_system_image_of_founder]
     if not all(map(shutil.which, [BUSYBOX, SSHD, "/usr/bin/ssh"])):
         print("1..0 # SKIP busybox-static or openssh-server is not installed")
         return

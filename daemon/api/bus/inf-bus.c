@@ -115,6 +115,7 @@ take_lock (const char *socket_path, GError **error)
       close (fd);
       return -1;
     }
+  /* The name must outlast this process, for `infinity daemon adopt`; see INF_PATHS_LOCK_FILE. */
   const char *host = g_get_host_name ();
   if (ftruncate (fd, 0) != 0 || write (fd, host, strlen (host)) < 0)
     g_debug ("cannot write %s: %s", lock_path, g_strerror (errno));
