@@ -6,7 +6,7 @@ test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infin
 test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinity_exe],
   suite: 'lab', env: test_env, depends: grid_programs)
 
-# These three boot a virtual machine. The first run also has to build its disk image.
+# These four boot a virtual machine. The first run also has to build its disk image.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, grid_payload])
@@ -18,6 +18,13 @@ test('system-unit', find_program('test-system-unit.sh'), args: meson.project_bui
 test('kernel-tls', find_program('test-kernel-tls.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 600, priority: 2,
   depends: [demo_programs, mpi_hello])
+
+# The portable archive cannot bundle the sanitizers.
+if host_machine.cpu_family() == 'x86_64' and not get_option('sanitize')
+  test('shared-home', find_program('test-shared-home.sh'), args: meson.project_build_root(),
+    suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 1200, priority: 2,
+    depends: demo_programs)
+endif
 
 # These test the output of `./dev package --image`, and are skipped without it.
 test('package', find_program('test-package.sh'), args: meson.project_build_root() / 'package',

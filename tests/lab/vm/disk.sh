@@ -8,6 +8,8 @@ release=$1 dir=${XDG_CACHE_HOME:-$HOME/.cache}/infinity
 disk=$dir/vm-$release-$(sha256sum "$0" | cut -c 1-12).ext2
 
 packages=(systemd-sysv dbus-user-session libpam-systemd sudo kmod iproute2 iptables procps iputils-ping less python3
+  # For tests/vm/test-shared-home.sh
+  nfs-kernel-server openssh-server
   # Infinity's run-time dependencies
   bubblewrap openmpi-bin libarchive13 libglib2.0-0 libgmp10 libjson-glib-1.0-0 libseccomp2 libsodium23 libsqlite3-0 libzstd1
   libcurl4 libedit2 libmicrohttpd12 libmnl0 libsoup-3.0-0 libssh-4 libssl3 libwayland-client0 libxcb-screensaver0)
@@ -21,6 +23,8 @@ chroot "$1" useradd --create-home --groups systemd-journal --shell /bin/bash own
 mkdir -p "$1/var/lib/systemd/linger"
 touch "$1/var/lib/systemd/linger/owner"
 echo "owner ALL=(ALL) NOPASSWD: ALL" >"$1/etc/sudoers.d/owner"
+# These would slow down each boot. A test that needs them starts them.
+chroot "$1" systemctl --quiet disable ssh.service nfs-server.service nfs-client.target nfs-blkmap.service rpcbind.service rpcbind.socket
 echo vm >"$1/etc/hostname"
 echo "127.0.0.1 localhost vm" >"$1/etc/hosts"
 cat >"$1/usr/sbin/vm-boot" <<'BOOT'

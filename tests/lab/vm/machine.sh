@@ -24,4 +24,9 @@ vm_prepare "$@"
 disk=$("$vm_dir/disk.sh" "$release")
 # By default, Debian 13's mount uses a newer system call, with which hostfs rejects a bare directory
 # option.
-vm_run 2048 LIBMOUNT_FORCE_MOUNT2=always "ubd0=$work/changes,$disk" root=/dev/ubda init=/usr/sbin/vm-boot "vm_work=$work"
+boot=(vm_run 2048 LIBMOUNT_FORCE_MOUNT2=always "ubd0=$work/changes,$disk" root=/dev/ubda init=/usr/sbin/vm-boot "vm_work=$work")
+"${boot[@]}"
+while [ -e "$work/rebooting" ]; do
+  rm "$work/rebooting" "$work/status"
+  "${boot[@]}"
+done
