@@ -37,6 +37,7 @@ struct _InfJobDetails
   char *folder;
   char *cpu;
   char *memory;
+  char *gpus;
   char *computing;
   char *spent;
   char *prepayment;
@@ -266,6 +267,21 @@ format_memory (const InfJobView *job)
   return g_strdup_printf (_ ("%s at most, of %s reserved"), peak, limit);
 }
 
+/* Returns "" for a job without cards. */
+static char *
+format_gpus (const InfJobView *job)
+{
+  if (job->n_gpus == 0)
+    return g_strdup ("");
+  /* The model is unknown until the job has a host. */
+  g_autofree char *cards = job->gpu_model && *job->gpu_model
+                               ? g_strdup_printf ("%u × %s", job->n_gpus, job->gpu_model)
+                               : g_strdup_printf ("%u", job->n_gpus);
+
+  /* Translators: %s is a text such as “2 × NVIDIA A100” */
+  return job->is_array ? g_strdup_printf (_ ("%s for each task"), cards) : g_steal_pointer (&cards);
+}
+
 static char *
 format_rounded (gint64 duration_us)
 {
@@ -410,6 +426,7 @@ derive (gpointer item)
   self->folder = format_folder (&job->view);
   self->cpu = format_cpu (&job->view);
   self->memory = format_memory (&job->view);
+  self->gpus = format_gpus (&job->view);
   self->computing = format_computing (&job->view);
   self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
   self->prepayment = format_prepayment (&job->view);
@@ -442,6 +459,7 @@ static const InfField derived[] = {
   { "folder", INF_STRING (InfJobDetails, folder) },
   { "cpu", INF_STRING (InfJobDetails, cpu) },
   { "memory", INF_STRING (InfJobDetails, memory) },
+  { "gpus", INF_STRING (InfJobDetails, gpus) },
   { "computing", INF_STRING (InfJobDetails, computing) },
   { "spent", INF_STRING (InfJobDetails, spent) },
   { "prepayment", INF_STRING (InfJobDetails, prepayment) },

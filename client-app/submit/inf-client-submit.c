@@ -57,6 +57,7 @@ struct _InfClientSubmit
   AdwExpanderRow *advanced;
   InfFormRow *run_row;
   InfFormRow *hosts_row;
+  GtkWidget *gpus;
   GtkWidget *options;
   GtkListBox *option_list;
   GtkLabel *files_label;
@@ -280,6 +281,16 @@ preselect_workflow (InfClientSubmit *self)
   g_task_run_in_thread (task, check_workflow_in_thread);
 }
 
+/* Once the draft has a count, its row stays while the user edits it. */
+static void
+update_gpus_row (InfClientSubmit *self)
+{
+  gboolean has_count = *inf_job_draft_get (self->draft, "gpus") != '\0';
+
+  gtk_widget_set_visible (self->gpus,
+                          has_count || (self->draft->is_program && self->plan->has_gpus));
+}
+
 static void
 on_draft_edited (InfClientSubmit *self)
 {
@@ -291,6 +302,7 @@ on_draft_edited (InfClientSubmit *self)
   cancel_pending_run (self);
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
   update_software (self);
+  update_gpus_row (self);
   preselect_workflow (self);
   if (!problem)
     return;
@@ -716,6 +728,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, option_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, run_row);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, hosts_row);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, gpus);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, options);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, files_label);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, unsent_label);
@@ -777,6 +790,8 @@ inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSett
                            self->tiles, G_CONNECT_SWAPPED);
   g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_form_row_set_hosts),
                            self->hosts_row, G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (update_gpus_row), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (on_model_changed), self);
   on_model_changed (self);
   update_planner (self);

@@ -35,7 +35,8 @@ static const char *const kept_settings[]
         "script-variables", "script-outputs", "project-dir", NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[]
-    = { "args", "nodes", "batch", "step-slots", "image-from-script", NULL };
+    = { "args", "nodes",         "batch",       "step-slots", "image-from-script",
+        "gpus", "gpus-per-rank", "ignore-gpus", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */
 static const char *const array_fields[] = { "array", "each", "each-line", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
@@ -555,11 +556,24 @@ update_command (InfJobDraft *self)
     set_value (self, "command", command);
 }
 
+/* A job that runs on processors keeps nothing of its request for cards. */
+static void
+update_gpus (InfJobDraft *self)
+{
+  if (!inf_job_field_is_on (inf_job_draft_get (self, "ignore-gpus")))
+    return;
+  set_value (self, "gpus", "0");
+  g_hash_table_remove (self->form->values, "gpus-per-rank");
+  g_hash_table_remove (self->form->values, "gpu-memory-bytes");
+  g_hash_table_remove (self->form->values, "gpu-type");
+}
+
 static void
 update (InfJobDraft *self)
 {
   if (!*self->id)
     return;
+  update_gpus (self);
   update_command (self);
   g_hash_table_remove_all (self->errors);
   g_clear_pointer (&self->problem, g_free);
@@ -747,6 +761,9 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return builtin ? "mpi" : inf_job_draft_get (self, "suggested-run");
   if (g_str_equal (field, "suggested-run"))
     return "once";
+  /* A job with GPUs runs on one node. */
+  if (g_str_equal (field, "nodes") && get_number (self, "gpus") > 0)
+    return "1";
   /* One process needs only one core, and an array fills the grid with such tasks. */
   if ((g_str_equal (field, "nodes") || g_str_equal (field, "slots")) && !spans_nodes (self)
       && get_number (self, "ranks") == 0 && !strchr (inf_job_draft_get (self, "hosts"), ':'))
@@ -868,6 +885,9 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
     is_program = set_command (self, text);
   else
     set_value (self, field, text);
+  /* As on the command line, a count of 0 also overrides what the job's scripts request. */
+  if (g_str_equal (field, "gpus"))
+    set_value (self, "ignore-gpus", get_number (self, "gpus") == 0 ? "true" : "");
   if (g_str_equal (field, "run"))
     remove_number (self);
   if (g_str_equal (field, "run") && runs_as (self, "array"))

@@ -246,6 +246,8 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   g_autofree char *value_text
       = value ? inf_job_field_format (inf_record_find_field (&inf_job_spec_type, key), value)
               : NULL;
+  g_autofree char *advice = value ? inf_remedy_text_describe (remedy) : NULL;
+  g_autofree char *detail = g_strjoin (" ", translated ?: plan->reason, advice, NULL);
   gboolean lacks_nodes = inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_HOSTS)
                          || inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS);
 
@@ -256,7 +258,7 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
   text->n_nodes = MAX (spec->nodes, 1);
   text->title
       = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
-  text->detail = translated ?: plan->reason;
+  text->detail = detail;
   text->button = text->invites ? _ ("Invite") : label;
   text->button_field = key;
   text->button_value = value_text;

@@ -169,10 +169,12 @@ set_peers (InfPlanner *self, GVariant *peers)
 
   g_clear_pointer (&self->hosts, g_ptr_array_unref);
   self->hosts = inf_record_list_new ();
+  self->summary->has_gpus = FALSE;
   for (guint i = 0; is_connected && all && i < all->len; i++)
     {
       InfPeerView *peer = all->pdata[i];
 
+      self->summary->has_gpus |= peer->gpus_total > 0;
       if (!peer->is_hosting
           || (peer->state != INF_PEER_STATUS_ALIVE && peer->state != INF_PEER_STATUS_SELF))
         continue;
@@ -248,7 +250,8 @@ static void
 on_peer_changed (InfPlanner *self, const char *id, GVariant *changes)
 {
   static const char *const keys[]
-      = { "name", "state", "hosting", "slots-free", "price", "memory-bytes", "offers", NULL };
+      = { "name",      "state", "hosting",      "slots-free", "gpus-total",
+          "gpus-free", "price", "memory-bytes", "offers",     NULL };
   GVariantIter iter;
   const char *key;
 

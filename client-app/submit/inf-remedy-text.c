@@ -36,6 +36,10 @@ format_setting (const InfRemedy *remedy)
       return g_strdup (_ ("Run as a Workflow"));
     case INF_REMEDY_REQUEST_INTERNET:
       return g_strdup (_ ("Request Internet Access"));
+    case INF_REMEDY_NO_GPUS:
+      return g_strdup (_ ("Use No GPU"));
+    case INF_REMEDY_OTHER_GPU:
+      return g_strdup (_ ("Use Another GPU"));
     default:
       return g_strdup (_ ("_Edit Job"));
     }
@@ -87,6 +91,8 @@ inf_remedy_text_describe (const InfRemedy *remedy)
     [INF_REMEDY_RETRIES] = N_ ("A job with retries would move to a free node, and start again."),
     [INF_REMEDY_WORKFLOW] = N_ ("The job calls sbatch, which works only in a workflow."),
     [INF_REMEDY_REQUEST_INTERNET] = N_ ("The job had no internet access."),
+    [INF_REMEDY_NO_GPUS] = N_ ("An owner can share a card on the host app’s Sharing page, or the "
+                               "job can run without GPUs."),
     [INF_REMEDY_NAME_SOFTWARE] = N_ ("If the missing software is installed, add it to the job."),
     [INF_REMEDY_SMALLER_JOB]
     = N_ ("Its nodes allow no more. Make the job smaller, or use more nodes."),
@@ -113,6 +119,11 @@ inf_remedy_text_describe (const InfRemedy *remedy)
     return g_strdup_printf (ngettext ("The job looked for %s, which was not sent.",
                                       "The job looked for %s, which were not sent.", n_paths),
                             paths);
+  if (remedy->code == INF_REMEDY_OTHER_GPU)
+    /* Translators: %s is a model of GPU */
+    return g_strdup_printf (_ ("If the program is right, the card or its driver may be too old for "
+                               "it. The grid also has %s."),
+                            remedy->names[0] ?: "");
   if (remedy->is_retry && remedy->value > 0)
     {
       g_autofree char *amount = remedy->code == INF_REMEDY_MEMORY

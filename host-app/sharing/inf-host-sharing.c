@@ -2,6 +2,7 @@
 
 #include "common/inf-quantity.h"
 #include "host-app/inf-host-status.h"
+#include "host-app/sharing/inf-gpu-group.h"
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
 #include "libinfinity/client/inf-reply.h"
@@ -38,6 +39,7 @@ struct _InfHostSharing
   GtkAdjustment *slots;
   GtkAdjustment *memory_bytes;
   GtkAdjustment *disk_bytes;
+  InfGpuGroup *gpus;
   AdwExpanderRow *hours;
   AdwExpanderRow *busy;
   GtkBox *days;
@@ -366,6 +368,7 @@ inf_host_sharing_map (GtkWidget *widget)
   gtk_widget_set_visible (GTK_WIDGET (self->busy),
                           adw_expander_row_get_enable_expansion (self->busy));
   GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->map (widget);
+  inf_gpu_group_find_cards (self->gpus);
   if (host)
     inf_dbus_host1_call_list_changes (host, NULL, on_changes, g_object_ref (self));
   if (node && gtk_widget_get_visible (GTK_WIDGET (self->allowed)))
@@ -399,6 +402,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   widget_class->map = inf_host_sharing_map;
   widget_class->unmap = inf_host_sharing_unmap;
   gtk_widget_class_install_action (widget_class, "sharing.disallow", "s", on_disallow);
+  g_type_ensure (INF_TYPE_GPU_GROUP);
   g_type_ensure (INF_TYPE_POLICY_EDITOR);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-sharing.ui");
@@ -407,6 +411,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, slots);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, memory_bytes);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, disk_bytes);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, gpus);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, hours);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, busy);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, days);
@@ -535,6 +540,7 @@ inf_host_sharing_set_model (InfHostSharing *self, InfHostModel *model)
 {
   g_object_set (self, "model", model, NULL);
   inf_policy_editor_set_model (self->editor, model);
+  inf_gpu_group_set_model (self->gpus, model, self->editor);
   inf_sharing_switch_bind (self->hosting, inf_host_model_get_service (model));
   g_signal_connect_object (model, "changed", G_CALLBACK (fit_sliders), self, G_CONNECT_SWAPPED);
   fit_sliders (self);

@@ -77,6 +77,8 @@ inf_remedy_get_setting (const InfRemedy *remedy, const char **ret_key)
     [INF_REMEDY_SEPARATE_FOLDERS] = { "separate-folders", 'b' },
     [INF_REMEDY_WORKFLOW] = { "workflow", 'b' },
     [INF_REMEDY_REQUEST_INTERNET] = { "internet", 's' },
+    [INF_REMEDY_NO_GPUS] = { "ignore-gpus", 'b' },
+    [INF_REMEDY_OTHER_GPU] = { "gpu-type", 'n' },
   };
 
   *ret_key = settings[remedy->code].key;
@@ -90,6 +92,8 @@ inf_remedy_get_setting (const InfRemedy *remedy, const char **ret_key)
       return g_variant_ref_sink (g_variant_new_boolean (TRUE));
     case 's':
       return g_variant_ref_sink (g_variant_new_string (INF_NAME_LIST_ALL));
+    case 'n':
+      return g_variant_ref_sink (g_variant_new_string (remedy->names[0] ?: ""));
     default:
       return NULL;
     }

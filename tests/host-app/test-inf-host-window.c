@@ -486,6 +486,68 @@ test_traffic_is_limited (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
+set_cards (InfHostFixture *fixture, const char *first, const char *second)
+{
+  g_autofree char *cards = g_strdup_printf (
+      "[{'address': <'0000:01:00.0'>, %s}, {'address': <'0000:02:00.0'>, %s}]", first, second);
+
+  inf_desktop_node_set (fixture->node, "Host1.Gpus", cards);
+}
+
+static GtkSwitch *
+find_card_switch (InfHostFixture *fixture, const char *title)
+{
+  GtkWidget *row = inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, title);
+
+  return GTK_SWITCH (inf_gui_test_find (row, GTK_TYPE_SWITCH, NULL));
+}
+
+static void
+test_gpus_are_shared_and_tested (InfHostFixture *fixture, gconstpointer data)
+{
+  const char *off = "'state': <'off'>";
+  const char *passed
+      = "'state': <'free'>, 'model': <'Stand-in 1000'>, 'memory-bytes': <@t 8589934592>,"
+        " 'details': <'compute capability 8.6, CUDA 12.4'>";
+
+  inf_host_scenario_ready (fixture->node);
+  inf_desktop_node_answer (fixture->node, "Host1.TestGpus", g_variant_new_parsed ("(@aa{sv} [],)"));
+  inf_host_fixture_open_page (fixture, "sharing");
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.TestGpus"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "GPUs"));
+  set_cards (fixture, off, off);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Experimental: not yet run on a real card"));
+  GtkSwitch *first = find_card_switch (fixture, "NVIDIA Card (0000:01:00.0)");
+  GtkSwitch *second = find_card_switch (fixture, "NVIDIA Card (0000:02:00.0)");
+  g_assert_false (gtk_switch_get_active (first));
+
+  inf_desktop_node_forget_calls (fixture->node);
+  gtk_switch_set_active (first, TRUE);
+  g_assert_true (inf_gui_test_shows (fixture->root, "Testing…"));
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.TestGpus"));
+  g_assert_true (
+      inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'gpus': <'0000:01:00.0'>},)"));
+
+  inf_desktop_node_set (fixture->node, "Host1.Policy", "{'gpus': <'all'>}");
+  set_cards (fixture, passed,
+             "'state': <'unavailable'>, 'problem': <'the card computed wrong numbers'>");
+  INF_GUI_WAIT (
+      inf_gui_test_shows (fixture->root, "0000:02:00.0: the card computed wrong numbers"));
+  g_assert_true (
+      inf_gui_test_shows (fixture->root, "Stand-in 1000, 8\u00a0GiB, compute capability"));
+  g_assert_true (gtk_switch_get_active (second));
+  GtkWidget *scroller = gtk_widget_get_ancestor (GTK_WIDGET (second), GTK_TYPE_SCROLLED_WINDOW);
+  inf_gui_test_settle (fixture->root);
+  gtk_adjustment_set_value (gtk_scrolled_window_get_vadjustment (GTK_SCROLLED_WINDOW (scroller)),
+                            400);
+  inf_host_fixture_shoot (fixture, "sharing-gpus");
+
+  gtk_switch_set_active (first, FALSE);
+  INF_GUI_WAIT (
+      inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'gpus': <'0000:02:00.0'>},)"));
+}
+
+static void
 test_internet_access (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *names, *choice;
@@ -565,6 +627,7 @@ main (int argc, char **argv)
   ADD ("edit-is-saved-on-quitting", test_edit_is_saved_on_quitting);
   ADD ("defaults-are-real-amounts", test_defaults_are_real_amounts);
   ADD ("traffic-is-limited", test_traffic_is_limited);
+  ADD ("gpus-are-shared-and-tested", test_gpus_are_shared_and_tested);
   ADD ("internet-access", test_internet_access);
   ADD ("rejected-rule-is-reverted", test_rejected_rule_is_reverted);
   ADD ("survives-a-restart-of-the-service", test_survives_a_restart_of_the_service);

@@ -72,6 +72,19 @@ summarize (const InfPeerItem *self)
   return g_string_free (text, FALSE);
 }
 
+/* A peer tells only the model of its largest card. Returns %NULL if it lends none. */
+static char *
+format_gpus (const InfPeerView *peer)
+{
+  g_autofree char *memory = inf_ui_format_size (peer->gpu_memory_bytes);
+
+  if (peer->gpus_total == 0)
+    return NULL;
+  /* Translators: a model of GPU, its memory, and two numbers of cards */
+  return g_strdup_printf (_ ("%s, %s · %u of %u free"), peer->gpu_model ?: "", memory,
+                          peer->gpus_free, peer->gpus_total);
+}
+
 static void
 derive (gpointer item)
 {
@@ -97,6 +110,7 @@ derive (gpointer item)
   self->summary = summarize (self);
   self->search_text = g_strjoin ("\n", peer->name, peer->id, peer->address, peer->os, NULL);
   self->memory_text = peer->memory_bytes ? inf_ui_format_size (peer->memory_bytes) : NULL;
+  self->gpus_text = format_gpus (peer);
   self->price_text = self->is_sharing ? inf_ui_format_price (MIN (peer->price, G_MAXINT64)) : NULL;
   self->rtt_text = inf_ui_format_round_trip (self->is_online ? peer->rtt_us : -1);
   self->rtt_order = (guint64)peer->rtt_us; /* sorts unknown times (-1) last */
@@ -132,6 +146,7 @@ static const InfField derived_fields[] = {
   { "neighbor-ids", INF_STRV (InfPeerItem, neighbor_ids) },
   { "n-neighbors", INF_UINT32 (InfPeerItem, n_neighbors) },
   { "memory-text", INF_STRING (InfPeerItem, memory_text) },
+  { "gpus-text", INF_STRING (InfPeerItem, gpus_text) },
   { "price-text", INF_STRING (InfPeerItem, price_text) },
   { "rtt-text", INF_STRING (InfPeerItem, rtt_text) },
   { "rtt-order", INF_UINT64 (InfPeerItem, rtt_order) },

@@ -35,6 +35,7 @@ struct _InfPeerItem
   char **neighbor_ids;
   guint n_neighbors;
   char *memory_text;
+  char *gpus_text;
   char *price_text;
   char *rtt_text;
   guint64 rtt_order;

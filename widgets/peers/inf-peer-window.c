@@ -337,6 +337,7 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   add_detail (self, _ ("Capacity"), "capacity", NULL);
   add_detail (self, _ ("Processor"), "processor", NULL);
   add_detail (self, _ ("Memory"), "memory-text", NULL);
+  add_detail (self, _ ("GPUs"), "gpus-text", NULL);
   add_detail (self, _ ("Price"), "price-text", NULL);
   add_detail (self, _ ("System"), "system", NULL);
   add_detail (self, _ ("Infinity Version"), "version", NULL);

@@ -199,6 +199,29 @@ test_retry_with_more_memory (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_another_gpu (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_desktop_node_answer (fixture->node, "Jobs1.GetSpec",
+                           g_variant_new_parsed ("({'program': <'/bin/true'>, 'gpus': <@u 2>},)"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'command': <'true'>, 'gpus': <@u 2>, 'gpu-model': <'Stand-in 1000'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 × Stand-in 1000"));
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'can-extend': <false>,"
+      " 'cause': <{'code': <'exited'>, 'status': <1>}>,"
+      " 'remedy': <{'code': <'other-gpu'>, 'value': <@t 2>, 'names': <['Stand-in 2000']>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The grid also has Stand-in 2000."));
+  inf_client_fixture_shoot (fixture, "job-other-gpu");
+  inf_desktop_node_forget_calls (fixture->node);
+  inf_gui_test_click (fixture->root, "Use Another GPU");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Plan"));
+  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
+                            "'gpu-type': <'Stand-in 2000'>"));
+}
+
+static void
 test_typo_in_array (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
@@ -842,5 +865,6 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/pulses-only-while-mapped", test_pulses_only_while_mapped);
   INF_CLIENT_TEST ("/job-page/many-nodes-and-next-job-opens-at-top",
                    test_many_nodes_and_next_job_opens_at_top);
+  INF_CLIENT_TEST ("/job-page/another-gpu", test_another_gpu);
   return g_test_run ();
 }

@@ -338,7 +338,7 @@ test_job_script_fills_the_form (InfClientFixture *fixture, gconstpointer data)
 static void
 test_job_script_is_refused (InfClientFixture *fixture, gconstpointer data)
 {
-  g_autofree char *script = make_script (fixture, "--gpus=1");
+  g_autofree char *script = make_script (fixture, "--gpus=9");
 
   open_ready (fixture);
   inf_gui_test_click (fixture->root, "Run a program");
@@ -346,6 +346,55 @@ test_job_script_is_refused (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "--gpus"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-script-refused");
+}
+
+static void
+test_gpus_are_offered_if_the_grid_has_some (InfClientFixture *fixture, gconstpointer data)
+{
+  open_ready (fixture);
+  inf_gui_test_click (fixture->root, "Run a program");
+  type (fixture, "Command", "/bin/true");
+  INF_GUI_WAIT (has_planned (fixture, "/bin/true"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Number of GPUs"));
+  inf_desktop_node_answer (
+      fixture->node, "Node1.ListPeers",
+      g_variant_new_parsed ("([{'id': <'peer00000000'>, 'name': <'ash'>, 'state': <'alive'>,"
+                            " 'hosting': <true>, 'slots-free': <@u 8>, 'gpus-total': <@u 2>}],)"));
+  inf_desktop_node_emit (fixture->node, "Node1.PeerChanged",
+                         g_variant_new_parsed ("('peer00000000', {'gpus-total': <@u 2>})"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Experimental: not yet run on a real card"));
+  type (fixture, "Number of GPUs", "2");
+  INF_GUI_WAIT (has_planned (fixture, "'gpus': <uint32 2>"));
+}
+
+static void
+test_gpu_script_runs_without_gpus (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "--nodes=1 --gres=gpu:a100:2");
+
+  open_ready (fixture);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed ("({'possible': <false>, 'cause': <{'code': <'no-gpus'>,"
+                            " 'requested': <@u 2>}>},)"));
+  inf_gui_test_click (fixture->root, "Run a program");
+  type (fixture, "Command", script);
+  INF_GUI_WAIT (has_planned (fixture, "'gpus': <uint32 2>"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "An owner can share a card"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Number of GPUs"));
+  g_assert_false (can_run (fixture));
+  inf_client_fixture_shoot (fixture, "submit-gpus");
+
+  inf_client_scenario_plan (fixture->node);
+  inf_gui_test_click (fixture->root, "Use No GPU");
+  INF_GUI_WAIT (has_planned (fixture, "'ignore-gpus': <true>"));
+  g_assert_false (has_planned (fixture, "'gpus':"));
+  g_assert_false (has_planned (fixture, "a100"));
+  INF_GUI_WAIT (can_run (fixture));
+
+  type (fixture, "Number of GPUs", "1");
+  INF_GUI_WAIT (has_planned (fixture, "'gpus': <uint32 1>"));
+  g_assert_false (has_planned (fixture, "ignore-gpus"));
 }
 
 static void
@@ -911,6 +960,8 @@ main (int argc, char **argv)
   ADD ("dropped-file-becomes-task-input", test_dropped_file_becomes_task_input);
   ADD ("job-script-fills-the-form", test_job_script_fills_the_form);
   ADD ("job-script-is-refused", test_job_script_is_refused);
+  ADD ("gpus-are-offered-if-the-grid-has-some", test_gpus_are_offered_if_the_grid_has_some);
+  ADD ("gpu-script-runs-without-gpus", test_gpu_script_runs_without_gpus);
   ADD ("custom-program", test_custom_program);
   ADD ("plan-describes-the-project", test_plan_describes_the_project);
   ADD ("script-in-repository-opens-without-question",
