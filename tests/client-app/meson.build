@@ -56,4 +56,5 @@ files_apps_command = [files('test-files-apps.py'), infinity_client, infinity_hos
 chat_apps_command = [files('test-chat-apps.py'), infinity_client, infinity_host, infinity_exe]
 demo_apps_test = files('test-demo-apps.py')
 outcomes_test = files('test-outcomes.py')
+gpu_apps_test = files('test-gpu-apps.py')
 figures_test = files('test-figures.py')

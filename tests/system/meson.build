@@ -464,6 +464,9 @@ if has_apps and host_lab_test
   test('outcomes', python_gi, args: [outcomes_test, meson.project_build_root()],
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 900,
     depends: [system_depends, infinity_client, infinity_host, app_schemas], priority: 2)
+  test('gpu-apps', python_gi, args: [gpu_apps_test, meson.project_build_root()],
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 300,
+    depends: [system_depends, infinity_client, infinity_host, app_schemas, stand_in_cuda])
   # Sharing and sending files between the two apps.
   test('grid-files-apps', python_gi, args: files_apps_command,
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,

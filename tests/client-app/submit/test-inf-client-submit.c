@@ -383,6 +383,11 @@ test_gpu_script_runs_without_gpus (InfClientFixture *fixture, gconstpointer data
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "An owner can share a card"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Number of GPUs"));
   g_assert_false (can_run (fixture));
+  inf_gui_test_settle (fixture->root);
+  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Number of GPUs");
+  GtkWidget *scroller = gtk_widget_get_ancestor (row, GTK_TYPE_SCROLLED_WINDOW);
+  gtk_adjustment_set_value (gtk_scrolled_window_get_vadjustment (GTK_SCROLLED_WINDOW (scroller)),
+                            200);
   inf_client_fixture_shoot (fixture, "submit-gpus");
 
   inf_client_scenario_plan (fixture->node);
