@@ -145,7 +145,9 @@ test_every_code_has_one_remedy_or_none (void)
       "wrong-open-mpi not-offered no-internet restricted-internet no-shared-folder too-expensive "
       "overpriced overbilled too-few-slots too-little-memory suspended slots-suspended host-paused "
       "host-outside-hours host-on-battery host-in-use host-asleep moves-at moves-when-free moved "
-      "task-failed no-other-hosts starts-again resumes",
+      "task-failed no-other-hosts starts-again resumes gpus-busy too-few-gpus "
+      "too-little-gpu-memory",
+    [INF_REMEDY_NO_GPUS] = "no-gpus",
     [INF_REMEDY_MEMORY] = "out-of-memory",
     [INF_REMEDY_TIME_LIMIT] = "time-limit",
     [INF_REMEDY_NAME_SOFTWARE] = "missing-software",
