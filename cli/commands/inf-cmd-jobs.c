@@ -105,10 +105,30 @@ fetch_page (InfDBusJobs1 *jobs, const Listing *listing, guint offset, guint32 *r
                                                       ROWS_PER_PAGE, ret_total, ret_rows, NULL,
                                                       error);
   if (listing->keys)
-    return inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
-                                                 listing->keys, ret_total, ret_rows, NULL, error);
+    {
+      g_autoptr (GError) failure = NULL;
+
+      if (inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
+                                                listing->keys, ret_total, ret_rows, NULL, &failure))
+        return TRUE;
+      /* After an upgrade, the previous infinityd runs until its jobs have finished. */
+      if (!g_error_matches (failure, G_DBUS_ERROR, G_DBUS_ERROR_UNKNOWN_METHOD))
+        {
+          g_propagate_error (error, g_steal_pointer (&failure));
+          return FALSE;
+        }
+    }
   return inf_dbus_jobs1_call_list_range_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
                                               ret_total, ret_rows, NULL, error);
+}
+
+/* A job that is submitted between two pages shifts the others, so one of them comes twice. */
+static gboolean
+is_repeated (GVariant *row, GHashTable *seen_ids)
+{
+  char *id = NULL;
+
+  return g_variant_lookup (row, "id", "s", &id) && !g_hash_table_add (seen_ids, id);
 }
 
 /* Returns: (transfer full) (nullable): an `aa{sv}` */
@@ -117,6 +137,7 @@ list_rows (InfDBusJobs1 *jobs, const Listing *listing, GError **error)
 {
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_autoptr (InfProgress) progress = inf_progress_new_delayed ();
+  g_autoptr (GHashTable) seen_ids = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   guint32 total = 0;
 
   for (guint32 offset = 0; offset == 0 || offset < total;)
@@ -129,7 +150,7 @@ list_rows (InfDBusJobs1 *jobs, const Listing *listing, GError **error)
       for (gsize i = 0; i < n_rows; i++)
         {
           g_autoptr (GVariant) job = g_variant_get_child_value (part, i);
-          if (is_selected (job))
+          if (is_selected (job) && !is_repeated (job, seen_ids))
             g_variant_builder_add_value (&builder, job);
         }
       if (n_rows == 0)
@@ -805,9 +826,15 @@ remove_old (InfDBusJobs1 *jobs, gint64 before_unix_us, GError **error)
 
       if (job->state < INF_JOB_DONE || job->finished_unix >= before_unix_us)
         continue;
-      if (!inf_dbus_jobs1_call_remove_sync (jobs, job->id, NULL, error))
-        return INF_EXIT_FAILURE;
-      n_removed++;
+      g_autoptr (GError) failure = NULL;
+      /* Another command may have removed it since it was listed. */
+      if (inf_dbus_jobs1_call_remove_sync (jobs, job->id, NULL, &failure))
+        n_removed++;
+      else if (!inf_error_is_not_found (failure))
+        {
+          g_propagate_error (error, g_steal_pointer (&failure));
+          return INF_EXIT_FAILURE;
+        }
       inf_progress_count (progress, "Removing", i + 1, all->len);
     }
   inf_progress_hide (progress);
