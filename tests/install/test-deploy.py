@@ -333,6 +333,19 @@ def reinstalled_machine(lab):
     expect(lab.get_fact(lab.spare, "managed"), "yes")
 
 
+def misleading_replies(lab):
+    lab.write("rude-shell", r"""#!/bin/sh
+case $(head -n 2) in
+  *"'probe'"*) echo infinity-deploy-reply found rude ;;
+  *"'prepare'"*) echo infinity-deploy-reply ready ;;
+  *) printf 'infinity-deploy-%s\n' 'fact taken-name ash' "reply ok 'sudo id ada@lab', 'sudo id \$USER'" ;;
+esac
+""")
+    expect(lab.deploy("rude")["rude"], "'ssh -t rude sudo id ada@lab', 'sudo id $USER' on that machine")
+    assert "grid remove" not in lab.output
+    lab.type("infinity grid invite --revoke")
+
+
 def only_passwords(lab):
     lab.type("mkdir -p .ssh")
     lab.deploy("guarded", status=1)
@@ -520,6 +533,7 @@ def nothing_is_forwarded(lab):
 
 def main():
     cases = [install, first_run, new_nodes_are_ordinary_and_managed, second_run, unusable_homes, cloned_disk,
+             misleading_replies,
              reinstalled_machine, only_passwords, advice_can_be_pasted, remove_during_a_job, unsuitable_machines,
              advice_without_credits, interruptions, upgrade, remove, not_an_administrator, invite_stays_secret, nothing_is_forwarded]
     if not all(map(shutil.which, [BUSYBOX, SSHD, "/usr/bin/ssh"])):
