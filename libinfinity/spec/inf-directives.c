@@ -314,7 +314,7 @@ inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name,
       return FALSE;
     }
   if (request.names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
-    inf_script_request_ignore (&request, "the GPUs of its partition (request one with --gpus 1)");
+    inf_script_request_ignore (&request, "the GPUs of its partition (the job requests none)");
   *ret_notice = format_notice (ignored, file_name);
   return TRUE;
 }

@@ -7,7 +7,14 @@
 
 #include <string.h>
 
-#define ADVICE INF_HINT "to run on processors, give '--gpus 0' before the program's name"
+static gboolean
+refuse (const InfSlurmGpus *gpus, const char *reason, GError **error)
+{
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "--%s: %s" INF_HINT
+                        "to run on processors, give '--gpus 0' before the program's name",
+                        gpus->option, reason);
+}
 
 /**
  * inf_job_gpus_apply:
@@ -25,11 +32,10 @@ inf_job_gpus_apply (InfJobSpec *spec, const InfSlurmGpus *gpus, GError **error)
   if (count == 0)
     return TRUE;
   if (gpus->refusal)
-    return inf_error_set (error, INF_ERROR_INVALID, "--%s: %s" ADVICE, gpus->option, gpus->refusal);
+    return refuse (gpus, gpus->refusal, error);
   if (count > INF_GPU_MAX_CARDS)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "--%s requests %u GPUs, but a job gets at most %d, on one host" ADVICE,
-                          gpus->option, count, INF_GPU_MAX_CARDS);
+    return refuse (gpus, "a job gets at most " G_STRINGIFY (INF_GPU_MAX_CARDS) " GPUs, on one host",
+                   error);
   spec->gpus = count;
   spec->gpus_per_rank = gpus->is_per_rank ? gpus->count : 0;
   if (*gpus->type)

@@ -66,7 +66,7 @@ def refusals(grid):
     expect(grid.type("infinity jobs --all -q"), "")
     expect(grid.type(f"{RUN} --gpus 0 job.sh"), "ran\n")
     grid.script("partition.sh", "#SBATCH -p gpu -o /dev/null\ntrue")
-    expect_words(grid.type("infinity run partition.sh 2>&1"), "--gpus 1")
+    expect_words(grid.type("infinity run partition.sh 2>&1"), "the job requests none")
 
 
 @with_cards(elm={"n_cards": 2})

@@ -124,7 +124,7 @@ test_syntax (void)
     { "#SBATCH -n 5 --ntasks-per-gpu=2", "", "*gpus: <3>*" },
     { "#SBATCH --ntasks-per-gpu=2\n#SBATCH --gpus 2", "", "*ranks: <4>*gpus: <2>*" },
     { "#SBATCH --gres=gpu:4", "'gpus': <uint32 1>", "*gpus: <1>*" },
-    { "#SBATCH -p gpu", "", "*--partition, the GPUs of its partition*--gpus 1*" },
+    { "#SBATCH -p gpu", "", "*--partition, the GPUs of its partition*" },
     { "#INFINITY --gpus 2", "", "*gpus: <2>*" },
     { "#SBATCH --gres=gpu:10", "'ignore-gpus': <true>", "*}Ignored in job.sh: --gres." },
     { "#INFINITY --gpus 0", "", "*--gpus 0 works only on the command line*" },
@@ -225,7 +225,7 @@ test_refusals (void)
   static const char *const cases[][3] = {
     { "#SBATCH -n 1\n#SBATCH --array=9-1", "", "job.sh:3: --array: invalid array *" },
     { "#SBATCH --gres gpu:a100_3g.20gb:1", "", "job.sh: --gres: hosts lend whole cards*" },
-    { "#SBATCH -G9", "", "job.sh: --gpus requests 9 GPUs*" },
+    { "#SBATCH -G9", "", "job.sh: --gpus: a job gets at most 8*" },
     { "#SBATCH -d aftercorr:7", "", "job.sh:2: --dependency: unsupported dependency *" },
     { "#SBATCH --frob", "", "job.sh:2: unknown option '--frob'*" },
     { "#SBATCH --n=2", "", "job.sh:2: unknown option '--n=2'*" },
