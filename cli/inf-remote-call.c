@@ -4,6 +4,7 @@
 #include "cli/inf-hosted-text.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "common/record/inf-record-json.h"
 
@@ -81,6 +82,23 @@ report_problems (GPtrArray *replies)
   return counts[INF_REMOTE_NO_RESPONSE] > 0 ? INF_EXIT_UNREACHABLE : INF_EXIT_SUCCESS;
 }
 
+/* An administrator's own node is usually not managed, and does not need to be. */
+static void
+advise_on_own_node (GPtrArray *replies)
+{
+  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (NULL), NULL);
+
+  for (guint i = 0; node && i < replies->len; i++)
+    {
+      const InfRemoteReply *reply = replies->pdata[i];
+
+      if (reply->outcome == INF_REMOTE_SKIPPED
+          && g_strcmp0 (reply->node, inf_dbus_node1_get_name (node)) == 0)
+        inf_terminal_message (INF_HINT_PREFIX "for this node, %s, run the command without --on",
+                              reply->node);
+    }
+}
+
 /* The state shows whether a change had the intended effect: a resumed host may still be off. */
 static void
 print_states (GPtrArray *replies)
@@ -121,7 +139,11 @@ inf_remote_call (const InfRemoteRequest *request, InfRemotePrintFunc print, GErr
     }
   else if (done->len > 0)
     (print ?: print_states) (done);
-  return report_problems (replies);
+  int status = report_problems (replies);
+  /* A node that does not have the lease is skipped too. */
+  if (request->action != INF_REMOTE_STOP_LEASE)
+    advise_on_own_node (replies);
+  return status;
 }
 
 static char *

@@ -276,7 +276,7 @@ report_member() {
     1) size=', 1 core' ;;
     *) size=", $cores cores" ;;
   esac
-  [ "$hosting" = yes ] || note="; accepts jobs: $hosting$note"
+  [ "$hosting" = yes ] || note="; it accepts no jobs${hosting#no}$note"
   reply ok "$1$size$note"
 }
 
@@ -426,6 +426,7 @@ END
 leave_grid() {
   check_idle
   "$infinity" grid leave
+  fact left "$node_name"
   # Leaving turns this setting off, and deploying again restores it.
   [ "$managed" != yes ] || mark_new
 }

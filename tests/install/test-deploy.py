@@ -277,6 +277,7 @@ def new_nodes_are_ordinary_and_managed(lab):
     output = lab.paste(lab.output, "pause")
     for host in GOOD:
         assert f"{host}: done" in output and "paused" in lab.get_fact(host, "hosting"), output
+    assert "for this node, oak, run" in output, output
     lab.type("infinity host --on all resume")
     lab.await_hosts(GOOD)
     await_value(lambda: lab.remote("ash", "mkdir -p job; cd job; infinity run -q --host elm printenv INFINITY_HOST || true"), "elm\n")
@@ -441,6 +442,8 @@ def unsuitable_machines(lab):
     lab.remote(lab.outsider, f"test ! -e {ROOT} && test ! -e .local/bin")
     expect_line(lab.deploy("--remove", lab.outsider, status=1), lab.outsider, "installed nothing")
     lab.deploy("--remove", lab.firewalled, lab.restricted)
+    lab.paste(lab.output, "grid remove")
+    assert lab.restricted not in lab.list_members()
 
     with subprocess.Popen(lab.command(lab.outsider, "python3", "-c", SYSTEM_NODE), stdin=subprocess.PIPE,
                           stdout=subprocess.PIPE) as node:
