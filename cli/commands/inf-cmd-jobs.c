@@ -104,9 +104,12 @@ fetch_page (InfDBusJobs1 *jobs, const Listing *listing, guint offset, guint32 *r
     return inf_dbus_jobs1_call_list_array_tasks_sync (jobs, listing->array, listing->filter, offset,
                                                       ROWS_PER_PAGE, ret_total, ret_rows, NULL,
                                                       error);
-  if (listing->keys)
-    return inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
-                                                 listing->keys, ret_total, ret_rows, NULL, error);
+  /* After an upgrade, the previous infinityd runs until its jobs end, and may lack this method.
+   * Any other failure happens again below. */
+  if (listing->keys
+      && inf_dbus_jobs1_call_list_fields_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
+                                               listing->keys, ret_total, ret_rows, NULL, NULL))
+    return TRUE;
   return inf_dbus_jobs1_call_list_range_sync (jobs, listing->filter, offset, ROWS_PER_PAGE,
                                               ret_total, ret_rows, NULL, error);
 }
