@@ -465,8 +465,8 @@ inf_results_get_size_bytes (InfResults *results, const char *name)
   return size_bytes;
 }
 
-/* Returns the size of all results. Blocks while it measures those that are new since the last
- * call. */
+/* Returns the size of all results. Blocks while it measures those that may have changed since the
+ * last call. */
 guint64
 inf_results_get_total_bytes (InfResults *results)
 {
@@ -479,10 +479,17 @@ inf_results_get_total_bytes (InfResults *results)
   for (char **name = names; name && *name; name++)
     {
       g_autofree char *path = g_build_filename (results->dir, *name, INF_RESULTS_MANIFEST, NULL);
+      g_autofree char *backup = g_build_filename (results->dir, *name, INF_RESULTS_BACKUP, NULL);
       struct stat status;
 
       if (lstat (path, &status) != 0)
         continue;
+      /* Replaced files arrive after the manifest, so the size of such a result is not cached. */
+      if (lstat (backup, &(struct stat){ 0 }) == 0)
+        {
+          total_bytes += inf_results_get_size_bytes (results, *name);
+          continue;
+        }
       char *key = g_strdup_printf ("%s/%" G_GINT64_FORMAT, *name,
                                    inf_file_time_from_timespec (&status.st_ctim));
       const guint64 *known = previous ? g_hash_table_lookup (previous, key) : NULL;

@@ -494,6 +494,21 @@ test_a_shared_file_is_copied_before_writing (Fixture *f, gconstpointer data)
 
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)
 
+static void
+test_total_includes_later_backups (Fixture *f, gconstpointer data)
+{
+  g_autofree char *folder = inf_results_get_path (f->results, "job-1");
+  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
+  g_autofree char *file = g_build_filename (backup, "state", NULL);
+
+  finish (f);
+  guint64 before_bytes = inf_results_get_total_bytes (f->results);
+  g_assert_cmpint (g_mkdir (backup, 0700), ==, 0);
+  g_autofree char *content = g_strnfill (100000, 'x');
+  g_assert_true (g_file_set_contents (file, content, -1, NULL));
+  g_assert_cmpuint (inf_results_get_total_bytes (f->results), >, before_bytes);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -515,6 +530,7 @@ main (int argc, char **argv)
   ADD ("/results/export-some", test_exports_some);
   ADD ("/results/shared-file", test_a_shared_file_is_copied_before_writing);
   ADD ("/results/finished", test_is_a_result_only_once_finished);
+  ADD ("/results/total", test_total_includes_later_backups);
   ADD ("/results/strange-names", test_strange_names_are_refused);
   return g_test_run ();
 }
