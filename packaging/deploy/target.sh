@@ -213,6 +213,11 @@ save_grid() { [ ! -e "$record" ] || echo "$grid" >"$state_dir/deploy-grid"; }
 # would also apply to a grid that its owner joins instead.
 mark_new() { : >"$state_dir/deploy-new"; }
 
+# Machines with one home directory share the service, so our own login may have started the node.
+is_started_by_login() {
+  [ ! -e "$record" ] && [ ! -e "$state_dir/membership" ] && [ ! -e "$state_dir/settings.ini" ] && has_daemon
+}
+
 # check_grid: ends the step unless the node is in our grid, or in none that matters.
 check_grid() {
   if ! is_running; then
@@ -342,6 +347,7 @@ step_prepare() {
   check_grid
   is_member || is_stopped_member || check_can_invite
   old_state=$(ls -A "$state_dir" 2>/dev/null || true)
+  ! is_started_by_login || old_state=''
 
   if is_running && ! has_daemon; then
     note="; its node belongs to another installation, which was not changed"

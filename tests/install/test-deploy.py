@@ -328,6 +328,8 @@ def cloned_disk(lab):
 
 def reinstalled_machine(lab):
     lab.wipe(lab.spare)
+    # In a shared home directory, the service starts a node as soon as deploying logs in.
+    lab.remote(lab.spare, f"tar -xf {lab.path}/disk.tar .local/bin .local/lib; infinity daemon start")
     expect_line(lab.deploy(lab.spare), lab.spare, f"^joined as {lab.spare}-2")
     lab.paste(lab.output, "grid remove")
     expect(lab.get_fact(lab.spare, "name"), lab.spare)
