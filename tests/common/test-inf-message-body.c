@@ -110,6 +110,34 @@ test_every_field_type (gconstpointer type)
   check_with_damage (type, sample);
 }
 
+/* Flipping bits cannot remove, repeat or reorder a key. */
+static void
+test_unexpected_keys (void)
+{
+  static const struct
+  {
+    const char *text;
+    gboolean is_read;
+  } cases[] = {
+    { "{'flag': <false>, 'text': <'a'>}", TRUE },
+    { "{'text': <'a'>, 'flag': <false>}" },
+    { "{'text': <'a'>, 'text': <'b'>}" },
+    { "{'text': <'a'>, 'unknown': <1>}" },
+    { "{'text': <1>}" },
+    { "{'flag': <false>}" },
+    { "{'word': <'no-text'>}" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_parsed (cases[i].text));
+      gboolean is_read = read_like_glib (&sample_types[INF_RECORD_DICTIONARY],
+                                         g_variant_get_data (value), g_variant_get_size (value));
+
+      g_assert_cmpint (is_read, ==, cases[i].is_read);
+    }
+}
+
 /* Offsets become wider when a container exceeds 255 or 65,535 bytes. */
 static void
 test_offset_widths (void)
@@ -153,6 +181,7 @@ main (int argc, char **argv)
                         test_every_field_type);
   g_test_add_data_func ("/message-body/dictionary", &sample_types[INF_RECORD_DICTIONARY],
                         test_every_field_type);
+  g_test_add_func ("/message-body/unexpected-keys", test_unexpected_keys);
   g_test_add_func ("/message-body/offset-widths", test_offset_widths);
   return g_test_run ();
 }
