@@ -75,7 +75,7 @@ is_namesake (const char *machine_dir, const char *name)
   if (g_str_equal (dir, own_dir) || g_file_test (dir, G_FILE_TEST_IS_SYMLINK)
       || !has_membership (dir))
     return FALSE;
-  /* Without the full name, the part in the directory's name has to do. */
+  /* If the full name was not recorded, only the part in the directory's name is compared. */
   g_file_get_contents (lock_path, &host, NULL, NULL);
   return !host || !*host || g_str_equal (host, g_get_host_name ());
 }

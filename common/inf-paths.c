@@ -95,7 +95,7 @@ inf_paths_machine_dir (void)
  * Returns: (transfer full): the directory that holds all state of this user's node:
  *   `$INFINITY_HOME`, else `$XDG_STATE_HOME/infinity`. If the latter is on a network file system,
  *   each machine has its own subdirectory, `HOST-HASH`, or the one that it has adopted. It may not
- * exist yet.
+ *   exist yet.
  */
 char *
 inf_paths_state_dir (void)

@@ -36,7 +36,7 @@ shows() {
   [[ $output =~ $1 ]]
 }
 
-# A node takes another MAC address for a sign that its disk was cloned.
+# The MAC addresses are fixed, because a new one suggests to a node that its disk was cloned.
 start_oak() {
   ip netns add oak
   touch /run/oak-uts
