@@ -132,7 +132,7 @@ def gpus(grid):
 
 def long_steps(grid):
     grid.script("flow", "for t in 1 2:00:00 3:00:00; do sbatch --parsable -t $t --wrap true 2>/dev/null; done >ids")
-    printed = grid.type(f"{RUN} --name flow --workflow ./flow 2>&1")
+    printed = grid.type(f"{RUN} --name flow --time-limit 1h --workflow ./flow 2>&1")
     ids = grid.read("ids").split()
     expect(re.findall(r"warning: step (\d+) .*'infinity job extend flow-1 61m'", printed), ids[1:2])
     expect(printed.count("warning"), 1)
