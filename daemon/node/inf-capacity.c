@@ -51,7 +51,7 @@ publish (InfCapacity *self)
   info->disk_mib
       = (guint32)MIN (inf_host_disk_get_limit (self->host->leases->disk) >> 20, G_MAXUINT32);
   if (is_host)
-    info->gpus = inf_gpu_pool_get_offer (self->host->gpus);
+    info->gpus = inf_host_admission_get_gpus (self->host->admission);
   info->max_time_s = self->settings->max_lease_s;
   /* Submitters plan and quote for the return of a host that restarts or shuts down. */
   info->slots_total = is_host ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;

@@ -92,6 +92,9 @@ is_for_this_lease (const InfLeasePrepare *prepare, const InfLeaseTerms *terms, G
     problem = "the participant index of this host belongs to a different node";
   else if (own->slots > terms->slots)
     problem = "the job uses more slots than the lease grants";
+  /* Another host could suspend the job, which would then hold its cards unpaid. */
+  else if (terms->gpus > 0 && prepare->participants->len > INF_SANDBOX_FIRST_HOST_INDEX)
+    problem = "a job with GPUs runs on one host";
   if (problem)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, problem);
   return !problem;

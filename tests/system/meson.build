@@ -428,7 +428,7 @@ test('grid-gpu-owner', find_program('test-gpu-owner.py'), args: meson.project_bu
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: [grid_programs, stand_in_cuda])
 test('grid-gpu-jobs', find_program('test-gpu-jobs.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 900,
-  depends: [grid_programs, stand_in_cuda, list_cards])
+  depends: [grid_programs, grid_lease_cheat, stand_in_cuda, list_cards])
 test('grid-sleep', find_program('test-sleep.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-week', find_program('test-week.py'), args: meson.project_build_root(), suite: 'slow',

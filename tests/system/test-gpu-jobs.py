@@ -3,6 +3,7 @@
 
 usage: test-gpu-jobs.py BUILD-DIR [CASE…]"""
 
+import contextlib
 import json
 import os
 import shutil
@@ -190,9 +191,45 @@ def slurm_steps(grid):
     expect(grid.read("none"), "[]\n")
 
 
+@contextlib.contextmanager
+def cheating(grid, host, cheats):
+    """Replaces the host's daemon with that of fixture/grid-lease-cheat.c."""
+    build_dir = BUILD_DIR.parents[3]
+    grid.type(f"infinity daemon stop; mkdir -p /tmp/cheat; (cd /tmp/cheat; touch {cheats}); "
+              f"INFINITY_LIBEXEC_DIR={build_dir}/grid setsid {build_dir}/tests/system/grid-lease-cheat "
+              ">/tmp/node.log 2>&1 </dev/null & until [ -S $INFINITY_HOME/bus ]; do sleep 0.1; done", host)
+    grid.await_agreement()
+    try:
+        yield
+    finally:
+        grid.type("rm /tmp/cheat/*", host)
+
+
+def await_free_card(grid, host):
+    await_value(lambda: [each.get("gpus-free") for each in grid.query("peers", host) if each["name"] == "elm"], [1])
+
+
+@with_cards(elm={"n_cards": 1})
+def second_host_is_refused(grid):
+    with cheating(grid, "ash", "second-host"):
+        await_free_card(grid, "ash")
+        expect_words(grid.type("! infinity run --retries 0 --gpus 1 ./cards 2>&1", "ash"), "runs on one host")
+
+
+@with_cards(elm={"n_cards": 1})
+def unused_card_is_preempted(grid):
+    """The host has a second slot, so only the card is short."""
+    with cheating(grid, "elm", "hurry"), cheating(grid, "ash", "lease.check"):
+        await_free_card(grid, "ash")
+        grid.type("infinity submit --name idle --retries 0 --gpus 1 ./cards", "ash")
+        grid.type("until [ -e /tmp/yields ]; do sleep 0.1; done; mv /tmp/cheat/hurry /tmp/cheat/off", "elm")
+        expect(grid.type("timeout 30 infinity run -q --gpus 1 ./cards"), "1\nStand-in 1000\n")
+    expect_words(grid.type("! infinity job wait idle-1 2>&1", "ash"), "another job needs the host")
+
+
 if __name__ == "__main__":
     # Meson adds the folder of the stand-in driver.
     os.environ.pop("LD_LIBRARY_PATH", None)
     run_cases({"all": [refusals, only_own_cards, no_silent_fallback, driver_stays, choice_of_card, price_and_queue,
                        pause_stops_and_queues, owner_takes_card_and_memory, broken_card_is_unpaid,
-                       each_task_has_its_card, slurm_steps]}, n_hosts=3, bare=True)
+                       each_task_has_its_card, slurm_steps, second_host_is_refused, unused_card_is_preempted]}, n_hosts=3, bare=True)

@@ -58,6 +58,18 @@ count_slots_for (const InfPeerId *submitter, gpointer user_data)
   return slots;
 }
 
+/* Returns: (transfer none) (nullable): the cards of @lease, if @submitter may take them
+ * @submitter: (nullable): see withholds_slots() */
+static InfGpuClaim *
+get_preemptible_gpus (InfHostAdmission *self, InfHostLease *lease, const InfPeerId *submitter)
+{
+  /* The program may have started since the lease became preemptible. */
+  if (withholds_slots (self, lease, submitter)
+      || inf_host_lease_get_state (lease) >= INF_HOST_LEASE_RUNNING)
+    return NULL;
+  return inf_lease_sandbox_get_gpus (inf_host_lease_get_parts (lease)->sandbox);
+}
+
 /* @submitter: (nullable): see withholds_slots() */
 static InfHostState
 current_state (InfHostAdmission *self, const InfPeerId *submitter)
@@ -79,6 +91,13 @@ current_state (InfHostAdmission *self, const InfPeerId *submitter)
         state.slots_used += terms->slots;
         state.memory_used_bytes += terms->memory_bytes;
       }
+  for (guint i = 0; i < self->leases->all->len; i++)
+    {
+      InfGpuClaim *claim = get_preemptible_gpus (self, self->leases->all->pdata[i], submitter);
+
+      if (claim)
+        inf_gpu_claim_mark_free (claim, &state.gpus);
+    }
   return state;
 }
 
@@ -98,6 +117,25 @@ sign_lease (InfHostAdmission *self, const InfLeaseRequest *request, const InfHos
                                  request->array_id, error))
     return NULL;
   return inf_lease_sign (&terms, self->context->keypair);
+}
+
+/* Ends preemptible leases, newest first, until the cards for @request are free. */
+static void
+preempt_gpus_for (InfHostAdmission *self, const InfLeaseRequest *request)
+{
+  g_autoptr (GPtrArray) leases = inf_lease_table_list (self->leases);
+
+  for (guint i = leases->len; i-- > 0;)
+    {
+      const InfGpuOffer offer = inf_gpu_pool_get_offer (self->context->gpus);
+
+      if (inf_gpu_offer_count_free (&offer, request->gpu_memory_bytes) >= request->gpus)
+        return;
+      if (!get_preemptible_gpus (self, leases->pdata[i], NULL))
+        continue;
+      inf_host_lease_preempt (leases->pdata[i]);
+      inf_lease_sandbox_release_gpus (inf_host_lease_get_parts (leases->pdata[i])->sandbox);
+    }
 }
 
 /* Ends the preemptible leases that do not fit beside @request. Older leases have priority. */
@@ -242,6 +280,7 @@ serve_request (InfHostAdmission *self, InfRpcCall *call)
       inf_rpc_return_error (call, error);
       return;
     }
+  preempt_gpus_for (self, &request);
   preempt_for (self, &request);
   /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
    * for it may have been lost in a disconnect. */
@@ -462,6 +501,13 @@ guint
 inf_host_admission_get_slots_used (InfHostAdmission *self)
 {
   return current_state (self, NULL).slots_used;
+}
+
+/* Returns the shared cards. Those that another job could preempt count as free. */
+InfGpuOffer
+inf_host_admission_get_gpus (InfHostAdmission *self)
+{
+  return current_state (self, NULL).gpus;
 }
 
 const InfHostPolicy *

@@ -19,6 +19,7 @@ void inf_host_admission_refuse_array (InfHostAdmission *admission, const InfPeer
                                       const char *array_id);
 void inf_host_admission_set_draining (InfHostAdmission *admission, gboolean is_draining);
 guint inf_host_admission_get_slots_used (InfHostAdmission *admission);
+InfGpuOffer inf_host_admission_get_gpus (InfHostAdmission *self);
 const InfHostPolicy *inf_host_admission_get_policy (InfHostAdmission *admission);
 gboolean inf_host_admission_can_mount_inputs (InfHostAdmission *admission);
 gboolean inf_host_admission_can_overlay (InfHostAdmission *admission);

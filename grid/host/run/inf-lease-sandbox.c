@@ -168,6 +168,13 @@ inf_lease_sandbox_test_gpus_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
+/* Returns: (transfer none) (nullable): the cards that the lease holds */
+InfGpuClaim *
+inf_lease_sandbox_get_gpus (InfLeaseSandbox *self)
+{
+  return self->gpus;
+}
+
 /* Returns whether the owner has taken back one of the lease's cards. */
 gboolean
 inf_lease_sandbox_has_lost_gpus (InfLeaseSandbox *self)
@@ -175,7 +182,7 @@ inf_lease_sandbox_has_lost_gpus (InfLeaseSandbox *self)
   return self->gpus && inf_gpu_claim_is_revoked (self->gpus);
 }
 
-/* Call this once all of the lease's processes have ended. */
+/* Call this once the lease's program has ended, or can no longer start. */
 void
 inf_lease_sandbox_release_gpus (InfLeaseSandbox *self)
 {

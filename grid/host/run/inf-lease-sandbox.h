@@ -29,6 +29,7 @@ void inf_lease_sandbox_claim_gpus (InfLeaseSandbox *sandbox, guint64 min_memory_
 void inf_lease_sandbox_test_gpus_async (InfLeaseSandbox *sandbox, GAsyncReadyCallback callback,
                                         gpointer user_data);
 gboolean inf_lease_sandbox_test_gpus_finish (GAsyncResult *result, GError **error);
+InfGpuClaim *inf_lease_sandbox_get_gpus (InfLeaseSandbox *sandbox);
 gboolean inf_lease_sandbox_has_lost_gpus (InfLeaseSandbox *sandbox);
 void inf_lease_sandbox_release_gpus (InfLeaseSandbox *sandbox);
 

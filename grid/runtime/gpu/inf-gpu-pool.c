@@ -442,6 +442,19 @@ inf_gpu_claim_free (InfGpuClaim *claim)
   g_free (claim);
 }
 
+/* Changes @offer, from inf_gpu_pool_get_offer(), as if @claim had been released. */
+void
+inf_gpu_claim_mark_free (InfGpuClaim *claim, InfGpuOffer *offer)
+{
+  for (guint i = 0; i < claim->pool->offered->len; i++)
+    {
+      const InfGpu *gpu = claim->pool->offered->pdata[i];
+
+      if (g_ptr_array_find (claim->gpus, gpu, NULL) && !is_owners (claim->pool, gpu))
+        offer->free_mask |= 1 << i;
+    }
+}
+
 /* Returns whether the owner has withdrawn one of the cards, or uses its screen again. */
 gboolean
 inf_gpu_claim_is_revoked (InfGpuClaim *claim)

@@ -59,6 +59,7 @@ gboolean inf_gpu_is_free (InfGpuPool *pool, const InfGpu *gpu);
 
 InfGpuClaim *inf_gpu_pool_claim (InfGpuPool *pool, guint n_cards, guint64 min_memory_bytes);
 void inf_gpu_claim_free (InfGpuClaim *claim);
+void inf_gpu_claim_mark_free (InfGpuClaim *claim, InfGpuOffer *offer);
 gboolean inf_gpu_claim_is_revoked (InfGpuClaim *claim);
 void inf_gpu_claim_test_async (InfGpuClaim *claim, GCancellable *cancellable,
                                GAsyncReadyCallback callback, gpointer user_data);
