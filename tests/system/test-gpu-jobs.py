@@ -170,6 +170,7 @@ def each_task_has_its_card(grid):
     grid.type("infinity submit --name sweep --gpus 1 --array 1-4 ./task")
     first = [task.index for task in grid.await_held(2)]
     grid.finish("sweep-1")
+    expect(show(grid, "sweep-1")["gpu-model"], "Stand-in 1000")
     expect(len({grid.read(f"out-{index}") for index in first}), 2)
     expect([text.count("/dev/nvidia") for text in grid.read_all("out-*").values()], [1] * 4)
 

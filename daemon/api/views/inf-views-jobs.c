@@ -215,7 +215,7 @@ describe_idle_gpus (const InfJob *job, const InfResourceUse *use)
 static char *
 describe_other_gpu (const InfJob *job)
 {
-  const char *model = inf_view_get_gpu_model (job);
+  g_autofree char *model = inf_view_dup_gpu_model (job);
 
   if (!model || !job->spec->gpu_type || inf_gpu_model_is_of_type (model, job->spec->gpu_type))
     return NULL;
@@ -364,6 +364,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
   g_autofree char *unusable = inf_cause_list_unusable (status.cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
+  g_autofree char *gpu_model = inf_view_dup_gpu_model (job);
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -452,7 +453,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .cpu_us = status.resources.cpu_us,
     .reserved_cpu_us = status.resources.reserved_cpu_us,
     .n_gpus = spec->gpus,
-    .gpu_model = inf_view_get_gpu_model (job),
+    .gpu_model = gpu_model,
     .peak_memory_bytes = status.resources.peak_memory_bytes,
     .memory_limit_bytes = status.resources.memory_limit_bytes,
   };

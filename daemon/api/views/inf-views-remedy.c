@@ -78,13 +78,15 @@ adapt_to_ended_job (InfRemedy *remedy, const InfJob *job, const InfCause *root)
     add_reports (remedy, job, may_send);
 }
 
-/* Returns: (transfer none) (nullable): the model of the cards on the job's last host */
-const char *
-inf_view_get_gpu_model (const InfJob *job)
+/* Returns: (transfer full) (nullable): the model of the cards on the job's last host */
+char *
+inf_view_dup_gpu_model (const InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = job->spec->gpus > 0 ? inf_job_list_last_hosts (job) : NULL;
 
-  return hosts && hosts->len > 0 ? ((InfJobHost *)hosts->pdata[hosts->len - 1])->gpu_model : NULL;
+  if (!hosts || hosts->len == 0)
+    return NULL;
+  return g_strdup (((InfJobHost *)hosts->pdata[hosts->len - 1])->gpu_model);
 }
 
 /* No self-test shows that a card or its driver is too old for the program, which then fails early.
@@ -93,11 +95,11 @@ static void
 offer_other_gpu (InfRemedy *remedy, const InfJobContext *context, const InfJob *job)
 {
   const InfResourceUse *use = &job->resources;
+  g_autofree char *used_model = inf_view_dup_gpu_model (job);
   g_autofree char *model = NULL;
 
   if (use->n_gpu_leases > 0 && job->ending.run_us < EARLY_FAILURE_US)
-    model = inf_job_planner_find_other_gpu (context, job->spec, job->findings,
-                                            inf_view_get_gpu_model (job));
+    model = inf_job_planner_find_other_gpu (context, job->spec, job->findings, used_model);
   if (!model)
     return;
   replace (remedy, INF_REMEDY_OTHER_GPU, g_strsplit (model, "\n", 1));

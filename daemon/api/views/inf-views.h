@@ -29,7 +29,7 @@ char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
 GVariant *inf_view_describe_job_in_part (InfNode *node, InfJob *job, const InfRecordType *type);
 GVariant *inf_view_describe_job_in_full (InfNode *node, InfJob *job);
-const char *inf_view_get_gpu_model (const InfJob *job);
+char *inf_view_dup_gpu_model (const InfJob *job);
 InfRemedy *inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
                                    gboolean can_retry);
 GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec,
