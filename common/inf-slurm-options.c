@@ -291,6 +291,20 @@ parse_ranks_per_gpu (InfSlurmReader *reader, const char *value)
 }
 
 static bool
+parse_cpus_per_gpu (InfSlurmReader *reader, const char *value)
+{
+  return store_count (reader, value, &reader->options.cpus_per_gpu);
+}
+
+static bool
+parse_memory_per_gpu (InfSlurmReader *reader, const char *value)
+{
+  if (!inf_slurm_parse_memory (value, &reader->options.memory_per_gpu_bytes))
+    return fail_value (reader, value, INF_SLURM_MEMORY_ADVICE);
+  return true;
+}
+
+static bool
 parse_name (InfSlurmReader *reader, const char *value)
 {
   return store_text (reader, value, &reader->options.name);
@@ -510,6 +524,8 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "gpus-per-task", 0, VALUE },       { YES,     YES,     YES },     parse_gpus },
   { { "ntasks-per-gpu", 0, VALUE },      { YES,     YES,     YES },     parse_ranks_per_gpu },
   { { "tres-per-task", 0, VALUE },       { YES,     YES,     YES },     parse_resources },
+  { { "cpus-per-gpu", 0, VALUE },        { YES,     IGNORED, IGNORED }, parse_cpus_per_gpu },
+  { { "mem-per-gpu", 0, VALUE },         { YES,     IGNORED, IGNORED }, parse_memory_per_gpu },
 
   { { "begin", 'b', VALUE },             { REFUSED, REFUSED, REFUSED }, .advice = STARTS_AT_ONCE },
   { { "deadline", 0, VALUE },            { REFUSED, REFUSED, REFUSED }, .advice = STARTS_AT_ONCE },
@@ -567,8 +583,6 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "gpu-bind", 0, VALUE },            { IGNORED, IGNORED, IGNORED } },
   { { "gpu-freq", 0, VALUE },            { IGNORED, IGNORED, IGNORED } },
   { { "gres-flags", 0, VALUE },          { IGNORED, IGNORED, IGNORED } },
-  { { "cpus-per-gpu", 0, VALUE },        { IGNORED, IGNORED, IGNORED } },
-  { { "mem-per-gpu", 0, VALUE },         { IGNORED, IGNORED, IGNORED } },
 
   /* How Slurm starts programs */
   { { "mpi", 0, VALUE },                 { IGNORED, IGNORED, IGNORED } },

@@ -60,6 +60,8 @@ typedef struct
   bool is_memory_per_cpu;
   uint64_t memory_bytes; /* 0 for any amount */
   InfSlurmGpus gpus;
+  unsigned cpus_per_gpu;
+  uint64_t memory_per_gpu_bytes;
 
   const char *partition; /* has no effect, but may show that a script expects a GPU */
   const char *name;

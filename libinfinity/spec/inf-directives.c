@@ -162,6 +162,36 @@ choose_gpus (const InfScriptRequest *request, InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* Applies --cpus-per-gpu, unless the job has no GPU or its cores are already chosen.
+ *
+ * @had_slots: whether the slots were chosen before choose_slots() */
+static void
+apply_cpus_per_gpu (InfScriptRequest *request, InfJobSpec *spec, gboolean had_slots)
+{
+  if (request->cpus_per_gpu == 0)
+    return;
+  if (spec->gpus == 0 || spec->cpus_per_rank > 0 || had_slots)
+    {
+      inf_script_request_ignore (request, "--cpus-per-gpu");
+      return;
+    }
+  guint n_ranks = spec->ranks ?: MAX (spec->slots, 1);
+  spec->cpus_per_rank = divide_rounding_up (request->cpus_per_gpu * spec->gpus, n_ranks);
+  spec->slots *= spec->cpus_per_rank;
+}
+
+/* Likewise applies --mem-per-gpu. */
+static void
+apply_memory_per_gpu (InfScriptRequest *request, InfJobSpec *spec)
+{
+  if (request->memory_per_gpu_bytes == 0)
+    return;
+  if (spec->gpus == 0 || spec->memory_bytes > 0 || spec->memory_per_slot_bytes > 0)
+    inf_script_request_ignore (request, "--mem-per-gpu");
+  else
+    spec->memory_bytes = MIN (request->memory_per_gpu_bytes, G_MAXINT64 / spec->gpus) * spec->gpus;
+}
+
 /* @blank: a new spec, which has the defaults */
 static gboolean
 is_set (const InfField *field, const InfJobSpec *spec, const InfJobSpec *blank)
@@ -261,7 +291,7 @@ merge_fields (InfJobSpec *spec, const InfJobSpec *wanted, GError **error)
 }
 
 static gboolean
-merge (const InfScriptRequest *request, InfJobSpec *spec, GError **error)
+merge (InfScriptRequest *request, InfJobSpec *spec, GError **error)
 {
   InfJobSpec *wanted = request->wanted;
   gboolean has_script_nodes = wanted->has_nodes && !spec->has_nodes;
@@ -270,9 +300,14 @@ merge (const InfScriptRequest *request, InfJobSpec *spec, GError **error)
   spec->has_script_outputs = wanted->outputs[0] && !spec->outputs[0];
   merge_variables (spec, wanted);
   merge_files (spec, wanted);
-  if (!merge_fields (spec, wanted, error) || !choose_slots (request, spec, has_script_nodes, error)
-      || !choose_gpus (request, spec, error))
+  if (!merge_fields (spec, wanted, error))
     return FALSE;
+  gboolean had_slots
+      = spec->has_slots || spec->all_slots || inf_job_spec_fit_listed_ranks (spec) > 0;
+  if (!choose_slots (request, spec, has_script_nodes, error) || !choose_gpus (request, spec, error))
+    return FALSE;
+  apply_cpus_per_gpu (request, spec, had_slots);
+  apply_memory_per_gpu (request, spec);
   inf_project_folder_apply (spec, TRUE);
   return inf_sbatch_directives_place_paths (spec, error);
 }

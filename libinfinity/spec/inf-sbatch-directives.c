@@ -65,6 +65,8 @@ apply_counts (InfScriptRequest *request, const InfSlurmOptions *options, GError 
                          error)
          && apply_count ("--ntasks-per-node", options->ranks_per_node, INF_JOB_SPEC_MAX_SLOTS,
                          &request->ranks_per_node, error)
+         && apply_count ("--cpus-per-gpu", options->cpus_per_gpu, INF_JOB_SPEC_MAX_SLOTS,
+                         &request->cpus_per_gpu, error)
          && apply_count ("--cpus-per-task", options->cpus_per_rank, INF_JOB_SPEC_MAX_SLOTS,
                          &wanted->cpus_per_rank, error);
 }
@@ -87,6 +89,8 @@ apply_time_limit (InfScriptRequest *request, const InfSlurmOptions *options, GEr
 static void
 apply_gpus (InfScriptRequest *request, const InfSlurmOptions *options)
 {
+  if (options->memory_per_gpu_bytes > 0)
+    request->memory_per_gpu_bytes = options->memory_per_gpu_bytes;
   if (options->partition)
     request->names_gpu_partition = inf_job_gpus_is_partition (options->partition);
   if (request->given->ignores_gpus && inf_slurm_gpus_are_requested (&options->gpus))

@@ -15,6 +15,8 @@ typedef struct
   guint max_nodes;
   gboolean is_exclusive;
   InfSlurmGpus gpus; /* likewise these become a number of cards */
+  guint cpus_per_gpu;
+  guint64 memory_per_gpu_bytes;
   gboolean names_gpu_partition;
 } InfScriptRequest;
 

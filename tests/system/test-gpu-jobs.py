@@ -190,9 +190,24 @@ def slurm_steps(grid):
     expect(grid.read("none"), "[]\n")
 
 
+@with_cards(elm={"n_cards": 2})
+def cores_and_memory_per_card(grid):
+    def run(directives, options=""):
+        grid.script("job.sh", f"#SBATCH -o /dev/null --mem-per-gpu=200M {directives}\n"
+                              "echo $SLURM_NTASKS $SLURM_CPUS_ON_NODE ${SLURM_MEM_PER_NODE:-any} >shape")
+        printed = grid.type(f"infinity run {options} job.sh 2>&1")
+        return grid.read("shape").strip(), "-per-gpu" in printed
+
+    expect(run("--gres=gpu:2 --cpus-per-gpu=1"), ("1 2 400", False))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2 --ntasks-per-node=1"), ("1 2 200", False))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2 -n 2"), ("2 2 200", False))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2 -c 1 --mem=300M"), ("1 1 300", True))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2", "--gpus 0"), ("1 1 any", True))
+
+
 if __name__ == "__main__":
     # Meson adds the folder of the stand-in driver.
     os.environ.pop("LD_LIBRARY_PATH", None)
     run_cases({"all": [refusals, only_own_cards, no_silent_fallback, driver_stays, choice_of_card, price_and_queue,
                        pause_stops_and_queues, owner_takes_card_and_memory, broken_card_is_unpaid,
-                       each_task_has_its_card, slurm_steps]}, n_hosts=3, bare=True)
+                       each_task_has_its_card, slurm_steps, cores_and_memory_per_card]}, n_hosts=3, bare=True)

@@ -8,10 +8,20 @@
 
 /* A valid value for each option that is supported somewhere, and needs another one than "1". */
 static const char *const samples[][2] = {
-  { "signal", "B:USR1@60" }, { "chdir", "." },          { "export", "ALL" },
-  { "open-mode", "append" }, { "gpus", "0" },           { "dependency", "afterok:1" },
-  { "gres", "none" },        { "gpus-per-node", "0" },  { "gpus-per-socket", "0" },
-  { "gpus-per-task", "0" },  { "ntasks-per-gpu", "1" }, { "tres-per-task", "gres/gpu=0" },
+  { "signal", "B:USR1@60" },
+  { "chdir", "." },
+  { "export", "ALL" },
+  { "open-mode", "append" },
+  { "gpus", "0" },
+  { "dependency", "afterok:1" },
+  { "gres", "none" },
+  { "gpus-per-node", "0" },
+  { "gpus-per-socket", "0" },
+  { "gpus-per-task", "0" },
+  { "ntasks-per-gpu", "1" },
+  { "tres-per-task", "gres/gpu=0" },
+  { "cpus-per-gpu", "1 -G1" },
+  { "mem-per-gpu", "1G -G1" },
 };
 
 static const char *
@@ -31,6 +41,7 @@ submit (const char *script)
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/job/job.sh");
   g_autofree char *notice = NULL;
 
+  spec->has_slots = FALSE;
   if (!inf_directives_apply (spec, script, "job.sh", &notice, NULL))
     return INF_SLURM_REFUSED;
   return notice ? INF_SLURM_IGNORED : INF_SLURM_SUPPORTED;
