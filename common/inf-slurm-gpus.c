@@ -78,5 +78,6 @@ inf_slurm_gpus_count (const InfSlurmGpus *gpus, unsigned n_ranks)
     n_ranks = 1;
   if (gpus->count == 0 && gpus->ranks_per_gpu > 0)
     return (n_ranks + gpus->ranks_per_gpu - 1) / gpus->ranks_per_gpu;
-  return gpus->is_per_rank ? gpus->count * n_ranks : gpus->count;
+  unsigned count = gpus->is_per_rank ? gpus->count * n_ranks : gpus->count;
+  return count > gpus->min_total ? count : gpus->min_total;
 }

@@ -12,7 +12,8 @@ typedef struct
   const char *option; /* the name of the last option that gave a count, even 0; or NULL */
   unsigned count;
   bool is_per_rank;
-  unsigned ranks_per_gpu;                      /* from --ntasks-per-gpu, or 0 */
+  unsigned min_total;     /* the job's count, if there is also one for each rank */
+  unsigned ranks_per_gpu; /* from --ntasks-per-gpu, or 0 */
   char type[INF_SLURM_GPU_TYPE_MAX_BYTES + 1]; /* may be empty */
   /* Why no host can meet the request, or NULL. It is no error if the user runs without GPUs. */
   const char *refusal;

@@ -240,6 +240,20 @@ measure_gpu_name (const char *item)
   return item[length] == ':' || item[length] == '=' ? length + 1 : length;
 }
 
+/* A count for the job and a count for each rank both apply, in either order. */
+static void
+combine_gpus (InfSlurmGpus *gpus, const InfSlurmGpus *earlier)
+{
+  if (gpus->is_per_rank)
+    gpus->min_total = earlier->is_per_rank ? earlier->min_total : earlier->count;
+  else if (earlier->is_per_rank && earlier->count > 0)
+    {
+      gpus->min_total = gpus->count;
+      gpus->count = earlier->count;
+      gpus->is_per_rank = true;
+    }
+}
+
 /* Replaces the earlier count. Only the caller knows whether the user wants to run without GPUs, so
  * a request that no host can meet is no error here.
  *
@@ -248,6 +262,7 @@ static bool
 store_resources (InfSlurmReader *reader, const char *value, bool has_names)
 {
   InfSlurmGpus *gpus = &reader->options.gpus;
+  const InfSlurmGpus earlier = *gpus;
 
   *gpus = (InfSlurmGpus){ .option = get_name (reader),
                           .is_per_rank = strstr (get_name (reader), "per-task") != NULL,
@@ -266,6 +281,8 @@ store_resources (InfSlurmReader *reader, const char *value, bool has_names)
     }
   if (gpus->count == 0)
     gpus->ranks_per_gpu = 0;
+  else
+    combine_gpus (gpus, &earlier);
   return true;
 }
 

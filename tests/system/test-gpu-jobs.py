@@ -181,6 +181,9 @@ def slurm_steps(grid):
     lines = grid.type(f"{RUN} job.sh").splitlines()
     expect(lines[:3], ["2 0,1", "rank 0 0", "rank 1 1"])
     expect_words(lines[3], "requests 3 GPUs, but the job has 2")
+    for directives, printed in ("-n 2 --gpus-per-task=1 --gres=gpu:2", "2 0 1"), ("--gpus=2 --gpus-per-task=1", "2 0"):
+        grid.script("both.sh", f"#SBATCH -o log {directives}\necho $SLURM_GPUS\nsrun printenv CUDA_VISIBLE_DEVICES | sort")
+        expect(grid.type(f"{RUN} both.sh").split(), printed.split())
     # Each step waits for the other, so they run at once.
     grid.script("step", "echo $CUDA_VISIBLE_DEVICES >card-$1; until [ -e card-a ] && [ -e card-b ]; do sleep 0.1; done")
     grid.script("flow", "./cards; sbatch --gres=gpu:1 step a; sbatch --gres=gpu:1 step b\n"
