@@ -137,7 +137,7 @@ format_route (gconstpointer record)
   return *peer->address ? g_strdup (peer->address) : NULL;
 }
 
-/* Returns: (transfer full) (nullable): the cards of the #InfPeerView @record, if it lends any */
+/* Returns: (transfer full) (nullable): the cards of the #InfPeerView @record, if it shares any */
 char *
 inf_peer_columns_format_gpus (gconstpointer record)
 {

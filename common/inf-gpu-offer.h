@@ -13,7 +13,7 @@
  * @memory_mib: the video memory of each card
  * @model: printable ASCII; the model of the card with the most memory
  *
- * The GPUs that a host lends. Unused bytes are zero, so memcmp() compares two offers.
+ * The GPUs that a host shares. Unused bytes are zero, so memcmp() compares two offers.
  */
 typedef struct
 {

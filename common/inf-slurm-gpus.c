@@ -56,9 +56,9 @@ inf_slurm_gpus_add (InfSlurmGpus *gpus, const char *item, size_t length, bool ne
   gpus->count += count;
   snprintf (gpus->type, sizeof gpus->type, "%.*s", (int)type_length, item);
   if (names_part (gpus->type))
-    gpus->refusal = "hosts lend whole cards, not parts of one";
+    gpus->refusal = "hosts share whole cards, not parts of one";
   else if (names_other_vendor (gpus->type))
-    gpus->refusal = "hosts lend only NVIDIA's cards";
+    gpus->refusal = "hosts share only NVIDIA's cards";
   else if (is_too_many || (needs_count && !has_count) || strpbrk (gpus->type, ":=$")
            || strspn (gpus->type, "0123456789.") == (type_length ?: 1))
     gpus->refusal = "expected a whole number of cards, such as 2 or a100:2";

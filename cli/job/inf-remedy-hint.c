@@ -170,7 +170,7 @@ describe (const InfRemedy *remedy, const char *name)
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
     case INF_REMEDY_NO_GPUS:
       return g_strdup (
-          "an owner can lend cards with 'infinity host set --gpus all', or you can run "
+          "an owner can share cards with 'infinity host set --gpus all', or you can run "
           "on processors with '--gpus 0'");
     case INF_REMEDY_OTHER_GPU:
       return g_strdup_printf ("if the program is right, the card or its driver may be too old for "

@@ -39,7 +39,7 @@ struct _InfPlanSummary
 
   InfPlanText text;  /* change it with inf_item_set_record() */
   gboolean is_alone; /* whether the grid has no other node; applies to the next plan */
-  gboolean has_gpus; /* whether any peer lends cards, even if it is offline */
+  gboolean has_gpus; /* whether any peer shares cards, even if it is offline */
 };
 
 void inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan,

@@ -72,7 +72,7 @@ summarize (const InfPeerItem *self)
   return g_string_free (text, FALSE);
 }
 
-/* A peer tells only the model of its largest card. Returns %NULL if it lends none. */
+/* A peer reports only the model of its largest card. Returns %NULL if it shares none. */
 static char *
 format_gpus (const InfPeerView *peer)
 {

@@ -57,7 +57,7 @@ typedef struct
  * @arch: (nullable): for example "x86_64"
  * @open_mpi_version: (nullable): for example "4.1.4"; %NULL without Open MPI
  * @offers: (nullable) (array zero-terminated=1): installed programs that jobs may run
- * @gpus: the cards that the host lends, and which of them are free
+ * @gpus: the cards that the host shares, and which of them are free
  *
  * The state of the host at the time of a request. All pointers are borrowed.
  */

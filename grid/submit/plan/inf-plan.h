@@ -26,7 +26,7 @@
  * @has_overbilled: whether the node has billed the submitter for more time than had passed
  * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
- * @gpus: the cards that the node lends
+ * @gpus: the cards that the node shares
  * @gpus_taken: how many of the cards that suit the request are unavailable
  * @load_milli: the load average times 1000
  * @arch: (nullable): the node's architecture, such as "x86_64"

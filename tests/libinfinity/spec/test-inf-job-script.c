@@ -224,7 +224,7 @@ test_refusals (void)
 {
   static const char *const cases[][3] = {
     { "#SBATCH -n 1\n#SBATCH --array=9-1", "", "job.sh:3: --array: invalid array *" },
-    { "#SBATCH --gres gpu:a100_3g.20gb:1", "", "job.sh: --gres: hosts lend whole cards*" },
+    { "#SBATCH --gres gpu:a100_3g.20gb:1", "", "job.sh: --gres: hosts share whole cards*" },
     { "#SBATCH -G9", "", "job.sh: --gpus: a job gets at most 8*" },
     { "#SBATCH -d aftercorr:7", "", "job.sh:2: --dependency: unsupported dependency *" },
     { "#SBATCH --frob", "", "job.sh:2: unknown option '--frob'*" },
