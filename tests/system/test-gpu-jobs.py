@@ -33,6 +33,10 @@ def with_cards(**hosts):
                 return NO_CGROUPS
             shutil.copy(LIST_CARDS, grid.folder / "cards")
             for host in "elm", "ash":
+                # The previous case may have had the same cards, and its leases may still hold them.
+                await_value(lambda name=host: "taken" in list_states(grid, name), False)
+                grid.type("infinity host set --gpus none", host)
+                await_value(lambda name=host: peer(grid, name).get("gpus-total", 0), 0)
                 cards = hosts.get(host, {"n_cards": 0})
                 give_cards(grid, host, **cards)
                 wanted = cards["n_cards"], cards.get("model", "Stand-in 1000" if cards["n_cards"] else "")
