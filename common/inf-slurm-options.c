@@ -240,6 +240,20 @@ measure_gpu_name (const char *item)
   return item[length] == ':' || item[length] == '=' ? length + 1 : length;
 }
 
+/* A count for the job and a count for each rank both apply, in either order. */
+static void
+combine_gpus (InfSlurmGpus *gpus, const InfSlurmGpus *earlier)
+{
+  if (gpus->is_per_rank)
+    gpus->min_total = earlier->is_per_rank ? earlier->min_total : earlier->count;
+  else if (earlier->is_per_rank && earlier->count > 0)
+    {
+      gpus->min_total = gpus->count;
+      gpus->count = earlier->count;
+      gpus->is_per_rank = true;
+    }
+}
+
 /* Replaces the earlier count. Only the caller knows whether the user wants to run without GPUs, so
  * a request that no host can meet is no error here.
  *
@@ -248,6 +262,7 @@ static bool
 store_resources (InfSlurmReader *reader, const char *value, bool has_names)
 {
   InfSlurmGpus *gpus = &reader->options.gpus;
+  const InfSlurmGpus earlier = *gpus;
 
   *gpus = (InfSlurmGpus){ .option = get_name (reader),
                           .is_per_rank = strstr (get_name (reader), "per-task") != NULL,
@@ -266,6 +281,8 @@ store_resources (InfSlurmReader *reader, const char *value, bool has_names)
     }
   if (gpus->count == 0)
     gpus->ranks_per_gpu = 0;
+  else
+    combine_gpus (gpus, &earlier);
   return true;
 }
 
@@ -288,6 +305,20 @@ parse_ranks_per_gpu (InfSlurmReader *reader, const char *value)
 {
   reader->options.gpus.option = get_name (reader);
   return store_count (reader, value, &reader->options.gpus.ranks_per_gpu);
+}
+
+static bool
+parse_cpus_per_gpu (InfSlurmReader *reader, const char *value)
+{
+  return store_count (reader, value, &reader->options.cpus_per_gpu);
+}
+
+static bool
+parse_memory_per_gpu (InfSlurmReader *reader, const char *value)
+{
+  if (!inf_slurm_parse_memory (value, &reader->options.memory_per_gpu_bytes))
+    return fail_value (reader, value, INF_SLURM_MEMORY_ADVICE);
+  return true;
 }
 
 static bool
@@ -510,6 +541,8 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "gpus-per-task", 0, VALUE },       { YES,     YES,     YES },     parse_gpus },
   { { "ntasks-per-gpu", 0, VALUE },      { YES,     YES,     YES },     parse_ranks_per_gpu },
   { { "tres-per-task", 0, VALUE },       { YES,     YES,     YES },     parse_resources },
+  { { "cpus-per-gpu", 0, VALUE },        { YES,     IGNORED, IGNORED }, parse_cpus_per_gpu },
+  { { "mem-per-gpu", 0, VALUE },         { YES,     IGNORED, IGNORED }, parse_memory_per_gpu },
 
   { { "begin", 'b', VALUE },             { REFUSED, REFUSED, REFUSED }, .advice = STARTS_AT_ONCE },
   { { "deadline", 0, VALUE },            { REFUSED, REFUSED, REFUSED }, .advice = STARTS_AT_ONCE },
@@ -567,8 +600,6 @@ const InfSlurmOption inf_slurm_options[] = {
   { { "gpu-bind", 0, VALUE },            { IGNORED, IGNORED, IGNORED } },
   { { "gpu-freq", 0, VALUE },            { IGNORED, IGNORED, IGNORED } },
   { { "gres-flags", 0, VALUE },          { IGNORED, IGNORED, IGNORED } },
-  { { "cpus-per-gpu", 0, VALUE },        { IGNORED, IGNORED, IGNORED } },
-  { { "mem-per-gpu", 0, VALUE },         { IGNORED, IGNORED, IGNORED } },
 
   /* How Slurm starts programs */
   { { "mpi", 0, VALUE },                 { IGNORED, IGNORED, IGNORED } },

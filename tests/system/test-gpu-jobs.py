@@ -34,6 +34,10 @@ def with_cards(**hosts):
                 return NO_CGROUPS
             shutil.copy(LIST_CARDS, grid.folder / "cards")
             for host in "elm", "ash":
+                # The previous case may have had the same cards, and its leases may still hold them.
+                await_value(lambda name=host: "taken" in list_states(grid, name), False)
+                grid.type("infinity host set --gpus none", host)
+                await_value(lambda name=host: peer(grid, name).get("gpus-total", 0), 0)
                 cards = hosts.get(host, {"n_cards": 0})
                 give_cards(grid, host, **cards)
                 wanted = cards["n_cards"], cards.get("model", "Stand-in 1000" if cards["n_cards"] else "")
@@ -183,6 +187,9 @@ def slurm_steps(grid):
     lines = grid.type(f"{RUN} job.sh").splitlines()
     expect(lines[:3], ["2 0,1", "rank 0 0", "rank 1 1"])
     expect_words(lines[3], "requests 3 GPUs, but the job has 2")
+    for directives, printed in ("-n 2 --gpus-per-task=1 --gres=gpu:2", "2 0 1"), ("--gpus=2 --gpus-per-task=1", "2 0"):
+        grid.script("both.sh", f"#SBATCH -o log {directives}\necho $SLURM_GPUS\nsrun printenv CUDA_VISIBLE_DEVICES | sort")
+        expect(grid.type(f"{RUN} both.sh").split(), printed.split())
     # Each step waits for the other, so they run at once.
     grid.script("step", "echo $CUDA_VISIBLE_DEVICES >card-$1; until [ -e card-a ] && [ -e card-b ]; do sleep 0.1; done")
     grid.script("flow", "./cards; sbatch --gres=gpu:1 step a; sbatch --gres=gpu:1 step b\n"
@@ -228,9 +235,25 @@ def unused_card_is_preempted(grid):
     expect_words(grid.type("! infinity job wait idle-1 2>&1", "ash"), "another job needs the host")
 
 
+@with_cards(elm={"n_cards": 2})
+def cores_and_memory_per_card(grid):
+    def run(directives, options=""):
+        grid.script("job.sh", f"#SBATCH -o /dev/null --mem-per-gpu=200M {directives}\n"
+                              "echo $SLURM_NTASKS $SLURM_CPUS_ON_NODE ${SLURM_MEM_PER_NODE:-any} >shape")
+        printed = grid.type(f"infinity run {options} job.sh 2>&1")
+        return grid.read("shape").strip(), "-per-gpu" in printed
+
+    expect(run("--gres=gpu:2 --cpus-per-gpu=1"), ("1 2 400", False))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2 --ntasks-per-node=1"), ("1 2 200", False))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2 -n 2"), ("2 2 200", False))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2 -c 1 --mem=300M"), ("1 1 300", True))
+    expect(run("--gres=gpu:1 --cpus-per-gpu=2", "--gpus 0"), ("1 1 any", True))
+
+
 if __name__ == "__main__":
     # Meson adds the folder of the stand-in driver.
     os.environ.pop("LD_LIBRARY_PATH", None)
     run_cases({"all": [refusals, only_own_cards, no_silent_fallback, driver_stays, choice_of_card, price_and_queue,
                        pause_stops_and_queues, owner_takes_card_and_memory, broken_card_is_unpaid,
-                       each_task_has_its_card, slurm_steps, second_host_is_refused, unused_card_is_preempted]}, n_hosts=3, bare=True)
+                       each_task_has_its_card, slurm_steps, cores_and_memory_per_card,
+                       second_host_is_refused, unused_card_is_preempted]}, n_hosts=3, bare=True)
