@@ -169,9 +169,9 @@ describe (const InfRemedy *remedy, const char *name)
           "hosts must allow the domains in --internet=DOMAINS, or all domains without it; their "
           "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
     case INF_REMEDY_NO_GPUS:
-      return g_strdup (
-          "an owner can share cards with 'infinity host set --gpus all', or you can run "
-          "on processors with '--gpus 0'");
+      return g_strdup ("an owner can share cards with 'infinity host set --gpus all', or you can "
+                       "request less, or run "
+                       "on processors with '--gpus 0'");
     case INF_REMEDY_OTHER_GPU:
       return g_strdup_printf ("if the program is right, the card or its driver may be too old for "
                               "it; try another kind with --gpus '%s:%u'",

@@ -58,6 +58,9 @@ inf_job_gpus_parse (InfJobSpec *spec, const char *text, GError **error)
   gboolean has_name = g_str_equal (text, "gpu") || g_str_has_prefix (text, "gpu:");
   char *words[] = { (char *)(has_name ? "--gres" : "--gpus"), (char *)text, NULL };
 
+  /* An unset shell variable must not silently move the job to processors. */
+  if (!*text)
+    return inf_error_set (error, INF_ERROR_INVALID, "the number of GPUs is missing");
   if (!inf_slurm_read_directive (&reader, words))
     return inf_error_set (error, INF_ERROR_INVALID, "the only generic resource is a whole GPU");
   spec->gpus = 0;

@@ -65,6 +65,7 @@ def refusals(grid):
     refuse("job.sh", "no host shares", "'infinity host set --gpus all'", "'--gpus 0'")
     refuse("--gpus 1 -N 2 true", "one host")
     refuse("--gpus 1g.5gb:1 true", "whole cards")
+    refuse("--gpus= true", "missing")
     refuse("--gpus 0.5 true", "whole number")
     refuse("--gpus mi250:1 true", "NVIDIA")
     refuse("--gpu-memory 1G true", "--gpus 1")

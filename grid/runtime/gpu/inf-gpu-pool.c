@@ -248,6 +248,19 @@ remove_missing (InfGpuPool *self, const Survey *survey)
 
 static void scan (InfGpuPool *self);
 
+/* A scan skips a card that a job has, also if the owner has just enabled it again. */
+static void
+scan_if_untested (InfGpuPool *self)
+{
+  for (guint i = 0; i < self->all->len; i++)
+    {
+      const InfGpu *gpu = self->all->pdata[i];
+
+      if (gpu->is_enabled && !gpu->is_taken && !gpu->has_passed && !*gpu->problem)
+        scan (self);
+    }
+}
+
 static void
 on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -266,6 +279,8 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
   self->waiting = g_ptr_array_new_with_free_func (g_object_unref);
   for (guint i = 0; i < waiting->len; i++)
     g_task_return_boolean (waiting->pdata[i], TRUE);
+  if (survey->skipped[0])
+    scan_if_untested (self);
 }
 
 /* A job may have filled the memory of its card, so cards in use are left alone. */
@@ -437,6 +452,7 @@ inf_gpu_claim_free (InfGpuClaim *claim)
   if (!claim)
     return;
   set_taken (claim, FALSE);
+  scan_if_untested (claim->pool);
   g_ptr_array_unref (claim->gpus);
   g_object_unref (claim->pool);
   g_free (claim);

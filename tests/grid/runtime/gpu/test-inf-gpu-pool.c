@@ -174,6 +174,23 @@ test_owner_revokes (Fixture *fixture)
 }
 
 static void
+test_enabled_again_while_taken (Fixture *fixture)
+{
+  InfGpuClaim *claim = inf_gpu_pool_claim (fixture->pool, 1, 0);
+  gint64 deadline_us = g_get_monotonic_time () + G_TIME_SPAN_MINUTE;
+
+  inf_gpu_pool_set_enabled (fixture->pool, "");
+  inf_gpu_pool_set_enabled (fixture->pool, "all");
+  inf_gpu_claim_free (claim);
+  while (inf_gpu_pool_list_offered (fixture->pool)->len < 3)
+    {
+      g_assert_cmpint (g_get_monotonic_time (), <, deadline_us);
+      if (!g_main_context_iteration (NULL, FALSE))
+        g_usleep (1000);
+    }
+}
+
+static void
 test_failure_withdraws (Fixture *fixture)
 {
   g_autoptr (InfGpuClaim) claim = inf_gpu_pool_claim (fixture->pool, 2, 0);
@@ -261,6 +278,7 @@ main (int argc, char **argv)
   list_cards = g_canonicalize_filename (argv[2], NULL);
   add_case ("/gpu-pool/counts-free-cards", test_counts_free_cards);
   add_case ("/gpu-pool/owner-revokes", test_owner_revokes);
+  add_case ("/gpu-pool/enabled-again-while-taken", test_enabled_again_while_taken);
   add_case ("/gpu-pool/failure-withdraws", test_failure_withdraws);
   add_case ("/gpu-pool/cancelling-withdraws-nothing", test_cancelling_withdraws_nothing);
   add_case ("/gpu-pool/job-reaches-only-its-cards", test_job_reaches_only_its_cards);
