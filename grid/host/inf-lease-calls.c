@@ -4,6 +4,7 @@
 #include "grid/host/collect/inf-live-files.h"
 #include "grid/host/run/inf-participants.h"
 #include "grid/lease/inf-price.h"
+#include "grid/runtime/gpu/inf-gpu-driver-check.h"
 
 #include <string.h>
 
@@ -205,6 +206,15 @@ end_check_step (Check *check)
 }
 
 static void
+on_driver_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Check *check = user_data;
+
+  inf_gpu_driver_check_finish (result, check->error ? NULL : &check->error);
+  end_check_step (check);
+}
+
+static void
 on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Check *check = user_data;
@@ -216,7 +226,10 @@ on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!has_started && !check->error)
     g_propagate_prefixed_error (&check->error, g_steal_pointer (&error),
                                 "cannot start the sandbox: ");
-  end_check_step (check);
+  if (has_started && inf_host_lease_get_terms (check->lease)->gpus > 0)
+    inf_gpu_driver_check_async (INF_SANDBOX (source), on_driver_checked, check);
+  else
+    end_check_step (check);
 }
 
 static void

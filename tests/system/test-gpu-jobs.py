@@ -95,6 +95,15 @@ def no_silent_fallback(grid):
 
 
 @with_cards(elm={"n_cards": 1})
+def image_without_glibc_is_unpaid(grid):
+    grid.type("mkdir -p root/bin; echo 'int main (void) { return 0; }' | cc -static -x c - -o root/bin/alone; "
+              "tar -C root -cf root.tar .; rm -r root")
+    grid.type(f"{RUN} -n 1 --image root.tar alone")
+    expect_words(grid.type("! infinity run --gpus 1 --image root.tar alone 2>&1"), "cost nothing", "glibc")
+    expect(grid.type(f"{RUN} --gpus 1 ./cards"), "1\nStand-in 1000\n")
+
+
+@with_cards(elm={"n_cards": 1})
 def driver_stays(grid):
     """The submitter's own driver is broken, so the job would fail if that were sent and loaded."""
     grid.write("main.c", "int cuInit (unsigned); int main (void) { return cuInit (0); }")
@@ -257,4 +266,4 @@ if __name__ == "__main__":
     run_cases({"all": [refusals, only_own_cards, no_silent_fallback, driver_stays, choice_of_card, price_and_queue,
                        pause_stops_and_queues, owner_takes_card_and_memory, broken_card_is_unpaid,
                        each_task_has_its_card, slurm_steps, cores_and_memory_per_card,
-                       second_host_is_refused, unused_card_is_preempted]}, n_hosts=3, bare=True)
+                       image_without_glibc_is_unpaid, second_host_is_refused, unused_card_is_preempted]}, n_hosts=3, bare=True)

@@ -1,4 +1,5 @@
 grid_gpu_lib = static_library('inf-grid-gpu',
+  'inf-gpu-driver-check.c',
   'inf-gpu-finder.c',
   'inf-gpu-pool.c',
   'inf-gpu-self-test.c',
