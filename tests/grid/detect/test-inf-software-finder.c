@@ -380,7 +380,7 @@ test_with (Fixture *f, gconstpointer data)
   find (f, "/bin/true");
   assert_sent (f, "@/home/data/named @/home/data/large @/home/data/hub/token !@/home/data/key "
                   "!@/home/data/token !@/home/data/stored_tokens");
-  g_assert_nonnull (strstr (f->software->warnings[0], " key"));
+  g_assert_nonnull (strstr (f->software->warnings[0], "/data/key"));
   find (f, "@/home/work/a");
   assert_sent (f, "!@/home/data/key");
   shell (f, "chmod 700 home/data");
