@@ -708,6 +708,20 @@ inf_closure_has_path (InfClosure *self, const char *path)
                  && g_hash_table_contains (self->queued, prefix.top)));
 }
 
+/* Python replaces such a file at the next import, which would fail a job that is still waiting.
+ * A new conda environment has several, because conda writes its path into their sources. */
+static gboolean
+is_stale_byte_code (InfClosure *self, const InfFile *file)
+{
+  if (!g_str_equal (file->parent->name, "__pycache__") || !g_str_has_suffix (file->name, ".pyc"))
+    return FALSE;
+  g_autofree char *name = g_strdup_printf ("%.*s.py", (int)strcspn (file->name, "."), file->name);
+  const InfFile *source = inf_file_tree_get_child (self->tree, file->parent->parent, name);
+
+  return source && S_ISREG (source->mode)
+         && source->version.mtime_unix_ns > file->version.mtime_unix_ns;
+}
+
 /* @skipped: receives the private files that the user may expect to be sent */
 static void
 include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *skipped)
@@ -720,7 +734,7 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
       InfFile *child = children->pdata[i];
 
       if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child)
-          || !may_send (self, child))
+          || is_stale_byte_code (self, child) || !may_send (self, child))
         continue;
       if (inf_file_is_private (child))
         {

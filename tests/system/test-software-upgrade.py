@@ -127,10 +127,22 @@ def only_a_changed_venv_fails(lab):
     assert "cost nothing" in printed, printed
 
 
+def first_import_does_not_fail_a_job(lab):
+    """Conda edits some modules as it installs them, so their first import replaces their byte code."""
+    type_on(lab, "infinity host stop", "ash")
+    type_on(lab, """mkdir -p new/lib/__pycache__; cd new; touch pyvenv.cfg lib/edited.py lib/intact.py
+        echo stale >lib/__pycache__/edited.cpython-311.pyc; touch -d yesterday lib/__pycache__/edited.*
+        echo valid >lib/__pycache__/intact.cpython-311.pyc; touch -r lib/intact.py lib/__pycache__/intact.*
+        cd ~/work; infinity submit --name imported --with ~/new sh -c 'cat $HOME/new/lib/*/intact.*'
+        echo compiled >~/new/lib/__pycache__/edited.cpython-311.pyc""")
+    type_on(lab, "infinity host start", "ash")
+    assert "valid" in type_on(lab, "infinity job wait imported; infinity job log imported")
+
+
 def main():
     cases = [generated_and_own_files_are_saved, submission_waits_for_ldconfig, host_with_the_old_version_uses_it,
              queued_job_waits_for_the_whole_upgrade, missing_software_keeps_the_saved_files,
-             last_retry_uses_the_new_version, only_a_changed_venv_fails]
+             last_retry_uses_the_new_version, only_a_changed_venv_fails, first_import_does_not_fail_a_job]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, bare=True) as lab:
         lab_packages.make_private(lab, SUBMITTER)
