@@ -60,6 +60,17 @@ def every_host_and_task(case):
     expect_named(run(case, "-q --array 1-6 ./task {}"), "~/sets/tasks/3")
 
 
+def tasks_that_did_without(case):
+    """Only the last task fails without the file. The others succeed with a wrong output."""
+    case.type("echo 7 >~/factor")
+    case.write("task", '#!/bin/sh\ncat "$HOME/$(echo factor)" >out$1 2>/dev/null || [ $1 -lt 3 ]\n')
+    printed = run(case, "--array 1-3 ./task {}")
+    assert "status 123" in printed and "--send-missing" in printed, printed
+    assert "named by a host" in case.send_missing("y")
+    case.type("infinity job wait")
+    assert case.type("cat out1 out2 out3") == "7\n" * 3
+
+
 def own_files_are_not_named(case):
     case.write("input", "1\n")
     case.write(".hydra/config", "1\n")
@@ -236,6 +247,7 @@ VENV = ("/usr/share/doc/python3-venv", "python3-venv")
 NEEDS = {
     quiet_miss: ("/usr/bin/python3", "python3"),
     every_host_and_task: SHELL,
+    tasks_that_did_without: SHELL,
     own_files_are_not_named: SHELL,
     dishonest_list: SHELL,
     replaced_project: SHELL,

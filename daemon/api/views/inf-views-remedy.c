@@ -144,7 +144,10 @@ inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
     offer_other_gpu (remedy, context, job);
 
   remedy->is_retry = can_retry && remedy->code != INF_REMEDY_NONE;
-  if (inf_remedy_needs_edit (remedy))
+  /* A retry would keep the outputs of finished tasks, which may have lacked the same paths. */
+  gboolean has_doubtful_tasks
+      = inf_remedy_sends_more (remedy) && inf_job_is_array (job) && job->tasks.counts.n_done > 0;
+  if (inf_remedy_needs_edit (remedy) || has_doubtful_tasks)
     remedy->is_retry = FALSE;
   return remedy;
 }
