@@ -1,6 +1,7 @@
 #include "cli/inf-table.h"
 
 #include "cli/inf-text.h"
+#include "common/inf-display.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-reply.h"
 
@@ -293,21 +294,33 @@ shrink (GPtrArray *columns, gsize *widths, gsize width)
 
 /* Shortens a list of names to "elm, ash +2", or to "4 nodes". */
 static char *
-fit_nodes (const char *names, gsize width)
+fit_nodes (const char *names, guint max_names, gsize width)
 {
-  const char *end = names + strlen (names);
-  guint n_omitted = 1;
+  g_auto (GStrv) all = g_strsplit (names, ", ", -1);
+  guint n_all = g_strv_length (all);
 
-  if (inf_text_get_width (names) <= width)
-    return g_strdup (names);
-  for (; (end = g_strrstr_len (names, end - names, ",")); n_omitted++)
+  for (guint n_shown = MIN (n_all, max_names); n_shown > 0; n_shown--)
     {
-      g_autofree char *text = g_strdup_printf ("%.*s +%u", (int)(end - names), names, n_omitted);
+      g_autoptr (GString) text = g_string_new (all[0]);
 
-      if (inf_text_get_width (text) <= width)
-        return g_steal_pointer (&text);
+      for (guint i = 1; i < n_shown; i++)
+        g_string_append_printf (text, ", %s", all[i]);
+      if (n_shown < n_all)
+        g_string_append_printf (text, " +%u", n_all - n_shown);
+      if (inf_text_get_width (text->str) <= width)
+        return g_strdup (text->str);
     }
-  return g_strdup_printf ("%u node%s", n_omitted, n_omitted == 1 ? "" : "s");
+  return g_strdup_printf ("%u node%s", n_all, n_all == 1 ? "" : "s");
+}
+
+/* Returns the width that @cell takes if there is no limit. */
+static gsize
+measure_cell (const InfColumn *column, const char *cell, guint max_names)
+{
+  g_autofree char *nodes
+      = column->cell == INF_CELL_NODES ? fit_nodes (cell, max_names, G_MAXSIZE) : NULL;
+
+  return inf_text_get_width (nodes ?: cell);
 }
 
 static gboolean
@@ -318,7 +331,7 @@ is_aligned_right (const InfColumn *column)
 }
 
 static void
-append_line (GString *out, GPtrArray *columns, char **cells, const gsize *widths)
+append_line (GString *out, GPtrArray *columns, char **cells, const gsize *widths, guint max_names)
 {
   int gap = 0;
 
@@ -328,9 +341,10 @@ append_line (GString *out, GPtrArray *columns, char **cells, const gsize *widths
 
       if (widths[i] == 0)
         continue;
-      g_autofree char *cell = column->cell == INF_CELL_NOTE    ? inf_text_fit (cells[i], widths[i])
-                              : column->cell == INF_CELL_NODES ? fit_nodes (cells[i], widths[i])
-                                                               : g_strdup (cells[i]);
+      g_autofree char *cell = column->cell == INF_CELL_NOTE ? inf_text_fit (cells[i], widths[i])
+                              : column->cell == INF_CELL_NODES
+                                  ? fit_nodes (cells[i], max_names, widths[i])
+                                  : g_strdup (cells[i]);
       int padding = (int)(widths[i] - MIN (widths[i], inf_text_get_width (cell)));
       int before = is_aligned_right (column) ? padding : 0;
 
@@ -379,6 +393,8 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
   g_autoptr (GPtrArray) selected = select_columns (columns, selection, error);
   g_autoptr (GPtrArray) lines = g_ptr_array_new_with_free_func ((GDestroyNotify)g_strfreev);
   g_autofree gsize *widths = NULL;
+  /* A user who names a column wants all of it. */
+  guint max_names = selection ? G_MAXUINT : INF_DISPLAY_MAX_NAMES;
   GString *out;
 
   if (!selected)
@@ -392,7 +408,7 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
     for (guint j = 0; j < selected->len; j++)
       {
         char **cells = g_ptr_array_index (lines, i);
-        widths[j] = MAX (widths[j], inf_text_get_width (cells[j]));
+        widths[j] = MAX (widths[j], measure_cell (selected->pdata[j], cells[j], max_names));
       }
   if (width && !selection)
     drop_columns (selected, widths, width);
@@ -401,7 +417,7 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
 
   out = g_string_new (NULL);
   for (guint i = 0; i < lines->len; i++)
-    append_line (out, selected, g_ptr_array_index (lines, i), widths);
+    append_line (out, selected, g_ptr_array_index (lines, i), widths, max_names);
   return g_string_free (out, FALSE);
 }
 

@@ -6,7 +6,7 @@
  * InfCell:
  * @INF_CELL_TEXT: a string or an array of strings; never truncated
  * @INF_CELL_NOTE: prose, which is truncated if the terminal is too narrow
- * @INF_CELL_NODES: names of nodes, separated by commas; those that don't fit are counted
+ * @INF_CELL_NODES: names of nodes, separated by commas; the first three are shown if they fit
  * @INF_CELL_ID: an id; tables show only a prefix
  * @INF_CELL_NUMBER: an integer; -1 means unknown
  * @INF_CELL_MILLI: a number in thousandths; negative means unknown

@@ -17,6 +17,8 @@
 
 /* Formats jobs and plans as messages and as table columns. */
 
+#define MAX_HOST_ROWS 8
+
 /* Returns: (transfer full): a text such as "1,448 credits" */
 char *
 inf_job_report_format_credits (guint64 ucredits)
@@ -488,6 +490,19 @@ format_discarded (const InfArrayView *array)
                           array->n_discarded, array->n_discarded == 1 ? "" : "s");
 }
 
+/* A long table would push the outcome off the screen. */
+static void
+print_hosts (GPtrArray *hosts)
+{
+  guint n_more = hosts->len > MAX_HOST_ROWS ? hosts->len - INF_DISPLAY_MAX_NAMES : 0;
+  g_autofree char *more = g_strdup_printf ("and %u more hosts, which --json lists\n", n_more);
+
+  g_ptr_array_set_size (hosts, hosts->len - n_more);
+  inf_list_print_section (host_columns, hosts);
+  if (n_more > 0)
+    inf_terminal_print (more);
+}
+
 /* Prints what the job ran and used. Its warnings, its other properties and the hosts of all its
  * attempts follow. @result may be %NULL. */
 void
@@ -532,7 +547,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
     }
   inf_terminal_print ("\n");
   inf_list_print_record (detail_columns, row);
-  inf_list_print_section (host_columns, hosts);
+  print_hosts (hosts);
 }
 
 /* Returns: (transfer full): a text such as "3 files, 1.2 KiB". infinityd stops counting early */

@@ -1,6 +1,7 @@
 #include "libinfinity/views/inf-cause.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-display.h"
 #include "common/inf-quantity.h"
 
 #include <glib/gi18n.h>
@@ -667,15 +668,17 @@ inf_cause_list_unusable (const InfCause *cause, const char *separator)
     return inf_cause_list_unusable (cause->then ?: cause->first, separator);
 
   GString *text = g_string_new (NULL);
-  for (guint i = 0; i < cause->unusable->len; i++)
+  guint n_shown = MIN (cause->unusable->len, INF_DISPLAY_MAX_NAMES);
+  guint n_more = cause->n_more_unusable + cause->unusable->len - n_shown;
+  for (guint i = 0; i < n_shown; i++)
     {
       const InfUnusableHost *host = cause->unusable->pdata[i];
       g_autofree char *reason = describe (host->cause, INF_CAUSE_STYLE_SENTENCE);
 
       g_string_append_printf (text, "%s%s: %s", i == 0 ? "" : separator, host->name, reason);
     }
-  g_autofree char *more = format_more (cause->n_more_unusable);
-  if (cause->n_more_unusable > 0)
+  g_autofree char *more = format_more (n_more);
+  if (n_more > 0)
     g_string_append_printf (text, "%s%s", separator, more);
   return g_string_free (text, FALSE);
 }

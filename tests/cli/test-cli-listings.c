@@ -322,6 +322,36 @@ test_job_show (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_job_on_many_hosts (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GString) hosts = g_string_new (NULL);
+  g_autoptr (GString) usage = g_string_new (NULL);
+
+  for (guint i = 1; i <= 99; i++)
+    {
+      g_string_append_printf (hosts, "%s'lab%u'", i > 1 ? ", " : "", i);
+      g_string_append_printf (usage, "%s{'name': <'lab%u'>}", i > 1 ? ", " : "", i);
+    }
+  g_autofree char *text
+      = g_strdup_printf ("{'id': <'jobid234567'>, 'name': <'sum-1'>, 'state': <'running'>,"
+                         " 'hosts': <[%s]>, 'usage': <[%s]>}",
+                         hosts->str, usage->str);
+  inf_fake_node_take (&fixture->fake->job, g_variant_new_parsed (text));
+  inf_fake_node_take (&fixture->fake->job_list, g_variant_new_array (NULL, &fixture->fake->job, 1));
+
+  g_autoptr (InfCliRun) list = inf_cli_run (fixture->dir, "jobs", NULL);
+  inf_cli_assert_contains (list->out->str, "  lab1, lab2, lab3 +96  ");
+  g_autoptr (InfCliRun) column = inf_cli_run (fixture->dir, "jobs", "--columns", "hosts", NULL);
+  inf_cli_assert_contains (column->out->str, ", lab98, lab99\n");
+  g_autoptr (InfCliRun) show = inf_cli_run (fixture->dir, "job", "show", "sum-1", NULL);
+  inf_cli_assert_contains (show->out->str, "lab1, lab2, lab3 and 96 more");
+  inf_cli_assert_contains (show->out->str, "\nand 96 more hosts");
+  g_assert_null (strstr (show->out->str, "lab4"));
+  g_autoptr (InfCliRun) json = inf_cli_run (fixture->dir, "job", "show", "--json", "sum-1", NULL);
+  inf_cli_assert_contains (json->out->str, "lab99");
+}
+
+static void
 test_leases (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
@@ -490,6 +520,7 @@ main (int argc, char **argv)
   ADD ("peers-quiet-and-columns", test_peers_quiet_and_columns);
   ADD ("unmeasured-rtt-is-estimated", test_unmeasured_rtt_is_estimated);
   ADD ("peer-show", test_peer_show);
+  ADD ("job-on-many-hosts", test_job_on_many_hosts);
   ADD ("long-lists", test_long_lists);
   ADD ("empty-list-message", test_empty_list_message);
   ADD ("lease-log", test_lease_log);

@@ -44,6 +44,12 @@ test_hosts (void)
       INF_CAUSE_STYLE_DETAILED,
       "not enough hosts: 0 of 1 available (elm: costs 0.002 per second, your limit is 0.001;"
       " fir: 1 GiB of memory, 2 GiB needed; yew: architecture is unknown, x86_64 needed)");
+  check_style (
+      "{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>, 'unusable': <["
+      "('a', {'code': <'offline'>}), ('b', {'code': <'offline'>}), ('c', {'code': <'offline'>}),"
+      " ('d', {'code': <'offline'>})]>, 'unusable-more': <@u 96>}",
+      INF_CAUSE_STYLE_DETAILED,
+      "not enough hosts: 0 of 1 available (a: offline; b: offline; c: offline; and 97 more)");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
          " 'price': <@t 250000>}",
          "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");
