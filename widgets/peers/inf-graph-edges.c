@@ -7,6 +7,8 @@
 #define ARROW_SIZE 6
 /* Transfers run beside the line between two nodes, which a job may already use. */
 #define TRANSFER_OFFSET 5
+/* More lines of jobs are thin and faint, or they would hide the nodes, which have their color. */
+#define MAX_BOLD_JOB_EDGES 24
 
 void
 inf_graph_edges_add (GArray *edges, InfGraphEdgeKind kind, graphene_point_t from,
@@ -76,20 +78,25 @@ inf_graph_edges_draw (GArray *edges, cairo_t *cr, GtkStyleContext *style, double
     [INF_GRAPH_EDGE_JOB] = { "accent_bg_color", 1, 2.5 },
     [INF_GRAPH_EDGE_TRANSFER] = { "purple_2", 1, 2 },
   };
+  guint n_job_edges = 0;
 
+  for (guint i = 0; i < edges->len; i++)
+    if (g_array_index (edges, InfGraphEdge, i).kind == INF_GRAPH_EDGE_JOB)
+      n_job_edges++;
   for (guint i = 0; i < edges->len; i++)
     {
       const InfGraphEdge *edge = &g_array_index (edges, InfGraphEdge, i);
+      gboolean is_faint = edge->kind == INF_GRAPH_EDGE_JOB && n_job_edges > MAX_BOLD_JOB_EDGES;
       double dx = edge->to.x - edge->from.x;
       double dy = edge->to.y - edge->from.y;
       GdkRGBA color;
 
       if (!gtk_style_context_lookup_color (style, pens[edge->kind].color, &color))
         gtk_style_context_get_color (style, &color);
-      color.alpha *= pens[edge->kind].alpha;
+      color.alpha *= is_faint ? 0.3f : pens[edge->kind].alpha;
       cairo_save (cr);
       gdk_cairo_set_source_rgba (cr, &color);
-      cairo_set_line_width (cr, pens[edge->kind].width);
+      cairo_set_line_width (cr, is_faint ? 1 : pens[edge->kind].width);
       cairo_translate (cr, edge->from.x, edge->from.y);
       cairo_rotate (cr, atan2 (dy, dx));
       draw_edge (cr, edge->kind, hypot (dx, dy), radius + NODE_GAP);

@@ -63,7 +63,7 @@ set_up_cell (GtkListItemFactory *factory, GtkListItem *item, const char *propert
   GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "xalign", 0.0, NULL);
   GtkExpression *peer = gtk_property_expression_new (GTK_TYPE_LIST_ITEM, NULL, "item");
 
-  if (g_str_equal (property, "ip") || g_str_equal (property, "capacity"))
+  if (g_strv_contains ((const char *[]){ "ip", "capacity", "price-text", NULL }, property))
     gtk_label_set_ellipsize (GTK_LABEL (label), PANGO_ELLIPSIZE_END);
   else
     gtk_widget_add_css_class (label, "numeric");

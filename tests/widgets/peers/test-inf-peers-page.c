@@ -5,6 +5,7 @@
 #include "tests/widgets/inf-keyboard-walk.h"
 #include "widgets/inf-adaptive.h"
 #include "widgets/peers/inf-graph-button.h"
+#include "widgets/peers/inf-graph-edges.h"
 #include "widgets/peers/inf-peer-graph.h"
 
 typedef struct
@@ -227,6 +228,9 @@ test_large_grid (Fixture *fixture, gconstpointer data)
   set_nodes (fixture, 200);
   open_page (fixture, "200 nodes");
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "grid-200");
+  GtkWidget *list = inf_gui_test_find (fixture->window, GTK_TYPE_COLUMN_VIEW, NULL);
+  GtkWidget *name = inf_gui_test_find (list, GTK_TYPE_LABEL, "lab-10");
+  g_assert_cmpint (gtk_label_get_ellipsize (GTK_LABEL (name)), ==, PANGO_ELLIPSIZE_MIDDLE);
   for (guint i = 0; i < 3; i++)
     inf_gui_test_click (fixture->window, "Zoom In");
   inf_gui_test_settle (fixture->window);
@@ -251,6 +255,35 @@ test_large_grid (Fixture *fixture, gconstpointer data)
   g_assert_false (INF_IS_GRAPH_BUTTON (gtk_window_get_focus (GTK_WINDOW (fixture->window))));
   gtk_editable_set_text (GTK_EDITABLE (search), "nobody");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "No Nodes Found"));
+}
+
+/* Returns the opacity, up to 255, of the first of @n_edges parallel lines of a job. */
+static guint
+measure_job_edge (Fixture *fixture, guint n_edges)
+{
+  g_autoptr (GArray) edges = g_array_new (FALSE, FALSE, sizeof (InfGraphEdge));
+  guint32 pixel = 0;
+  cairo_surface_t *surface = cairo_image_surface_create_for_data (
+      (guchar *)&pixel, CAIRO_FORMAT_ARGB32, 1, 1, sizeof pixel);
+  cairo_t *cr = cairo_create (surface);
+
+  for (guint i = 0; i < n_edges; i++)
+    inf_graph_edges_add (edges, INF_GRAPH_EDGE_JOB, GRAPHENE_POINT_INIT (-50, 10 * i + 0.5f),
+                         GRAPHENE_POINT_INIT (50, 10 * i + 0.5f));
+  inf_graph_edges_draw (edges, cr, gtk_widget_get_style_context (fixture->window), 0);
+  cairo_destroy (cr);
+  cairo_surface_destroy (surface);
+  return pixel >> 24;
+}
+
+static void
+test_large_job_has_faint_lines (Fixture *fixture, gconstpointer data)
+{
+  set_nodes (fixture, 5);
+  open_page (fixture, "5 nodes");
+  g_assert_cmpuint (measure_job_edge (fixture, 4), ==, 255);
+  g_assert_cmpuint (measure_job_edge (fixture, 99), >, 0);
+  g_assert_cmpuint (measure_job_edge (fixture, 99), <, 128);
 }
 
 /* The 13th node also makes the zoom buttons appear. */
@@ -413,6 +446,7 @@ main (int argc, char **argv)
   ADD ("embedded-graph-shows-lease", test_embedded_graph_shows_lease);
   ADD ("large-grid", test_large_grid);
   ADD ("joining-node-moves-nothing", test_joining_node_moves_nothing);
+  ADD ("large-job-has-faint-lines", test_large_job_has_faint_lines);
   ADD ("founder-appoints", test_founder_appoints);
   ADD ("administrator-removes-node", test_administrator_removes_node);
   ADD ("first-invite-offers-allowance", test_first_invite_offers_allowance);
