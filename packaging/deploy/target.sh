@@ -203,8 +203,16 @@ check_clone() {
   await_peer
 }
 
-# await_peer: a peer can test the port only once it has heard of this node.
-await_peer() { has_found_peer_or_original || await has_found_peer_or_original || true; }
+# await_peer: a peer can test the port only once it has heard of this node. A failure is confirmed,
+# because the peer may still have the node's previous address.
+await_peer() {
+  has_found_peer_or_original || await has_found_peer_or_original || return 0
+  for delay_s in 2 3; do
+    [ -n "$problem" ] && ! is_clone || return 0
+    sleep "$delay_s"
+    read_status
+  done
+}
 
 # save_grid: the note is part of the state, so it also serves a renamed or cloned machine.
 save_grid() { [ ! -e "$record" ] || echo "$grid" >"$state_dir/deploy-grid"; }

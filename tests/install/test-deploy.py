@@ -387,6 +387,17 @@ def advice_can_be_pasted(lab):
     expect_line(lab.deploy(host), host, "^already a member")
 
 
+def one_failed_port_test(lab):
+    """The port opens while deploying waits to test it again."""
+    host, rule = lab.spare, ["INPUT", "-p", "tcp", "--dport", "7848", "--syn", "-j", "REJECT"]
+    lab.on(host, "iptables", "-A", *rule)
+    lab.remote(host, "infinity daemon stop")
+    with subprocess.Popen(lab.shell_command(f"infinity deploy {host} >&2"), stdin=subprocess.DEVNULL) as command:
+        await_value(lambda: bool(lab.remote(host, "pgrep -xf 'sleep 2' || true")), True)
+        lab.on(host, "iptables", "-D", *rule)
+        expect(command.wait(), 0)
+
+
 def remove_during_a_job(lab):
     host = lab.spare
     await_value(lambda: lab.type(f"infinity run -q --host {host} true || echo failed"), "")
@@ -596,7 +607,8 @@ def new_system_image_of_founder(lab):
 def main():
     cases = [install, first_run, new_nodes_are_ordinary_and_managed, second_run, unusable_homes, cloned_disk,
              misleading_replies,
-             reinstalled_machine, only_passwords, advice_can_be_pasted, remove_during_a_job, unsuitable_machines,
+             reinstalled_machine, only_passwords, one_failed_port_test, advice_can_be_pasted,
+             remove_during_a_job, unsuitable_machines,
              advice_without_credits, interruptions, upgrade, remove, not_an_administrator, invite_stays_secret, nothing_is_forwarded,
              new_system_image, new_system_image_of_founder]
     if not all(map(shutil.which, [BUSYBOX, SSHD, "/usr/bin/ssh"])):
