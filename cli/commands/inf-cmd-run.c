@@ -364,6 +364,8 @@ check_plan (InfJobSpec *spec, GError **error)
                      spec->step_slots, (guint)plan->cause->found);
       return NULL;
     }
+  if (spec->gpus > 0 && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS))
+    inf_terminal_message ("A job with GPUs runs on one host, so only that host's cores count.");
   /* Hosts come and go, but a grid without cards is unlikely to get one while the job waits. */
   gboolean may_wait
       = spec->wait_for_hosts && !spec->no_wait && !inf_cause_is (plan->cause, INF_CAUSE_NO_GPUS);
