@@ -116,8 +116,14 @@ def driver_stays(grid):
 
 @with_cards(elm={"n_cards": 1, "model": "Small 10", "memory_gib": 4}, ash={"n_cards": 1, "model": "Big 100", "memory_gib": 24})
 def choice_of_card(grid):
+    def is_known_free(host):
+        """The submitter's record must be the host's newest, or the news of the last job may still arrive."""
+        own = next(each for each in grid.query("peers", host) if each["name"] == host)
+        known = peer(grid, host)
+        return own.get("gpus-free") == known.get("gpus-free") == 1 and own["expires-unix"] == known["expires-unix"]
+
     def run(arguments, status=0):
-        await_value(lambda: [peer(grid, host).get("gpus-free") for host in ("elm", "ash")], [1, 1])
+        await_value(lambda: is_known_free("elm") and is_known_free("ash"), True)
         return grid.type(f"infinity run {arguments} 2>&1", status=status)
 
     expect(run("-q --gpus 1 ./cards"), "1\nBig 100\n")
@@ -158,6 +164,25 @@ def pause_stops_and_queues(grid):
     grid.type("infinity host resume", "elm")
     grid.finish("paused-1")
     grid.type("infinity job wait later-1")
+
+
+@with_cards(elm={"n_cards": 1})
+def offline_card_queues(grid):
+    grid.type("infinity daemon stop", "elm")
+    await_value(lambda: peer(grid, "elm")["state"] == "alive", False)
+    grid.type("infinity submit --name absent --gpus 1 ./cards")
+    await_cause(grid, "absent-1", "gpus-busy")
+    grid.type("infinity daemon start", "elm")
+    grid.type("infinity job wait absent-1")
+
+
+@with_cards()
+def other_jobs_avoid_free_cards(grid):
+    for host, other in ("elm", "ash"), ("ash", "elm"):
+        give_cards(grid, host)
+        give_cards(grid, other, 0)
+        await_value(lambda: [peer(grid, name).get("gpus-free", 0) for name in (host, other)], [1, 0])
+        expect(grid.type(f"{RUN} -n 1 printenv INFINITY_HOST"), f"{other}\n")
 
 
 @with_cards(elm={"n_cards": 1})
@@ -265,6 +290,7 @@ if __name__ == "__main__":
     # Meson adds the folder of the stand-in driver.
     os.environ.pop("LD_LIBRARY_PATH", None)
     run_cases({"all": [refusals, only_own_cards, no_silent_fallback, driver_stays, choice_of_card, price_and_queue,
-                       pause_stops_and_queues, owner_takes_card_and_memory, broken_card_is_unpaid,
+                       pause_stops_and_queues, offline_card_queues, other_jobs_avoid_free_cards,
+                       owner_takes_card_and_memory, broken_card_is_unpaid,
                        each_task_has_its_card, slurm_steps, cores_and_memory_per_card,
                        image_without_glibc_is_unpaid, second_host_is_refused, unused_card_is_preempted]}, n_hosts=3, bare=True)
