@@ -4,6 +4,7 @@
 #include "common/inf-hint.h"
 #include "common/record/inf-field.h"
 #include "daemon/node/inf-connection.h"
+#include "daemon/node/inf-peer-census.h"
 #include "daemon/node/inf-sleep-watch.h"
 #include "libinfinity/views/inf-node-view.h"
 
@@ -32,6 +33,7 @@ struct _InfConnector
   InfSleepWatch *sleep_watch;
   Departure departure;
   InfConnection connection;
+  InfPeerCensus census; /* all zero without a session */
   guint state_timer;
   guint n_unsaved_keys; /* from the last disconnect */
 };
@@ -40,61 +42,6 @@ G_DEFINE_FINAL_TYPE (InfConnector, inf_connector, G_TYPE_OBJECT)
 
 static void update_state (InfConnector *self);
 static void on_cloned (InfConnector *self, const char *address);
-
-/* Returns: (transfer full) (element-type InfPeerInfo): all nodes, or none while disconnected. This
- * decodes every record, and any peer's update leads here, so callers share one list. */
-static GPtrArray *
-list_peers (InfConnector *self)
-{
-  return self->session ? inf_gossip_list (self->session->gossip) : g_ptr_array_new ();
-}
-
-static guint
-count_found (const GPtrArray *peers, guint *ret_known)
-{
-  guint n = 0;
-
-  *ret_known = 0;
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *info = peers->pdata[i];
-      *ret_known += !info->is_self && info->state != INF_PEER_LEFT;
-      n += !info->is_self && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
-    }
-  return n;
-}
-
-/* Returns: (nullable): another architecture in the grid, unless most nodes have this node's */
-static char *
-find_other_arch (const GPtrArray *peers, const char *own_arch)
-{
-  const char *other = NULL;
-  guint n_same = 0;
-
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *info = peers->pdata[i];
-      if (!*info->arch || g_str_equal (info->arch, own_arch))
-        n_same++;
-      else
-        other = info->arch;
-    }
-  return 2 * n_same > peers->len ? NULL : g_strdup (other);
-}
-
-/* Returns: (nullable): the name of a live peer for which inf_protocols_compare() returns @order */
-static char *
-find_incompatible_peer (const GPtrArray *peers, int order)
-{
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *info = peers->pdata[i];
-      for (guint kind = 0; info->state == INF_PEER_ALIVE && kind < INF_N_PROTOCOLS; kind++)
-        if (inf_protocols_compare (&info->protocols, kind) == order)
-          return g_strdup (info->name);
-    }
-  return NULL;
-}
 
 static gboolean
 is_reachable (InfConnector *self)
@@ -127,12 +74,15 @@ update_later (InfConnector *self, guint wait_ms)
     self->state_timer = g_timeout_add (wait_ms, on_state_timer, self);
 }
 
-/* Calls update_state() after a short delay. This batches updates, because many peers
- * often join or leave together. */
+/* Most changes of a peer, such as its free slots, don't concern the state. This node's own record
+ * has its addresses. The delay batches updates, because many peers often join or leave together. */
 static void
-update_state_soon (InfConnector *self)
+on_peer_changed (InfConnector *self, const InfPeerId *id)
 {
-  update_later (self, STATE_DELAY_MS);
+  gboolean has_changed = inf_peer_census_update (&self->census, id);
+
+  if (has_changed || inf_peer_id_equal (id, inf_gossip_get_self_id (self->session->gossip)))
+    update_later (self, STATE_DELAY_MS);
 }
 
 /* Recomputes the connection state and emits `state-changed`. Call this whenever a value in
@@ -147,11 +97,9 @@ update_state (InfConnector *self)
     .is_up = self->session != NULL,
     .is_alone = inf_account_is_only_member (self->account),
     .disconnecting = self->departure.stage,
+    .n_found = self->census.n_found,
   };
-  g_autoptr (GPtrArray) peers = list_peers (self);
-  guint known;
 
-  inputs.n_found = count_found (peers, &known);
   inputs.has_network = !inputs.is_up || inputs.n_found > 0 || is_reachable (self);
   inf_connection_update (&self->connection, &inputs, g_get_monotonic_time ());
   if (g_str_equal (self->connection.state, "connecting"))
@@ -175,13 +123,9 @@ inf_connector_describe_state (InfConnector *self)
 {
   const InfConnection *connection = &self->connection;
   gboolean is_going = self->departure.stage != INF_DISCONNECTING_NOT;
-  g_autoptr (GPtrArray) peers = list_peers (self);
-  guint known;
-  guint found = count_found (peers, &known);
-  g_autofree char *newer_peer = find_incompatible_peer (peers, 1);
-  g_autofree char *older_peer = find_incompatible_peer (peers, -1);
-  g_autofree char *other_arch
-      = self->session ? find_other_arch (peers, self->session->parts.machine->arch) : NULL;
+  g_autofree char *newer_peer = inf_peer_census_find_incompatible (&self->census, 1);
+  g_autofree char *older_peer = inf_peer_census_find_incompatible (&self->census, -1);
+  g_autofree char *other_arch = inf_peer_census_find_other_arch (&self->census);
   const InfConnectionView view = {
     .reason = connection->reason,
     .message = connection->error,
@@ -190,8 +134,8 @@ inf_connector_describe_state (InfConnector *self)
     .older_peer = older_peer,
     .other_arch = other_arch,
     .since_unix = connection->since_unix_us,
-    .n_peers_found = found,
-    .n_peers_known = known,
+    .n_peers_found = self->census.n_found,
+    .n_peers_known = self->census.n_known,
     .n_leases_left = is_going ? inf_session_count_leases (self->session) : 0,
     .n_jobs_left = is_going ? inf_job_queue_count_active (self->session->jobs) : 0,
   };
@@ -295,9 +239,10 @@ open_session (InfConnector *self, GError **error)
   self->session = inf_session_open (&parts, &local_error);
   if (self->session)
     {
+      inf_peer_census_init (&self->census, self->session->gossip, parts.machine->arch);
       g_signal_connect_swapped (self->session->network, "peer-changed",
-                                G_CALLBACK (update_state_soon), self);
-      g_signal_connect_swapped (self->session->network, "peer-gone", G_CALLBACK (update_state_soon),
+                                G_CALLBACK (on_peer_changed), self);
+      g_signal_connect_swapped (self->session->network, "peer-gone", G_CALLBACK (on_peer_changed),
                                 self);
       g_signal_connect_swapped (self->session->network, "removed-changed",
                                 G_CALLBACK (update_state), self);
@@ -380,6 +325,7 @@ inf_connector_close (InfConnector *self)
   if (!self->session)
     return;
   g_signal_handlers_disconnect_by_data (self->session->network, self);
+  inf_peer_census_clear (&self->census);
   inf_session_close (self->session);
   g_clear_object (&self->session);
 }

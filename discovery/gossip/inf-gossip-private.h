@@ -4,6 +4,7 @@
 #include "discovery/gossip/inf-gossip-core.h"
 #include "discovery/gossip/inf-gossip-storage.h"
 #include "discovery/gossip/inf-gossip.h"
+#include "discovery/gossip/inf-peer-cache.h"
 #include "discovery/gossip/socket/inf-gossip-socket.h"
 #include "discovery/gossip/socket/inf-interface-watch.h"
 #include "discovery/gossip/socket/inf-tcp-prober.h"
@@ -20,6 +21,7 @@ struct _InfGossip
   InfPeerInfo *capacity; /* the latest value given to inf_gossip_set_self() */
 
   InfGossipCore *core; /* the protocol state, or NULL if not running */
+  InfPeerCache *peers;
   InfGossipSocket *socket;
   InfInterfaceWatch *interface_watch; /* NULL if rtnetlink is unavailable */
   GBytes *own_addresses;              /* the InfAddress array from the last interface scan */
@@ -28,15 +30,13 @@ struct _InfGossip
   InfTcpProber *prober;
   InfGossipCarryFunc carry; /* sends datagrams over TCP links; may be NULL */
   gpointer carry_data;
-  InfGossipMessageFunc listener; /* receives other modules' messages; may be NULL */
-  gpointer listener_data;
-  gboolean is_listening;
+  gboolean is_listening; /* whether the handlers of a message are running */
   InfSupernode supernode;
   gboolean is_relay;
   char public_address[INF_PEER_PUBLIC_ADDRESS_MAX_BYTES + 1];
   guint n_lookups; /* pending DNS lookups */
   GSource *timer;
-  gint64 deadline_us;  /* when the timer fires */
+  gint64 deadline_us;  /* when the timer can fire at the earliest */
   gint64 suspended_us; /* total suspend time since boot */
   gint64 refresh_us;
   gint64 save_us; /* when to save the state, or G_MAXINT64 if not needed */

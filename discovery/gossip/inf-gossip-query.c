@@ -1,7 +1,6 @@
 #include "discovery/gossip/inf-gossip-private.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
-#include "discovery/identity/inf-node-name.h"
 
 /* Read-only accessors of InfGossip. */
 
@@ -60,6 +59,18 @@ inf_gossip_dup_own_addresses (InfGossip *self)
   return g_strv_builder_end (builder);
 }
 
+static const InfRoster *
+get_roster (InfGossip *self)
+{
+  return inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
+}
+
+static const InfPeer *
+get_own_entry (InfGossip *self)
+{
+  return inf_roster_find (get_roster (self), inf_peer_hint (inf_gossip_get_self_id (self)));
+}
+
 /**
  * inf_gossip_count_others:
  *
@@ -71,17 +82,25 @@ inf_gossip_count_others (InfGossip *self)
 {
   if (!self->core)
     return 0;
-  return inf_roster_count_live (inf_swim_get_roster (inf_gossip_core_get_swim (self->core))) - 1;
+  return inf_roster_count_live (get_roster (self)) - inf_peer_is_live (get_own_entry (self));
+}
+
+/* Returns the number of other nodes that have not left, including those that are dead or away. */
+guint
+inf_gossip_count_known (InfGossip *self)
+{
+  if (!self->core)
+    return 0;
+  guint n_nodes = inf_roster_get_size (get_roster (self))
+                  - inf_roster_count_in_state (get_roster (self), INF_PEER_LEFT);
+  return n_nodes - (get_own_entry (self)->state != INF_PEER_LEFT);
 }
 
 /* Returns whether at least one peer is alive and not suspected. */
 gboolean
 inf_gossip_has_alive_peers (InfGossip *self)
 {
-  return self->core
-         && inf_roster_count_in_state (inf_swim_get_roster (inf_gossip_core_get_swim (self->core)),
-                                       INF_PEER_ALIVE)
-                > 1;
+  return self->core && inf_roster_count_in_state (get_roster (self), INF_PEER_ALIVE) > 1;
 }
 
 /* Returns: (transfer none): the membership that was passed to inf_gossip_new() */
@@ -94,11 +113,7 @@ inf_gossip_get_membership (InfGossip *self)
 static InfPeerInfo *
 describe (InfGossip *self, const InfPeer *peer)
 {
-  InfPeerInfo *info
-      = inf_peer_to_info (peer, inf_swim_get_roster (inf_gossip_core_get_swim (self->core)));
-
-  inf_set_string (&info->name, g_strdup (inf_node_name_get (self->membership, peer->certificate)));
-  return info;
+  return inf_peer_cache_get (self->peers, peer, get_roster (self), self->membership);
 }
 
 /**
@@ -116,8 +131,7 @@ inf_gossip_list (InfGossip *self)
 
   if (!self->core)
     return list;
-  const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
-  inf_roster_iter_init (&iter, roster, 0);
+  inf_roster_iter_init (&iter, get_roster (self), 0);
   while ((peer = inf_roster_iter_next (&iter)))
     g_ptr_array_add (list, describe (self, peer));
   return list;
@@ -144,15 +158,14 @@ inf_gossip_lookup_address (InfGossip *self, const char *address)
 /**
  * inf_gossip_lookup:
  *
- * Returns: (transfer full) (nullable): a snapshot of the peer, or %NULL if it is unknown
+ * Returns: (transfer full) (nullable): a shared snapshot of the peer, or %NULL if it is unknown
  */
 InfPeerInfo *
 inf_gossip_lookup (InfGossip *self, const InfPeerId *id)
 {
   if (!self->core)
     return NULL;
-  const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
-  const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
+  const InfPeer *peer = inf_roster_find (get_roster (self), inf_peer_hint (id));
   if (!peer || !inf_peer_id_equal (inf_peer_record_get_peer_id (peer->record), id))
     return NULL;
   return describe (self, peer);

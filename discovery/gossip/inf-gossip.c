@@ -22,8 +22,10 @@
 #define SETTLE_US (G_USEC_PER_SEC / 5)
 
 /* If the timer is late by STOPPED_US or more, the process was stopped. If the boot clock has
- * advanced by at least SLEPT_US more than the monotonic clock, the machine was suspended. */
-#define STOPPED_US (3 * G_USEC_PER_SEC)
+ * advanced by at least SLEPT_US more than the monotonic clock, the machine was suspended. Either is
+ * announced to the whole grid. Peers wait for a process that is only slow, and announcing its
+ * stalls would add to the load that causes them. */
+#define STOPPED_US (15 * G_USEC_PER_SEC)
 #define SLEPT_US G_USEC_PER_SEC
 
 G_DEFINE_FINAL_TYPE (InfGossip, inf_gossip, G_TYPE_OBJECT)
@@ -36,6 +38,7 @@ inf_gossip_finalize (GObject *object)
   inf_gossip_stop (self);
   inf_membership_unref (self->membership);
   inf_gossip_storage_free (self->storage);
+  inf_peer_cache_free (self->peers);
   g_clear_pointer (&self->capacity, inf_peer_info_unref);
   G_OBJECT_CLASS (inf_gossip_parent_class)->finalize (object);
 }
@@ -63,6 +66,8 @@ inf_gossip_class_init (InfGossipClass *klass)
   new_peer_signal ("peer-left");
   g_signal_new ("membership-digest", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
+  g_signal_new ("message", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 2,
+                G_TYPE_POINTER, G_TYPE_POINTER);
   g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 0);
   g_signal_new ("network-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
@@ -72,6 +77,7 @@ inf_gossip_class_init (InfGossipClass *klass)
 static void
 inf_gossip_init (InfGossip *self)
 {
+  self->peers = inf_peer_cache_new ();
   self->uses_multicast = TRUE;
   self->save_us = G_MAXINT64;
 }
@@ -130,10 +136,10 @@ emit_peer (InfGossip *self, const char *signal, const InfSwimAction *action)
   g_signal_emit_by_name (self, signal, &action->peer);
 }
 
-/* Passes a received message to the listener callback. Any replies that the listener queues are
- * sent by run_actions(), which is already running. */
+/* Any replies that a handler of the message queues are sent by run_actions(), which is already
+ * running. */
 static void
-notify_listener (InfGossip *self, const InfSwimAction *action)
+emit_message (InfGossip *self, const InfSwimAction *action)
 {
   guint64 digest;
 
@@ -142,10 +148,8 @@ notify_listener (InfGossip *self, const InfSwimAction *action)
       g_signal_emit_by_name (self, "membership-digest", &action->peer, digest);
       return;
     }
-  if (!self->listener)
-    return;
   self->is_listening = TRUE;
-  self->listener (&action->peer, action->payload, self->listener_data);
+  g_signal_emit_by_name (self, "message", &action->peer, action->payload);
   self->is_listening = FALSE;
 }
 
@@ -185,7 +189,7 @@ act (InfGossip *self, const InfSwimAction *action)
       inf_gossip_tcp_probe (self, action);
       break;
     case INF_SWIM_MESSAGE:
-      notify_listener (self, action);
+      emit_message (self, action);
       break;
     }
 }
@@ -197,7 +201,9 @@ schedule (InfGossip *self)
 
   deadline_us = MIN (deadline_us, MIN (self->refresh_us, self->save_us));
   deadline_us = MIN (deadline_us, inf_clone_watch_get_deadline_us (self->clone_watch));
-  self->deadline_us = deadline_us;
+  /* A deadline stays in the past until the timer has run. Each datagram that arrives before that
+   * must not count as another stall, which would publish another record. */
+  self->deadline_us = MAX (deadline_us, g_get_monotonic_time ());
   g_source_set_ready_time (self->timer, deadline_us);
 }
 
@@ -644,18 +650,6 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
   detect_resume (self);
   inf_gossip_core_receive_carried (self->core, data, size, peer, g_get_monotonic_time ());
   run_actions (self);
-}
-
-/**
- * inf_gossip_set_listener:
- * @listener: (nullable): receives the messages that peers send with inf_gossip_send() and
- *   inf_gossip_multicast()
- */
-void
-inf_gossip_set_listener (InfGossip *self, InfGossipMessageFunc listener, gpointer data)
-{
-  self->listener = listener;
-  self->listener_data = data;
 }
 
 /**

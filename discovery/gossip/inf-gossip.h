@@ -25,6 +25,8 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
  * `network-changed` has no argument and follows a change of this node's addresses.
  * `membership-changed` has no argument and follows inf_gossip_membership_changed().
  * `membership-digest` passes a peer's id and the `guint64` digest of its membership statements.
+ * `message` passes the id of an authenticated sender, and the untrusted `GBytes *` that it gave to
+ * inf_gossip_send() or inf_gossip_multicast(); see inf-gossip-kinds.h.
  */
 
 /**
@@ -38,22 +40,11 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
 typedef void (*InfGossipCarryFunc) (const InfPeerId *peer, const char *const *addresses,
                                     GBytes *datagram, gpointer data);
 
-/**
- * InfGossipMessageFunc:
- * @from: the authenticated sender
- * @message: an untrusted message, such as a search request; see inf-gossip-kinds.h
- *
- * Receives a message that gossip only transports for another module.
- */
-typedef void (*InfGossipMessageFunc) (const InfPeerId *from, GBytes *message, gpointer data);
-
 InfGossip *inf_gossip_new (InfMembership *membership, guint16 port, const char *state_dir);
 
 void inf_gossip_set_multicast (InfGossip *gossip, gboolean uses_multicast);
 void inf_gossip_set_carrier (InfGossip *gossip, InfGossipCarryFunc carry, gpointer data);
 void inf_gossip_receive_carried (InfGossip *gossip, const InfPeerId *peer, GBytes *datagram);
-
-void inf_gossip_set_listener (InfGossip *gossip, InfGossipMessageFunc listener, gpointer data);
 
 gboolean inf_gossip_start (InfGossip *gossip, GError **error);
 void inf_gossip_leave (InfGossip *gossip);
@@ -65,6 +56,7 @@ const InfPeerId *inf_gossip_get_self_id (InfGossip *gossip);
 InfMembership *inf_gossip_get_membership (InfGossip *gossip);
 char **inf_gossip_dup_own_addresses (InfGossip *gossip);
 guint inf_gossip_count_others (InfGossip *gossip);
+guint inf_gossip_count_known (InfGossip *gossip);
 gboolean inf_gossip_has_alive_peers (InfGossip *gossip);
 GPtrArray *inf_gossip_list (InfGossip *gossip);
 InfPeerInfo *inf_gossip_lookup (InfGossip *gossip, const InfPeerId *id);

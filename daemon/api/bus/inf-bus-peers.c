@@ -12,6 +12,7 @@ typedef struct
   InfNode *node;
   InfBusSubscribers *subscribers;
   InfPeerNotifier *notifier;
+  gboolean is_watched;
   guint source;
 } Peers;
 
@@ -36,9 +37,10 @@ emit_peer_signal (InfPeerNotifierType type, const InfPeerId *id, GVariant *field
   };
   Peers *peers = user_data;
   g_autofree char *text = inf_peer_id_to_text (id);
+  g_autoptr (GVariant) arguments = g_variant_ref_sink (g_variant_new ("(s@a{sv})", text, fields));
 
-  inf_bus_subscribers_emit (peers->subscribers, INTERFACE, signals[type],
-                            g_variant_new ("(s@a{sv})", text, fields));
+  if (peers->is_watched)
+    inf_bus_subscribers_emit (peers->subscribers, INTERFACE, signals[type], arguments);
 }
 
 static void schedule (Peers *peers);
@@ -70,6 +72,8 @@ on_peer_changed (InfNode *node, const InfPeerId *id, gpointer user_data)
 {
   Peers *peers = g_object_get_data (user_data, "peers");
 
+  if (!peers->is_watched)
+    return;
   inf_peer_notifier_changed (peers->notifier, id, g_get_monotonic_time ());
   schedule (peers);
 }
@@ -79,7 +83,26 @@ on_peer_gone (InfNode *node, const InfPeerId *id, gpointer user_data)
 {
   Peers *peers = g_object_get_data (user_data, "peers");
 
-  inf_peer_notifier_gone (peers->notifier, id, g_get_monotonic_time ());
+  if (peers->is_watched)
+    inf_peer_notifier_gone (peers->notifier, id, g_get_monotonic_time ());
+}
+
+/* Describing a peer is expensive, so changes are tracked only while a client subscribes. */
+static void
+on_subscribers_changed (gpointer subscribers, gpointer user_data)
+{
+  Peers *peers = user_data;
+  InfGossip *gossip = inf_node_get_gossip (peers->node);
+  gboolean is_watched = inf_bus_subscribers_get_length (subscribers) > 0;
+
+  if (is_watched == peers->is_watched)
+    return;
+  inf_peer_notifier_forget_all (peers->notifier);
+  /* The present peers must not be reported as joined, so this comes before any signal is sent. */
+  g_autoptr (GPtrArray) present = is_watched && gossip ? inf_gossip_list (gossip) : NULL;
+  for (guint i = 0; present && i < present->len; i++)
+    inf_peer_notifier_changed (peers->notifier, &((const InfPeerInfo *)present->pdata[i])->id, 0);
+  peers->is_watched = is_watched;
 }
 
 /* Forgets all peers when this node disconnects, so that each peer is reported as joined when it
@@ -122,7 +145,7 @@ inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
   Peers *peers = g_new0 (Peers, 1);
 
   peers->node = node;
-  peers->subscribers = inf_bus_subscribers_new (NULL, NULL);
+  peers->subscribers = inf_bus_subscribers_new (on_subscribers_changed, peers);
   peers->notifier = inf_peer_notifier_new (describe_peer, emit_peer_signal, peers);
   g_object_set_data_full (G_OBJECT (skeleton), "peers", peers, peers_free);
   inf_bus_add_methods (skeleton, methods, node, peers->subscribers);

@@ -15,9 +15,10 @@ enum
   INF_KIND_INTRODUCTION = 25,
   INF_KIND_MEMBERSHIP_DIGEST = 26,
   INF_KIND_BUCKETS = 28,
-  /* The search messages belong to discovery/registry. Gossip only transports them. */
+  /* These belong to discovery/registry and discovery/dht. Gossip only transports them. */
   INF_KIND_SEARCH = 30,
   INF_KIND_SEARCH_RESPONSE = 31,
+  INF_KIND_DHT = 32,
 };
 
 /* The first byte of a liveness item, which is either a report that a peer failed a probe

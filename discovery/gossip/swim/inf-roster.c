@@ -461,21 +461,6 @@ is_behind_nat (const InfPeer *peer)
          && !inf_peer_record_has_address (peer->record, &contact->address);
 }
 
-/* Decodes @record into a new InfPeerInfo. Planning a job and reporting the status both list all
- * peers, and spend most of their time here. The result is therefore cached, unless the grid is
- * so large that this would take too much memory. */
-static InfPeerInfo *
-read_record (InfPeerRecord *record, const InfRoster *roster)
-{
-  const guint max_decoded = 256;
-
-  if (inf_roster_count_live (roster) <= max_decoded)
-    return inf_peer_info_copy (inf_peer_record_get_info (record));
-  InfPeerInfo *info = inf_peer_info_new ();
-  inf_peer_record_fill_info (record, info);
-  return info;
-}
-
 /**
  * inf_peer_to_info:
  * @roster: the peer list, used to expand the short IDs in the peer's latency measurements
@@ -485,7 +470,7 @@ read_record (InfPeerRecord *record, const InfRoster *roster)
 InfPeerInfo *
 inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
 {
-  InfPeerInfo *info = read_record (peer->record, roster);
+  InfPeerInfo *info = inf_peer_info_copy (inf_peer_record_get_info (peer->record));
   const InfContact *contact = inf_peer_get_contact (peer);
   InfPeerRecordNeighbor neighbors[INF_PEER_RECORD_MAX_NEIGHBORS];
   guint n_neighbors = inf_peer_record_get_neighbors (peer->record, neighbors);

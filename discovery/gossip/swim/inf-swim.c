@@ -516,6 +516,7 @@ receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, cons
     case INF_KIND_MEMBERSHIP_DIGEST:
     case INF_KIND_SEARCH:
     case INF_KIND_SEARCH_RESPONSE:
+    case INF_KIND_DHT:
       inf_swim_emit_message (swim, sender, payload);
       break;
     default:

@@ -173,7 +173,7 @@ handle_response (InfSearcher *self, const InfPeerId *from, GBytes *message)
 }
 
 static void
-on_message (const InfPeerId *from, GBytes *message, gpointer data)
+on_message (InfGossip *gossip, const InfPeerId *from, GBytes *message, gpointer data)
 {
   guint8 kind;
 
@@ -263,7 +263,7 @@ inf_searcher_new (InfGossip *gossip, InfElection *election, InfRegistrar *regist
       = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, active_search_free);
   searcher->unicast_only
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-  inf_gossip_set_listener (gossip, on_message, searcher);
+  g_signal_connect (gossip, "message", G_CALLBACK (on_message), searcher);
   return searcher;
 }
 
@@ -278,7 +278,7 @@ inf_searcher_stop (InfSearcher *searcher)
   GHashTableIter iter;
   gpointer value;
 
-  inf_gossip_set_listener (searcher->gossip, NULL, NULL);
+  g_signal_handlers_disconnect_by_data (searcher->gossip, searcher);
   g_hash_table_iter_init (&iter, searcher->searches);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {

@@ -257,7 +257,7 @@ test_port_in_use_is_reported (Fixture *fixture, gconstpointer data)
 }
 
 static void
-count_message (const InfPeerId *from, GBytes *message, gpointer n_received)
+count_message (InfGossip *gossip, const InfPeerId *from, GBytes *message, gpointer n_received)
 {
   ++*(guint *)n_received;
 }
@@ -275,13 +275,28 @@ test_oversized_multicast_falls_back_to_unicast (Fixture *fixture, gconstpointer 
   meet (fixture);
   while (to->len < 10)
     g_array_append_vals (to, inf_gossip_get_self_id (fixture->nodes[1].gossip), 1);
-  inf_gossip_set_listener (fixture->nodes[1].gossip, count_message, &n_received);
+  g_signal_connect (fixture->nodes[1].gossip, "message", G_CALLBACK (count_message), &n_received);
   inf_gossip_multicast (fixture->nodes[0].gossip, to, search);
   for (gint64 end_us = g_get_monotonic_time () + TIMEOUT_US; n_received < to->len;)
     {
       g_assert_cmpint (g_get_monotonic_time (), <, end_us);
       g_main_context_iteration (NULL, TRUE);
     }
+}
+
+static void
+test_lookups_share_a_snapshot (Fixture *fixture, gconstpointer data)
+{
+  InfGossip *gossip = fixture->nodes[0].gossip;
+  const InfPeerId *id = inf_gossip_get_self_id (gossip);
+  g_autoptr (InfPeerInfo) first = inf_gossip_lookup (gossip, id);
+  g_autoptr (InfPeerInfo) second = inf_gossip_lookup (gossip, id);
+
+  g_assert_true (first == second);
+  inf_gossip_set_public_address (gossip, "192.0.2.1");
+  g_autoptr (InfPeerInfo) changed = inf_gossip_lookup (gossip, id);
+  g_assert_cmpstr (changed->public_address, ==, "192.0.2.1");
+  g_assert_cmpstr (first->public_address, ==, "");
 }
 
 static void
@@ -337,6 +352,7 @@ main (int argc, char **argv)
   add ("/gossip/capacity-reaches-the-others", test_capacity_reaches_the_others);
   add ("/gossip/stopped-node-is-dead-and-comes-back", test_stopped_node_is_dead_and_comes_back);
   add ("/gossip/first-offer-has-an-address", test_first_offer_has_an_address);
+  add ("/gossip/lookups-share-a-snapshot", test_lookups_share_a_snapshot);
   add ("/gossip/leave-is-announced", test_leave_is_announced);
   add ("/gossip/port-in-use-is-reported", test_port_in_use_is_reported);
   add ("/gossip/oversized-multicast-falls-back-to-unicast",
