@@ -14,6 +14,9 @@
  *     grid.pull: known ids           →
  *
  * Rounds are frequent after a change, and then slow down. */
+/* While many nodes join, digests differ only because gossip is still delivering statements. Pulling
+ * then would open a link to every peer, so a node ignores digests this long after a change. */
+#define SETTLE_US G_TIME_SPAN_SECOND
 #define PEERS_PER_ROUND 3
 #define PEERS_PER_CATCH_UP 16
 #define MAX_BATCHES_PER_PULL 1024
@@ -64,6 +67,7 @@ struct _InfMembershipSync
   GHashTable *certificates; /* InfPeerId → the InfCertificate that the peer presented */
   GHashTable *pulls;        /* the ids of the peers that this node is pulling from */
   gint64 pulled_us;         /* when a pull last completed */
+  gint64 changed_us;        /* when the statements last changed */
   guint64 digest;
   gulong watch_id;
   guint apply_id;
@@ -236,10 +240,10 @@ on_pull (InfRpcCall *call, gpointer data, gpointer user_data)
 static void
 on_digest (InfMembershipSync *self, const InfPeerId *peer, guint64 digest)
 {
-  if (digest != self->digest)
-    start_pull (self, peer, TRUE);
-  else
+  if (digest == self->digest)
     inf_recovery_delivery_mark_current (self->delivery, peer);
+  else if (g_get_monotonic_time () - self->changed_us >= SETTLE_US)
+    start_pull (self, peer, TRUE);
 }
 
 static gboolean
@@ -296,6 +300,7 @@ on_membership_changed (gpointer user_data)
 
   self->digest
       = inf_statement_batch_compute_digest (inf_membership_get_statements (self->membership));
+  self->changed_us = g_get_monotonic_time ();
   self->is_unsaved = TRUE;
   if (!self->apply_id)
     self->apply_id = g_idle_add_full (G_PRIORITY_DEFAULT, apply_changes, self, NULL);
