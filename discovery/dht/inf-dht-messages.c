@@ -1,6 +1,8 @@
 #include "discovery/dht/inf-dht-messages.h"
 
+#include "common/inf-wire.h"
 #include "discovery/dht/inf-dht-item.h"
+#include "discovery/gossip/message/inf-gossip-kinds.h"
 
 /* A peer that misses this timeout is skipped until it responds again. */
 #define REQUEST_TIMEOUT_MS 4000
@@ -119,6 +121,18 @@ static const InfRecordType hashes_type = { "DHT hashes", INF_FIELDS (InfDhtHashe
 const InfRpcMethod inf_dht_hello_method
     = { "dht.hello", &hello_type, &hashes_type, REQUEST_TIMEOUT_MS, INF_RPC_BULK };
 
+static const InfField datagram_fields[] = {
+  { "id", INF_UINT64 (InfDhtDatagram, id) },
+  { "reply", INF_BOOLEAN (InfDhtDatagram, is_reply) },
+  { "hello", INF_RECORD (InfDhtDatagram, content.hello, hello_type) },
+  { "usage", INF_RECORD (InfDhtDatagram, content.usage, usage_type) },
+  { "caller-usable", INF_BOOLEAN (InfDhtDatagram, content.is_caller_usable) },
+  { "shards", INF_FIXED_BYTES (InfDhtDatagram, shards) },
+  { "hashes", INF_BYTES (InfDhtDatagram, content.hashes), .max = HASHES_BYTES },
+};
+static const InfRecordType datagram_type
+    = { "DHT datagram", INF_FIELDS (InfDhtDatagram, datagram_fields) };
+
 static const InfField copy_fields[] = {
   { "header", INF_BYTES (InfDhtCopy, header), .max = INF_DHT_HEADER_MAX_BYTES },
   { VALUE_FIELD (InfDhtCopy) },
@@ -191,4 +205,73 @@ inf_dht_numbers_decode (GBytes *bytes)
   for (guint i = 0; i < numbers->len; i++)
     g_array_index (numbers, guint64, i) = GUINT64_FROM_LE (g_array_index (numbers, guint64, i));
   return numbers;
+}
+
+/* @hashes: (array length=n_hashes): those of the datagram's shards */
+static GBytes *
+encode_datagram (InfDhtDatagram datagram, const guint64 *hashes, guint n_hashes)
+{
+  g_autoptr (GBytes) encoded_hashes = inf_dht_numbers_encode (hashes, n_hashes);
+
+  datagram.content.hashes = encoded_hashes;
+  g_autoptr (GBytes) body = inf_message_encode (&datagram_type, &datagram);
+  return inf_wire_encode (INF_KIND_DHT, inf_wire_variant_from_bytes (body));
+}
+
+/* Returns: (transfer full): a message for inf_gossip_send() */
+GBytes *
+inf_dht_datagram_encode_hello (guint64 id, const InfDhtHello *hello)
+{
+  return encode_datagram ((InfDhtDatagram){ id, .content.hello = *hello }, NULL, 0);
+}
+
+/* Returns: (transfer full): a message for inf_gossip_send(). With more than about 110 shards that
+ *   have items, it is too long for UDP, and gossip uses a link. */
+GBytes *
+inf_dht_datagram_encode_reply (guint64 id, const InfDhtHashes *reply)
+{
+  InfDhtDatagram datagram = { id, .is_reply = TRUE, .content = *reply };
+  g_autoptr (GArray) all = inf_dht_numbers_decode (reply->hashes);
+  guint64 hashes[INF_DHT_N_SHARDS];
+  guint n_hashes = 0;
+
+  for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
+    {
+      guint64 hash = g_array_index (all, guint64, shard);
+
+      if (hash == 0)
+        continue;
+      inf_dht_shard_set_add (&datagram.shards, shard);
+      hashes[n_hashes++] = hash;
+    }
+  return encode_datagram (datagram, hashes, n_hashes);
+}
+
+/* Returns: (transfer full) (nullable): the datagram with the hashes of all shards, or %NULL if the
+ *   untrusted @bytes are invalid or another kind of message */
+InfDhtDatagram *
+inf_dht_datagram_decode (GBytes *bytes)
+{
+  g_autoptr (GVariant) wrapper
+      = inf_wire_decode (bytes, INF_KIND_DHT, G_VARIANT_TYPE_BYTESTRING, 2 * HASHES_BYTES, NULL);
+  g_autoptr (GBytes) body = wrapper ? inf_wire_bytes_from_variant (wrapper) : NULL;
+  g_autoptr (InfDhtDatagram) datagram
+      = body ? inf_message_decode (&datagram_type, body, NULL) : NULL;
+  guint64 all[INF_DHT_N_SHARDS] = { 0 };
+  guint n_hashes = 0;
+
+  if (!datagram)
+    return NULL;
+  g_autoptr (GArray) hashes = inf_dht_numbers_decode (datagram->content.hashes);
+  for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
+    {
+      if (!inf_dht_shard_set_contains (&datagram->shards, shard))
+        continue;
+      if (n_hashes == hashes->len)
+        return NULL;
+      all[shard] = g_array_index (hashes, guint64, n_hashes++);
+    }
+  g_bytes_unref (datagram->content.hashes);
+  datagram->content.hashes = inf_dht_numbers_encode (all, INF_DHT_N_SHARDS);
+  return g_steal_pointer (&datagram);
 }

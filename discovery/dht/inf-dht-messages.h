@@ -116,6 +116,22 @@ typedef struct
 } InfDhtHashes;
 
 /**
+ * InfDhtDatagram:
+ * @id: chosen by the sender of the hello, and repeated in the reply
+ * @content: only its hello counts unless @is_reply
+ * @shards: the shards that have items. The datagram omits the hashes of the others.
+ *
+ * A hello or its reply, in a datagram instead of a call.
+ */
+typedef struct
+{
+  guint64 id;
+  gboolean is_reply;
+  InfDhtHashes content;
+  InfDhtShardSet shards;
+} InfDhtDatagram;
+
+/**
  * InfDhtExchange:
  * @pull: the subset of @shards whose items the caller wants
  * @positions: the caller's items in @shards from @first to @last, in ascending order
@@ -174,4 +190,9 @@ gboolean inf_dht_request_is_write (const InfDhtRequest *request);
 GBytes *inf_dht_numbers_encode (const guint64 *numbers, guint n_numbers);
 GArray *inf_dht_numbers_decode (GBytes *bytes);
 
+GBytes *inf_dht_datagram_encode_hello (guint64 id, const InfDhtHello *hello);
+GBytes *inf_dht_datagram_encode_reply (guint64 id, const InfDhtHashes *reply);
+InfDhtDatagram *inf_dht_datagram_decode (GBytes *bytes);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtDatagram, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtRequest, inf_record_unref)

@@ -71,7 +71,7 @@ save_peer (InfDhtPeers *self, const InfDhtPeer *peer)
     inf_db_execute (self->db, NULL, "DELETE FROM peers WHERE id = ?1", INF_DB_ID (peer->id));
   else
     inf_db_execute (self->db, NULL, "INSERT OR REPLACE INTO peers VALUES (?1, ?2, ?3, ?4, ?5)",
-                    INF_DB_ID (peer->id), INF_DB_BYTES (peer->certificate),
+                    INF_DB_ID (peer->id), INF_DB_BYTES (peer->certificate->bytes),
                     INF_DB_INT (peer->state), INF_DB_INT (peer->first_seen_unix_us),
                     INF_DB_INT (peer->offline_since_unix_us));
 }
@@ -87,12 +87,18 @@ load_peers (InfDhtPeers *self)
   g_auto (InfDbQuery) query = inf_db_query (
       self->db, NULL, "SELECT id, certificate, state, first_seen, offline_since FROM peers");
   InfDhtPeer row = { 0 };
+  GBytes *bytes;
   guint state;
 
-  while (inf_db_next (&query, INF_DB_INTO_ID (row.id), INF_DB_INTO (row.certificate),
-                      INF_DB_INTO (state), INF_DB_INTO (row.first_seen_unix_us),
+  while (inf_db_next (&query, INF_DB_INTO_ID (row.id), INF_DB_INTO (bytes), INF_DB_INTO (state),
+                      INF_DB_INTO (row.first_seen_unix_us),
                       INF_DB_INTO (row.offline_since_unix_us)))
     {
+      g_autoptr (GBytes) certificate = bytes;
+
+      row.certificate = certificate ? inf_certificate_from_bytes (certificate, NULL) : NULL;
+      if (!row.certificate)
+        continue;
       row.state = state == INF_DHT_PEER_STOPPED ? INF_DHT_PEER_STOPPED : INF_DHT_PEER_VANISHED;
       *inf_dht_peers_ensure (self, &row.id) = row;
     }
@@ -101,7 +107,7 @@ load_peers (InfDhtPeers *self)
 static void
 peer_free (gpointer data)
 {
-  g_bytes_unref (((InfDhtPeer *)data)->certificate);
+  inf_record_unref (((InfDhtPeer *)data)->certificate);
   g_free (data);
 }
 
@@ -186,6 +192,15 @@ inf_dht_peers_count_members (InfDhtPeers *self)
   return n_members;
 }
 
+/* Returns: the number of nodes, including the members that a newcomer has not met yet */
+guint
+inf_dht_peers_estimate_grid_size (InfDhtPeers *self)
+{
+  g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
+
+  return MAX (members->len, self->orders[0]->len);
+}
+
 static void
 reset_sync (InfDhtPeer *peer)
 {
@@ -196,7 +211,7 @@ reset_sync (InfDhtPeer *peer)
 
 void
 inf_dht_peers_set_online (InfDhtPeers *self, const InfPeerId *id, guint64 session,
-                          GBytes *certificate)
+                          InfCertificate *certificate)
 {
   InfDhtPeer *peer = inf_dht_peers_ensure (self, id);
 
@@ -206,8 +221,8 @@ inf_dht_peers_set_online (InfDhtPeers *self, const InfPeerId *id, guint64 sessio
     peer->first_seen_unix_us = inf_dht_port_get_real_time (self->port);
   if (peer->state != INF_DHT_PEER_ONLINE)
     add_to_orders (self, peer);
-  g_bytes_unref (peer->certificate);
-  peer->certificate = g_bytes_ref (certificate);
+  inf_record_unref (peer->certificate);
+  peer->certificate = inf_record_ref (certificate);
   peer->state = INF_DHT_PEER_ONLINE;
   peer->session = session;
   peer->departure = INF_DHT_STAYING;
@@ -217,6 +232,24 @@ inf_dht_peers_set_online (InfDhtPeers *self, const InfPeerId *id, guint64 sessio
   reset_sync (peer);
   save_peer (self, peer);
   notify_changed (self);
+}
+
+/* A writer that went offline may not have sent all copies of its last writes. The replicas that it
+ * did reach complete them. */
+static void
+complete_writes (InfDhtPeers *self, InfDhtPeer *writer)
+{
+  for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
+    {
+      InfDhtPeer *replicas[INF_DHT_N_REPLICAS];
+
+      if (!inf_dht_shard_set_contains (&writer->written, shard))
+        continue;
+      guint n_replicas = inf_dht_peers_find_replicas (self, shard, replicas);
+      for (guint i = 0; i < n_replicas; i++)
+        replicas[i]->is_sync_due = TRUE;
+    }
+  writer->written = (InfDhtShardSet){ 0 };
 }
 
 /* @has_vanished: %FALSE if the peer announced that it stopped */
@@ -235,17 +268,8 @@ inf_dht_peers_set_offline (InfDhtPeers *self, const InfPeerId *id, gboolean has_
   peer->offline_since_unix_us = inf_dht_port_get_real_time (self->port);
   reset_sync (peer);
   save_peer (self, peer);
-  /* The peer may not have sent all copies of its last writes. */
-  inf_dht_peers_request_sync (self, NULL);
-}
-
-static gboolean
-is_removed (InfDhtPeers *self, const InfDhtPeer *peer)
-{
-  g_autoptr (InfCertificate) certificate
-      = inf_membership_check (self->membership, peer->certificate, NULL);
-
-  return certificate == NULL;
+  complete_writes (self, peer);
+  notify_changed (self);
 }
 
 static void
@@ -267,7 +291,8 @@ inf_dht_peers_forget_removed (InfDhtPeers *self)
     {
       InfDhtPeer *peer = self->all->pdata[i];
 
-      if (!peer->is_self && peer->state != INF_DHT_PEER_UNKNOWN && is_removed (self, peer))
+      if (!peer->is_self && peer->state != INF_DHT_PEER_UNKNOWN
+          && !inf_membership_check_certificate (self->membership, peer->certificate, NULL))
         forget (self, peer);
     }
 }

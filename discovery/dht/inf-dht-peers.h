@@ -32,6 +32,7 @@ typedef enum
  * @n_failures: the calls that have failed since the last successful batch
  * @pulled: the shards for which this node has received all of the peer's items
  * @pushed: the shards for which the peer has received all of this node's items
+ * @written: the shards to which the peer has written on this node since it came online
  * @is_sync_due: whether to synchronize even if @pulled and @pushed are complete
  *
  * A member of the grid, which may be this node. It lives as long as the #InfDhtPeers.
@@ -42,7 +43,7 @@ typedef struct
   gboolean is_self;
   InfDhtPeerState state;
   InfDhtDeparture departure;
-  GBytes *certificate;
+  InfCertificate *certificate;
   gint64 first_seen_unix_us;
   gint64 offline_since_unix_us;
 
@@ -52,6 +53,7 @@ typedef struct
   guint n_failures;
   InfDhtShardSet pulled;
   InfDhtShardSet pushed;
+  InfDhtShardSet written;
   gboolean is_sync_due;
 
   gboolean has_clock_offset;
@@ -79,9 +81,10 @@ InfDhtPeer *inf_dht_peers_get_self (InfDhtPeers *peers);
 InfDhtPeer *inf_dht_peers_ensure (InfDhtPeers *peers, const InfPeerId *id);
 const GPtrArray *inf_dht_peers_list (InfDhtPeers *peers);
 guint inf_dht_peers_count_members (InfDhtPeers *peers);
+guint inf_dht_peers_estimate_grid_size (InfDhtPeers *peers);
 
 void inf_dht_peers_set_online (InfDhtPeers *peers, const InfPeerId *id, guint64 session,
-                               GBytes *certificate);
+                               InfCertificate *certificate);
 void inf_dht_peers_set_offline (InfDhtPeers *peers, const InfPeerId *id, gboolean has_vanished);
 void inf_dht_peers_forget_removed (InfDhtPeers *peers);
 void inf_dht_peers_forget_absent (InfDhtPeers *peers);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/rpc/inf-rpc.h"
+#include "discovery/dht/inf-dht-messages.h"
 
 /* @reply: (nullable) (transfer none): a validated record, or %NULL if the call failed */
 typedef void (*InfDhtReplyFunc) (gpointer reply, gpointer data);
@@ -9,6 +9,7 @@ typedef void (*InfDhtReplyFunc) (gpointer reply, gpointer data);
  * InfDhtPort:
  * @call: calls a peer or this node. It encodes the request before it returns, and invokes the
  *   function later, at most once.
+ * @greet: like @call for #inf_dht_hello_method, but in datagrams. A reply says nothing about links.
  * @add_timeout: returns a nonzero id
  *
  * The network and the clocks, which infinityd or a simulation provides. After the #InfDhtCore is
@@ -18,6 +19,8 @@ typedef struct
 {
   void (*call) (const InfPeerId *peer, const InfRpcMethod *method, gconstpointer request,
                 InfDhtReplyFunc func, gpointer data, gpointer user_data);
+  void (*greet) (const InfPeerId *peer, const InfDhtHello *hello, InfDhtReplyFunc func,
+                 gpointer data, gpointer user_data);
   guint (*add_timeout) (gint64 delay_us, GSourceOnceFunc func, gpointer data, gpointer user_data);
   void (*remove_timeout) (guint id, gpointer user_data);
   gint64 (*get_monotonic_time) (gpointer user_data);

@@ -241,6 +241,8 @@ serve_write (InfDhtReplica *self, InfDhtPeer *caller, const InfDhtRequest *reque
 
   if (request->type == INF_DHT_REQUEST_COPY)
     self->recent_copies[self->n_copies++ % N_RECENT_COPIES] = item->position;
+  if (caller)
+    inf_dht_shard_set_add (&caller->written, shard);
   notify_subscribers (self, item->key);
   guint rank = inf_dht_peers_get_own_rank (context->peers, shard);
   if (rank >= INF_DHT_QUORUM && request->type != INF_DHT_REQUEST_COPY && !is_local)

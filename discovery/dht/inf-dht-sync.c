@@ -10,7 +10,13 @@
  *
  * The hello returns the hash of each of the peer's shards. For the shards that differ, an exchange
  * sends a page of this node's positions. It returns the items that this node lacks, and the
- * positions that the peer lacks. */
+ * positions that the peer lacks.
+ *
+ * In a grid of a hundred, a node shares shards with most others. It then sends its hellos in
+ * datagrams, and opens a link only if the hashes differ or there is no reply. */
+
+/* Up to this size, hellos use links, which also finds the peers that cannot be dialed. */
+#define MAX_NODES_FOR_LINKS 16
 
 #define INTERVAL_US (5 * G_TIME_SPAN_MINUTE)
 /* Keeps an idle node's rate of sessions, and so of new links, the same in any larger grid. */
@@ -406,10 +412,36 @@ on_hello (gpointer record, gpointer data)
 }
 
 static void
-begin_session (Partner *partner, gboolean is_behind)
+call_hello (Partner *partner)
 {
   const InfDhtPort *port = &partner->sync->context->port;
   const InfDhtHello hello = inf_dht_replica_make_hello (partner->sync->replica);
+
+  port->call (&partner->peer->id, &inf_dht_hello_method, &hello, on_hello, partner,
+              port->user_data);
+}
+
+static void
+on_greeted (gpointer reply, gpointer data)
+{
+  if (reply)
+    on_hello (reply, data);
+  else if (!end_if_outdated (data))
+    call_hello (data);
+}
+
+/* Only a link shows that an unreachable peer is back. */
+static gboolean
+needs_link (const Partner *partner)
+{
+  return partner->peer->is_unreachable
+         || inf_dht_peers_estimate_grid_size (partner->sync->context->peers) <= MAX_NODES_FOR_LINKS;
+}
+
+static void
+begin_session (Partner *partner, gboolean is_behind)
+{
+  const InfDhtPort *port = &partner->sync->context->port;
 
   partner->is_running = TRUE;
   partner->is_follow_up_needed = is_behind;
@@ -419,8 +451,13 @@ begin_session (Partner *partner, gboolean is_behind)
   partner->n_pages = 0;
   partner->is_refused = FALSE;
   partner->peer->is_sync_due = FALSE;
-  port->call (&partner->peer->id, &inf_dht_hello_method, &hello, on_hello, partner,
-              port->user_data);
+  if (needs_link (partner))
+    {
+      call_hello (partner);
+      return;
+    }
+  const InfDhtHello hello = inf_dht_replica_make_hello (partner->sync->replica);
+  port->greet (&partner->peer->id, &hello, on_greeted, partner, port->user_data);
 }
 
 /* Sets which shards to pull from and push to each peer. */

@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "discovery/dht/inf-dht-core.h"
+#include "discovery/dht/inf-dht-greeter.h"
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
 
@@ -21,7 +22,8 @@ struct _InfDht
   char *db_path;
   GThread *opener; /* returns the database; NULL once that is open, and after inf_dht_stop() */
   InfDb *db;
-  InfDhtCore *core; /* NULL while the database is being opened, and after inf_dht_stop() */
+  InfDhtCore *core;       /* NULL while the database is being opened, and after inf_dht_stop() */
+  InfDhtGreeter *greeter; /* likewise */
 
   gboolean is_ready;
   guint discovery_timer;
@@ -102,6 +104,24 @@ call_peer (const InfPeerId *peer, const InfRpcMethod *method, gconstpointer requ
 
   inf_rpc_call_async (self->links, peer, method, request, NULL, on_reply,
                       g_memdup2 (&outgoing, sizeof outgoing));
+}
+
+static void
+greet_peer (const InfPeerId *peer, const InfDhtHello *hello, InfDhtReplyFunc func, gpointer data,
+            gpointer user_data)
+{
+  InfDht *self = user_data;
+
+  inf_dht_greeter_send (self->greeter, peer, hello, func, data);
+}
+
+static InfDhtHashes *
+serve_greeting (const InfPeerId *caller, const InfDhtHello *hello, gpointer user_data)
+{
+  InfDht *self = user_data;
+  gboolean is_durable;
+
+  return inf_dht_core_serve (self->core, caller, &inf_dht_hello_method, hello, &is_durable, NULL);
 }
 
 static guint
@@ -457,8 +477,7 @@ update_peer (InfDht *self, const InfPeerInfo *info)
                                  info->state != INF_PEER_LEFT);
       return;
     }
-  inf_dht_peers_set_online (self->core->context.peers, &info->id, info->session,
-                            info->certificate->bytes);
+  inf_dht_peers_set_online (self->core->context.peers, &info->id, info->session, info->certificate);
 }
 
 /* Gossip reports the peers one by one, so this waits for the rest of them. */
@@ -505,11 +524,12 @@ static void
 start_core (InfDht *self)
 {
   static const char *const signals[] = { "peer-joined", "peer-changed", "peer-dead", "peer-left" };
-  const InfDhtPort port
-      = { call_peer, add_timeout, remove_timeout, get_monotonic_time, get_real_time, self };
+  const InfDhtPort port = { call_peer,          greet_peer,    add_timeout, remove_timeout,
+                            get_monotonic_time, get_real_time, self };
   g_autoptr (GPtrArray) infos = inf_gossip_list (self->gossip);
 
   self->core = inf_dht_core_new (self->membership, self->namespaces, self->db, &port);
+  self->greeter = inf_dht_greeter_new (self->gossip, serve_greeting, self);
   for (guint i = 0; i < G_N_ELEMENTS (signals); i++)
     g_signal_connect (self->gossip, signals[i], G_CALLBACK (on_peer_changed), self);
   g_signal_connect (self->gossip, "membership-changed", G_CALLBACK (on_membership_changed), self);
@@ -611,6 +631,7 @@ inf_dht_stop (InfDht *dht)
   g_signal_handlers_disconnect_by_data (dht->gossip, dht);
   g_clear_handle_id (&dht->discovery_timer, g_source_remove);
   g_clear_pointer (&dht->core, inf_dht_core_free);
+  g_clear_pointer (&dht->greeter, inf_dht_greeter_stop);
   g_clear_pointer (&dht->opener, inf_db_close_when_opened);
   g_clear_pointer (&dht->db, inf_db_close_in_background);
   while (!g_queue_is_empty (&dht->early_tasks))

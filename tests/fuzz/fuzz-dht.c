@@ -4,7 +4,8 @@
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
 /* Feeds a message from a peer to a DHT node. The first byte selects the method, and whether the
- * rest is a request or the reply to all of the node's calls of that method. */
+ * rest is a request or the reply to all of the node's calls of that method. The rest is also
+ * decoded as a datagram. */
 
 #define N_METHODS 4
 #define MAX_CALLS 64
@@ -175,7 +176,8 @@ set_up (GBytes *value)
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  static const InfDhtPort port = { call_peer, add_timeout, remove_timeout, get_time, get_time };
+  static const InfDhtPort port
+      = { call_peer, NULL, add_timeout, remove_timeout, get_time, get_time };
   g_autoptr (GBytes) value = g_bytes_new_static ("1", 1);
 
   if (size == 0)
@@ -183,6 +185,9 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   const InfRpcMethod *method = inf_dht_methods[data[0] % N_METHODS];
   gboolean is_reply = data[0] / N_METHODS % 2;
   g_autoptr (GBytes) bytes = g_bytes_new (data + 1, size - 1);
+  g_autoptr (InfDhtDatagram) datagram = inf_dht_datagram_decode (bytes);
+  if (datagram)
+    g_assert_cmpuint (g_bytes_get_size (datagram->content.hashes), ==, INF_DHT_N_SHARDS * 8);
   gpointer message = inf_message_decode (is_reply ? method->reply : method->request, bytes, NULL);
   if (!message)
     return 0;
@@ -191,7 +196,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   inf_db_run (db, "BEGIN", NULL);
   InfDhtCore *core = inf_dht_core_new (local, NULL, db, &port);
   inf_dht_peers_set_online (core->context.peers, get_id (peer), 1,
-                            inf_membership_get_certificate (peer)->bytes);
+                            inf_membership_get_certificate (peer));
   if (is_reply)
     try_reply (core, method, message, value);
   else

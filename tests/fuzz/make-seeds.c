@@ -397,6 +397,9 @@ write_dht (void)
                   &(InfDhtExchangeReply){ INF_DHT_MAX_POSITION, &copies, positions });
   write_dht_call (3, &(InfDhtListRequest){ all, item->key, (char *)"" },
                   &(InfDhtListReply){ &copies, TRUE });
+  g_autoptr (GBytes) datagram
+      = inf_dht_datagram_encode_reply (1, &(InfDhtHashes){ hello, .hashes = hashes });
+  write_chosen_seed ("dht", 0, "datagram", datagram);
 }
 
 static void

@@ -32,7 +32,7 @@ REMOVED |= {"job record", "job run", "batch", "saved job"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED |= {"merge"}
 # These may change freely until the next release records them.
-UNRELEASED = {"change", "merged change", "stored job", "job ending", "job notices"}
+UNRELEASED = {"change", "merged change", "stored job", "job ending", "job notices", "DHT datagram"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
 NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",

@@ -120,11 +120,12 @@ note_tombstones (DhtNode *node, const InfDhtBatch *batch)
     }
 }
 
+/* A datagram passes the firewalls, as gossip does. */
 static void
-call_peer (const InfPeerId *id, const InfRpcMethod *method, gconstpointer request,
-           InfDhtReplyFunc func, gpointer data, gpointer user_data)
+start_call (DhtNode *node, const InfPeerId *id, const InfRpcMethod *method, gconstpointer request,
+            gboolean is_datagram, InfDhtReplyFunc func, gpointer data)
 {
-  DhtNode *node = user_data, *peer = node->sim->nodes;
+  DhtNode *peer = node->sim->nodes;
 
   while (!inf_peer_id_equal (&peer->id, id))
     peer++;
@@ -136,9 +137,25 @@ call_peer (const InfPeerId *id, const InfRpcMethod *method, gconstpointer reques
   node->sim->n_calls++;
   if (method == &inf_dht_batch_method)
     note_tombstones (node, request);
-  if (!node->is_blocked[peer->index])
+  if (!is_datagram)
+    node->has_dialed[peer->index] = TRUE;
+  if (is_datagram || !node->is_blocked[peer->index])
     send_message (EVENT_REQUEST, node, peer, call);
   schedule (EVENT_CALL_TIMEOUT, method->timeout_ms * MS, call);
+}
+
+static void
+call_peer (const InfPeerId *id, const InfRpcMethod *method, gconstpointer request,
+           InfDhtReplyFunc func, gpointer data, gpointer node)
+{
+  start_call (node, id, method, request, FALSE, func, data);
+}
+
+static void
+greet_peer (const InfPeerId *id, const InfDhtHello *hello, InfDhtReplyFunc func, gpointer data,
+            gpointer node)
+{
+  start_call (node, id, &inf_dht_hello_method, hello, TRUE, func, data);
 }
 
 static guint
@@ -239,7 +256,7 @@ report_peer (DhtNode *node, DhtNode *peer)
 {
   if (peer->core && peer->side == node->side)
     inf_dht_peers_set_online (node->core->context.peers, &peer->id, peer->session,
-                              inf_membership_get_certificate (peer->membership)->bytes);
+                              inf_membership_get_certificate (peer->membership));
   else
     inf_dht_peers_set_offline (node->core->context.peers, &peer->id,
                                !peer->has_stopped || peer->side != node->side);
@@ -401,8 +418,8 @@ dht_sim_count_copies (DhtSim *sim, const char *key)
 void
 dht_node_start (DhtNode *node)
 {
-  const InfDhtPort port
-      = { call_peer, add_timeout, remove_timeout, get_monotonic_time, get_real_time, node };
+  const InfDhtPort port = { call_peer,          greet_peer,    add_timeout, remove_timeout,
+                            get_monotonic_time, get_real_time, node };
 
   g_assert_null (node->core);
   node->has_stopped = FALSE;

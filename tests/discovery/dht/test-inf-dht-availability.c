@@ -165,11 +165,11 @@ put_and_get_on_all_nodes (DhtSim *sim)
 }
 
 static void
-test_firewall (void)
+test_firewall (gconstpointer n_nodes)
 {
-  g_autoptr (DhtSim) sim = new_filled_grid (8, N_KEYS);
+  g_autoptr (DhtSim) sim = new_filled_grid (GPOINTER_TO_UINT (n_nodes), N_KEYS);
 
-  for (guint i = 0; i < 8; i++)
+  for (guint i = 0; i < sim->n_nodes; i++)
     for (guint hidden = 0; hidden < 3; hidden++)
       sim->nodes[i].is_blocked[hidden] = i != hidden;
   put_and_get_on_all_nodes (sim);
@@ -491,6 +491,77 @@ test_nodes_without_database_cause_no_storm (void)
   dht_assert_keys (&sim->nodes[2], N_KEYS, "first");
 }
 
+#define LARGE_GRID 40
+
+/* Returns: the number of pairs that have used a link since the last call */
+static guint
+take_link_count (DhtSim *sim)
+{
+  guint n_links = 0;
+
+  for (guint i = 0; i < sim->n_nodes; i++)
+    for (guint k = 0; k < sim->n_nodes; k++)
+      {
+        n_links += i != k && sim->nodes[i].has_dialed[k];
+        sim->nodes[i].has_dialed[k] = FALSE;
+      }
+  return n_links;
+}
+
+static void
+test_equal_shards_need_no_links (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
+  InfDhtStats stats;
+
+  dht_sim_settle (sim);
+  take_link_count (sim);
+  DhtNode *newcomer = dht_sim_add_node (sim);
+  dht_node_start (newcomer);
+  dht_sim_settle (sim);
+  inf_dht_core_get_stats (newcomer->core, &stats);
+  g_assert_cmpuint (stats.n_current_shards, ==, stats.n_shards);
+  /* A simulated newcomer has no list of members, so it first takes the grid for a small one. */
+  g_assert_cmpuint (take_link_count (sim), <, 16);
+
+  dht_put_keys (newcomer, N_KEYS, "first");
+  dht_sim_settle (sim);
+  take_link_count (sim);
+  dht_sim_run (sim, G_TIME_SPAN_HOUR);
+  g_assert_cmpuint (take_link_count (sim), ==, 0);
+}
+
+static void
+test_loss_concerns_only_some_pairs (void)
+{
+  g_autoptr (DhtSim) sim = new_filled_grid (LARGE_GRID, N_KEYS);
+
+  dht_sim_settle (sim);
+  sim->n_calls = 0;
+  dht_node_kill (&sim->nodes[1]);
+  dht_sim_run (sim, 30 * SECOND);
+  for (guint i = 0; i < N_KEYS; i++)
+    g_assert_cmpuint (dht_sim_count_copies (sim, dht_key (i)), >=, INF_DHT_N_REPLICAS);
+  g_assert_cmpuint (sim->n_calls, <, LARGE_GRID * (LARGE_GRID - 1) * 2 / 3);
+}
+
+/* Periodic synchronization would take up to forty minutes. */
+static void
+test_copies_of_a_lost_writer (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
+  DhtNode *writer = dht_sim_find_replica (sim, "a", 20);
+
+  dht_sim_settle (sim);
+  for (guint rank = INF_DHT_QUORUM; rank < INF_DHT_N_REPLICAS; rank++)
+    writer->is_blocked[dht_sim_find_replica (sim, "a", rank)->index] = TRUE;
+  dht_assert_ok (dht_put (writer, "a", "1"));
+  dht_node_kill (writer);
+  g_assert_cmpuint (dht_sim_count_copies (sim, "a"), ==, INF_DHT_QUORUM);
+  dht_sim_run (sim, 30 * SECOND);
+  g_assert_cmpuint (dht_sim_count_copies (sim, "a"), ==, INF_DHT_N_REPLICAS);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -506,7 +577,11 @@ main (int argc, char **argv)
   g_test_add_func ("/dht/leave/reports-unsaved-keys", test_last_node_reports_unsaved_keys);
   g_test_add_func ("/dht/leave/last-member-is-not-stale", test_last_member_is_not_stale);
   g_test_add_func ("/dht/five-of-eight-lose-power", test_five_of_eight_lose_power);
-  g_test_add_func ("/dht/firewall", test_firewall);
+  g_test_add_data_func ("/dht/firewall", GUINT_TO_POINTER (8), test_firewall);
+  g_test_add_data_func ("/dht/large/firewall", GUINT_TO_POINTER (20), test_firewall);
+  g_test_add_func ("/dht/large/equal-shards-need-no-links", test_equal_shards_need_no_links);
+  g_test_add_func ("/dht/large/loss-concerns-only-some-pairs", test_loss_concerns_only_some_pairs);
+  g_test_add_func ("/dht/large/copies-of-a-lost-writer", test_copies_of_a_lost_writer);
   g_test_add_func ("/dht/partition", test_partition);
   g_test_add_func ("/dht/grid-of-one", test_grid_of_one);
   g_test_add_func ("/dht/grid-of-two", test_grid_of_two);
