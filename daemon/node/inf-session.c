@@ -172,7 +172,8 @@ inf_session_open (const InfSessionParts *parts, GError **error)
                            storage->state_dir);
   self->pair_sync
       = inf_pair_sync_new (parts->ledger, parts->membership, self->dht, self->links, self->gossip);
-  self->balances = inf_balance_checker_new (parts->ledger, parts->membership, self->dht);
+  self->balances
+      = inf_balance_checker_new (parts->ledger, parts->membership, self->dht, self->links);
   self->context = create_context (self);
   start_hosting (self);
   start_jobs (self);

@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "discovery/dht/inf-dht-peers.h"
+#include "grid/credits/inf-account-reader.h"
 #include "grid/lease/inf-price.h"
 
 /* How often new and running leases start a lookup, and how long its answer counts. */
@@ -22,8 +23,8 @@ struct _InfBalanceChecker
 {
   InfLedger *ledger;
   InfMembership *membership;
-  InfDht *dht;          /* NULL once stopped */
-  GHashTable *accounts; /* InfPeerId → Account */
+  InfAccountReader *reader; /* NULL once stopped */
+  GHashTable *accounts;     /* InfPeerId → Account */
   GArray *waiters;
   guint wait_timer;
 };
@@ -39,33 +40,13 @@ typedef struct
 {
   InfBalanceChecker *checker;
   InfPeerId id;
-  GHashTable *amounts; /* DHT key → gint64: the last known effect of that record on the balance */
   gboolean has_check;
   InfLedgerCheck check; /* the last answer */
   gint64 answered_us;
   gint64 short_since_us; /* when the credits first seemed too few */
-
-  /* The current or last lookup. */
-  gint64 started_us;
-  guint n_reads;
-  guint n_pending;
-  guint n_failed;
-  gboolean misses_income;
+  gint64 started_us;     /* of the current or last lookup */
+  gboolean is_pending;
 } Account;
-
-typedef struct
-{
-  Account *account;
-  char *key;
-  gboolean is_income;
-} Read;
-
-static void
-account_free (gpointer account)
-{
-  g_hash_table_unref (((Account *)account)->amounts);
-  g_free (account);
-}
 
 static Account *
 get_account (InfBalanceChecker *self, const InfPeerId *id)
@@ -75,7 +56,6 @@ get_account (InfBalanceChecker *self, const InfPeerId *id)
   if (!account)
     {
       account = g_memdup2 (&(Account){ self, *id }, sizeof *account);
-      account->amounts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
       account->has_check = inf_ledger_get_check (self->ledger, id, &account->check);
       g_hash_table_insert (self->accounts, &account->id, account);
     }
@@ -98,12 +78,6 @@ wake_waiters (gpointer user_data)
   g_clear_handle_id (&self->wait_timer, g_source_remove);
   for (gsize i = 0; i < n_waiters; i++)
     waiters[i].func (waiters[i].user_data);
-}
-
-static gint64
-count_owed (const InfPairSums *sums)
-{
-  return (gint64)inf_ucredits_add (sums->paid_ucredits, sums->reserved_ucredits);
 }
 
 static guint64
@@ -130,31 +104,22 @@ compute_balance (Account *account, const InfLedgerCheck *check, const InfPairSum
   guint64 granted = inf_membership_get_granted (account->checker->membership, &account->id,
                                                 g_get_real_time () + INF_DHT_MAX_CLOCK_SKEW_US);
 
-  return inf_balance_add ((gint64)MIN (granted, INF_UCREDITS_MAX) - count_owed (own),
+  return inf_balance_add ((gint64)MIN (granted, INF_UCREDITS_MAX) - inf_pair_sums_get_owed (own),
                           check->elsewhere_ucredits);
 }
 
+/* A sum is no answer if the missing records might be the reason for a refusal. */
 static void
-add_amount (gpointer key, gpointer amount, gpointer sum)
-{
-  *(gint64 *)sum = inf_balance_add (*(gint64 *)sum, *(gint64 *)amount);
-}
-
-/* With many nodes off, some reads always fail. The lookup is an answer if most succeeded, unless
- * the missing records might be the reason for a refusal. */
-static void
-finish_lookup (Account *account)
+save_answer (Account *account, const InfAccountSum *sum)
 {
   InfBalanceChecker *self = account->checker;
   g_autoptr (GError) error = NULL;
-  InfLedgerCheck check = { 0 };
   InfPairSums own;
 
-  if (2 * account->n_failed > account->n_reads || !sum_own_record (account, &own, NULL))
+  if (!sum_own_record (account, &own, NULL))
     return;
-  g_hash_table_foreach (account->amounts, add_amount, &check.elsewhere_ucredits);
-  check.served_ucredits = count_served (&own);
-  if ((account->misses_income || !inf_membership_lookup (self->membership, &account->id))
+  const InfLedgerCheck check = { sum->elsewhere_ucredits, count_served (&own) };
+  if ((sum->misses_income || !inf_membership_lookup (self->membership, &account->id))
       && compute_balance (account, &check, &own) <= 0)
     return;
   account->has_check = TRUE;
@@ -165,69 +130,32 @@ finish_lookup (Account *account)
 }
 
 static void
-on_read (GObject *source, GAsyncResult *result, gpointer user_data)
+on_sum (const InfAccountSum *sum, gpointer user_data)
 {
-  g_autofree Read *read = user_data;
-  g_autofree char *key = read->key;
-  Account *account = read->account;
+  Account *account = user_data;
   g_autoptr (InfBalanceChecker) self = account->checker;
-  g_autoptr (InfPairRecord) record = NULL;
 
-  if (!inf_pair_read_finish (result, &record))
-    {
-      account->n_failed++;
-      account->misses_income |= read->is_income;
-    }
-  if (record)
-    {
-      inf_pair_record_release_overdue (record, g_get_real_time ());
-      InfPairSums sums = inf_pair_record_sum (record);
-      gint64 amount = read->is_income ? (gint64)sums.paid_ucredits : -count_owed (&sums);
-
-      g_hash_table_insert (account->amounts, g_steal_pointer (&key),
-                           g_memdup2 (&amount, sizeof amount));
-    }
-  if (--account->n_pending > 0 || !self->dht)
+  account->is_pending = FALSE;
+  if (!self->reader)
     return;
-  finish_lookup (account);
-  wake_waiters (self);
+  if (sum)
+    save_answer (account, sum);
+  /* This may run inside inf_balance_checker_poll(), which the waiters call. */
+  if (!self->wait_timer)
+    return;
+  g_source_remove (self->wait_timer);
+  self->wait_timer = g_timeout_add_once (0, wake_waiters, self);
 }
 
 static void
-start_read (Account *account, const InfPeerId *payer, const InfPeerId *host)
+start_lookup (Account *account, guint32 max_age_ms)
 {
-  const Read read = { account, inf_pair_make_key (payer, host), host == &account->id };
-
-  account->n_reads++;
-  account->n_pending++;
-  inf_dht_get_async (inf_balance_checker_ref (account->checker)->dht, read.key, on_read,
-                     g_memdup2 (&read, sizeof read));
-}
-
-/* Only members' records count, because anyone can generate a key that signs payments. */
-static void
-start_lookup (Account *account)
-{
-  InfMembership *membership = account->checker->membership;
-  const InfPeerId *own_id = inf_keypair_get_peer_id (inf_membership_get_keypair (membership));
-
-  if (account->n_pending > 0)
+  if (account->is_pending)
     return;
-  g_autoptr (GPtrArray) members = inf_membership_list (membership);
+  account->is_pending = TRUE;
   account->started_us = inf_clock_get_boottime_us ();
-  account->n_reads = 0;
-  account->n_failed = 0;
-  account->misses_income = FALSE;
-  for (guint i = 0; i < members->len; i++)
-    {
-      const InfMember *other = members->pdata[i];
-
-      if (inf_peer_id_equal (&other->id, &account->id))
-        continue;
-      start_read (account, &other->id, &account->id);
-      if (!inf_peer_id_equal (&other->id, own_id))
-        start_read (account, &account->id, &other->id);
-    }
+  inf_account_reader_sum (inf_balance_checker_ref (account->checker)->reader, &account->id,
+                          max_age_ms, on_sum, account);
 }
 
 static gboolean
@@ -238,8 +166,8 @@ confirm_shortage (Account *account)
   if (is_within (account->short_since_us, CONFIRM_DELAY_US))
     return FALSE;
   if (account->started_us < account->short_since_us + CONFIRM_DELAY_US)
-    start_lookup (account);
-  return account->n_pending == 0 || !is_within (account->short_since_us, CONFIRM_TIMEOUT_US);
+    start_lookup (account, 0);
+  return !account->is_pending || !is_within (account->short_since_us, CONFIRM_TIMEOUT_US);
 }
 
 static void
@@ -275,16 +203,16 @@ inf_balance_checker_poll (InfBalanceChecker *self, const InfPeerId *payer, guint
 
   if (price_ucredits == 0)
     return INF_BALANCE_ACCEPTED;
-  if (!self->dht)
+  if (!self->reader)
     {
       inf_error_set (error, INF_ERROR_REFUSED, "the host is disconnecting from the grid");
       return INF_BALANCE_REFUSED;
     }
   Account *account = get_account (self, payer);
-  gboolean has_answer = is_within (account->answered_us, ANSWER_LIFETIME_US);
   if (!is_within (account->started_us, is_new_lease ? NEW_LEASE_INTERVAL_US : RUNNING_INTERVAL_US))
-    start_lookup (account);
-  if (is_new_lease && !has_answer && account->n_pending > 0
+    start_lookup (account, NEW_LEASE_INTERVAL_US / G_TIME_SPAN_MILLISECOND);
+  gboolean has_answer = is_within (account->answered_us, ANSWER_LIFETIME_US);
+  if (is_new_lease && !has_answer && account->is_pending
       && is_within (account->started_us, LOOKUP_WAIT_US))
     return INF_BALANCE_PENDING;
   if (!sum_own_record (account, &own, error))
@@ -324,12 +252,13 @@ inf_balance_checker_wait (InfBalanceChecker *self, GSourceOnceFunc func, gpointe
 
 /* Returns: (transfer full): a checker that borrows its arguments until it is stopped */
 InfBalanceChecker *
-inf_balance_checker_new (InfLedger *ledger, InfMembership *membership, InfDht *dht)
+inf_balance_checker_new (InfLedger *ledger, InfMembership *membership, InfDht *dht, InfLinks *links)
 {
   InfBalanceChecker *self = g_rc_box_new (InfBalanceChecker);
 
-  *self = (InfBalanceChecker){ ledger, membership, dht };
-  self->accounts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, account_free);
+  *self
+      = (InfBalanceChecker){ ledger, membership, inf_account_reader_new (membership, dht, links) };
+  self->accounts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, g_free);
   self->waiters = g_array_new (FALSE, FALSE, sizeof (Waiter));
   return self;
 }
@@ -359,7 +288,7 @@ inf_balance_checker_unref (InfBalanceChecker *self)
 void
 inf_balance_checker_stop (InfBalanceChecker *self)
 {
-  self->dht = NULL;
+  g_clear_pointer (&self->reader, inf_account_reader_stop);
   wake_waiters (self);
   inf_balance_checker_unref (self);
 }

@@ -8,8 +8,8 @@
 /**
  * InfBalanceChecker:
  *
- * Decides for a host whether a submitter can pay. It reads the submitter's records with all other
- * members from the DHT, caches them, and adds the host's own record from the ledger.
+ * Decides for a host whether a submitter can pay. It gets the sum of the submitter's other records
+ * from an #InfAccountReader, caches it, and adds the host's own record from the ledger.
  */
 typedef struct _InfBalanceChecker InfBalanceChecker;
 
@@ -21,7 +21,7 @@ typedef enum
 } InfBalanceVerdict;
 
 InfBalanceChecker *inf_balance_checker_new (InfLedger *ledger, InfMembership *membership,
-                                            InfDht *dht);
+                                            InfDht *dht, InfLinks *links);
 InfBalanceChecker *inf_balance_checker_ref (InfBalanceChecker *checker);
 void inf_balance_checker_unref (InfBalanceChecker *checker);
 void inf_balance_checker_stop (InfBalanceChecker *checker);

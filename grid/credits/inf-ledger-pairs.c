@@ -26,6 +26,19 @@ load_record (InfLedger *ledger, const InfPeerId *peer, gboolean is_income,
   return !query.has_failed;
 }
 
+/* Returns whether this node has had a lease with @peer, as its host or as its submitter. */
+gboolean
+inf_ledger_has_partner (InfLedger *ledger, const InfPeerId *peer)
+{
+  g_auto (InfDbQuery) query = inf_db_query (ledger->db, NULL,
+                                            "SELECT 1 FROM pairs WHERE peer = ?1 UNION ALL"
+                                            " SELECT 1 FROM escrow_sums WHERE host = ?1",
+                                            INF_DB_ID (*peer));
+  guint found;
+
+  return inf_db_next (&query, INF_DB_INTO (found));
+}
+
 gboolean
 inf_ledger_save_record (InfLedger *ledger, const InfPairRecord *record, gboolean is_income,
                         GError **error)

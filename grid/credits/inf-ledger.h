@@ -159,6 +159,7 @@ InfLedger *inf_ledger_open (const char *path, InfKeypair *owner, GError **error)
 void inf_ledger_close (InfLedger *ledger);
 InfLedger *inf_ledger_ref (InfLedger *ledger);
 void inf_ledger_unref (InfLedger *ledger);
+gboolean inf_ledger_has_partner (InfLedger *ledger, const InfPeerId *peer);
 gboolean inf_ledger_is_rebuilding (InfLedger *ledger);
 void inf_ledger_end_rebuild (InfLedger *ledger);
 void inf_ledger_set_changed (InfLedger *ledger, InfLedgerChanged changed, gpointer user_data);

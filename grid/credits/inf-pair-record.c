@@ -231,6 +231,13 @@ inf_pair_record_sum (const InfPairRecord *record)
   return sums;
 }
 
+/* Returns: what the payer has paid or promised, in microcredits */
+gint64
+inf_pair_sums_get_owed (const InfPairSums *sums)
+{
+  return (gint64)inf_ucredits_add (sums->paid_ucredits, sums->reserved_ucredits);
+}
+
 /* The next total follows from the record alone, so a payer needs no ledger to sign it. */
 static InfRunningTotal *
 make_next_total (const InfPairRecord *record)

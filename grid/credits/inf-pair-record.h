@@ -97,6 +97,7 @@ gboolean inf_pair_record_verify (const InfPairRecord *record, const InfGridId *g
                                  const InfPeerId *host, GError **error);
 void inf_pair_record_release_overdue (InfPairRecord *record, gint64 now_unix_us);
 InfPairSums inf_pair_record_sum (const InfPairRecord *record);
+gint64 inf_pair_sums_get_owed (const InfPairSums *sums);
 GBytes *inf_pair_record_sign_total (const InfPairRecord *record, const InfKeypair *payer);
 InfPairRecord *inf_pair_record_apply_total (const InfPairRecord *record, GBytes *signed_total,
                                             GError **error);

@@ -11,9 +11,11 @@
 /* Merges the leases of consecutive jobs into one update. */
 #define PUBLISH_DELAY_MS 500
 
-/* A node that has just started may not reach all replicas yet, so it reads all records a few times.
+/* A node that has just started may not reach all replicas yet, so it reads its records a few times.
  * Then members take turns, because the records of each one need links to several replicas. */
 #define N_FULL_REFRESHES 4
+/* A ledger from a backup may lack a record. In a larger grid, that waits for the member's turn. */
+#define MAX_MEMBERS_TO_SEARCH 16
 
 static const InfBackoff refresh_backoff
     = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 4, .max_us = G_TIME_SPAN_MINUTE };
@@ -361,6 +363,33 @@ inf_pair_sync_refresh (InfPairSync *self)
   check_rebuild (self);
 }
 
+static gboolean
+is_small_grid (InfPairSync *self)
+{
+  g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
+
+  return members->len <= MAX_MEMBERS_TO_SEARCH;
+}
+
+/* Refreshes the records with @id, unless there is no sign that they exist. */
+static void
+refresh_partner (InfPairSync *self, const InfPeerId *id)
+{
+  if (inf_ledger_has_partner (self->ledger, id) || inf_ledger_is_rebuilding (self->ledger)
+      || is_small_grid (self))
+    refresh_peer (self, id);
+}
+
+static void
+refresh_partners (InfPairSync *self)
+{
+  g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
+
+  for (guint i = 0; i < members->len; i++)
+    refresh_partner (self, &((const InfMember *)members->pdata[i])->id);
+  check_rebuild (self);
+}
+
 static void
 refresh_next (InfPairSync *self)
 {
@@ -377,7 +406,7 @@ on_refresh_timer (gpointer user_data)
   InfPairSync *self = user_data;
 
   if (self->n_refreshes < N_FULL_REFRESHES || inf_ledger_is_rebuilding (self->ledger))
-    inf_pair_sync_refresh (self);
+    refresh_partners (self);
   else
     refresh_next (self);
   self->refresh_timer
@@ -427,11 +456,13 @@ inf_pair_sync_new (InfLedger *ledger, InfMembership *membership, InfDht *dht, In
   *self = (InfPairSync){ ledger, membership, dht, links, gossip };
   self->own_id = *inf_keypair_get_peer_id (inf_membership_get_keypair (membership));
   self->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, peer_free);
+  /* A node that never runs for long must not always check the same members. */
+  self->next_member = g_random_int ();
   if (!inf_ledger_end_all_claims (ledger, g_get_real_time (), &error))
     g_message ("cannot record the earnings of interrupted leases: %s", error->message);
   inf_rpc_add_handler (links, &sign_method, on_sign, inf_pair_sync_ref (self),
                        (GDestroyNotify)inf_pair_sync_unref);
-  g_signal_connect_swapped (gossip, "peer-joined", G_CALLBACK (refresh_peer), self);
+  g_signal_connect_swapped (gossip, "peer-joined", G_CALLBACK (refresh_partner), self);
   g_signal_connect_swapped (links, "link-up", G_CALLBACK (on_link_up), self);
   on_refresh_timer (self);
   return self;

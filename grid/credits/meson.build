@@ -1,4 +1,5 @@
 grid_credits_lib = static_library('inf-grid-credits',
+  'inf-account-reader.c',
   'inf-balance-checker.c',
   'inf-grant-source.c',
   'inf-ledger-balance.c',

@@ -17,9 +17,14 @@ test('inf-credits',
     dependencies: [grid_credits_dep, grid_host_dep, grid_submit_dep, sqlite_dep]),
   suite: 'unit', protocol: 'tap', env: test_env, timeout: 240)
 
-wrapped = ['inf_clock_get_boottime_us', 'inf_dht_get_async', 'inf_membership_get_granted',
-  'inf_membership_get_keypair', 'inf_membership_list', 'inf_membership_lookup']
-test('inf-balance-checker',
-  executable('test-inf-balance-checker', 'test-inf-balance-checker.c',
-    link_args: '-Wl,--wrap=' + ',--wrap='.join(wrapped), dependencies: grid_credits_dep),
-  suite: 'unit', protocol: 'tap', env: test_env)
+always_wrapped = ['inf_dht_get_async', 'inf_dht_list_replicas', 'inf_membership_get_keypair',
+  'inf_membership_list', 'inf_rpc_add_handler']
+foreach name, wrapped : {
+  'inf-account-reader': ['inf_rpc_call_async'],
+  'inf-balance-checker': ['inf_clock_get_boottime_us', 'inf_membership_get_granted', 'inf_membership_lookup'],
+}
+  test(name,
+    executable('test-' + name, 'test-' + name + '.c',
+      link_args: '-Wl,--wrap=' + ',--wrap='.join(always_wrapped + wrapped), dependencies: grid_credits_dep),
+    suite: 'unit', protocol: 'tap', env: test_env)
+endforeach

@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
+#include "discovery/rpc/inf-rpc.h"
 #include "tests/grid/credits/inf-ledger-fixture.h"
 
 /* The linker replaces the clock, the DHT and the membership. The price is one micro-credit. */
@@ -26,10 +27,12 @@ static InfKeypair *own_keypair;
 #define WRAP(name) typeof (name) __wrap_##name
 WRAP (inf_clock_get_boottime_us);
 WRAP (inf_dht_get_async);
+WRAP (inf_dht_list_replicas);
 WRAP (inf_membership_get_granted);
 WRAP (inf_membership_get_keypair);
 WRAP (inf_membership_list);
 WRAP (inf_membership_lookup);
+WRAP (inf_rpc_add_handler);
 
 gint64
 __wrap_inf_clock_get_boottime_us (void)
@@ -51,6 +54,20 @@ __wrap_inf_dht_get_async (InfDht *dht, const char *key, GAsyncReadyCallback call
         task,
         g_memdup2 (&(InfDhtEntry){ 1, value ? g_bytes_ref (value) : NULL }, sizeof (InfDhtEntry)),
         NULL);
+}
+
+/* Without accountants, the host reads the records itself. */
+GArray *
+__wrap_inf_dht_list_replicas (InfDht *dht, const char *key)
+{
+  return g_array_new (FALSE, FALSE, sizeof (InfPeerId));
+}
+
+void
+__wrap_inf_rpc_add_handler (InfLinks *links, const InfRpcMethod *method, InfRpcHandler handler,
+                            gpointer user_data, GDestroyNotify destroy)
+{
+  destroy (user_data);
 }
 
 guint64
@@ -93,7 +110,7 @@ static void
 restart (Fixture *f)
 {
   g_clear_pointer (&checker, inf_balance_checker_stop);
-  checker = inf_balance_checker_new (f->ledger, NULL, (InfDht *)values);
+  checker = inf_balance_checker_new (f->ledger, NULL, (InfDht *)values, NULL);
 }
 
 static void
