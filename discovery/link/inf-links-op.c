@@ -2,16 +2,17 @@
 
 #include "common/inf-error.h"
 
+/* Timeouts are counted in ticks, of which a stall of this node's main loop takes only one. A busy
+ * node would otherwise fail calls whose replies are waiting to be read, and repeat their work. */
 #define TICKS_PER_TIMEOUT 4
 /* Bounds the delay that a peer can cause by sending slowly. */
 #define MAX_TICKS (8 * TICKS_PER_TIMEOUT)
 /* More than keepalives, and less than one TCP segment. */
 #define MIN_PROGRESS_BYTES 1024
 
-static gboolean
-on_timer (gpointer data)
+static void
+time_out (InfLinksOp *op)
 {
-  InfLinksOp *op = data;
   g_autofree char *peer
       = inf_links_dup_peer_name (op->links, inf_endpoint_get_peer_id (op->endpoint));
   g_autoptr (GError) error = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
@@ -19,27 +20,34 @@ on_timer (gpointer data)
                                           peer, op->timeout_ms);
 
   inf_links_op_fail (op, error);
-  return G_SOURCE_REMOVE;
+}
+
+static gboolean
+check_progress (InfLinksOp *op)
+{
+  guint64 bytes = op->session ? inf_link_session_get_transferred_bytes (op->session) : 0;
+
+  /* The first tick only takes a baseline, so that quick calls need no system call. */
+  if (op->n_ticks == 1)
+    op->transferred_bytes = bytes;
+  if (bytes < op->transferred_bytes + MIN_PROGRESS_BYTES)
+    return FALSE;
+  op->transferred_bytes = bytes;
+  return TRUE;
 }
 
 static gboolean
 on_tick (gpointer data)
 {
   InfLinksOp *op = data;
-  guint64 bytes = op->session ? inf_link_session_get_transferred_bytes (op->session) : 0;
 
-  /* The first tick only takes a baseline, so that quick calls need no system call. */
-  if (op->n_ticks++ == 0)
-    op->transferred_bytes = bytes;
-  if (bytes >= op->transferred_bytes + MIN_PROGRESS_BYTES)
-    {
-      op->transferred_bytes = bytes;
-      op->n_stalled_ticks = 0;
-    }
-  else
-    op->n_stalled_ticks++;
-  return op->n_stalled_ticks < TICKS_PER_TIMEOUT && op->n_ticks < MAX_TICKS ? G_SOURCE_CONTINUE
-                                                                            : on_timer (op);
+  op->n_ticks++;
+  gboolean has_progress = op->is_bulk && check_progress (op);
+  op->n_stalled_ticks = has_progress ? 0 : op->n_stalled_ticks + 1;
+  if (op->n_stalled_ticks < TICKS_PER_TIMEOUT && op->n_ticks < MAX_TICKS)
+    return G_SOURCE_CONTINUE;
+  time_out (op);
+  return G_SOURCE_REMOVE;
 }
 
 static gboolean
@@ -59,6 +67,15 @@ attach (InfLinksOp *op, GSource *source, GSourceFunc func)
   g_source_set_callback (source, func, inf_links_op_ref (op), (GDestroyNotify)inf_links_op_unref);
   g_source_attach (source, op->links->context);
   return source;
+}
+
+static void
+start_timer (InfLinksOp *op, guint timeout_ms)
+{
+  guint tick_ms = (timeout_ms - 1) / TICKS_PER_TIMEOUT + 1;
+
+  op->timeout_ms = timeout_ms;
+  op->timer = attach (op, g_timeout_source_new (tick_ms), on_tick);
 }
 
 /**
@@ -83,11 +100,10 @@ inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *en
   op->endpoint = inf_endpoint_ref (endpoint);
   op->task = task;
   op->name = g_strdup (name);
-  op->timeout_ms = timeout_ms;
   /* on_cancelled() handles cancellation, so that the peer is notified before the task completes. */
   g_task_set_check_cancellable (task, FALSE);
   if (timeout_ms > 0)
-    op->timer = attach (op, g_timeout_source_new (timeout_ms), on_timer);
+    start_timer (op, timeout_ms);
   if (cancellable)
     op->cancel_watch
         = attach (op, g_cancellable_source_new (cancellable), G_SOURCE_FUNC (on_cancelled));
@@ -98,8 +114,8 @@ inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *en
 void
 inf_links_op_set_stall_timeout (InfLinksOp *op, guint timeout_ms)
 {
-  op->timeout_ms = timeout_ms;
-  op->timer = attach (op, g_timeout_source_new (timeout_ms / TICKS_PER_TIMEOUT), on_tick);
+  op->is_bulk = TRUE;
+  start_timer (op, timeout_ms);
 }
 
 InfLinksOp *

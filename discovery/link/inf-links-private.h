@@ -39,7 +39,8 @@ struct _InfLinksOp
   char *name;
   guint timeout_ms;
   GSource *timer;
-  guint n_ticks, n_stalled_ticks; /* of the timer of a bulk call */
+  guint n_ticks, n_stalled_ticks; /* of the timer */
+  gboolean is_bulk;               /* whether progress restarts the timeout */
   guint64 transferred_bytes;      /* of the session, when it last made progress */
   GSource *cancel_watch;
   GQueue *queue;

@@ -10,7 +10,7 @@ typedef struct
   const InfRpcMethod *method;
   InfPeerId peer_id;
   GBytes *request;
-  gint64 deadline_us;  /* monotonic; 0 for none */
+  guint timeout_ms;    /* 0 for none */
   GSource *sync_watch; /* fails the call if it times out or is cancelled before it is sent */
 } Outgoing;
 
@@ -57,13 +57,12 @@ static void
 send_request (GTask *task)
 {
   Outgoing *outgoing = g_task_get_task_data (task);
-  gint64 left_ms = (outgoing->deadline_us - g_get_monotonic_time () + 999) / 1000;
   typeof (inf_links_call_async) *call_async
       = outgoing->method->flags & INF_RPC_BULK ? inf_links_call_bulk_async : inf_links_call_async;
 
   call_async (g_task_get_source_object (task), &outgoing->peer_id, outgoing->method->name,
-              outgoing->request, outgoing->deadline_us ? (guint)MAX (left_ms, 1) : 0,
-              g_task_get_cancellable (task), on_reply, g_object_ref (task));
+              outgoing->request, outgoing->timeout_ms, g_task_get_cancellable (task), on_reply,
+              g_object_ref (task));
 }
 
 static gboolean
@@ -108,7 +107,7 @@ inf_rpc_call_with_timeout_async (InfLinks *links, const InfPeerId *peer_id,
   g_autoptr (GTask) task = g_task_new (links, cancellable, callback, user_data);
   Outgoing *outgoing = attach_outgoing (task, peer_id, method, request);
 
-  outgoing->deadline_us = timeout_ms ? g_get_monotonic_time () + (gint64)timeout_ms * 1000 : 0;
+  outgoing->timeout_ms = timeout_ms;
   /* The link reports cancellation itself, in the project's error domain. */
   g_task_set_check_cancellable (task, FALSE);
   if (!(method->flags & INF_RPC_DURABLE))

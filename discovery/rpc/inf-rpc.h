@@ -24,8 +24,8 @@ typedef enum
  * @name: such as "lease.pay"
  * @request: (nullable): the type of the request; %NULL if it is empty
  * @reply: (nullable): the type of the reply; %NULL if it is empty
- * @timeout_ms: includes the time to sync and to connect; 0 if the call lasts until it is cancelled
- *   or its link fails
+ * @timeout_ms: includes the time to connect, and applies separately to the sync of a durable call;
+ *   0 if the call lasts until it is cancelled or its link fails
  *
  * The declaration of a call between nodes, which the caller and the handler share.
  */

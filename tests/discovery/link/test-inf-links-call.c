@@ -191,6 +191,25 @@ test_timeout_reaches_handler (void)
 }
 
 static void
+test_own_stall_is_no_timeout (void)
+{
+  const guint timeout_ms = 1000;
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GAsyncResult) result = NULL;
+
+  inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
+  g_autoptr (GBytes) warm = call (client, server, "echo", "", TIMEOUT_MS, &error);
+  inf_links_call_async (client->links, server->id, "echo", warm, timeout_ms, NULL, on_result,
+                        &result);
+  g_usleep (timeout_ms * G_TIME_SPAN_MILLISECOND * 11 / 10);
+  wait_until (result);
+  g_autoptr (GBytes) reply = inf_links_call_finish (client->links, result, &error);
+  g_assert_no_error (error);
+}
+
+static void
 test_cancellation_reaches_handler (void)
 {
   g_autoptr (Node) client = node_new ();
@@ -438,6 +457,7 @@ main (int argc, char **argv)
   g_test_add_func ("/links/call/empty-and-large", test_empty_and_large);
   g_test_add_func ("/links/call/too-large-is-refused", test_too_large_is_refused);
   g_test_add_func ("/links/call/errors-reach-the-caller", test_errors_reach_the_caller);
+  g_test_add_func ("/links/call/own-stall-is-no-timeout", test_own_stall_is_no_timeout);
   g_test_add_func ("/links/call/timeout-reaches-handler", test_timeout_reaches_handler);
   g_test_add_func ("/links/call/errors-name-the-peer", test_errors_name_the_peer);
   g_test_add_func ("/links/call/cancellation-reaches-handler", test_cancellation_reaches_handler);
