@@ -76,23 +76,11 @@ class Cluster:
     def __enter__(self):
         self.lab.__enter__()
         try:
-            self._add_arp_entries()
+            self.lab.add_arp_entries()
         except BaseException:
             self.lab.__exit__()
             raise
         return self
-
-    def _add_arp_entries(self):
-        """Adds permanent ARP entries to each host. Dynamic entries of all hosts share one kernel
-        table of about a thousand, which a hundred hosts would overflow. Permanent entries do
-        not count."""
-        cards = [(address, "02:00:0a:63:" + ":".join(f"{int(part):02x}" for part in address.split(".")[2:]))
-                 for address in self.lab.addresses.values()]
-        for number in range(1, self.n + 1):
-            own = self.lab.addresses[self._host(number)]
-            self._in_network(number, "ip", "-batch", "-", text_input="".join(
-                f"neigh replace {address} lladdr {card} nud permanent dev eth0\n"
-                for address, card in cards if address != own))
 
     def __exit__(self, *_):
         self.lab.__exit__()  # also kills the nodes

@@ -13,6 +13,8 @@ import time
 AGREEMENT_TIMEOUT_S = 90
 SUBMITTER = "oak"
 HOME = "/home/owner"
+PORT = 7848
+TCP_ESTABLISHED = "01"
 
 
 def run(command, text_input="", **options):
@@ -111,6 +113,25 @@ class Lab:
 
     def on(self, host, *command):
         return run(self.command(host, *command))
+
+    def add_arp_entries(self):
+        """Adds permanent ARP entries to each host. Dynamic entries of all hosts share one kernel
+        table of about a thousand, which a hundred hosts would overflow. Permanent entries do
+        not count."""
+        cards = [(address, "02:00:0a:63:" + ":".join(f"{int(part):02x}" for part in address.split(".")[2:]))
+                 for address in self.addresses.values()]
+        for host, own in self.addresses.items():
+            run([*self.enter(host, "--net"), "ip", "-batch", "-"], text_input="".join(
+                f"neigh replace {address} lladdr {card} nud permanent dev eth0\n"
+                for address, card in cards if address != own))
+
+    def count_links(self, host):
+        """Returns the number of the host's TCP connections to and from other nodes."""
+        tables = (pathlib.Path(f"/proc/{self.pids[host]}/net", name) for name in ("tcp", "tcp6"))
+        sockets = [line.split() for table in tables if table.exists()
+                   for line in table.read_text("ascii").splitlines()[1:]]
+        return sum(state == TCP_ESTABLISHED and f"{PORT:04X}" in (local[-4:], remote[-4:])
+                   for _, local, remote, state, *_ in sockets)
 
     def list_peers(self, host):
         return json.loads(self.on(host, self.infinity, "peers", "--json"))
