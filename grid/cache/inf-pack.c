@@ -150,12 +150,10 @@ refuse_source (const InfPackFiles *files, guint index, int error_number, GError 
     return inf_error_set (error, INF_ERROR_FAILED, "cannot read '%s' for the job: %s", name,
                           g_strerror (error_number));
   if (is_saved)
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "the saved copy of '%s' is damaged; submit the job again", name);
-  return inf_error_set (
-      error, INF_ERROR_INVALID,
-      "%s changed after the job was submitted ('%s' was %s); submit the job again", owner, name,
-      error_number ? "removed" : "modified");
+    return inf_error_set (error, INF_ERROR_INVALID, "the saved copy of '%s' is damaged", name);
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "%s changed after the job was submitted ('%s' was %s)", owner, name,
+                        error_number ? "removed" : "modified");
 }
 
 static gboolean

@@ -124,7 +124,10 @@ def only_a_changed_venv_fails(lab):
     assert "labtool 5 -> removed" in type_on(lab, "infinity job wait removed; infinity job log removed 2>&1")
     printed = type_on(lab, "! infinity job wait venv 2>&1")
     assert "the virtual environment '/home/owner/venv' changed after" in printed, printed
-    assert "cost nothing" in printed, printed
+    assert "cost nothing" in printed and "infinity job retry venv-1" in printed, printed
+    assert "submit the job again" not in printed, printed
+    lab_packages.install(lab, SUBMITTER, 5)
+    type_on(lab, "infinity job retry venv-1; infinity job wait venv-1")
 
 
 def first_import_does_not_fail_a_job(lab):
