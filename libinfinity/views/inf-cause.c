@@ -120,7 +120,8 @@ static const Code codes[INF_N_CAUSES] = {
   = { "too-many-ranks", SHORTAGE, N_ ("not enough free cores: {found} of {requested} available") },
   [INF_CAUSE_NO_GPUS]
   = { "no-gpus", SHORTAGE,
-      N_ ("no host shares enough suitable GPUs: at most {found}, {requested} needed") },
+      N_ ("no host shares enough suitable GPUs: at most {found}, {requested} needed"),
+      N_ ("no host shares a suitable GPU") },
   [INF_CAUSE_TOO_FEW_CREDITS]
   = { "too-few-credits", FREE_CREDITS | NEEDED_CREDITS | PRICE,
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
@@ -535,6 +536,8 @@ wants_alternative (const InfCause *cause)
 {
   switch (cause->code)
     {
+    case INF_CAUSE_NO_GPUS:
+      return cause->found == 0;
     case INF_CAUSE_MISSING_SOFTWARE:
       return cause->missing[0] != NULL;
     case INF_CAUSE_HOST_STOPPED: /* such a host still provides its output files */

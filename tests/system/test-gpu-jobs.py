@@ -62,7 +62,7 @@ def refusals(grid):
         expect_words(grid.type(f"! infinity submit {arguments} 2>&1"), *phrases)
 
     grid.script("job.sh", "#SBATCH --gres=gpu:1 -o log\necho ran")
-    refuse("job.sh", "no host shares", "'infinity host set --gpus all'", "'--gpus 0'")
+    refuse("job.sh", "no host shares a suitable GPU", "'infinity host set --gpus all'", "'--gpus 0'")
     refuse("--gpus 1 -N 2 true", "one host")
     refuse("--gpus 1g.5gb:1 true", "whole cards")
     refuse("--gpus= true", "missing")
@@ -91,7 +91,7 @@ def only_own_cards(grid):
 
 @with_cards(elm={"n_cards": 1})
 def no_silent_fallback(grid):
-    expect_words(grid.type("infinity run --gpus 1 true 2>&1"), NEVER_OPENED)
+    expect_words(grid.type("infinity run --gpus 1 true 2>&1"), NEVER_OPENED, "set to use a GPU", "host's driver")
 
 
 @with_cards(elm={"n_cards": 1})
@@ -99,7 +99,9 @@ def image_without_glibc_is_unpaid(grid):
     grid.type("mkdir -p root/bin; echo 'int main (void) { return 0; }' | cc -static -x c - -o root/bin/alone; "
               "tar -C root -cf root.tar .; rm -r root")
     grid.type(f"{RUN} -n 1 --image root.tar alone")
-    expect_words(grid.type("! infinity run --gpus 1 --image root.tar alone 2>&1"), "cost nothing", "glibc")
+    printed = grid.type("! infinity run --gpus 1 --image root.tar alone 2>&1")
+    expect_words(printed, "cost nothing", "glibc is missing")
+    assert "never opened" not in printed + show(grid, "")["notice"], printed
     expect(grid.type(f"{RUN} --gpus 1 ./cards"), "1\nStand-in 1000\n")
 
 

@@ -204,8 +204,8 @@ describe_idle_gpus (const InfJob *job, const InfResourceUse *use)
       || job->outcome == INF_JOB_OUTCOME_CANCELLED)
     return NULL;
   if (use->n_idle_gpu_leases >= use->n_gpu_leases)
-    return "The job never opened its GPU, so it ran only on the processor. Check that its software "
-           "was built for CUDA.";
+    return "The job never opened its GPU, so it ran only on the processor. Check that the program "
+           "is set to use a GPU, and was built for a CUDA version that the host's driver supports.";
   return inf_job_is_array (job)
              ? "Some tasks never opened their GPU, so they ran only on the processor."
              : "An attempt of the job never opened its GPU, so it ran only on the processor.";

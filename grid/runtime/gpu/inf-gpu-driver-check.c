@@ -28,9 +28,10 @@ on_loader_exited (GObject *source, GAsyncResult *result, gpointer user_data)
   /* A timeout on a busy host proves nothing, and a failed sandbox is reported elsewhere. */
   if (inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
       && wait_status != 0)
-    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED,
-                             "the job's software cannot load the GPU's driver, which needs all of "
-                             "glibc; Alpine's images, for example, lack it");
+    g_task_return_new_error (
+        task, INF_ERROR, INF_ERROR_FAILED,
+        "the job's software cannot load the GPU's driver, because its glibc is "
+        "missing, as in Alpine's images, or is incomplete or too old");
   else
     g_task_return_boolean (task, TRUE);
 }

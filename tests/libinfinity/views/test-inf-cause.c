@@ -50,6 +50,10 @@ test_hosts (void)
       " ('d', {'code': <'offline'>})]>, 'unusable-more': <@u 96>}",
       INF_CAUSE_STYLE_DETAILED,
       "not enough hosts: 0 of 1 available (a: offline; b: offline; c: offline; and 97 more)");
+  check ("{'code': <'no-gpus'>, 'found': <@u 0>, 'requested': <@u 1>}",
+         "No host shares a suitable GPU.");
+  check ("{'code': <'no-gpus'>, 'found': <@u 1>, 'requested': <@u 2>}",
+         "No host shares enough suitable GPUs: at most 1, 2 needed.");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
          " 'price': <@t 250000>}",
          "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");
