@@ -124,7 +124,21 @@ def job_file(grid):
     expect([name for name in names if not any(f"sends {grid.folder}/{name}\n" in screen for screen in screens)], [])
 
 
+def folder_in_place_of_a_file(grid):
+    grid.script("p/job", "cat ../data ../data/* ../more/* 2>/dev/null || true")
+    grid.type("echo 1 >data; mkdir more; echo 2 >more/a")
+    grid.answer("y", f"cd p; {RUN}")
+    expect(grid.type(f"cd p; {RUN}"), "1\n2\n")
+    grid.type("rm data; mkdir data; echo secret >data/a; echo 3 >more/b")
+    expect(grid.type(f"cd p; {RUN} 2>/dev/null", status=REFUSED), "")
+    grid.answer("y", f"cd p; {RUN}")
+    expect(grid.type(f"cd p; {RUN}"), "secret\n2\n3\n")
+    # The answers of 0.11.0 don't say which paths were files.
+    grid.type("sed -i /^Files=/d $INFINITY_HOME/approvals/*")
+    expect(grid.type(f"cd p; {RUN}"), "secret\n2\n3\n")
+
+
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [usual_terminal, small_terminal, no_on_a_later_page, typing_ahead_answers_nothing,
-                       path_that_does_not_fit, job_file]}, n_hosts=2)
+                       path_that_does_not_fit, job_file, folder_in_place_of_a_file]}, n_hosts=2)

@@ -29,6 +29,38 @@ has_value (GKeyFile *keys, const char *key, const char *value)
   return g_strcmp0 (found, value) == 0;
 }
 
+static char **
+get_paths (GKeyFile *keys, const char *key)
+{
+  return g_key_file_get_string_list (keys, GROUP, key, NULL, NULL) ?: g_new0 (char *, 1);
+}
+
+static void
+remove_path (GKeyFile *keys, const char *key, const char *path)
+{
+  g_auto (GStrv) old = get_paths (keys, key);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (char **other = old; *other; other++)
+    if (!g_str_equal (*other, path))
+      g_strv_builder_add (builder, *other);
+  g_auto (GStrv) paths = g_strv_builder_end (builder);
+  g_key_file_set_string_list (keys, GROUP, key, (const char *const *)paths, g_strv_length (paths));
+}
+
+/* An approved path covers all that is below it, but the user has seen only one file there. */
+static void
+withdraw_replaced_files (GKeyFile *keys)
+{
+  static const char *const lists[] = { "Inputs", "Software", "ReportedSoftware", "Files" };
+  g_auto (GStrv) files = get_paths (keys, "Files");
+
+  for (char **path = files; *path; path++)
+    if (g_file_test (*path, G_FILE_TEST_IS_DIR))
+      for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
+        remove_path (keys, lists[i], *path);
+}
+
 /* A damaged file approves nothing, so the user is asked again. */
 static GKeyFile *
 read_keys (const char *file, const char *project)
@@ -38,7 +70,10 @@ read_keys (const char *file, const char *project)
 
   if (g_key_file_load_from_file (keys, file, G_KEY_FILE_NONE, NULL)
       && has_value (keys, "Path", project) && has_value (keys, "Identity", identity))
-    return keys;
+    {
+      withdraw_replaced_files (keys);
+      return keys;
+    }
   g_key_file_unref (keys);
   keys = g_key_file_new ();
   g_key_file_set_string (keys, GROUP, "Path", project);
@@ -54,12 +89,6 @@ write_keys (GKeyFile *keys, const char *file, GError **error)
   if (g_mkdir_with_parents (dir, 0700) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
   return g_key_file_save_to_file (keys, file, error);
-}
-
-static char **
-get_paths (GKeyFile *keys, const char *key)
-{
-  return g_key_file_get_string_list (keys, GROUP, key, NULL, NULL) ?: g_new0 (char *, 1);
 }
 
 InfApprovals *
@@ -119,6 +148,8 @@ inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *
         return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
                               offer->path);
       add_path (keys, inf_offer_view_is_software (offer) ? "Software" : "Inputs", offer->path);
+      if (!g_file_test (offer->path, G_FILE_TEST_IS_DIR))
+        add_path (keys, "Files", offer->path);
       if (offer->kind == INF_OFFER_REPORTED && g_path_is_absolute (offer->source))
         add_path (keys, "ReportedInputs", offer->source);
       if (offer->kind == INF_OFFER_REPORTED_SOFTWARE)

@@ -12,8 +12,8 @@
  *   these, because nothing in the project names them. They may lead through links
  * @reported_software: (array zero-terminated=1): likewise, as real paths
  *
- * The user's answers for one project. They don't apply to a later folder of the same name. All
- * functions block, and are thread-safe.
+ * The user's answers for one project. They don't apply to a later folder of the same name, nor to
+ * a folder that has replaced an approved file. All functions block, and are thread-safe.
  */
 typedef struct
 {
