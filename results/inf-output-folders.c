@@ -11,6 +11,9 @@
 /* Sums up many outputs as a few folders. A table maps a top folder to the innermost folder that has
  * all of its outputs. */
 
+/* A host chooses them, and the user must read them all in the question. */
+#define MAX_UNSENT_FOLDERS 64
+
 static void
 add_to_table (GHashTable *table, const char *top, const char *folder)
 {
@@ -139,7 +142,7 @@ may_lack_folder (const InfExportSummary *report, const InfResultManifest *manife
  * Finds the user's folders that the job wrote to but did not get, so that those outputs were not
  * delivered. A host has chosen the outputs, so the user must approve sending these. Blocks.
  *
- * Returns: (transfer full): up to %INF_DISPLAY_MAX_NAMES absolute paths of visible folders. None
+ * Returns: (transfer full): up to %MAX_UNSENT_FOLDERS absolute paths of visible folders. None
  *   is or has the home directory or the project
  */
 char **
@@ -160,17 +163,8 @@ inf_output_folders_find_unsent (const InfExportSummary *report, const InfResultM
       if (may_lack_folder (report, manifest, notes[i], *path))
         add_unsent (table, sent, project->path, *path);
 
-  g_auto (GStrv) folders = list_outermost (table);
-  return inf_output_folders_copy_first (folders);
-}
-
-/* Returns: (transfer full): as many of @folders as a message names */
-char **
-inf_output_folders_copy_first (char **folders)
-{
-  char **first = g_new0 (char *, INF_DISPLAY_MAX_NAMES + 1);
-
-  for (guint i = 0; i < INF_DISPLAY_MAX_NAMES && folders[i]; i++)
-    first[i] = g_strdup (folders[i]);
-  return first;
+  char **folders = list_outermost (table);
+  for (guint i = g_strv_length (folders); i > MAX_UNSENT_FOLDERS; i--)
+    g_clear_pointer (&folders[i - 1], g_free);
+  return folders;
 }

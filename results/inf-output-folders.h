@@ -8,4 +8,3 @@ void inf_output_folders_add (InfExportSummary *report, const InfResultManifest *
 char **inf_output_folders_list (const InfExportSummary *report);
 char **inf_output_folders_find_unsent (const InfExportSummary *report,
                                        const InfResultManifest *manifest);
-char **inf_output_folders_copy_first (char **folders);

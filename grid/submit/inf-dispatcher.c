@@ -480,6 +480,8 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
   Entry *entry = job->user_data;
 
   job->request = inf_job_planner_make_request (planner, spec, findings);
+  /* Only a plan that a user has requested has no entry. */
+  job->request.lists_all_unusable = !entry;
   if (entry)
     {
       load_sample (self, entry);
@@ -812,7 +814,7 @@ inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec,
   if (strict->code != INF_ERROR_BUSY)
     return g_steal_pointer (&strict);
 
-  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec, findings, NULL);
+  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec, findings, NULL, TRUE);
   if (inf_plan_is_possible (plan))
     plan->cause = inf_record_ref (strict->cause);
   return plan;

@@ -119,7 +119,7 @@ typedef struct _InfCause InfCause;
  * @last_file: untrusted; without such a line, the relative path of the file that it wrote last
  * @advice: why missing software was not added, in English
  * @missing: the software that the program reported as missing
- * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
+ * @unusable: (element-type InfUnusableHost): the rejected hosts; for a job, only the first few
  * @remedy: replaces the usual remedy for @code. It may apply to the program or path @program
  * @value: the new value for @remedy
  * @first: (nullable): the earlier cause that led to this one

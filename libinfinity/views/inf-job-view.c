@@ -67,7 +67,7 @@ static const InfField job_fields[] = {
   { "reason", INF_STRING (InfJobView, reason),
     .help = "Why it is waiting or has failed, or empty" },
   { "unusable-hosts", INF_STRING (InfJobView, unusable_hosts),
-    .help = "The details of `reason`: a line for each of the first hosts that the job cannot use" },
+    .help = "The details of `reason`: up to three hosts that the job cannot use, one per line" },
   { "cause", INF_CAUSE (InfJobView, cause),
     .help = "The machine-readable reason: 'code', and keys that depend on it; may be empty" },
   { "remedy", INF_RECORD (InfJobView, remedy, inf_remedy_type),
@@ -163,10 +163,10 @@ static const InfField job_fields[] = {
   { "copied-to", INF_STRING (InfJobView, copied_to),
     .help = "The same directory once all output files are copied; otherwise empty" },
   { "output-folders", INF_STRV (InfJobView, output_folders),
-    .help = "Up to three folders that got the output files; the result directory if the copy "
+    .help = "The folders that got the output files; the result directory if the copy "
             "failed or delivered none" },
   { "output-folder-count", INF_UINT32 (InfJobView, n_output_folders),
-    .help = "The number of all such folders" },
+    .help = "The number of those folders" },
   { "script-notice", INF_STRING (InfJobView, script_notice),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE,
     .help = "The directives that were ignored or changed, and warnings about the command" },
@@ -187,7 +187,7 @@ static const InfField job_fields[] = {
   { "skipped-visible", INF_UINT32 (InfJobView, n_skipped_named),
     .help = "How many of them the command or a script names; they come first" },
   { "missed-paths", INF_STRV (InfJobView, missed_paths), .flags = INF_FIELD_OPTIONAL,
-    .help = "Up to three paths that this node has and did not send, and that the finished job "
+    .help = "Up to 64 paths that this node has and did not send, and that the finished job "
             "looked for, according to its hosts" },
   { "missed-software", INF_STRV (InfJobView, missed_software), .flags = INF_FIELD_OPTIONAL,
     .help = "Likewise, commands, headers and libraries. A job may not need them" },

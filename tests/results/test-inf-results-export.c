@@ -635,6 +635,23 @@ test_unsent_folders (Fixture *f, gconstpointer data)
 }
 
 static void
+test_many_unsent_folders (Fixture *f, gconstpointer data)
+{
+  for (guint i = 0; i < 70; i++)
+    {
+      g_autofree char *folder = g_strdup_printf ("runs-%u", i);
+      g_autofree char *output = g_build_filename (folder, "x", NULL);
+
+      g_assert_no_errno (g_mkdir (folder, 0700));
+      add_outside_output (f, output);
+    }
+  export(f, NULL, FALSE);
+
+  g_auto (GStrv) unsent = inf_output_folders_find_unsent (f->report, f->manifest);
+  g_assert_cmpuint (g_strv_length (unsent), ==, 64);
+}
+
+static void
 test_installation_is_protected (Fixture *f, gconstpointer data)
 {
   g_assert_no_errno (g_mkdir ("to/portable", 0700));
@@ -781,6 +798,7 @@ main (int argc, char **argv)
               tear_down);
   ADD ("provenance", test_outputs_are_recognized);
   ADD ("unsent-folders", test_unsent_folders);
+  ADD ("many-unsent-folders", test_many_unsent_folders);
   ADD ("installation", test_installation_is_protected);
   ADD ("old-versions", test_each_old_version_is_kept);
   ADD ("private-mode", test_host_chooses_no_private_mode);

@@ -98,12 +98,14 @@ def dishonest_list(case):
     expect_named(printed)
     assert "DS_Store" not in printed and "status 3" in printed, printed
     printed = case.type("printf 'other/%s\\n' a b c d | infinity run ./probe 2>&1 || true")
-    expect_named(printed, "~/other/a, ~/other/b and ~/other/c")
+    expect_named(printed, "~/other/a, ~/other/b, ~/other/c and 1 more")
+    job = show(case, "")
+    assert len(job["missed-paths"]) == 4 and job["remedy"]["names"] == job["missed-paths"], job
     # Only the question can send them.
     assert "--send-missing" in printed and "--input" not in printed, printed
     assert "no terminal" in case.type("infinity job retry --send-missing 2>&1 || true")
     asked = case.send_missing("n")
-    assert asked.count("named by a host") == 3 and "other/d" not in asked, asked
+    assert asked.count("named by a host") == 4 and "other/d" in asked, asked
     assert "other/" not in case.type("infinity run --dry-run ./probe 2>&1")
 
 

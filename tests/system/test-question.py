@@ -3,12 +3,13 @@
 
 usage: test-question.py BUILD-DIR [CASE…]"""
 
+import json
 import os
 import sys
 import unicodedata
 
 sys.dont_write_bytecode = True
-from array_grid import expect, run_cases
+from array_grid import HOLD, expect, run_cases
 
 REFUSED = 125
 RUN = "infinity run -q --no-software ./job"
@@ -138,7 +139,27 @@ def folder_in_place_of_a_file(grid):
     expect(grid.type(f"cd p; {RUN}"), "secret\n2\n3\n")
 
 
+def refusals_name_three(grid):
+    grid.script("p/job", "true")
+    grid.type("touch a b c d e")
+    printed = grid.type(f"cd p; {RUN.replace('-q', '-q --no-project')} ../a ../b ../c ../d ../e 2>&1", status=REFUSED)
+    assert printed.count("--input") == 3 and "and 2 more" in printed, printed
+    # Nobody can be asked when a dependent job reads its files.
+    grid.type(f"cd p; infinity submit --name first sh -c 'SLURM_ARRAY_TASK_ID=1; {HOLD}'; "
+              "infinity submit --name second --after first-1 ./job; ln -s ../a ../b ../c ../d ../e .")
+    grid.finish("first-1")
+    printed = grid.type("! infinity job wait second-1 2>&1")
+    assert "' and 2 more, which you have not approved" in printed, printed
+
+
+def dry_run_lists_all_unusable_hosts(grid):
+    hosts = ",".join(f"absent{number}" for number in range(6))
+    cause = json.loads(grid.type(f"infinity run --dry-run --json --host {hosts} true"))["plan"]["cause"]
+    expect((len(cause["unusable"]), cause["unusable-more"]), (6, 0))
+
+
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [usual_terminal, small_terminal, no_on_a_later_page, typing_ahead_answers_nothing,
-                       path_that_does_not_fit, job_file, folder_in_place_of_a_file]}, n_hosts=2)
+                       path_that_does_not_fit, job_file, folder_in_place_of_a_file, refusals_name_three,
+                       dry_run_lists_all_unusable_hosts]}, n_hosts=2)

@@ -192,6 +192,10 @@ def folders_with_outputs(grid):
         paths = [f"{grid.folder}/{folder}" for folder in folders]
         expect(grid.query("job show")["output-folders"], paths)
         expect(re.findall("Output files are in (.*)", printed), [" and ".join(paths)] if paths else [])
+    grid.type("mkdir a b c d e")
+    printed = run_script(grid, "touch ../a/x ../b/x ../c/x ../d/x ../e/x", "-i ../a -i ../b -i ../c -i ../d -i ../e")
+    expect(grid.query("job show")["output-folders"], [f"{grid.folder}/{name}" for name in "abcde"])
+    assert f"{grid.folder}/c and 2 more" in printed, printed
     assert "are in ~/infinity/results/kept-1\n" in run_script(grid, "touch new.py", "--name kept")
 
 

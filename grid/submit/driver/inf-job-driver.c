@@ -208,8 +208,8 @@ can_resume (gpointer driver)
   if (job->runs->len > 0 || inf_job_waits_for_hosts (job))
     return TRUE;
 
-  g_autoptr (InfPlan) plan = inf_job_planner_plan (self->context, job->spec, job->findings,
-                                                   (const char *const *)job->retries.dropped);
+  g_autoptr (InfPlan) plan = inf_job_planner_plan (
+      self->context, job->spec, job->findings, (const char *const *)job->retries.dropped, FALSE);
   return inf_plan_is_possible (plan);
 }
 

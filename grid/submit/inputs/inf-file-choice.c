@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-file-choice.h"
 
 #include "common/inf-dir.h"
+#include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "grid/detect/inf-input-filter.h"
@@ -33,7 +34,6 @@
 #define MIN_MERGED_OFFERS 10
 /* Nobody reads a longer question. */
 #define MAX_OFFERS 100
-#define MAX_NAMED_IN_ERROR 5
 #define SEARCH_PATHS "^(|LD_LIBRARY_|MODULE|PYTHON)PATH="
 
 typedef struct
@@ -666,13 +666,13 @@ refuse_arguments (const Chooser *self, GError **error)
 
       if (!g_hash_table_add (listed, real))
         continue;
-      if (n < MAX_NAMED_IN_ERROR)
+      if (n < INF_DISPLAY_MAX_NAMES)
         g_string_append_printf (options, " %s %s",
                                 may_become_software (self, real) ? "--with" : "--input", quoted);
       n++;
     }
-  if (n > MAX_NAMED_IN_ERROR)
-    g_string_append_printf (options, ", and %u more", n - MAX_NAMED_IN_ERROR);
+  if (n > INF_DISPLAY_MAX_NAMES)
+    g_string_append_printf (options, ", and %u more", n - INF_DISPLAY_MAX_NAMES);
   return inf_error_set (error, INF_ERROR_INVALID,
                         "the arguments name %s that the job would not get; if you expect %s, add%s",
                         n > 1 ? "paths" : "a path", n > 1 ? "them" : "it", options->str);
@@ -919,12 +919,12 @@ refuse_unapproved (const GPtrArray *offers, GError **error)
 
       if (offer->is_approved)
         continue;
-      if (n < MAX_NAMED_IN_ERROR)
+      if (n < INF_DISPLAY_MAX_NAMES)
         g_string_append_printf (names, "%s'%s'", n > 0 ? ", " : "", offer->path);
       n++;
     }
-  if (n > MAX_NAMED_IN_ERROR)
-    g_string_append_printf (names, " and %u more", n - MAX_NAMED_IN_ERROR);
+  if (n > INF_DISPLAY_MAX_NAMES)
+    g_string_append_printf (names, " and %u more", n - INF_DISPLAY_MAX_NAMES);
   return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
                         "the job would also get %s, which you have not approved", names->str);
 }

@@ -24,7 +24,7 @@ typedef struct
   char **withheld;           /* those that it left out for safety */
   gboolean withholds_data;   /* see #InfExportSummary */
   gboolean has_outputs;      /* besides empty folders and the state of tools */
-  char **output_folders;     /* the first of those that got outputs, if @copied_to is set */
+  char **output_folders;     /* those that got outputs, if @copied_to is set */
   guint n_output_folders;
   char **unsent_folders; /* see inf_output_folders_find_unsent() */
 } InfJobDelivery;

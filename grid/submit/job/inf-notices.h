@@ -3,7 +3,7 @@
 #include "grid/submit/job/inf-job-host.h"
 #include "libinfinity/views/inf-remedy.h"
 
-/* More than an outcome names, because some may turn out to be outputs of the job. */
+/* A host chooses them, and the user must read them all in the question. */
 #define INF_NOTICES_MAX_MISSED_PATHS 64
 
 /**

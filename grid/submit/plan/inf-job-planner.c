@@ -239,19 +239,22 @@ inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanReque
 /**
  * inf_job_planner_plan:
  * @dropped: (nullable): the names of the hosts that could not run the job's program
+ * @lists_all_unusable: as in #InfPlanRequest
  *
  * Returns: (transfer full): the hosts that @spec would get among the currently known nodes,
  *   if they were idle. If the job would wait for an absent host with GPUs, that counts as present
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
-                      const InfJobFindings *findings, const char *const *dropped)
+                      const InfJobFindings *findings, const char *const *dropped,
+                      gboolean lists_all_unusable)
 {
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
   InfPlanRequest request = inf_job_planner_make_request (&planner, spec, findings);
   request.dropped = dropped;
+  request.lists_all_unusable = lists_all_unusable;
   for (guint i = 0; i < planner.n_candidates; i++)
     planner.candidates[i].slots_free = planner.candidates[i].slots_total;
   g_autoptr (InfPlan) plan

@@ -35,7 +35,8 @@ gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
                                          const InfPlanRequest *request);
 
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec,
-                               const InfJobFindings *findings, const char *const *dropped);
+                               const InfJobFindings *findings, const char *const *dropped,
+                               gboolean lists_all_unusable);
 guint64 inf_job_planner_fit_time_limit (const InfJobContext *context, const InfJobSpec *spec,
                                         const InfJobFindings *findings, guint64 wanted_us);
 guint64 inf_job_planner_fit_memory (const InfJobContext *context, const InfJobSpec *spec,

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* The most unusable nodes that a cause names. */
+/* The most unusable nodes that a cause names, unless the request is for all. */
 #define MAX_NAMED 4
 /* Limits the search for better hosts in a grid with many different prices or sharing hours. */
 #define MAX_ALTERNATIVES 8
@@ -453,6 +453,7 @@ do_separate_folders_help (const InfPlanRequest *request, const InfPlanCandidate 
   if (!request->shares_folder)
     return FALSE;
   relaxed.shares_folder = FALSE;
+  relaxed.lists_all_unusable = FALSE;
   g_autoptr (InfPlan) plan = inf_plan_new (&relaxed, candidates, n_candidates);
   return plan->hosts->len > 0;
 }
@@ -568,8 +569,7 @@ is_worth_naming (const InfPlanRequest *request, const InfPlanCandidate *node)
   return request->gpus == 0 || node->gpus.n_cards > 0 || is_listed (request->hosts, node, NULL);
 }
 
-/* Makes @plan impossible for lack of hosts or slots. Adds the first few unusable nodes to @cause.
- */
+/* Makes @plan impossible for lack of hosts or slots. Adds the unusable nodes to @cause. */
 static void
 set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
               const InfPlanCandidate *candidates, guint n_candidates)
@@ -577,8 +577,6 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
   g_autoptr (GArray) rejections = g_array_new (FALSE, FALSE, sizeof (Rejection));
   g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
-  InfUnusableHost named[MAX_NAMED];
-  InfCause mismatches[MAX_NAMED];
 
   for (const InfPlanCandidate *node = candidates; node < candidates + n_candidates; node++)
     if (is_allowed (request, node) && is_worth_naming (request, node)
@@ -600,7 +598,11 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
           &(Rejection){ member ? member->name : name, NULL, member && !member->is_removed }, 1);
     }
   g_array_sort (rejections, compare_rejections);
-  for (guint i = 0; i < MIN (rejections->len, MAX_NAMED); i++)
+
+  guint n_named = request->lists_all_unusable ? rejections->len : MIN (rejections->len, MAX_NAMED);
+  g_autofree InfUnusableHost *named = g_new (InfUnusableHost, n_named);
+  g_autofree InfCause *mismatches = g_new (InfCause, n_named);
+  for (guint i = 0; i < n_named; i++)
     {
       const Rejection *rejection = &g_array_index (rejections, Rejection, i);
 
@@ -1379,5 +1381,6 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && g_strcmp0 (one->internet, other->internet) == 0
          && one->shares_folder == other->shares_folder && one->is_prepaid == other->is_prepaid
          && one->avoids_submitter == other->avoids_submitter
-         && one->needs_submitter == other->needs_submitter;
+         && one->needs_submitter == other->needs_submitter
+         && one->lists_all_unusable == other->lists_all_unusable;
 }

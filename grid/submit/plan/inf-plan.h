@@ -116,6 +116,8 @@ typedef struct
  * @needs_submitter: whether the job no longer fits on other nodes, because it has lost some
  * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
  * @membership: (nullable): tells offline @hosts from unknown ones
+ * @lists_all_unusable: whether a shortage lists every unusable host, instead of the first few. That
+ *   is too slow for scheduling, and a job's saved cause would change with any host
  */
 typedef struct
 {
@@ -153,6 +155,7 @@ typedef struct
   gboolean needs_submitter;
   const char *launch_blocked_reason;
   const InfMembership *membership;
+  gboolean lists_all_unusable;
   InfCause *credits_forecast; /* nullable; follows the cause if credits are lacking */
 } InfPlanRequest;
 

@@ -343,6 +343,8 @@ plan_with (InfSchedule *self, const InfScheduleJob *job, Slots which, gint64 tim
   InfPlanRequest request = job->request;
 
   request.expected_us = job->expected_us;
+  /* Nobody sees the causes from the search for the earliest start. */
+  request.lists_all_unusable &= which != SLOTS_FREE;
   request.balance_ucredits -= MIN (request.balance_ucredits, self->escrow_ucredits);
   request.reserved_ucredits += self->escrow_ucredits;
   for (guint i = 0; i < self->n_hosts; i++)

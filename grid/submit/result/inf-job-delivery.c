@@ -139,11 +139,9 @@ inf_job_delivery_update (const InfExportSummary *report, InfJob *job, gboolean i
   /* A dependent job looks for the outputs there. */
   if (is_complete_copy)
     {
-      g_auto (GStrv) folders = inf_output_folders_list (report);
-
       inf_set_string (&job->delivery.copied_to, g_strdup (report->directory));
-      inf_set_strv (&job->delivery.output_folders, inf_output_folders_copy_first (folders));
-      job->delivery.n_output_folders = g_strv_length (folders);
+      inf_set_strv (&job->delivery.output_folders, inf_output_folders_list (report));
+      job->delivery.n_output_folders = g_strv_length (job->delivery.output_folders);
     }
   if (!is_first && !job->delivery.withheld[0] && !job->delivery.undelivered[0])
     return is_complete_copy;

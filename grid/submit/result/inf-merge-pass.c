@@ -10,9 +10,7 @@
 #include "results/inf-output-folders.h"
 #include "results/inf-result-path.h"
 
-/* A host can name any path, so it must not be able to suggest a long list to send. */
 #define MAX_FAILED_OUTPUTS 100
-#define MAX_NAMED_MISSED_PATHS 3
 
 /* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
 static char **
@@ -233,20 +231,15 @@ has_path_below (char **paths, const char *folder)
   return FALSE;
 }
 
-/* Reduces the missed paths to those that the outcome names. */
+/* Reduces the missed paths to those that the user could send. */
 static void
 choose_missed_paths (InfMergePass *self)
 {
   g_autoptr (GStrvBuilder) chosen = g_strv_builder_new ();
-  guint n_chosen = 0;
 
-  for (char **path = self->missed_paths; *path && n_chosen < MAX_NAMED_MISSED_PATHS; path++)
-    {
-      if (is_jobs_own (self, *path) || has_path_below (self->missed_paths, *path))
-        continue;
+  for (char **path = self->missed_paths; *path; path++)
+    if (!is_jobs_own (self, *path) && !has_path_below (self->missed_paths, *path))
       g_strv_builder_add (chosen, *path);
-      n_chosen++;
-    }
   inf_set_strv (&self->missed_paths, g_strv_builder_end (chosen));
 }
 

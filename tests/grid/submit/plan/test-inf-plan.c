@@ -494,6 +494,28 @@ test_every_rejected_peer_has_its_reason (void)
     }
 }
 
+static void
+test_all_unusable_hosts_are_listed_on_request (void)
+{
+  static InfPlanCandidate peers[500];
+  InfPlanRequest brief = request_for (1), full = brief;
+
+  for (guint i = 0; i < G_N_ELEMENTS (peers); i++)
+    {
+      peers[i] = candidate ("ash", 1);
+      peers[i].is_alive = FALSE;
+    }
+  full.lists_all_unusable = TRUE;
+  g_autoptr (InfPlan) few = inf_plan_new (&brief, peers, G_N_ELEMENTS (peers));
+  g_autoptr (InfPlan) all = inf_plan_new (&full, peers, G_N_ELEMENTS (peers));
+  g_assert_cmpuint (few->cause->unusable->len, ==, 4);
+  g_assert_cmpuint (all->cause->unusable->len, ==, G_N_ELEMENTS (peers));
+  g_assert_cmpuint (all->cause->n_more_unusable, ==, 0);
+  g_assert_cmpstr (all->reason, ==, few->reason);
+  /* The schedule reuses the plan of an equal request. */
+  g_assert_false (inf_plan_request_equal (&brief, &full));
+}
+
 /* A host with restricted internet access is usable unless the job needs full access. */
 static void
 test_internet_access_is_required (void)
@@ -872,6 +894,7 @@ main (int argc, char **argv)
   ADD ("hosts-are-chosen-by-name", test_hosts_are_chosen_by_name);
   ADD ("own-machine-is-free-and-first", test_own_machine_is_free_and_first);
   ADD ("every-rejected-peer-has-its-reason", test_every_rejected_peer_has_its_reason);
+  ADD ("all-unusable-hosts-are-listed-on-request", test_all_unusable_hosts_are_listed_on_request);
   ADD ("internet-access-is-required", test_internet_access_is_required);
   ADD ("too-few-hosts-suggests-nodes", test_too_few_hosts_suggests_nodes);
   ADD ("too-many-slots-suggests-slots", test_too_many_slots_suggests_slots);
