@@ -8,4 +8,4 @@ void inf_output_folders_add (InfExportSummary *report, const InfResultManifest *
 char **inf_output_folders_list (const InfExportSummary *report);
 char **inf_output_folders_find_unsent (const InfExportSummary *report,
                                        const InfResultManifest *manifest);
-char **inf_output_folders_copy_first (char **folders);
+void inf_output_folders_truncate (char **folders, guint max_folders);
