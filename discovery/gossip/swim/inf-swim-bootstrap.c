@@ -27,8 +27,8 @@
 #define N_REPLIES 16
 
 /* In a grid with more live nodes than this, the interval between multicast hello messages grows
- * with the grid size. */
-#define N_MULTICASTERS 50
+ * with the grid size, because every node verifies each of them. */
+#define N_MULTICASTERS 16
 
 /* To heal network partitions, nodes keep trying to contact dead peers. The grid as a whole makes
  * about two attempts per second, and fewer as the last failure gets older. */
@@ -56,6 +56,7 @@ struct _InfSwimBootstrap
   gint64 started_us;
   gint64 next_multicast_us;
   guint n_multicasts;
+  gboolean has_udp_contact; /* since the network last changed */
   gint64 next_revival_us;
   gint64 loss_us;        /* when a peer last died or the network changed */
   gboolean has_new_loss; /* whether a peer has died since the last tick */
@@ -316,6 +317,7 @@ inf_swim_update_address (InfSwim *swim, InfPeer *peer, const InfAddress *from,
   else
     {
       contact->udp_seen_us = now_us;
+      swim->bootstrap->has_udp_contact = TRUE;
       if (has_link && !is_round_trip)
         return;
     }
@@ -427,6 +429,7 @@ void
 inf_swim_network_changed (InfSwim *swim, gint64 now_us)
 {
   swim->bootstrap->n_multicasts = 0;
+  swim->bootstrap->has_udp_contact = FALSE;
   swim->bootstrap->next_multicast_us = now_us + (gint64)(inf_swim_random (swim) % FIRST_GAP_US);
   swim->bootstrap->loss_us = now_us;
   swim->bootstrap->next_revival_us
@@ -447,6 +450,9 @@ multicast_hello (InfSwim *swim, gint64 now_us)
           .max_us = MAX_GAP_US * MAX (n_live, N_MULTICASTERS) / N_MULTICASTERS };
   gint64 gap_us = inf_backoff_get_delay_us (&backoff, swim->bootstrap->n_multicasts++);
 
+  /* This node has found a large grid, which multicasts often enough to find any other part. */
+  if (n_live > N_MULTICASTERS && swim->bootstrap->has_udp_contact)
+    gap_us = backoff.max_us;
   push_hello (swim, INF_HELLO_IF_NEEDED, NULL, NULL);
   swim->bootstrap->next_multicast_us = now_us + inf_swim_jitter (swim, gap_us);
 }

@@ -11,6 +11,8 @@
  * without a change. */
 #define MAX_DOUBLINGS 4
 #define N_GAPS_OF_QUIET 3
+/* The load changes on every busy node, so its interval grows faster with the grid size. */
+#define LOAD_GAP_PER_PEER_US (INF_SWIM_SECOND_US / 2)
 /* The rate limit for updates that only contain new latency measurements. A burst of two is
  * allowed, which a new node needs. After that, the interval grows with the grid size so that the
  * whole grid publishes at most one such update every ten seconds. */
@@ -231,12 +233,14 @@ inf_swim_publish_measured (InfSwim *swim, gint64 now_us)
 static void
 publish_load_later (InfSwim *swim, gint64 now_us)
 {
-  gint64 gap_us = get_minor_gap_us (swim) << swim->self.n_load_records;
+  gint64 first_gap_us
+      = MAX (MINOR_GAP_US, inf_roster_count_live (swim->roster) * LOAD_GAP_PER_PEER_US);
+  gint64 gap_us = first_gap_us << swim->self.n_load_records;
 
   if (now_us - swim->self.published_us > N_GAPS_OF_QUIET * gap_us)
     {
       swim->self.n_load_records = 0;
-      gap_us = get_minor_gap_us (swim);
+      gap_us = first_gap_us;
     }
   publish_after_about (swim, gap_us, now_us);
 }
@@ -280,7 +284,7 @@ major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
  *
  * Updates the cores, slots, price and other capacity that this node advertises. Changes are
  * published immediately, at most twice a second. The load average is published when it has changed
- * by 0.25, at most every ten seconds, and less often if it keeps changing.
+ * by 0.25, at most every ten seconds, and less often in a large grid or if it keeps changing.
  */
 void
 inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us)

@@ -200,9 +200,10 @@ send_action (FakeNet *net, guint from, const InfSwimAction *action)
   g_assert_cmpuint (g_bytes_get_size (action->payload), <=, INF_DATAGRAM_MAX_SIZE_BYTES);
   node->n_sent++;
   node->sent_bytes += g_bytes_get_size (action->payload);
+  gboolean is_multicast = action->type == INF_SWIM_MULTICAST;
+  net->n_multicasts += is_multicast;
   for (guint to = 0; to < net->n_nodes; to++)
     {
-      gboolean is_multicast = action->type == INF_SWIM_MULTICAST;
       if (is_multicast ? net->has_multicast && to != from
                        : inf_address_equal (&action->address, &net->nodes[to].address))
         transmit (net, from, to, action->payload);

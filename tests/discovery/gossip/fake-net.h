@@ -37,6 +37,7 @@ typedef struct
   InfMembership *founder_membership;
   FakeNode nodes[FAKE_NET_MAX_NODES];
   guint n_nodes;
+  guint n_multicasts;
   GSequence *flights;
   /* The most recent datagram, which tests can capture and replay. */
   GBytes *last_datagram;

@@ -257,6 +257,20 @@ test_wrong_clocks_meet_by_multicast (void)
   fake_net_free (net);
 }
 
+static void
+test_large_grid_multicasts_rarely (void)
+{
+  FakeNet *net = lonely_net (54, FAKE_NET_MAX_NODES);
+
+  net->has_multicast = TRUE;
+  settle (net);
+  fake_net_run (net, 5 * G_TIME_SPAN_SECOND);
+  net->n_multicasts = 0;
+  fake_net_run (net, G_TIME_SPAN_MINUTE);
+  g_assert_cmpuint (net->n_multicasts, <, 2 * FAKE_NET_MAX_NODES);
+  fake_net_free (net);
+}
+
 static const InfContact *
 receive_from (FakeNet *net, const InfAddress *from, gboolean is_answer)
 {
@@ -313,6 +327,8 @@ main (int argc, char **argv)
                    test_replayed_hello_gets_no_reply);
   g_test_add_func ("/swim-bootstrap/hello-passes-nat-and-clock-skew",
                    test_hello_passes_nat_and_clock_skew);
+  g_test_add_func ("/swim-bootstrap/large-grid-multicasts-rarely",
+                   test_large_grid_multicasts_rarely);
   g_test_add_func ("/swim-bootstrap/wrong-clocks-meet-by-multicast",
                    test_wrong_clocks_meet_by_multicast);
   g_test_add_func ("/swim-bootstrap/link-serves-until-udp-works-both-ways",
