@@ -208,25 +208,33 @@ send_digest (InfSwim *swim, const InfPeer *recipient, const InfDigest *digest)
   inf_swim_send (swim, recipient, payload);
 }
 
-/* Sends @sender the record versions in the ranges of peer IDs (buckets) whose hashes differ. It
- * starts at a random bucket, so that buckets that don't fit get a turn in later exchanges. */
+/* Makes @digest list the buckets from @first on whose hashes differ. Returns whether all fit. */
+static gboolean
+list_differing (InfSwim *swim, InfDigest *digest, const InfBuckets *buckets, guint first)
+{
+  digest->n_covered = 0;
+  g_array_set_size (digest->entries, 0);
+  for (guint i = first; i < 1u << buckets->n_bits; i++)
+    if (buckets->hashes[i] != hash_bucket (swim, buckets->n_bits, i)
+        && !append_bucket (swim, digest, i))
+      return FALSE;
+  return TRUE;
+}
+
+/* Sends @sender the record versions in the ranges of peer IDs (buckets) whose hashes differ. If
+ * they don't all fit, it starts at a random bucket, so that each gets a turn in later exchanges. */
 static void
 reply_with_digest (InfSwim *swim, const InfPeer *sender, const InfBuckets *buckets)
 {
   g_auto (InfDigest) digest = { 0 };
-  guint n_buckets = 1u << buckets->n_bits;
-  guint begin = (guint)(inf_swim_random (swim) % n_buckets);
 
   inf_digest_init (&digest, buckets->n_bits);
-  for (guint i = begin; i < n_buckets; i++)
-    if (buckets->hashes[i] != hash_bucket (swim, buckets->n_bits, i)
-        && !append_bucket (swim, &digest, i))
-      break;
-  if (digest.n_covered == 0 && digest.entries->len == 0)
-    for (guint i = 0; i < begin; i++)
-      if (buckets->hashes[i] != hash_bucket (swim, buckets->n_bits, i)
-          && !append_bucket (swim, &digest, i))
-        break;
+  if (!list_differing (swim, &digest, buckets, 0))
+    {
+      list_differing (swim, &digest, buckets, inf_swim_random (swim) % (1u << buckets->n_bits));
+      if (digest.n_covered == 0 && digest.entries->len == 0)
+        list_differing (swim, &digest, buckets, 0);
+    }
   if (digest.n_covered > 0 || digest.entries->len > 0)
     send_digest (swim, sender, &digest);
 }
