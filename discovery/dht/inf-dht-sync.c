@@ -17,6 +17,8 @@
 
 /* Up to this size, hellos use links, which also finds the peers that cannot be dialed. */
 #define MAX_NODES_FOR_LINKS 16
+/* Peers also bypass a newcomer, for the few seconds until gossip reports it as online. */
+#define N_BYPASSED_SESSIONS_FOR_LINK 5
 
 #define INTERVAL_US (5 * G_TIME_SPAN_MINUTE)
 /* Keeps an idle node's rate of sessions, and so of new links, the same in any larger grid. */
@@ -430,11 +432,15 @@ on_greeted (gpointer reply, gpointer data)
     call_hello (data);
 }
 
-/* Only a link shows that an unreachable peer is back. */
+/* Only a link shows that an unreachable peer is back. A peer that bypasses this node may be unable
+ * to dial it, and then needs this node's link. */
 static gboolean
 needs_link (const Partner *partner)
 {
-  return partner->peer->is_unreachable
+  gboolean stays_bypassed
+      = partner->is_bypassed && partner->n_failed_sessions >= N_BYPASSED_SESSIONS_FOR_LINK;
+
+  return partner->peer->is_unreachable || stays_bypassed
          || inf_dht_peers_estimate_grid_size (partner->sync->context->peers) <= MAX_NODES_FOR_LINKS;
 }
 

@@ -531,6 +531,24 @@ test_equal_shards_need_no_links (void)
   g_assert_cmpuint (take_link_count (sim), ==, 0);
 }
 
+/* The firewall admits only datagrams, so the peer can call the node only over the node's link. */
+static void
+test_bypassed_node_dials (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
+  DhtNode *hidden = dht_sim_find_replica (sim, "a", 0);
+  DhtNode *peer = dht_sim_find_replica (sim, "a", 1);
+
+  dht_sim_settle (sim);
+  take_link_count (sim);
+  peer->is_blocked[hidden->index] = TRUE;
+  dht_assert_everywhere (sim, "a", NULL);
+  take_link_count (sim);
+  dht_sim_run (sim, G_TIME_SPAN_HOUR);
+  g_assert_true (hidden->has_dialed[peer->index]);
+  g_assert_true (inf_dht_peers_ensure (peer->core->context.peers, &hidden->id)->is_unreachable);
+}
+
 static void
 test_loss_concerns_only_some_pairs (void)
 {
@@ -580,6 +598,7 @@ main (int argc, char **argv)
   g_test_add_data_func ("/dht/firewall", GUINT_TO_POINTER (8), test_firewall);
   g_test_add_data_func ("/dht/large/firewall", GUINT_TO_POINTER (20), test_firewall);
   g_test_add_func ("/dht/large/equal-shards-need-no-links", test_equal_shards_need_no_links);
+  g_test_add_func ("/dht/large/bypassed-node-dials", test_bypassed_node_dials);
   g_test_add_func ("/dht/large/loss-concerns-only-some-pairs", test_loss_concerns_only_some_pairs);
   g_test_add_func ("/dht/large/copies-of-a-lost-writer", test_copies_of_a_lost_writer);
   g_test_add_func ("/dht/partition", test_partition);
