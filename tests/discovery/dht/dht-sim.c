@@ -139,7 +139,7 @@ start_call (DhtNode *node, const InfPeerId *id, const InfRpcMethod *method, gcon
     note_tombstones (node, request);
   if (!is_datagram)
     node->has_dialed[peer->index] = TRUE;
-  if (is_datagram || !node->is_blocked[peer->index])
+  if (is_datagram ? !peer->ignores_datagrams : !node->is_blocked[peer->index])
     send_message (EVENT_REQUEST, node, peer, call);
   schedule (EVENT_CALL_TIMEOUT, method->timeout_ms * MS, call);
 }

@@ -20,6 +20,7 @@ typedef gboolean (*DhtTamperFunc) (DhtNode *node, const InfRpcMethod *method, gc
  * @db: has an open transaction, which a sync commits and a kill rolls back
  * @side: nodes on different sides are partitioned
  * @is_blocked: for each node, whether a firewall drops this node's calls to it. Gossip passes.
+ * @ignores_datagrams: as a node of an older release does
  * @has_dialed: for each node, whether this node has called it over a link
  * @n_unsaved_keys: the result of the last handover
  */
@@ -34,6 +35,7 @@ struct _DhtNode
   gint64 clock_skew_us;
   guint side;
   gboolean is_blocked[DHT_SIM_MAX_NODES];
+  gboolean ignores_datagrams;
   gboolean has_dialed[DHT_SIM_MAX_NODES];
   DhtTamperFunc tamper;
   gpointer tamper_data;

@@ -531,6 +531,27 @@ test_equal_shards_need_no_links (void)
   g_assert_cmpuint (take_link_count (sim), ==, 0);
 }
 
+static void
+test_older_peer_stays_a_replica (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
+  DhtNode *older = dht_sim_find_replica (sim, "a", 0);
+  DhtNode *peer = dht_sim_find_replica (sim, "a", 1);
+  InfDhtStats stats;
+
+  dht_sim_settle (sim);
+  take_link_count (sim);
+  older->ignores_datagrams = TRUE;
+  inf_dht_peers_request_sync (peer->core->context.peers, NULL);
+  for (guint i = 0; i < 100; i++)
+    {
+      dht_sim_run (sim, SECOND / 10);
+      inf_dht_core_get_stats (peer->core, &stats);
+      g_assert_cmpuint (stats.n_nodes, ==, LARGE_GRID);
+    }
+  g_assert_true (peer->has_dialed[older->index]);
+}
+
 /* The firewall admits only datagrams, so the peer can call the node only over the node's link. */
 static void
 test_bypassed_node_dials (void)
@@ -598,6 +619,7 @@ main (int argc, char **argv)
   g_test_add_data_func ("/dht/firewall", GUINT_TO_POINTER (8), test_firewall);
   g_test_add_data_func ("/dht/large/firewall", GUINT_TO_POINTER (20), test_firewall);
   g_test_add_func ("/dht/large/equal-shards-need-no-links", test_equal_shards_need_no_links);
+  g_test_add_func ("/dht/large/older-peer-stays-a-replica", test_older_peer_stays_a_replica);
   g_test_add_func ("/dht/large/bypassed-node-dials", test_bypassed_node_dials);
   g_test_add_func ("/dht/large/loss-concerns-only-some-pairs", test_loss_concerns_only_some_pairs);
   g_test_add_func ("/dht/large/copies-of-a-lost-writer", test_copies_of_a_lost_writer);
