@@ -8,6 +8,9 @@
 #define N_ACCOUNTANTS 3
 #define MIN_SUMS 2
 #define MAX_AGE_MS 60000
+/* If all hosts read the records as soon as accountants fail, they would add to the load of a slow
+ * grid. But a firewall can hide the accountants for good, and a lease's time on credit runs out. */
+#define FALLBACK_DELAY_US G_TIME_SPAN_MINUTE
 
 typedef struct
 {
@@ -59,6 +62,7 @@ typedef struct
   InfPeerId id;
   GHashTable *amounts; /* DHT key → gint64: the last known effect of that record on the balance */
   GArray *waiters;
+  gint64 fallback_us; /* when to stop relying on failing accountants; 0 unless they have failed */
 
   /* The current or last lookup. */
   gint64 started_us;
@@ -321,16 +325,22 @@ static void
 conclude (Inquiry *inquiry)
 {
   const Waiter waiter = inquiry->waiter;
+  Account *account = ensure_account (inquiry->reader, &inquiry->payer);
+  gint64 now_us = inf_clock_get_boottime_us ();
+  gboolean is_overdue = account->fallback_us != 0 && now_us >= account->fallback_us;
 
   inquiry->waiter.func = NULL;
   if (inquiry->n_sums >= MIN_SUMS)
     {
       InfAccountSum sum = choose_sum (inquiry);
 
+      account->fallback_us = 0;
       waiter.func (&sum, waiter.user_data);
+      return;
     }
-  /* After any other failure, all hosts would add their reads to the load of a grid that is slow. */
-  else if (inquiry->has_old_accountant)
+  if (account->fallback_us == 0 || is_overdue)
+    account->fallback_us = now_us + FALLBACK_DELAY_US;
+  if (inquiry->has_old_accountant || is_overdue)
     read_account (inquiry->reader, &inquiry->payer, &waiter);
   else
     waiter.func (NULL, waiter.user_data);

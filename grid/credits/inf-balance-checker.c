@@ -147,9 +147,20 @@ on_sum (const InfAccountSum *sum, gpointer user_data)
   self->wait_timer = g_timeout_add_once (0, wake_waiters, self);
 }
 
-static void
-start_lookup (Account *account, guint32 max_age_ms)
+static gboolean
+needs_confirmation (const Account *account)
 {
+  return is_within (account->short_since_us, REFUSAL_LIFETIME_US)
+         && account->started_us < account->short_since_us + CONFIRM_DELAY_US;
+}
+
+/* A sum that other hosts have requested may be too old to confirm a shortage. */
+static void
+start_lookup (Account *account)
+{
+  guint32 max_age_ms
+      = needs_confirmation (account) ? 0 : NEW_LEASE_INTERVAL_US / G_TIME_SPAN_MILLISECOND;
+
   if (account->is_pending)
     return;
   account->is_pending = TRUE;
@@ -165,8 +176,8 @@ confirm_shortage (Account *account)
     account->short_since_us = inf_clock_get_boottime_us ();
   if (is_within (account->short_since_us, CONFIRM_DELAY_US))
     return FALSE;
-  if (account->started_us < account->short_since_us + CONFIRM_DELAY_US)
-    start_lookup (account, 0);
+  if (needs_confirmation (account))
+    start_lookup (account);
   return !account->is_pending || !is_within (account->short_since_us, CONFIRM_TIMEOUT_US);
 }
 
@@ -210,7 +221,7 @@ inf_balance_checker_poll (InfBalanceChecker *self, const InfPeerId *payer, guint
     }
   Account *account = get_account (self, payer);
   if (!is_within (account->started_us, is_new_lease ? NEW_LEASE_INTERVAL_US : RUNNING_INTERVAL_US))
-    start_lookup (account, NEW_LEASE_INTERVAL_US / G_TIME_SPAN_MILLISECOND);
+    start_lookup (account);
   gboolean has_answer = is_within (account->answered_us, ANSWER_LIFETIME_US);
   if (is_new_lease && !has_answer && account->is_pending
       && is_within (account->started_us, LOOKUP_WAIT_US))

@@ -17,11 +17,11 @@ test('inf-credits',
     dependencies: [grid_credits_dep, grid_host_dep, grid_submit_dep, sqlite_dep]),
   suite: 'unit', protocol: 'tap', env: test_env, timeout: 240)
 
-always_wrapped = ['inf_dht_get_async', 'inf_dht_list_replicas', 'inf_membership_get_keypair',
-  'inf_membership_list', 'inf_rpc_add_handler']
+always_wrapped = ['inf_clock_get_boottime_us', 'inf_dht_get_async', 'inf_dht_list_replicas',
+  'inf_membership_get_keypair', 'inf_membership_list', 'inf_rpc_add_handler']
 foreach name, wrapped : {
   'inf-account-reader': ['inf_rpc_call_async'],
-  'inf-balance-checker': ['inf_clock_get_boottime_us', 'inf_membership_get_granted', 'inf_membership_lookup'],
+  'inf-balance-checker': ['inf_account_reader_sum', 'inf_membership_get_granted', 'inf_membership_lookup'],
 }
   test(name,
     executable('test-' + name, 'test-' + name + '.c',

@@ -1,10 +1,11 @@
 #include "grid/credits/inf-account-reader.h"
 
+#include "common/inf-clock.h"
 #include "discovery/rpc/inf-rpc.h"
 #include "tests/grid/credits/inf-ledger-fixture.h"
 
-/* A host in a large grid. The linker replaces the DHT, the membership and the accountants. The
- * tests of the balance checker cover a node that reads the records itself. */
+/* A host in a large grid. The linker replaces the clock, the DHT, the membership and the
+ * accountants. The tests of the balance checker cover a node that reads the records itself. */
 
 enum
 {
@@ -21,17 +22,25 @@ static InfKeypair *own_keypair;
 static guint first_replica;
 static GTask *calls[N_MEMBERS];
 static guint n_reads;
+static gint64 now_us = G_TIME_SPAN_DAY;
 static InfAccountReader *reader;
 static guint n_results;
 static InfAccountSum result;
 
 #define WRAP(name) typeof (name) __wrap_##name
+WRAP (inf_clock_get_boottime_us);
 WRAP (inf_dht_get_async);
 WRAP (inf_dht_list_replicas);
 WRAP (inf_membership_get_keypair);
 WRAP (inf_membership_list);
 WRAP (inf_rpc_add_handler);
 WRAP (inf_rpc_call_async);
+
+gint64
+__wrap_inf_clock_get_boottime_us (void)
+{
+  return now_us++;
+}
 
 void
 __wrap_inf_dht_get_async (InfDht *dht, const char *key, GAsyncReadyCallback callback, gpointer data)
@@ -195,6 +204,22 @@ test_timeouts_cause_no_reads (Fixture *f, gconstpointer data)
 }
 
 static void
+test_lasting_failure_is_bypassed (Fixture *f, gconstpointer data)
+{
+  const gint64 results[] = { NO_SUM, NO_SUM, 0, NO_SUM, 0 };
+
+  for (guint i = 0; i < G_N_ELEMENTS (results); i++)
+    {
+      request_sum (0);
+      reply (0, 7, FALSE);
+      fail (1, INF_ERROR_UNREACHABLE);
+      fail (2, INF_ERROR_UNREACHABLE);
+      g_assert_cmpint (result.elsewhere_ucredits, ==, results[i]);
+      now_us += 30 * G_TIME_SPAN_SECOND;
+    }
+}
+
+static void
 test_older_accountants_are_bypassed (Fixture *f, gconstpointer data)
 {
   request_sum (0);
@@ -232,6 +257,7 @@ main (int argc, char **argv)
   ADD ("one-liar-is-outvoted", test_one_liar_is_outvoted);
   ADD ("two-equal-sums-suffice", test_two_equal_sums_suffice);
   ADD ("timeouts-cause-no-reads", test_timeouts_cause_no_reads);
+  ADD ("lasting-failure-is-bypassed", test_lasting_failure_is_bypassed);
   ADD ("older-accountants-are-bypassed", test_older_accountants_are_bypassed);
   ADD ("accountant-shares-its-lookup", test_accountant_shares_its_lookup);
   return g_test_run ();

@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "common/record/inf-message.h"
 #include "discovery/rpc/inf-rpc.h"
+#include "grid/credits/inf-account-reader.h"
 #include "tests/grid/credits/inf-ledger-fixture.h"
 
 /* The linker replaces the clock, the DHT and the membership. The price is one micro-credit. */
@@ -23,8 +24,10 @@ static guint n_reads;
 static gint64 now_us = 1;
 static InfBalanceChecker *checker;
 static InfKeypair *own_keypair;
+static guint32 last_max_age_ms;
 
 #define WRAP(name) typeof (name) __wrap_##name
+WRAP (inf_account_reader_sum);
 WRAP (inf_clock_get_boottime_us);
 WRAP (inf_dht_get_async);
 WRAP (inf_dht_list_replicas);
@@ -33,6 +36,16 @@ WRAP (inf_membership_get_keypair);
 WRAP (inf_membership_list);
 WRAP (inf_membership_lookup);
 WRAP (inf_rpc_add_handler);
+
+typeof (inf_account_reader_sum) __real_inf_account_reader_sum;
+
+void
+__wrap_inf_account_reader_sum (InfAccountReader *reader, const InfPeerId *payer, guint32 max_age_ms,
+                               InfAccountSumFunc func, gpointer user_data)
+{
+  last_max_age_ms = max_age_ms;
+  __real_inf_account_reader_sum (reader, payer, max_age_ms, func, user_data);
+}
 
 gint64
 __wrap_inf_clock_get_boottime_us (void)
@@ -236,6 +249,21 @@ test_avoids_lookups (Fixture *f, gconstpointer data)
   g_assert_cmpuint (n_reads, ==, 0);
 }
 
+/* The regular lookup falls due together with the one that confirms the shortage. */
+static void
+test_refusal_needs_a_new_sum (Fixture *f, gconstpointer data)
+{
+  put (PAYER, OTHER, payment (1000, FALSE));
+  poll_once (TRUE, NULL);
+  finish_reads ();
+  g_assert_cmpuint (last_max_age_ms, >, 0);
+  now_us += 4 * G_TIME_SPAN_SECOND;
+  g_assert_cmpint (poll_once (TRUE, NULL), ==, INF_BALANCE_PENDING);
+  now_us += G_TIME_SPAN_SECOND;
+  g_assert_cmpint (poll_once (TRUE, NULL), ==, INF_BALANCE_PENDING);
+  g_assert_cmpuint (last_max_age_ms, ==, 0);
+}
+
 static void
 test_slow_lookup_does_not_stall (Fixture *f, gconstpointer data)
 {
@@ -307,6 +335,7 @@ main (int argc, char **argv)
   ADD ("early-allowance", test_accepts_one_early_allowance);
   ADD ("releases-overdue-prepayment", test_releases_overdue_prepayment);
   ADD ("avoids-lookups", test_avoids_lookups);
+  ADD ("refusal-needs-a-new-sum", test_refusal_needs_a_new_sum);
   ADD ("slow-lookup-does-not-stall", test_slow_lookup_does_not_stall);
   ADD ("credit-is-given-once", test_credit_is_given_once);
   ADD ("known-debtor-gets-no-credit", test_known_debtor_gets_no_credit);
