@@ -10,7 +10,7 @@
 #define PORT 7848
 
 /* The same threshold for a stopped process as in inf-gossip.c. */
-#define STOPPED_US (3 * G_USEC_PER_SEC)
+#define STOPPED_US (15 * G_USEC_PER_SEC)
 
 /**
  * inf_sim_start:

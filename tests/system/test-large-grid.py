@@ -41,7 +41,7 @@ def lost_replica_is_replaced(grid):
 
 
 def stall_repeats_nothing(grid):
-    """The submitter does not run for longer than the timeouts of its calls, as on an overloaded machine."""
+    """The submitter stalls, as on an overloaded machine, and does not announce that to the grid."""
     n_tasks = len(grid.hosts)
     grid.type(f"infinity submit --name stalled --array 1-{n_tasks} sh -c '{HOLD}'")
     held = grid.await_held(n_tasks)
@@ -54,7 +54,8 @@ def stall_repeats_nothing(grid):
     expect([task.index for task in held], numbers(1, n_tasks))
     grid.finish("stalled")
     expect(grid.count("stalled", "discarded"), 0)
-    grid.type(f"! grep resumed {STATE_DIR}/daemon.log")
+    log = grid.type(f"cat {STATE_DIR}/daemon.log")
+    assert "resumed" not in log, log
 
 
 def edit_ledger(grid, statement):
