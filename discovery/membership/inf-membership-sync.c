@@ -14,6 +14,7 @@
  *     grid.pull: known ids           →
  *
  * Rounds are frequent after a change, and then slow down. */
+
 /* While many nodes join, digests differ only because gossip is still delivering statements. Pulling
  * then would open a link to every peer, so a node ignores digests this long after a change. */
 #define SETTLE_US G_TIME_SPAN_SECOND
