@@ -584,21 +584,32 @@ test_loss_concerns_only_some_pairs (void)
   g_assert_cmpuint (sim->n_calls, <, LARGE_GRID * (LARGE_GRID - 1) * 2 / 3);
 }
 
-/* Periodic synchronization would take up to forty minutes. */
+static void
+lose_writer (DhtSim *sim, DhtNode *writer, const char *key)
+{
+  dht_sim_settle (sim);
+  for (guint rank = INF_DHT_QUORUM; rank < INF_DHT_N_REPLICAS; rank++)
+    writer->is_blocked[dht_sim_find_replica (sim, key, rank)->index] = TRUE;
+  dht_assert_ok (dht_put (writer, key, "1"));
+  dht_node_kill (writer);
+  g_assert_cmpuint (dht_sim_count_copies (sim, key), ==, INF_DHT_QUORUM);
+}
+
+/* Periodic synchronization would take up to forty minutes. The change of placement completes many
+ * keys by chance, so one writer proves nothing. */
 static void
 test_copies_of_a_lost_writer (void)
 {
   g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
-  DhtNode *writer = dht_sim_find_replica (sim, "a", 20);
 
-  dht_sim_settle (sim);
-  for (guint rank = INF_DHT_QUORUM; rank < INF_DHT_N_REPLICAS; rank++)
-    writer->is_blocked[dht_sim_find_replica (sim, "a", rank)->index] = TRUE;
-  dht_assert_ok (dht_put (writer, "a", "1"));
-  dht_node_kill (writer);
-  g_assert_cmpuint (dht_sim_count_copies (sim, "a"), ==, INF_DHT_QUORUM);
-  dht_sim_run (sim, 30 * SECOND);
-  g_assert_cmpuint (dht_sim_count_copies (sim, "a"), ==, INF_DHT_N_REPLICAS);
+  for (guint i = 0; i < 10; i++)
+    {
+      g_autofree char *key = g_strdup (dht_key (i));
+
+      lose_writer (sim, dht_sim_find_replica (sim, key, 20), key);
+      dht_sim_run (sim, 30 * SECOND);
+      g_assert_cmpuint (dht_sim_count_copies (sim, key), ==, INF_DHT_N_REPLICAS);
+    }
 }
 
 int
