@@ -532,6 +532,45 @@ test_equal_shards_need_no_links (void)
 }
 
 static void
+test_older_peer_stays_a_replica (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
+  DhtNode *older = dht_sim_find_replica (sim, "a", 0);
+  DhtNode *peer = dht_sim_find_replica (sim, "a", 1);
+  InfDhtStats stats;
+
+  dht_sim_settle (sim);
+  take_link_count (sim);
+  older->ignores_datagrams = TRUE;
+  inf_dht_peers_request_sync (peer->core->context.peers, NULL);
+  for (guint i = 0; i < 100; i++)
+    {
+      dht_sim_run (sim, SECOND / 10);
+      inf_dht_core_get_stats (peer->core, &stats);
+      g_assert_cmpuint (stats.n_nodes, ==, LARGE_GRID);
+    }
+  g_assert_true (peer->has_dialed[older->index]);
+}
+
+/* The firewall admits only datagrams, so the peer can call the node only over the node's link. */
+static void
+test_bypassed_node_dials (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
+  DhtNode *hidden = dht_sim_find_replica (sim, "a", 0);
+  DhtNode *peer = dht_sim_find_replica (sim, "a", 1);
+
+  dht_sim_settle (sim);
+  take_link_count (sim);
+  peer->is_blocked[hidden->index] = TRUE;
+  dht_assert_everywhere (sim, "a", NULL);
+  take_link_count (sim);
+  dht_sim_run (sim, G_TIME_SPAN_HOUR);
+  g_assert_true (hidden->has_dialed[peer->index]);
+  g_assert_true (inf_dht_peers_ensure (peer->core->context.peers, &hidden->id)->is_unreachable);
+}
+
+static void
 test_loss_concerns_only_some_pairs (void)
 {
   g_autoptr (DhtSim) sim = new_filled_grid (LARGE_GRID, N_KEYS);
@@ -545,21 +584,32 @@ test_loss_concerns_only_some_pairs (void)
   g_assert_cmpuint (sim->n_calls, <, LARGE_GRID * (LARGE_GRID - 1) * 2 / 3);
 }
 
-/* Periodic synchronization would take up to forty minutes. */
+static void
+lose_writer (DhtSim *sim, DhtNode *writer, const char *key)
+{
+  dht_sim_settle (sim);
+  for (guint rank = INF_DHT_QUORUM; rank < INF_DHT_N_REPLICAS; rank++)
+    writer->is_blocked[dht_sim_find_replica (sim, key, rank)->index] = TRUE;
+  dht_assert_ok (dht_put (writer, key, "1"));
+  dht_node_kill (writer);
+  g_assert_cmpuint (dht_sim_count_copies (sim, key), ==, INF_DHT_QUORUM);
+}
+
+/* Periodic synchronization would take up to forty minutes. The change of placement completes many
+ * keys by chance, so one writer proves nothing. */
 static void
 test_copies_of_a_lost_writer (void)
 {
   g_autoptr (DhtSim) sim = dht_sim_new (1, LARGE_GRID);
-  DhtNode *writer = dht_sim_find_replica (sim, "a", 20);
 
-  dht_sim_settle (sim);
-  for (guint rank = INF_DHT_QUORUM; rank < INF_DHT_N_REPLICAS; rank++)
-    writer->is_blocked[dht_sim_find_replica (sim, "a", rank)->index] = TRUE;
-  dht_assert_ok (dht_put (writer, "a", "1"));
-  dht_node_kill (writer);
-  g_assert_cmpuint (dht_sim_count_copies (sim, "a"), ==, INF_DHT_QUORUM);
-  dht_sim_run (sim, 30 * SECOND);
-  g_assert_cmpuint (dht_sim_count_copies (sim, "a"), ==, INF_DHT_N_REPLICAS);
+  for (guint i = 0; i < 10; i++)
+    {
+      g_autofree char *key = g_strdup (dht_key (i));
+
+      lose_writer (sim, dht_sim_find_replica (sim, key, 20), key);
+      dht_sim_run (sim, 30 * SECOND);
+      g_assert_cmpuint (dht_sim_count_copies (sim, key), ==, INF_DHT_N_REPLICAS);
+    }
 }
 
 int
@@ -580,6 +630,8 @@ main (int argc, char **argv)
   g_test_add_data_func ("/dht/firewall", GUINT_TO_POINTER (8), test_firewall);
   g_test_add_data_func ("/dht/large/firewall", GUINT_TO_POINTER (20), test_firewall);
   g_test_add_func ("/dht/large/equal-shards-need-no-links", test_equal_shards_need_no_links);
+  g_test_add_func ("/dht/large/older-peer-stays-a-replica", test_older_peer_stays_a_replica);
+  g_test_add_func ("/dht/large/bypassed-node-dials", test_bypassed_node_dials);
   g_test_add_func ("/dht/large/loss-concerns-only-some-pairs", test_loss_concerns_only_some_pairs);
   g_test_add_func ("/dht/large/copies-of-a-lost-writer", test_copies_of_a_lost_writer);
   g_test_add_func ("/dht/partition", test_partition);
