@@ -92,13 +92,17 @@ check_link (gpointer link, gpointer value, gpointer links)
   if (!inf_link_session_is_dialed (link) || usage->is_proposing || usage->is_retired)
     return;
   if (!is_unchanged (usage, link) || is_held (links, link) || !inf_link_session_is_idle (link, 0))
-    *usage = (Usage){ inf_link_session_count_opened (link) };
-  else if (++usage->n_idle_checks == IDLE_CHECKS)
     {
-      /* Count only the proposal: a stream of the peer can arrive at any moment. */
-      *usage = (Usage){ usage->n_opened + 1, .is_proposing = TRUE };
-      call_on (link, CLOSE_METHOD, on_close_reply);
+      *usage = (Usage){ inf_link_session_count_opened (link) };
+      return;
     }
+  usage->n_idle_checks++;
+  /* A link that was never used is a duplicate, or has only shown that the peer can be dialed. */
+  if (usage->n_idle_checks < IDLE_CHECKS && usage->n_opened > 0)
+    return;
+  /* Count only the proposal: a stream of the peer can arrive at any moment. */
+  *usage = (Usage){ usage->n_opened + 1, .is_proposing = TRUE };
+  call_on (link, CLOSE_METHOD, on_close_reply);
 }
 
 /* Proposes to close the links that have been idle for IDLE_CHECKS calls of this #GSourceFunc. */

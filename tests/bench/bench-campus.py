@@ -134,7 +134,7 @@ class Campus(Lab):
         links = statistics.mean(most_links.values())
         self.report(f"ran the array in {time.monotonic() - began:.0f} s, with {cpu_s:.2f} s of CPU time each, and "
                     f"{core_seconds(self.daemons[SUBMITTER]) - submitter_before_s:.1f} s on the submitter; "
-                    f"{links:.0f} links each, and at most {max(most_links.values())}")
+                    f"{links:.0f} links each, and at most {max(most_links.values())}; {self.count_repeats('sweep')} repeats")
         return cpu_s, links
 
     def measure(self):
@@ -166,8 +166,12 @@ class Campus(Lab):
         if array.wait() != 0:
             return None
         self.report(f"lost {len(victims)} hosts with {len(running)} running tasks, "
-                    f"and ran the array in {time.monotonic() - began:.0f} s")
+                    f"and ran the array in {time.monotonic() - began:.0f} s, with {self.count_repeats('outage')} repeats")
         return self.count_wrong_rows("outage")
+
+    def count_repeats(self, name):
+        """Returns how many tasks were interrupted or ran twice."""
+        return self.query(SUBMITTER, "job", "show", name)["array"]["discarded"]
 
     def count_tasks(self, name, state):
         return sum(job["array"][state] for job in self.query(SUBMITTER, "jobs") if job["name"] == f"{name}-1")
@@ -177,7 +181,7 @@ def compare(n_hosts, large, small):
     figures = [("CPU time of each node to join", "s", "join_s", "<= 5"),
                ("CPU time of each node for an array", "s", "array_s", "<= 2"),
                ("CPU time of each idle node", "ms/s", "idle_ms_per_s", "<= 2"),
-               ("links of each host during the array", "links", "links", "<= 2")]
+               ("links of a host during the array, mean of the peaks", "links", "links", "<= 2")]
     return [rows.Row(f"{what}, {n_hosts} hosts; {SMALL_GRID} hosts", unit, getattr(large, field),
                      getattr(small, field), getattr(large, field) / getattr(small, field), limit)
             for what, unit, field, limit in figures]

@@ -145,6 +145,22 @@ test_firewall (Pair *pair, gconstpointer data)
   assert_call_runs_once (pair, 1);
 }
 
+/* The acceptor dials such a link before it agrees to close the first one. */
+static void
+test_unused_link_closes_at_once (Pair *pair, gconstpointer data)
+{
+  InfLinks *dialer = pair->nodes[0]->links;
+  InfLinks *acceptor = pair->nodes[1]->links;
+
+  while (acceptor->sessions->len < 2)
+    step (pair);
+  g_autoptr (InfLinkSession) unused = inf_link_session_ref (acceptor->sessions->pdata[1]);
+  wait_until (g_hash_table_size (acceptor->usages) == 2 && g_hash_table_size (dialer->usages) == 2);
+  inf_links_check_idle (acceptor);
+  g_assert_cmpuint (inf_link_session_count_opened (unused), ==, 1);
+  close_all (pair);
+}
+
 static gboolean
 is_parked (InfLinkSession *session)
 {
@@ -185,6 +201,7 @@ main (int argc, char **argv)
   add ("/links/idle/acceptor-holds", test_hold, 1);
   add ("/links/idle/late-hold", test_late_hold, 0);
   add ("/links/idle/open-call", test_open_call, 0);
+  add ("/links/idle/unused-link-closes-at-once", test_unused_link_closes_at_once, 0);
   add ("/links/idle/firewall", test_firewall, 0);
   add ("/links/idle/thread-exits-and-returns", test_thread_exits_and_returns, 0);
   return g_test_run ();
