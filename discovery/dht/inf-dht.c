@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "discovery/dht/inf-dht-core.h"
 #include "discovery/dht/inf-dht-greeter.h"
+#include "discovery/membership/inf-firewall-watch.h"
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
 
@@ -24,6 +25,7 @@ struct _InfDht
   InfDb *db;
   InfDhtCore *core;       /* NULL while the database is being opened, and after inf_dht_stop() */
   InfDhtGreeter *greeter; /* likewise */
+  InfFirewallWatch *firewall; /* NULL until the first hello in a datagram */
 
   gboolean is_ready;
   guint discovery_timer;
@@ -107,11 +109,23 @@ call_peer (const InfPeerId *peer, const InfRpcMethod *method, gconstpointer requ
 }
 
 static void
+on_firewall_checked (gboolean is_shielded, gpointer user_data)
+{
+  InfDht *self = user_data;
+
+  self->core->context.is_shielded = is_shielded;
+  if (is_shielded)
+    inf_dht_peers_request_sync (self->core->context.peers, NULL);
+}
+
+static void
 greet_peer (const InfPeerId *peer, const InfDhtHello *hello, InfDhtReplyFunc func, gpointer data,
             gpointer user_data)
 {
   InfDht *self = user_data;
 
+  if (!self->firewall)
+    self->firewall = inf_firewall_watch_new (self->gossip, self->links, on_firewall_checked, self);
   inf_dht_greeter_send (self->greeter, peer, hello, func, data);
 }
 
@@ -632,6 +646,7 @@ inf_dht_stop (InfDht *dht)
   g_clear_handle_id (&dht->discovery_timer, g_source_remove);
   g_clear_pointer (&dht->core, inf_dht_core_free);
   g_clear_pointer (&dht->greeter, inf_dht_greeter_stop);
+  g_clear_pointer (&dht->firewall, inf_firewall_watch_free);
   g_clear_pointer (&dht->opener, inf_db_close_when_opened);
   g_clear_pointer (&dht->db, inf_db_close_in_background);
   while (!g_queue_is_empty (&dht->early_tasks))

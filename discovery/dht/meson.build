@@ -16,6 +16,6 @@ dht_lib = static_library('inf-dht',
   'inf-dht-sync.c',
   'inf-dht.c',
   c_pch: '../..' / gio_pch,
-  dependencies: [gossip_dep, rpc_dep, sodium_dep])
+  dependencies: [membership_dep, sodium_dep])
 
-dht_dep = declare_dependency(link_with: dht_lib, dependencies: [gossip_dep, rpc_dep])
+dht_dep = declare_dependency(link_with: dht_lib, dependencies: membership_dep)

@@ -1,5 +1,6 @@
 membership_lib = static_library('inf-membership',
   'inf-enrollment-service.c',
+  'inf-firewall-watch.c',
   'inf-gossip-carrier.c',
   'inf-invite-lookup.c',
   'inf-membership-sync.c',

@@ -7,7 +7,7 @@ import time
 
 from array_grid import HOLD, await_value, expect, numbers, run_cases
 from dht_grid import N_COPIES, STATE_DIR, poll
-from lab_grid import SUBMITTER
+from lab_grid import PORT, SUBMITTER
 
 N_NODES = 24
 NEWCOMER = "palm"
@@ -58,6 +58,21 @@ def stall_repeats_nothing(grid):
     assert "resumed" not in log, log
 
 
+def firewall(action, chain):
+    return "; ".join(f"{program} {action} {chain} -p tcp --dport {PORT} -j REJECT"
+                     for program in ("iptables", "ip6tables"))
+
+
+def firewalled_host_runs_jobs(grid):
+    """Nobody can dial the host, and the grid has no relay."""
+    host = grid.hosts[-1]
+    grid.type(f"infinity daemon stop; {firewall('-A', 'INPUT')}; infinity daemon start", host)
+    poll(lambda: grid.count_links(host) >= len(grid.hosts) - 1, lambda: f"{grid.count_links(host)} links")
+    for submitter in grid.hosts[:3]:
+        grid.type(f"infinity run --host {host} true", submitter)
+    grid.type(firewall("-D", "INPUT"), host)
+
+
 def edit_ledger(grid, statement):
     grid.type(f"infinity daemon stop; python3 -c '{RUN_SQL}' {STATE_DIR}/ledger-*.db '{statement}'; infinity daemon start", DEBTOR)
 
@@ -77,5 +92,5 @@ def hosts_refuse_a_debtor(grid):
     edit_ledger(grid, "DELETE FROM transactions WHERE number = 999")
 
 
-run_cases({"all": [newcomer_needs_few_links, lost_replica_is_replaced, stall_repeats_nothing, hosts_refuse_a_debtor]},
-          N_NODES)
+run_cases({"all": [newcomer_needs_few_links, lost_replica_is_replaced, stall_repeats_nothing,
+                   firewalled_host_runs_jobs, hosts_refuse_a_debtor]}, N_NODES)
