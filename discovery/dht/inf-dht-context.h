@@ -15,5 +15,5 @@ typedef struct
   InfDhtHistory history;
   InfDhtPeers *peers;
   InfDhtBatcher *batcher;
-  gboolean is_shielded; /* see #InfFirewallWatch */
+  gboolean is_firewalled; /* see #InfFirewallWatch */
 } InfDhtContext;

@@ -433,14 +433,14 @@ on_greeted (gpointer reply, gpointer data)
 }
 
 /* Only a link shows that an unreachable peer is back. A peer that bypasses this node may be unable
- * to dial it, and then needs this node's link. All peers of a shielded node do. */
+ * to dial it, and then needs this node's link. All peers of a firewalled node do. */
 static gboolean
 needs_link (const Partner *partner)
 {
   gboolean stays_bypassed
       = partner->is_bypassed && partner->n_failed_sessions >= N_BYPASSED_SESSIONS_FOR_LINK;
 
-  return partner->peer->is_unreachable || stays_bypassed || partner->sync->context->is_shielded
+  return partner->peer->is_unreachable || stays_bypassed || partner->sync->context->is_firewalled
          || inf_dht_peers_estimate_grid_size (partner->sync->context->peers) <= MAX_NODES_FOR_LINKS;
 }
 

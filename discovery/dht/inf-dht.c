@@ -109,12 +109,12 @@ call_peer (const InfPeerId *peer, const InfRpcMethod *method, gconstpointer requ
 }
 
 static void
-on_firewall_checked (gboolean is_shielded, gpointer user_data)
+on_firewall_checked (gboolean is_firewalled, gpointer user_data)
 {
   InfDht *self = user_data;
 
-  self->core->context.is_shielded = is_shielded;
-  if (is_shielded)
+  self->core->context.is_firewalled = is_firewalled;
+  if (is_firewalled)
     inf_dht_peers_request_sync (self->core->context.peers, NULL);
 }
 

@@ -22,11 +22,11 @@ struct _InfFirewallWatch
 static gboolean check (gpointer user_data);
 
 static void
-report (InfFirewallWatch *self, gboolean is_shielded)
+report (InfFirewallWatch *self, gboolean is_firewalled)
 {
   self->n_retries = 0;
   self->timer = g_timeout_add_seconds (INTERVAL_S, check, self);
-  self->func (is_shielded, self->user_data);
+  self->func (is_firewalled, self->user_data);
 }
 
 static gboolean

@@ -6,12 +6,12 @@
 /**
  * InfFirewallWatch:
  *
- * Finds out whether this node is *shielded*: peers cannot dial it, and the grid has no relay. They
- * then reach it only over the links that it has opened itself.
+ * Finds out whether this node is *firewalled*: peers cannot dial it, and the grid has no relay.
+ * They then reach it only over the links that it has opened itself.
  */
 typedef struct _InfFirewallWatch InfFirewallWatch;
 
-typedef void (*InfFirewallFunc) (gboolean is_shielded, gpointer user_data);
+typedef void (*InfFirewallFunc) (gboolean is_firewalled, gpointer user_data);
 
 InfFirewallWatch *inf_firewall_watch_new (InfGossip *gossip, InfLinks *links, InfFirewallFunc func,
                                           gpointer user_data);
