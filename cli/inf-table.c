@@ -296,7 +296,7 @@ shrink (GPtrArray *columns, gsize *widths, gsize width)
 static char *
 fit_nodes (const char *names, guint max_names, gsize width)
 {
-  g_auto (GStrv) all = g_strsplit (names, ", ", -1);
+  g_auto (GStrv) all = g_strsplit (names, ",", -1);
   guint n_all = g_strv_length (all);
 
   for (guint n_shown = MIN (n_all, max_names); n_shown > 0; n_shown--)
@@ -304,7 +304,7 @@ fit_nodes (const char *names, guint max_names, gsize width)
       g_autoptr (GString) text = g_string_new (all[0]);
 
       for (guint i = 1; i < n_shown; i++)
-        g_string_append_printf (text, ", %s", all[i]);
+        g_string_append_printf (text, ",%s", all[i]);
       if (n_shown < n_all)
         g_string_append_printf (text, " +%u", n_all - n_shown);
       if (inf_text_get_width (text->str) <= width)

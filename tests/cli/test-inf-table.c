@@ -41,6 +41,17 @@ test_aligns (void)
 }
 
 static void
+test_counts_further_nodes (void)
+{
+  static const InfColumn node_columns[] = { { "node", "NODES", INF_CELL_NODES }, { NULL } };
+  g_autoptr (GVariant) rows
+      = make_rows ("[{'node': <'ash,bay,elm,fig,fir'>}, {'node': <['a', 'b', 'c', 'd']>}]");
+  g_autofree char *table = inf_table_render (node_columns, rows, NULL, 0, NULL);
+
+  g_assert_cmpstr (table, ==, "NODES\nash,bay,elm +2\na, b, c +1\n");
+}
+
+static void
 test_selects_columns (void)
 {
   g_autoptr (GVariant) rows = make_rows ("[{'name': <'oak'>, 'number': <@u 7>}]");
@@ -162,6 +173,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/table/aligns", test_aligns);
+  g_test_add_func ("/table/counts-further-nodes", test_counts_further_nodes);
   g_test_add_func ("/table/selects-columns", test_selects_columns);
   g_test_add_func ("/table/unknown-column-error", test_unknown_column_error);
   g_test_add_func ("/table/fits-the-width", test_fits_the_width);
