@@ -3,11 +3,12 @@
 #include "common/inf-backoff.h"
 #include "common/inf-db.h"
 
-/* A hello is repeated after 0.25, 0.75 and 1.75 s, and fails after 3.75 s. A peer drops the first
- * ones if gossip has not introduced this node yet. */
-#define N_TRIES 4
-static const InfBackoff backoff
-    = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = 2 * G_TIME_SPAN_SECOND };
+/* A hello is first repeated after 0.1 s, because a repair waits for the slowest of many. It fails
+ * after 3.2 s. A peer drops the first ones if gossip has not introduced this node yet. */
+#define N_TRIES 7
+static const InfBackoff backoff = { .first_us = 100 * G_TIME_SPAN_MILLISECOND,
+                                    .factor = 1.5,
+                                    .max_us = 2 * G_TIME_SPAN_SECOND };
 
 /* Replies that wait for the disk hold a reference. */
 struct _InfDhtGreeter
