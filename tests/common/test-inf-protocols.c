@@ -53,6 +53,18 @@ test_reports_which_side_is_too_old (void)
   g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), <, 0);
 }
 
+/* Its hosts report links and the files of failed tasks in another way. */
+static void
+test_runs_no_jobs_with_0_11 (void)
+{
+  const guint8 advertised[] = { 1, 1, 3, 3, 2, 2, 2, 2 };
+  InfProtocols theirs;
+
+  inf_protocols_from_bytes (advertised, sizeof advertised, &theirs);
+  g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_LINKS), ==, 0);
+  g_assert_cmpint (inf_protocols_compare (&theirs, INF_PROTOCOL_JOBS), <, 0);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -62,5 +74,6 @@ main (int argc, char **argv)
                    test_missing_protocol_defaults_to_version_1);
   g_test_add_func ("/protocols/ignores-unknown-protocols", test_ignores_unknown_protocols);
   g_test_add_func ("/protocols/reports-which-side-is-too-old", test_reports_which_side_is_too_old);
+  g_test_add_func ("/protocols/runs-no-jobs-with-0-11", test_runs_no_jobs_with_0_11);
   return g_test_run ();
 }

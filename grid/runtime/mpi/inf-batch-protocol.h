@@ -4,7 +4,7 @@
 
 /* The task runner of a batch reports on its standard output, which nothing else writes to. Each
  * record is a line that starts with the prefix. PLACE is a task's place in the list, from 0.
- * TIME is in microseconds on the job's clock. Older releases omit it.
+ * TIME is in microseconds on the job's clock.
  *
  *   start PLACE TIME          places ascend; a skipped task has no records
  *   out SIZE TIME             followed by SIZE bytes of the task's output, and a newline
