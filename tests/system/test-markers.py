@@ -319,6 +319,16 @@ def renv_links(grid):
     user.run(job, "test -f renv/library/a/DESCRIPTION || exit 1")
 
 
+def projects_beside_r_libraries(grid):
+    """Users keep their projects in ~/R too."""
+    user = Submitter(grid)
+    for name in "thesis/patients.csv", "thesis/.Renviron", "thesis/plot.py":
+        user.markers.plant(f"{HOME}/R/{name}")
+    user.markers.write(f"{user.folder}/job.sh", SCRIPT + b"PYTHONPATH=~/R python3 -c 'import thesis.plot'\n", 0o755)
+    expect_refusal(user, "infinity submit job.sh", "no terminal")
+    user.run(user.submit("--no-project --input ."))
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -494,7 +504,8 @@ if __name__ == "__main__":
                         dependent_from_home, dependent_from_project, dependent_after_conflict],
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
-                           guessed_link_in_retry, other_destination, julia_depots, renv_links],
+                           guessed_link_in_retry, other_destination, julia_depots, renv_links,
+                           projects_beside_r_libraries],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
