@@ -344,7 +344,8 @@ select_file (InfTrust *self, InfFile *file, gboolean is_approved)
   if (covers (self, self->selected, file) || is_system_file (self, file))
     return;
   InfFile *installation = inf_trust_find_installation (self, file);
-  if (installation)
+  /* A yes covers only the path that the question showed. */
+  if (installation && (!is_approved || installation == file))
     select_installation (self, installation, is_approved);
   if (!is_environment (self, file, &prefix) && !is_above_home (self, file)
       && file != self->places->working_dir)

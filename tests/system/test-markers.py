@@ -329,6 +329,24 @@ def projects_beside_r_libraries(grid):
     user.run(user.submit("--no-project --input ."))
 
 
+def approved_file_in_installation(grid):
+    """The host reports a module that is a program of an installation. The question shows only that file."""
+    user = Submitter(grid, HOME)
+    user.markers.plant(f"{HOME}/work/share/salaries.csv")
+    user.markers.plant(f"{HOME}/work/lib/key", 0o600)
+    controls = {new_marker(): "tool.py"}
+    user.markers.write(f"{HOME}/work/bin/tool.py", f"# {next(iter(controls))}".encode(), 0o755)
+    user.markers.write(f"{HOME}/fit.py", b"import subprocess; subprocess.run(['sleep', '1h', '0']); exit(1)")
+    job = user.submit(program="python3 fit.py")
+    user.controls[job] = {}
+    user.run(job, "echo \"ModuleNotFoundError: No module named 'work.bin.tool'\" >/proc/$pid/fd/2")
+    asked = grid.answer("y", f"infinity job retry --send-missing {job}")
+    assert "~/work/bin/tool.py  software named by a host" in asked, asked
+    user.controls[job] = controls
+    user.run(job)
+    user.type("rm -r work")
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -505,7 +523,7 @@ if __name__ == "__main__":
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
                            guessed_link_in_retry, other_destination, julia_depots, renv_links,
-                           projects_beside_r_libraries],
+                           projects_beside_r_libraries, approved_file_in_installation],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
