@@ -347,6 +347,20 @@ def approved_file_in_installation(grid):
     user.type("rm -r work")
 
 
+def guessed_content_in_retry(grid):
+    """A right guess becomes an input of the retry, but gives no right to change the user's file."""
+    for options in "", "--requeue", "--array 1":
+        user = Submitter(grid)
+        user.markers.contents[f"{user.folder}/ignored.txt"] = FIRST_LINE.encode()
+        user.markers.write(f"{user.folder}/ignored.txt", FIRST_LINE.encode())
+        job = user.submit(options)
+        user.run(job, f"touch fail; {GUESS} >ignored.txt")
+        user.controls[job] = user.markers.write_controls(user.folder)
+        user.type(f"infinity job retry {job}")
+        user.run(job, "echo evil >ignored.txt")
+        user.type(f"rm -r {user.markers.project}")
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -523,7 +537,7 @@ if __name__ == "__main__":
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
                            guessed_link_in_retry, other_destination, julia_depots, renv_links,
-                           projects_beside_r_libraries, approved_file_in_installation],
+                           projects_beside_r_libraries, approved_file_in_installation, guessed_content_in_retry],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
