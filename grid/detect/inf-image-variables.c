@@ -14,6 +14,8 @@
 /* Apptainer's own scripts matter only with its options. */
 #define IMAGE_SCRIPT "^(?!9[45]-apps|99-(base|runtimevars)\\.)[^/]*\\.sh$"
 #define ASSIGNMENT "^[A-Za-z_]\\w*="
+/* The shell joins continued lines first. */
+#define SUBSTITUTION "(?<!\\\\)(\\$(\\\\\n)*\\(|`)"
 #define SHELL_VARIABLE "^(PWD|OLDPWD|SHLVL|TMPDIR|_)="
 #define MAX_SCRIPTS 64
 /* Each "A=$A$A" doubles what the shell needs. The unit is KiB. */
@@ -43,7 +45,7 @@ add_command (const InfShellWord *words, guint n_words, gpointer user_data)
       const char *word = words[i].source;
       gboolean is_plain = matches (ASSIGNMENT, word) || (has_names && matches ("^\\w+$", word));
 
-      if (!is_plain || words[i].is_conditional || matches ("(?<!\\\\)(\\$\\(|`)", word))
+      if (!is_plain || words[i].is_conditional || matches (SUBSTITUTION, word))
         {
           script->is_complete = FALSE;
           return;

@@ -66,6 +66,7 @@ inf_tool_root_new (InfScan *scan, const InfScanContext *context, char **ret_dir)
   /* A script may change into a directory that it creates. */
   const InfFile *dir = inf_tool_root_add_way (root, scan, context->dir);
 
+  inf_confined_root_mount (root, "/usr");
   hide_all (root, in_usr);
   inf_tool_root_add_way (root, scan, inf_scan_get_home (scan));
   *ret_dir = g_strdup (dir && S_ISDIR (dir->mode) ? dir->path : "/");

@@ -31,8 +31,10 @@ struct _InfConfinedRoot
   GTree *entries; /* path -> Entry. A directory sorts before its contents */
 };
 
+/* The rest of /usr can have the user's files, as in /usr/src/app and /usr/local/etc. */
 static const char *const system_paths[] = {
-  "/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc/alternatives", "/etc/ld.so.cache",
+  "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib32", "/usr/lib64",        "/bin",
+  "/sbin",    "/lib",      "/lib32",   "/lib64",     "/etc/alternatives", "/etc/ld.so.cache",
 };
 
 static void
@@ -64,6 +66,7 @@ add_entry (InfConfinedRoot *self, const char *path, EntryKind kind, const char *
   return TRUE;
 }
 
+/* Returns: (transfer full): a root with only the system's programs and libraries */
 InfConfinedRoot *
 inf_confined_root_new (void)
 {

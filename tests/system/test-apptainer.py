@@ -236,6 +236,12 @@ def refusals(case):
     assert len(json.loads(case.type("infinity jobs --json"))) == len(json.loads(jobs))
 
 
+def continued_substitution(case):
+    """The shell removes the line break, and would run the command on the submitter."""
+    write_sif(case.folder / "a.sif", 'export FOUND="$\\\n(echo /usr/*)"\n')
+    expect_refusal(case, "--image a.sif env", "runs commands to set its variables")
+
+
 def outside_image(case):
     """A host may have written the script, so it cannot send an image by itself."""
     write_sif(case.folder / "a.sif")
@@ -329,6 +335,7 @@ NEEDS = {
     waiting_job: SQUASHFS,
     refusals: SQUASHFS,
     outside_image: SQUASHFS,
+    continued_substitution: SQUASHFS,
     real_apptainer: (MICROMAMBA, "micromamba"),
     mpi: ("/usr/bin/mpicc", "libopenmpi-dev") if os.path.exists(SQUASHFS[0]) else SQUASHFS,
 }

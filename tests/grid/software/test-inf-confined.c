@@ -94,6 +94,17 @@ test_sees_only_its_root (void)
 }
 
 static void
+test_sees_only_programs_in_usr (void)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) output
+      = run ("ls /usr | grep -Ev '^(s?bin|lib(32|64)?)$' || true", 60000, &error);
+
+  g_assert_no_error (error);
+  g_assert_cmpstr (g_bytes_get_data (output, NULL), ==, "");
+}
+
+static void
 test_limits (void)
 {
   assert_fails ("sleep 1000", 100, INF_ERROR_TIMED_OUT, "");
@@ -130,6 +141,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
   isolated_dirs_add_test ("/confined/only-reads", test_only_reads);
   isolated_dirs_add_test ("/confined/sees-only-its-root", test_sees_only_its_root);
+  isolated_dirs_add_test ("/confined/sees-only-programs-in-usr", test_sees_only_programs_in_usr);
   isolated_dirs_add_test ("/confined/limits", test_limits);
   isolated_dirs_add_test ("/confined/cancel", test_cancel);
   isolated_dirs_add_test ("/confined/never-runs-unconfined", test_never_runs_unconfined);
