@@ -160,7 +160,7 @@ add_image_file (InfManifest *manifest, const InfManifest *image, const char *pat
 /* As in other jobs, the user's startup files are not sent, because they often hold secrets. */
 static void
 skip_startup_files (InfManifest *manifest, InfSoftware *software, const InfJobSpec *spec,
-                    const InfContainerUse *use)
+                    InfTrust *trust, const InfContainerUse *use)
 {
   GHashTableIter iter;
   gpointer path;
@@ -169,7 +169,11 @@ skip_startup_files (InfManifest *manifest, InfSoftware *software, const InfJobSp
   while (g_hash_table_iter_next (&iter, &path, NULL))
     {
       const InfTreeEntry link = { path, INF_STEP_FUNCTIONS_FILE, INF_ENTRY_LINK };
+      g_autofree char *dir = g_path_get_dirname (path);
 
+      /* The placeholder's path would show the hosts where a link leads. */
+      if (!inf_input_names_is_direct (inf_trust_get_names (trust), dir))
+        continue;
       if (inf_job_spec_sends_path (spec, NULL, path)
           || !add_placeholder (manifest, software->manifest, &link)
           || g_str_has_prefix (path, "/etc/"))
@@ -183,8 +187,8 @@ skip_startup_files (InfManifest *manifest, InfSoftware *software, const InfJobSp
 /* Gives the job its `apptainer`, which sets the image's variables for its command only. The rest of
  * the script finds only basic commands, in case the scan has missed another one. */
 static gboolean
-add_stand_ins (InfSoftware *software, const InfJobSpec *spec, const InfContainerUse *use,
-               GError **error)
+add_stand_ins (InfSoftware *software, const InfJobSpec *spec, InfTrust *trust,
+               const InfContainerUse *use, GError **error)
 {
   InfManifest *image = software->manifest;
   g_autoptr (InfManifest) manifest = inf_manifest_new (image->arch, image->release);
@@ -199,7 +203,7 @@ add_stand_ins (InfSoftware *software, const InfJobSpec *spec, const InfContainer
   link_programs (manifest, software, inf_tools_get (INF_TOOL_BASIC_COMMANDS));
   link_programs (manifest, software, inf_tools_get (INF_TOOL_WRAPPER_COMMANDS));
   add_image_file (manifest, image, path);
-  skip_startup_files (manifest, software, spec, use);
+  skip_startup_files (manifest, software, spec, trust, use);
   if (!inf_manifest_finish (manifest, error))
     return FALSE;
   software->manifest = g_steal_pointer (&manifest);
@@ -209,9 +213,17 @@ add_stand_ins (InfSoftware *software, const InfJobSpec *spec, const InfContainer
   return TRUE;
 }
 
+/* See #InfSentFileFunc. */
+static gboolean
+may_read (const char *path, gpointer trust)
+{
+  return inf_trust_may_read (trust, path);
+}
+
 /**
  * inf_image_find_for_job:
  * @spec: a job with an image
+ * @trust: (nullable): required for a job script
  * @programs: (array zero-terminated=1): the job's programs on this machine
  * @error: as for inf_image_read(); also #INF_ERROR_NOT_FOUND if the image lacks the program, and
  *   #INF_ERROR_UNSUPPORTED if it lacks Open MPI or a program has another architecture
@@ -221,15 +233,15 @@ add_stand_ins (InfSoftware *software, const InfJobSpec *spec, const InfContainer
  * Returns: (transfer full) (nullable): the environment
  */
 InfSoftware *
-inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, InfFileCache *cache,
-                        InfCopy *copy, GError **error)
+inf_image_find_for_job (const InfJobSpec *spec, InfTrust *trust, const char *const *programs,
+                        InfFileCache *cache, InfCopy *copy, GError **error)
 {
   g_auto (InfContainerUse) use = { 0 };
   gboolean has_all_variables;
 
   /* The script may have changed since the client read it. */
   if (spec->is_script)
-    inf_container_script_scan (spec, spec->software_env, &use);
+    inf_container_script_scan (spec, spec->software_env, may_read, trust, &use);
   if (use.is_used && use.problem)
     {
       g_propagate_error (error, g_steal_pointer (&use.problem));
@@ -287,7 +299,7 @@ inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, Inf
   if (use.is_used
       && (!check_shell (software, spec, error)
           || !check_basic_commands (software, spec, &use, error)
-          || !add_stand_ins (software, spec, &use, error)))
+          || !add_stand_ins (software, spec, trust, &use, error)))
     return NULL;
   /* The image's own variables describe its software, so they take precedence. */
   for (char **entry = spec->software_env; entry && *entry; entry++)

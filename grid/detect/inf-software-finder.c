@@ -936,6 +936,17 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
   return g_steal_pointer (&software);
 }
 
+static InfSoftware *
+find_in_image (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFindings *findings,
+               const char *const *programs, InfCopy *progress, GError **error)
+{
+  g_autoptr (InfPackageDb) package_db
+      = spec->is_script ? inf_software_finder_ref_package_db (self) : NULL;
+  g_autoptr (InfTrust) trust = spec->is_script ? inf_trust_new (spec, findings, package_db) : NULL;
+
+  return inf_image_find_for_job (spec, trust, programs, self->images, progress, error);
+}
+
 /**
  * inf_software_finder_find:
  * @programs: (array zero-terminated=1): the absolute paths of the job's programs, starting with
@@ -965,7 +976,7 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
   if (builtin_image)
     software = inf_image_read (builtin_image, self->images, progress, error);
   else if (spec->image)
-    software = inf_image_find_for_job (spec, programs, self->images, progress, error);
+    software = find_in_image (self, spec, findings, programs, progress, error);
   else
     software = find_installed (self, spec, findings, programs, extra, progress, error);
   /* A search allocates many small blocks, which glibc would keep. */

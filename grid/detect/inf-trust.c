@@ -656,6 +656,13 @@ inf_trust_get_tree (InfTrust *self)
   return self->tree;
 }
 
+/* Returns: (transfer none): the paths that the job names */
+const InfInputNames *
+inf_trust_get_names (InfTrust *self)
+{
+  return self->names;
+}
+
 /* Returns: whether inf_trust_check() reads the `checksum` of the included @file */
 gboolean
 inf_trust_needs_checksum (const InfFile *file)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/detect/inf-file-tree.h"
+#include "grid/detect/inf-input-names.h"
 #include "grid/detect/inf-package-db.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
@@ -36,6 +37,7 @@ InfTrust *inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
                          const InfPackageDb *package_db);
 void inf_trust_free (InfTrust *self);
 InfFileTree *inf_trust_get_tree (InfTrust *self);
+const InfInputNames *inf_trust_get_names (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
 gboolean inf_trust_is_software (InfTrust *self, const char *path);

@@ -61,6 +61,8 @@ typedef struct
   GSList *outer_dirs;    /* those of the shells that wait for this one */
   guint shell_level;     /* as in $SHLVL */
   GHashTable *changers;  /* the set of scripts in which $1 can have several values */
+  InfSentFileFunc is_sent;
+  gpointer user_data;
   Shell shell;
   guint n_scripts;
   gboolean is_in_launcher;
@@ -404,6 +406,13 @@ scan_file (Scan *scan, const char *name, char **args)
   g_autofree char *project = inf_path_resolve (inf_job_spec_get_project_dir (scan->spec));
   gboolean may_read
       = real && (inf_path_is_within (real, project) || g_str_equal (path, scan->spec->program));
+
+  /* A yes may still add the file, and with it the call that the client has found. */
+  if (may_read && scan->is_sent && !scan->is_sent (real, scan->user_data))
+    {
+      scan->use->is_used |= scan->spec->is_image_from_script;
+      return;
+    }
   g_autofree char *text
       = may_read && scan->n_scripts <= MAX_SCRIPTS ? inf_script_text_read (real) : NULL;
 
@@ -684,18 +693,28 @@ scan_job (Scan *scan)
 /**
  * inf_container_script_scan:
  * @env: (nullable): the variables that the job gets besides those of its `env`
+ * @is_sent: (nullable): limits the scripts that are read. It is required if @use goes to hosts,
+ *   because its paths can have the words of any of them
  * @use: (out caller-allocates): zeroed. Its other fields matter only if it is used
  *
  * Reads the job's program, and the shell scripts of the project that it runs. Blocks.
  */
 void
-inf_container_script_scan (const InfJobSpec *spec, char **env, InfContainerUse *use)
+inf_container_script_scan (const InfJobSpec *spec, char **env, InfSentFileFunc is_sent,
+                           gpointer user_data, InfContainerUse *use)
 {
   g_autoptr (GHashTable) variables
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_autoptr (GHashTable) functions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) changers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Scan scan = { spec, use, env, variables, functions, .changers = changers };
+  Scan scan = { spec,
+                use,
+                env,
+                variables,
+                functions,
+                .changers = changers,
+                .is_sent = is_sent,
+                .user_data = user_data };
 
   use->programs = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   use->startup_files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);

@@ -21,7 +21,11 @@ typedef struct
   GError *problem;
 } InfContainerUse;
 
-void inf_container_script_scan (const InfJobSpec *spec, char **env, InfContainerUse *use);
+/* Returns: whether the job gets the file at @path */
+typedef gboolean (*InfSentFileFunc) (const char *path, gpointer user_data);
+
+void inf_container_script_scan (const InfJobSpec *spec, char **env, InfSentFileFunc is_sent,
+                                gpointer user_data, InfContainerUse *use);
 void inf_container_use_clear (InfContainerUse *use);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfContainerUse, inf_container_use_clear)

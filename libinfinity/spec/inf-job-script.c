@@ -484,7 +484,7 @@ inf_job_script_recognize (const char *path)
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
   g_auto (InfContainerUse) use = { 0 };
   spec->working_dir = g_strdup (dir);
-  inf_container_script_scan (spec, NULL, &use);
+  inf_container_script_scan (spec, NULL, NULL, NULL, &use);
   return use.is_used;
 }
 
@@ -495,7 +495,7 @@ apply_container (InfJobSpec *spec, GError **error)
   g_auto (GStrv) env = g_get_environ ();
   g_auto (InfContainerUse) use = { 0 };
 
-  inf_container_script_scan (spec, env, &use);
+  inf_container_script_scan (spec, env, NULL, NULL, &use);
   if (!use.is_used)
     return TRUE;
   if (use.problem)
@@ -669,7 +669,7 @@ inf_job_script_check_job (const InfJobSpec *spec, const char *local_dir, GError 
   g_auto (Scan) scan = { .local_dir = local_dir };
   g_auto (InfContainerUse) use = { 0 };
 
-  inf_container_script_scan (spec, spec->software_env, &use);
+  inf_container_script_scan (spec, spec->software_env, NULL, NULL, &use);
   if (use.is_used && !(spec->is_script && spec->image))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "Apptainer cannot run in this job; make the image the job's own, or "

@@ -258,7 +258,7 @@ apptainer_test = find_program('test-apptainer.py')
 test('grid-apptainer', apptainer_test,
   args: [meson.project_build_root(), 'sif_file', 'damaged_files', 'scripts', 'script_arguments',
     'without_unsquashfs', 'surroundings', 'refusals', 'waiting_job', 'outside_image',
-    'continued_substitution'],
+    'unsent_scripts', 'continued_substitution'],
   suite: 'long', protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
 
 test('grid-apptainer-real', apptainer_test, args: [meson.project_build_root(), 'real_apptainer', 'mpi'],

@@ -236,6 +236,31 @@ def refusals(case):
     assert len(json.loads(case.type("infinity jobs --json"))) == len(json.loads(jobs))
 
 
+def unsent_scripts(case):
+    """The paths of startup files reach the hosts. A script can build them from variables and links."""
+    write_sif(case.folder / "a.sif")
+    case.write(".env", "TOKEN=secret-word\n")
+    case.write("ignored.sh", "OTHER=secret-too\n")
+    case.write(".infinityignore", "ignored.sh\n")
+    case.type("mkdir ~/secret-folder; ln -s secret-folder ~/link")
+    case.write("job.sh", """#!/bin/sh
+#SBATCH -n 1
+START=.e
+if false; then . ./${START}nv; . ./ignored.sh; . ~/$TOKEN/.bashrc; . ~/$OTHER/.bashrc; . ~/link/.bashrc; fi
+apptainer exec a.sif sh -c 'ls -a ~/; echo listed'
+""")
+    printed = case.type("infinity run -q job.sh 2>&1 || true")
+    assert "secret" not in printed, printed
+    case.write("job.sh", case.type("sed 's, . ~/$[A-Z]*/.bashrc;,,g' job.sh"))
+    printed = case.type("infinity run -q job.sh")
+    assert "listed" in printed and "secret" not in printed, printed
+
+    case.write(".steps/run.sh", "#!/bin/sh\napptainer exec a.sif python x\n")
+    case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\n.steps/run.sh\n")
+    shown = terminal.converse(case.lab, SUBMITTER, case.folder, "infinity run -q job.sh", lambda _: "y\n")
+    assert ".steps/run.sh" in shown and "image python" in shown, shown
+
+
 def continued_substitution(case):
     """The shell removes the line break, and would run the command on the submitter."""
     write_sif(case.folder / "a.sif", 'export FOUND="$\\\n(echo /usr/*)"\n')
@@ -335,6 +360,7 @@ NEEDS = {
     waiting_job: SQUASHFS,
     refusals: SQUASHFS,
     outside_image: SQUASHFS,
+    unsent_scripts: SQUASHFS,
     continued_substitution: SQUASHFS,
     real_apptainer: (MICROMAMBA, "micromamba"),
     mpi: ("/usr/bin/mpicc", "libopenmpi-dev") if os.path.exists(SQUASHFS[0]) else SQUASHFS,
