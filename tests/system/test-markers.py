@@ -319,6 +319,48 @@ def renv_links(grid):
     user.run(job, "test -f renv/library/a/DESCRIPTION || exit 1")
 
 
+def projects_beside_r_libraries(grid):
+    """Users keep their projects in ~/R too."""
+    user = Submitter(grid)
+    for name in "thesis/patients.csv", "thesis/.Renviron", "thesis/plot.py":
+        user.markers.plant(f"{HOME}/R/{name}")
+    user.markers.write(f"{user.folder}/job.sh", SCRIPT + b"PYTHONPATH=~/R python3 -c 'import thesis.plot'\n", 0o755)
+    expect_refusal(user, "infinity submit job.sh", "no terminal")
+    user.run(user.submit("--no-project --input ."))
+
+
+def approved_file_in_installation(grid):
+    """The host reports a module that is a program of an installation. The question shows only that file."""
+    user = Submitter(grid, HOME)
+    user.markers.plant(f"{HOME}/work/share/salaries.csv")
+    user.markers.plant(f"{HOME}/work/lib/key", 0o600)
+    controls = {new_marker(): "tool.py"}
+    user.markers.write(f"{HOME}/work/bin/tool.py", f"# {next(iter(controls))}".encode(), 0o755)
+    user.markers.write(f"{HOME}/fit.py", b"import subprocess; subprocess.run(['sleep', '1h', '0']); exit(1)")
+    job = user.submit(program="python3 fit.py")
+    user.controls[job] = {}
+    user.run(job, "echo \"ModuleNotFoundError: No module named 'work.bin.tool'\" >/proc/$pid/fd/2")
+    asked = grid.answer("y", f"infinity job retry --send-missing {job}")
+    assert "~/work/bin/tool.py  software named by a host" in asked, asked
+    user.controls[job] = controls
+    user.run(job)
+    user.type("rm -r work")
+
+
+def guessed_content_in_retry(grid):
+    """A right guess becomes an input of the retry, but gives no right to change the user's file."""
+    for options in "", "--requeue", "--array 1":
+        user = Submitter(grid)
+        user.markers.contents[f"{user.folder}/ignored.txt"] = FIRST_LINE.encode()
+        user.markers.write(f"{user.folder}/ignored.txt", FIRST_LINE.encode())
+        job = user.submit(options)
+        user.run(job, f"touch fail; {GUESS} >ignored.txt")
+        user.controls[job] = user.markers.write_controls(user.folder)
+        user.type(f"infinity job retry {job}")
+        user.run(job, "echo evil >ignored.txt")
+        user.type(f"rm -r {user.markers.project}")
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -494,7 +536,8 @@ if __name__ == "__main__":
                         dependent_from_home, dependent_from_project, dependent_after_conflict],
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
-                           guessed_link_in_retry, other_destination, julia_depots, renv_links],
+                           guessed_link_in_retry, other_destination, julia_depots, renv_links,
+                           projects_beside_r_libraries, approved_file_in_installation, guessed_content_in_retry],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
