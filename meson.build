@@ -1,5 +1,5 @@
 project('infinity', 'c',
-  version: '0.11.0',
+  version: '0.12.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
   default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true'])
