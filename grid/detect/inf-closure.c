@@ -223,10 +223,8 @@ claim_for_prefix (InfClosure *self, InfFile *file)
     return is_queued (self, file);
   if (g_hash_table_contains (self->queued, prefix.top))
     return TRUE;
-  /* @file may be only a link on the way to admitted software. The marker stands for the prefix. */
-  g_autofree char *marker = g_build_filename (
-      prefix.top->path, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta", NULL);
-  if (inf_trust_admit (self->trust, marker) && inf_trust_is_software (self->trust, marker))
+  /* @file may be only a link on the way to admitted software. */
+  if (inf_trust_admit_environment (self->trust, &prefix))
     queue_prefix (self, &prefix);
   return TRUE;
 }

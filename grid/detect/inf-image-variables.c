@@ -14,8 +14,8 @@
 /* Apptainer's own scripts matter only with its options. */
 #define IMAGE_SCRIPT "^(?!9[45]-apps|99-(base|runtimevars)\\.)[^/]*\\.sh$"
 #define ASSIGNMENT "^[A-Za-z_]\\w*="
-/* The shell joins continued lines first. */
-#define SUBSTITUTION "(?<!\\\\)(\\$(\\\\\n)*\\(|`)"
+/* The shell joins continued lines first. Shells disagree on where $'…\'…' ends. */
+#define SUBSTITUTION "(?<!\\\\)(\\\\\\\\)*(\\$(\\\\\n)*(\\(|'[^']*\\\\)|`)"
 #define SHELL_VARIABLE "^(PWD|OLDPWD|SHLVL|TMPDIR|_)="
 #define MAX_SCRIPTS 64
 /* Each "A=$A$A" doubles what the shell needs. The unit is KiB. */

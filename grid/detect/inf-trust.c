@@ -3,7 +3,6 @@
 #include "grid/detect/inf-input-filter.h"
 #include "grid/detect/inf-package-set.h"
 #include "grid/detect/inf-places.h"
-#include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-source-file.h"
 #include "grid/detect/inf-usual-folders.h"
 #include "libinfinity/spec/inf-activation.h"
@@ -122,15 +121,33 @@ covers (InfTrust *self, GHashTable *set, InfFile *file)
   return file != NULL;
 }
 
+/* Returns: (transfer container) (element-type InfFile): those that are sent with the environment */
+static GPtrArray *
+list_sent_entries (InfTrust *self, const InfPrefix *prefix)
+{
+  GPtrArray *entries = inf_file_tree_list (self->tree, prefix->top);
+
+  for (guint i = entries->len; i-- > 0;)
+    if (inf_prefix_omits (prefix, entries->pdata[i]) || inf_file_is_private (entries->pdata[i]))
+      g_ptr_array_remove_index_fast (entries, i);
+  return entries;
+}
+
 /* An environment's folder stands for its software only; see inf_prefix_omits(). */
 static gboolean
 is_selected (InfTrust *self, InfFile *file)
 {
   InfPrefix prefix;
 
-  if (is_environment (self, file, &prefix))
-    file = inf_file_tree_get_child (self->tree, file, "bin") ?: file;
-  return covers (self, self->selected, file);
+  if (covers (self, self->selected, file))
+    return TRUE;
+  if (!is_environment (self, file, &prefix))
+    return FALSE;
+  g_autoptr (GPtrArray) entries = list_sent_entries (self, &prefix);
+  for (guint i = 0; i < entries->len; i++)
+    if (!covers (self, self->selected, entries->pdata[i]))
+      return FALSE;
+  return entries->len > 0;
 }
 
 static InfPlace
@@ -428,6 +445,28 @@ inf_trust_admit (InfTrust *self, const char *path)
   if (!is_never_sent)
     g_hash_table_add (self->unapproved, find_piece (self, file));
   return FALSE;
+}
+
+/* Like inf_trust_admit(), for all of a venv or conda environment. A yes for a part is not enough.
+ */
+gboolean
+inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix)
+{
+  g_autofree char *marker = g_build_filename (
+      prefix->top->path, prefix->kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta",
+      NULL);
+
+  if (!inf_trust_admit (self, marker) || !inf_trust_is_software (self, marker))
+    return FALSE;
+  g_autoptr (GPtrArray) entries = list_sent_entries (self, prefix);
+  for (guint i = 0; i < entries->len; i++)
+    if (!is_software (classify_file (self, entries->pdata[i])))
+      {
+        if (!is_above_home (self, prefix->top))
+          g_hash_table_add (self->unapproved, prefix->top);
+        return FALSE;
+      }
+  return TRUE;
 }
 
 /* Like inf_trust_admit(), for a program or a --with. The user has not named the target of a link.

@@ -3,6 +3,7 @@
 #include "grid/detect/inf-file-tree.h"
 #include "grid/detect/inf-input-names.h"
 #include "grid/detect/inf-package-db.h"
+#include "grid/detect/inf-prefix.h"
 #include "libinfinity/spec/inf-job-spec.h"
 
 /**
@@ -44,6 +45,7 @@ gboolean inf_trust_is_software (InfTrust *self, const char *path);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
 gboolean inf_trust_may_read_manifest (InfTrust *self, const char *path);
 gboolean inf_trust_admit (InfTrust *self, const char *path);
+gboolean inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix);
 gboolean inf_trust_admit_named (InfTrust *self, const char *path);
 void inf_trust_select (InfTrust *self, const char *path);
 char **inf_trust_list_unapproved (InfTrust *self);

@@ -63,6 +63,7 @@ typedef struct
   GHashTable *changers;  /* the set of scripts in which $1 can have several values */
   InfSentFileFunc is_sent;
   gpointer user_data;
+  char *unsent_script; /* nullable; the first one that is_sent() has kept from the scan */
   Shell shell;
   guint n_scripts;
   gboolean is_in_launcher;
@@ -411,6 +412,8 @@ scan_file (Scan *scan, const char *name, char **args)
   if (may_read && scan->is_sent && !scan->is_sent (real, scan->user_data))
     {
       scan->use->is_used |= scan->spec->is_image_from_script;
+      if (!scan->unsent_script)
+        scan->unsent_script = g_strdup (name);
       return;
     }
   g_autofree char *text
@@ -690,6 +693,28 @@ scan_job (Scan *scan)
   g_clear_pointer (&scan->dir, g_free);
 }
 
+/* A loop or a function can use what a later line defines, which this second pass knows. */
+static void
+check_job (Scan *scan)
+{
+  InfContainerUse *use = scan->use;
+
+  g_clear_error (&use->problem);
+  g_hash_table_remove_all (use->programs);
+  scan_job (scan);
+  check_environment (scan, scan->env);
+  check_environment (scan, scan->spec->env);
+  if (!use->image && !scan->spec->image)
+    refuse (scan, "", get_base_name (scan->spec->program), " gives Apptainer no image");
+  /* The client has accepted the job with that script. */
+  if (use->problem && scan->unsent_script)
+    {
+      g_clear_error (&use->problem);
+      refuse (scan, "the script needs ", scan->unsent_script,
+              ", which the job would not get" INF_HINT "send it with --input");
+    }
+}
+
 /**
  * inf_container_script_scan:
  * @env: (nullable): the variables that the job gets besides those of its `env`
@@ -719,16 +744,9 @@ inf_container_script_scan (const InfJobSpec *spec, char **env, InfSentFileFunc i
   use->programs = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   use->startup_files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   scan_job (&scan);
-  if (!use->is_used)
-    return;
-  /* A loop or a function can use what a later line defines, which the second pass knows. */
-  g_clear_error (&use->problem);
-  g_hash_table_remove_all (use->programs);
-  scan_job (&scan);
-  check_environment (&scan, env);
-  check_environment (&scan, spec->env);
-  if (!use->image && !spec->image)
-    refuse (&scan, "", get_base_name (spec->program), " gives Apptainer no image");
+  if (use->is_used)
+    check_job (&scan);
+  g_free (scan.unsent_script);
 }
 
 void

@@ -82,6 +82,9 @@ def damaged_files(case):
     write_sif(case.folder / "command.sif", f"export A=$(touch {case.folder}/ran)\n")
     expect_refusal(case, "--image command.sif sh", "runs commands to set its variables")
     assert not (case.folder / "ran").exists()
+    for line in (r'export A="${X:-\\$(id)}"', r"A=$'\';id;#'"):
+        write_sif(case.folder / "quoted.sif", f"{line}\n")
+        expect_refusal(case, "--image quoted.sif sh", "runs commands to set its variables")
     write_sif(case.folder / "memory.sif", "A=x\n" + "A=$A$A\n" * 28 + "unset A\n")
     expect_refusal(case, "--image memory.sif sh", "cannot read the variables")
 
@@ -249,11 +252,13 @@ START=.e
 if false; then . ./${START}nv; . ./ignored.sh; . ~/$TOKEN/.bashrc; . ~/$OTHER/.bashrc; . ~/link/.bashrc; fi
 apptainer exec a.sif sh -c 'ls -a ~/; echo listed'
 """)
-    printed = case.type("infinity run -q job.sh 2>&1 || true")
-    assert "secret" not in printed, printed
-    case.write("job.sh", case.type("sed 's, . ~/$[A-Z]*/.bashrc;,,g' job.sh"))
-    printed = case.type("infinity run -q job.sh")
+    printed = case.type("infinity run -q job.sh 2>&1")
     assert "listed" in printed and "secret" not in printed, printed
+
+    case.write(".settings.sh", "RUN='apptainer exec a.sif'\n")
+    case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\n. ./.settings.sh\n$RUN python x\n")
+    expect_refusal(case, "job.sh", "send it with --input")
+    assert "image python" in case.type("infinity run -q --input .settings.sh job.sh")
 
     case.write(".steps/run.sh", "#!/bin/sh\napptainer exec a.sif python x\n")
     case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\n.steps/run.sh\n")

@@ -361,6 +361,15 @@ def guessed_content_in_retry(grid):
         user.type(f"rm -r {user.markers.project}")
 
 
+def parts_of_an_environment(grid):
+    """A script that a host wrote can make the question show any part."""
+    grid.type("python3 -m venv --without-pip env; mkdir p; touch p/.infinityignore env/lib/own.py")
+    env = grid.folder / "env"
+    script = f"cd p; printf '#!/bin/sh\\n{env}/bin/python\\n. {env}/pyvenv.cfg\\n' >job.sh; chmod +x job.sh"
+    for options in (f"--input {env}/pyvenv.cfg", f"--input {env}/pyvenv.cfg --input {env}/bin"):
+        expect(grid.list_offers(f"{options} ./job.sh", script), [str(env)])
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -537,7 +546,8 @@ if __name__ == "__main__":
                "attacks": [guessed_first_line, guessed_content, dependent_arrays, retried_dependent,
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
                            guessed_link_in_retry, other_destination, julia_depots, renv_links,
-                           projects_beside_r_libraries, approved_file_in_installation, guessed_content_in_retry],
+                           projects_beside_r_libraries, approved_file_in_installation, parts_of_an_environment,
+                           guessed_content_in_retry],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
