@@ -31,6 +31,11 @@ def newcomer_needs_few_links(grid):
     assert n_links < N_NODES / 2, f"{n_links} links"
 
 
+def peers_are_sorted(grid):
+    first, *others = [peer["name"] for peer in grid.query("peers")]
+    expect((first, others), (SUBMITTER, sorted(others)))
+
+
 def lost_replica_is_replaced(grid):
     grid.type("infinity put color green")
     victim = next(node["name"] for node in grid.query("dht stats color") if node["name"] not in (SUBMITTER, DEBTOR))
@@ -92,5 +97,5 @@ def hosts_refuse_a_debtor(grid):
     edit_ledger(grid, "DELETE FROM transactions WHERE number = 999")
 
 
-run_cases({"all": [newcomer_needs_few_links, lost_replica_is_replaced, stall_repeats_nothing,
+run_cases({"all": [newcomer_needs_few_links, peers_are_sorted, lost_replica_is_replaced, stall_repeats_nothing,
                    firewalled_host_runs_jobs, hosts_refuse_a_debtor]}, N_NODES)

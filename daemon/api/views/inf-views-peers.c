@@ -3,6 +3,8 @@
 #include "discovery/gossip/message/inf-address.h"
 #include "libinfinity/views/host/inf-host-text.h"
 
+#include <string.h>
+
 static gint64
 last_seen_ms (const InfPeerInfo *info)
 {
@@ -142,11 +144,22 @@ inf_view_require_grid (InfNode *node, GError **error)
          || inf_connector_require_session (inf_node_get_connector (node), error);
 }
 
+/* Numbers in names count as numbers, so lab9 comes before lab10. */
+static int
+compare_peers (gconstpointer a, gconstpointer b)
+{
+  const InfPeerInfo *one = *(InfPeerInfo *const *)a, *other = *(InfPeerInfo *const *)b;
+
+  if (one->is_self != other->is_self)
+    return one->is_self ? -1 : 1;
+  return strverscmp (one->name, other->name);
+}
+
 /**
  * inf_view_list_peers:
  * @error: as inf_view_require_grid()
  *
- * Returns: (transfer floating) (nullable): all known peers, as `aa{sv}`
+ * Returns: (transfer floating) (nullable): this node, then all known peers by name, as `aa{sv}`
  */
 GVariant *
 inf_view_list_peers (InfNode *node, GError **error)
@@ -156,6 +169,7 @@ inf_view_list_peers (InfNode *node, GError **error)
   if (!inf_view_require_grid (node, error))
     return NULL;
   g_autoptr (GPtrArray) peers = inf_gossip_list (inf_node_get_gossip (node));
+  g_ptr_array_sort (peers, compare_peers);
   for (guint i = 0; i < peers->len; i++)
     g_variant_builder_add_value (&builder, inf_view_describe_peer (node, peers->pdata[i]));
   return g_variant_builder_end (&builder);
