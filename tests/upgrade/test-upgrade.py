@@ -31,8 +31,6 @@ REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "D
 REMOVED |= {"job record", "job run", "batch", "saved job"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED |= {"merge"}
-# These may change freely until the next release records them.
-UNRELEASED = {"change", "merged change", "stored job", "job ending", "job notices", "DHT datagram"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
 NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",
@@ -52,7 +50,7 @@ def split_findings(recorded):
 
 
 def recorded_messages():
-    known, current = set(UNRELEASED), set()
+    known, current = set(), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
         recorded["remote reply"].update(NEW_DEFAULTS)
