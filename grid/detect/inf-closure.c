@@ -259,6 +259,9 @@ claim_for_opt (InfClosure *self, InfFile *file)
 
   if (!top || is_job_file (self, file))
     return FALSE;
+  if (!inf_trust_is_users_choice (self->trust, file->path)
+      && !inf_trust_admit (self->trust, top->path))
+    return TRUE;
   top->checks_modes |= inf_file_is_readable_by_others (top);
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
   return TRUE;
@@ -280,7 +283,9 @@ has_home_prefix (InfClosure *self, InfFile *file, const char *path)
          && inf_program_has_home_prefix (path, self->places->home_path)
          && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
          && !is_queued (self, file) && !inf_package_db_find_owner (self->package_db, file->path)
-         && !is_job_file (self, file) && inf_trust_is_software (self->trust, file->parent->path);
+         && !is_job_file (self, file)
+         && (inf_trust_is_users_choice (self->trust, file->parent->path)
+             || inf_trust_is_software (self->trust, file->parent->parent->path));
 }
 
 /* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may

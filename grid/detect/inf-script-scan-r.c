@@ -114,7 +114,8 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "site-library", NULL));
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "library", NULL));
   g_autofree char *engine = g_build_filename (r->home, "bin/exec/R", NULL);
-  if (g_file_test (engine, G_FILE_TEST_IS_REGULAR) && inf_trust_is_software (scan->trust, engine))
+  if (g_file_test (engine, G_FILE_TEST_IS_REGULAR)
+      && inf_trust_is_users_choice (scan->trust, engine))
     inf_trust_select (scan->trust, r->libraries->pdata[r->libraries->len - 1]);
 }
 

@@ -31,6 +31,7 @@ struct _InfTrust
   InfJobPlaces *places;
   GPtrArray *own_ways;    /* the steps to the home and the working directory */
   GHashTable *selected;   /* each InfFile that is the user's software, with what is sent of it */
+  GHashTable *approved;   /* those of them that a yes has selected */
   GHashTable *unapproved; /* each InfFile that the job would use */
   GHashTable *left_out;   /* caches inf_trust_list_left_out() */
 };
@@ -241,6 +242,18 @@ inf_trust_is_software (InfTrust *self, const char *path)
   return is_software (inf_trust_classify (self, path));
 }
 
+/* A host can choose the path that a question shows, so a yes or an input stands only for itself.
+ *
+ * Returns: whether the software at @path may bring other places without a question */
+gboolean
+inf_trust_is_users_choice (InfTrust *self, const char *path)
+{
+  InfFile *file;
+
+  return classify_path (self, path, &file) == INF_PLACE_SOFTWARE
+         && !covers (self, self->approved, file);
+}
+
 static gboolean
 is_login_file (const InfFile *file)
 {
@@ -329,6 +342,8 @@ select_entry (InfTrust *self, InfFile *file, gboolean is_approved)
   if (!is_approved && inf_file_is_readable_by_others (file))
     file->checks_modes = TRUE;
   g_hash_table_add (self->selected, file);
+  if (is_approved)
+    g_hash_table_add (self->approved, file);
   g_hash_table_remove_all (self->left_out);
 }
 
@@ -447,8 +462,7 @@ inf_trust_admit (InfTrust *self, const char *path)
   return FALSE;
 }
 
-/* Like inf_trust_admit(), for all of a venv or conda environment. A yes for a part is not enough.
- */
+/* Like inf_trust_admit(), for all of a venv or conda environment. A part is not enough. */
 gboolean
 inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix)
 {
@@ -458,6 +472,8 @@ inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix)
 
   if (!inf_trust_admit (self, marker) || !inf_trust_is_software (self, marker))
     return FALSE;
+  if (is_system_file (self, prefix->top))
+    return TRUE;
   g_autoptr (GPtrArray) entries = list_sent_entries (self, prefix);
   for (guint i = 0; i < entries->len; i++)
     if (!is_software (classify_file (self, entries->pdata[i])))
@@ -656,6 +672,7 @@ inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
   inf_file_tree_resolve (self->tree, NULL, self->places->home_path, self->own_ways);
   inf_file_tree_resolve (self->tree, NULL, inf_job_spec_get_working_dir (spec), self->own_ways);
   self->selected = g_hash_table_new (NULL, NULL);
+  self->approved = g_hash_table_new (NULL, NULL);
   self->left_out = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)g_ptr_array_unref);
   self->unapproved = g_hash_table_new (NULL, NULL);
 
@@ -680,6 +697,7 @@ inf_trust_free (InfTrust *self)
 {
   g_ptr_array_unref (self->own_ways);
   g_hash_table_unref (self->selected);
+  g_hash_table_unref (self->approved);
   g_hash_table_unref (self->left_out);
   g_hash_table_unref (self->unapproved);
   inf_input_names_free (self->names);

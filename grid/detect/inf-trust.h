@@ -42,6 +42,7 @@ const InfInputNames *inf_trust_get_names (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
 gboolean inf_trust_is_software (InfTrust *self, const char *path);
+gboolean inf_trust_is_users_choice (InfTrust *self, const char *path);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
 gboolean inf_trust_may_read_manifest (InfTrust *self, const char *path);
 gboolean inf_trust_admit (InfTrust *self, const char *path);

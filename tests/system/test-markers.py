@@ -370,6 +370,26 @@ def parts_of_an_environment(grid):
         expect(grid.list_offers(f"{options} ./job.sh", script), [str(env)])
 
 
+def part_of_r(grid):
+    """An input in an environment counts as software, but must not bring R's library and its environment."""
+    for name in ("R", "exec/R"):
+        grid.script(f"env/lib/R/bin/{name}", "")
+    env = grid.folder / "env"
+    grid.script("p/job.sh", f"{env}/lib/R/bin/R -e 1")
+    grid.type("mkdir env/conda-meta env/lib/R/library; touch env/conda-meta/history p/.infinityignore")
+    expect(grid.list_offers(f"--input {env}/lib/R/bin ./job.sh", "cd p"), [str(env)])
+
+
+def part_of_a_tree_in_opt(grid):
+    grid.type("mount -t tmpfs -o mode=755 tmpfs /opt; mkdir -p /opt/app/libexec; cp /bin/true /opt/app/libexec/helper")
+    grid.script("job.sh", "LD_LIBRARY_PATH=/opt/app/libexec /bin/true")
+    expect(grid.list_offers("./job.sh"), ["/opt/app/libexec"])
+    grid.answer("y", "infinity run ./job.sh")
+    grid.script("job.sh", "/opt/app/libexec/helper")
+    expect(grid.list_offers("./job.sh"), ["/opt/app"])
+    grid.type("umount /opt")
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -547,7 +567,7 @@ if __name__ == "__main__":
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
                            guessed_link_in_retry, other_destination, julia_depots, renv_links,
                            projects_beside_r_libraries, approved_file_in_installation, parts_of_an_environment,
-                           guessed_content_in_retry],
+                           part_of_r, part_of_a_tree_in_opt, guessed_content_in_retry],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
