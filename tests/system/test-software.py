@@ -283,7 +283,8 @@ def modules(case):
     printed = run_script(case, script, options="--with ~/modulefiles")
     assert re.search(r"submit with: --with \S+/sw/1.0\n.*status 125\n", printed, re.S), printed
     printed = run_script(case, script, options="--with ~/modulefiles --with ~/sw/1.0")
-    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n/\n.*'module load cluster/2 solver' fails.*\n7\n--a .* --flags/\n/\n", printed), printed
+    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\nhint: .* -x\n/\n.*'module load cluster/2 solver' fails.*\n"
+                        "7\n--a .* --flags/\n/\n", printed), printed
     printed = run_script(case, f"for m in cluster solver; do module load $m; done; solver; echo $?; {show}",
                          "export MODULEPATH=~/modulefiles", options="--with ~/sw/1.0")
     assert "\n7\n--a --long --list --of --flags/\n" in printed, printed
