@@ -292,7 +292,7 @@ def modules(case):
     case.write("guarded", "#%Module\nif {[file exists $env(HOME)/sw/1.0]} { prepend-path PATH $env(HOME)/sw/1.0/bin }\n")
     case.type("mv guarded ~/modulefiles/solver/0.9; printf '#%%Module\\nmodule-version solver/0.9 default\\n' >~/.modulerc")
     printed = run_script(case, "module load solver; echo $LOADEDMODULES", "export MODULEPATH=~/modulefiles")
-    assert re.fullmatch("Warning: 'module load solver' adds no folder .* --with\\.?\nsolver/0.9\n", printed), printed
+    assert re.fullmatch("Warning: 'module load solver' adds no folder .*\nhint: .* --with\\.?\nsolver/0.9\n", printed), printed
     case.type("rm ~/.modulerc")
     # A module file of the job's own could be someone else's.
     for line, first in (("module use mods; module load solver", "true"), ("ml solver", "export MODULEPATH=$PWD/mods")):
