@@ -190,8 +190,9 @@ def files_are_in_one_place(trial):
 
 @test
 def separate_folders(trial):
-    trial.run(2, "--separate-folders", trial.script("echo $R >>log"))
-    assert [(trial.folder / name).read_text() for name in ("log", "from-ash/log")] == ["0\n", "1\n"]
+    trial.run(2, "--separate-folders", trial.script("echo $R >>log; echo $R >rank"))
+    assert sorted((trial.folder / "log").read_text().split()) == ["0", "1"]
+    assert [(trial.folder / name).read_text() for name in ("rank", "from-ash/rank")] == ["0\n", "1\n"]
 
 
 @test
@@ -416,7 +417,7 @@ def host_without_fuse(trial):
         trial.infinity("run", "--wait", "--host", "ash", trial.script("true"))
         trial.run(2, "--separate-folders", "./script")
         trial.infinity("run", "--wait", "--host", "elm,ash", "taskadd", "--generate", "10")
-        eventually(lambda: re.search("ash: does not support a shared folder.*try --separate-folders",
+        eventually(lambda: re.search("ash: does not support a shared folder.*\nhint: .*try --separate-folders",
                                      trial.fail("run", *trial.options(2), "./script")))
 
 
