@@ -5,6 +5,7 @@
 #include "grid/runtime/sandbox/inf-sandbox-probe.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <glib/gstdio.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,21 +16,47 @@
 
 #define LINGERING "lingering in "
 
-/* Counts the processes in a PID namespace, given as "pid:[4026532…]". */
-static guint
-count_in_namespace (const char *name)
+/* @name: a PID namespace, as in "pid:[4026532…]"
+ * Returns: (transfer full): the path of the namespace's link for each process in it */
+static GPtrArray *
+list_in_namespace (const char *name)
 {
   g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
+  GPtrArray *paths = g_ptr_array_new_with_free_func (g_free);
   const char *pid;
-  guint n = 0;
 
   while ((pid = g_dir_read_name (dir)))
     {
       g_autofree char *path = g_build_filename ("/proc", pid, "ns/pid", NULL);
       g_autofree char *target = g_ascii_isdigit (*pid) ? g_file_read_link (path, NULL) : NULL;
-      n += target && g_str_equal (target, name);
+
+      if (target && g_str_equal (target, name))
+        g_ptr_array_add (paths, g_steal_pointer (&path));
     }
-  return n;
+  return paths;
+}
+
+static guint
+count_in_namespace (const char *name)
+{
+  g_autoptr (GPtrArray) paths = list_in_namespace (name);
+
+  return paths->len;
+}
+
+/* Keeps the namespace open until this program exits. The kernel would otherwise give its name to
+ * the sandbox of another test as soon as it is empty. */
+static void
+pin_namespace (const char *name)
+{
+  g_autoptr (GPtrArray) paths = list_in_namespace (name);
+  int fd = -1;
+
+  g_assert_cmpuint (paths->len, >=, 2);
+  /* Some of the processes are about to exit. */
+  for (guint i = 0; i < paths->len && fd < 0; i++)
+    fd = open (paths->pdata[i], O_RDONLY | O_CLOEXEC);
+  g_assert_cmpint (fd, >=, 0);
 }
 
 static gboolean
@@ -57,7 +84,7 @@ begin_lingering (TestJob *job, char **ret_namespace)
   test_run_wait_for_output (run, ".\n");
   g_autofree char *output = test_run_get_output (run);
   *ret_namespace = namespace_from (output);
-  g_assert_cmpuint (count_in_namespace (*ret_namespace), >=, 2);
+  pin_namespace (*ret_namespace);
   return run;
 }
 
@@ -154,7 +181,7 @@ test_a_killed_owner_leaves_no_process (void)
   pid_t supervisor = find_supervisor_of (atoi (g_subprocess_get_identifier (owner)));
   g_autofree char *supervisor_text = g_strdup_printf ("%d", supervisor);
 
-  g_assert_cmpuint (count_in_namespace (name), >=, 2);
+  pin_namespace (name);
   g_subprocess_force_exit (owner);
   g_subprocess_wait (owner, NULL, NULL);
   test_wait_until (namespace_is_empty, name, "an orphaned sandbox to be gone");
