@@ -101,9 +101,9 @@ def default_limit_needs_no_more_credits(grid):
             grid.type(f"infinity host set --price {price}", host)
             await_value(lambda: grid.query(f"peers {host}")["price"], price * 10**6)
 
-    set_price(10)
-    expect_in(grid.type("infinity run --workflow -n 4 true 2>&1"), "Your credits cover only")
-    expect_in(grid.type("infinity run --workflow -n 4 -t 1d true 2>&1", status=125), "could use up all your credits")
+    set_price(20)
+    expect_in(grid.type("infinity run --workflow -n 2 true 2>&1"), "Your credits cover only")
+    expect_in(grid.type("infinity run --workflow -n 2 -t 1d true 2>&1", status=125), "could use up all your credits")
     set_price(1)
 
 
