@@ -256,13 +256,29 @@ count_words_in_copy (const char *copy, const InfDbSchema *schema)
   return n;
 }
 
+static goffset
+get_wal_size (Fixture *fixture)
+{
+  g_autofree char *path = g_strconcat (fixture->path, "-wal", NULL);
+  GStatBuf info;
+
+  return g_stat (path, &info) == 0 ? info.st_size : -1;
+}
+
 /* Returns the number of words that a restart after a crash would find. */
 static guint
 count_words_on_disk (Fixture *fixture)
 {
   g_autofree char *copy = g_strconcat (fixture->path, "-copy", NULL);
+  goffset wal_size;
 
-  copy_files (fixture->path, copy);
+  /* The sync thread may empty the WAL into the database between the two copies. */
+  do
+    {
+      wal_size = get_wal_size (fixture);
+      copy_files (fixture->path, copy);
+    }
+  while (get_wal_size (fixture) != wal_size);
   return count_words_in_copy (copy, &of_first);
 }
 
@@ -325,15 +341,6 @@ test_saved_commits_are_on_disk (Fixture *fixture, gconstpointer unused)
         }
     }
   g_assert_cmpuint (reports.n_saved, ==, 500);
-}
-
-static goffset
-get_wal_size (Fixture *fixture)
-{
-  g_autofree char *path = g_strconcat (fixture->path, "-wal", NULL);
-  GStatBuf info;
-
-  return g_stat (path, &info) == 0 ? info.st_size : -1;
 }
 
 /* The second round also begins a new WAL while syncs block. */
