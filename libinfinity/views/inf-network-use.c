@@ -31,8 +31,8 @@ static const char *const explanations[] = {
   [INF_FORWARD_TOO_MANY] = N_ ("the job reached the limit of direct sockets"),
   [INF_FORWARD_DIAL_FAILED] = N_ ("a direct connection failed (check the firewalls)"),
   [INF_FORWARD_OTHER_SUBNET] = N_ ("another host is in a different subnet or behind a relay"),
-  [INF_FORWARD_NO_TLS]
-  = N_ ("kernel TLS is not loaded, and encrypted jobs need it (run 'sudo modprobe tls' there)"),
+  [INF_FORWARD_NO_TLS] = N_ ("kernel TLS is not loaded, and encrypted direct sockets need it (run "
+                             "'sudo modprobe tls' there)"),
   [INF_FORWARD_UNSUPPORTED]
   = N_ ("direct sockets are not supported (that node's status gives the reason)"),
   [INF_FORWARD_REFUSED]
