@@ -294,7 +294,9 @@ find_columns (InfTaskCsv *self)
 static gboolean
 starts_formula (const char *text)
 {
-  gunichar first = g_utf8_get_char (text + strspn (text, " \""));
+  while (*text == '"' || g_unichar_isspace (g_utf8_get_char (text)))
+    text = g_utf8_next_char (text);
+  gunichar first = g_utf8_get_char (text);
 
   return first != 0 && g_utf8_strchr ("=+-@＝＋－＠", -1, first) != NULL;
 }
