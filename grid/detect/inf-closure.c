@@ -256,8 +256,11 @@ static gboolean
 claim_for_opt (InfClosure *self, InfFile *file)
 {
   InfFile *top = inf_job_places_find_own_tree (self->places, file);
+  InfPrefix prefix;
 
-  if (!top || is_job_file (self, file))
+  /* An environment's folder stands only for its software, which claim_for_prefix() sends. */
+  if (!top || is_job_file (self, file)
+      || inf_prefix_recognize (self->tree, top, self->places->user_dirs, &prefix))
     return FALSE;
   if (!inf_trust_is_users_choice (self->trust, file->path)
       && !inf_trust_admit (self->trust, top->path))

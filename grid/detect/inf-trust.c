@@ -200,9 +200,10 @@ find_last_link (const GPtrArray *steps)
   return NULL;
 }
 
-/* @ret_file: (out): the file, or else its nearest parent that exists */
+/* @ret_file: (out): the file, or else its nearest parent that exists
+ * @ret_origin: (out): the administrator's link that makes it software, or else the same file */
 static InfPlace
-classify_path (InfTrust *self, const char *path, InfFile **ret_file)
+trace_path (InfTrust *self, const char *path, InfFile **ret_file, InfFile **ret_origin)
 {
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   g_autofree char *existing = g_strdup (path);
@@ -216,6 +217,7 @@ classify_path (InfTrust *self, const char *path, InfFile **ret_file)
       file = inf_file_tree_resolve (self->tree, NULL, existing, steps);
     }
   *ret_file = file;
+  *ret_origin = file;
 
   InfPlace place = classify_file (self, file);
   InfFile *link = find_last_link (steps);
@@ -224,7 +226,18 @@ classify_path (InfTrust *self, const char *path, InfFile **ret_file)
   /* An administrator's link adds a public file to the software that it is in. */
   gboolean is_linked = S_ISREG (file->mode) && file->is_public
                        && file == inf_file_tree_resolve (self->tree, NULL, link->path, NULL);
-  return is_linked && is_software (classify_file (self, link)) ? INF_PLACE_SOFTWARE : place;
+  if (!is_linked || !is_software (classify_file (self, link)))
+    return place;
+  *ret_origin = link;
+  return INF_PLACE_SOFTWARE;
+}
+
+static InfPlace
+classify_path (InfTrust *self, const char *path, InfFile **ret_file)
+{
+  InfFile *origin;
+
+  return trace_path (self, path, ret_file, &origin);
 }
 
 InfPlace
@@ -248,10 +261,11 @@ inf_trust_is_software (InfTrust *self, const char *path)
 gboolean
 inf_trust_is_users_choice (InfTrust *self, const char *path)
 {
-  InfFile *file;
+  InfFile *file, *origin;
 
-  return classify_path (self, path, &file) == INF_PLACE_SOFTWARE
-         && !covers (self, self->approved, file);
+  trace_path (self, path, &file, &origin);
+  return classify_file (self, origin) == INF_PLACE_SOFTWARE
+         && !covers (self, self->approved, origin);
 }
 
 static gboolean
@@ -445,9 +459,9 @@ inf_trust_admit (InfTrust *self, const char *path)
 
   if (!g_file_test (path, G_FILE_TEST_EXISTS))
     return FALSE;
-  /* An administrator's link may have led here. */
+  /* An administrator's link may have led here. Its target brings no more than the link would. */
   if (place == INF_PLACE_SOFTWARE && !is_selected (self, file))
-    select_file (self, file, FALSE);
+    select_file (self, file, !inf_trust_is_users_choice (self, path));
   if (is_software (place))
     return TRUE;
   if (place == INF_PLACE_SECRET)
@@ -472,17 +486,20 @@ inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix)
 
   if (!inf_trust_admit (self, marker) || !inf_trust_is_software (self, marker))
     return FALSE;
-  if (is_system_file (self, prefix->top))
-    return TRUE;
   g_autoptr (GPtrArray) entries = list_sent_entries (self, prefix);
+  gboolean is_admitted = TRUE;
   for (guint i = 0; i < entries->len; i++)
-    if (!is_software (classify_file (self, entries->pdata[i])))
-      {
-        if (!is_above_home (self, prefix->top))
-          g_hash_table_add (self->unapproved, prefix->top);
-        return FALSE;
-      }
-  return TRUE;
+    {
+      /* A yes for a folder of the system would not cover its private entries. */
+      InfFile *asked = is_system_file (self, prefix->top) ? entries->pdata[i] : prefix->top;
+
+      if (is_software (classify_file (self, entries->pdata[i])))
+        continue;
+      is_admitted = FALSE;
+      if (!is_above_home (self, asked))
+        g_hash_table_add (self->unapproved, asked);
+    }
+  return is_admitted;
 }
 
 /* Like inf_trust_admit(), for a program or a --with. The user has not named the target of a link.

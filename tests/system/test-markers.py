@@ -390,6 +390,29 @@ def part_of_a_tree_in_opt(grid):
     grid.type("umount /opt")
 
 
+def program_beside_a_venv_in_opt(grid):
+    """The venv's folder stands only for its software, so the yes adds one file."""
+    grid.type("""mount -t tmpfs -o mode=755 tmpfs /opt; python3 -m venv --without-pip /opt/app
+                 cp /bin/true /opt/app/start; echo token >/opt/app/pip.conf""")
+    grid.script("job.sh", "#SBATCH -n 1\n/opt/app/start && find /opt -maxdepth 2 -type f -not -name pyvenv.cfg")
+    shell = "export PATH=$PATH:/opt/app/bin"
+    expect(grid.list_offers("job.sh", shell), ["/opt/app/start"])
+    grid.answer("y", f"{shell}; infinity run job.sh")
+    expect(grid.type(f"{shell}; infinity run -q job.sh"), "/opt/app/start\n")
+    grid.type("umount /opt")
+
+
+def private_folder_of_a_conda_in_usr(grid):
+    """Only the public files of /usr are the system's."""
+    grid.type("""mount -t tmpfs -o mode=755 tmpfs /usr/src; mkdir -p /usr/src/env; cd /usr/src/env
+                 install -D -m 644 /dev/null conda-meta/history; install -D /bin/true bin/tool; mkdir -m 700 data""")
+    grid.script("job.sh", "/usr/src/env/bin/tool")
+    expect(grid.list_offers("./job.sh"), ["/usr/src/env/data"])
+    grid.answer("y", "infinity run ./job.sh")
+    expect(grid.list_offers("./job.sh"), [])
+    grid.type("infinity run ./job.sh; umount /usr/src")
+
+
 def list_marked_paths(user):
     """Returns each marker's absolute path, and its path from the job's folder.
 
@@ -567,7 +590,8 @@ if __name__ == "__main__":
                            edited_between_jobs, ignored_output, file_of_another_task, guessed_link_in_array,
                            guessed_link_in_retry, other_destination, julia_depots, renv_links,
                            projects_beside_r_libraries, approved_file_in_installation, parts_of_an_environment,
-                           part_of_r, part_of_a_tree_in_opt, guessed_content_in_retry],
+                           part_of_r, part_of_a_tree_in_opt, program_beside_a_venv_in_opt,
+                           private_folder_of_a_conda_in_usr, guessed_content_in_retry],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)

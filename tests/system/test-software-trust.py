@@ -220,6 +220,35 @@ def tools_of_a_job(grid):
     expect_refusal(grid, "--no-project ./next", "add it with --with")
 
 
+def approved_conda_brings_no_environments(grid):
+    """The environments in ~/.conda/envs come only with a conda that the shell selects."""
+    env = f"{HOME}/.conda/envs/private"
+    grid.write("conda", f"#!/bin/sh\necho export CONDA_PREFIX={env} PATH={env}/bin:$PATH\n")
+    grid.type(f"install -D conda ~/other/bin/conda; mkdir -p {env}/conda-meta; touch {env}/conda-meta/history")
+    grid.type(f"install -D /bin/true {env}/bin/tool")
+    grid.script("job.sh", "~/other/bin/conda activate private; tool")
+    assert env in list_sent(grid, "./job.sh", "export PATH=~/other/bin:$PATH")
+
+    grid.script("job.sh", "~/other/bin/conda info; true")
+    grid.answer("y", "infinity run ./job.sh")
+    grid.script("job.sh", "~/other/bin/conda activate private; tool")
+    expect_nothing_private(grid, "./job.sh")
+    expect(grid.list_offers("./job.sh"), [env])
+    grid.type("rm -r ~/.conda ~/other")
+
+
+def installation_is_approved_whole(grid):
+    """The question for `bin` shows its parent, because the programs there bring `share`."""
+    grid.type("install -D /bin/true ~/app/bin/tool; install -D /dev/null ~/app/share/data")
+    grid.script("job.sh", "LD_LIBRARY_PATH=~/app/bin /bin/true")
+    expect(grid.list_offers("./job.sh"), [f"{HOME}/app"])
+    grid.script("job.sh", "~/app/bin/tool")
+    expect(list_sent(grid, "./job.sh"), [])
+    grid.answer("y", "infinity run ./job.sh")
+    assert f"{HOME}/app/share" in list_sent(grid, "./job.sh")
+    grid.type("rm -r ~/app")
+
+
 def returned_code(grid):
     plant(grid, {
         "run": "PYTHONPATH=$HOME python3 -c 'import private.x.y'; ~/private/bin/tool",
@@ -299,5 +328,6 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [scripts_choose_no_program, replies_approve_nothing, links_select_nothing, tools_of_a_job,
                        further_programs_are_arguments, scans_read_only_what_is_sent, markers_release_no_private_files,
+                       approved_conda_brings_no_environments, installation_is_approved_whole,
                        returned_code, the_shell_selects_software, startup_code, keys_are_never_software,
                        edited_login_files, tools_see_only_software]}, n_hosts=2)

@@ -4,7 +4,10 @@ foreach name : ['inf-hash-cache', 'inf-learned-software', 'inf-replay', 'inf-scr
     suite: 'unit', protocol: 'tap', env: software_test_env, depends: infinity_sandbox)
 endforeach
 
-test('inf-software-finder',
-  executable('test-inf-software-finder', 'test-inf-software-finder.c', dependencies: grid_detect_dep),
-  suite: ['unit', 'long'],
+finder_test = executable('test-inf-software-finder', 'test-inf-software-finder.c',
+  dependencies: grid_detect_dep)
+root_case = '/software-finder/administrators-link'
+test('inf-software-finder', finder_test, args: ['-s', root_case], suite: ['unit', 'long'],
   protocol: 'tap', env: software_test_env, depends: infinity_sandbox, timeout: 300, priority: 1)
+test('inf-software-finder-root', finder_test, args: ['-p', root_case], suite: ['unit', 'root'],
+  protocol: 'tap', env: software_test_env, depends: infinity_sandbox, timeout: 300)

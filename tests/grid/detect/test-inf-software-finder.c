@@ -5,6 +5,7 @@
 
 #include <glib/gstdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Each test has a directory that everyone can read, with "home" and the working directory
  * "home/work" in it. In paths and commands, "@" stands for that directory. */
@@ -14,6 +15,7 @@
 #define PROGRAM(call)                                                                              \
   "echo 'int " call " (void); int main (void) { return " call " (); }' | cc -xc - -xnone "
 #define PLAIN_PROGRAM "echo 'int main (void) { return 0; }' | cc -xc - "
+#define NOBODY_UID 65534
 
 typedef struct
 {
@@ -779,6 +781,31 @@ test_home_prefix (Fixture *f, gconstpointer data)
 }
 
 static void
+test_administrators_link (Fixture *f, gconstpointer data)
+{
+  if (geteuid () != 0)
+    {
+      g_test_skip ("only root can make an administrator's link");
+      return;
+    }
+  shell (f, "mkdir -p tools home/app/bin home/app/share; touch home/app/share/x;"
+            "cp /bin/true home/app/bin/tool; ln -s @/home/app/bin/tool tools/tool");
+  f->spec->args = g_strsplit (expand (f, "-c @/tools/tool"), " ", -1);
+  /* To root, every link is a user's link. */
+  g_assert_no_errno (seteuid (NOBODY_UID));
+
+  /* A yes for the link's folder brings the target, but not its installation. */
+  inf_set_strv (&f->findings->chosen_software, g_strsplit (expand (f, "@/tools"), " ", -1));
+  find (f, "/bin/sh");
+  assert_sent (f, "@/tools/tool !@/home/app/share/x");
+
+  set_variable (f, "PATH", "@/tools");
+  find (f, "/bin/sh");
+  assert_sent (f, "@/tools/tool @/home/app/share/x");
+  g_assert_no_errno (seteuid (0));
+}
+
+static void
 test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
 {
   if (!g_file_test ("/usr/bin/make", G_FILE_TEST_EXISTS))
@@ -1015,6 +1042,7 @@ main (int argc, char **argv)
     { "/software-finder/uv", test_uv },
     { "/software-finder/pixi", test_pixi },
     { "/software-finder/home-prefix", test_home_prefix },
+    { "/software-finder/administrators-link", test_administrators_link },
     { "/software-finder/compilers-get-headers-and-libraries",
       test_compilers_get_headers_and_libraries },
     { "/software-finder/script-sets-the-library-path", test_script_sets_the_library_path },
