@@ -209,6 +209,12 @@ class LyingGrid(Lab):
                                       [lie for lie in ordered if lie[0] == "."])
         return [lie for pair in pairs for lie in pair if lie][:n_lies]
 
+    def release_stalled(self):
+        """Lets the liar send the messages that it has held back so far."""
+        self.set_stalling(False)
+        concurrent.futures.wait(self._actions, AFTER_LIE_S)
+        self.set_stalling(True)
+
     def tell(self, action, site, lies, is_required=True):
         """Repeats `action` until all `lies` are told, or the rest no longer apply."""
         began, left, n_futile = time.monotonic(), set(lies), 0
@@ -226,9 +232,7 @@ class LyingGrid(Lab):
         for lie in left | {"skip"}:
             (self.files / "planned" / site / lie).unlink(missing_ok=True)
         if not self.options.slow and any(re.match("stall|repeat|later", lie) for lie in lies):
-            self.set_stalling(False)
-            concurrent.futures.wait(self._actions, AFTER_LIE_S)
-            self.set_stalling(True)
+            self.release_stalled()
         if left:
             print(f"# no opportunity at {site} for: {' '.join(sorted(left))}", flush=True)
         assert not (is_required and left == set(lies)), f"no lie was told at {site}"

@@ -248,6 +248,8 @@ def replica(grid):
     grid.sweep(list_from_oak, ["reply dht.list"])
     grid.sweep(use_from_liar, ["request dht.batch"])
     grid.sweep(list_from_liar, ["request dht.list"])
+    # A stalled request has no timeout, and the liar's next put would wait behind it.
+    grid.release_stalled()
     grid.sweep(reconnect, calls("request", "dht.hello dht.exchange"), r".* dht\.", is_costly=True)
     assert grid.must("elm", "infinity get user/truth") == "42"
 
