@@ -126,9 +126,10 @@ fetch_page (InfDBusJobs1 *jobs, const Listing *listing, guint offset, guint32 *r
 static gboolean
 is_repeated (GVariant *row, GHashTable *seen_ids)
 {
-  char *id = NULL;
+  /* g_variant_lookup() would serialize the row, which is then slower to read. */
+  g_autoptr (GVariant) id = g_variant_lookup_value (row, "id", G_VARIANT_TYPE_STRING);
 
-  return g_variant_lookup (row, "id", "s", &id) && !g_hash_table_add (seen_ids, id);
+  return id && !g_hash_table_add (seen_ids, g_variant_dup_string (id, NULL));
 }
 
 /* Returns: (transfer full) (nullable): an `aa{sv}` */

@@ -201,11 +201,14 @@ inf_record_to_variant (const InfRecordType *type, gconstpointer record)
   g_variant_builder_init (&builder, is_tuple ? G_VARIANT_TYPE_TUPLE : G_VARIANT_TYPE_VARDICT);
   for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
     {
+      if (!is_tuple
+          && ((field->flags & INF_FIELD_KEY_FILE_ONLY) || inf_field_is_omitted (field, record)))
+        continue;
       g_autoptr (GVariant) value = inf_field_get (field, record);
 
       if (is_tuple)
         g_variant_builder_add_value (&builder, value);
-      else if (!(field->flags & INF_FIELD_KEY_FILE_ONLY) && !inf_field_is_omitted (field, record))
+      else
         g_variant_builder_add_value (&builder,
                                      g_variant_new_dict_entry (g_variant_new_string (field->name),
                                                                g_variant_new_variant (value)));
