@@ -252,22 +252,31 @@ add_companions (InfClosure *self, InfFile *file)
     }
 }
 
+/* Queues the tree of a program in /opt/NAME or /usr/local/NAME.
+ * Returns: whether @file is sent only with that tree. A private program is sent by itself */
 static gboolean
 claim_for_opt (InfClosure *self, InfFile *file)
 {
   InfFile *top = inf_job_places_find_own_tree (self->places, file);
   InfPrefix prefix;
 
-  /* An environment's folder stands only for its software, which claim_for_prefix() sends. */
-  if (!top || is_job_file (self, file)
-      || inf_prefix_recognize (self->tree, top, self->places->user_dirs, &prefix))
+  if (!top || is_job_file (self, file))
     return FALSE;
+  /* An environment's folder stands only for its software, and the rest may be the user's data. */
+  if (inf_prefix_recognize (self->tree, top, self->places->user_dirs, &prefix))
+    {
+      warn (self,
+            "'%s' is sent without the files beside it, because '%s' is an environment" INF_HINT
+            "if the job needs some, name each with --with",
+            file->path, top->path);
+      return FALSE;
+    }
   if (!inf_trust_is_users_choice (self->trust, file->path)
       && !inf_trust_admit (self->trust, top->path))
     return TRUE;
   top->checks_modes |= inf_file_is_readable_by_others (top);
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
-  return TRUE;
+  return !inf_file_is_private_within (file, top);
 }
 
 static gboolean
@@ -744,7 +753,10 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
         continue;
       if (inf_file_is_private (child))
         {
-          if (!child->part && !S_ISDIR (child->mode) && !inf_file_name_is_private (child->name))
+          gboolean is_sent = child->part || g_hash_table_contains (self->queued, child);
+          gboolean is_secret_dir = S_ISDIR (child->mode) && child->is_secret;
+
+          if (!is_sent && !is_secret_dir && !inf_file_name_is_private (child->name))
             g_ptr_array_add (skipped, (char *)child->path);
           continue;
         }

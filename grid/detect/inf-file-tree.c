@@ -257,11 +257,26 @@ inf_file_is_readable_by_others (const InfFile *file)
   return (file->mode & (S_IRGRP | S_IROTH)) != 0;
 }
 
+/* A script can name any public folder in /usr without a question, so that brings only public files.
+ * Returns: whether @file is in such a folder and not world-readable, unless the user selected it */
+static gboolean
+is_restricted_in_usr (const InfFile *file)
+{
+  gboolean is_world_readable = file->is_public && (file->mode & S_IROTH);
+
+  if (is_world_readable || !inf_file_is_below_path (file, "/usr") || !file->parent->is_public)
+    return FALSE;
+  for (const InfFile *each = file; each; each = each->parent)
+    if (each->allows_restricted)
+      return FALSE;
+  return TRUE;
+}
+
 /* Returns: whether a directory of software is sent without @file */
 gboolean
 inf_file_is_private (const InfFile *file)
 {
-  if (file->is_secret || inf_file_name_is_private (file->name))
+  if (file->is_secret || inf_file_name_is_private (file->name) || is_restricted_in_usr (file))
     return TRUE;
   if (!inf_file_mode_is_private (file->mode, file->version.size_bytes))
     return FALSE;

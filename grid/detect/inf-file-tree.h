@@ -44,6 +44,8 @@ typedef enum
  * @is_public: whether every user can read it
  * @is_users_link: see inf_symlink_is_users()
  * @is_secret: whether it is or lies in a store of credentials or a node's state
+ * @allows_restricted: whether the user has selected this tree, so that even in /usr it is sent with
+ *   the files that are not world-readable
  * @checks_modes: whether the small owner-only files in this directory tree are private
  * @is_chosen_python: whether it is the standard library of a Python that the user chose
  * @is_unmodified: whether it is as an included package installed it
@@ -64,6 +66,7 @@ struct _InfFile
   gboolean is_public;
   gboolean is_users_link;
   gboolean is_secret;
+  gboolean allows_restricted;
   gboolean checks_modes;
   gboolean is_chosen_python;
   gboolean is_unmodified;

@@ -31,7 +31,7 @@ struct _InfTrust
   InfJobPlaces *places;
   GPtrArray *own_ways;    /* the steps to the home and the working directory */
   GHashTable *selected;   /* each InfFile that is the user's software, with what is sent of it */
-  GHashTable *approved;   /* those of them that a yes has selected */
+  GHashTable *approved;   /* those of them that only a yes has led to */
   GHashTable *unapproved; /* each InfFile that the job would use */
   GHashTable *left_out;   /* caches inf_trust_list_left_out() */
 };
@@ -74,6 +74,8 @@ is_in_environment (InfTrust *self, InfFile *file)
       return FALSE;
   if (!self->spec->has_strict_umask || inf_file_is_readable_by_others (prefix.top))
     prefix.top->checks_modes = TRUE;
+  if (inf_job_places_is_input (self->places, prefix.top) || is_in_working_dir (self, prefix.top))
+    prefix.top->allows_restricted = TRUE;
   if (file == prefix.top)
     return !inf_job_places_is_above_user_dir (self->places, file);
   return !inf_file_is_private_within (file, prefix.top);
@@ -263,6 +265,7 @@ inf_trust_is_users_choice (InfTrust *self, const char *path)
 {
   InfFile *file, *origin;
 
+  /* The target of an administrator's link counts as the link does. */
   trace_path (self, path, &file, &origin);
   return classify_file (self, origin) == INF_PLACE_SOFTWARE
          && !covers (self, self->approved, origin);
@@ -398,14 +401,27 @@ select_file (InfTrust *self, InfFile *file, gboolean is_approved)
     select_entry (self, file, is_approved);
 }
 
+/* /usr and /usr/local hold everyone's software, so they are no installation of the user's. */
+static void
+allow_restricted (InfFile *file)
+{
+  if (file && !matches ("^(/usr(/local)?)?$", file->path))
+    file->allows_restricted = TRUE;
+}
+
 static void
 select_path (InfTrust *self, const char *path, gboolean is_approved)
 {
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
 
-  if (file)
-    select_file (self, find_users_link (self, steps) ?: file, is_approved);
+  if (!file)
+    return;
+  file = find_users_link (self, steps) ?: file;
+  allow_restricted (file);
+  if (!is_approved)
+    allow_restricted (inf_trust_find_installation (self, file));
+  select_file (self, file, is_approved);
 }
 
 /* Makes @path and its installation the user's software. @path must not come from the content of a
@@ -431,14 +447,19 @@ may_send_job_file (InfTrust *self, const InfFile *file)
 static InfFile *
 find_piece (InfTrust *self, InfFile *file)
 {
-  InfFile *piece = inf_trust_find_installation (self, file)
-                       ?: inf_job_places_find_own_tree (self->places, file);
+  InfFile *own_tree = inf_job_places_find_own_tree (self->places, file);
+  InfFile *piece = inf_trust_find_installation (self, file);
+  InfPrefix prefix;
 
+  /* A yes for an environment would not cover a program beside it. */
+  if (!piece && !is_environment (self, own_tree, &prefix))
+    piece = own_tree;
   if (!piece && strstr (file->name, ".so") && matches ("^lib(32|64)?$", file->parent->name)
       && !inf_job_places_is_above_user_dir (self->places, file->parent))
     piece = file->parent;
-  /* Software that is selected already is sent without this file. */
-  if (!piece || is_selected (self, piece) || is_selected (self, file->parent))
+  /* A yes for a piece that is sent already would not add this file. */
+  if (!piece || is_system_file (self, piece) || is_selected (self, piece)
+      || is_selected (self, file->parent))
     return file;
   return piece;
 }
@@ -459,7 +480,7 @@ inf_trust_admit (InfTrust *self, const char *path)
 
   if (!g_file_test (path, G_FILE_TEST_EXISTS))
     return FALSE;
-  /* An administrator's link may have led here. Its target brings no more than the link would. */
+  /* An administrator's link may have led here. If the link is only approved, so is its target. */
   if (place == INF_PLACE_SOFTWARE && !is_selected (self, file))
     select_file (self, file, !inf_trust_is_users_choice (self, path));
   if (is_software (place))
@@ -486,20 +507,17 @@ inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix)
 
   if (!inf_trust_admit (self, marker) || !inf_trust_is_software (self, marker))
     return FALSE;
+  if (is_system_file (self, prefix->top))
+    return TRUE;
   g_autoptr (GPtrArray) entries = list_sent_entries (self, prefix);
-  gboolean is_admitted = TRUE;
   for (guint i = 0; i < entries->len; i++)
-    {
-      /* A yes for a folder of the system would not cover its private entries. */
-      InfFile *asked = is_system_file (self, prefix->top) ? entries->pdata[i] : prefix->top;
-
-      if (is_software (classify_file (self, entries->pdata[i])))
-        continue;
-      is_admitted = FALSE;
-      if (!is_above_home (self, asked))
-        g_hash_table_add (self->unapproved, asked);
-    }
-  return is_admitted;
+    if (!is_software (classify_file (self, entries->pdata[i])))
+      {
+        if (!is_above_home (self, prefix->top))
+          g_hash_table_add (self->unapproved, prefix->top);
+        return FALSE;
+      }
+  return TRUE;
 }
 
 /* Like inf_trust_admit(), for a program or a --with. The user has not named the target of a link.

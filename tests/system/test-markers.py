@@ -396,21 +396,52 @@ def program_beside_a_venv_in_opt(grid):
                  cp /bin/true /opt/app/start; echo token >/opt/app/pip.conf""")
     grid.script("job.sh", "#SBATCH -n 1\n/opt/app/start && find /opt -maxdepth 2 -type f -not -name pyvenv.cfg")
     shell = "export PATH=$PATH:/opt/app/bin"
+    expect(grid.list_offers("job.sh"), ["/opt/app/start"])
     expect(grid.list_offers("job.sh", shell), ["/opt/app/start"])
     grid.answer("y", f"{shell}; infinity run job.sh")
-    expect(grid.type(f"{shell}; infinity run -q job.sh"), "/opt/app/start\n")
+    expect(grid.type(f"{shell}; infinity run -q job.sh 2>/dev/null"), "/opt/app/start\n")
+    assert "without the files beside it" in grid.type("infinity run /opt/app/start 2>&1")
     grid.type("umount /opt")
 
 
-def private_folder_of_a_conda_in_usr(grid):
-    """Only the public files of /usr are the system's."""
-    grid.type("""mount -t tmpfs -o mode=755 tmpfs /usr/src; mkdir -p /usr/src/env; cd /usr/src/env
-                 install -D -m 644 /dev/null conda-meta/history; install -D /bin/true bin/tool; mkdir -m 700 data""")
-    grid.script("job.sh", "/usr/src/env/bin/tool")
-    expect(grid.list_offers("./job.sh"), ["/usr/src/env/data"])
-    grid.answer("y", "infinity run ./job.sh")
-    expect(grid.list_offers("./job.sh"), [])
-    grid.type("infinity run ./job.sh; umount /usr/src")
+def private_files_in_usr(grid):
+    """Only the public files of /usr are the system's, so a script alone gets no others."""
+    grid.type("""mount -t tmpfs -o mode=755 tmpfs /usr/src; mount -t tmpfs -o mode=755 tmpfs /usr/local
+                 install -D -m 644 /dev/null /usr/src/env/conda-meta/history
+                 install -D -m 644 /dev/null /usr/src/python/module/__init__.py
+                 install -D /bin/true /usr/src/env/bin/tool; install -D /bin/true /usr/local/app/bin/tool
+                 for dir in /usr/src/env /usr/src/env/share /usr/src/python/module /usr/local/app; do
+                   mkdir -p $dir; mkdir -m 750 $dir/data; touch $dir/data/marker $dir/public
+                   head -c 100000 /dev/zero >$dir/marker; chmod 600 $dir/marker
+                 done
+                 chmod 711 /usr/src/env/share/data""")
+    grid.script("job.sh", """#SBATCH -n 1
+/usr/src/env/bin/tool; /usr/local/app/bin/tool; PYTHONPATH=/usr/src/python python3 -B -c 'import module'
+find /usr/src /usr/local -name "$1" | sort""")
+    expect(grid.list_offers("job.sh marker"), [])
+    expect(len(grid.type("infinity run -q job.sh public 2>/dev/null").splitlines()), 4)
+    expect(grid.type("infinity run -q job.sh marker 2>/dev/null"), "")
+    assert "private files in the software are not sent" in grid.type("infinity run job.sh marker 2>&1")
+    expect(grid.type("infinity run -q --with /usr/local/app/data job.sh marker 2>/dev/null"),
+           "/usr/local/app/data/marker\n")
+
+    # What the user selects is sent as it is elsewhere, and so is the project's venv.
+    app_markers = "/usr/local/app/data/marker\n/usr/local/app/marker\n"
+    expect(grid.type("infinity run -q --with /usr/local/app job.sh marker 2>/dev/null"), app_markers)
+    expect(grid.type("PATH=$PATH:/usr/local/app/bin infinity run -q job.sh marker 2>/dev/null"), app_markers)
+    grid.type("mkdir /usr/local/bin")
+    expect(grid.type("PATH=$PATH:/usr/local/bin infinity run -q job.sh marker 2>/dev/null"), "")
+    grid.type("""mkdir /usr/src/project; cd /usr/src/project; python3 -m venv --without-pip .venv
+                 install -m 640 /dev/null $(echo .venv/lib/*/site-packages)/added.py
+                 printf '#!/bin/sh\\n.venv/bin/python -m added' >job.sh; chmod +x job.sh; infinity run ./job.sh""")
+
+    # A yes for a private program sends it, although the rest of its tree goes without it.
+    grid.type("install -m 750 /bin/echo /usr/local/app/bin/licensed")
+    grid.script("job.sh", "#SBATCH -n 1\n/usr/local/app/bin/licensed ran")
+    expect(grid.list_offers("job.sh"), ["/usr/local/app/bin/licensed"])
+    grid.answer("y", "infinity run job.sh")
+    expect(grid.type("infinity run -q job.sh 2>/dev/null"), "ran\n")
+    grid.type("umount /usr/src /usr/local")
 
 
 def list_marked_paths(user):
@@ -591,7 +622,7 @@ if __name__ == "__main__":
                            guessed_link_in_retry, other_destination, julia_depots, renv_links,
                            projects_beside_r_libraries, approved_file_in_installation, parts_of_an_environment,
                            part_of_r, part_of_a_tree_in_opt, program_beside_a_venv_in_opt,
-                           private_folder_of_a_conda_in_usr, guessed_content_in_retry],
+                           private_files_in_usr, guessed_content_in_retry],
                "names": [markers_as_arguments, arguments_without_a_question, other_kinds_of_arguments,
                          arguments_that_appear_later, arguments_from_a_host, arguments_permit_no_hidden_output,
                          options_through_links, software_through_links, approved_links, ordinary_links]}, n_hosts=2)
