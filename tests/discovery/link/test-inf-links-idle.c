@@ -145,6 +145,22 @@ test_firewall (Pair *pair, gconstpointer data)
   assert_call_runs_once (pair, 1);
 }
 
+static gboolean
+is_parked (InfLinkSession *session)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
+
+  return session->thread_state == INF_LINK_THREAD_PARKED && session->wake_fd < 0;
+}
+
+static void
+wait_until_parked (InfLinkSession *session)
+{
+  while (!is_parked (session))
+    if (!g_main_context_iteration (NULL, FALSE))
+      g_usleep (1000);
+}
+
 /* The acceptor dials such a link before it agrees to close the first one. */
 static void
 test_unused_link_closes_at_once (Pair *pair, gconstpointer data)
@@ -156,17 +172,17 @@ test_unused_link_closes_at_once (Pair *pair, gconstpointer data)
     step (pair);
   g_autoptr (InfLinkSession) unused = inf_link_session_ref (acceptor->sessions->pdata[1]);
   wait_until (g_hash_table_size (acceptor->usages) == 2 && g_hash_table_size (dialer->usages) == 2);
-  inf_links_check_idle (acceptor);
+  /* A link counts as busy while a thread runs its loop: after the handshake, and for a keepalive.
+   * That can hide it from one check. A link that was used needs three. */
+  wait_until_parked (unused);
+  for (guint i = 0; i < 2 && inf_link_session_count_opened (unused) == 0; i++)
+    {
+      while (!inf_link_session_is_idle (unused, 0))
+        g_usleep (100);
+      inf_links_check_idle (acceptor);
+    }
   g_assert_cmpuint (inf_link_session_count_opened (unused), ==, 1);
   close_all (pair);
-}
-
-static gboolean
-is_parked (InfLinkSession *session)
-{
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
-
-  return session->thread_state == INF_LINK_THREAD_PARKED && session->wake_fd < 0;
 }
 
 static void
@@ -175,9 +191,8 @@ test_thread_exits_and_returns (Pair *pair, gconstpointer data)
   g_autoptr (GError) error = NULL;
   int fds[2];
 
-  while (!is_parked (pair->ends[0]) || !is_parked (pair->ends[1]))
-    if (!g_main_context_iteration (NULL, FALSE))
-      g_usleep (1000);
+  wait_until_parked (pair->ends[0]);
+  wait_until_parked (pair->ends[1]);
   assert_call_runs_once (pair, 0);
   stream_pair (fds);
   g_assert_null (open_channel (pair->nodes[0], pair->nodes[1], "missing", "", fds[0], &error));
