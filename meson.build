@@ -107,9 +107,11 @@ if get_option('tests')
   subdir('tests/lab')
   subdir('tests/bench')
 
-  # The programs that `./dev demo` needs.
-  demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
-    infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product]
+  # The programs of a lab's nodes. The portable archive is packed from them too.
+  grid_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
+    infinity_gpu_test, infinity_chat_rank, lab_programs, task_programs, task_forms]
+  # The programs that `./dev demo` and `./dev install` build.
+  demo_programs = [grid_programs, reference_sum_product]
   alias_target('demo', demo_programs)
   if has_apps
     alias_target('demo-apps', demo_programs, infinity_client, infinity_host, app_schemas)

@@ -13,9 +13,6 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
   dependencies: [lab_fixture_dep, json_dep])
 
 # Programs that run inside the lab.
-grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
-  infinity_gpu_test, infinity_chat_rank, task_programs, task_forms]
-
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
 script_ranks = executable('ranks', 'job-scripts/ranks.c', dependencies: [mpi_dep, dependency('openmp')])
 grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
