@@ -59,8 +59,10 @@ joins_by_files() {
     wait_for 60 sudo test ! -e /etc/infinity/token -a ! -e /var/lib/infinity/invite && prints '"balance" *: *0' system_node status --json
 }
 
+start_is_refused() { prints 'cannot accept jobs.*shared by another user' infinity host start; }
+
 only_system_node_hosts() {
-  wait_for 60 prints shared-by-other-node infinity status && prints 'cannot accept jobs.*shared-by-other-node' infinity host start &&
+  wait_for 60 prints shared-by-other-node infinity status --json && start_is_refused &&
     prints 'Accepts jobs:? +yes' system_node status && prints 'Port 7848 is in use' system_node status
 }
 
@@ -72,10 +74,10 @@ reloads_defaults() {
 
 restart_prints() { sudo systemctl restart infinity && wait_for 60 prints "$1" system_node host show --json; }
 
-pause_applies_to_user_nodes() { system_node host pause && prints shared-by-other-node infinity host start && system_node host resume; }
+pause_applies_to_user_nodes() { system_node host pause && start_is_refused && system_node host resume; }
 
 takes_over() {
-  sudo systemctl stop infinity && prints shared-by-other-node infinity status && infinity host start >&2 &&
+  sudo systemctl stop infinity && prints shared-by-other-node infinity status --json && infinity host start >&2 &&
     wait_for 120 prints 'Accepts jobs:? +yes' infinity status &&
     prints 'systemctl start infinity' system_node peers && sudo systemctl start infinity
 }
