@@ -86,7 +86,7 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The first rows are set only by Infinity's own clients, so the HTTP API does not accept them. */
-#define N_INTERNAL 12
+#define N_INTERNAL 15
 
 static const InfField fields[] = {
   { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
@@ -96,6 +96,11 @@ static const InfField fields[] = {
   { "script-variables", INF_STRV (InfJobSpec, script_variables), .max = INF_JOB_SPEC_MAX_ENV,
     .flags = INF_FIELD_OPTIONAL },
   { "script-outputs", INF_BOOLEAN (InfJobSpec, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "job-file", INF_STRING (InfJobSpec, job_file), .flags = UNSET },
+  { "own-paths", INF_STRV (InfJobSpec, own_paths), .max = 2 * INF_JOB_SPEC_MAX_INPUTS,
+    .flags = INF_FIELD_OPTIONAL },
+  { "withheld-env", INF_STRV (InfJobSpec, withheld_env), .max = INF_JOB_SPEC_MAX_ENV,
+    .flags = INF_FIELD_OPTIONAL },
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
   { "activate", INF_STRING (InfJobSpec, activate), .flags = UNSET | INF_FIELD_PATH,

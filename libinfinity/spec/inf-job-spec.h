@@ -148,6 +148,12 @@ typedef struct
   char **script_variables;     /* the variables that directives or a project's .Renviron set */
   gboolean has_script_outputs; /* @outputs are from directives, which a host may have written */
 
+  char *job_file;   /* the real path of the job file that it comes from. That creates no place */
+  char **own_paths; /* with @job_file, the paths in this spec that the user has named */
+  /* The user's variables that are not in @software_env, and not the machine's own. Those that look
+   * like secrets have no value. infinityd consumes this at submission. */
+  char **withheld_env;
+
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
@@ -205,6 +211,7 @@ const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_start_folder (const InfJobSpec *spec);
 char *inf_job_spec_dup_script_dir (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
+const char *inf_job_spec_get_answers_owner (const InfJobSpec *spec);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_sends_path (const InfJobSpec *spec, const InfJobFindings *findings,
                                   const char *path);

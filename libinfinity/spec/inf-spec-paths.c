@@ -132,6 +132,13 @@ inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
   spec->has_strict_umask = inf_umask_is_strict ();
 }
 
+/* Returns: the project or the job file that the user's answers for this job are saved for */
+const char *
+inf_job_spec_get_answers_owner (const InfJobSpec *spec)
+{
+  return spec->job_file ?: inf_job_spec_get_project_dir (spec);
+}
+
 /* Returns: whether the local @path itself is one of the inputs */
 gboolean
 inf_job_spec_has_input (const InfJobSpec *spec, const char *path)

@@ -78,12 +78,14 @@ static const InfField input_fields[] = {
 const InfRecordType inf_input_view_type
     = { "previewed input", INF_FIELDS (InfInputView, input_fields), INF_RECORD_DICTIONARY };
 
-static const char *const offer_kind_names[]
-    = { "repository", "project",           "named", "linked", "software", "folder",
-        "reported",   "reported-software", NULL };
+static const char *const offer_kind_names[] = {
+  "repository",        "project",      "named",   "linked",  "software", "folder",      "reported",
+  "reported-software", "installation", "private", "startup", "variable", "destination", NULL
+};
 
 static const InfField offer_fields[] = {
-  { "path", INF_STRING (InfOfferView, path), .help = "An absolute path without symbolic links" },
+  { "path", INF_STRING (InfOfferView, path),
+    .help = "An absolute path without symbolic links, or the name of a variable" },
   { "kind", INF_ENUM (InfOfferView, kind, offer_kind_names), .help = "Why the job would get it" },
   { "source", INF_STRING (InfOfferView, source),
     .help
@@ -91,8 +93,11 @@ static const InfField offer_fields[] = {
   { "files", INF_UINT32 (InfOfferView, n_files), .help = "The number of files, up to 10,001" },
   { "size-bytes", INF_UINT64 (InfOfferView, size_bytes), .unit = INF_UNIT_BYTES,
     .help = "Their size" },
-  { "approved", INF_BOOLEAN (InfOfferView, is_approved),
-    .help = "Whether the user has approved it for this project" },
+  { "approved", INF_BOOLEAN (InfOfferView, is_approved), .help = "Whether the user has answered" },
+  { "left-out", INF_BOOLEAN (InfOfferView, is_left_out), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether the answer is to run the job without it" },
+  { "all-projects", INF_BOOLEAN (InfOfferView, is_for_all_projects), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether the answer is saved for all of the user's projects" },
 };
 const InfRecordType inf_offer_view_type
     = { "offer", INF_FIELDS (InfOfferView, offer_fields), INF_RECORD_DICTIONARY };
@@ -131,5 +136,14 @@ const InfRecordType inf_preview_view_type
 gboolean
 inf_offer_view_is_software (const InfOfferView *offer)
 {
-  return offer->kind == INF_OFFER_SOFTWARE || offer->kind == INF_OFFER_REPORTED_SOFTWARE;
+  return offer->kind == INF_OFFER_SOFTWARE || offer->kind == INF_OFFER_REPORTED_SOFTWARE
+         || offer->kind == INF_OFFER_INSTALLATION;
+}
+
+/* Returns: whether the question has two ways on: send it, or leave it out */
+gboolean
+inf_offer_view_may_be_left_out (const InfOfferView *offer)
+{
+  return offer->kind == INF_OFFER_PRIVATE || offer->kind == INF_OFFER_STARTUP
+         || offer->kind == INF_OFFER_VARIABLE;
 }

@@ -62,6 +62,11 @@ typedef enum
   INF_OFFER_FOLDER,   /* in place of many paths in it */
   INF_OFFER_REPORTED, /* a host has named it; the source is the path before links are resolved */
   INF_OFFER_REPORTED_SOFTWARE,
+  INF_OFFER_INSTALLATION,
+  INF_OFFER_PRIVATE,     /* a private file or folder, or a folder with many private files */
+  INF_OFFER_STARTUP,     /* a file that an interpreter reads at its start; the source is the tool */
+  INF_OFFER_VARIABLE,    /* the path is its name, and the source is a file that names it */
+  INF_OFFER_DESTINATION, /* a job file starts or writes there. The job cannot read it */
 } InfOfferKind;
 
 /* A path that a job gets only with the user's approval. */
@@ -72,7 +77,9 @@ typedef struct
   const char *source;
   guint n_files;
   guint64 size_bytes;
-  gboolean is_approved;
+  gboolean is_approved; /* it has been answered */
+  gboolean is_left_out; /* the answer, if inf_offer_view_may_be_left_out() */
+  gboolean is_for_all_projects;
 } InfOfferView;
 
 /* Everything that a job would send to its hosts. */
@@ -98,6 +105,7 @@ extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_inpu
     inf_offer_view_type, inf_preview_view_type;
 
 gboolean inf_offer_view_is_software (const InfOfferView *offer);
+gboolean inf_offer_view_may_be_left_out (const InfOfferView *offer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlanView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPreviewView, inf_record_unref)

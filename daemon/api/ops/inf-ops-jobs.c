@@ -320,7 +320,7 @@ save_approval (InfOp *op, GError **error)
   /* As for Preview, a job script's project may be known only after this. */
   if (!apply_script (approval->spec, &notice, error))
     return FALSE;
-  return inf_approvals_add (approval->state_dir, inf_job_spec_get_project_dir (approval->spec),
+  return inf_approvals_add (approval->state_dir, inf_job_spec_get_answers_owner (approval->spec),
                             approval->offers, error);
 }
 

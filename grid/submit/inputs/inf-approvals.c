@@ -2,12 +2,17 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "libinfinity/spec/inf-job-file.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #define DIR_NAME "approvals"
 #define GROUP "Project"
 #define NAME_LENGTH 16
+/* The answers for all projects are saved like those of a project with this path. */
+#define ALL_PROJECTS ""
 
 /* Guards the changes of all files. */
 static GMutex lock;
@@ -52,7 +57,8 @@ remove_path (GKeyFile *keys, const char *key, const char *path)
 static void
 withdraw_replaced_files (GKeyFile *keys)
 {
-  static const char *const lists[] = { "Inputs", "Software", "ReportedSoftware", "Files" };
+  static const char *const lists[]
+      = { "Inputs", "Software", "ReportedSoftware", "Private", "Files" };
   g_auto (GStrv) files = get_paths (keys, "Files");
 
   for (char **path = files; *path; path++)
@@ -61,11 +67,37 @@ withdraw_replaced_files (GKeyFile *keys)
         remove_path (keys, lists[i], *path);
 }
 
+/* In a folder such as Downloads, a job file of the same name may be somebody else's. */
+static char *
+identify_job_file (const char *path)
+{
+  g_autofree char *folder = g_path_get_dirname (path);
+  g_autofree char *content = NULL;
+  gsize size_bytes;
+  struct stat info;
+
+  if (!inf_project_folder_is_general (folder))
+    return inf_dir_identify (AT_FDCWD, folder);
+  if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size > INF_JOB_FILE_MAX_BYTES)
+    return NULL;
+  if (!g_file_get_contents (path, &content, &size_bytes, NULL))
+    return NULL;
+  return g_compute_checksum_for_data (G_CHECKSUM_SHA256, (const guchar *)content, size_bytes);
+}
+
+static char *
+identify (const char *project)
+{
+  if (g_str_equal (project, ALL_PROJECTS))
+    return g_strdup ("");
+  return inf_dir_identify (AT_FDCWD, project) ?: identify_job_file (project) ?: g_strdup ("");
+}
+
 /* A damaged file approves nothing, so the user is asked again. */
 static GKeyFile *
 read_keys (const char *file, const char *project)
 {
-  g_autofree char *identity = inf_dir_identify (AT_FDCWD, project) ?: g_strdup ("");
+  g_autofree char *identity = identify (project);
   GKeyFile *keys = g_key_file_new ();
 
   if (g_key_file_load_from_file (keys, file, G_KEY_FILE_NONE, NULL)
@@ -91,6 +123,20 @@ write_keys (GKeyFile *keys, const char *file, GError **error)
   return g_key_file_save_to_file (keys, file, error);
 }
 
+/* Returns: (transfer full): the paths in the list @key of a project, and of all projects */
+static char **
+join_paths (GKeyFile *keys, GKeyFile *shared_keys, const char *key)
+{
+  g_auto (GStrv) own = get_paths (keys, key);
+  g_auto (GStrv) shared = get_paths (shared_keys, key);
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)own);
+  g_strv_builder_addv (builder, (const char **)shared);
+  return g_strv_builder_end (builder);
+}
+
+/* @project: from inf_job_spec_get_answers_owner() */
 InfApprovals *
 inf_approvals_load (const char *state_dir, const char *project)
 {
@@ -103,6 +149,13 @@ inf_approvals_load (const char *state_dir, const char *project)
   self->software = get_paths (keys, "Software");
   self->reported_inputs = get_paths (keys, "ReportedInputs");
   self->reported_software = get_paths (keys, "ReportedSoftware");
+  self->destinations = get_paths (keys, "Destinations");
+
+  g_autofree char *shared_file = dup_file (state_dir, ALL_PROJECTS);
+  g_autoptr (GKeyFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
+  self->installations = get_paths (shared_keys, "Software");
+  self->sent = join_paths (keys, shared_keys, "Private");
+  self->left_out = join_paths (keys, shared_keys, "LeftOut");
   return self;
 }
 
@@ -114,6 +167,10 @@ inf_approvals_free (InfApprovals *self)
   g_strfreev (self->software);
   g_strfreev (self->reported_inputs);
   g_strfreev (self->reported_software);
+  g_strfreev (self->installations);
+  g_strfreev (self->destinations);
+  g_strfreev (self->sent);
+  g_strfreev (self->left_out);
   g_free (self);
 }
 
@@ -131,31 +188,70 @@ add_path (GKeyFile *keys, const char *key, const char *path)
   g_key_file_set_string_list (keys, GROUP, key, (const char *const *)paths, g_strv_length (paths));
 }
 
-/* @offers: (element-type InfOfferView): those that the user has said yes to */
-gboolean
-inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *offers,
-                   GError **error)
+static const char *
+choose_list (const InfOfferView *offer)
 {
-  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
+  if (inf_offer_view_may_be_left_out (offer))
+    return offer->is_left_out ? "LeftOut" : "Private";
+  if (offer->kind == INF_OFFER_DESTINATION)
+    return "Destinations";
+  return inf_offer_view_is_software (offer) ? "Software" : "Inputs";
+}
+
+static void
+add_answer (GKeyFile *keys, const InfOfferView *offer)
+{
+  gboolean may_be_missing
+      = offer->kind == INF_OFFER_VARIABLE || offer->kind == INF_OFFER_DESTINATION;
+
+  if (inf_offer_view_may_be_left_out (offer))
+    remove_path (keys, offer->is_left_out ? "Private" : "LeftOut", offer->path);
+  add_path (keys, choose_list (offer), offer->path);
+  if (!may_be_missing && !g_file_test (offer->path, G_FILE_TEST_IS_DIR))
+    add_path (keys, "Files", offer->path);
+  if (offer->kind == INF_OFFER_REPORTED && g_path_is_absolute (offer->source))
+    add_path (keys, "ReportedInputs", offer->source);
+  if (offer->kind == INF_OFFER_REPORTED_SOFTWARE)
+    add_path (keys, "ReportedSoftware", offer->path);
+}
+
+/* Saves those of @offers that belong in the file of @project. */
+static gboolean
+add_answers (const char *state_dir, const char *project, const GPtrArray *offers, GError **error)
+{
   g_autofree char *file = dup_file (state_dir, project);
   g_autoptr (GKeyFile) keys = read_keys (file, project);
+  gboolean has_changed = FALSE;
 
   for (guint i = 0; i < offers->len; i++)
     {
       const InfOfferView *offer = offers->pdata[i];
 
-      if (!g_path_is_absolute (offer->path))
+      if (offer->is_for_all_projects != g_str_equal (project, ALL_PROJECTS))
+        continue;
+      add_answer (keys, offer);
+      has_changed = TRUE;
+    }
+  return !has_changed || write_keys (keys, file, error);
+}
+
+/* @offers: (element-type InfOfferView): those that the user has answered */
+gboolean
+inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *offers,
+                   GError **error)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
+
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+
+      if (offer->kind != INF_OFFER_VARIABLE && !g_path_is_absolute (offer->path))
         return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
                               offer->path);
-      add_path (keys, inf_offer_view_is_software (offer) ? "Software" : "Inputs", offer->path);
-      if (!g_file_test (offer->path, G_FILE_TEST_IS_DIR))
-        add_path (keys, "Files", offer->path);
-      if (offer->kind == INF_OFFER_REPORTED && g_path_is_absolute (offer->source))
-        add_path (keys, "ReportedInputs", offer->source);
-      if (offer->kind == INF_OFFER_REPORTED_SOFTWARE)
-        add_path (keys, "ReportedSoftware", offer->path);
     }
-  return write_keys (keys, file, error);
+  return add_answers (state_dir, project, offers, error)
+         && add_answers (state_dir, ALL_PROJECTS, offers, error);
 }
 
 /* From then on, the project's size needs no approval, because outputs may be what makes it grow. */

@@ -11,9 +11,15 @@
  * @reported_inputs: (array zero-terminated=1): the inputs that a host has named. Every job gets
  *   these, because nothing in the project names them. They may lead through links
  * @reported_software: (array zero-terminated=1): likewise, as real paths
+ * @installations: (array zero-terminated=1): the software that all of the user's jobs may get
+ * @destinations: (array zero-terminated=1): the folders that a job file may start in or write to
+ * @sent: (array zero-terminated=1): the private files, startup files and names of variables that
+ *   the user has chosen to send
+ * @left_out: (array zero-terminated=1): those that the user has chosen to leave out
  *
- * The user's answers for one project. They don't apply to a later folder of the same name, nor to
- * a folder that has replaced an approved file. All functions block, and are thread-safe.
+ * The user's answers for one project or job file, and those for all projects. They don't apply to a
+ * later folder of the same name, nor to a folder that has replaced an approved file. All functions
+ * block, and are thread-safe.
  */
 typedef struct
 {
@@ -23,6 +29,10 @@ typedef struct
   char **software;
   char **reported_inputs;
   char **reported_software;
+  char **installations;
+  char **destinations;
+  char **sent;
+  char **left_out;
 } InfApprovals;
 
 InfApprovals *inf_approvals_load (const char *state_dir, const char *project);
