@@ -355,7 +355,8 @@ add_usual_folders (InfScan *scan, const InfScanContext *context, const char *pro
 
       if (!is_started || !has_usual_marker (scan, context, tool))
         continue;
-      g_autoptr (GPtrArray) paths = inf_usual_folders_list (tool, context->env, home);
+      g_autoptr (GPtrArray) paths
+          = inf_usual_folders_list (tool, INF_TOOL_USUAL_FOLDERS, context->env, home);
       for (guint i = 0; i < paths->len; i++)
         inf_scan_add (scan, paths->pdata[i]);
       scan->replay->job_env = inf_usual_folders_put_settings (scan->replay->job_env, tool,

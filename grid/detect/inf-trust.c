@@ -665,7 +665,8 @@ select_usual_folders (InfTrust *self, char **env)
 {
   for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
     {
-      g_autoptr (GPtrArray) paths = inf_usual_folders_list (tool, env, self->places->home_path);
+      g_autoptr (GPtrArray) paths
+          = inf_usual_folders_list (tool, INF_TOOL_USUAL_FOLDERS, env, self->places->home_path);
 
       for (guint i = 0; i < paths->len; i++)
         inf_trust_select (self, paths->pdata[i]);

@@ -74,17 +74,18 @@ add_matches (GPtrArray *paths, const char *dir, const char *below)
 
 /**
  * inf_usual_folders_list:
+ * @key: %INF_TOOL_USUAL_FOLDERS or %INF_TOOL_STARTUP_FILES
  * @env: (nullable): the variables that the tool would start with. Relative entries are left out
  *
  * Returns: (transfer full) (element-type filename): the absolute paths of the tool's usual folders
  *   and files that exist
  */
 GPtrArray *
-inf_usual_folders_list (const InfTool *tool, char **env, const char *home)
+inf_usual_folders_list (const InfTool *tool, InfToolKey key, char **env, const char *home)
 {
   GPtrArray *paths = g_ptr_array_new_with_free_func (g_free);
 
-  for (const char *const *text = tool->values[INF_TOOL_USUAL_FOLDERS]; *text; text++)
+  for (const char *const *text = tool->values[key]; *text; text++)
     {
       g_auto (Value) value = { 0 };
 

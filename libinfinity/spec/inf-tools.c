@@ -103,6 +103,9 @@ static const struct
   [INF_TOOL_USUAL_COMMANDS] = { "UsualCommands" },
   [INF_TOOL_USUAL_MARKERS] = { "UsualMarkers" },
   [INF_TOOL_USUAL_SETTINGS] = { "UsualSettings" },
+  /* Likewise for the user's files that these commands read at their start. Each is a question. */
+  [INF_TOOL_STARTUP_FILES] = { "StartupFiles" },
+  [INF_TOOL_STARTUP_COMMANDS] = { "StartupCommands" },
   /* R packages that call MPI. A script that names one gets the launcher of their library. */
   [INF_TOOL_R_MPI_PACKAGES] = { "RMpiPackages" },
   /* R packages and functions that compile code, and the command lines that they need. */
