@@ -162,7 +162,7 @@ is_allowed_component (const InfExportFacts *facts, const char *name, gboolean is
     return TRUE;
   if (inf_output_filter_allows (facts->names, facts->job_path, name))
     return TRUE;
-  if (!is_folder || inf_file_name_is_private (name))
+  if (!is_folder || inf_file_name_is_never_sent (name))
     return FALSE;
   return g_strv_contains ((const char **)facts->manifest->hidden_names, name);
 }

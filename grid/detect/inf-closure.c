@@ -156,14 +156,14 @@ is_sent_on_demand (InfClosure *self, const InfFile *file)
 }
 
 static gboolean
-is_queued (InfClosure *self, const InfFile *file)
+is_queued (InfClosure *self, InfFile *file)
 {
   for (const InfFile *dir = file; dir; dir = dir->parent)
     {
       const InfSoftwarePart *part = g_hash_table_lookup (self->queued, dir);
 
       if (part && part->kind == INF_SOFTWARE_PART_DIRECTORY)
-        return !inf_file_is_private_within (file, dir);
+        return !inf_trust_leaves_out (self->trust, file);
       if (is_sent_on_demand (self, dir))
         break;
     }
@@ -218,13 +218,11 @@ claim_for_prefix (InfClosure *self, InfFile *file)
 {
   InfPrefix prefix;
 
-  if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
-      || inf_file_is_private_within (file, prefix.top))
+  if (!inf_prefix_find (self->tree, file, &prefix))
     return is_queued (self, file);
-  if (g_hash_table_contains (self->queued, prefix.top))
-    return TRUE;
   /* @file may be only a link on the way to admitted software. */
-  if (inf_trust_admit_environment (self->trust, &prefix))
+  if (!g_hash_table_contains (self->queued, prefix.top)
+      && inf_trust_admit_environment (self->trust, &prefix))
     queue_prefix (self, &prefix);
   return TRUE;
 }
@@ -253,7 +251,7 @@ add_companions (InfClosure *self, InfFile *file)
 }
 
 /* Queues the tree of a program in /opt/NAME or /usr/local/NAME.
- * Returns: whether @file is sent only with that tree. A private program is sent by itself */
+ * Returns: whether @file is sent only with that tree */
 static gboolean
 claim_for_opt (InfClosure *self, InfFile *file)
 {
@@ -263,7 +261,7 @@ claim_for_opt (InfClosure *self, InfFile *file)
   if (!top || is_job_file (self, file))
     return FALSE;
   /* An environment's folder stands only for its software, and the rest may be the user's data. */
-  if (inf_prefix_recognize (self->tree, top, self->places->user_dirs, &prefix))
+  if (inf_prefix_recognize (self->tree, top, &prefix))
     {
       warn (self,
             "'%s' is sent without the files beside it, because '%s' is an environment" INF_HINT
@@ -271,12 +269,10 @@ claim_for_opt (InfClosure *self, InfFile *file)
             file->path, top->path);
       return FALSE;
     }
-  if (!inf_trust_is_users_choice (self->trust, file->path)
-      && !inf_trust_admit (self->trust, top->path))
-    return TRUE;
-  top->checks_modes |= inf_file_is_readable_by_others (top);
+  if (!inf_trust_admit (self->trust, top->path))
+    return FALSE;
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
-  return !inf_file_is_private_within (file, top);
+  return TRUE;
 }
 
 static gboolean
@@ -293,11 +289,8 @@ has_home_prefix (InfClosure *self, InfFile *file, const char *path)
 
   return S_ISREG (file->mode) && (file->mode & 0111) && g_str_equal (file->parent->name, "bin")
          && inf_program_has_home_prefix (path, self->places->home_path)
-         && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
-         && !is_queued (self, file) && !inf_package_db_find_owner (self->package_db, file->path)
-         && !is_job_file (self, file)
-         && (inf_trust_is_users_choice (self->trust, file->parent->path)
-             || inf_trust_is_software (self->trust, file->parent->parent->path));
+         && !inf_prefix_find (self->tree, file, &prefix) && !is_queued (self, file)
+         && !inf_package_db_find_owner (self->package_db, file->path) && !is_job_file (self, file);
 }
 
 /* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may
@@ -322,6 +315,8 @@ add_home_prefix (InfClosure *self, InfFile *top)
           g_ptr_array_add (self->links, child);
           continue;
         }
+      if (!inf_trust_admit (self->trust, dir->path))
+        continue;
       g_autoptr (GPtrArray) entries = inf_file_tree_list (self->tree, dir);
       for (guint j = 0; j < entries->len; j++)
         if (is_standard_library (self, entries->pdata[j]) && !is_queued (self, entries->pdata[j]))
@@ -427,21 +422,12 @@ note_mpi_library (InfClosure *self, InfFile *library, const char *name)
     self->mpich = library;
 }
 
-/* A program's headers can name any file. Only those of a built-in task are Infinity's own. */
+/* A program's headers can name any file. */
 static gboolean
-admit_library (InfClosure *self, InfFile *library, InfUse use)
+admit_library (InfClosure *self, InfFile *library)
 {
   if (library->part || (library->is_public && inf_path_is_in_system (library->path)))
     return TRUE;
-  if (use == INF_USE_BUILTIN)
-    {
-      g_autofree char *programs = g_build_filename (library->parent->path, "..", "bin", NULL);
-
-      /* Its MPI needs the rest of that installation. */
-      inf_trust_select (self->trust, library->parent->path);
-      inf_trust_select (self->trust, programs);
-      return TRUE;
-    }
   if (inf_trust_admit (self->trust, library->path))
     return TRUE;
   /* One question then covers these too. */
@@ -473,7 +459,7 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 
       if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
         continue;
-      if (!admit_library (self, library, use))
+      if (!admit_library (self, library))
         continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
@@ -565,7 +551,7 @@ passes_through_prefix (InfClosure *self, GPtrArray *steps)
   InfPrefix prefix;
 
   for (guint i = 0; i < steps->len; i++)
-    if (inf_prefix_find (self->tree, steps->pdata[i], self->places->user_dirs, &prefix))
+    if (inf_prefix_find (self->tree, steps->pdata[i], &prefix))
       return TRUE;
   return FALSE;
 }
@@ -704,7 +690,7 @@ inf_closure_add_environment (InfClosure *self, const char *path)
   InfFile *dir = path ? inf_file_tree_resolve (self->tree, NULL, path, NULL) : NULL;
   InfPrefix prefix;
 
-  if (!dir || !inf_prefix_recognize (self->tree, dir, self->places->user_dirs, &prefix))
+  if (!dir || !inf_prefix_recognize (self->tree, dir, &prefix))
     return;
   if (inf_trust_admit (self->trust, path))
     inf_closure_add_path (self, path, INF_USE_NAMED);
@@ -719,7 +705,7 @@ inf_closure_has_path (InfClosure *self, const char *path)
 
   return file
          && (file->part
-             || (inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
+             || (inf_prefix_find (self->tree, file, &prefix)
                  && g_hash_table_contains (self->queued, prefix.top)));
 }
 
@@ -737,9 +723,8 @@ is_stale_byte_code (InfClosure *self, const InfFile *file)
          && source->version.mtime_unix_ns > file->version.mtime_unix_ns;
 }
 
-/* @skipped: receives the private files that the user may expect to be sent */
 static void
-include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *skipped)
+include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
 {
   g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
 
@@ -748,26 +733,18 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
     {
       InfFile *child = children->pdata[i];
 
-      if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child)
-          || is_stale_byte_code (self, child) || !may_send (self, child))
+      if (is_sent_on_demand (self, child) || is_stale_byte_code (self, child))
         continue;
-      if (inf_file_is_private (child))
-        {
-          gboolean is_sent = child->part || g_hash_table_contains (self->queued, child);
-          gboolean is_secret_dir = S_ISDIR (child->mode) && child->is_secret;
-
-          if (!is_sent && !is_secret_dir && !inf_file_name_is_private (child->name))
-            g_ptr_array_add (skipped, (char *)child->path);
-          continue;
-        }
       if (pending->prefix.omits_job_folder
           && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))
+        continue;
+      if (!may_send (self, child) || inf_trust_leaves_out (self->trust, child))
         continue;
       if (S_ISDIR (child->mode))
         {
           if (should_stop (self))
             return;
-          include_dir (self, pending, child, skipped);
+          include_dir (self, pending, child);
           continue;
         }
       /* It may have been included by itself before its directory was. */
@@ -809,19 +786,9 @@ static void
 include_prefix (InfClosure *self, const Pending *pending)
 {
   g_autofree char *interpreter = inf_venv_dup_base_interpreter (pending->prefix.top->path);
-  g_autoptr (GPtrArray) skipped = g_ptr_array_new_null_terminated (1, NULL, TRUE);
 
   if (may_send (self, pending->prefix.top))
-    include_dir (self, pending, pending->prefix.top, skipped);
-  if (skipped->len > 0)
-    {
-      g_autofree char *names = list_for_warning (self, "private-software", skipped);
-
-      warn (self,
-            "private files in the software are not sent: %s" INF_HINT
-            "to send one that is not a login, name it with --with",
-            names);
-    }
+    include_dir (self, pending, pending->prefix.top);
   if (interpreter && inf_trust_admit (self->trust, interpreter))
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
 }
@@ -940,7 +907,7 @@ warn_of_changed_files (InfClosure *self, const GPtrArray *changed)
  * inf_closure_check:
  * @error: #INF_ERROR_DENIED if a retry would need a file that is not a package's
  *
- * Removes the included files that inf_trust_check() refuses. Add nothing after this call.
+ * Removes the included files that the job may not get. Add nothing after this call.
  */
 gboolean
 inf_closure_check (InfClosure *self, GError **error)
@@ -958,6 +925,9 @@ inf_closure_check (InfClosure *self, GError **error)
     {
       InfFile *file = files->pdata[i];
       InfSendVerdict verdict = inf_trust_check (file);
+      if (verdict == INF_SEND_ALLOWED && S_ISREG (file->mode)
+          && !inf_trust_admit_included (self->trust, file))
+        verdict = INF_SEND_NOT_CHOSEN;
       gboolean is_for_retry = file->chooser == INF_CHOOSER_RETRY && verdict != INF_SEND_LOGIN_FILE;
 
       if (verdict == INF_SEND_ALLOWED)

@@ -253,8 +253,8 @@ inf_conda_root_fill (InfConfinedRoot *root, InfScan *scan, const InfScanContext 
   g_autofree char *users_envs = g_build_filename (inf_scan_get_home (scan), ".conda/envs", NULL);
 
   /* These belong to the user's conda as those in its base do. */
-  if (inf_trust_is_users_choice (scan->trust, program))
-    inf_trust_select (scan->trust, users_envs);
+  if (inf_trust_is_users_tool (scan->trust, program))
+    inf_trust_add_tool (scan->trust, users_envs);
   inf_tool_root_add_program (root, scan, context, program);
   read_settings (&conda, base);
   add_environment (&conda, base, detail);

@@ -98,7 +98,6 @@ read_file (InfFileTree *self, InfFile *dir, const char *path)
   file->target = length > 0 ? g_string_chunk_insert_len (self->strings, target, length) : NULL;
   file->mode = info.st_mode;
   file->is_public = dir->is_public && (info.st_mode & (S_ISDIR (info.st_mode) ? S_IXOTH : S_IROTH));
-  file->is_users_link = file->target && inf_symlink_is_users (info.st_uid);
   file->is_secret = dir->is_secret || inf_file_is_login_token (path)
                     || inf_tools_match (INF_TOOL_CREDENTIALS, file->name)
                     || (S_ISDIR (info.st_mode) && inf_dir_is_node_state (path));
@@ -248,52 +247,6 @@ gboolean
 inf_file_is_below_path (const InfFile *file, const char *path)
 {
   return inf_path_is_within (file->path, path);
-}
-
-/* Returns: whether the mode of @file itself lets its group or all users read it */
-gboolean
-inf_file_is_readable_by_others (const InfFile *file)
-{
-  return (file->mode & (S_IRGRP | S_IROTH)) != 0;
-}
-
-/* A script can name any public folder in /usr without a question, so that brings only public files.
- * Returns: whether @file is in such a folder and not world-readable, unless the user selected it */
-static gboolean
-is_restricted_in_usr (const InfFile *file)
-{
-  gboolean is_world_readable = file->is_public && (file->mode & S_IROTH);
-
-  if (is_world_readable || !inf_file_is_below_path (file, "/usr") || !file->parent->is_public)
-    return FALSE;
-  for (const InfFile *each = file; each; each = each->parent)
-    if (each->allows_restricted)
-      return FALSE;
-  return TRUE;
-}
-
-/* Returns: whether a directory of software is sent without @file */
-gboolean
-inf_file_is_private (const InfFile *file)
-{
-  if (file->is_secret || inf_file_name_is_private (file->name) || is_restricted_in_usr (file))
-    return TRUE;
-  if (!inf_file_mode_is_private (file->mode, file->version.size_bytes))
-    return FALSE;
-  for (const InfFile *dir = file->parent; dir; dir = dir->parent)
-    if (dir->checks_modes)
-      return TRUE;
-  return FALSE;
-}
-
-/* Returns: whether @file is left out of the directory @top, because it or a parent is private */
-gboolean
-inf_file_is_private_within (const InfFile *file, const InfFile *top)
-{
-  for (; file != top; file = file->parent)
-    if (inf_file_is_private (file))
-      return TRUE;
-  return FALSE;
 }
 
 /* Returns: whether @file is in one of the kernel's file systems, which each sandbox has itself */

@@ -42,11 +42,8 @@ typedef enum
  * @target: (nullable): the target of a symbolic link
  * @mode: as in `struct stat`
  * @is_public: whether every user can read it
- * @is_users_link: see inf_symlink_is_users()
  * @is_secret: whether it is or lies in a store of credentials or a node's state
- * @allows_restricted: whether the user has selected this tree, so that even in /usr it is sent with
- *   the files that are not world-readable
- * @checks_modes: whether the small owner-only files in this directory tree are private
+ * @is_installed: whether it is known to belong to the environment that it is in
  * @is_chosen_python: whether it is the standard library of a Python that the user chose
  * @is_unmodified: whether it is as an included package installed it
  * @is_stand_in: whether the job gets a link to its own `conda` or `module` instead
@@ -64,10 +61,8 @@ struct _InfFile
   const char *target;
   mode_t mode;
   gboolean is_public;
-  gboolean is_users_link;
   gboolean is_secret;
-  gboolean allows_restricted;
-  gboolean checks_modes;
+  gboolean is_installed;
   gboolean is_chosen_python;
   gboolean is_unmodified;
   gboolean is_stand_in;
@@ -103,9 +98,6 @@ GPtrArray *inf_file_tree_get_included (InfFileTree *self);
 
 gboolean inf_file_is_inside (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_below_path (const InfFile *file, const char *path);
-gboolean inf_file_is_readable_by_others (const InfFile *file);
-gboolean inf_file_is_private (const InfFile *file);
-gboolean inf_file_is_private_within (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_virtual (const InfFile *file);
 InfFileVersion inf_file_version_from_stat (const struct stat *info);
 

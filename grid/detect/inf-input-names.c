@@ -5,10 +5,7 @@
 #include "libinfinity/spec/inf-arguments.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-private-files.h"
-#include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-script-text.h"
-#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <string.h>
 
@@ -21,13 +18,11 @@ struct _InfInputNames
 {
   const InfJobSpec *spec;
   const InfJobFindings *findings;
-  GHashTable *selected; /* a path that the user or the shell selects → TRUE; a parent → FALSE */
-  GHashTable *matches;  /* the paths that an array's pattern matches */
-  GHashTable *own_ways; /* the links through which the user's shell reaches its own folders */
-  GPtrArray *mentions;  /* InfMention */
+  GHashTable *matches;     /* the paths that an array's pattern matches */
+  GHashTable *own_ways;    /* the links through which the user's shell reaches its own folders */
+  GPtrArray *mentions;     /* InfMention */
   GHashTable *mentioned;   /* a path among those, or a parent → its highest InfNaming */
   GHashTable *scripts;     /* the paths that were read */
-  gboolean ignores_modes;  /* the user's files are all owner-only, as with umask 077 */
   gboolean ignores_number; /* of an array's tasks, as far as the texts read so far show */
 };
 
@@ -44,28 +39,12 @@ mention_free (gpointer data)
 void
 inf_input_names_free (InfInputNames *self)
 {
-  g_hash_table_unref (self->selected);
   g_hash_table_unref (self->matches);
   g_hash_table_unref (self->own_ways);
   g_ptr_array_unref (self->mentions);
   g_hash_table_unref (self->mentioned);
   g_hash_table_unref (self->scripts);
   g_free (self);
-}
-
-/* Returns: whether @path is the program, a match of --each or in a search path, and so is sent even
- *   if it is hidden */
-gboolean
-inf_input_names_is_selected (const InfInputNames *self, const char *path)
-{
-  return GPOINTER_TO_INT (g_hash_table_lookup (self->selected, path));
-}
-
-/* Returns: whether inf_input_names_is_selected() for @path, or for a path in it */
-gboolean
-inf_input_names_leads_to_selected (const InfInputNames *self, const char *path)
-{
-  return g_hash_table_contains (self->selected, path);
 }
 
 /* Returns: (transfer none) (nullable): the match of --each that is or contains @path */
@@ -125,24 +104,6 @@ look_for_number (InfInputNames *self, const char *text)
 {
   if (self->ignores_number && g_regex_match_simple (TASK_VARIABLE, text, G_REGEX_RAW, 0))
     self->ignores_number = FALSE;
-}
-
-gboolean
-inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info)
-{
-  return !self->ignores_modes && inf_file_mode_is_private (info->st_mode, (guint64)info->st_size);
-}
-
-/* Returns: whether the job is a workflow whose tool needs @path to resume, or a file in it */
-gboolean
-inf_input_names_is_record (const InfInputNames *self, const char *path, gboolean is_directory)
-{
-  InfWorkflowFile kind = is_directory ? INF_WORKFLOW_FILE_GENERATED : INF_WORKFLOW_FILE_RECORD;
-
-  if (!self->spec->is_workflow)
-    return FALSE;
-  g_autofree char *job_path = inf_job_spec_to_job_path (self->spec, path);
-  return inf_workflow_file_classify (job_path) == kind;
 }
 
 typedef struct
@@ -271,17 +232,6 @@ locate (const InfInputNames *self, const char *name)
   return g_canonicalize_filename (name, spec->working_dir);
 }
 
-/* Exempts what the job calls @name from the filter of hidden files, unless it is "." or "..". */
-static void
-select_name (InfInputNames *self, const char *name)
-{
-  g_autofree char *top = locate (self, ".");
-  g_autofree char *path = locate (self, name);
-
-  if (path && g_file_test (path, G_FILE_TEST_EXISTS) && !(top && inf_path_is_within (top, path)))
-    insert_with_parents (self->selected, path, TRUE);
-}
-
 static void
 add_name (InfInputNames *self, const char *name, InfNaming naming, const char *source)
 {
@@ -377,14 +327,9 @@ add_command (InfInputNames *self, guint command)
         add_module (self, *arg);
       previous = *arg;
     }
-  if (inf_job_spec_is_local_program (spec, program))
-    {
-      /* The others follow a ":" among the arguments. */
-      if (command == 0)
-        select_name (self, program);
-      if (!is_installed (spec, self->findings, program))
-        inf_input_names_add_script (self, program);
-    }
+  if (inf_job_spec_is_local_program (spec, program)
+      && !is_installed (spec, self->findings, program))
+    inf_input_names_add_script (self, program);
 }
 
 static void
@@ -401,14 +346,6 @@ add_variables (InfInputNames *self)
         add_words (self, *entry, INF_NAMED_IN_SCRIPT, spec->program);
       else
         add_words (self, *entry, INF_NAMED_IN_VARIABLE, variable);
-    }
-  for (char **entry = spec->software_env; *entry; entry++)
-    {
-      if (!g_regex_match_simple ("^(|LD_LIBRARY_|PYTHON)PATH=", *entry, G_REGEX_RAW, 0))
-        continue;
-      g_auto (GStrv) dirs = g_strsplit (strchr (*entry, '=') + 1, ":", -1);
-      for (char **dir = dirs; *dir; dir++)
-        select_name (self, *dir);
     }
 }
 
@@ -439,34 +376,23 @@ inf_input_names_new (const InfJobSpec *spec, const InfJobFindings *findings,
 
   self->spec = spec;
   self->findings = findings;
-  self->selected = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->own_ways = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->mentions = g_ptr_array_new_with_free_func (mention_free);
   self->mentioned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->scripts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->ignores_number = task_values && task_values->len > 1 && !has_values;
-  self->ignores_modes = inf_script_shows_strict_umask (spec, findings);
 
   add_own_ways (self);
   for (guint i = 0; i <= spec->commands->len; i++)
     add_command (self, i);
   add_variables (self);
-  /* Otherwise Git would report changes in a clean tree. */
-  if (inf_project_folder_sends_history (spec))
-    {
-      select_name (self, ".gitignore");
-      select_name (self, ".gitattributes");
-    }
   for (guint i = 0; task_values && i < task_values->len; i++)
     {
       g_autofree char *match = spec->each ? locate (self, task_values->pdata[i]) : NULL;
 
       if (match)
-        {
-          select_name (self, task_values->pdata[i]);
-          g_hash_table_add (self->matches, g_steal_pointer (&match));
-        }
+        g_hash_table_add (self->matches, g_steal_pointer (&match));
       if (i < MAX_READ_TASKS)
         add_task (self, task_values->pdata[i], has_values ? i + 1 : 0);
     }

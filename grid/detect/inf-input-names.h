@@ -46,13 +46,8 @@ gboolean inf_input_names_is_mentioned (const InfInputNames *self, const char *pa
 char *inf_input_names_find_users_link (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_direct (const InfInputNames *self, const char *path);
 
-gboolean inf_input_names_is_selected (const InfInputNames *self, const char *path);
-gboolean inf_input_names_leads_to_selected (const InfInputNames *self, const char *path);
 const char *inf_input_names_find_match (const InfInputNames *self, const char *path);
 gboolean inf_input_names_is_in_mentioned_folder (const InfInputNames *self, const char *path);
-gboolean inf_input_names_is_record (const InfInputNames *self, const char *path,
-                                    gboolean is_directory);
 gboolean inf_input_names_ignore_number (const InfInputNames *self);
-gboolean inf_input_names_has_secret_mode (const InfInputNames *self, const struct stat *info);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputNames, inf_input_names_free)

@@ -238,8 +238,9 @@ inf_installation_find (const char *real, const char *home, char **env)
   return NULL;
 }
 
-static gboolean
-is_startup_file (const char *real, const char *home, char **env)
+/* Returns: (nullable): the command that reads @real at its start */
+const char *
+inf_installation_find_startup_command (const char *real, const char *home, char **env)
 {
   for (const InfTool *tool = inf_tools_list (); tool->name; tool++)
     {
@@ -251,10 +252,10 @@ is_startup_file (const char *real, const char *home, char **env)
           g_autofree char *file = inf_path_resolve (paths->pdata[i]);
 
           if (g_str_equal (file, real))
-            return TRUE;
+            return *tool->values[INF_TOOL_STARTUP_COMMANDS];
         }
     }
-  return FALSE;
+  return NULL;
 }
 
 /* Returns: whether an answer about the software @real holds for all projects. That is so for an
@@ -265,7 +266,8 @@ inf_installation_contains (const char *real, const char *home, char **env)
   g_autofree char *top = inf_installation_find (real, home, env);
   gboolean is_command = matches ("/bin/[^/]+$", real) && g_file_test (real, G_FILE_TEST_IS_REGULAR);
 
-  return top || is_command || matches ("^/(opt|usr)/", real) || is_startup_file (real, home, env);
+  return top || is_command || matches ("^/(opt|usr)/", real)
+         || inf_installation_find_startup_command (real, home, env);
 }
 
 /* Returns: whether @path is an activation script that sets a variable that looks like a secret */

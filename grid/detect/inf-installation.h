@@ -24,4 +24,5 @@ GPtrArray *inf_installation_list_usual_folders (const char *home, char **env);
 
 char *inf_installation_find (const char *real, const char *home, char **env);
 gboolean inf_installation_contains (const char *real, const char *home, char **env);
+const char *inf_installation_find_startup_command (const char *real, const char *home, char **env);
 gboolean inf_installation_script_sets_secret (const char *path);

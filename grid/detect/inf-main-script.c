@@ -1,6 +1,7 @@
 #include "grid/detect/inf-main-script.h"
 
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-private-files.h"
 
 #include <sys/stat.h>
 
@@ -38,9 +39,6 @@ gboolean
 inf_script_shows_strict_umask (const InfJobSpec *spec, const InfJobFindings *findings)
 {
   g_autofree char *script = inf_script_find (spec, findings, 0);
-  struct stat info;
 
-  if (!spec->has_strict_umask || *script != '/' || lstat (script, &info) != 0)
-    return FALSE;
-  return !(info.st_mode & (S_IRGRP | S_IROTH));
+  return *script == '/' && inf_umask_hides_file (spec->has_strict_umask, script);
 }

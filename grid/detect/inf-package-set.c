@@ -333,7 +333,7 @@ add_unowned (InfPackageSet *self, InfFile *dir, InfSoftwarePart *part, GPtrArray
       InfFile *child = children->pdata[i];
 
       if ((child->part && (is_listed || !S_ISDIR (child->mode)))
-          || !inf_system_file_is_shareable (child) || inf_file_name_is_private (child->name)
+          || !inf_system_file_is_shareable (child) || inf_file_name_is_never_sent (child->name)
           || g_str_equal (child->name, "__pycache__"))
         continue;
       if (!part)

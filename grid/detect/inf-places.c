@@ -148,7 +148,7 @@ link_if_cached (const InfJobPlaces *self, const InfFile *file, InfManifest *mani
   inf_manifest_add_mount_point (manifest, path);
 }
 
-/* Adds the included files, which must be hashed, to @manifest and to the counts of their parts. */
+/* Adds the included files to @manifest and to the counts of their parts. */
 void
 inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree, InfManifest *manifest)
 {

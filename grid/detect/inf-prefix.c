@@ -1,23 +1,11 @@
 #include "grid/detect/inf-prefix.h"
 
+#include "grid/detect/inf-installation.h"
 #include "grid/detect/inf-source-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* The entries of a prefix that are software, even if it shares its directory with a project. */
-static const char *const standard_names[] = {
-  "bin",     "conda-meta", "etc",  "include", "lib", "lib64",
-  "libexec", "pyvenv.cfg", "sbin", "share",   "ssl", NULL,
-};
-
-/* Other environments, downloads, documentation, and settings that can hold tokens, as hidden
- * entries and the records in conda-meta can. */
-static const char *const omitted_paths[] = {
-  "envs",      "pkgs",       "conda-bld", "man",       "share/doc", "share/gtk-doc",
-  "share/man", "share/info", "condarc",   "condarc.d", "pip.conf",  NULL,
-};
 
 /* The files that Open MPI's libraries and programs use at run time, relative to their directory.
  * An installation may share its prefix with other software, as in ~/.local or /usr/local. */
@@ -47,68 +35,43 @@ has_marker (InfFileTree *tree, InfFile *dir, const char *name, mode_t type)
   return marker && (marker->mode & S_IFMT) == type;
 }
 
-static gboolean
-contains_any (const InfFile *dir, const GPtrArray *files)
-{
-  for (guint i = 0; i < files->len; i++)
-    if (inf_file_is_inside (files->pdata[i], dir))
-      return TRUE;
-  return FALSE;
-}
-
-/**
- * inf_prefix_recognize:
- * @user_dirs: (element-type InfFile): the home and working directories
- *
- * Returns: whether @dir is the top of a conda environment or a venv
- */
+/* Returns: whether @dir is the top of a conda environment or a venv */
 gboolean
-inf_prefix_recognize (InfFileTree *tree, InfFile *dir, const GPtrArray *user_dirs,
-                      InfPrefix *ret_prefix)
+inf_prefix_recognize (InfFileTree *tree, InfFile *dir, InfPrefix *ret_prefix)
 {
   if (!dir->parent)
     return FALSE;
   if (has_marker (tree, dir, "pyvenv.cfg", S_IFREG))
-    *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_VENV, TRUE };
+    *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_VENV };
   else if (has_marker (tree, dir, "conda-meta", S_IFDIR))
-    *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_CONDA, contains_any (dir, user_dirs) };
+    *ret_prefix = (InfPrefix){ dir, INF_SOFTWARE_PART_CONDA };
   else
     return FALSE;
   return TRUE;
 }
 
-/* Returns: whether @file, which is inside @prefix, is not sent with it */
-gboolean
-inf_prefix_omits (const InfPrefix *prefix, const InfFile *file)
+/* Returns: whether @file, whose folder belongs to the environment @prefix, does too */
+static gboolean
+has_entry (const InfPrefix *prefix, InfFile *file)
 {
-  if (prefix->kind == INF_SOFTWARE_PART_DIRECTORY || file == prefix->top)
-    return FALSE;
-  const char *relative = file->path + strlen (prefix->top->path) + 1;
-  if (file->parent == prefix->top && *file->name == '.')
-    return TRUE;
-  if (file->parent == prefix->top && prefix->is_mixed
-      && !g_strv_contains (standard_names, relative))
-    return TRUE;
-  return g_str_has_prefix (relative, "conda-meta/")
-         || ((file->parent == prefix->top || file->parent->parent == prefix->top)
-             && g_strv_contains (omitted_paths, relative));
+  InfInstallationKind kind
+      = prefix->kind == INF_SOFTWARE_PART_VENV ? INF_INSTALLATION_VENV : INF_INSTALLATION_CONDA;
+  const char *top = prefix->top->path;
+
+  if (!file->is_installed)
+    file->is_installed = inf_installation_has_entry (kind, top, file->path + strlen (top) + 1);
+  return file->is_installed;
 }
 
-/**
- * inf_prefix_find:
- * @user_dirs: as for inf_prefix_recognize()
- *
- * Returns: whether @file is sent with a conda environment or a venv
- */
+/* Returns: whether @file belongs to a conda environment or a venv */
 gboolean
-inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
-                 InfPrefix *ret_prefix)
+inf_prefix_find (InfFileTree *tree, InfFile *file, InfPrefix *ret_prefix)
 {
   for (InfFile *dir = S_ISDIR (file->mode) ? file : file->parent; dir; dir = dir->parent)
-    if (inf_prefix_recognize (tree, dir, user_dirs, ret_prefix))
+    if (inf_prefix_recognize (tree, dir, ret_prefix))
       {
-        for (const InfFile *each = file; each != dir; each = each->parent)
-          if (inf_prefix_omits (ret_prefix, each))
+        for (InfFile *each = file; each != dir; each = each->parent)
+          if (!has_entry (ret_prefix, each))
             return FALSE;
         return TRUE;
       }
@@ -122,13 +85,10 @@ inf_prefix_dup_environment (const char *path)
   if (!g_file_test (path, G_FILE_TEST_IS_REGULAR))
     return NULL;
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
-  g_autoptr (GPtrArray) user_dirs = g_ptr_array_new ();
   InfFile *file = inf_file_tree_lookup (tree, NULL, path, NULL);
   InfPrefix prefix;
 
-  /* The environment may share its directory with data, so only its standard folders count. */
-  g_ptr_array_add (user_dirs, file);
-  if (!file || !inf_prefix_find (tree, file, user_dirs, &prefix))
+  if (!file || !inf_prefix_find (tree, file, &prefix))
     return NULL;
   InfFile *marker = inf_file_tree_resolve (
       tree, prefix.top, prefix.kind == INF_SOFTWARE_PART_VENV ? "pyvenv.cfg" : "conda-meta/history",

@@ -262,6 +262,14 @@ insert_linked_dirs (InfScan *scan, GPtrArray *dirs, guint index)
     }
 }
 
+static gboolean
+has_entries (const char *path)
+{
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+
+  return dir && g_dir_read_name (dir);
+}
+
 void
 inf_python_path_init (InfPythonPath *path, InfScan *scan, const InfScanContext *context,
                       const char *interpreter)
@@ -285,6 +293,9 @@ inf_python_path_init (InfPythonPath *path, InfScan *scan, const InfScanContext *
       inf_scan_context_list_dirs (context, "PYTHONPATH", dirs);
       add_usual_dirs (scan, context, interpreter, dirs, &path->user_site);
     }
+  /* Python has not seen this folder unless it is approved, and would use all that is in it. */
+  if (path->user_site && scan->notes && has_entries (path->user_site))
+    inf_trust_admit (scan->trust, path->user_site);
   for (guint i = 0; i < dirs->len; i++)
     insert_linked_dirs (scan, dirs, i);
   path->dirs = (char **)g_ptr_array_free (dirs, FALSE);

@@ -160,7 +160,7 @@ fill_module_root (InfConfinedRoot *root, InfScan *scan, const InfScanContext *co
       g_autofree char *path
           = g_build_filename (inf_scan_get_home (scan), settings_in_home[i], NULL);
 
-      inf_trust_select (scan->trust, path);
+      inf_trust_add_tool (scan->trust, path);
       if (inf_trust_admit (scan->trust, path))
         inf_tool_root_add (root, scan, path);
     }
@@ -517,7 +517,7 @@ find_conda (InfScan *scan, const InfScanContext *context, const char *name)
   char *path = NULL;
 
   if (initialized)
-    inf_trust_select (scan->trust, initialized);
+    inf_trust_add_tool (scan->trust, initialized);
   /* A command with a path has no alternatives. */
   guint n_names = strchr (name, '/') ? 1 : G_N_ELEMENTS (names);
   /* A script can set the variables, so the name decides. */

@@ -512,11 +512,6 @@ add_module (Python *python, const SearchDir *dir, const char *file)
 
   if (!inf_scan_visit (python->scan, python->scope, file))
     return;
-  /* One question then covers all modules there. */
-  if (dir->kind != DIR_OWN && !dir->only_module
-      && inf_scan_visit (python->scan, "search directory", dir->path)
-      && inf_trust_classify (python->scan->trust, dir->path) == INF_PLACE_OTHER)
-    inf_trust_admit (python->scan->trust, dir->path);
   /* Looking up the owner of each module in a package would take too long. */
   g_autofree char *parent = g_path_get_dirname (file);
   gboolean is_top_level = dir->kind != DIR_STANDARD && g_str_equal (parent, dir->path);

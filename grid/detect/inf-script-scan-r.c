@@ -93,6 +93,28 @@ add_user_libraries (R *r)
 }
 
 static void
+parse_strings (const char *text, GPtrArray *items)
+{
+  if (strstr (text, ".libPaths"))
+    inf_source_list_matches ("[\"']([^\"'\\n]*/[^\"'\\n]*)[\"']", text, NULL, items);
+}
+
+/* Adds the folders that a profile which calls .libPaths() names. Only their packages count. */
+static void
+add_profile_libraries (R *r, const char *dir)
+{
+  g_autofree char *profile = g_build_filename (dir, ".Rprofile", NULL);
+  g_auto (GStrv) names = inf_scan_parse (r->scan, profile, parse_strings);
+
+  for (char **name = names; *name; name++)
+    if (g_str_has_prefix (*name, "~/"))
+      g_ptr_array_add (r->libraries,
+                       g_canonicalize_filename (*name + 2, inf_scan_get_home (r->scan)));
+    else
+      g_ptr_array_add (r->libraries, g_canonicalize_filename (*name, r->context->dir));
+}
+
+static void
 r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpreter)
 {
   g_autofree char *real_path = inf_path_resolve (interpreter);
@@ -106,6 +128,8 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
     .home = g_strdup (g_file_test (home, G_FILE_TEST_IS_DIR) ? home : prefix),
     .libraries = g_ptr_array_new_with_free_func (g_free),
   };
+  add_profile_libraries (r, context->dir);
+  add_profile_libraries (r, inf_scan_get_home (scan));
   inf_scan_context_list_dirs (context, "R_LIBS", r->libraries);
   add_user_libraries (r);
   if (inf_scan_is_packaged (scan, r->home))
@@ -113,10 +137,6 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
   inf_scan_context_list_dirs (context, "R_LIBS_SITE", r->libraries);
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "site-library", NULL));
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "library", NULL));
-  g_autofree char *engine = g_build_filename (r->home, "bin/exec/R", NULL);
-  if (g_file_test (engine, G_FILE_TEST_IS_REGULAR)
-      && inf_trust_is_users_choice (scan->trust, engine))
-    inf_trust_select (scan->trust, r->libraries->pdata[r->libraries->len - 1]);
 }
 
 static void
@@ -135,7 +155,7 @@ is_package (const char *dir)
 }
 
 static void
-add_package (R *r, const char *library, const char *dir)
+add_package (R *r, const char *dir)
 {
   g_autofree char *description = g_build_filename (dir, "DESCRIPTION", NULL);
 
@@ -147,9 +167,6 @@ add_package (R *r, const char *library, const char *dir)
   /* A retry has no notes. It may add only the system's packages, and would otherwise add none. */
   if (!r->scan->notes)
     return;
-  /* One question then covers all packages there. */
-  if (inf_trust_classify (r->scan->trust, dir) == INF_PLACE_OTHER)
-    inf_trust_admit (r->scan->trust, library);
   inf_scan_add (r->scan, dir);
 }
 
@@ -179,7 +196,7 @@ add_library (R *r, const char *library)
     inf_scan_add (r->scan, library);
   g_ptr_array_sort (packages, inf_compare_strings);
   for (guint i = 0; i < packages->len; i++)
-    add_package (r, library, packages->pdata[i]);
+    add_package (r, packages->pdata[i]);
 }
 
 /* The job may use none of the packages, so their libraries don't select its MPI. */

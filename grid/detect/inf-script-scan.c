@@ -25,7 +25,6 @@ typedef struct
   InfScanModuleFunc scan_module;
   InfMissingKind module_kind;
   const char *default_command;
-  const char *search_path; /* the variable with the folders of modules */
 } Language;
 
 typedef struct
@@ -36,12 +35,11 @@ typedef struct
 } InfScanInterpreter;
 
 static const Language languages[] = {
-  { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh", NULL },
+  { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh" },
   { "^python[0-9.]*$", inf_scan_python, inf_scan_python_module, INF_MISSING_PYTHON_MODULE,
-    "python3", "PYTHONPATH" },
-  { "^(R|Rscript)$", inf_scan_r, NULL, INF_MISSING_COMMAND, "R", "R_LIBS" },
-  { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl",
-    "PERL5LIB" },
+    "python3" },
+  { "^(R|Rscript)$", inf_scan_r, NULL, INF_MISSING_COMMAND, "R" },
+  { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl" },
 };
 
 /* Programs that run the command in their arguments, and their options that are followed by a
@@ -290,26 +288,13 @@ is_users_script (const InfScan *scan, const char *name, const char *path)
              || inf_scan_is_below (path, scan->spec->home_dir));
 }
 
-/* Returns: (transfer full): the folders of a search path that the job may use, then %NULL. A script
- *   may have added others, which need approval as a whole */
-static GPtrArray *
-list_admitted_dirs (InfScan *scan, const InfScanContext *context, const char *variable)
-{
-  GPtrArray *dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-
-  inf_scan_context_list_dirs (context, variable, dirs);
-  for (guint i = dirs->len; i-- > 0;)
-    if (inf_trust_classify (scan->trust, dirs->pdata[i]) != INF_PLACE_JOB
-        && !inf_trust_admit (scan->trust, dirs->pdata[i]))
-      g_ptr_array_remove_index (dirs, i);
-  return dirs;
-}
-
 /* Records where the ELF file @program finds its libraries. */
 static void
 note_library_path (InfScan *scan, const InfScanContext *context, const char *program)
 {
-  g_autoptr (GPtrArray) dirs = list_admitted_dirs (scan, context, "LD_LIBRARY_PATH");
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+
+  inf_scan_context_list_dirs (context, "LD_LIBRARY_PATH", dirs);
   g_autofree char *value = dirs->len > 0 ? g_strjoinv (":", (char **)dirs->pdata) : NULL;
   if (scan->sought && scan->sought->kind == INF_MISSING_LIBRARY && !scan->sought_path)
     {
@@ -365,6 +350,42 @@ add_usual_folders (InfScan *scan, const InfScanContext *context, const char *pro
   scan->is_optional = was_optional;
 }
 
+static gboolean
+reads_startup_files (const InfTool *tool, const char *program, const char *const *args)
+{
+  for (; *args; args++)
+    if (g_strv_contains (tool->values[INF_TOOL_STARTUP_OPT_OUTS], *args))
+      return FALSE;
+  return g_strv_contains (tool->values[INF_TOOL_STARTUP_COMMANDS], basename (program));
+}
+
+/* Without them, the job could silently use other packages or settings than a local run. */
+static void
+add_startup_files (InfScan *scan, const InfScanContext *context, const char *program,
+                   const char *const *args)
+{
+  const char *home = inf_scan_get_home (scan);
+
+  for (const InfTool *tool = inf_tools_list (); tool->name && scan->notes; tool++)
+    {
+      if (!reads_startup_files (tool, program, args))
+        continue;
+      g_auto (GStrv) env = inf_job_spec_dup_shell_env (scan->spec);
+      g_autoptr (GPtrArray) paths
+          = inf_usual_folders_list (tool, INF_TOOL_STARTUP_FILES, env, home);
+      for (guint i = 0; i < paths->len; i++)
+        {
+          const char *path = paths->pdata[i];
+          /* R prefers the file of that name in its working directory. */
+          gboolean is_replaced = *basename (path) == '.' && !g_str_equal (context->dir, home)
+                                 && inf_dir_has_marker (context->dir, basename (path));
+
+          if (!is_replaced && inf_trust_admit_startup_file (scan->trust, path))
+            inf_scan_add (scan, path);
+        }
+    }
+}
+
 static void
 scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
                  const char *const *argv)
@@ -391,12 +412,10 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
 
   inf_scan_project_tool (scan, context, name, argv + 1);
   add_usual_folders (scan, context, path);
+  add_startup_files (scan, context, path, argv + 1);
   /* R itself is a shell script, whose commands are covered by R's package or prefix. */
   if (language && (is_binary || language->scan == inf_scan_r))
     {
-      /* This call only asks for the approval of the folders. */
-      if (language->search_path)
-        g_ptr_array_unref (list_admitted_dirs (scan, context, language->search_path));
       add_interpreter (scan, language, context, path);
       language->scan (scan, context, path, argv + 1);
       if (language->scan != inf_scan_shell)

@@ -258,9 +258,7 @@ check_programs (Search *search, const char *const *programs, GError **error)
 static gboolean
 awaits_approval (Search *search)
 {
-  g_auto (GStrv) unapproved = inf_trust_list_unapproved (search->notes.trust);
-
-  return unapproved[0] && inf_job_spec_may_ask (search->spec);
+  return inf_trust_awaits_answer (search->notes.trust);
 }
 
 /* @path: the program or a --with */
@@ -320,14 +318,12 @@ add_named (Search *search, const char *name, GError **error)
                           "cannot add '%s' to the job's software: %s", name, reason);
   if (!admit_named (search, name, error))
     return FALSE;
-  file->checks_modes = inf_file_is_readable_by_others (file)
-                       || !inf_script_shows_strict_umask (search->spec, search->findings);
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }
 
-/* The inputs lack a project's manifest if the job starts in a subfolder, or if only its owner can
- * read it, which is how `pixi add` saves it. They also lack hidden files. */
+/* The inputs lack a project's manifest if the job starts in a subfolder. They also lack hidden
+ * files. */
 static void
 add_project_file (gpointer path, gpointer user_data)
 {
@@ -337,7 +333,7 @@ add_project_file (gpointer path, gpointer user_data)
 
   if (!file || !S_ISREG (file->mode) || file->part)
     return;
-  if (inf_job_places_is_input (search->places, file) && (file->mode & 0044) && *file->name != '.')
+  if (inf_job_places_is_input (search->places, file) && *file->name != '.')
     return;
   if (inf_trust_may_read_manifest (search->notes.trust, path)
       || (!inf_job_places_is_input (search->places, file)
@@ -368,17 +364,6 @@ add_activated (Search *search, GError **error)
   return FALSE;
 }
 
-/* An interpreter's folders are sent whole, and packages keep passwords among their settings. */
-static void
-add_optional (Search *search, const char *path)
-{
-  InfFile *file = inf_file_tree_resolve (search->tree, NULL, path, NULL);
-
-  if (file && S_ISDIR (file->mode) && inf_file_is_readable_by_others (file))
-    file->checks_modes = TRUE;
-  inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
-}
-
 static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
@@ -390,7 +375,7 @@ add_script (Search *search, const char *program, char **args, GError **error)
   if (paths && !add_activated (search, error))
     return FALSE;
   for (guint i = 0; i < search->notes.optional->len; i++)
-    add_optional (search, search->notes.optional->pdata[i]);
+    inf_closure_add_path (search->closure, search->notes.optional->pdata[i], INF_USE_SUPPORT);
   g_ptr_array_set_size (search->notes.optional, 0);
   for (guint i = 0; paths && i < paths->len; i++)
     {
@@ -708,11 +693,13 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
     return FALSE;
 
   inf_file_tree_set_chooser (search->tree, INF_CHOOSER_RETRY);
+  inf_trust_set_asking (search->notes.trust, FALSE);
   for (const char *const *path = extra; path && *path; path++)
     inf_closure_add_path (search->closure, *path, INF_USE_COMMAND);
   if (extra && !complete (search, error))
     return FALSE;
 
+  inf_trust_set_asking (search->notes.trust, TRUE);
   if (!inf_closure_check (search->closure, error))
     return FALSE;
   if (search->runs_other_code && search->spec->kind != INF_PROGRAM_BUILTIN)
@@ -724,9 +711,8 @@ static char **
 dup_job_env (const InfJobSpec *spec)
 {
   char **env = spec->software_env ? g_strdupv (spec->software_env) : g_new0 (char *, 1);
-  g_auto (GStrv) own = inf_trust_list_users_variables (spec, spec->env);
 
-  for (char **entry = own; *entry; entry++)
+  for (char **entry = spec->env; *entry; entry++)
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
 
@@ -736,8 +722,8 @@ dup_job_env (const InfJobSpec *spec)
   return env;
 }
 
-/* Replaces the files of conda and the module system with links to the job's own. Call this after
- * hashing. @part: for the links, which the user is not shown */
+/* Replaces the files of conda and the module system with links to the job's own. @part: for the
+ * links, which the user is not shown */
 static void
 add_stand_ins (Search *search, const InfJobPlaces *places, InfSoftwarePart *part)
 {
@@ -830,16 +816,62 @@ finish_manifest (InfSoftware *software, const InfJobPlaces *places, InfFileTree 
 }
 
 static void
-warn_of_unapproved (InfClosure *closure, char **paths)
+warn_of_ignored (InfClosure *closure, InfTrust *trust)
 {
-  for (; *paths; paths++)
+  g_auto (GStrv) paths = inf_trust_list (trust, INF_TRUST_IGNORED);
+
+  for (char **path = paths; *path; path++)
     {
-      g_autofree char *text = g_strdup_printf ("the software in '%s' is not sent" INF_HINT
-                                               "if the job needs it, add it with --with",
-                                               *paths);
+      g_autofree char *text = g_strdup_printf (
+          "the software in '%s' is not sent, because an ignore file lists it" INF_HINT
+          "if the job needs it, add it with --with",
+          *path);
 
       inf_closure_warn (closure, text);
     }
+}
+
+/* Lists what inf_file_choice_make() must decide about. */
+static void
+list_questions (InfSoftware *software, InfTrust *trust, GPtrArray *own_files)
+{
+  g_auto (GStrv) hidden = inf_trust_list (trust, INF_TRUST_HIDDEN_INPUTS);
+
+  for (char **path = hidden; *path; path++)
+    g_ptr_array_add (own_files, g_strdup (*path));
+  software->named_files = g_strdupv ((char **)own_files->pdata);
+  software->unapproved = inf_trust_list (trust, INF_TRUST_UNAPPROVED);
+  software->private_files = inf_trust_list (trust, INF_TRUST_PRIVATE);
+}
+
+/* The files of a search, without its tree. */
+typedef struct
+{
+  InfFile file;
+  char path[];
+} Unhashed;
+
+static GPtrArray *
+list_unhashed (InfFileTree *tree)
+{
+  static InfSoftwarePart package = { INF_SOFTWARE_PART_PACKAGE };
+  const GPtrArray *files = inf_file_tree_get_included (tree);
+  GPtrArray *unhashed = g_ptr_array_new_full (files->len, g_free);
+
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfFile *file = files->pdata[i];
+
+      if (!S_ISREG (file->mode))
+        continue;
+      Unhashed *copy = g_malloc (sizeof *copy + strlen (file->path) + 1);
+      strcpy (copy->path, file->path);
+      copy->file = (InfFile){ .path = copy->path, .mode = file->mode, .version = file->version };
+      if (file->part->kind == INF_SOFTWARE_PART_PACKAGE)
+        copy->file.part = &package;
+      g_ptr_array_add (unhashed, copy);
+    }
+  return unhashed;
 }
 
 static InfSoftware *
@@ -887,7 +919,6 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
     return NULL;
   uname (&machine);
   g_autofree char *release = inf_manifest_dup_local_release ();
-  g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
   g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
   g_autoptr (InfClosure) closure
@@ -897,17 +928,14 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
   search.closure = closure;
   search.package_db = package_db;
   add_base (&search);
-  if (!add_all (&search, programs, extra, error)
-      || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
-                               progress, error))
+  if (!add_all (&search, programs, extra, error))
     return NULL;
   software->functions = inf_replay_generate (replay);
   if (software->functions)
     add_stand_ins (&search, places, &stand_ins);
-  software->named_files = g_strdupv ((char **)own_files->pdata);
-  software->unapproved = inf_trust_list_unapproved (trust);
-  if (!inf_job_spec_may_ask (spec))
-    warn_of_unapproved (closure, software->unapproved);
+  software->unhashed = list_unhashed (tree);
+  list_questions (software, trust, own_files);
+  warn_of_ignored (closure, trust);
   for (guint i = 0; i < warnings->len; i++)
     inf_closure_warn (closure, warnings->pdata[i]);
   if (!finish_manifest (software, places, tree, error))
@@ -953,14 +981,14 @@ find_in_image (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFind
  *   the one that `spec->program` names
  * @extra: (array zero-terminated=1) (nullable): the absolute paths of software that hosts have
  *   reported as missing
- * @progress: (nullable): counts the bytes that are hashed, and can cancel the search
+ * @progress: (nullable): counts the bytes of an image, and can cancel the search
  * @error: #INF_ERROR_NOT_FOUND if a program, a library, Open MPI or an entry of `spec->with` is
  *   missing; #INF_ERROR_DENIED if a host may not select @extra; #INF_ERROR_UNSUPPORTED;
  *   #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
  *
  * Runs only Python, conda and module files, in a sandbox that has only the job's software. A
  * program that is in no package or prefix is not in the manifest, and neither are loose files
- * inside the job's inputs.
+ * inside the job's inputs. The result needs inf_software_finder_hash() before it is sent.
  *
  * Returns: (transfer full) (nullable): the job's software environment
  */
@@ -983,6 +1011,41 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
   if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)
     malloc_trim (0);
   return software;
+}
+
+/**
+ * inf_software_finder_hash:
+ * @software: from inf_software_finder_find()
+ * @progress: (nullable): counts the bytes that are hashed, and can cancel that
+ * @error: as for inf_hash_cache_hash()
+ *
+ * Completes the manifest. This may read gigabytes, so it comes after the user's answers.
+ */
+gboolean
+inf_software_finder_hash (InfSoftwareFinder *self, InfSoftware *software, InfCopy *progress,
+                          GError **error)
+{
+  g_autofree char *hashes_path = inf_software_finder_dup_hashes_path (self);
+  InfManifest *manifest = software->manifest;
+  GPtrArray *files = software->unhashed;
+
+  if (!files)
+    return TRUE;
+  if (!inf_hash_cache_hash (hashes_path, files, g_get_real_time (), progress, error))
+    return FALSE;
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfFile *file = files->pdata[i];
+      InfTreeEntry *entry = (InfTreeEntry *)inf_tree_lookup (manifest->entries, file->path);
+
+      if (!entry)
+        continue;
+      manifest->content_bytes += file->version.size_bytes - entry->object.size_bytes;
+      entry->object = (InfObject){ file->id, file->version.size_bytes };
+      entry->mtime_unix_ns = file->version.mtime_unix_ns;
+    }
+  g_clear_pointer (&software->unhashed, g_ptr_array_unref);
+  return TRUE;
 }
 
 /* Returns: (nullable): the current version of a system file or link, unless it is included */

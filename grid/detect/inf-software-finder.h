@@ -23,6 +23,8 @@ const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                                        const InfJobFindings *findings, const char *const *programs,
                                        const char *const *extra, InfCopy *progress, GError **error);
+gboolean inf_software_finder_hash (InfSoftwareFinder *self, InfSoftware *software,
+                                   InfCopy *progress, GError **error);
 InfSoftware *inf_software_finder_upgrade (InfSoftwareFinder *self, const InfJobSpec *spec,
                                           const InfJobFindings *findings, const InfSoftware *old,
                                           InfCopy *progress, GError **error);

@@ -9,9 +9,9 @@
 /**
  * InfTrust:
  *
- * Decides by their places which files a search for software may read, run and send. Only the user's
- * shell, command line and approvals select software. A host may have written any file, so the
- * content of a file and the reply of a tool can only suggest other places to the user.
+ * Limits a search for software to the job's places, and notes the questions that anything else
+ * needs. A host may have written any file, so the content of a file, a variable and the reply of a
+ * tool can only lead to a question. The gate checks the result again.
  *
  * All paths are absolute, and all functions block.
  */
@@ -23,7 +23,7 @@ typedef enum
   INF_PLACE_SECRET,          /* a store of credentials or a node's state, with its job results */
   INF_PLACE_JOB,             /* an input or the working directory */
   INF_PLACE_JOB_ENVIRONMENT, /* a venv or conda environment there */
-  INF_PLACE_SOFTWARE,        /* the system's, or selected by the user's command line or shell */
+  INF_PLACE_SOFTWARE,        /* the system's, in one of the job's places, or the shell's tools */
 } InfPlace;
 
 typedef enum
@@ -34,6 +34,15 @@ typedef enum
   INF_SEND_NOT_CHOSEN,
 } InfSendVerdict;
 
+typedef enum
+{
+  INF_TRUST_UNAPPROVED,    /* software that the job would use */
+  INF_TRUST_IGNORED,       /* likewise, but an ignore file lists it, so it is not offered */
+  INF_TRUST_PRIVATE,       /* private and startup files that it would get, unless they are sent */
+  INF_TRUST_HIDDEN_INPUTS, /* software in its folders that they are sent without */
+  INF_TRUST_N_LISTS,
+} InfTrustList;
+
 InfTrust *inf_trust_new (const InfJobSpec *spec, const InfJobFindings *findings,
                          const InfPackageDb *package_db);
 void inf_trust_free (InfTrust *self);
@@ -42,20 +51,24 @@ const InfInputNames *inf_trust_get_names (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
 gboolean inf_trust_is_software (InfTrust *self, const char *path);
-gboolean inf_trust_is_users_choice (InfTrust *self, const char *path);
+gboolean inf_trust_is_users_tool (InfTrust *self, const char *program);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
 gboolean inf_trust_may_read_manifest (InfTrust *self, const char *path);
 gboolean inf_trust_admit (InfTrust *self, const char *path);
 gboolean inf_trust_admit_environment (InfTrust *self, const InfPrefix *prefix);
 gboolean inf_trust_admit_named (InfTrust *self, const char *path);
-void inf_trust_select (InfTrust *self, const char *path);
-char **inf_trust_list_unapproved (InfTrust *self);
+gboolean inf_trust_admit_startup_file (InfTrust *self, const char *path);
+gboolean inf_trust_admit_included (InfTrust *self, InfFile *file);
+gboolean inf_trust_leaves_out (InfTrust *self, InfFile *file);
+void inf_trust_add_tool (InfTrust *self, const char *path);
+void inf_trust_set_asking (InfTrust *self, gboolean is_asking);
+gboolean inf_trust_awaits_answer (InfTrust *self);
+char **inf_trust_list (InfTrust *self, InfTrustList kind);
 
 InfFile *inf_trust_find_installation (InfTrust *self, InfFile *file);
 const GPtrArray *inf_trust_list_left_out (InfTrust *self, InfFile *dir);
 GPtrArray *inf_trust_list_users_files_in_usr (InfTrust *self);
 
-char **inf_trust_list_users_variables (const InfJobSpec *spec, char **env);
 gboolean inf_trust_needs_checksum (const InfFile *file);
 InfSendVerdict inf_trust_check (const InfFile *file);
 

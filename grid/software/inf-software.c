@@ -22,6 +22,8 @@ clear_software (gpointer record)
   inf_manifest_unref (software->manifest);
   inf_store_pins_free (software->pins);
   g_strfreev (software->unapproved);
+  g_strfreev (software->private_files);
+  g_clear_pointer (&software->unhashed, g_ptr_array_unref);
   g_strfreev (software->named_files);
 }
 

@@ -58,10 +58,12 @@ typedef enum
  * @warnings: (array zero-terminated=1): one-line warnings for the user
  * @notice_lists: (element-type InfNoticeListView): the whole lists behind @warnings
  * @unapproved: (nullable): the places of software that the job's files select, and that is left out
+ * @private_files: (nullable): the private and startup files that are left out of it
+ * @unhashed: (nullable) (element-type InfFile): the files whose entries have no hash yet
  * @named_files: (nullable): the other paths that the job's scripts use
  *
  * The submitter's view of a job's software environment. Hosts get only @manifest. It is a record,
- * whose encoding leaves out the manifest and the last two lists.
+ * whose encoding leaves out the manifest and the last four lists.
  */
 typedef struct
 {
@@ -78,6 +80,8 @@ typedef struct
   char **warnings;
   GPtrArray *notice_lists;
   char **unapproved;
+  char **private_files;
+  GPtrArray *unhashed;
   char **named_files;
 
   /*< private >*/

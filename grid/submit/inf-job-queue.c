@@ -16,6 +16,7 @@
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
+#include "grid/submit/inputs/inf-look-ahead.h"
 #include "grid/submit/inputs/inf-project-changes.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "grid/submit/inputs/inf-script-logs.h"
@@ -529,7 +530,12 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
     return NULL;
   g_autoptr (InfFileChoice) choice = inf_file_choice_make (spec, findings, submission->old_matches,
                                                            context, added, submission->copy, error);
-  if (!choice || !inf_file_choice_commit (choice, spec, context, error))
+  if (!choice)
+    return NULL;
+  /* Such a client fetches no preview, so the refusal must name all that is missing. */
+  if (spec->never_asks)
+    inf_look_ahead_complete_offers (choice, spec, findings, context, submission->copy);
+  if (!inf_file_choice_commit (choice, spec, findings, context, error))
     return NULL;
   if (!submission->is_check && !inf_script_dir_check (spec, choice->scan->files, error))
     return NULL;
@@ -904,6 +910,15 @@ release (InfJobQueue *self, InfActiveJob *active)
   release_next (self);
 }
 
+/* Sets the `predecessors` of @findings, for a new job. */
+void
+inf_job_queue_find_predecessors (InfJobQueue *jobs, const InfJobSpec *spec,
+                                 InfJobFindings *findings)
+{
+  inf_set_strv (&findings->predecessors,
+                inf_job_dependencies_list_predecessors (jobs->job_store, spec));
+}
+
 /**
  * inf_job_queue_submit_async:
  * @spec: the job description. The caller must not use it or @findings afterwards
@@ -934,6 +949,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobFindings 
       g_task_return_error (task, error);
       return;
     }
+  inf_job_queue_find_predecessors (jobs, spec, findings);
   submission->is_check = inf_held_spec_reads_later (spec);
   if (inf_held_spec_lists_tasks_later (spec))
     findings->n_tasks = 0;

@@ -27,6 +27,8 @@ void inf_job_queue_watch_peers (InfJobQueue *jobs);
 
 InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec,
                              const InfJobFindings *findings);
+void inf_job_queue_find_predecessors (InfJobQueue *jobs, const InfJobSpec *spec,
+                                      InfJobFindings *findings);
 void inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobFindings *findings,
                                  InfJobStdin *in, InfCopy *copy, GAsyncReadyCallback callback,
                                  gpointer user_data);

@@ -27,6 +27,13 @@ static const InfField fields[] = {
   { "chosen-software", INF_STRV (InfJobFindings, chosen_software), .flags = INF_FIELD_OPTIONAL },
   { "reported-software", INF_STRV (InfJobFindings, reported_software),
     .flags = INF_FIELD_OPTIONAL },
+  { "approved-inputs", INF_STRV (InfJobFindings, approved_inputs), .flags = INF_FIELD_OPTIONAL },
+  { "installations", INF_STRV (InfJobFindings, installations), .flags = INF_FIELD_OPTIONAL },
+  { "sent-private", INF_STRV (InfJobFindings, sent_private), .flags = INF_FIELD_OPTIONAL },
+  { "left-out", INF_STRV (InfJobFindings, left_out), .flags = INF_FIELD_OPTIONAL },
+  { "predecessors", INF_STRV (InfJobFindings, predecessors), .flags = INF_FIELD_OPTIONAL },
+  { "seen-outputs", INF_STRV (InfJobFindings, seen_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "passed-gate", INF_BOOLEAN (InfJobFindings, has_passed_gate), .flags = INF_FIELD_OPTIONAL },
 };
 
 /* The findings of a job from 0.10.0 also have the keys of its spec, which are ignored. */

@@ -13,8 +13,15 @@
  * @project_id: (nullable): from inf_dir_identify(), to notice that the project was replaced
  * @git_head: (nullable): the commit that was checked out
  * @chosen_inputs: the absolute paths that the job gets in addition to the inputs of its spec
- * @chosen_software: the approved places outside the shell's own software
+ * @chosen_software: the software that is approved for the project
  * @reported_software: those of them that a host has named, and that the job gets whole
+ * @approved_inputs: the data that is approved for the project
+ * @installations: the software that is approved for all projects
+ * @sent_private: the private paths that the user has chosen to send
+ * @left_out: those that the user has chosen to leave out
+ * @predecessors: the names of the jobs that it depends on, also through others
+ * @seen_outputs: the private files that equal an output of one of those, until the gate
+ * @has_passed_gate: whether inf_gate_check() has checked its lists of files
  * @skipped: the first of the paths that the input folders were sent without
  * @n_skipped: the number of all such paths
  * @n_skipped_named: how many of them the job names. These come first in @skipped
@@ -40,6 +47,13 @@ typedef struct
   char **chosen_inputs;
   char **chosen_software;
   char **reported_software;
+  char **approved_inputs;
+  char **installations;
+  char **sent_private;
+  char **left_out;
+  char **predecessors;
+  char **seen_outputs;
+  gboolean has_passed_gate;
   char **skipped;
   guint n_skipped;
   guint n_skipped_named;

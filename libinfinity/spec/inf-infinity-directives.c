@@ -78,29 +78,17 @@ approve_path (const InfJobSpec *given, const char *path, GError **error)
   return NULL;
 }
 
-/* If the user's umask has made even the script private, modes say nothing. */
-static gboolean
-is_script_private (const InfJobSpec *given)
-{
-  struct stat info;
-
-  if (!inf_umask_is_strict () || stat (given->program, &info) != 0)
-    return FALSE;
-  return (info.st_mode & (S_IRGRP | S_IROTH)) == 0;
-}
-
 /* Returns: whether the project is sent without @path, because that is ignored or private */
 static gboolean
 is_skipped (const InfJobSpec *given, const char *path)
 {
+  g_autofree char *dir = inf_path_resolve (inf_job_spec_get_working_dir (given));
   g_autofree char *real = inf_path_resolve (path);
-  struct stat info;
 
-  if (stat (real, &info) != 0)
-    return FALSE;
-  if (inf_file_mode_is_private (info.st_mode, (guint64)info.st_size) && !is_script_private (given))
+  if (inf_path_is_private (dir, real,
+                           inf_umask_hides_file (inf_umask_is_strict (), given->program)))
     return TRUE;
-  return inf_project_folder_ignores (inf_job_spec_get_working_dir (given), real);
+  return g_file_test (real, G_FILE_TEST_EXISTS) && inf_project_folder_ignores (dir, real);
 }
 
 /* Like approve_path(), for a path that is sent. */

@@ -1,12 +1,11 @@
 #include "libinfinity/spec/inf-private-files.h"
 #include "common/inf-dir.h"
 #include "common/inf-paths.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
 #include <string.h>
 #include <sys/stat.h>
-
-#define MAX_SECRET_BYTES (64 * 1024)
 
 gboolean
 inf_file_name_is_version_control (const char *name)
@@ -16,9 +15,9 @@ inf_file_name_is_version_control (const char *name)
 
 /* Returns whether files or directories called @name hold credentials or a project's history. */
 gboolean
-inf_file_name_is_private (const char *name)
+inf_file_name_is_never_sent (const char *name)
 {
-  return inf_file_name_is_version_control (name) || inf_tools_match (INF_TOOL_PRIVATE, name);
+  return inf_file_name_is_version_control (name) || inf_tools_match (INF_TOOL_NEVER_SENT, name);
 }
 
 /* Returns whether @name is hidden, but belongs to a data set or to a tool's record of its work.
@@ -72,11 +71,49 @@ inf_umask_is_strict (void)
   return (mask & S_IRGRP) && (mask & S_IROTH);
 }
 
-/* Returns whether a file is small, and only its owner can read it. */
+/* Returns whether only its owner can read a file or folder of this @mode. */
 gboolean
-inf_file_mode_is_private (guint mode, guint64 size_bytes)
+inf_file_mode_is_private (guint mode)
 {
-  return S_ISREG (mode) && size_bytes < MAX_SECRET_BYTES && !(mode & (S_IRGRP | S_IROTH));
+  return !(mode & (S_IRGRP | S_IROTH)) && !(S_ISDIR (mode) && (mode & (S_IXGRP | S_IXOTH)));
+}
+
+/* Returns whether a whole word of @name says that the file or folder is private. */
+gboolean
+inf_file_name_suggests_secret (const char *name)
+{
+  g_autofree char *lower = g_ascii_strdown (name, -1);
+
+  return inf_tools_match (INF_TOOL_PRIVATE_WORDS, lower);
+}
+
+/* Returns whether a strict umask has made even @path owner-only, so that modes say nothing. */
+gboolean
+inf_umask_hides_file (gboolean is_strict, const char *path)
+{
+  struct stat info;
+
+  return is_strict && lstat (path, &info) == 0 && inf_file_mode_is_private (info.st_mode);
+}
+
+/* Returns whether @path, or a folder between it and @top, is private by its name or its mode. This
+ * is for a path that the user has not chosen, so no answer or pattern makes an exception. */
+gboolean
+inf_path_is_private (const char *top, const char *path, gboolean ignores_modes)
+{
+  g_autofree char *part = g_strdup (path);
+  struct stat info;
+
+  for (; *part && !inf_path_is_within (top, part); *strrchr (part, '/') = '\0')
+    {
+      const char *name = strrchr (part, '/') + 1;
+
+      if (inf_file_name_is_never_sent (name) || inf_file_name_suggests_secret (name))
+        return TRUE;
+      if (!ignores_modes && stat (part, &info) == 0 && inf_file_mode_is_private (info.st_mode))
+        return TRUE;
+    }
+  return FALSE;
 }
 
 /* Returns whether @path is the state directory of any Infinity node, which contains a private

@@ -34,7 +34,7 @@ is_private (const char *path)
     {
       const char *name = slash + 1;
 
-      if (inf_file_name_is_private (name))
+      if (inf_file_name_is_never_sent (name))
         return TRUE;
       if (inf_dir_is_node_state (real) && !g_str_equal (child, "results"))
         return TRUE;

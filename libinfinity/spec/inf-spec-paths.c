@@ -139,6 +139,29 @@ inf_job_spec_get_answers_owner (const InfJobSpec *spec)
   return spec->job_file ?: inf_job_spec_get_project_dir (spec);
 }
 
+/* Returns: whether the user has named @path, which is in @spec, and not a job file */
+gboolean
+inf_job_spec_is_own_path (const InfJobSpec *spec, const char *path)
+{
+  return !spec->job_file || g_strv_contains ((const char *const *)spec->own_paths, path);
+}
+
+/* Returns: (transfer full): the variables from the user's shell, without those that a job's files
+ *   have set */
+char **
+inf_job_spec_dup_shell_env (const InfJobSpec *spec)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)spec->software_env);
+  g_strv_builder_addv (builder, (const char **)spec->tool_env);
+
+  char **env = g_strv_builder_end (builder);
+  for (char **name = spec->script_variables; *name; name++)
+    env = g_environ_unsetenv (env, *name);
+  return env;
+}
+
 /* Returns: whether the local @path itself is one of the inputs */
 gboolean
 inf_job_spec_has_input (const InfJobSpec *spec, const char *path)

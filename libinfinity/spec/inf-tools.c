@@ -25,7 +25,11 @@ static const struct
   /* Folders that are private, and never copied back. */
   [INF_TOOL_VERSION_CONTROL] = { "VersionControl" },
   /* Names that are sent only as an input of their own. */
-  [INF_TOOL_PRIVATE] = { "Private" },
+  [INF_TOOL_NEVER_SENT] = { "NeverSent" },
+  /* Whole words, in lower case, that make a name private. */
+  [INF_TOOL_PRIVATE_WORDS] = { "PrivateWords", "(?<![a-z])", "(?![a-z])" },
+  /* Files that describe a project's environment. They are sent even if they are owner-only. */
+  [INF_TOOL_MANIFESTS] = { "Manifests", COMPONENT_START, "$" },
   /* Files that are left out even if their hidden folder is an input. */
   [INF_TOOL_SECRETS] = { "Secrets", COMPONENT_START, "$" },
   /* Paths in the home directory that are never sent as software. */
@@ -96,9 +100,9 @@ static const struct
   /* A job that uses one of the tool's Python modules gets its commands. */
   [INF_TOOL_MODULES] = { "Modules" },
   [INF_TOOL_COMMANDS] = { "Commands" },
-  /* Shell patterns for the user's software; see grid/detect/inf-usual-folders.c. A job may use it
-   * without a question. It gets all of it, and the settings, if it runs one of the commands. If the
-   * tool has markers, the project must also have one of those. */
+  /* Shell patterns for the user's software; see grid/detect/inf-usual-folders.c. Each match is
+   * an installation. A job needs all of them, and gets the settings, if it runs one of the
+   * commands. If the tool has markers, the project must also have one of those. */
   [INF_TOOL_USUAL_FOLDERS] = { "UsualFolders" },
   [INF_TOOL_USUAL_COMMANDS] = { "UsualCommands" },
   [INF_TOOL_USUAL_MARKERS] = { "UsualMarkers" },
@@ -106,6 +110,8 @@ static const struct
   /* Likewise for the user's files that these commands read at their start. Each is a question. */
   [INF_TOOL_STARTUP_FILES] = { "StartupFiles" },
   [INF_TOOL_STARTUP_COMMANDS] = { "StartupCommands" },
+  /* The options with which those commands don't read them. */
+  [INF_TOOL_STARTUP_OPT_OUTS] = { "StartupOptOuts" },
   /* R packages that call MPI. A script that names one gets the launcher of their library. */
   [INF_TOOL_R_MPI_PACKAGES] = { "RMpiPackages" },
   /* R packages and functions that compile code, and the command lines that they need. */

@@ -290,6 +290,9 @@ return_preview (InfOp *op, GError **error)
 static gboolean
 start_preview (InfOp *op, GError **error)
 {
+  const Request *preview = op->data;
+
+  inf_job_queue_find_predecessors (inf_node_get_jobs (op->node), preview->spec, preview->findings);
   inf_op_run_in_thread (op, preview_in_thread, return_preview);
   return TRUE;
 }

@@ -3,6 +3,7 @@
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/inputs/inf-job-needs.h"
+#include "grid/submit/inputs/inf-look-ahead.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
@@ -193,6 +194,7 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
   if (!choice || !inf_job_needs_check (spec, choice->software, error)
       || !check_script_dir (spec, choice, error))
     return NULL;
+  inf_look_ahead_complete_offers (choice, spec, findings, context, copy);
   inf_file_choice_measure_offers (choice->offers, spec, findings);
 
   InfSoftware *software = choice->software;

@@ -6,7 +6,6 @@
 #include "grid/submit/job/inf-run.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -109,17 +108,6 @@ is_setting (const Search *search, const char *path)
   return inf_tools_match (INF_TOOL_SETTINGS_FOLDERS, as_folder);
 }
 
-static gboolean
-has_private_name (const char *path)
-{
-  g_auto (GStrv) names = g_strsplit (path, "/", -1);
-
-  for (char **name = names; *name; name++)
-    if (inf_file_name_is_private (*name))
-      return TRUE;
-  return FALSE;
-}
-
 /* A visible path in the job's folders was sent, unless it is private or ignored. The job has missed
  * it because it deleted it, or because the path is newer than its inputs. */
 static gboolean
@@ -152,9 +140,7 @@ may_be_named (const Search *search, const char *path, const char *real, const st
     return FALSE;
   if (is_setting (search, path) || is_setting (search, real) || leads_to_search_dir (search, path))
     return FALSE;
-  if (has_private_name (path) || has_private_name (real))
-    return FALSE;
-  if (S_ISREG (info->stx_mode) && inf_file_mode_is_private (info->stx_mode, info->stx_size))
+  if (!inf_reported_path_may_be_offered (real, search->spec, search->findings))
     return FALSE;
   if (inf_project_folder_ignores (inf_job_spec_get_working_dir (search->spec), path))
     return FALSE;

@@ -4,12 +4,17 @@
 #include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
-#include "grid/detect/inf-input-filter.h"
+#include "grid/detect/inf-installation.h"
+#include "grid/detect/inf-place-set.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan.h"
 #include "grid/submit/inputs/inf-approvals.h"
+#include "grid/submit/inputs/inf-gate.h"
+#include "grid/submit/inputs/inf-job-file-paths.h"
 #include "grid/submit/inputs/inf-job-software.h"
 #include "grid/submit/inputs/inf-offer-rules.h"
+#include "grid/submit/inputs/inf-private-offers.h"
+#include "grid/submit/inputs/inf-seen-outputs.h"
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
@@ -25,7 +30,8 @@
  *   3. the other named paths, unless the software has them;
  *   4. the files in all those inputs, and the targets of their links.
  *
- * A path that needs approval and lacks it is only listed. Who wrote a name or made a link never
+ * A path that needs approval and lacks it is only listed, and then nothing large is read.
+ * Who wrote a name or made a link never
  * matters. Only options and the program name paths, and not through a user's link. */
 
 #define MAX_DETECTIONS 8
@@ -42,6 +48,8 @@ typedef struct
   InfJobFindings *findings;
   InfInputNames *names;
   InfApprovals *approvals;
+  InfPlaceSet *places;
+  InfPlaceFilter *filter; /* that of @places */
   InfSoftware *software;  /* NULL before detection, or if the job has none */
   GPtrArray *real_inputs; /* of the spec's own inputs, once their links are checked */
   GPtrArray *chosen;      /* ends with NULL; findings->chosen_inputs borrows its items */
@@ -58,6 +66,7 @@ chooser_clear (Chooser *self)
 {
   if (self->chosen)
     self->findings->chosen_inputs = g_strdupv ((char **)self->chosen->pdata);
+  g_clear_pointer (&self->places, inf_place_set_free);
   g_clear_pointer (&self->names, inf_input_names_free);
   g_clear_pointer (&self->approvals, inf_approvals_free);
   inf_record_unref (self->software);
@@ -79,6 +88,7 @@ inf_file_choice_free (InfFileChoice *self)
   g_clear_pointer (&self->scan, inf_input_scan_free);
   g_ptr_array_unref (self->offers);
   g_ptr_array_unref (self->unsent);
+  g_clear_pointer (&self->task_values, g_ptr_array_unref);
   g_free (self->approval_file);
   g_free (self);
 }
@@ -88,7 +98,8 @@ add_offer (Chooser *self, const char *path, InfOfferKind kind, const char *sourc
            gboolean is_approved)
 {
   g_autofree char *shown = g_utf8_make_valid (source ?: "", -1);
-  const InfOfferView offer = { path, kind, shown, .is_approved = is_approved };
+  const InfOfferView offer = { path, kind, shown, .is_approved = is_approved,
+                               .is_for_all_projects = kind == INF_OFFER_INSTALLATION };
 
   if (g_hash_table_add (self->offered, g_strdup (path)))
     inf_record_list_add (self->offers, &inf_offer_view_type, &offer);
@@ -106,7 +117,7 @@ static const char *
 find_root (const Chooser *self, char **roots, const char *real)
 {
   for (; *roots; roots++)
-    if (inf_path_is_within (real, *roots) && !inf_input_filter_skips (*roots, self->names, real))
+    if (inf_place_filter_sends (self->filter, *roots, real))
       return *roots;
   return NULL;
 }
@@ -116,7 +127,7 @@ is_in_match (const Chooser *self, const char *path)
 {
   const char *match = inf_input_names_find_match (self->names, path);
 
-  return match && !inf_input_filter_skips (match, self->names, path);
+  return match && inf_place_filter_sends (self->filter, match, path);
 }
 
 static gboolean
@@ -214,7 +225,7 @@ get_offer_kind (const InfMention *mention)
 static const char *
 find_approval (Chooser *self, const InfMention *mention, const char *real)
 {
-  const char *approved = find_root (self, self->approvals->inputs, real);
+  const char *approved = find_root (self, self->findings->approved_inputs, real);
 
   if (approved)
     add_offer (self, approved, get_offer_kind (mention), mention->source, TRUE);
@@ -227,11 +238,43 @@ offer (Chooser *self, const InfMention *mention, const char *real)
   InfOfferKind kind = get_offer_kind (mention);
 
   /* The job gets nothing of some approved software, such as the folder in "module use DIR". */
-  if (mention->naming == INF_NAMED_IN_SCRIPT
-      && g_strv_contains ((const char *const *)self->approvals->software, real))
+  if (mention->naming == INF_NAMED_IN_SCRIPT && g_file_test (real, G_FILE_TEST_IS_DIR)
+      && inf_place_set_has (self->places, INF_PLACE_KINDS_SOFTWARE, real))
     return;
-  if (kind == INF_OFFER_LINKED || !may_become_software (self, real))
-    add_offer (self, real, kind, mention->source, FALSE);
+  if (kind != INF_OFFER_LINKED && may_become_software (self, real))
+    return;
+
+  g_autofree char *repository
+      = inf_mention_find_repository (mention, real, self->spec, self->findings, self->filter);
+  add_offer (self, repository ?: real, repository ? INF_OFFER_REPOSITORY : kind, mention->source,
+             FALSE);
+}
+
+/* Chooses @real, which lies in the @approved path. */
+static void
+choose_approved (Chooser *self, const InfMention *mention, const char *real, const char *approved)
+{
+  g_autofree char *repository
+      = inf_mention_find_repository (mention, real, self->spec, self->findings, self->filter);
+
+  if (self->chosen->len >= INF_JOB_SPEC_MAX_INPUTS)
+    choose (self, approved);
+  else
+    choose (self, repository && inf_path_is_within (repository, approved) ? repository : real);
+}
+
+/* Returns: whether the scan of an input will ask about @real, or has been told to leave it out */
+static gboolean
+is_private_input (const Chooser *self, const char *real)
+{
+  struct stat info;
+
+  if (!inf_job_spec_sends_path (self->spec, self->findings, real) || lstat (real, &info) != 0)
+    return FALSE;
+
+  InfVerdict verdict
+      = inf_place_set_check (self->places, INF_PLACE_KIND_DATA, real, info.st_mode, NULL);
+  return verdict == INF_VERDICT_PRIVATE || verdict == INF_VERDICT_DECLINED;
 }
 
 /* Chooses or offers @real, which is not among the inputs.
@@ -251,11 +294,13 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
         g_ptr_array_add (self->unsent, g_strdup (mention->path));
       return FALSE;
     }
-  if (inf_mention_is_sent_unasked (mention, real, spec, self->names))
+  if (inf_mention_is_sent_unasked (mention, real, spec, self->names, self->filter))
     {
       choose (self, real);
       return TRUE;
     }
+  if (is_private_input (self, real))
+    return FALSE;
   if (!inf_job_spec_may_ask (spec))
     {
       if (is_final && mention->naming >= INF_NAMED_IN_ARGUMENT)
@@ -265,7 +310,7 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
 
   const char *approved = find_approval (self, mention, real);
   if (approved)
-    choose (self, self->chosen->len < INF_JOB_SPEC_MAX_INPUTS ? real : approved);
+    choose_approved (self, mention, real, approved);
   else if (is_final)
     offer (self, mention, real);
   return approved != NULL;
@@ -319,7 +364,7 @@ mention_findings (Chooser *self)
   for (char **path = software->named_files; path && *path; path++)
     inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
   for (char **path = software->unapproved; path && *path; path++)
-    if (find_root (self, self->approvals->inputs, *path))
+    if (find_root (self, self->findings->approved_inputs, *path))
       inf_input_names_mention (self->names, *path, INF_NAMED_IN_SCRIPT, script);
 }
 
@@ -384,10 +429,11 @@ offer_project (Chooser *self)
 {
   const InfJobSpec *spec = self->spec;
   const char *project = inf_job_spec_get_project_dir (spec);
-  gboolean is_approved = g_strv_contains ((const char *const *)self->approvals->inputs, project);
+  gboolean is_approved
+      = g_strv_contains ((const char *const *)self->findings->approved_inputs, project);
   gboolean needs_approval = is_approved || spec->project_dir;
 
-  if (!spec->is_project_implied)
+  if (!spec->is_project_implied || spec->job_file)
     return;
   if (!needs_approval && !self->approvals->was_sent)
     {
@@ -411,7 +457,7 @@ is_offered_above (const Chooser *self, const char *path)
   while (!g_str_equal (parent, "/"))
     {
       if (g_hash_table_contains (self->offered, parent)
-          && !inf_input_filter_skips (parent, self->names, path))
+          && inf_place_filter_sends (self->filter, parent, path))
         return TRUE;
       inf_set_string (&parent, g_path_get_dirname (parent));
     }
@@ -448,10 +494,21 @@ merge_offers (Chooser *self)
     }
 }
 
+static void
+offer_as_software (Chooser *self, const char *real)
+{
+  g_auto (GStrv) env = inf_job_spec_dup_shell_env (self->spec);
+  gboolean is_installed
+      = inf_installation_contains (real, self->spec->home_dir ?: g_get_home_dir (), env);
+
+  if (!is_offered_above (self, real))
+    add_offer (self, real, is_installed ? INF_OFFER_INSTALLATION : INF_OFFER_SOFTWARE, NULL, FALSE);
+}
+
 static gboolean
 offer_software (Chooser *self, GError **error)
 {
-  if (!self->software || !inf_job_spec_may_ask (self->spec))
+  if (!self->software)
     return TRUE;
   for (char **path = self->software->unapproved; path && *path; path++)
     {
@@ -461,11 +518,52 @@ offer_software (Chooser *self, GError **error)
         return inf_error_set (error, INF_ERROR_INVALID,
                               "cannot send the software in '%s': its name is not printable UTF-8",
                               shown);
-      if (!is_offered_above (self, *path))
-        add_offer (self, *path, INF_OFFER_SOFTWARE, NULL, FALSE);
+      if (!inf_software_may_be_offered (*path, self->spec))
+        return inf_error_set (error, INF_ERROR_DENIED,
+                              "cannot send the software in '%s', because that also has keys, or is "
+                              "a folder that everyone uses" INF_HINT
+                              "name the files that the job needs with --with",
+                              shown);
+      offer_as_software (self, *path);
     }
-  for (char **path = self->approvals->software; *path; path++)
+  for (char **path = self->findings->chosen_software; *path; path++)
     add_offer (self, *path, INF_OFFER_SOFTWARE, NULL, TRUE);
+  for (char **path = self->findings->installations; *path; path++)
+    if (inf_tree_lookup (self->software->manifest->entries, *path))
+      add_offer (self, *path, INF_OFFER_INSTALLATION, NULL, TRUE);
+  return TRUE;
+}
+
+/* Returns: (transfer container): the private inputs of @scan that no other place sends */
+static GPtrArray *
+list_private_inputs (const Chooser *self, const InfInputScan *scan)
+{
+  GPtrArray *paths = g_ptr_array_new ();
+
+  for (guint i = 0; i < scan->private_files->len; i++)
+    if (!inf_place_set_has (self->places, INF_PLACE_KINDS_SENT, scan->private_files->pdata[i]))
+      g_ptr_array_add (paths, scan->private_files->pdata[i]);
+  return paths;
+}
+
+static gboolean
+offer_private_files (Chooser *self, const InfInputScan *scan, GError **error)
+{
+  g_autoptr (GPtrArray) paths = list_private_inputs (self, scan);
+
+  for (char **path = self->software ? self->software->private_files : NULL; path && *path; path++)
+    g_ptr_array_add (paths, *path);
+  for (guint i = 0; i < paths->len; i++)
+    if (!inf_job_folder_can_hold (paths->pdata[i]))
+      {
+        g_autofree char *shown = g_filename_display_name (paths->pdata[i]);
+
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "cannot ask about the private '%s': its name is not printable UTF-8; "
+                              "rename it, or add it to .infinityignore",
+                              shown);
+      }
+  inf_private_offers_add (self->offers, paths, self->spec, self->places);
   return TRUE;
 }
 
@@ -532,7 +630,8 @@ check_script_image (Chooser *self, GError **error)
   if (!real || is_input (self, real))
     return TRUE;
   gboolean may_be_offered = inf_mention_may_be_offered (&mention, real, spec, self->findings);
-  if (may_be_offered && inf_mention_is_sent_unasked (&mention, real, spec, self->names))
+  if (may_be_offered
+      && inf_mention_is_sent_unasked (&mention, real, spec, self->names, self->filter))
     return TRUE;
   if (!may_be_offered || !inf_job_spec_may_ask (spec))
     return inf_error_set (error, INF_ERROR_INVALID,
@@ -678,6 +777,87 @@ refuse_arguments (const Chooser *self, GError **error)
                         n > 1 ? "paths" : "a path", n > 1 ? "them" : "it", options->str);
 }
 
+static gboolean
+refuse_job_file_path (const char *real, const char *option, GError **error)
+{
+  g_autofree char *shown = g_filename_display_name (real);
+
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "a job file cannot name '%s'" INF_HINT
+                        "if you expect that path, remove it from the file and give it with %s",
+                        shown, option);
+}
+
+/* Returns: whether the job may have @real, which its job file names, without a question */
+static gboolean
+is_in_places (const Chooser *self, const char *real)
+{
+  struct stat info;
+
+  return inf_place_set_has (self->places, INF_PLACE_KINDS_SENT, real)
+         || (stat (real, &info) == 0
+             && inf_place_set_check_usr (self->places, real, info.st_mode, NULL)
+                    == INF_VERDICT_SENT);
+}
+
+/* Offers the paths in a job file that are no places. Call this after detection, which finds the
+ * installations of its programs. */
+static gboolean
+check_job_file (Chooser *self, const GPtrArray *task_values, GError **error)
+{
+  const InfJobSpec *spec = self->spec;
+  g_autoptr (GPtrArray) inputs = inf_job_file_list_inputs (spec, task_values);
+  g_autoptr (GPtrArray) software = inf_job_file_list_software (spec);
+
+  for (guint i = 0; i < inputs->len; i++)
+    {
+      const InfMention mention = { inputs->pdata[i], INF_NAMED_BY_OPTION_LINK, spec->job_file };
+      const char *approved = find_root (self, self->findings->approved_inputs, mention.path);
+
+      if (approved)
+        add_offer (self, approved, INF_OFFER_NAMED, spec->job_file, TRUE);
+      else if (inf_place_set_has (self->places, INF_PLACE_KIND_DATA, mention.path))
+        continue;
+      else if (inf_mention_may_be_offered (&mention, mention.path, spec, self->findings)
+               || (g_strcmp0 (mention.path, spec->working_dir) == 0
+                   && inf_software_may_be_offered (mention.path, spec)))
+        add_offer (self, mention.path, INF_OFFER_NAMED, spec->job_file, FALSE);
+      else
+        return refuse_job_file_path (mention.path, "--input", error);
+    }
+  for (guint i = 0; i < software->len; i++)
+    {
+      const char *real = software->pdata[i];
+
+      if (is_in_places (self, real) || may_become_software (self, real))
+        continue;
+      if (!inf_software_may_be_offered (real, spec) || !inf_job_folder_can_hold (real))
+        return refuse_job_file_path (real, "--with", error);
+      offer_as_software (self, real);
+    }
+  return TRUE;
+}
+
+/* A yes for a destination makes no place, so these offers cover no others. */
+static gboolean
+offer_destinations (Chooser *self, GError **error)
+{
+  g_autoptr (GPtrArray) paths = inf_job_file_list_destinations (self->spec);
+
+  for (guint i = 0; i < paths->len; i++)
+    {
+      const char *real = paths->pdata[i];
+      const InfOfferView offer = { real, INF_OFFER_DESTINATION, self->spec->job_file,
+                                   .is_approved = g_strv_contains (
+                                       (const char *const *)self->approvals->destinations, real) };
+
+      if (!inf_project_folder_is_usable (real) || !inf_job_folder_can_hold (real))
+        return refuse_job_file_path (real, "--to", error);
+      inf_record_list_add (self->offers, &inf_offer_view_type, &offer);
+    }
+  return TRUE;
+}
+
 /* Adds the paths that hosts have named for earlier jobs, and that the user has approved. */
 static void
 add_reported (Chooser *self)
@@ -700,12 +880,44 @@ add_reported (Chooser *self)
 }
 
 static void
+append_path (char ***list, const char *path)
+{
+  guint n = g_strv_length (*list);
+
+  *list = g_renew (char *, *list, n + 2);
+  (*list)[n] = g_strdup (path);
+  (*list)[n + 1] = NULL;
+}
+
+/* Adds a yes for each of the open @offers. */
+static void
+assume_answers (InfJobFindings *findings, const GPtrArray *offers)
+{
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+
+      if (offer->is_approved || offer->kind == INF_OFFER_DESTINATION)
+        continue;
+      if (inf_offer_view_may_be_left_out (offer))
+        append_path (&findings->sent_private, offer->path);
+      else if (offer->kind == INF_OFFER_INSTALLATION)
+        append_path (&findings->installations, offer->path);
+      else if (inf_offer_view_is_software (offer))
+        append_path (&findings->chosen_software, offer->path);
+      else
+        append_path (&findings->approved_inputs, offer->path);
+    }
+}
+
+/* @assumed: (nullable) (element-type InfOfferView): offers that count as approved */
+static void
 chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
-              const InfJobContext *context, const GPtrArray *task_values)
+              const InfJobContext *context, const GPtrArray *task_values, const GPtrArray *assumed)
 {
   self->spec = spec;
   self->findings = findings;
-  self->approvals = inf_approvals_load (context->state_dir, inf_job_spec_get_project_dir (spec));
+  self->approvals = inf_approvals_load (context->state_dir, inf_job_spec_get_answers_owner (spec));
   self->real_inputs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->chosen = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->aliases = g_ptr_array_new_with_free_func (g_free);
@@ -716,10 +928,12 @@ chooser_init (Chooser *self, const InfJobSpec *spec, InfJobFindings *findings,
 
   g_strfreev (findings->chosen_inputs);
   findings->chosen_inputs = (char **)self->chosen->pdata;
-  inf_set_strv (&findings->chosen_software, inf_job_spec_may_ask (spec)
-                                                ? g_strdupv (self->approvals->software)
-                                                : g_new0 (char *, 1));
+  inf_gate_put_answers (findings, spec, self->approvals);
+  if (assumed)
+    assume_answers (findings, assumed);
   self->names = inf_input_names_new (spec, findings, task_values);
+  self->places = inf_place_set_new (spec, findings, self->names);
+  self->filter = inf_place_set_get_filter (self->places);
   add_reported (self);
   for (guint i = 0; i < spec->inputs->len; i++)
     {
@@ -747,12 +961,116 @@ describe_scan (Chooser *self, GPtrArray *task_values)
     .findings = self->findings,
     .manifest = self->software ? self->software->manifest : NULL,
     .names = self->names,
+    .filter = self->filter,
     .task_values = task_values,
     .aliases = self->aliases,
     .decide_link = decide_link,
     .user_data = self,
     .unsent = self->unsent,
   };
+}
+
+/* The arguments of one choice. */
+typedef struct
+{
+  const InfJobSpec *spec;
+  InfJobFindings *findings;
+  const InfJobContext *context;
+  InfCopy *copy;
+  GPtrArray *task_values;
+  gboolean has_old_matches;
+  const char *const *added;
+  const GPtrArray *assumed; /* see chooser_init() */
+  gboolean reads_image;
+} Request;
+
+static gboolean
+choose_paths (Chooser *self, const Request *request, GError **error)
+{
+  const InfJobSpec *spec = self->spec;
+  gboolean finds_software
+      = !inf_job_spec_uses_host_software (spec) && (!spec->image || request->reads_image);
+
+  offer_project (self);
+  if (!check_input_links (self, error))
+    return FALSE;
+  consider_mentions (self, FALSE);
+  if (finds_software
+      && !find_software (self, request->context->software_finder, request->added, request->copy,
+                         error))
+    return FALSE;
+  if (!check_job_file (self, request->task_values, error))
+    return FALSE;
+  consider_mentions (self, TRUE);
+  if (!check_software_links (self, error))
+    return FALSE;
+  return self->refused->len == 0 || refuse_arguments (self, error);
+}
+
+static gboolean
+refuse_many_offers (const GPtrArray *offers, GError **error)
+{
+  const InfOfferView *offer = offers->pdata[MAX_OFFERS];
+
+  if (offer->kind == INF_OFFER_PRIVATE)
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "more than %d of the job's files look private, such as '%s'; add a pattern for "
+        "them to .infinityignore, with '!' before it if the job needs them",
+        MAX_OFFERS, offer->path);
+  return inf_error_set (
+      error, INF_ERROR_TOO_LARGE,
+      "the job names or links to more than %d other paths, such as '%s'; send their "
+      "folder as an input" INF_HINT "add it with --input, or add --no-project",
+      MAX_OFFERS, offer->path);
+}
+
+static InfFileChoice *
+choose_once (const Request *request, GError **error)
+{
+  const InfJobSpec *spec = request->spec;
+  InfJobFindings *findings = request->findings;
+  g_auto (Chooser) self = { 0 };
+
+  chooser_init (&self, spec, findings, request->context, request->task_values, request->assumed);
+  if (!choose_paths (&self, request, error))
+    return NULL;
+
+  InfScanRequest scan_request = describe_scan (&self, request->task_values);
+  scan_request.has_old_matches = request->has_old_matches;
+  g_autoptr (InfInputScan) scan = inf_input_scan_run (&scan_request, request->copy, error);
+  if (!scan)
+    return NULL;
+  merge_offers (&self);
+  if (!offer_software (&self, error) || !offer_private_files (&self, scan, error)
+      || !offer_destinations (&self, error))
+    return NULL;
+
+  InfFileChoice *choice = g_new (InfFileChoice, 1);
+  choice->software = g_steal_pointer (&self.software);
+  choice->scan = g_steal_pointer (&scan);
+  choice->offers = g_steal_pointer (&self.offers);
+  choice->unsent = g_steal_pointer (&self.unsent);
+  choice->task_values = request->task_values ? g_ptr_array_ref (request->task_values) : NULL;
+  choice->approval_file = g_strdup (self.approvals->file);
+  choice->ignores_number = inf_input_names_ignore_number (self.names);
+  return choice;
+}
+
+/* Like choose_once(), but asks nothing about the outputs of the job's predecessors. */
+static InfFileChoice *
+choose_with_outputs (const Request *request, GError **error)
+{
+  InfJobFindings *findings = request->findings;
+  g_autoptr (InfFileChoice) choice = choose_once (request, error);
+
+  if (!choice || !findings->predecessors[0] || choice->scan->private_files->len == 0
+      || findings->seen_outputs[0])
+    return g_steal_pointer (&choice);
+  inf_set_strv (&findings->seen_outputs,
+                inf_seen_outputs_find (choice->scan->private_files, findings, request->context,
+                                       request->copy));
+  return findings->seen_outputs[0] ? choose_once (request, error) : g_steal_pointer (&choice);
 }
 
 /**
@@ -778,7 +1096,6 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
                       GError **error)
 {
   g_autoptr (GPtrArray) task_values = NULL;
-  g_auto (Chooser) self = { 0 };
 
   if (!check_project (spec, findings, error))
     return NULL;
@@ -788,57 +1105,69 @@ inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings, GPtrArra
     task_values = g_ptr_array_ref (old_matches);
   else if (!list_task_values (spec, &task_values, error))
     return NULL;
-  chooser_init (&self, spec, findings, context, task_values);
-  offer_project (&self);
-  if (!check_input_links (&self, error))
+  inf_set_strv (&findings->seen_outputs, g_new0 (char *, 1));
+
+  Request request = { spec, findings, context, copy, task_values, old_matches != NULL, added };
+  g_autoptr (InfFileChoice) choice = choose_with_outputs (&request, error);
+  if (!choice)
     return NULL;
-  consider_mentions (&self, FALSE);
-  if (!inf_job_spec_uses_host_software (spec)
-      && !find_software (&self, context->software_finder, added, copy, error))
-    return NULL;
-  consider_mentions (&self, TRUE);
-  if (!check_software_links (&self, error))
-    return NULL;
-  if (self.refused->len > 0)
+  guint n_open = count_unapproved (choice->offers);
+  if (n_open > MAX_OFFERS)
     {
-      refuse_arguments (&self, error);
+      refuse_many_offers (choice->offers, error);
       return NULL;
     }
+  if (n_open > 0)
+    return g_steal_pointer (&choice);
 
-  InfScanRequest request = describe_scan (&self, task_values);
-  request.has_old_matches = old_matches != NULL;
-  g_autoptr (InfInputScan) scan = inf_input_scan_run (&request, copy, error);
-  if (!scan)
+  request.reads_image = TRUE;
+  if (spec->image)
+    return choose_with_outputs (&request, error);
+  if (choice->software
+      && !inf_software_finder_hash (context->software_finder, choice->software, copy, error))
     return NULL;
-  merge_offers (&self);
-  if (!offer_software (&self, error))
-    return NULL;
-  if (count_unapproved (self.offers) > MAX_OFFERS)
-    {
-      inf_error_set (error, INF_ERROR_TOO_LARGE,
-                     "the job names or links to more than %d other paths, such as '%s'; send their "
-                     "folder as an input" INF_HINT "add it with --input, or add --no-project",
-                     MAX_OFFERS, ((InfOfferView *)self.offers->pdata[MAX_OFFERS])->path);
-      return NULL;
-    }
-
-  InfFileChoice *choice = g_new (InfFileChoice, 1);
-  choice->software = g_steal_pointer (&self.software);
-  choice->scan = g_steal_pointer (&scan);
-  choice->offers = g_steal_pointer (&self.offers);
-  choice->unsent = g_steal_pointer (&self.unsent);
-  choice->approval_file = g_strdup (self.approvals->file);
-  choice->ignores_number = inf_input_names_ignore_number (self.names);
-  return choice;
+  return g_steal_pointer (&choice);
 }
 
-/* Software is sent with its private and ignored files. Stops once there are too many. */
+/**
+ * inf_file_choice_list_offers_after:
+ * @assumed: (element-type InfOfferView): offers that count as approved
+ * @findings: a copy of those of inf_file_choice_make(), which is useless afterward
+ *
+ * Reads nothing large. Blocks.
+ *
+ * Returns: (transfer full) (nullable) (element-type InfOfferView): the offers that would follow;
+ *   %NULL if the job would be refused
+ */
+GPtrArray *
+inf_file_choice_list_offers_after (const GPtrArray *assumed, const InfJobSpec *spec,
+                                   InfJobFindings *findings, const InfJobContext *context,
+                                   InfCopy *copy)
+{
+  g_autoptr (GPtrArray) task_values = NULL;
+  g_autoptr (GError) error = NULL;
+
+  if (!list_task_values (spec, &task_values, &error))
+    return NULL;
+
+  const Request request = { spec, findings, context, copy, task_values, .assumed = assumed };
+  g_autoptr (InfFileChoice) choice = choose_with_outputs (&request, &error);
+  if (!choice || count_unapproved (choice->offers) > MAX_OFFERS)
+    return NULL;
+  return g_ptr_array_ref (choice->offers);
+}
+
+/* Stops once there are too many files. */
 static void
-measure_software (const char *path, InfOfferView *offer)
+measure_software (InfPlaceFilter *filter, const char *path, InfOfferView *offer)
 {
   struct stat info;
 
   if (inf_project_folder_is_large (offer->n_files, 0) || lstat (path, &info) != 0)
+    return;
+  if (inf_place_filter_check (filter, offer->path, INF_PLACE_KIND_SOFTWARE, path, info.st_mode,
+                              NULL)
+      != INF_VERDICT_SENT)
     return;
   if (S_ISREG (info.st_mode))
     {
@@ -850,7 +1179,7 @@ measure_software (const char *path, InfOfferView *offer)
     {
       g_autofree char *child = g_build_filename (path, name, NULL);
 
-      measure_software (child, offer);
+      measure_software (filter, child, offer);
     }
 }
 
@@ -859,13 +1188,15 @@ void
 inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
                                 const InfJobFindings *findings)
 {
+  g_autoptr (InfPlaceFilter) filter = inf_place_filter_new (spec, findings);
+
   for (guint i = 0; i < offers->len; i++)
     {
       InfOfferView *offer = offers->pdata[i];
 
       if (inf_offer_view_is_software (offer))
-        measure_software (offer->path, offer);
-      else
+        measure_software (filter, offer->path, offer);
+      else if (!inf_offer_view_may_be_left_out (offer) && offer->kind != INF_OFFER_DESTINATION)
         inf_input_scan_measure (spec, findings, offer->path, &offer->n_files, &offer->size_bytes);
     }
 }
@@ -897,7 +1228,8 @@ inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
       const InfOfferView offer
           = { real, is_software ? INF_OFFER_REPORTED_SOFTWARE : INF_OFFER_REPORTED, *path };
 
-      if (!real || !inf_job_folder_can_hold (real))
+      if (!real || !inf_job_folder_can_hold (real)
+          || !inf_reported_path_may_be_offered (real, spec, findings))
         continue;
       if (is_software ? inf_software_may_be_offered (real, spec)
                       : inf_mention_may_be_offered (&mention, real, spec, findings))
@@ -929,14 +1261,33 @@ refuse_unapproved (const GPtrArray *offers, GError **error)
                         "the job would also get %s, which you have not approved", names->str);
 }
 
+static gboolean
+pass_gate (const InfFileChoice *self, const InfJobSpec *spec, InfJobFindings *findings,
+           const InfJobContext *context, GError **error)
+{
+  g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
+  const InfGateLists lists = { inputs, self->software, self->task_values };
+  GHashTableIter iter;
+  gpointer source;
+
+  for (g_hash_table_iter_init (&iter, self->scan->sources);
+       g_hash_table_iter_next (&iter, NULL, &source);)
+    g_ptr_array_add (inputs, source);
+  findings->has_passed_gate = inf_gate_check (spec, findings, context, &lists, error);
+  /* There may be too many to store, and the next choice compares the files again. */
+  inf_set_strv (&findings->seen_outputs, g_new0 (char *, 1));
+  return findings->has_passed_gate;
+}
+
 /**
  * inf_file_choice_commit:
- * @error: #INF_ERROR_NEEDS_APPROVAL if an offer is not approved; #INF_ERROR_INVALID; a #GFileError
+ * @error: #INF_ERROR_NEEDS_APPROVAL if an offer is not approved; #INF_ERROR_DENIED from the gate;
+ *   #INF_ERROR_INVALID; a #GFileError
  *
  * Checks that the files may be sent, and records that the project was. Blocks.
  */
 gboolean
-inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
+inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec, InfJobFindings *findings,
                         const InfJobContext *context, GError **error)
 {
   const char *project = inf_job_spec_get_project_dir (spec);
@@ -949,7 +1300,9 @@ inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
 
       return refuse_link (self->scan->refused_match, real, "--input", error);
     }
-  if (!spec->working_dir || !inf_job_spec_has_input (spec, project))
+  if (!pass_gate (self, spec, findings, context, error))
+    return FALSE;
+  if (!spec->working_dir || spec->job_file || !inf_job_spec_has_input (spec, project))
     return TRUE;
   return inf_approvals_mark_sent (context->state_dir, project, error);
 }
@@ -983,7 +1336,7 @@ inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
 
   if (!list_task_values (spec, &task_values, error))
     return FALSE;
-  chooser_init (&self, spec, findings, context, task_values);
+  chooser_init (&self, spec, findings, context, task_values, NULL);
   if (!check_input_links (&self, error))
     return FALSE;
   consider_mentions (&self, TRUE);

@@ -7,11 +7,13 @@
 
 /**
  * InfFileChoice:
- * @software: (nullable): the job's software environment
+ * @software: (nullable): the job's software environment. While an offer is open, it has no hashes,
+ *   and an image is not read
  * @scan: its inputs
  * @offers: (element-type InfOfferView): the paths that need the user's approval, with or without it
  * @unsent: (element-type filename): the paths that arguments name, but that are neither sent nor
  *   offered
+ * @task_values: (nullable): from inf_array_list_values()
  * @approval_file: as in #InfApprovals
  * @ignores_number: see inf_input_names_ignore_number()
  *
@@ -23,6 +25,7 @@ typedef struct
   InfInputScan *scan;
   GPtrArray *offers;
   GPtrArray *unsent;
+  GPtrArray *task_values;
   char *approval_file;
   gboolean ignores_number;
 } InfFileChoice;
@@ -30,6 +33,9 @@ typedef struct
 InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings,
                                      GPtrArray *old_matches, const InfJobContext *context,
                                      const char *const *added, InfCopy *copy, GError **error);
+GPtrArray *inf_file_choice_list_offers_after (const GPtrArray *assumed, const InfJobSpec *spec,
+                                              InfJobFindings *findings,
+                                              const InfJobContext *context, InfCopy *copy);
 void inf_file_choice_free (InfFileChoice *self);
 
 GPtrArray *inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
@@ -37,7 +43,8 @@ GPtrArray *inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobS
 void inf_file_choice_measure_offers (GPtrArray *offers, const InfJobSpec *spec,
                                      const InfJobFindings *findings);
 gboolean inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec,
-                                 const InfJobContext *context, GError **error);
+                                 InfJobFindings *findings, const InfJobContext *context,
+                                 GError **error);
 gboolean inf_file_choice_count (const InfJobSpec *spec, InfJobFindings *findings,
                                 const InfJobContext *context, InfInputCheck *check, GError **error);
 

@@ -8,7 +8,6 @@
 #include "common/inf-hint.h"
 #include "common/inf-sanitize.h"
 #include "grid/detect/inf-file-tree.h"
-#include "grid/detect/inf-input-filter.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
 #include "grid/submit/inputs/inf-job-layout.h"
 #include "libinfinity/spec/inf-activation.h"
@@ -16,7 +15,6 @@
 #include "libinfinity/spec/inf-ignore-file.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
-#include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -53,7 +51,7 @@ typedef struct
   GHashTable *entries;    /* a place → InfTreeEntry */
   GHashTable *skipped;    /* a place → SkipFlags */
   GHashTable *aliases;    /* the places of the links that mirror_links() has made */
-  InfInputFilter *filter; /* for the input directory being scanned, or NULL */
+  const char *top;        /* the input that is being scanned */
   gboolean is_counting;   /* see inf_input_scan_count() */
   GHashTable *matches;    /* the sources that an array's pattern matches */
   GPtrArray *companions;  /* the sources that add_companions() has found */
@@ -69,6 +67,7 @@ inf_input_scan_free (InfInputScan *scan)
   g_strfreev (scan->shared_paths);
   g_ptr_array_unref (scan->skipped);
   g_ptr_array_unref (scan->skipped_folders);
+  g_ptr_array_unref (scan->private_files);
   g_clear_pointer (&scan->task_values, g_ptr_array_unref);
   g_strfreev (scan->task_paths);
   g_free (scan->refused_match);
@@ -305,11 +304,14 @@ add_child (Walk *walk, int dir_fd, const char *source, const char *place, const 
 
   g_autofree char *disabled
       = S_ISLNK (own.st_mode) ? inf_disabled_link_read (AT_FDCWD, source) : NULL;
-  InfInputVerdict verdict = inf_input_filter_check (walk->filter, source, &info);
+  InfVerdict verdict = inf_place_filter_check (walk->request->filter, walk->top,
+                                               INF_PLACE_KIND_DATA, source, own.st_mode, NULL);
+  if (verdict == INF_VERDICT_PRIVATE || verdict == INF_VERDICT_DECLINED)
+    g_ptr_array_add (walk->scan->private_files, inf_path_resolve (source));
   /* Scripts name the ignored folders that they write to. */
-  if (verdict == INF_INPUT_IGNORED)
+  if (verdict == INF_VERDICT_IGNORED)
     skip (walk, place, &info, FALSE);
-  else if (verdict == INF_INPUT_SKIPPED)
+  else if (verdict != INF_VERDICT_SENT)
     skip (walk, place, &info, may_be_missed (walk, source, &info));
   else if (g_strcmp0 (source, walk->spec->image) == 0)
     skip (walk, place, &info, FALSE);
@@ -343,7 +345,7 @@ add_directory (Walk *walk, const char *source, const char *place, const char *be
   gboolean has_children = FALSE;
   const char *name;
 
-  if (!dir || !inf_input_filter_enter (walk->filter, source, error))
+  if (!dir || !inf_place_filter_read_folder (walk->request->filter, source, error))
     return FALSE;
   /* Looking up each name from here is faster than resolving its whole path. */
   inf_autofd int dir_fd = open (source, O_PATH | O_CLOEXEC);
@@ -356,7 +358,6 @@ add_directory (Walk *walk, const char *source, const char *place, const char *be
       if (!add_child (walk, dir_fd, child, child_place, child_below, &has_children, error))
         return FALSE;
     }
-  inf_input_filter_leave (walk->filter);
   if (*job_path && has_children)
     inf_file_list_set_parent_time (walk->scan->files, job_path,
                                    inf_file_time_from_timespec (&info->st_mtim));
@@ -421,7 +422,6 @@ is_sent_as_software (const Walk *walk, const char *place)
 static gboolean
 add_named (Walk *walk, const char *source, const char *place, GError **error)
 {
-  g_autoptr (InfInputFilter) filter = NULL;
   struct stat info;
 
   if (!inf_disabled_link_check_path (source, error))
@@ -432,18 +432,10 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "cannot read input '%s': not a regular file or directory", source);
-  if (S_ISDIR (info.st_mode))
-    {
-      filter = inf_input_filter_new (source, walk->names, error);
-      if (!filter)
-        return FALSE;
-    }
   if (S_ISDIR (info.st_mode) || !inf_job_layout_share_parent (walk->layout, place))
     inf_job_layout_share (walk->layout, place);
-  walk->filter = filter;
-  gboolean is_added = add_path (walk, source, place, "", &info, error);
-  walk->filter = NULL;
-  return is_added;
+  walk->top = source;
+  return add_path (walk, source, place, "", &info, error);
 }
 
 static gboolean
@@ -569,11 +561,15 @@ find_place (const Walk *walk, const char *path)
   return inf_job_layout_resolve (walk->layout, absolute);
 }
 
-/* Returns whether a pattern is no consent to send its match @source. */
-static gboolean
-is_private_match (const char *source)
+/* A pattern is no consent to send a private file. */
+static InfVerdict
+check_match (const Walk *walk, const char *source)
 {
-  return inf_file_name_is_private (strrchr (source, '/') + 1) || inf_file_is_login_token (source);
+  struct stat info;
+
+  if (inf_job_spec_has_input (walk->spec, source) || lstat (source, &info) != 0)
+    return INF_VERDICT_SENT;
+  return inf_place_filter_check_private (walk->request->filter, source, info.st_mode);
 }
 
 /* Returns whether the job may have the content that @source leads to. */
@@ -601,7 +597,10 @@ list_matches (Walk *walk, GError **error)
         return inf_error_set (
             error, INF_ERROR_INVALID,
             "cannot send '%s': it contains your whole home directory; change the pattern", source);
-      if (is_private_match (source) && !inf_job_spec_has_input (spec, source))
+      InfVerdict verdict = check_match (walk, source);
+      if (verdict == INF_VERDICT_PRIVATE)
+        g_ptr_array_add (walk->scan->private_files, inf_path_resolve (source));
+      else if (verdict != INF_VERDICT_SENT)
         return inf_error_set (error, INF_ERROR_INVALID,
                               "cannot send '%s': it is private; change the pattern" INF_HINT
                               "to send it anyway, name it with --input",
@@ -630,8 +629,8 @@ add_companions (Walk *walk, const char *source, GError **error)
       g_autofree char *path = g_strconcat (i % 2 ? stem : source, ".", suffixes[i / 2], NULL);
 
       if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || g_str_equal (path, source)
-          || g_hash_table_contains (walk->skipped, path) || is_private_match (path)
-          || inf_input_names_has_secret_mode (walk->names, &info) || !may_follow (walk, path))
+          || g_hash_table_contains (walk->skipped, path)
+          || check_match (walk, path) != INF_VERDICT_SENT || !may_follow (walk, path))
         continue;
       if (!add_input (walk, &(InfJobInput){ path, path }, error))
         return FALSE;
@@ -990,7 +989,13 @@ is_missed (const Walk *walk, const char *place)
   for (char **path = walk->findings->chosen_inputs; *path; path++)
     if (inf_path_is_within (*path, place))
       return FALSE;
-  return TRUE;
+
+  GHashTableIter iter;
+  gpointer match;
+  for (g_hash_table_iter_init (&iter, walk->matches); g_hash_table_iter_next (&iter, &match, NULL);)
+    if (inf_path_is_within (match, place))
+      return FALSE;
+  return !inf_path_is_within (walk->spec->program, place);
 }
 
 /* The paths that arguments name in vain are reported like skipped entries, wherever they are. */
@@ -1055,6 +1060,7 @@ walk_init (Walk *walk, const InfScanRequest *request, gboolean is_counting)
   scan->versions = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   scan->program_paths = g_ptr_array_new_with_free_func (g_free);
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
+  scan->private_files = g_ptr_array_new_with_free_func (g_free);
   scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   if (request->task_values && inf_array_has_values (spec))
     scan->task_values = g_ptr_array_ref (request->task_values);
@@ -1150,10 +1156,12 @@ inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings, 
                         guint *ret_n_files, guint64 *ret_size_bytes)
 {
   g_autoptr (InfInputNames) names = inf_input_names_new (spec, findings, NULL);
+  g_autoptr (InfPlaceFilter) filter = inf_place_filter_new (spec, findings);
   g_autoptr (GPtrArray) values = spec->each ? inf_array_list_values (spec, NULL) : NULL;
   const InfScanRequest request = { .spec = spec,
                                    .findings = findings,
                                    .names = names,
+                                   .filter = filter,
                                    .task_values = values,
                                    .decide_link = refuse_link };
   g_auto (Walk) walk = { 0 };

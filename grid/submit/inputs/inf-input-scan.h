@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "grid/detect/inf-input-names.h"
+#include "grid/detect/inf-place-filter.h"
 #include "grid/software/inf-manifest.h"
 #include "libinfinity/spec/inf-file-list.h"
 
@@ -19,6 +20,8 @@
  * @n_skipped_named: how many of those something names; these precede the others
  * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
  *   those that are sent as software
+ * @private_files: (element-type filename): the real paths of the entries that were skipped as
+ * private
  * @task_values: (nullable) (element-type utf8): the files, lines or decimals of an array
  * @refused_match: (nullable): an array's list, or a match of its pattern, that is a link to a path
  *   that the job may not have
@@ -36,6 +39,7 @@ typedef struct
   GPtrArray *skipped;
   guint n_skipped_named;
   GPtrArray *skipped_folders;
+  GPtrArray *private_files;
   GPtrArray *task_values;
   char **task_paths;
   guint64 divided_bytes; /* the size of the files in those paths */
@@ -67,6 +71,7 @@ typedef struct
   const InfJobFindings *findings;
   const InfManifest *manifest;
   const InfInputNames *names;
+  InfPlaceFilter *filter;
   GPtrArray *task_values;
   GPtrArray *aliases;
   InfLinkFunc decide_link;

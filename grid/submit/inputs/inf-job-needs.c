@@ -4,6 +4,7 @@
 #include "common/inf-hint.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/software/inf-executable.h"
+#include "grid/submit/inputs/inf-gate.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
 
 #include <fcntl.h>
@@ -33,7 +34,8 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Needs, needs_free)
 typedef struct
 {
   const InfJobSpec *spec;
-  InfStore *store;
+  const InfJobFindings *findings;
+  InfJobContext *context;
   GBytes *snapshot;
 } Query;
 
@@ -41,7 +43,8 @@ static void
 query_free (Query *query)
 {
   inf_job_spec_unref (query->spec);
-  inf_store_unref (query->store);
+  inf_job_findings_unref (query->findings);
+  inf_job_context_unref (query->context);
   g_bytes_unref (query->snapshot);
   g_free (query);
 }
@@ -139,8 +142,11 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   GError *error = NULL;
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, &error);
   gboolean is_compatible
-      = snapshot && inf_job_snapshot_load_software (snapshot, query->store, &error);
+      = snapshot && inf_job_snapshot_load_software (snapshot, query->context->store, &error);
 
+  if (is_compatible && !query->findings->has_passed_gate)
+    is_compatible
+        = inf_gate_check_snapshot (spec, query->findings, query->context, snapshot, &error);
   if (is_compatible)
     needs->software = g_steal_pointer (&snapshot->software);
   for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)
@@ -148,7 +154,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
       const InfObject *object = snapshot->programs->pdata[i];
       const char *path
           = i == 0 ? spec->program : ((InfJobCommand *)spec->commands->pdata[i - 1])->program;
-      g_autofree char *stored = find_content (query->store, object, needs->software, path);
+      g_autofree char *stored = find_content (query->context->store, object, needs->software, path);
 
       is_compatible = add_needs (spec, path, stored, needs, &error);
     }
@@ -186,17 +192,19 @@ inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **err
 
 /**
  * inf_job_needs_find_async:
- * @store: the object store that contains the job's programs
  * @snapshot: the job's encoded #InfJobSnapshot
  *
- * Checks the programs of @spec, and finds whether they use MPI. Runs in a thread.
+ * Checks the programs of @spec, and finds whether they use MPI. Takes the job through the gate if
+ * it was stored without that. Runs in a thread.
  */
 void
-inf_job_needs_find_async (const InfJobSpec *spec, InfStore *store, GBytes *snapshot,
-                          GAsyncReadyCallback callback, gpointer user_data)
+inf_job_needs_find_async (const InfJobSpec *spec, const InfJobFindings *findings,
+                          InfJobContext *context, GBytes *snapshot, GAsyncReadyCallback callback,
+                          gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  const Query query = { inf_job_spec_ref (spec), inf_store_ref (store), g_bytes_ref (snapshot) };
+  const Query query = { inf_job_spec_ref (spec), inf_job_findings_ref (findings),
+                        inf_job_context_ref (context), g_bytes_ref (snapshot) };
 
   g_task_set_task_data (task, g_memdup2 (&query, sizeof query), (GDestroyNotify)query_free);
   g_task_run_in_thread (task, find_in_thread);
@@ -207,7 +215,7 @@ inf_job_needs_find_async (const InfJobSpec *spec, InfStore *store, GBytes *snaps
  * @ret_needs_mpi: (out): whether a program may use MPI
  * @ret_uses_mpi: (out): whether one is known to
  * @ret_software: (out) (transfer full) (nullable): the job's software environment
- * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
+ * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run; #INF_ERROR_NEEDS_APPROVAL
  */
 gboolean
 inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, gboolean *ret_uses_mpi,

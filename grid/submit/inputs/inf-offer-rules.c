@@ -1,10 +1,13 @@
 #include "grid/submit/inputs/inf-offer-rules.h"
 
 #include "common/inf-dir.h"
+#include "grid/detect/inf-main-script.h"
+#include "grid/submit/inputs/inf-job-file-paths.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-private-files.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-tools.h"
+#include "libinfinity/spec/inf-work-tree.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -74,27 +77,13 @@ is_tool_data (const char *real, const InfJobSpec *spec)
   return FALSE;
 }
 
-/* Scripts write to scratch directories, unless the user keeps the project there too. */
+/* Every job has its own of these. What is in them is like any other path. */
 static gboolean
-is_scratch (const InfMention *mention, const char *real, const InfJobSpec *spec)
+is_scratch_root (const char *real)
 {
   g_autofree char *own = g_build_filename (INF_JOB_FOLDER_SCRATCH, g_get_user_name (), NULL);
 
-  if (g_strv_contains (scratch_dirs, real) || g_str_equal (real, own))
-    return TRUE;
-  if (mention->naming == INF_NAMED_BY_LINK || mention->naming == INF_NAMED_AS_ARGUMENT)
-    return FALSE;
-  for (const char *const *dir = scratch_dirs; *dir; dir++)
-    {
-      const char *below = inf_path_get_below (real, *dir);
-      const char *working_dir = inf_job_spec_get_working_dir (spec);
-
-      if (!below || g_str_equal (working_dir, *dir))
-        continue;
-      gboolean is_loose_file = !strchr (below, '/') && !g_file_test (real, G_FILE_TEST_IS_DIR);
-      return is_loose_file || !inf_path_is_within (working_dir, *dir);
-    }
-  return FALSE;
+  return g_strv_contains (scratch_dirs, real) || g_str_equal (real, own);
 }
 
 static gboolean
@@ -129,11 +118,11 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
     return FALSE;
   /* The user wants the path, and only has to confirm where it leads. */
   if (mention->naming == INF_NAMED_BY_OPTION_LINK)
-    return !has_credentials (real, spec);
+    return !has_credentials (real, spec) && !is_scratch_root (real);
   /* The submitting shell has already run these. */
   if (g_regex_match_simple (STARTUP_FILES, real, G_REGEX_RAW, 0))
     return FALSE;
-  return !is_system_path (mention, real, spec, findings) && !is_scratch (mention, real, spec)
+  return !is_system_path (mention, real, spec, findings) && !is_scratch_root (real)
          && !has_credentials (real, spec) && !is_tool_data (real, spec)
          && !inf_project_folder_ignores (top, real);
 }
@@ -144,26 +133,65 @@ inf_software_may_be_offered (const char *real, const InfJobSpec *spec)
 {
   g_autofree char *home = dup_real_home (spec);
 
-  return !inf_path_is_within (home, real) && !has_credentials (real, spec);
+  return !inf_path_is_within (home, real) && !has_credentials (real, spec)
+         && !is_scratch_root (real);
+}
+
+/* Returns: whether a host's report about @real may lead to a question. The user has not chosen it,
+ *   so it must not be private, nor lie in a private folder of the home directory */
+gboolean
+inf_reported_path_may_be_offered (const char *real, const InfJobSpec *spec,
+                                  const InfJobFindings *findings)
+{
+  g_autofree char *home = dup_real_home (spec);
+  /* Elsewhere, the user's whole share of a disk is often owner-only. */
+  g_autofree char *top
+      = inf_path_is_within (real, home) ? g_strdup (home) : g_path_get_dirname (real);
+  const char *project = inf_job_spec_get_project_dir (spec);
+
+  return !inf_path_is_private (inf_path_is_within (real, project) ? project : top, real,
+                               inf_script_shows_strict_umask (spec, findings));
+}
+
+/* Returns: (transfer full) (nullable): the other Git repository that the file @real belongs to, if
+ *   the user may be asked about that instead. A program there needs more than its first file */
+char *
+inf_mention_find_repository (const InfMention *mention, const char *real, const InfJobSpec *spec,
+                             const InfJobFindings *findings, InfPlaceFilter *filter)
+{
+  if (mention->naming < INF_NAMED_IN_SCRIPT || !g_file_test (real, G_FILE_TEST_IS_REGULAR))
+    return NULL;
+
+  g_autofree char *dir = g_path_get_dirname (real);
+  g_autofree char *top = inf_work_tree_find (dir);
+  if (!top || inf_path_is_within (inf_job_spec_get_working_dir (spec), top)
+      || inf_job_spec_sends_path (spec, NULL, top))
+    return NULL;
+  if (!inf_mention_may_be_offered (mention, top, spec, findings)
+      || !inf_place_filter_sends (filter, top, real))
+    return NULL;
+  return g_steal_pointer (&top);
 }
 
 /* Returns: whether the job gets @real without a question, if it may be offered at all */
 gboolean
 inf_mention_is_sent_unasked (const InfMention *mention, const char *real, const InfJobSpec *spec,
-                             const InfInputNames *names)
+                             const InfInputNames *names, InfPlaceFilter *filter)
 {
-  const char *working_dir = inf_job_spec_get_working_dir (spec);
-  const char *below = inf_path_get_below (real, working_dir);
+  g_autofree char *working_dir = spec->job_file ? inf_job_file_dup_own_folder (spec)
+                                                : g_strdup (inf_job_spec_get_working_dir (spec));
+  const char *below = working_dir ? inf_path_get_below (real, working_dir) : NULL;
   struct stat info;
 
-  if (!spec->gets_named_files || !below || mention->naming < INF_NAMED_IN_SCRIPT)
+  if (!(spec->gets_named_files || spec->job_file) || !below
+      || mention->naming < INF_NAMED_IN_SCRIPT)
     return FALSE;
   if (spec->no_project && mention->naming == INF_NAMED_IN_SCRIPT)
     return FALSE;
   if (stat (real, &info) != 0 || !S_ISREG (info.st_mode)
       || !inf_input_names_is_direct (names, mention->path))
     return FALSE;
-  if (*below == '.' || strstr (below, "/.") || inf_input_names_has_secret_mode (names, &info))
+  if (*below == '.' || strstr (below, "/.") || !inf_place_filter_sends (filter, working_dir, real))
     return FALSE;
   if (!inf_project_folder_is_general (working_dir))
     return !spec->no_project || !strchr (below, '/');
@@ -184,7 +212,7 @@ inf_mention_is_missed (const InfMention *mention, const char *real, const InfJob
     return FALSE;
   /* The job has folders of these names. */
   if (inf_path_is_within (inf_job_spec_get_working_dir (spec), real)
-      || inf_path_is_within (home, real) || is_scratch (mention, real, spec))
+      || inf_path_is_within (home, real) || is_scratch_root (real))
     return FALSE;
   /* Code names the job's own system files for many reasons. */
   if (mention->naming == INF_NAMED_IN_ARGUMENT)

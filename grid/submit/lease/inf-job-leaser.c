@@ -230,8 +230,9 @@ request_leases (InfJobLeaser *self)
       = inf_job_store_get_inputs (self->driver->job_store, self->driver->run->id_text, &error);
 
   if (snapshot)
-    inf_job_needs_find_async (self->driver->job->spec, self->driver->context->store, snapshot,
-                              on_needs_found, call_new (self, NULL));
+    inf_job_needs_find_async (self->driver->job->spec, self->driver->job->findings,
+                              self->driver->context, snapshot, on_needs_found,
+                              call_new (self, NULL));
   else
     inf_run_driver_reply_later (self->driver, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, NULL, error);
 }

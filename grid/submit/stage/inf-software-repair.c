@@ -8,6 +8,7 @@
 #include "grid/detect/inf-learned-software.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan.h"
+#include "grid/submit/inputs/inf-gate.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/inputs/inf-job-software.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -201,7 +202,8 @@ find_software (const Query *query, const InfSoftware *old, GArray *list, GError 
   g_autoptr (InfSoftware) found
       = inf_job_software_find (query->context->software_finder, query->spec, query->findings,
                                (const char *const *)items, query->copy, error);
-  if (!found)
+  if (!found
+      || !inf_software_finder_hash (query->context->software_finder, found, query->copy, error))
     return NULL;
 
   /* The saved programs may need packages that their current versions don't. */
@@ -280,6 +282,9 @@ replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *sof
   g_auto (GStrv) changes = list_changes (snapshot->software, software);
   g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
 
+  if (!inf_gate_check (query->spec, query->findings, query->context,
+                       &(InfGateLists){ .software = software }, error))
+    return FALSE;
   /* The user has seen only the warnings of the submission. */
   for (char **warning = software->warnings; repair->description && *warning; warning++)
     if (!g_strv_contains ((const char *const *)snapshot->software->warnings, *warning))

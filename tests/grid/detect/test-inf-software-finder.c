@@ -115,6 +115,8 @@ try_to_find (Fixture *f, const char *program, InfCopy *progress)
   f->software
       = inf_software_finder_find (finder, f->spec, f->findings, programs, NULL, progress, &error);
   g_assert_true (!f->software != !error);
+  if (f->software && !inf_software_finder_hash (finder, f->software, progress, &error))
+    g_clear_pointer (&f->software, inf_record_unref);
   if (error || !f->says_yes || !f->software->unapproved[0])
     return error;
   approve (f);

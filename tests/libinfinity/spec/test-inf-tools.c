@@ -49,10 +49,10 @@ test_values_match (void)
     const char *text;
     gboolean matches;
   } cases[] = {
-    { INF_TOOL_PRIVATE, ".env", TRUE },
-    { INF_TOOL_PRIVATE, ".env.local", TRUE },
-    { INF_TOOL_PRIVATE, ".envrc", FALSE },
-    { INF_TOOL_PRIVATE, "", FALSE },
+    { INF_TOOL_NEVER_SENT, ".env", TRUE },
+    { INF_TOOL_NEVER_SENT, ".env.local", TRUE },
+    { INF_TOOL_NEVER_SENT, ".envrc", FALSE },
+    { INF_TOOL_NEVER_SENT, "", FALSE },
     { INF_TOOL_CODE, "a/b.PY", TRUE },
     { INF_TOOL_CODE, "a.py/b", FALSE },
     { INF_TOOL_CODE, "happy", FALSE },

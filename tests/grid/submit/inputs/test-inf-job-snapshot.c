@@ -106,9 +106,11 @@ static InfInputScan *
 scan_beside_software (Fixture *fixture, GError **error)
 {
   g_autoptr (InfInputNames) names = inf_input_names_new (fixture->spec, fixture->findings, NULL);
+  g_autoptr (InfPlaceFilter) filter = inf_place_filter_new (fixture->spec, fixture->findings);
   g_autoptr (GPtrArray) aliases = g_ptr_array_new ();
   const InfScanRequest request
-      = { fixture->spec, fixture->findings, fixture->manifest, names, NULL, aliases, keep_link };
+      = { fixture->spec, fixture->findings, fixture->manifest, names, filter,
+          NULL,          aliases,           keep_link };
 
   inf_set_strv (&fixture->findings->chosen_inputs, g_new0 (char *, 1));
   return inf_input_scan_run (&request, fixture->copy, error);
