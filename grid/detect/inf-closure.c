@@ -155,6 +155,17 @@ is_sent_on_demand (InfClosure *self, const InfFile *file)
   return g_hash_table_contains (self->standard_libraries, dir);
 }
 
+/* @file may be a place by itself, in a folder that is left out.
+ * Returns: whether the admitted folder @top is sent with @file */
+static gboolean
+is_sent_with (InfClosure *self, InfFile *file, const InfFile *top)
+{
+  for (; file != top; file = file->parent)
+    if (inf_trust_leaves_out (self->trust, file))
+      return FALSE;
+  return TRUE;
+}
+
 static gboolean
 is_queued (InfClosure *self, InfFile *file)
 {
@@ -163,7 +174,7 @@ is_queued (InfClosure *self, InfFile *file)
       const InfSoftwarePart *part = g_hash_table_lookup (self->queued, dir);
 
       if (part && part->kind == INF_SOFTWARE_PART_DIRECTORY)
-        return !inf_trust_leaves_out (self->trust, file);
+        return is_sent_with (self, file, dir);
       if (is_sent_on_demand (self, dir))
         break;
     }
@@ -224,7 +235,7 @@ claim_for_prefix (InfClosure *self, InfFile *file)
   if (!g_hash_table_contains (self->queued, prefix.top)
       && inf_trust_admit_environment (self->trust, &prefix))
     queue_prefix (self, &prefix);
-  return TRUE;
+  return !g_hash_table_contains (self->queued, prefix.top) || is_sent_with (self, file, prefix.top);
 }
 
 /* Returns: whether @file is not installed software, so that its neighbors are not its own */
@@ -272,7 +283,7 @@ claim_for_opt (InfClosure *self, InfFile *file)
   if (!inf_trust_admit (self->trust, top->path))
     return FALSE;
   queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
-  return TRUE;
+  return is_sent_with (self, file, top);
 }
 
 static gboolean
@@ -733,7 +744,7 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
     {
       InfFile *child = children->pdata[i];
 
-      if (is_sent_on_demand (self, child) || is_stale_byte_code (self, child))
+      if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child) || is_stale_byte_code (self, child))
         continue;
       if (pending->prefix.omits_job_folder
           && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))

@@ -50,17 +50,19 @@ inf_prefix_recognize (InfFileTree *tree, InfFile *dir, InfPrefix *ret_prefix)
   return TRUE;
 }
 
-/* Returns: whether @file, whose folder belongs to the environment @prefix, does too */
-static gboolean
-has_entry (const InfPrefix *prefix, InfFile *file)
+/* Returns: whether @file, whose folder belongs to @prefix, is no part of it */
+gboolean
+inf_prefix_omits (const InfPrefix *prefix, InfFile *file)
 {
   InfInstallationKind kind
       = prefix->kind == INF_SOFTWARE_PART_VENV ? INF_INSTALLATION_VENV : INF_INSTALLATION_CONDA;
   const char *top = prefix->top->path;
 
+  if (prefix->kind == INF_SOFTWARE_PART_DIRECTORY)
+    return FALSE;
   if (!file->is_installed)
     file->is_installed = inf_installation_has_entry (kind, top, file->path + strlen (top) + 1);
-  return file->is_installed;
+  return !file->is_installed;
 }
 
 /* Returns: whether @file belongs to a conda environment or a venv */
@@ -71,7 +73,7 @@ inf_prefix_find (InfFileTree *tree, InfFile *file, InfPrefix *ret_prefix)
     if (inf_prefix_recognize (tree, dir, ret_prefix))
       {
         for (InfFile *each = file; each != dir; each = each->parent)
-          if (!has_entry (ret_prefix, each))
+          if (inf_prefix_omits (ret_prefix, each))
             return FALSE;
         return TRUE;
       }

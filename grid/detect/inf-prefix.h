@@ -19,6 +19,7 @@ typedef struct
 
 gboolean inf_prefix_recognize (InfFileTree *tree, InfFile *dir, InfPrefix *ret_prefix);
 gboolean inf_prefix_find (InfFileTree *tree, InfFile *file, InfPrefix *ret_prefix);
+gboolean inf_prefix_omits (const InfPrefix *prefix, InfFile *file);
 char *inf_prefix_dup_environment (const char *path);
 char *inf_venv_dup_base_interpreter (const char *top);
 gboolean inf_program_has_home_prefix (const char *path, const char *home);

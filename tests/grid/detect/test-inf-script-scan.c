@@ -18,7 +18,8 @@
 
 static char *none[] = { NULL };
 static char *approved[2];
-static const InfJobFindings findings = { .chosen_inputs = none, .chosen_software = approved };
+static char *installations[4];
+static const InfJobFindings findings = { .chosen_inputs = none, .chosen_software = approved, .installations = installations };
 
 static InfPackageDb *package_db;
 
@@ -62,6 +63,9 @@ make_spec (const char *command, const char *variable)
 
       put (name, ELF);
     }
+  inf_set_string (&installations[0], in_home ("opt"));
+  inf_set_string (&installations[1], in_home (".local/lib"));
+  inf_set_string (&installations[2], in_home ("perl5"));
   g_assert_true (g_shell_parse_argv (command, NULL, &argv, NULL));
 
   g_autofree char *program = in_home (argv[0]);

@@ -249,7 +249,7 @@ test_search_order_is_the_loaders (Fixture *f, gconstpointer data)
   /* Only RPATH applies to the libraries of libraries. */
   assert_fails (f, "@/runpath", INF_ERROR_NOT_FOUND, "needs libf.so,");
   set_variable (f, "LD_LIBRARY_PATH", "@/missing:@/empty/../set:@/home/work/lib");
-  find_after_question (f, "@/runpath", "@/built/libg.so");
+  find_after_question (f, "@/runpath", "@/built/libg.so @/set/libf.so");
   assert_sent (f, "@/built/libg.so @/empty/../set/libf.so !@/built/libf.so");
   g_assert_cmpstr (f->software->env[0], ==, expand (f, "LD_LIBRARY_PATH=@/empty/../set"));
   find_after_question (f, "@/rpath", "@/built/libf.so");
@@ -280,7 +280,8 @@ test_launcher_belongs_to_the_library (Fixture *f, gconstpointer data)
   shell (f, "cd home;" PROGRAM ("g") "-o work/a -Llib -l:libmpi.so.40 -Wl,-rpath-link,lib");
   set_variable (f, "LD_LIBRARY_PATH", "@/home/lib");
   set_variable (f, "PATH", "/usr/bin");
-  find_after_question (f, "@/home/work/a", "@/home/bin/mpiexec @/home/share/openmpi");
+  f->says_yes = TRUE;
+  find (f, "@/home/work/a");
   g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/home/bin/mpiexec"));
   assert_sent (f, "@/home/bin/mpiexec @/home/lib/openmpi/mca_a.so @/home/share/openmpi/help.txt "
                   "!@/home/bin/other !@/home/secret !/usr/bin/mpiexec");
@@ -292,6 +293,7 @@ test_hydra_launches_only_mpich (Fixture *f, gconstpointer data)
   shell (f,
          "mkdir bin lib; cp /bin/true bin/mpiexec.hydra; ln -s mpiexec.hydra bin/mpiexec;" LIBRARY
          "-o lib/libmpi.so.12;" PROGRAM ("f") "-o a @/lib/libmpi.so.12");
+  f->says_yes = TRUE;
   set_variable (f, "PATH", "@/bin:/usr/bin");
   f->spec->ranks = 2;
   find (f, "/bin/true");
@@ -303,7 +305,6 @@ test_hydra_launches_only_mpich (Fixture *f, gconstpointer data)
   assert_sent (f, "@/bin/hydra_pmi_proxy");
   set_variable (f, "PATH", "/usr/bin");
   f->spec->is_script = TRUE;
-  f->says_yes = TRUE;
   inf_set_string (&f->spec->program, g_strdup (expand (f, "@/job.sh")));
   find (f, "@/job.sh");
   g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/bin/mpiexec.hydra"));
@@ -320,12 +321,12 @@ test_conda_keeps_other_environments_private (Fixture *f, gconstpointer data)
   const char *expected = "@/home/c/lib/data @/libf.so !@/home/c/envs !@/home/c/pkgs "
                          "!@/home/c/.condarc !@/home/c/conda-meta/state !@/home/secret";
 
+  set_variable (f, "CONDA_PREFIX", "@/home/c");
   find_after_question (f, "@/home/c/bin/a", "@/libf.so");
   assert_sent (f, expected);
   assert_mount_points (f, "@/home/c @/libf.so");
   g_assert_nonnull (strstr (f->software->warnings[0], "lib/link"));
 
-  set_variable (f, "CONDA_PREFIX", "@/home/c");
   find (f, "/bin/sh");
   assert_sent (f, expected);
   g_assert_nonnull (g_environ_getenv (f->software->env, "CONDA_PREFIX"));
@@ -337,7 +338,7 @@ test_venv_in_the_working_directory (Fixture *f, gconstpointer data)
   shell (f, "mkdir -p base/bin base/lib/python3.9 home/work/bin; cp /bin/true base/bin/python3.9;"
             "touch base/lib/python3.9/os.py base/other home/work/results; cd home/work;"
             "cp /bin/true bin/python; printf 'home = @/base/bin\\nversion = 3.9.1\\n' >pyvenv.cfg");
-  find_after_question (f, "@/home/work/bin/python", "@/base");
+  find_after_question (f, "@/home/work/bin/python", "");
   assert_sent (f, "@/base/lib/python3.9/os.py !@/base/other !@/home/work/results");
   assert_mount_points (f, "@/base/bin/python3.9 @/base/lib/python3.9 @/home/work/bin "
                           "@/home/work/pyvenv.cfg");
@@ -355,6 +356,7 @@ test_unpackaged_python_sends_only_imported_modules (Fixture *f, gconstpointer da
             "touch used/__init__.py used/table unused.py");
   g_strfreev (f->spec->args);
   f->spec->args = g_strsplit ("-m used", " ", -1);
+  f->says_yes = TRUE;
   set_variable (f, "PATH", "@/py/bin");
   find (f, "@/py/bin/python3.9");
   assert_sent (f, "@/py/lib/python3.9/json.py @/py/lib/python3.9/site-packages/used/table "
@@ -382,9 +384,10 @@ test_with (Fixture *f, gconstpointer data)
             "truncate -s 64K large; chmod 600 key named large; install -m 700 /bin/true ../work/a");
   set_with (f, "@/home/data @/home/data/named");
   find (f, "/bin/true");
-  assert_sent (f, "@/home/data/named @/home/data/large @/home/data/hub/token !@/home/data/key "
+  assert_sent (f, "@/home/data/named !@/home/data/large !@/home/data/hub/token !@/home/data/key "
                   "!@/home/data/token !@/home/data/stored_tokens");
-  g_assert_nonnull (strstr (f->software->warnings[0], "/data/key"));
+  g_autofree char *asked = g_strjoinv (" ", f->software->private_files);
+  g_assert_cmpstr (asked, ==, expand (f, "@/home/data/hub/token @/home/data/key @/home/data/large"));
   find (f, "@/home/work/a");
   assert_sent (f, "!@/home/data/key");
   shell (f, "chmod 700 home/data");
@@ -480,6 +483,7 @@ test_pixi (Fixture *f, gconstpointer data)
   shell (f, "mkdir bin; cp /bin/false bin/pixi; cp bin/pixi bin/tool; cd home/work; "
             "mkdir -p .pixi/envs/default/conda-meta .pixi/envs/b/conda-meta; "
             "printf '[feature.b.tasks]\\nfit = { cmd = \"tool 1\" }\\n' >pixi.toml");
+  f->says_yes = TRUE;
   set_variable (f, "PATH", "@/bin:/usr/bin");
   find (f, write_job (f, "pixi run -e b fit"));
   assert_sent (f, "@/bin/tool @/home/work/.pixi/envs/b !@/home/work/.pixi/envs/default");
@@ -507,6 +511,7 @@ test_sends_locale_and_zone (Fixture *f, gconstpointer data)
          "printf '\\024\\021\\003\\040' | tee l/xx_ZZ/LC_NUMERIC >l/xx_YY.utf8/LC_NUMERIC; "
          "ln -s ../../secret l/xx_YY.utf8/LC_TIME; "
          "printf '#!/bin/sh\\nTZ=Own date; TZ=:@/home/secret date' >work/job; chmod +x work/job");
+  f->says_yes = TRUE;
   set_variable (f, "LOCPATH", "@/home/l");
   set_variable (f, "TZDIR", "@/home/z");
   set_variable (f, "LANG", "xx_YY.UTF-8");
@@ -554,6 +559,7 @@ test_sends_overriding_modules (Fixture *f, gconstpointer data)
             "touch env/$site/num.py .local/$site/num.py .local/$site/other.py .local/$site/a.pth");
   g_strfreev (f->spec->args);
   f->spec->args = g_strsplit ("-m sci", " ", -1);
+  f->says_yes = TRUE;
   find (f, "@/home/env/bin/python3.9");
   assert_sent (f, "@/home/.local/lib/python3.9/site-packages/num.py "
                   "@/home/.local/lib/python3.9/site-packages/other.py");
@@ -575,6 +581,16 @@ retry (Fixture *f, const char *items)
   g_assert_no_error (error);
 }
 
+/* Python cannot see the user's packages before that, and so names nothing that they lead to. */
+static void
+approve_user_site (Fixture *f)
+{
+  find (f, "/usr/bin/python3");
+  g_assert_cmpuint (g_strv_length (f->software->unapproved), ==, 1);
+  g_assert_true (g_str_has_suffix (f->software->unapproved[0], "/site-packages"));
+  approve (f);
+}
+
 static void
 test_asks_python (Fixture *f, gconstpointer data)
 {
@@ -592,7 +608,8 @@ test_asks_python (Fixture *f, gconstpointer data)
          "echo 'raise SystemExit' >@/home/work/os.py");
   g_strfreev (f->spec->args);
   f->spec->args = g_strsplit ("-c;import a, b, c", ";", -1);
-  find_after_question (f, "/usr/bin/python3", "@/home/coded @/home/source/other");
+  approve_user_site (f);
+  find_after_question (f, "/usr/bin/python3", "@/home/coded/a.py @/home/source/other");
   assert_sent (f, "@/home/coded/a.py @/home/source/other/__init__.py !@/home/coded/private.py");
   assert_sent (f, "!@/home/keys");
 
@@ -616,7 +633,9 @@ test_editable_installations (Fixture *f, gconstpointer data)
             ">b-1.dist-info/direct_url.json; sed s/found/unused/ b-*/*.json "
             ">c-1.dist-info/direct_url.json");
   inf_set_strv (&f->spec->args, g_strsplit ("-c;import a, b", ";", -1));
-  find_after_question (f, "/usr/bin/python3", "@/home/found @/home/linked");
+  approve_user_site (f);
+  f->says_yes = TRUE;
+  find (f, "/usr/bin/python3");
   assert_sent (f, "@/home/linked/a/__init__.py @/home/linked/a2.py @/home/found/b/__init__.py "
                   "!@/home/linked/notes !@/home/found/b/.env !@/home/unused");
 }
@@ -625,6 +644,7 @@ static void
 test_sends_overriding_libraries (Fixture *f, gconstpointer data)
 {
   shell (f, "mkdir home/lib; " LIBRARY "-o home/lib/libacl.so.1; " LIBRARY "-o home/lib/libown.so");
+  f->says_yes = TRUE;
   set_variable (f, "LD_LIBRARY_PATH", "@/home/lib");
   find (f, "/bin/sh");
   assert_sent (f, "@/home/lib/libacl.so.1 !@/home/lib/libown.so");
@@ -757,8 +777,8 @@ test_home_prefix (Fixture *f, gconstpointer data)
          "ln -s lib lib64; cp /bin/true bin/a; echo '#!/bin/sh' >bin/script; chmod +x bin/script;"
          "cd @; done; ln -s 1 home/sw/now");
   set_variable (f, "PATH", "@/home/sw/now/bin");
-  /* The link may have come from an archive. */
-  find_after_question (f, "@/home/sw/now/bin/script", "@/home/sw/1");
+  /* The link may have come from an archive, and the prefix has more than software. */
+  find_after_question (f, "@/home/sw/now/bin/script", "@/home/sw/1/bin @/home/sw/1/include @/home/sw/1/lib @/home/sw/1/libexec @/home/sw/1/share");
   for (guint i = 0; i < G_N_ELEMENTS (commands); i++)
     {
       inf_set_strv (&f->spec->args, g_strsplit (commands[i], " ", -1));
@@ -796,13 +816,10 @@ test_administrators_link (Fixture *f, gconstpointer data)
   /* To root, every link is a user's link. */
   g_assert_no_errno (seteuid (NOBODY_UID));
 
-  /* A yes for the link's folder brings the target, but not its installation. */
+  /* Neither a yes for the link's folder nor the search path brings its target. */
   inf_set_strv (&f->findings->chosen_software, g_strsplit (expand (f, "@/tools"), " ", -1));
-  find (f, "/bin/sh");
-  assert_sent (f, "@/tools/tool !@/home/app/share/x");
-
   set_variable (f, "PATH", "@/tools");
-  find (f, "/bin/sh");
+  find_after_question (f, "/bin/sh", "@/home/app");
   assert_sent (f, "@/tools/tool @/home/app/share/x");
   g_assert_no_errno (seteuid (0));
 }
@@ -834,6 +851,7 @@ test_make_gets_only_the_commands_of_its_goals (Fixture *f, gconstpointer data)
   shell (f, "mkdir p; for c in make a b c d; do cp /bin/sh p/$c; done;"
             "printf '%b\\n' '.PHONY: doc' 'OUT = x.dat' 'all: $(OUT)' '\\ta' '%.dat: %.in' '\\tb' "
             "'docs doc: x.pdf' '\\tc' 'x.pdf:' '\\td' >home/work/Makefile");
+  f->says_yes = TRUE;
   set_variable (f, "PATH", "@/p");
   find (f, "@/p/make");
   assert_sent (f, "@/p/a @/p/b !@/p/c !@/p/d");
@@ -939,6 +957,7 @@ test_julia_gets_its_depots (Fixture *f, gconstpointer data)
             "              juliaup/julia-1/g juliaup/juliaup.json; do"
             "    install -D /dev/null \"$depot/$name\"; done; done");
   write_job (f, "julia a.jl");
+  f->says_yes = TRUE;
   set_variable (f, "PATH", "@/home/bin:/usr/bin");
   find (f, "@/home/work/job");
   assert_sent (f, "@/home/.julia/packages/A/a @/home/.julia/artifacts/b @/home/.julia/compiled/c "
@@ -954,6 +973,7 @@ test_julia_gets_its_depots (Fixture *f, gconstpointer data)
                    expand (f, "/tmp/.cache/julia-depot:@/home/d[1]"));
 
   /* A host may have written the script. */
+  f->says_yes = FALSE;
   write_job (f, "JULIA_DEPOT_PATH=~/other julia a.jl");
   find (f, "@/home/work/job");
   assert_sent (f, "!@/home/other");
