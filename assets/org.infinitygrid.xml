@@ -452,12 +452,33 @@
       <arg name="job" type="s" direction="in"/>
       <arg name="offers" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Saves the user's approval of OFFERS, which come from Preview or ListMissing, for all jobs of
-         the project of SPEC. Submit fails with NeedsApproval while a job has an offer that is not
-         approved. -->
+    <!-- Saves the user's answers to OFFERS, which come from Preview or ListMissing, for all jobs of
+         the project or job file of SPEC. Set "left-out" in those that the user leaves out. Submit
+         fails with NeedsApproval while a job has an offer without an answer. -->
     <method name="Approve">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="offers" type="aa{sv}" direction="in"/>
+    </method>
+    <!-- Returns the saved answers for PROJECT, which is the path of a project or a job file, and those
+         for all projects. An empty PROJECT lists every answer. PLACES are views "place". -->
+    <method name="ListPlaces">
+      <arg name="project" type="s" direction="in"/>
+      <arg name="places" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Saves all of PLACES or none, without a job. Their key "project" is ignored: an answer about
+         an installation is saved for all projects, and any other for PROJECT. ENV has HOME and the
+         user's variables that locate software, as NAME=VALUE. -->
+    <method name="AddPlaces">
+      <arg name="project" type="s" direction="in"/>
+      <arg name="places" type="aa{sv}" direction="in"/>
+      <arg name="env" type="as" direction="in"/>
+    </method>
+    <!-- Removes the answers about PATHS, as ListPlaces returns them, from PROJECT and from those for
+         all projects. PROJECT may be empty. Fails with NotFound, and changes nothing, if one of
+         PATHS has no answer. -->
+    <method name="RemovePlaces">
+      <arg name="project" type="s" direction="in"/>
+      <arg name="paths" type="as" direction="in"/>
     </method>
     <!-- Submits a job. It copies the program and the input files before it returns, so call it
          without a timeout. COPY is described in Copies1; closing the connection also cancels

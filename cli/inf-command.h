@@ -94,6 +94,7 @@ extern const InfCommand inf_commands_cache[];
 extern const InfCommand inf_commands_run[];
 extern const InfCommand inf_commands_jobs[];
 extern const InfCommand inf_commands_results[];
+extern const InfCommand inf_commands_places[];
 extern const InfCommand inf_commands_files[];
 extern const InfCommand inf_commands_dht[];
 extern const InfCommand inf_commands_credits[];

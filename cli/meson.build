@@ -15,6 +15,7 @@ cli_src = files(
   'commands/inf-cmd-identity.c',
   'commands/inf-cmd-jobs.c',
   'commands/inf-cmd-peers.c',
+  'commands/inf-cmd-places.c',
   'commands/inf-cmd-results.c',
   'commands/inf-cmd-run.c',
   'commands/inf-cmd-sharing.c',

@@ -7,6 +7,7 @@
 #include "cli/job/inf-report.h"
 #include "common/inf-display.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/views/inf-offer-command.h"
 
 #include <stdlib.h>
 
@@ -65,18 +66,20 @@ append_notice_lists (GString *text, const GPtrArray *lists)
 }
 
 static void
-append_offers (GString *text, const InfPreviewView *preview)
+append_offers (GString *text, const InfJobSpec *spec, const GPtrArray *offers)
 {
-  g_autofree char *open = inf_job_question_list_offers (preview->offers, FALSE);
-  g_autofree char *approved = inf_job_question_list_offers (preview->offers, TRUE);
-  g_autofree char *file = g_shell_quote (preview->approval_file);
-  g_autofree char *safe_file = inf_text_make_safe (file);
+  g_auto (GStrv) open = inf_job_question_list_offers (offers, INF_OFFER_STATE_OPEN);
+  g_auto (GStrv) approved = inf_job_question_list_offers (offers, INF_OFFER_STATE_APPROVED);
+  g_auto (GStrv) left_out = inf_job_question_list_offers (offers, INF_OFFER_STATE_LEFT_OUT);
+  g_autofree char *left_out_title = g_strdup_printf ("LEFT OUT (%u)", g_strv_length (left_out));
+  g_autofree char *command = inf_offers_format_removal (inf_job_question_get_other_owner (spec));
+  g_autofree char *safe_command = inf_text_make_safe (command);
 
-  if (*open)
-    g_string_append_printf (text, "%sNEEDS APPROVAL\n%s", text->len > 0 ? "\n" : "", open);
-  if (*approved)
-    g_string_append_printf (text, "%sAPPROVED\n%sTo withdraw this, run: rm %s\n",
-                            text->len > 0 ? "\n" : "", approved, safe_file);
+  append_list (text, "NEEDS APPROVAL", open);
+  append_list (text, "APPROVED", approved);
+  append_list (text, left_out_title, left_out);
+  if (approved[0] || left_out[0])
+    g_string_append_printf (text, "To withdraw an answer, run: %s PATH\n", safe_command);
 }
 
 /* infinityd never sees these variables. */
@@ -115,7 +118,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
       return TRUE;
     }
   append_table (text, input_columns, preview->inputs);
-  append_offers (text, preview);
+  append_offers (text, spec, preview->offers);
   append_list (text, "FILES", preview->files);
   append_list (text, "SKIPPED", preview->skipped);
   append_table (text, part_columns, preview->parts);

@@ -6,6 +6,7 @@
 #include "common/inf-disabled-link.h"
 #include "common/inf-error.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -22,6 +23,18 @@ inf_local_path_dup_current_dir (void)
   char *real = realpath (".", NULL);
 
   return real ? real : g_get_current_dir ();
+}
+
+/* Returns: (transfer full): the project of a job script in the current directory */
+char *
+inf_local_path_dup_project (void)
+{
+  g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
+  g_autofree char *dir = inf_local_path_dup_current_dir ();
+
+  inf_job_spec_set_dirs (spec, dir);
+  inf_project_folder_apply (spec, TRUE);
+  return g_strdup (inf_job_spec_get_project_dir (spec));
 }
 
 /* Resolves @path as the kernel would: ".." is the parent of the real current directory. */

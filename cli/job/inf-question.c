@@ -6,17 +6,17 @@
 #include "cli/inf-paged-question.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-local-path.h"
 #include "cli/job/inf-report.h"
 #include "common/inf-display.h"
 #include "common/inf-error.h"
 #include "common/inf-sanitize.h"
-#include "libinfinity/spec/inf-job-folder.h"
-#include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/views/inf-offer-command.h"
 
 #include <string.h>
 
-/* The one question about the paths that a job would get besides the current directory. There is no
- * option that answers it, because a host can make a path appear in the list. */
+/* The one question about the paths that a job would get besides its places. No option of a job
+ * answers it, because a host can make a path appear in the list. */
 
 #define MAX_PATH_COLUMNS 40
 /* A reason may have a name from a host, which must not crowd out the paths. */
@@ -34,7 +34,7 @@ static char *
 describe_reason (const InfOfferView *offer)
 {
   g_autofree char *source = show_path (offer->source);
-  g_autofree char *name = g_path_get_basename (source);
+  g_autofree char *name = *source ? g_path_get_basename (source) : g_strdup ("");
 
   switch (offer->kind)
     {
@@ -47,11 +47,21 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_FOLDER:
       return g_strdup ("the whole folder, because the job names many paths in it");
     case INF_OFFER_SOFTWARE:
-      return g_strdup ("software that the job uses, also private files");
+      return g_strdup ("software that the job uses");
     case INF_OFFER_REPORTED:
       return g_strdup ("named by a host");
     case INF_OFFER_REPORTED_SOFTWARE:
-      return g_strdup ("software named by a host, also private files");
+      return g_strdup ("software named by a host");
+    case INF_OFFER_INSTALLATION:
+      return g_strdup ("an installation that the job uses");
+    case INF_OFFER_PRIVATE:
+      return g_strdup ("private, by name or permissions");
+    case INF_OFFER_STARTUP:
+      return g_strconcat ("a startup file", *offer->source ? " of " : "", name, NULL);
+    case INF_OFFER_VARIABLE:
+      return g_strconcat ("your variable", *offer->source ? ", named in " : "", name, NULL);
+    case INF_OFFER_DESTINATION:
+      return g_strdup ("not sent, but the job starts there or its outputs go there");
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)
@@ -77,11 +87,38 @@ inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
   return inf_record_from_variant (&inf_preview_view_type, preview, error);
 }
 
-/* Returns: (transfer full): an indented line for each of the approved or the other @offers */
-char *
-inf_job_question_list_offers (const GPtrArray *offers, gboolean is_approved)
+static InfOfferState
+get_state (const InfOfferView *offer)
 {
-  GString *text = g_string_new (NULL);
+  if (!offer->is_approved)
+    return INF_OFFER_STATE_OPEN;
+  return offer->is_left_out ? INF_OFFER_STATE_LEFT_OUT : INF_OFFER_STATE_APPROVED;
+}
+
+/* Returns: (transfer full): the line about @offer, with its path padded to @n_columns */
+static char *
+describe_offer (const InfOfferView *offer, gsize n_columns)
+{
+  g_autofree char *path = show_path (offer->path);
+  g_autofree char *reason = describe_reason (offer);
+  g_autofree char *short_reason = inf_text_fit (reason, MAX_REASON_COLUMNS);
+  g_autofree char *amount = inf_job_report_describe_files (offer->n_files, offer->size_bytes);
+  int padding = (int)(n_columns - MIN (n_columns, inf_text_get_width (path)));
+  GString *line = g_string_new (NULL);
+
+  g_string_append_printf (line, "  %s%*s  %s", path, padding, "", short_reason);
+  if (offer->kind != INF_OFFER_VARIABLE && offer->kind != INF_OFFER_DESTINATION)
+    g_string_append_printf (line, ": %s", amount);
+  if (offer->is_for_all_projects)
+    g_string_append (line, "; for all projects");
+  return g_string_free (line, FALSE);
+}
+
+/* Returns: (transfer full): a safe, indented line for each of @offers that is in @state */
+char **
+inf_job_question_list_offers (const GPtrArray *offers, InfOfferState state)
+{
+  g_autoptr (GStrvBuilder) lines = g_strv_builder_new ();
   gsize n_columns = 0;
 
   for (guint i = 0; i < offers->len; i++)
@@ -89,119 +126,39 @@ inf_job_question_list_offers (const GPtrArray *offers, gboolean is_approved)
       const InfOfferView *offer = offers->pdata[i];
       g_autofree char *path = show_path (offer->path);
 
-      if (offer->is_approved == is_approved && inf_text_get_width (path) <= MAX_PATH_COLUMNS)
+      if (get_state (offer) == state && inf_text_get_width (path) <= MAX_PATH_COLUMNS)
         n_columns = MAX (n_columns, inf_text_get_width (path));
     }
   for (guint i = 0; i < offers->len; i++)
     {
-      const InfOfferView *offer = offers->pdata[i];
-
-      if (offer->is_approved != is_approved)
+      if (get_state (offers->pdata[i]) != state)
         continue;
-      g_autofree char *path = show_path (offer->path);
-      g_autofree char *reason = describe_reason (offer);
-      g_autofree char *short_reason = inf_text_fit (reason, MAX_REASON_COLUMNS);
-      g_autofree char *amount = inf_job_report_describe_files (offer->n_files, offer->size_bytes);
-      int padding = (int)(n_columns - MIN (n_columns, inf_text_get_width (path)));
-
-      g_string_append_printf (text, "  %s%*s  %s: %s\n", path, padding, "", short_reason, amount);
+      g_autofree char *line = describe_offer (offers->pdata[i], n_columns);
+      g_strv_builder_add (lines, line);
     }
-  return g_string_free (text, FALSE);
+  return g_strv_builder_end (lines);
+}
+
+/* Returns: (nullable): the --project that `infinity places` needs for the answers of @spec */
+const char *
+inf_job_question_get_other_owner (const InfJobSpec *spec)
+{
+  const char *owner = inf_job_spec_get_answers_owner (spec);
+  g_autofree char *current = inf_local_path_dup_project ();
+
+  return g_str_equal (owner, current) ? NULL : owner;
 }
 
 static void
-append_option (GString *options, const char *option, const char *path)
+suggest_command (const InfJobSpec *spec, const GPtrArray *offers)
 {
-  gboolean is_plain = g_regex_match_simple ("^[-+./\\w]+$", path, G_REGEX_RAW, 0);
-  g_autofree char *word = is_plain ? g_strdup (path) : g_shell_quote (path);
+  g_autofree char *command
+      = inf_offers_format_command (offers, inf_job_question_get_other_owner (spec));
+  g_autofree char *safe = inf_text_make_safe (command);
 
-  g_string_append_printf (options, " %s %s", option, word);
-}
-
-static char *
-format_options (const InfJobSpec *spec, const GPtrArray *offers)
-{
-  const char *project = inf_job_spec_get_project_dir (spec);
-  GString *options = g_string_new (NULL);
-  gboolean names_project = FALSE, needs_project = FALSE;
-
-  for (guint i = 0; i < offers->len; i++)
-    {
-      const InfOfferView *offer = offers->pdata[i];
-      gboolean is_software = inf_offer_view_is_software (offer);
-
-      append_option (options, is_software ? "--with" : "--input", offer->path);
-      names_project |= g_str_equal (offer->path, project);
-      needs_project |= !is_software && !inf_project_folder_check_input (spec, offer->path, NULL);
-    }
-  if (needs_project && !names_project)
-    append_option (options, "--input", project);
-  return g_string_free (options, FALSE);
-}
-
-/* Returns: whether a program or the path of an option leads to @real through a link */
-static gboolean
-links_to (const InfJobSpec *spec, const char *real)
-{
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-
-  g_strv_builder_addv (builder, (const char **)spec->with);
-  g_strv_builder_add_many (builder, spec->image ?: "", spec->each_line ?: "", NULL);
-  for (guint i = 0; i < spec->inputs->len; i++)
-    g_strv_builder_add (builder, ((InfJobInput *)spec->inputs->pdata[i])->path);
-  for (guint i = 0; i <= spec->commands->len; i++)
-    g_strv_builder_add (builder, inf_job_spec_get_program (spec, i));
-
-  g_auto (GStrv) paths = g_strv_builder_end (builder);
-  for (char **path = paths; *path; path++)
-    {
-      g_autofree char *target = inf_path_resolve (*path);
-
-      if (g_str_equal (target, real) && !g_str_equal (target, *path))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* Returns: whether the job needs one of @offers even with --no-project */
-static gboolean
-needs_offer (const InfJobSpec *spec, const GPtrArray *offers)
-{
-  for (guint i = 0; i < offers->len; i++)
-    {
-      const InfOfferView *offer = offers->pdata[i];
-      gboolean is_from_list = g_strcmp0 (offer->source, spec->each ?: spec->each_line) == 0;
-      gboolean is_named = offer->kind == INF_OFFER_NAMED || offer->kind == INF_OFFER_FOLDER;
-      gboolean is_argument = is_named && (!*offer->source || is_from_list);
-      gboolean may_be_match = offer->kind == INF_OFFER_LINKED && spec->each;
-
-      if (offer->kind == INF_OFFER_SOFTWARE || is_argument || may_be_match
-          || links_to (spec, offer->path))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* @offers: those that are not approved */
-static void
-suggest_options (const InfJobSpec *spec, const GPtrArray *offers)
-{
-  g_autofree char *options = format_options (spec, offers);
-  g_autofree char *safe_options = inf_text_make_safe (options);
-  g_autoptr (GString) others = g_string_new (" --no-project");
-  const char *project = inf_job_spec_get_project_dir (spec);
-  gboolean is_project_offered = g_str_equal (((InfOfferView *)offers->pdata[0])->path, project);
-
-  /* The project comes first among the offers. */
-  if (spec->is_project_implied && !is_project_offered)
-    append_option (others, "--input", spec->project_dir ?: ".");
-  else if (spec->is_project_implied && spec->project_dir)
-    append_option (others, "--input", ".");
-  g_autofree char *safe_others = inf_text_make_safe (others->str);
-
-  inf_terminal_message ("To send them, submit with:%s", safe_options);
-  if (!needs_offer (spec, offers))
-    inf_terminal_message ("To do without them, submit with:%s", safe_others);
+  inf_terminal_message ("To answer without the question, run: %s", safe);
+  if (inf_offers_may_be_left_out (offers))
+    inf_terminal_message ("In that command, " INF_OFFERS_SEND_ADVICE ".");
 }
 
 static gboolean
@@ -218,17 +175,40 @@ refuse (InfAnswer answer, GError **error)
                         reasons[answer]);
 }
 
+/* Returns: (transfer container): those of @offers that have no answer yet */
+static GPtrArray *
+select_open (const GPtrArray *offers)
+{
+  GPtrArray *open = g_ptr_array_new ();
+
+  for (guint i = 0; i < offers->len; i++)
+    if (get_state (offers->pdata[i]) == INF_OFFER_STATE_OPEN)
+      g_ptr_array_add (open, offers->pdata[i]);
+  return open;
+}
+
+/* @offers: without answers. Those that the user leaves out are marked so */
 static InfAnswer
-ask (const InfJobSpec *spec, const GPtrArray *offers)
+ask (const InfJobSpec *spec, GPtrArray *offers)
 {
   g_autofree char *name = inf_job_spec_base_name (spec);
   g_autofree char *heading = g_strdup_printf (
       "%s would also get these. Its hosts can read them, and change their data.", name);
-  g_autofree char *list = inf_job_question_list_offers (offers, FALSE);
-  g_auto (GStrv) items = g_strsplit (g_strchomp (list), "\n", -1);
+  const char *question = spec->job_file ? "Send them, now and for later jobs of this job file?"
+                                        : "Send them, now and for later jobs of this project?";
+  g_auto (GStrv) items = inf_job_question_list_offers (offers, INF_OFFER_STATE_OPEN);
+  g_autofree InfItemChoice *choices = g_new0 (InfItemChoice, offers->len);
 
-  return inf_paged_question_ask (heading, items,
-                                 "Send them, now and for later jobs of this project?");
+  for (guint i = 0; i < offers->len; i++)
+    if (inf_offer_view_may_be_left_out (offers->pdata[i]))
+      {
+        choices[i] = INF_ITEM_OPTIONAL;
+        items[i][0] = INF_PAGED_QUESTION_MARK[0];
+      }
+  InfAnswer answer = inf_paged_question_choose (heading, items, question, choices);
+  for (guint i = 0; i < offers->len; i++)
+    ((InfOfferView *)offers->pdata[i])->is_left_out = choices[i] == INF_ITEM_LEFT_OUT;
+  return answer;
 }
 
 static gboolean
@@ -261,10 +241,7 @@ inf_job_question_resolve (const InfJobSpec *spec, GError **error)
   if (!preview)
     return FALSE;
 
-  g_autoptr (GPtrArray) offers = g_ptr_array_new ();
-  for (guint i = 0; i < preview->offers->len; i++)
-    if (!((InfOfferView *)preview->offers->pdata[i])->is_approved)
-      g_ptr_array_add (offers, preview->offers->pdata[i]);
+  g_autoptr (GPtrArray) offers = select_open (preview->offers);
   if (offers->len == 0)
     {
       g_propagate_error (error, g_steal_pointer (&failure));
@@ -275,7 +252,7 @@ inf_job_question_resolve (const InfJobSpec *spec, GError **error)
   if (answer == INF_ANSWER_YES)
     return save_approval (spec, offers, error);
   if (answer != INF_ANSWER_TOO_LONG)
-    suggest_options (spec, offers);
+    suggest_command (spec, offers);
   return refuse (answer, error);
 }
 
@@ -284,7 +261,7 @@ inf_job_question_resolve (const InfJobSpec *spec, GError **error)
  * @job: the name of the job of @spec
  * @error: %INF_ERROR_DENIED if the user says no, or cannot be asked; or that of Jobs1.ListMissing
  *
- * Asks about the paths that a host has named for @job, and saves a yes. A refusal names no option,
+ * Asks about the paths that a host has named for @job, and saves a yes. A refusal names no command,
  * because pasting that would send those paths without the question.
  */
 gboolean
@@ -295,9 +272,12 @@ inf_job_question_approve_missing (const InfJobSpec *spec, const char *job, GErro
 
   if (!jobs || !inf_dbus_jobs1_call_list_missing_sync (jobs, job, &list, NULL, error))
     return FALSE;
-  g_autoptr (GPtrArray) offers = inf_record_list_from_variant (&inf_offer_view_type, list, error);
-  if (!offers)
+  g_autoptr (GPtrArray) missing = inf_record_list_from_variant (&inf_offer_view_type, list, error);
+  if (!missing)
     return FALSE;
+  g_autoptr (GPtrArray) offers = select_open (missing);
+  if (offers->len == 0)
+    return TRUE;
   InfAnswer answer = ask (spec, offers);
   return answer == INF_ANSWER_YES ? save_approval (spec, offers, error) : refuse (answer, error);
 }

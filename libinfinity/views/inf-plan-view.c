@@ -124,7 +124,7 @@ static const InfField preview_fields[] = {
   { "offers", INF_LIST (InfPreviewView, offers, inf_offer_view_type),
     .help = "The paths that need the user's approval. The job is refused until all have it" },
   { "approval-file", INF_STRING (InfPreviewView, approval_file),
-    .help = "The file with the project's approvals. Removing it withdraws them" },
+    .help = "The file with the project's saved answers" },
   { "plan", INF_RECORD (InfPreviewView, plan, inf_plan_view_type),
     .help = "The plan, which also considers an image's architecture" },
   { "uses-mpi", INF_BOOLEAN (InfPreviewView, uses_mpi),

@@ -18,6 +18,7 @@
 #include "libinfinity/views/inf-member-view.h"
 #include "libinfinity/views/inf-node-view.h"
 #include "libinfinity/views/inf-peer-view.h"
+#include "libinfinity/views/inf-place-view.h"
 #include "libinfinity/views/inf-plan-view.h"
 #include "libinfinity/views/inf-result-view.h"
 #include "libinfinity/views/inf-software-view.h"
@@ -68,6 +69,7 @@ static const InfRecordType *const records[] = {
   &inf_input_view_type,
   &inf_offer_view_type,
   &inf_preview_view_type,
+  &inf_place_view_type,
   &inf_result_view_type,
   &inf_output_file_view_type,
   &inf_missing_output_view_type,

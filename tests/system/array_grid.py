@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 import sys
@@ -102,6 +103,13 @@ class ArrayGrid(LabGrid):
         """Returns the paths that a job would be refused for."""
         preview = json.loads(self.type(f"{first}; infinity run --dry-run --json {arguments}"))
         return sorted(offer["path"] for offer in preview["offers"] if not offer["approved"])
+
+    def find_answer(self, line):
+        """Returns the command in the refusal of a job that has no terminal to ask on."""
+        printed = self.type(f"{line} 2>&1", status=125)
+        commands = re.findall("run: (infinity places add .*)", printed)
+        assert len(commands) == 1, printed
+        return commands[0]
 
     def query(self, arguments, host=SUBMITTER):
         return json.loads(self.type(f"infinity {arguments} --json", host))

@@ -15,7 +15,7 @@ def converse(lab, host, folder, line, respond, status=0):
                           start_new_session=True) as terminal:
         while chunk := terminal.stdout.read(65536):
             shown += chunk.replace(b"\r", b"")
-            if shown.lower().endswith(b"[y/n] "):
+            if shown.lower().endswith((b"[y/n] ", b"[y/l/n] ")):
                 terminal.stdin.write(respond(shown.decode()).encode())
     assert terminal.returncode == status, f"{line}: status {terminal.returncode}\n{shown[-2000:].decode(errors='replace')}"
     return shown.decode()

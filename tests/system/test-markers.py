@@ -563,8 +563,7 @@ def options_through_links(grid):
                             ("--each-line ../archive/file /bin/true", "/a.txt"), ("/bin/true ../archive/file", "/a.txt"),
                             ("--no-software ../archive/program", "/tool")]:
         expect((arguments, grid.list_offers(arguments, f"cd {user.folder}")), (arguments, [private + name]))
-        printed = expect_refusal(user, f"infinity submit {arguments}", "no terminal")
-        assert "To do without" not in printed, printed
+        expect_refusal(user, f"infinity submit {arguments}", "no terminal")
         expect_refusal(user, f"infinity submit --no-project {arguments}", f"'{private}{name}'")
     expect_refusal(user, "infinity submit --no-project --image ../archive/folder /bin/true", f"'{private}'")
     user.type(f"seq 3 >{private}/numbers; ln -s ../Private/numbers ../archive")

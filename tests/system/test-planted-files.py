@@ -106,7 +106,7 @@ def question_counts_all_software(grid):
               "echo ignored >../.infinityignore")
     grid.script("next", "PYTHONPATH=~/other python3 -c 'import model'")
     shown = grid.answer("n", "infinity run ./next", status=REFUSED)
-    assert "~/other  software that the job uses, also private files: 4 files" in shown, shown
+    assert "~/other  software that the job uses: 4 files" in shown, shown
 
 
 if __name__ == "__main__":

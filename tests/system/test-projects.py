@@ -25,12 +25,6 @@ def list_sent(grid, arguments, folder="."):
     return json.loads(grid.type(f"cd {folder}; {RUN} --dry-run --json {arguments}"))["files"]
 
 
-def follow_advice(grid, folder, arguments, purpose):
-    """Returns the options that a refusal recommends."""
-    printed = grid.type(f"cd {folder}; {RUN} {arguments} 2>&1", status=125)
-    return re.search(f"To {purpose} them, submit with: (.*)", printed)[1]
-
-
 def make_thesis(grid):
     grid.type("mkdir -p ~/labs/raw thesis/.git thesis/data thesis/scripts; echo raw >~/labs/raw/a; echo 1 >thesis/data/x")
     grid.script("thesis/scripts/job.sh", "#SBATCH -o log\ncat ../data/x ~/labs/raw/* >out")
@@ -44,7 +38,7 @@ def one_question(grid):
     assert re.search(r"~/labs/raw +named in job.sh: 1 file, 4 B", printed), printed
     # An empty line is no answer, and a no is not saved.
     shown = grid.answer("'' n", run, status=125)
-    expect((shown.count("[y/n]"), "To send them" in shown), (2, True))
+    expect((shown.count("[y/n]"), "infinity places add" in shown), (2, True))
     expect(grid.query("jobs --all"), [])
 
     shown = grid.answer("y", run)
@@ -54,7 +48,7 @@ def one_question(grid):
 
     listed = grid.type("cd thesis/scripts; infinity run --dry-run job.sh")
     assert listed.index("APPROVED") < listed.index("SKIPPED") < listed.index("SOFTWARE"), listed
-    grid.type(re.search("To withdraw this, run: (.*)", listed)[1])
+    grid.type("cd thesis/scripts; " + re.search("To withdraw an answer, run: (.*)", listed)[1].replace("PATH", "~/labs/raw"))
     grid.type(run, status=125)
 
 
@@ -70,20 +64,18 @@ def approval_is_for_one_folder(grid):
 def advice_works(grid):
     make_thesis(grid)
     grid.type("cd thesis/scripts; echo key >key; chmod 600 key; echo env >.env; echo 'cat key .env >>out' >>job.sh")
-    options = follow_advice(grid, "thesis/scripts", "job.sh", "send")
-    expect(grid.type(f"cd thesis/scripts; {RUN} {options} job.sh; cat out; rm out log"), "1\nraw\nkey\nenv\n")
-    options = follow_advice(grid, "thesis/scripts", "job.sh", "do without")
-    expect(list_sent(grid, f"{options} job.sh", "thesis/scripts"), ["job.sh"])
+    command = grid.find_answer(f"cd thesis/scripts; {RUN} job.sh").replace("--leave-out", "--private")
+    expect(grid.type(f"cd thesis/scripts; {command}; {RUN} job.sh; cat out"), "1\nraw\nkey\nenv\n")
 
     grid.type("mkdir p; cd p; echo 2 >own; echo key >key; chmod 600 key")
     grid.script("p/sim", "cat own key >out")
-    options = follow_advice(grid, "p", "./sim", "send")
-    expect(grid.type(f"cd p; {RUN} {options} ./sim; cat out"), "2\nkey\n")
+    command = grid.find_answer(f"cd p; {RUN} ./sim").replace("--leave-out", "--private")
+    expect(grid.type(f"cd p; {command}; {RUN} ./sim; cat out"), "2\nkey\n")
 
 
 def large_projects(grid):
     grid.type("mkdir a b; touch a/own b/own; truncate -s 101M a/big")
-    expect(follow_advice(grid, "a", "/bin/cp own copy", "send"), f"--input {grid.folder}/a")
+    expect(grid.find_answer(f"cd a; {RUN} /bin/cp own copy"), f"infinity places add {grid.folder}/a")
     expect(grid.list_offers("--input . cp own copy", "cd a"), [])
     expect(grid.list_offers("--each 'b*' cp own copy", "cd a"), [])
     # Outputs may be what has made it large.

@@ -277,7 +277,7 @@ def returned_code(grid):
 
     # The advice works, and so does a yes.
     printed = grid.type("! infinity run -q ./solver 2>&1")
-    assert "submit with: --with /home/owner/private/lib\n" in printed, printed
+    assert "infinity places add --with /home/owner/private/lib\n" in printed, printed
     expect(grid.type("infinity run -q --with ~/private/lib ./solver 2>&1"), "")
     grid.answer("y", "infinity run ./imports")
     expect(list_sent(grid, "./imports"), ["/home/owner/private/x"])

@@ -278,10 +278,10 @@ def modules(case):
              module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}"""
     # Only the script selects these module files, so they are not run without the user's consent.
     printed = run_script(case, script)
-    assert re.search(r"submit with: --with \S+/modulefiles\n.*status 125\n", printed, re.S), printed
+    assert re.search(r"infinity places add --with \S+/modulefiles\n.*status 125\n", printed, re.S), printed
     # Their reply approves nothing either.
     printed = run_script(case, script, options="--with ~/modulefiles")
-    assert re.search(r"submit with: --with \S+/sw/1.0\n.*status 125\n", printed, re.S), printed
+    assert re.search(r"infinity places add --with \S+/sw/1.0\n.*status 125\n", printed, re.S), printed
     printed = run_script(case, script, options="--with ~/modulefiles --with ~/sw/1.0")
     assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\nhint: .* -x\n/\n.*'module load cluster/2 solver' fails.*\n"
                         "7\n--a .* --flags/\n/\n", printed), printed

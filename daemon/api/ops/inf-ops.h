@@ -70,6 +70,11 @@ void inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error);
 void inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error);
 void inf_ops_list_missing (InfOp *op, const char *text, GError **error);
 void inf_ops_approve (InfOp *op, GVariant *dictionary, GVariant *list, GError **error);
+void inf_ops_list_places (InfOp *op, const char *project, GError **error);
+void inf_ops_add_places (InfOp *op, const char *project, GVariant *list, const char *const *env,
+                         GError **error);
+void inf_ops_remove_places (InfOp *op, const char *project, const char *const *paths,
+                            GError **error);
 void inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, gboolean needs_stdin,
                      const char *copy_id, InfDescribeJobFunc describe, GError **error);
 InfJob *inf_ops_find_job (InfNode *node, const char *text, GError **error);

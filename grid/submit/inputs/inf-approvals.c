@@ -2,10 +2,13 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "libinfinity/spec/inf-job-file.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #define DIR_NAME "approvals"
@@ -13,6 +16,19 @@
 #define NAME_LENGTH 16
 /* The answers for all projects are saved like those of a project with this path. */
 #define ALL_PROJECTS ""
+
+/* The lists in a file that hold answers. The others only say more about those. */
+static const struct
+{
+  const char *key;
+  InfPlaceViewKind kind;
+} answer_lists[] = {
+  { "Inputs", INF_PLACE_VIEW_DATA },
+  { "Software", INF_PLACE_VIEW_SOFTWARE },
+  { "Private", INF_PLACE_VIEW_PRIVATE },
+  { "LeftOut", INF_PLACE_VIEW_LEFT_OUT },
+  { "Destinations", INF_PLACE_VIEW_DESTINATION },
+};
 
 /* Guards the changes of all files. */
 static GMutex lock;
@@ -252,6 +268,154 @@ inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *
     }
   return add_answers (state_dir, project, offers, error)
          && add_answers (state_dir, ALL_PROJECTS, offers, error);
+}
+
+static void
+list_answers (GPtrArray *places, const char *state_dir, const char *project)
+{
+  g_autofree char *file = dup_file (state_dir, project);
+  g_autoptr (GKeyFile) keys = read_keys (file, project);
+
+  for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
+    {
+      g_auto (GStrv) paths = get_paths (keys, answer_lists[i].key);
+
+      qsort (paths, g_strv_length (paths), sizeof *paths, inf_compare_strings);
+      for (char **path = paths; *path; path++)
+        {
+          InfPlaceView place = { *path, answer_lists[i].kind, project };
+
+          if (place.kind == INF_PLACE_VIEW_PRIVATE && !g_path_is_absolute (*path))
+            place.kind = INF_PLACE_VIEW_VARIABLE;
+          inf_record_list_add (places, &inf_place_view_type, &place);
+        }
+    }
+}
+
+/* Returns: (transfer full): the sorted paths of the projects and job files that have a file */
+static GPtrArray *
+list_projects (const char *state_dir)
+{
+  g_autofree char *folder = g_build_filename (state_dir, DIR_NAME, NULL);
+  g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
+  GPtrArray *projects = g_ptr_array_new_with_free_func (g_free);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *file = g_build_filename (folder, name, NULL);
+      g_autoptr (GKeyFile) keys = g_key_file_new ();
+
+      if (!g_key_file_load_from_file (keys, file, G_KEY_FILE_NONE, NULL))
+        continue;
+      g_autofree char *project = g_key_file_get_string (keys, GROUP, "Path", NULL);
+      if (!project || g_str_equal (project, ALL_PROJECTS))
+        continue;
+      /* A file that is being saved has a second name. */
+      g_autofree char *expected = dup_file (state_dir, project);
+      if (g_str_equal (file, expected))
+        g_ptr_array_add (projects, g_steal_pointer (&project));
+    }
+  g_ptr_array_sort (projects, inf_compare_strings);
+  return projects;
+}
+
+/**
+ * inf_approvals_list:
+ * @project: (nullable): %NULL for every project and job file
+ *
+ * Returns: (transfer full) (element-type InfPlaceView): the answers that apply to @project. Those
+ *   for all projects come last
+ */
+GPtrArray *
+inf_approvals_list (const char *state_dir, const char *project)
+{
+  GPtrArray *places = inf_record_list_new ();
+  g_autoptr (GPtrArray) projects = project ? NULL : list_projects (state_dir);
+
+  if (project)
+    list_answers (places, state_dir, project);
+  for (guint i = 0; projects && i < projects->len; i++)
+    list_answers (places, state_dir, projects->pdata[i]);
+  list_answers (places, state_dir, ALL_PROJECTS);
+  return places;
+}
+
+static gboolean
+has_answer (GKeyFile *keys, const char *path)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
+    {
+      g_auto (GStrv) paths = get_paths (keys, answer_lists[i].key);
+
+      if (g_strv_contains ((const char *const *)paths, path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static void
+remove_answer (GKeyFile *keys, const char *path)
+{
+  g_auto (GStrv) reported = get_paths (keys, "ReportedInputs");
+
+  for (guint i = 0; i < G_N_ELEMENTS (answer_lists); i++)
+    remove_path (keys, answer_lists[i].key, path);
+  remove_path (keys, "Files", path);
+  remove_path (keys, "ReportedSoftware", path);
+  /* Every later job would otherwise ask about what a host once named. */
+  for (char **named = reported; *named; named++)
+    {
+      g_autofree char *real = inf_path_resolve (*named);
+
+      if (g_str_equal (real, path))
+        remove_path (keys, "ReportedInputs", *named);
+    }
+}
+
+static gboolean
+remove_answers (const char *state_dir, const char *project, const char *const *paths,
+                GError **error)
+{
+  g_autofree char *file = dup_file (state_dir, project);
+  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  gboolean has_changed = FALSE;
+
+  for (; *paths; paths++)
+    {
+      if (!has_answer (keys, *paths))
+        continue;
+      remove_answer (keys, *paths);
+      has_changed = TRUE;
+    }
+  return !has_changed || write_keys (keys, file, error);
+}
+
+/**
+ * inf_approvals_remove:
+ * @paths: as inf_approvals_list() returns them
+ * @error: #INF_ERROR_NOT_FOUND if one of @paths has no answer; nothing is removed then
+ *
+ * Removes the answers about @paths from those for @project, and from those for all projects.
+ */
+gboolean
+inf_approvals_remove (const char *state_dir, const char *project, const char *const *paths,
+                      GError **error)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
+  g_autofree char *file = dup_file (state_dir, project);
+  g_autofree char *shared_file = dup_file (state_dir, ALL_PROJECTS);
+  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  g_autoptr (GKeyFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
+
+  for (const char *const *path = paths; *path; path++)
+    if (!has_answer (keys, *path) && !has_answer (shared_keys, *path))
+      return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                            "the project has no saved answer about '%s'" INF_HINT
+                            "run 'infinity places --all' for a list",
+                            *path);
+  return remove_answers (state_dir, project, paths, error)
+         && remove_answers (state_dir, ALL_PROJECTS, paths, error);
 }
 
 /* From then on, the project's size needs no approval, because outputs may be what makes it grow. */

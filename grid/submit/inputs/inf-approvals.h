@@ -1,5 +1,6 @@
 #pragma once
 
+#include "libinfinity/views/inf-place-view.h"
 #include "libinfinity/views/inf-plan-view.h"
 
 /**
@@ -40,6 +41,9 @@ void inf_approvals_free (InfApprovals *self);
 
 gboolean inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *offers,
                             GError **error);
+GPtrArray *inf_approvals_list (const char *state_dir, const char *project);
+gboolean inf_approvals_remove (const char *state_dir, const char *project, const char *const *paths,
+                               GError **error);
 gboolean inf_approvals_mark_sent (const char *state_dir, const char *project, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfApprovals, inf_approvals_free)

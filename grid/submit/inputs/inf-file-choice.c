@@ -18,6 +18,7 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/views/inf-offer-command.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -1240,7 +1241,7 @@ inf_file_choice_offer_missing (const InfRemedy *remedy, const InfJobSpec *spec,
 }
 
 static gboolean
-refuse_unapproved (const GPtrArray *offers, GError **error)
+refuse_unapproved (const GPtrArray *offers, const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GString) names = g_string_new (NULL);
   guint n = 0;
@@ -1257,8 +1258,19 @@ refuse_unapproved (const GPtrArray *offers, GError **error)
     }
   if (n > INF_DISPLAY_MAX_NAMES)
     g_string_append_printf (names, " and %u more", n - INF_DISPLAY_MAX_NAMES);
-  return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
-                        "the job would also get %s, which you have not approved", names->str);
+  if (!spec->never_asks)
+    return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
+                          "the job would also get %s, which you have not approved", names->str);
+
+  g_autofree char *command
+      = inf_offers_format_command (offers, inf_job_spec_get_answers_owner (spec));
+  /* HTTP responses have no hints. */
+  return inf_error_set (
+      error, INF_ERROR_NEEDS_APPROVAL,
+      "the job would also get %s, which you have not approved; %srun this on the node: %s",
+      names->str,
+      inf_offers_may_be_left_out (offers) ? "if you wish, " INF_OFFERS_SEND_ADVICE "; " : "",
+      command);
 }
 
 static gboolean
@@ -1293,7 +1305,7 @@ inf_file_choice_commit (const InfFileChoice *self, const InfJobSpec *spec, InfJo
   const char *project = inf_job_spec_get_project_dir (spec);
 
   if (count_unapproved (self->offers) > 0)
-    return refuse_unapproved (self->offers, error);
+    return refuse_unapproved (self->offers, spec, error);
   if (self->scan->refused_match)
     {
       g_autofree char *real = inf_path_resolve (self->scan->refused_match);

@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""Checks `infinity places`, and that the command in a refusal answers the question.
+
+usage: test-places.py BUILD-DIR [CASE…]"""
+
+import json
+import os
+import sys
+
+sys.dont_write_bytecode = True
+from array_grid import expect, run_cases
+from dht_grid import STATE_DIR
+
+REFUSED = 125
+RUN = "infinity run -q --no-software"
+ODD_NAME = "it's $(touch pwned) *"
+
+
+def list_places(grid, folder="p", options=""):
+    """Returns sorted (path, kind, project), with paths relative to the case's folder."""
+    places = json.loads(grid.type(f"cd {folder}; infinity places --json {options}"))
+    return sorted(tuple(place[key].removeprefix(f"{grid.folder}/") for key in ("path", "kind", "project"))
+                  for place in places)
+
+
+def expect_error(grid, line, text):
+    printed = grid.type(f"! {{ {line}; }} 2>&1")
+    assert text in printed, printed
+
+
+def add_list_and_remove(grid):
+    grid.type("mkdir -p p/.git p/sub q data src env/bin env/lib env/conda-meta; touch p/key p/token env/bin/tool; ln -s data link")
+    grid.type("cd p/sub; infinity places add ../../link --with ../../src --with ../../env --private ../key -x BETAS "
+              "--leave-out ../token --leave-out MODE")
+    shared = ("env", "software", "")
+    expect(list_places(grid), [("BETAS", "variable", "p"), ("MODE", "left-out", "p"), ("data", "data", "p"), shared,
+                               ("p/key", "private", "p"), ("p/token", "left-out", "p"), ("src", "software", "p")])
+    expect(list_places(grid, "q"), [shared])
+    expect(list_places(grid, "q", "--project ../p"), list_places(grid))
+    assert set(list_places(grid)) <= set(list_places(grid, "q", "--all"))
+    expect(grid.type("cd q; infinity places").split()[-3:], [f"{grid.folder}/env", "software", "all"])
+
+    # A later answer replaces the earlier one.
+    grid.type("cd p; infinity places add --leave-out key")
+    expect([place for place in list_places(grid) if place[0] == "p/key"], [("p/key", "left-out", "p")])
+    expect_error(grid, "cd p; infinity places remove BETAS absent", "no saved answer about")
+    grid.type("rmdir src; cd p; infinity places remove BETAS MODE ../link ../src ../env key token")
+    expect(list_places(grid), [])
+
+
+def refusals(grid):
+    grid.type("mkdir -p p data ~/.ssh; touch ~/.ssh/id; ln -s ~/.ssh p/link")
+    for arguments, reason in [("absent", "No such file"), ("~", "all your files"), ("/", "all your files"),
+                              ("--with /tmp", "unrelated files"), ("/usr", "system folder"), ("link", "credentials"),
+                              ("--private ~/.ssh/id", "credentials"), (STATE_DIR, "state"), ("-x A=1", "not the name"),
+                              ("-x HF_TOKEN", "looks like a secret"), ("--to ../data", "only a job file"),
+                              ("''", "empty"), ("--project absent", "cannot find the project")]:
+        expect_error(grid, f"cd p; infinity places add ../data {arguments}", reason)
+    expect_error(grid, "cd p; infinity places add", "name a path")
+    expect(list_places(grid), [])
+
+
+def refusal_names_the_command(grid):
+    grid.write(f"{ODD_NAME}/a", "1\n")
+    grid.script("p/job", "cat link/a")
+    (grid.folder / "p/link").symlink_to(grid.folder / ODD_NAME)
+    command = grid.find_answer(f"cd p; {RUN} ./job")
+    assert "--project" not in command, command
+    grid.type(f"cd p; {command}; test ! -e pwned")
+    expect(grid.type(f"cd p; {RUN} ./job"), "1\n")
+    assert "run: infinity places remove PATH" in grid.type(f"cd p; {RUN} --dry-run ./job")
+    grid.type("cd p; infinity places remove link")
+    grid.type(f"cd p; {RUN} ./job", status=REFUSED)
+
+
+def answers_of_0_12(grid):
+    """That release had only these lists."""
+    grid.type("mkdir p data sw; cd p; infinity places add ../data")
+    grid.type(f"file=$(grep -lx Path={grid.folder}/p $INFINITY_HOME/approvals/*); sed -i '/^Path=\\|^Identity=\\|^\\[/!d' $file; "
+              "printf '%s\\n' \"Inputs=$PWD/data;\" \"ReportedInputs=$PWD/data;\" \"Software=$PWD/sw;\" "
+              "\"ReportedSoftware=$PWD/sw;\" >>$file")
+    expect(list_places(grid), [("data", "data", "p"), ("sw", "software", "p")])
+    grid.script("p/job", "true")
+    grid.type(f"cd p; infinity places remove ../data ../sw; {RUN} ./job")
+    expect(list_places(grid), [])
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    run_cases({"all": [add_list_and_remove, refusals, refusal_names_the_command, answers_of_0_12]}, n_hosts=1)
