@@ -1,5 +1,6 @@
 #include "client-app/inf-client-settings.h"
 
+#include "client-app/inf-places-group.h"
 #include "widgets/app/inf-settings-window.h"
 #include "widgets/app/inf-sharing-switch.h"
 
@@ -26,6 +27,7 @@ inf_client_settings_show (GtkWindow *parent, InfClientModel *model, GSettings *s
                            ADW_PREFERENCES_GROUP (gtk_builder_get_object (builder, "sharing")));
   inf_settings_window_add (
       window, ADW_PREFERENCES_GROUP (gtk_builder_get_object (builder, "notifications")));
+  inf_settings_window_add (window, inf_places_group_new (model));
   inf_settings_window_show (window);
   return GTK_WIDGET (window);
 }

@@ -147,21 +147,34 @@ reload_preview (InfClientSubmit *self)
 }
 
 static void
-on_withdraw (InfClientSubmit *self)
+on_withdrawn (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  const InfPreviewView *preview = inf_software_row_get_preview (self->software_row);
-  g_autoptr (GFile) file = g_file_new_for_path (preview->approval_file);
+  g_autoptr (InfClientSubmit) self = user_data;
   g_autoptr (GError) error = NULL;
 
-  g_file_delete (file, NULL, &error);
-  if (error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
-    {
-      inf_client_model_show_error (self->model, error);
-      return;
-    }
-  inf_client_model_show_toast (self->model, _ ("Approvals withdrawn for this project"));
-  gtk_widget_grab_focus (GTK_WIDGET (self->advanced));
+  inf_dbus_jobs1_call_remove_places_finish (INF_DBUS_JOBS1 (source), result, &error);
+  if (!self->model)
+    return;
+  if (error)
+    inf_client_model_show_error (self->model, error);
+  else
+    inf_client_model_show_toast (self->model, _ ("Answer withdrawn"));
   reload_preview (self);
+}
+
+static void
+on_withdraw (InfClientSubmit *self, const char *path)
+{
+  const InfJobSpec *spec = inf_job_draft_get_spec (self->draft);
+  const char *const paths[] = { path, NULL };
+
+  if (!spec || !inf_client_model_is_up (self->model))
+    return;
+  gtk_widget_grab_focus (GTK_WIDGET (self->advanced));
+  inf_dbus_jobs1_call_remove_places (
+      inf_service_get_jobs (inf_client_model_get_service (self->model)),
+      inf_job_spec_get_answers_owner (spec), paths, inf_client_model_get_cancellable (self->model),
+      on_withdrawn, g_object_ref (self));
 }
 
 /* Returns: (transfer full) (nullable): a text such as "~/heat (3 files, 1 KiB)" */

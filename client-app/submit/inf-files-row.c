@@ -10,10 +10,10 @@
 /**
  * InfFilesRow:
  *
- * Expands to the paths that a job gets because the user has approved them, and to the skipped ones.
+ * Expands to the user's saved answers that apply to a job, and to its skipped paths.
  * It is hidden if there are neither.
  *
- * Emits "withdraw" when the user asks to withdraw the approvals.
+ * Emits "withdraw" with the path of an answer that the user asks to withdraw.
  */
 struct _InfFilesRow
 {
@@ -36,32 +36,37 @@ add_row (InfFilesRow *self, const char *title, const char *subtitle)
 }
 
 static void
-on_withdraw_clicked (InfFilesRow *self)
+on_withdraw_clicked (InfFilesRow *self, GObject *button)
 {
-  g_signal_emit_by_name (self, "withdraw");
+  g_signal_emit_by_name (self, "withdraw", g_object_get_data (button, "path"));
+}
+
+static const char *
+describe_answer (const InfOfferView *offer)
+{
+  if (offer->is_left_out)
+    return offer->is_for_all_projects ? _ ("Left out in all projects") : _ ("Left out");
+  return offer->is_for_all_projects ? _ ("Approved for all projects") : _ ("Approved");
 }
 
 static void
-add_approved (InfFilesRow *self, const GPtrArray *offers)
+add_answers (InfFilesRow *self, const GPtrArray *offers)
 {
-  g_autoptr (GString) paths = g_string_new (NULL);
-
   for (guint i = 0; i < offers->len; i++)
     {
       const InfOfferView *offer = offers->pdata[i];
+
+      if (!offer->is_approved)
+        continue;
       g_autofree char *path = inf_offer_text_format_path (offer->path);
+      AdwActionRow *row = add_row (self, path, describe_answer (offer));
+      GtkWidget *button = g_object_new (GTK_TYPE_BUTTON, "label", _ ("Withdraw"), "valign",
+                                        GTK_ALIGN_CENTER, NULL);
 
-      if (offer->is_approved)
-        g_string_append_printf (paths, "%s%s", paths->len > 0 ? "\n" : "", path);
+      g_object_set_data_full (G_OBJECT (button), "path", g_strdup (offer->path), g_free);
+      g_signal_connect_swapped (button, "clicked", G_CALLBACK (on_withdraw_clicked), self);
+      adw_action_row_add_suffix (row, button);
     }
-  if (paths->len == 0)
-    return;
-  AdwActionRow *row = add_row (self, _ ("Approved for This Project"), paths->str);
-  GtkWidget *button
-      = g_object_new (GTK_TYPE_BUTTON, "label", _ ("Withdraw"), "valign", GTK_ALIGN_CENTER, NULL);
-
-  g_signal_connect_swapped (button, "clicked", G_CALLBACK (on_withdraw_clicked), self);
-  adw_action_row_add_suffix (row, button);
 }
 
 static void
@@ -94,7 +99,7 @@ inf_files_row_class_init (InfFilesRowClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_files_row_finalize;
   g_signal_new ("withdraw", INF_TYPE_FILES_ROW, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
-                0);
+                1, G_TYPE_STRING);
 }
 
 static void
@@ -115,7 +120,7 @@ inf_files_row_set_preview (InfFilesRow *self, const InfPreviewView *preview)
   g_ptr_array_set_size (self->rows, 0);
   if (preview)
     {
-      add_approved (self, preview->offers);
+      add_answers (self, preview->offers);
       add_skipped (self, preview->skipped);
     }
   gtk_widget_set_visible (GTK_WIDGET (self), self->rows->len > 0);

@@ -15,7 +15,8 @@ typedef struct
   GtkWidget *parent; /* weak */
   InfClientModel *model;
   InfJobSpec *spec;
-  GPtrArray *offers; /* those that the dialog lists */
+  GPtrArray *offers;      /* those that the dialog lists */
+  InfPathChoice *choices; /* one for each of them */
   gboolean is_approved;
   InfOfferDialogDone done;
   gpointer user_data;
@@ -30,6 +31,7 @@ question_end (Question *self)
   g_object_unref (self->model);
   inf_record_unref (self->spec);
   g_ptr_array_unref (self->offers);
+  g_free (self->choices);
   g_free (self);
 }
 
@@ -58,6 +60,9 @@ on_answered (gboolean is_approved, gpointer user_data)
       inf_client_model_show_toast (self->model, _ ("The job was not started"));
       return;
     }
+  for (guint i = 0; i < self->offers->len; i++)
+    ((InfOfferView *)self->offers->pdata[i])->is_left_out = self->choices[i] == INF_PATH_LEFT_OUT;
+
   InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (self->model));
   GCancellable *cancellable = inf_client_model_get_cancellable (self->model);
   GVariant *spec = inf_job_spec_to_dictionary (self->spec);
@@ -76,22 +81,47 @@ show_dialog (Question *self, GtkWindow *window)
       = g_strdup_printf (ngettext ("Send %u Path?", "Send %u Paths?", n_paths), n_paths);
   g_autofree char *name = inf_job_spec_base_name (self->spec);
   g_autofree char *body = g_strdup_printf (
-      /* Translators: %s is the name of a job */
-      _ ("“%s” would also get these files. Its hosts can read them, and change their data. If you "
-         "send them, later jobs of this project can get them without asking."),
+      self->spec->job_file
+          /* Translators: %s is the name of a job */
+          ? _ ("“%s” would also get these files. Its hosts can read them, and change their data. "
+               "If you "
+               "send them, later jobs of this job file can get them without asking.")
+          /* Translators: %s is the name of a job */
+          : _ ("“%s” would also get these files. Its hosts can read them, and change their data. "
+               "If you "
+               "send them, later jobs of this project can get them without asking."),
       name);
   g_auto (GStrv) paths = g_new0 (char *, n_paths + 1);
   g_auto (GStrv) notes = g_new0 (char *, n_paths + 1);
+  const char *verb = _ ("_Send");
 
+  self->choices = g_new0 (InfPathChoice, n_paths);
   for (guint i = 0; i < n_paths; i++)
     {
       const InfOfferView *offer = self->offers->pdata[i];
 
       paths[i] = inf_offer_text_format_path (offer->path);
       notes[i] = inf_offer_text_describe (offer);
+      if (inf_offer_view_may_be_left_out (offer))
+        {
+          self->choices[i] = INF_PATH_LEFT_OUT;
+          verb = _ ("C_ontinue");
+        }
     }
-  const InfPathQuestion question = { heading, body, _ ("_Send"), paths, notes };
+  const InfPathQuestion question = { heading, body, verb, paths, notes, self->choices };
   inf_path_dialog_ask (window, &question, on_answered, self);
+}
+
+static void
+add_open_offers (Question *self, const GPtrArray *offers)
+{
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+
+      if (!offer->is_approved)
+        inf_record_list_add (self->offers, &inf_offer_view_type, offer);
+    }
 }
 
 static void
@@ -110,13 +140,8 @@ on_previewed (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
   g_autoptr (GVariant) dictionary = g_variant_get_child_value (reply, 0);
   g_autoptr (InfPreviewView) preview = inf_reply_decode (&inf_preview_view_type, dictionary);
 
-  for (guint i = 0; preview && i < preview->offers->len; i++)
-    {
-      const InfOfferView *offer = preview->offers->pdata[i];
-
-      if (!offer->is_approved)
-        inf_record_list_add (self->offers, &inf_offer_view_type, offer);
-    }
+  if (preview)
+    add_open_offers (self, preview->offers);
   if (self->offers->len > 0)
     show_dialog (g_steal_pointer (&self), GTK_WINDOW (root));
   else
@@ -136,11 +161,14 @@ on_missing_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_client_model_show_error (self->model, error);
       return;
     }
-  GPtrArray *offers = inf_reply_decode_list (&inf_offer_view_type, list);
-  if (offers)
-    g_ptr_array_extend_and_steal (self->offers, offers);
-  if (root && self->offers->len > 0)
+  g_autoptr (GPtrArray) offers = inf_reply_decode_list (&inf_offer_view_type, list);
+  if (!root || !offers || offers->len == 0)
+    return;
+  add_open_offers (self, offers);
+  if (self->offers->len > 0)
     show_dialog (g_steal_pointer (&self), GTK_WINDOW (root));
+  else
+    self->is_approved = TRUE;
 }
 
 static Question *

@@ -65,11 +65,23 @@ describe_reason (const InfOfferView *offer)
     case INF_OFFER_FOLDER:
       return g_strdup (_ ("The whole folder, because the job names many paths in it"));
     case INF_OFFER_SOFTWARE:
-      return g_strdup (_ ("Software that the job uses, also private files"));
+      return g_strdup (_ ("Software that the job uses"));
     case INF_OFFER_REPORTED:
       return g_strdup (_ ("Named by a host"));
     case INF_OFFER_REPORTED_SOFTWARE:
-      return g_strdup (_ ("Software named by a host, also private files"));
+      return g_strdup (_ ("Software named by a host"));
+    case INF_OFFER_INSTALLATION:
+      return g_strdup (_ ("An installation that the job uses"));
+    case INF_OFFER_PRIVATE:
+      return g_strdup (_ ("Private, by name or permissions"));
+    case INF_OFFER_STARTUP:
+      /* Translators: %s is the name of a program, such as R */
+      return g_strdup_printf (_ ("A startup file of %s"), source);
+    case INF_OFFER_VARIABLE:
+      /* Translators: %s is the name of a file */
+      return g_strdup_printf (_ ("Your variable, named in “%s”"), source);
+    case INF_OFFER_DESTINATION:
+      return g_strdup (_ ("Not sent, but the job starts there or its outputs go there"));
     case INF_OFFER_NAMED:
     default:
       if (!*offer->source)
@@ -92,12 +104,18 @@ describe_amount (const InfOfferView *offer)
   return g_strdup_printf (_ ("More than %s files, at least %s"), count, size);
 }
 
-/* Returns: (transfer full): two lines: why the job would get @offer, and how large it is */
+/* Returns: (transfer full): a line each for why the job would get @offer, how large it is, and
+ *   whether the answer holds for all projects */
 char *
 inf_offer_text_describe (const InfOfferView *offer)
 {
   g_autofree char *reason = describe_reason (offer);
   g_autofree char *amount = describe_amount (offer);
+  GString *text = g_string_new (reason);
 
-  return g_strjoin ("\n", reason, amount, NULL);
+  if (offer->kind != INF_OFFER_VARIABLE && offer->kind != INF_OFFER_DESTINATION)
+    g_string_append_printf (text, "\n%s", amount);
+  if (offer->is_for_all_projects)
+    g_string_append_printf (text, "\n%s", _ ("For all projects"));
+  return g_string_free (text, FALSE);
 }

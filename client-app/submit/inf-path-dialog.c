@@ -21,7 +21,8 @@ typedef struct
   char *verb;
   char **paths;
   char **notes;
-  guint n_shown; /* on this page and the earlier ones */
+  InfPathChoice *choices; /* borrowed; nullable */
+  guint n_shown;          /* on this page and the earlier ones */
   gboolean is_approved;
   InfPathDialogDone done;
   gpointer user_data;
@@ -56,6 +57,36 @@ append_label (GtkWidget *box, const char *text, const char *css_class)
   gtk_widget_add_css_class (label, css_class);
   gtk_box_append (GTK_BOX (box), label);
   return GTK_LABEL (label);
+}
+
+static void
+on_send_toggled (GtkCheckButton *send, GObject *dialog)
+{
+  const Pages *self = g_object_get_data (dialog, "pages");
+  guint index = GPOINTER_TO_UINT (g_object_get_data (G_OBJECT (send), "index"));
+
+  if (self)
+    self->choices[index] = gtk_check_button_get_active (send) ? INF_PATH_SENT : INF_PATH_LEFT_OUT;
+}
+
+static void
+append_choice (Pages *self, guint index, GtkWidget *item, AdwMessageDialog *dialog)
+{
+  GtkWidget *box = g_object_new (GTK_TYPE_BOX, "spacing", 12, "accessible-role",
+                                 GTK_ACCESSIBLE_ROLE_RADIO_GROUP, NULL);
+  GtkWidget *leave_out = gtk_check_button_new_with_label (_ ("Leave Out"));
+  GtkWidget *send = gtk_check_button_new_with_label (_ ("Send It"));
+  GtkWidget *chosen = self->choices[index] == INF_PATH_SENT ? send : leave_out;
+
+  gtk_accessible_update_property (GTK_ACCESSIBLE (box), GTK_ACCESSIBLE_PROPERTY_LABEL,
+                                  self->paths[index], -1);
+  gtk_check_button_set_group (GTK_CHECK_BUTTON (send), GTK_CHECK_BUTTON (leave_out));
+  gtk_check_button_set_active (GTK_CHECK_BUTTON (chosen), TRUE);
+  g_object_set_data (G_OBJECT (send), "index", GUINT_TO_POINTER (index));
+  g_signal_connect_object (send, "toggled", G_CALLBACK (on_send_toggled), dialog, 0);
+  gtk_box_append (GTK_BOX (box), leave_out);
+  gtk_box_append (GTK_BOX (box), send);
+  gtk_box_append (GTK_BOX (item), box);
 }
 
 /* Returns: (transfer none): an empty list in @dialog */
@@ -128,6 +159,8 @@ fill_page (Pages *self, AdwMessageDialog *dialog)
 
       append_label (item, self->paths[self->n_shown], "heading");
       append_label (item, self->notes[self->n_shown], "caption");
+      if (self->choices && self->choices[self->n_shown] != INF_PATH_REQUIRED)
+        append_choice (self, self->n_shown, item, dialog);
       gtk_box_append (GTK_BOX (list), item);
       show_position (position, n_earlier + 1, self->n_shown + 1, n_paths);
       if (measure_greatest_height (GTK_WIDGET (dialog)) > max_height)
@@ -215,6 +248,7 @@ inf_path_dialog_ask (GtkWindow *parent, const InfPathQuestion *question, InfPath
   self->verb = g_strdup (question->verb);
   self->paths = g_strdupv (question->paths);
   self->notes = g_strdupv (question->notes);
+  self->choices = question->choices;
   self->done = done;
   self->user_data = user_data;
   show_page (self);

@@ -478,13 +478,10 @@ test_script_in_repository_opens_without_question (InfClientFixture *fixture, gco
 static void
 test_approvals_can_be_withdrawn (InfClientFixture *fixture, gconstpointer data)
 {
-  g_autofree char *approvals = make_file (fixture, "approvals", "");
-
   inf_desktop_node_answer (
       fixture->node, "Jobs1.Preview",
       g_variant_new_parsed ("({'offers': <[{'path': <'/data/<b>raw'>, 'approved': <true>},"
-                            " {'path': <'/data/new'>}]>, 'approval-file': <%s>},)",
-                            approvals));
+                            " {'path': <'/data/new'>}]>},)"));
   open_ready (fixture);
   select_task (fixture, "own");
   type (fixture, "Command", "true");
@@ -497,7 +494,8 @@ test_approvals_can_be_withdrawn (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_answer (fixture->node, "Jobs1.Preview", g_variant_new_parsed ("(@a{sv} {},)"));
   inf_desktop_node_forget_calls (fixture->node);
   inf_gui_test_click (fixture->root, "Withdraw");
-  g_assert_false (g_file_test (approvals, G_FILE_TEST_EXISTS));
+  INF_GUI_WAIT (
+      inf_client_fixture_was_called (fixture, "Jobs1.RemovePlaces ('/job', ['/data/<b>raw'])"));
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Preview"));
   g_assert_false (inf_gui_test_shows (fixture->root, "File Details"));
 }

@@ -1,3 +1,4 @@
+#include "client-app/inf-client-settings.h"
 #include "common/inf-error.h"
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
@@ -102,6 +103,68 @@ test_yes_saves_the_list_and_submits (InfClientFixture *fixture, gconstpointer da
   approve (fixture, dialog);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "Number of Nodes"));
+}
+
+/* Returns: whether the offer of @path is left out in the text of a @call */
+static gboolean
+is_left_out (const char *call, const char *path)
+{
+  const char *start = strstr (call, path);
+  g_autofree char *entry = g_strndup (start, strcspn (start, "}"));
+
+  return strstr (entry, "'left-out': <true>") != NULL;
+}
+
+static void
+test_private_files_have_a_choice (InfClientFixture *fixture, gconstpointer data)
+{
+  offer (fixture->node, "{'path': <'/sw/env'>, 'kind': <'installation'>, 'all-projects': <true>},"
+                        " {'path': <'/p/secrets.yaml'>, 'kind': <'private'>, 'files': <@u 1>},"
+                        " {'path': <'BETAS'>, 'kind': <'variable'>, 'source': <'/p/sim.py'>}");
+  GtkWidget *dialog = run (fixture);
+
+  g_assert_true (inf_gui_test_shows (dialog, "For all projects"));
+  g_assert_true (inf_gui_test_shows (dialog, "Your variable, named in “sim.py”"));
+  GtkWidget *item = gtk_widget_get_parent (inf_gui_test_find (dialog, GTK_TYPE_LABEL, "BETAS"));
+  gtk_widget_activate (gtk_widget_get_last_child (gtk_widget_get_last_child (item)));
+  inf_gui_test_screenshots (GTK_WINDOW (dialog), "client-question-choice");
+  accept_jobs (fixture->node);
+  inf_client_fixture_approve_paths (dialog, "C_ontinue");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Approve"));
+
+  const char *call = inf_desktop_node_find_call (fixture->node, "Jobs1.Approve");
+  g_assert_false (is_left_out (call, "/sw/env"));
+  g_assert_true (is_left_out (call, "/p/secrets.yaml"));
+  g_assert_false (is_left_out (call, "BETAS"));
+}
+
+static void
+test_preferences_remove_answers (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_client_scenario_ready (fixture->node);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.ListPlaces",
+      g_variant_new_parsed ("([{'path': <'/data/<b>raw'>, 'kind': <'data'>, 'project': <'/p'>},"
+                            " {'path': <'/sw/env'>, 'kind': <'software'>, 'project': <''>}],)"));
+  inf_client_fixture_open (fixture, "submit");
+  INF_GUI_WAIT (can_run (fixture));
+  GtkWidget *window
+      = inf_client_settings_show (GTK_WINDOW (fixture->window), fixture->model, fixture->settings);
+
+  INF_GUI_WAIT (inf_gui_test_shows (window, "2 answers"));
+  adw_expander_row_set_expanded (
+      ADW_EXPANDER_ROW (inf_gui_test_find (window, ADW_TYPE_EXPANDER_ROW, "Saved Answers")), TRUE);
+  INF_GUI_WAIT (inf_gui_test_shows (window, "/data/<b>raw"));
+  g_assert_true (inf_gui_test_shows (window, "For all projects"));
+  gtk_widget_grab_focus (inf_gui_test_find (window, GTK_TYPE_BUTTON, "Withdraw"));
+  inf_gui_test_screenshots (GTK_WINDOW (window), "client-places");
+  inf_desktop_node_answer (fixture->node, "Jobs1.ListPlaces",
+                           g_variant_new_parsed ("(@aa{sv} [],)"));
+  inf_gui_test_click (window, "Withdraw");
+  INF_GUI_WAIT (inf_gui_test_shows (window, "No saved answers"));
+  g_assert_true (
+      inf_client_fixture_was_called (fixture, "Jobs1.RemovePlaces ('/p', ['/data/<b>raw'])"));
+  gtk_window_destroy (GTK_WINDOW (window));
 }
 
 static void
@@ -305,6 +368,8 @@ main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
   ADD ("yes-saves-the-list-and-submits", test_yes_saves_the_list_and_submits);
+  ADD ("private-files-have-a-choice", test_private_files_have_a_choice);
+  ADD ("preferences-remove-answers", test_preferences_remove_answers);
   ADD ("no-saves-and-submits-nothing", test_no_saves_and_submits_nothing);
   ADD ("every-path-is-seen", test_every_path_is_seen);
   ADD ("no-on-a-later-page-saves-nothing", test_no_on_a_later_page_saves_nothing);
