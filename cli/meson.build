@@ -48,7 +48,6 @@ cli_src = files(
   'job/inf-remedy-hint.c',
   'job/inf-report.c',
   'job/inf-request.c',
-  'job/inf-review.c',
   'job/inf-status-line.c',
   'job/inf-watch.c',
   'inf-hosted-text.c',

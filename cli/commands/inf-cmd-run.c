@@ -13,7 +13,6 @@
 #include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
 #include "cli/job/inf-request.h"
-#include "cli/job/inf-review.h"
 #include "cli/job/inf-watch.h"
 #include "common/inf-base32.h"
 #include "common/inf-error.h"
@@ -25,7 +24,6 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-job-spec.h"
-#include "libinfinity/spec/inf-path-review.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/views/inf-peer-view.h"
 
@@ -104,19 +102,21 @@ build_file_spec (char **arguments, InfBuiltin **ret_builtin, GError **error)
                    arguments[1]);
       return NULL;
     }
-  g_autoptr (InfJobSpec) spec = inf_job_paths_read_file (arguments[0], error);
+  g_autoptr (InfJobSpec) spec = inf_job_file_read (arguments[0], error);
   if (!spec)
     return NULL;
   if (!strchr (spec->program, '/') && (!spec->has_kind || spec->kind == INF_PROGRAM_BUILTIN)
       && !find_builtin (spec->program, ret_builtin, error))
     return NULL;
   if (!inf_job_request_override (&inf_job_options, spec, *ret_builtin != NULL, error)
-      || !refuse_job_script (spec, error)
-      || (!inf_job_options.is_dry_run
-          && !inf_job_review_confirm (arguments[0], spec, &inf_job_options,
-                                      inf_list_options.is_quiet, error)))
+      || !refuse_job_script (spec, error))
     return NULL;
-  /* The user has not typed these arguments, and the review does not cover them. */
+  /* The command line does not show this. That of a job script is reported later. */
+  g_autofree char *domains = spec->internet ? inf_text_make_safe (spec->internet) : NULL;
+  if (domains && *domains && !spec->is_script && !inf_list_options.is_quiet)
+    inf_terminal_message ("The job requests internet access to %s.",
+                          g_str_equal (domains, "*") ? "any domain" : domains);
+  /* The user has not typed these arguments. */
   spec->gets_named_files = FALSE;
   return g_steal_pointer (&spec);
 }
@@ -730,8 +730,8 @@ static const GOptionEntry submit_options[] = {
   "directory, and {/.} both. {#} is always the task's index, a whole number.\n"                    \
   "\n"                                                                                             \
   "A job file, NAME.infinity-job, can take the place of PROGRAM and its arguments. Options "       \
-  "override the file. Its local paths are listed, and those that may be private need "             \
-  "confirmation."
+  "override the file. It gets the visible files that it names in its own folder, and you are "     \
+  "asked about any other path."
 
 static const char common_options[]
     = "Resources:\n"

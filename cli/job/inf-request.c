@@ -176,6 +176,37 @@ apply_requeue (const InfJobOptions *options, InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* Records the paths that @options name, because those of the job file need the user's approval. */
+static void
+add_own_paths (const InfJobOptions *options, InfJobSpec *spec)
+{
+  const struct
+  {
+    const char *option;
+    const char *path;
+  } singles[] = { { "image", spec->image },
+                  { "to", spec->to },
+                  { "each", spec->each },
+                  { "each-line", spec->each_line } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (singles); i++)
+    if (singles[i].path && inf_record_options_get (&options->fields, singles[i].option))
+      inf_job_spec_add_own_path (spec, singles[i].path);
+  for (char **input = inf_record_options_get (&options->fields, "input"); input && *input; input++)
+    {
+      g_autofree char *path = inf_job_inputs_split (*input, NULL);
+
+      inf_job_spec_add_own_path (spec, path);
+    }
+  for (char **item = inf_record_options_get (&options->fields, "with"); item && *item; item++)
+    {
+      g_autofree char *path = inf_software_request_resolve_with (*item);
+
+      if (g_path_is_absolute (path))
+        inf_job_spec_add_own_path (spec, path);
+    }
+}
+
 /**
  * inf_job_request_override:
  * @spec: from a job file
@@ -194,8 +225,11 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
 
   if (!inf_job_options_apply (options, spec, error)
       || !inf_job_inputs_add (spec, inf_record_options_get (&options->fields, "input"),
-                              is_builtin ? NULL : working_dir, error)
-      || (!is_builtin && !apply_script (spec, working_dir, error))
+                              is_builtin ? NULL : working_dir, error))
+    return FALSE;
+  if (spec->job_file)
+    add_own_paths (options, spec);
+  if ((!is_builtin && !apply_script (spec, working_dir, error))
       || !inf_job_options_check_script (options, spec, error)
       || !inf_software_request_complete (spec, is_builtin, error)
       || (spec->to && !inf_local_path_check_destination (spec->to, error)))

@@ -288,6 +288,17 @@ complete_variable (const char *written, GError **error)
   return NULL;
 }
 
+static void
+unmark_script_variable (InfJobSpec *spec, const char *name)
+{
+  g_autoptr (GStrvBuilder) others = g_strv_builder_new ();
+
+  for (char **other = spec->script_variables; *other; other++)
+    if (!g_str_equal (*other, name))
+      g_strv_builder_add (others, *other);
+  inf_set_strv (&spec->script_variables, g_strv_builder_end (others));
+}
+
 /* Each of @settings replaces the variable of the same name in @spec. */
 static gboolean
 set_variables (InfJobSpec *spec, char **settings, char *(*parse) (const char *, GError **),
@@ -302,6 +313,7 @@ set_variables (InfJobSpec *spec, char **settings, char *(*parse) (const char *, 
       g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
       spec->env = g_environ_setenv (g_environ_unsetenv (spec->env, name), name,
                                     entry + strlen (name) + 1, TRUE);
+      unmark_script_variable (spec, name);
     }
   return TRUE;
 }
@@ -491,6 +503,8 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
     }
   inf_set_strv (&spec->with, g_strv_builder_end (with));
   inf_set_strv (&spec->env, g_steal_pointer (&env));
+  if (is_given (options, "retrieve"))
+    spec->has_script_outputs = FALSE;
   if (is_given (options, "slots"))
     {
       spec->all_slots = spec->slots == 0;

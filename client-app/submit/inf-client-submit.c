@@ -40,7 +40,6 @@ struct _InfClientSubmit
 
   InfJobDraft *draft;
   InfPlanSummary *plan;
-  gboolean is_restoring; /* the last project, so the user expects no question */
   GtkStack *stack;
   AdwStatusPage *error_page;
   GtkFlowBox *recents;
@@ -411,11 +410,8 @@ open_last_project (InfClientSubmit *self)
 {
   g_autoptr (GVariant) project = inf_recent_projects_dup_last (self->settings);
 
-  if (!project)
-    return;
-  self->is_restoring = TRUE;
-  inf_job_draft_load_project (self->draft, project);
-  self->is_restoring = FALSE;
+  if (project)
+    inf_job_draft_load_project (self->draft, project);
 }
 
 static void
@@ -574,8 +570,6 @@ on_script_read (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (spec)
     inf_job_draft_load_script (self->draft, spec, notice);
-  else if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    inf_job_draft_set (self->draft, "command", "");
   else
     inf_job_draft_hold_script (self->draft, path, error->message);
 }
@@ -589,8 +583,8 @@ open_script (InfClientSubmit *self, const char *path)
   gboolean is_in_project = *folder && inf_path_is_within (path, folder);
 
   inf_job_draft_hold_script (self->draft, path, _ ("Reading the job script…"));
-  inf_job_file_open_async (GTK_WIDGET (self), path, is_in_project ? folder : NULL,
-                           !self->is_restoring, on_script_read, g_strdup (path));
+  inf_job_file_open_async (GTK_WIDGET (self), path, is_in_project ? folder : NULL, on_script_read,
+                           g_strdup (path));
 }
 
 static void
@@ -1002,7 +996,7 @@ inf_client_submit_open_job_file (InfClientSubmit *self, GFile *file)
   const char *path = g_file_peek_path (file);
 
   if (path && g_utf8_validate (path, -1, NULL))
-    inf_job_file_open_async (GTK_WIDGET (self), path, NULL, TRUE, on_job_file_opened,
+    inf_job_file_open_async (GTK_WIDGET (self), path, NULL, on_job_file_opened,
                              g_path_get_basename (path));
   else
     inf_client_model_show_toast (self->model, _ ("Copy the job file to a local folder first"));

@@ -31,12 +31,14 @@ static const char *const not_settings[]
 /* A loaded job keeps these, which say who chose its files. The user can neither see nor reset them.
  */
 static const char *const kept_settings[]
-    = { "implied-project",  "named-files",    "no-project",  "never-asks",
-        "script-variables", "script-outputs", "project-dir", NULL };
+    = { "implied-project", "named-files", "no-project", "never-asks", "script-variables",
+        "script-outputs",  "project-dir", "job-file",   "own-paths",  NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[]
     = { "args", "nodes",         "batch",       "step-slots", "image-from-script",
         "gpus", "gpus-per-rank", "ignore-gpus", NULL };
+/* The fields that name a path, besides the inputs and a task's parameters. */
+static const char *const path_fields[] = { "program", "activate", "to", "each", "each-line", NULL };
 /* The choices of "run" that make an array. See uses_array_field(). */
 static const char *const array_fields[] = { "array", "each", "each-line", NULL };
 /* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
@@ -292,7 +294,7 @@ write_interpreter (InfJobDraft *self, const char *path, GStrvBuilder *args, InfJ
   g_autofree char *name = inf_job_folder_name_input (inf_job_spec_get_working_dir (spec), path);
   const char *interpreter = inf_job_draft_find_interpreter (path);
 
-  /* The path of a program in an image has not been reviewed as a local file. */
+  /* The path of a program in an image is not that of a local file. */
   if (interpreter && !*inf_job_draft_get (self, "image"))
     inf_set_string (&spec->program, g_strdup (interpreter));
   else
@@ -395,6 +397,45 @@ write_project (InfJobDraft *self, InfJobSpec *spec)
     spec->is_project_implied = FALSE;
 }
 
+/* Returns whether the user has changed @field since the form was loaded for a job file. */
+static gboolean
+is_edited (InfJobDraft *self, const char *field)
+{
+  const char *loaded = g_hash_table_lookup (self->form->file_values, field);
+
+  return !g_str_equal (inf_job_draft_get (self, field), loaded ?: "");
+}
+
+/* Records the paths that the user has put into the form of a job file. */
+static void
+write_own_paths (InfJobDraft *self, InfJobSpec *spec)
+{
+  const InfBuiltin *builtin = inf_job_draft_get_builtin (self);
+
+  for (const char *const *field = path_fields; *field; field++)
+    {
+      g_autofree char *path = g_str_equal (*field, "program")
+                                  ? inf_job_draft_dup_program (self)
+                                  : g_strdup (inf_job_draft_get (self, *field));
+      gboolean is_path = *path == '/' || (*path && g_str_equal (*field, "each"));
+
+      if (is_path && is_edited (self, *field) && g_utf8_validate (path, -1, NULL))
+        inf_job_spec_add_own_path (spec, path);
+    }
+  for (guint i = 0; builtin && i < builtin->parameters->len; i++)
+    {
+      const InfBuiltinParameter *parameter = builtin->parameters->pdata[i];
+      const char *path = inf_job_draft_get (self, parameter->id);
+
+      if (parameter->type == INF_BUILTIN_FILE && parameter != builtin->input
+          && is_edited (self, parameter->id) && inf_job_spec_has_input (spec, path))
+        inf_job_spec_add_own_path (spec, path);
+    }
+  for (guint i = 0; i < count_inputs (self); i++)
+    if (get_input (self, i)->is_chosen)
+      inf_job_spec_add_own_path (spec, get_input (self, i)->path);
+}
+
 static InfJobSpec *
 build_spec (InfJobDraft *self)
 {
@@ -426,6 +467,8 @@ build_spec (InfJobDraft *self)
     spec->has_time_limit = FALSE;
   if (is_array (self))
     write_array (self, spec);
+  if (spec->job_file)
+    write_own_paths (self, spec);
   if (g_str_equal (self->id, "own"))
     write_software (self, spec);
   if (*inf_job_draft_get (self, "commands") && spec->ranks == 0)
@@ -628,6 +671,7 @@ static void
 clear_form (InfJobForm *form)
 {
   g_hash_table_remove_all (form->values);
+  g_hash_table_remove_all (form->file_values);
   remove_all_inputs (form);
   inf_set_strv (&form->environment, g_get_environ ());
   g_clear_pointer (&form->script_problem, g_free);
@@ -641,6 +685,7 @@ free_form (InfJobForm *form)
 {
   clear_form (form);
   g_hash_table_unref (form->values);
+  g_hash_table_unref (form->file_values);
   g_object_unref (form->inputs);
   g_strfreev (form->environment);
   g_free (form);
@@ -657,6 +702,7 @@ select_form (InfJobDraft *self, char *id)
   self->form = g_new (InfJobForm, 1);
   *self->form = (InfJobForm){ g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
                               g_list_store_new (INF_TYPE_INPUT_ITEM), g_get_environ () };
+  self->form->file_values = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   g_hash_table_insert (self->forms, g_strdup (id), self->form);
 }
 
@@ -978,6 +1024,7 @@ inf_job_draft_add_input (InfJobDraft *self, const char *path)
   g_autofree char *name = inf_job_folder_name_input (*working_dir ? working_dir : folder, path);
   if (!find_input (self, path, NULL))
     append_input (self, name, path);
+  find_input (self, path, NULL)->is_chosen = TRUE;
   connect_input (self);
   update (self);
 }
@@ -1051,7 +1098,7 @@ read_parameter (InfJobDraft *self, const InfBuiltinParameter *parameter, const c
       set_value (self, parameter->id, value);
       return TRUE;
     }
-  /* An argument alone must never cause a file to be sent; only inputs are reviewed. */
+  /* An argument alone must never cause a file to be sent; only inputs are asked about. */
   InfInputItem *input = find_input (self, NULL, file);
   if (!input)
     return FALSE;
@@ -1098,11 +1145,12 @@ read_builtin_arguments (InfJobDraft *self, const InfBuiltin *builtin, const InfJ
 }
 
 /* Returns whether selecting the working directory of @spec as the project folder has the same
- * effect. That is never so for a job file, of which only the inputs are reviewed. */
+ * effect. That is never so for a job file, which has no project. */
 static gboolean
 has_project_folder (const InfJobSpec *spec)
 {
-  return spec->working_dir && spec->gets_named_files && inf_job_spec_may_ask (spec)
+  return spec->working_dir && !spec->job_file && spec->gets_named_files
+         && inf_job_spec_may_ask (spec)
          && inf_job_spec_has_input (spec, inf_job_spec_get_project_dir (spec));
 }
 
@@ -1163,6 +1211,18 @@ shorten_program (const InfJobSpec *spec)
                  && g_str_equal (copy->program, spec->program)
              ? basename (spec->program)
              : spec->program;
+}
+
+static void
+remember_file_values (InfJobDraft *self)
+{
+  GHashTableIter iter;
+  gpointer field, text;
+
+  set_value (self, "activate", inf_job_draft_get (self, "activate"));
+  g_hash_table_iter_init (&iter, self->form->values);
+  while (g_hash_table_iter_next (&iter, &field, &text))
+    g_hash_table_insert (self->form->file_values, g_strdup (field), g_strdup (text));
 }
 
 static void
@@ -1256,6 +1316,8 @@ read_spec (InfJobDraft *self, const InfJobSpec *given, const char *notice)
     g_hash_table_remove (self->form->values, "retries");
   if (spec->needs_stdin)
     set_value (self, "needs-stdin", "true");
+  if (spec->job_file)
+    remember_file_values (self);
 }
 
 /* Selects the form for the untrusted @spec, and replaces its contents. The built-ins must be set.

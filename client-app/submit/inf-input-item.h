@@ -23,6 +23,7 @@ struct _InfInputItem
   gint64 size_bytes; /* -1 if unknown, or for a folder */
   gint64 n_lines;    /* -1 if unknown */
   GCancellable *cancellable;
+  gboolean is_chosen; /* by the user, and not loaded with a job */
 
   gboolean is_checked;
   char *description;

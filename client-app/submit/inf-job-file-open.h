@@ -5,5 +5,5 @@
 #include <gtk/gtk.h>
 
 void inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder,
-                              gboolean may_ask, GAsyncReadyCallback callback, gpointer user_data);
+                              GAsyncReadyCallback callback, gpointer user_data);
 InfJobSpec *inf_job_file_open_finish (GAsyncResult *result, char **ret_notice, GError **error);

@@ -265,6 +265,9 @@ select_fields (const InfJobSpec *spec)
   selected.home_dir = spec->home_dir;
   selected.is_script = spec->is_script;
   selected.script_variables = spec->script_variables;
+  selected.job_file = spec->job_file;
+  selected.own_paths = spec->own_paths;
+  selected.to = spec->job_file ? spec->to : NULL;
   selected.project_dir = spec->project_dir;
   selected.is_project_implied = spec->is_project_implied;
   selected.gets_named_files = spec->gets_named_files;

@@ -268,27 +268,17 @@ find_renviron (char **environment, const char *working_dir)
   return g_canonicalize_filename (".Renviron", home);
 }
 
-static void
-add_script_variable (InfJobSpec *spec, const char *name)
-{
-  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
-
-  if (g_strv_contains ((const char *const *)spec->script_variables, name))
-    return;
-  g_strv_builder_addv (names, (const char **)spec->script_variables);
-  g_strv_builder_add (names, name);
-  inf_set_strv (&spec->script_variables, g_strv_builder_end (names));
-}
-
 /* R users set their library paths in .Renviron, which is not sent because it often holds tokens.
- * The file is described under "Startup" in R's reference manual. A project's is like a script. */
+ * The file is described under "Startup" in R's reference manual. A project's is like a script.
+ *
+ * @users: the variables that the user has chosen */
 static char **
-read_r_libraries (InfJobSpec *spec, char **environment, const char *working_dir)
+read_r_libraries (InfJobSpec *spec, char **environment, char **users, const char *working_dir)
 {
-  g_autofree char *path = find_renviron (environment, working_dir);
+  g_autofree char *path = find_renviron (users, working_dir);
   g_autofree char *text = read_script (path);
   g_autofree char *dir = g_path_get_dirname (path);
-  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
+  const char *home = g_environ_getenv (users, "HOME") ?: g_get_home_dir ();
   gboolean is_projects = g_str_equal (dir, working_dir) && !g_str_equal (dir, home);
 
   if (!text)
@@ -314,7 +304,7 @@ read_r_libraries (InfJobSpec *spec, char **environment, const char *working_dir)
         continue;
       environment = g_environ_setenv (environment, name, value, TRUE);
       if (is_projects)
-        add_script_variable (spec, name);
+        inf_job_spec_mark_script_variable (spec, name);
     }
   return environment;
 }
@@ -407,13 +397,47 @@ inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment,
   return TRUE;
 }
 
+/* Returns: whether a job file has chosen the environment to activate, and not the user */
+static gboolean
+is_activated_by_file (const InfJobSpec *spec)
+{
+  return spec->job_file && spec->activate && *spec->activate
+         && !g_strv_contains ((const char *const *)spec->own_paths, spec->activate);
+}
+
+static void
+mark_changed_variables (InfJobSpec *spec, const char *const *before, char **after)
+{
+  for (char **entry = after; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      if (is_selected (*entry) && !g_strv_contains (before, *entry))
+        inf_job_spec_mark_script_variable (spec, name);
+    }
+}
+
+/* Returns: (transfer full): the folder whose .Renviron and .python-version apply. A job file cannot
+ *   choose another project's */
+static char *
+find_settings_dir (const InfJobSpec *spec)
+{
+  if (!spec->working_dir)
+    return g_get_current_dir ();
+  if (!spec->job_file)
+    return g_strdup (spec->working_dir);
+  g_autofree char *folder = g_path_get_dirname (spec->job_file);
+  g_autofree char *real = inf_path_resolve (spec->working_dir);
+  return g_strdup (inf_path_is_within (real, folder) ? real : folder);
+}
+
 /**
  * inf_activation_put:
  * @spec: a job specification for which inf_activation_is_used()
  * @error: as for inf_activation_pass_variables()
  *
  * Sets `software-env` from @environment. Consumes the key `activate` of a job file, which replaces
- * the active prefix.
+ * the active prefix. The variables that this changes count as a script's.
  */
 gboolean
 inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **error)
@@ -424,14 +448,19 @@ inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **e
 
   if (!switched)
     return FALSE;
-  g_autofree char *working_dir
-      = spec->working_dir ? g_strdup (spec->working_dir) : g_get_current_dir ();
-  switched = inf_pyenv_replace_shims (switched, working_dir);
-  switched = read_r_libraries (spec, switched, working_dir);
+  gboolean is_from_file = is_activated_by_file (spec);
+  if (is_from_file)
+    mark_changed_variables (spec, environment, switched);
+  /* The activation scripts that a job file brings must choose neither a tool nor a file to read. */
+  g_auto (GStrv) users = g_strdupv (is_from_file ? (char **)environment : switched);
+  g_autofree char *settings_dir = find_settings_dir (spec);
+
+  switched = inf_pyenv_replace_shims (switched, settings_dir);
+  switched = read_r_libraries (spec, switched, users, settings_dir);
   if (!inf_activation_pass_variables (spec, (const char *const *)switched, error))
     return FALSE;
   g_clear_pointer (&spec->activate, g_free);
-  inf_set_strv (&spec->tool_env, select_tool_variables (switched));
+  inf_set_strv (&spec->tool_env, select_tool_variables (users));
   return TRUE;
 }
 

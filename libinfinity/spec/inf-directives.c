@@ -220,8 +220,6 @@ has_input_named (const InfJobSpec *spec, const char *name)
 static void
 merge_variables (InfJobSpec *spec, const InfJobSpec *wanted)
 {
-  g_autoptr (GStrvBuilder) added = g_strv_builder_new ();
-
   for (char **entry = wanted->env; *entry; entry++)
     {
       g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
@@ -229,9 +227,8 @@ merge_variables (InfJobSpec *spec, const InfJobSpec *wanted)
       if (g_environ_getenv (spec->env, pair[0]))
         continue;
       spec->env = g_environ_setenv (spec->env, pair[0], pair[1], TRUE);
-      g_strv_builder_add (added, pair[0]);
+      inf_job_spec_mark_script_variable (spec, pair[0]);
     }
-  inf_set_strv (&spec->script_variables, g_strv_builder_end (added));
 }
 
 /* The same holds for inputs. The lists of --with add up. */
@@ -297,7 +294,8 @@ merge (InfScriptRequest *request, InfJobSpec *spec, GError **error)
   gboolean has_script_nodes = wanted->has_nodes && !spec->has_nodes;
 
   drop_conflicts (wanted, spec);
-  spec->has_script_outputs = wanted->outputs[0] && !spec->outputs[0];
+  if (!spec->outputs[0])
+    spec->has_script_outputs = wanted->outputs[0] != NULL;
   merge_variables (spec, wanted);
   merge_files (spec, wanted);
   if (!merge_fields (spec, wanted, error))

@@ -5,7 +5,10 @@
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
+#include <errno.h>
 #include <glib/gi18n.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Reads and writes job files (docs/reference/job-file.md). A job file is untrusted, so parsing
@@ -227,6 +230,89 @@ inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GE
   if (!load_key_file (file, data, length_bytes, error) || !read_groups (file, folder, spec, error))
     return NULL;
   return g_steal_pointer (&spec);
+}
+
+static gboolean
+set_file_error (int number, GError **error)
+{
+  g_set_error_literal (error, G_FILE_ERROR, g_file_error_from_errno (number), g_strerror (number));
+  return FALSE;
+}
+
+/* Reads up to @max_bytes of the file @path into @buffer. */
+static gboolean
+read_start (const char *path, char *buffer, gsize max_bytes, gsize *ret_size_bytes, GError **error)
+{
+  FILE *file = fopen (path, "re");
+
+  if (!file)
+    return set_file_error (errno, error);
+  *ret_size_bytes = fread (buffer, 1, max_bytes, file);
+  int saved = errno;
+  gboolean has_failed = ferror (file);
+  fclose (file);
+  if (has_failed)
+    return set_file_error (saved, error);
+  return TRUE;
+}
+
+static InfJobSpec *
+read_file (const char *path, GError **error)
+{
+  g_autofree char *real = realpath (path, NULL);
+
+  if (!real)
+    {
+      set_file_error (errno, error);
+      return NULL;
+    }
+  if (!g_utf8_validate (real, -1, NULL))
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "its path is not valid UTF-8");
+      return NULL;
+    }
+  /* One extra byte lets the parser detect a file that is too large. */
+  g_autofree char *data = g_malloc (INF_JOB_FILE_MAX_BYTES + 1);
+  g_autofree char *folder = g_path_get_dirname (real);
+  gsize size_bytes = 0;
+  if (!read_start (real, data, INF_JOB_FILE_MAX_BYTES + 1, &size_bytes, error))
+    return NULL;
+  InfJobSpec *spec = inf_job_file_parse (data, size_bytes, folder, error);
+  if (!spec)
+    return NULL;
+  if (!spec->working_dir)
+    spec->working_dir = g_steal_pointer (&folder);
+  spec->job_file = g_steal_pointer (&real);
+  return spec;
+}
+
+/**
+ * inf_job_file_read:
+ *
+ * Reads the job file @path, which someone else may have written. The spec says so, and marks its
+ * variables and outputs like those of a script. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the spec. Its working directory is the file's real folder,
+ *   unless the file names another
+ */
+InfJobSpec *
+inf_job_file_read (const char *path, GError **error)
+{
+  InfJobSpec *spec = read_file (path, error);
+
+  if (!spec)
+    {
+      g_prefix_error (error, "cannot read job file '%s': ", path);
+      return NULL;
+    }
+  for (char **entry = spec->env; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      inf_job_spec_mark_script_variable (spec, name);
+    }
+  spec->has_script_outputs = spec->outputs[0] != NULL;
+  return spec;
 }
 
 /* Makes paths under the job file's folder relative, so that the folder can be moved. */

@@ -214,6 +214,8 @@ void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 const char *inf_job_spec_get_answers_owner (const InfJobSpec *spec);
 gboolean inf_job_spec_is_own_path (const InfJobSpec *spec, const char *path);
 char **inf_job_spec_dup_shell_env (const InfJobSpec *spec);
+void inf_job_spec_mark_script_variable (InfJobSpec *spec, const char *name);
+void inf_job_spec_add_own_path (InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_sends_path (const InfJobSpec *spec, const InfJobFindings *findings,
                                   const char *path);

@@ -162,6 +162,32 @@ inf_job_spec_dup_shell_env (const InfJobSpec *spec)
   return env;
 }
 
+static void
+add_once (char ***list, const char *text)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  if (g_strv_contains ((const char *const *)*list, text))
+    return;
+  g_strv_builder_addv (builder, (const char **)*list);
+  g_strv_builder_add (builder, text);
+  inf_set_strv (list, g_strv_builder_end (builder));
+}
+
+/* Records that a script or a job file has chosen the value of the variable @name, not the user. */
+void
+inf_job_spec_mark_script_variable (InfJobSpec *spec, const char *name)
+{
+  add_once (&spec->script_variables, name);
+}
+
+/* Records that the user has named @path, in a spec that is otherwise from a job file. */
+void
+inf_job_spec_add_own_path (InfJobSpec *spec, const char *path)
+{
+  add_once (&spec->own_paths, path);
+}
+
 /* Returns: whether the local @path itself is one of the inputs */
 gboolean
 inf_job_spec_has_input (const InfJobSpec *spec, const char *path)

@@ -721,13 +721,15 @@ test_job_file (Fixture *fixture, gconstpointer data)
   g_autofree char *input = g_strdup_printf ("[('mesh.dat', '%s/case/mesh.dat')]", fixture->dir);
 
   g_assert_cmpint (run->status, ==, 0);
-  inf_cli_assert_contains (run->err->str, "/case/mesh.dat\n  copies output files to /");
   g_autofree char *spec = g_variant_print (fixture->fake->spec, FALSE);
   inf_cli_assert_contains (spec, input);
   inf_cli_assert_contains (spec, "/case/out'>");
   inf_cli_assert_contains (spec, "'nodes': <uint32 3>");
   inf_cli_assert_contains (spec, "'slots': <uint32 2>");
   inf_cli_assert_contains (spec, "'env': <['B=2', 'A=5']>");
+  inf_cli_assert_contains (spec, "'script-variables': <['B']>");
+  inf_cli_assert_contains (spec, "/case/my.infinity-job'>");
+  g_assert_null (strstr (spec, "own-paths"));
 }
 
 static void
@@ -746,15 +748,8 @@ test_job_file_is_refused (Fixture *fixture, gconstpointer data)
   static const char *const cases[][2] = {
     { "Nodez=4\n", "my.infinity-job': Unknown entry “Nodez”" },
     { "[Input 1]\nPath=missing\n", "/case/missing': No such file" },
-    { "[Input 1]\nPath=../numbers.txt\n", "numbers.txt', which is outside" },
-    { "[Input 1]\nPath=link\n", "numbers.txt', which is outside" },
-    { "SaveTo=../elsewhere\n", "elsewhere', which is outside" },
-    { "SaveTo=.git/hooks\n", "hooks', which is hidden" },
   };
-  g_autofree char *first = write_job_file (fixture, "");
-  g_autofree char *link = g_build_filename (fixture->dir, "case", "link", NULL);
 
-  g_assert_cmpint (symlink (fixture->numbers, link), ==, 0);
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
       g_autofree char *path = write_job_file (fixture, cases[i][0]);
@@ -807,40 +802,19 @@ test_directory_is_not_utf8 (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_job_file_in_home (Fixture *fixture, gconstpointer data)
+test_job_file_has_own_paths (Fixture *fixture, gconstpointer data)
 {
-  g_autofree char *path = write_job_file (fixture, "[Input 1]\nPath=mesh.dat\n");
-  g_autofree char *folder = g_path_get_dirname (path);
-  g_autofree char *home = g_strdup (g_get_home_dir ());
+  g_autofree char *path
+      = write_job_file (fixture, "Outputs=a;\nWith=/usr/share;\n[Input 1]\nPath=mesh.dat\n");
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "-i", fixture->numbers, "--with",
+                                           "/usr/bin", "--to", fixture->dir, path, NULL);
+  g_autofree char *own
+      = g_strdup_printf ("'own-paths': <['%s', '%s', '/usr/bin']>", fixture->dir, fixture->numbers);
 
-  g_setenv ("HOME", folder, TRUE);
-  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", path, NULL);
-  g_setenv ("HOME", home, TRUE);
-  g_assert_cmpint (run->status, ==, 125);
-  inf_cli_assert_contains (run->err->str, "not in a folder of its own");
-}
-
-static gboolean
-has_question (gpointer user_data)
-{
-  return strstr (((InfCliRun *)user_data)->out->str, "[y/n]") != NULL;
-}
-
-static void
-test_job_file_is_approved (Fixture *fixture, gconstpointer data)
-{
-  g_autofree char *path = write_job_file (fixture, "[Input 1]\nPath=../numbers.txt\n");
-  const char *const arguments[] = { "run", "-q", path, NULL };
-  g_autoptr (InfCliRun) named
-      = inf_cli_run (fixture->dir, "run", "-i", fixture->numbers, path, NULL);
-  g_autoptr (InfCliRun) asked = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
-
-  g_assert_cmpint (named->status, ==, 0);
-  inf_cli_run_wait_for (asked, has_question, asked);
-  inf_cli_assert_contains (asked->out->str, "/numbers.txt\r\n");
-  g_assert_cmpint (write (asked->terminal, "y\n", 2), ==, 2);
-  inf_cli_run_wait (asked);
-  g_assert_cmpint (asked->status, ==, 0);
+  g_assert_cmpint (run->status, ==, 0);
+  g_autofree char *spec = g_variant_print (fixture->fake->spec, FALSE);
+  inf_cli_assert_contains (spec, own);
+  inf_cli_assert_contains (spec, "'script-outputs': <true>");
 }
 
 #define ADD_WITH(name, data, function)                                                             \
@@ -882,8 +856,7 @@ main (int argc, char **argv)
   ADD ("job-file/refused", test_job_file_is_refused);
   ADD ("closed-output", test_closed_output);
   ADD ("directory-is-not-utf8", test_directory_is_not_utf8);
-  ADD ("job-file/in-home", test_job_file_in_home);
-  ADD ("job-file/approved", test_job_file_is_approved);
+  ADD ("job-file/own-paths", test_job_file_has_own_paths);
   ADD_WITH ("interrupt-cancels", GINT_TO_POINTER (SIGINT), test_signals_cancel);
   ADD ("interrupt-ends-a-shell-loop", test_interrupt_ends_a_shell_loop);
   ADD_WITH ("terminate-cancels", GINT_TO_POINTER (SIGTERM), test_signals_cancel);

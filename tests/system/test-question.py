@@ -112,8 +112,9 @@ def path_that_does_not_fit(grid):
 def job_file(grid):
     """Its paths are confirmed in the same way."""
     names = [f"data-{number:02}" for number in range(30)]
-    grid.type(f"mkdir p; touch {' '.join(names)}")
-    inputs = "".join(f"[Input {number}]\nPath=../{name}\n" for number, name in enumerate(names, 1))
+    for name in names:
+        grid.write(f"{name}/a", "")
+    inputs = "".join(f"[Input {number}]\nPath=../{name}/a\n" for number, name in enumerate(names, 1))
     grid.write("p/a.infinity-job", f"[Infinity Job]\nVersion=1\nProgram=/bin/true\n{inputs}")
     screens = []
 
@@ -122,7 +123,7 @@ def job_file(grid):
         return "y\n"
 
     grid.converse(respond, "cd p; stty cols 80 rows 24 <&2 && infinity run -q --no-software a.infinity-job")
-    expect([name for name in names if not any(f"sends {grid.folder}/{name}\n" in screen for screen in screens)], [])
+    expect([name for name in names if not any(f"  {grid.folder}/{name}/a  " in screen for screen in screens)], [])
 
 
 def folder_in_place_of_a_file(grid):

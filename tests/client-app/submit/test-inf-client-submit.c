@@ -667,20 +667,6 @@ test_opens_on_last_project (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_last_project_asks_nothing (InfClientFixture *fixture, gconstpointer data)
-{
-  g_autofree char *script = make_file (fixture, ".job.sh", "#!/bin/sh\n#SBATCH -n 1\n");
-
-  g_settings_set_value (
-      fixture->settings, "recent-projects",
-      g_variant_new_parsed ("[{'folder': %s, 'command': %s}]", fixture->dir, script));
-  inf_client_scenario_ready (fixture->node);
-  inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "need your approval"));
-  g_assert_false (can_run (fixture));
-}
-
-static void
 test_missing_project_is_not_opened (InfClientFixture *fixture, gconstpointer data)
 {
   open_with_projects (fixture, "/nonexistent/sweep");
@@ -874,36 +860,41 @@ test_plan_follows_grid_while_visible (InfClientFixture *fixture, gconstpointer d
 }
 
 static void
-test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gconstpointer data)
+test_job_file_marks_only_chosen_paths (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *secret = make_file (fixture, "secret", "key");
-  g_autofree char *folder = g_build_filename (fixture->dir, "job", "data", NULL);
-  g_autofree char *link = g_build_filename (folder, "harmless", NULL);
-  g_autofree char *absolute = g_strdup_printf (
-      "[Infinity Job]\nVersion=1\nProgram=true\n[Input 1]\nName=data\nPath=%s\n", secret);
-  GtkWidget *dialog;
-
-  g_assert_no_errno (g_mkdir_with_parents (folder, 0700));
-  g_assert_no_errno (symlink (secret, link));
-  g_autofree char *direct = make_file (fixture, "job/direct.infinity-job", absolute);
-  g_autofree char *linked
-      = make_file (fixture, "job/linked.infinity-job",
-                   "[Infinity Job]\nVersion=1\nProgram=true\n[Input 1]\nPath=data/harmless\n");
+  g_autofree char *chosen = make_file (fixture, "chosen", "1");
+  g_autofree char *text = g_strdup_printf ("[Infinity Job]\nVersion=1\nProgram=/bin/true\n"
+                                           "SaveTo=/out\nEnvironment=A=1;\n[Input 1]\nPath=%s\n",
+                                           secret);
+  g_autofree char *path = make_file (fixture, "a.infinity-job", text);
 
   open_ready (fixture);
-  drop (fixture, direct);
-  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
-  g_assert_true (inf_gui_test_shows (dialog, secret));
-  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-submit-private-light");
-  inf_gui_test_click (dialog, "_Cancel");
-  INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
+  InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
+      GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
+  drop (fixture, path);
+  INF_GUI_WAIT (has_planned (fixture, secret));
+  g_assert_null (inf_client_fixture_find_dialog ());
+  g_assert_cmpstr (inf_job_draft_get_spec (draft)->job_file, ==, path);
+  g_assert_null (inf_job_draft_get_spec (draft)->own_paths[0]);
 
-  drop (fixture, linked);
-  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
-  g_assert_true (inf_gui_test_shows (dialog, secret));
-  g_assert_null (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "data/harmless"));
-  inf_client_fixture_approve_paths (dialog, "_Allow");
-  INF_GUI_WAIT (has_planned (fixture, folder));
+  /* Text that was only typed on the way names nothing. */
+  inf_job_draft_set (draft, "command", "/bin");
+  inf_job_draft_set (draft, "command", "/bin/echo a");
+  inf_job_draft_reset_advanced (draft);
+  drop (fixture, chosen);
+  INF_GUI_WAIT (has_planned (fixture, chosen));
+  g_autoptr (InfJobSpec) edited = inf_record_ref (inf_job_draft_get_spec (draft));
+  const char *const own[] = { "/bin/echo", chosen, NULL };
+  g_assert_cmpstrv (edited->own_paths, own);
+
+  /* As for Edit Job. */
+  inf_client_submit_load_spec (get_page (fixture), edited);
+  INF_GUI_WAIT (inf_job_draft_get_spec (draft));
+  g_assert_cmpstr (inf_job_draft_get_spec (draft)->job_file, ==, path);
+  g_assert_cmpstrv (inf_job_draft_get_spec (draft)->own_paths, own);
+  g_assert_cmpstr (inf_job_draft_get_spec (draft)->script_variables[0], ==, "A");
+  g_assert_null (inf_job_draft_save_project (draft));
 }
 
 static void
@@ -976,7 +967,6 @@ main (int argc, char **argv)
   ADD ("for-each-line", test_for_each_line);
   ADD ("recent-project", test_recent_project);
   ADD ("opens-on-last-project", test_opens_on_last_project);
-  ADD ("last-project-asks-nothing", test_last_project_asks_nothing);
   ADD ("missing-project-is-not-opened", test_missing_project_is_not_opened);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
@@ -987,8 +977,7 @@ main (int argc, char **argv)
   ADD ("slow-task-list", test_slow_task_list);
   ADD ("disconnected-node-connects", test_disconnected_node_connects);
   ADD ("plan-follows-grid-while-visible", test_plan_follows_grid_while_visible);
-  ADD ("job-file-asks-before-sending-private-files",
-       test_job_file_asks_before_sending_private_files);
+  ADD ("job-file-marks-only-chosen-paths", test_job_file_marks_only_chosen_paths);
   ADD ("default-uses-only-suitable-nodes", test_default_uses_only_suitable_nodes);
   ADD ("save-job-file", test_save_job_file);
   return g_test_run ();

@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "libinfinity/spec/inf-job-file.h"
-#include "libinfinity/spec/inf-path-review.h"
+#include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-pyenv.h"
 
 #include <glib/gstdio.h>
@@ -223,37 +223,77 @@ test_finds_programs_as_a_shell_does (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (found, ==, link);
 }
 
-static void
-test_job_file_cannot_send_private_software (Fixture *fixture, gconstpointer data)
+static InfJobSpec *
+read_job_file (Fixture *fixture, const char *lines)
 {
-  static const struct
-  {
-    const char *line;
-    guint n_risks;
-  } cases[] = {
-    { "With=./lib;libfftw3-dev;/usr/lib;", 0 },
-    { "Environment=PATH=/usr/bin:/bin;NOTE=DIR/private;", 0 },
-    { "With=../private;", 1 },
-    { "Image=../private/key", 1 },
-    { "Activate=../private", 1 },
-    { "Environment=PYTHONPATH=/usr/lib:DIR/private;", 1 },
-  };
   g_autofree char *path = expand (fixture, "DIR/job/a" INF_JOB_FILE_SUFFIX);
+  g_autofree char *text
+      = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=./job.sh\n", lines, NULL);
 
-  make_file (fixture, "private/key", "", 0600);
-  make_file (fixture, "job/lib/a.py", "", 0600);
+  make_file (fixture, "job/a" INF_JOB_FILE_SUFFIX, text, 0644);
+  InfJobSpec *spec = inf_job_file_read (path, NULL);
+  g_assert_nonnull (spec);
+  return spec;
+}
+
+static gboolean
+is_marked (const InfJobSpec *spec, const char *name)
+{
+  return g_strv_contains ((const char *const *)spec->script_variables, name);
+}
+
+static void
+test_job_file_counts_as_a_script (Fixture *fixture, gconstpointer data)
+{
+  const char *const environment[] = { "PATH=/usr/bin", "PYTHONPATH=/lib", "HOME=/absent", NULL };
+  const char *lines = "Activate=../env\nEnvironment=A=1;\nOutputs=.envrc;";
+  g_autofree char *notice = NULL;
+
+  make_file (fixture, "env/pyvenv.cfg", "", 0644);
+  make_file (fixture, "job/job.sh", "#!/bin/sh\n#INFINITY -x B=2\n", 0755);
+  g_autoptr (InfJobSpec) spec = read_job_file (fixture, lines);
+  g_autofree char *prefix = g_strdup (spec->activate);
+  g_assert_true (inf_activation_put (spec, environment, NULL));
+  g_assert_true (inf_job_script_apply (spec, spec->program, &notice, NULL));
+  g_assert_cmpstr (g_environ_getenv (spec->software_env, "VIRTUAL_ENV"), ==, prefix);
+  g_assert_true (is_marked (spec, "A") && is_marked (spec, "B") && is_marked (spec, "VIRTUAL_ENV"));
+  g_assert_false (is_marked (spec, "PYTHONPATH"));
+  g_assert_true (spec->has_script_outputs);
+
+  g_autoptr (InfJobSpec) chosen = read_job_file (fixture, lines);
+  inf_job_spec_add_own_path (chosen, prefix);
+  g_assert_true (inf_activation_put (chosen, environment, NULL));
+  g_assert_false (is_marked (chosen, "VIRTUAL_ENV"));
+}
+
+static void
+test_job_file_reads_no_secret (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[] = { "Activate=by-file", "Activate=by-home", "Activate=tool",
+                                       "WorkingDirectory=../other", "WorkingDirectory=link" };
+  const char *const environment[] = { "PATH=/usr/bin", "HOME=/absent", "HF_TOKEN=marker", NULL };
+  g_autofree char *link = expand (fixture, "DIR/job/link");
+
+  make_file (fixture, "job/by-file/conda-meta/history", "", 0644);
+  make_file (fixture, "job/by-file/etc/conda/activate.d/a.sh",
+             "export R_ENVIRON_USER=$CONDA_PREFIX/settings\n", 0644);
+  make_file (fixture, "job/by-file/settings", "R_LIBS=/${HF_TOKEN}\n", 0644);
+  make_file (fixture, "job/by-home/conda-meta/history", "", 0644);
+  make_file (fixture, "job/by-home/etc/conda/activate.d/a.sh", "export HOME=$CONDA_PREFIX\n", 0644);
+  make_file (fixture, "job/by-home/.Renviron", "R_LIBS=/${HF_TOKEN}\n", 0644);
+  make_file (fixture, "job/tool/conda-meta/marker", "", 0755);
+  make_file (fixture, "job/tool/etc/conda/activate.d/a.sh",
+             "export CONDA_EXE=$CONDA_PREFIX/conda-meta/marker\n", 0644);
+  make_file (fixture, "other/.Renviron", "R_LIBS=/marker\n", 0644);
+  g_assert_no_errno (symlink ("../other", link));
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_autofree char *line = expand (fixture, cases[i].line);
-      g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=sh\n", line, NULL);
-      guint n_risks = 0;
+      g_autoptr (InfJobSpec) spec = read_job_file (fixture, cases[i]);
 
-      g_assert_true (g_file_set_contents (path, text, -1, NULL));
-      g_autoptr (InfJobSpec) spec = inf_job_paths_read_file (path, NULL);
-      g_autoptr (GPtrArray) paths = inf_job_paths_list (path, spec, NULL);
-      for (guint k = 0; k < paths->len; k++)
-        n_risks += ((InfJobPath *)paths->pdata[k])->risk != INF_JOB_PATH_SAFE;
-      g_assert_cmpuint (n_risks, ==, cases[i].n_risks);
+      g_test_message ("%s", cases[i]);
+      g_assert_true (inf_activation_put (spec, environment, NULL));
+      g_assert_null (g_environ_getenv (spec->software_env, "R_LIBS"));
+      g_assert_null (g_environ_getenv (spec->tool_env, "CONDA_EXE"));
     }
 }
 
@@ -270,6 +310,7 @@ main (int argc, char **argv)
   ADD ("switches-prefix", test_switches_prefix);
   ADD ("chooses-the-version-of-pyenv", test_chooses_the_version_of_pyenv);
   ADD ("finds-programs-as-a-shell-does", test_finds_programs_as_a_shell_does);
-  ADD ("job-file-cannot-send-private-software", test_job_file_cannot_send_private_software);
+  ADD ("job-file-counts-as-a-script", test_job_file_counts_as_a_script);
+  ADD ("job-file-reads-no-secret", test_job_file_reads_no_secret);
   return g_test_run ();
 }

@@ -1,7 +1,6 @@
 #include "libinfinity/spec/inf-job-file.h"
 
 #include "common/inf-error.h"
-#include "libinfinity/spec/inf-path-review.h"
 
 #include <string.h>
 
@@ -150,40 +149,16 @@ test_round_trip_to_another_folder (void)
   g_assert_true (again->nodes == 7 && !again->has_slots && !again->has_retries);
 }
 
+/* These say who chose a job's files, or carry the user's variables. */
 static void
-assert_needs_confirmation (const char *lines)
+test_trusted_fields_have_no_key (void)
 {
-  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=true\n"
-                                       "WorkingDirectory=.\n",
-                                       lines, NULL);
-  g_autoptr (InfJobSpec) spec = inf_job_file_parse (text, strlen (text), "/nonexistent/job", NULL);
+  static const char *const names[]
+      = { "job-file",     "own-paths", "script-variables", "script-outputs", "named-files",
+          "software-env", "tool-env",  "withheld-env",     "home-dir",       "never-asks" };
 
-  g_test_message ("%s", lines);
-  g_assert_nonnull (spec);
-  g_autoptr (GPtrArray) paths = inf_job_paths_list ("/nonexistent/job/a.infinity-job", spec, NULL);
-  g_assert_cmpuint (paths->len, ==, 1);
-  const InfJobPath *path = paths->pdata[0];
-  g_assert_cmpstr (path->path, ==, "/nonexistent/private");
-  g_assert_cmpint (path->risk, ==, INF_JOB_PATH_OUTSIDE);
-}
-
-/* This fails if a new option names a path that inf_job_paths_list() does not know. */
-static void
-test_every_path_is_reviewed (void)
-{
-  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
-    {
-      const InfField *field = &inf_job_spec_type.fields[i];
-
-      /* These directories are sent only if they are inputs. */
-      if (!field->key || !(field->flags & INF_FIELD_PATH)
-          || g_str_equal (field->name, "working-dir") || g_str_equal (field->name, "project-dir"))
-        continue;
-      g_autofree char *line = g_strconcat (field->key, "=../private\n", NULL);
-      assert_needs_confirmation (line);
-    }
-  assert_needs_confirmation ("[Input 1]\nPath=../private\n");
-  assert_needs_confirmation ("[Program 2]\nRanks=1\nProgram=../private\n");
+  for (guint i = 0; i < G_N_ELEMENTS (names); i++)
+    g_assert_null (inf_record_find_field (&inf_job_spec_type, names[i])->key);
 }
 
 int
@@ -197,6 +172,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-file/too-many-inputs-are-refused", test_too_many_inputs_are_refused);
   g_test_add_func ("/job-file/round-trip-to-another-folder", test_round_trip_to_another_folder);
   g_test_add_func ("/job-file/error-lists-choices", test_error_lists_the_choices);
-  g_test_add_func ("/job-file/every-path-is-reviewed", test_every_path_is_reviewed);
+  g_test_add_func ("/job-file/trusted-fields-have-no-key", test_trusted_fields_have_no_key);
   return g_test_run ();
 }
