@@ -233,14 +233,16 @@ static const GOptionEntry list_options[] = {
 static const GOptionEntry add_options[] = {
   PROJECT_ENTRY,
   { "with", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_with,
-    "Let jobs read this software; an installation is saved for all projects", "PATH" },
+    "Let jobs read this software; an installation is saved for all projects (default: ask)",
+    "PATH" },
   { "private", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_private,
-    "Send this private file or startup file", "PATH" },
-  { "env", 'x', 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_variables, "Send this variable", "NAME" },
+    "Send this private file or startup file (default: ask)", "PATH" },
+  { "env", 'x', 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_variables, "Send this variable (default: ask)",
+    "NAME" },
   { "leave-out", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_left_out,
-    "Run jobs without this private file, startup file or variable", "PATH|NAME" },
+    "Run jobs without this private file, startup file or variable (default: ask)", "PATH|NAME" },
   { "to", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_destinations,
-    "Let the job file start in DIR, and copy output files there", "DIR" },
+    "Let the job file start in DIR, and copy output files there (default: ask)", "DIR" },
   G_OPTION_ENTRY_NULL,
 };
 

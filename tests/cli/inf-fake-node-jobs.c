@@ -2,6 +2,9 @@
 
 #include "common/inf-error.h"
 
+#include "common/inf-error.h"
+#include "libinfinity/views/inf-plan-view.h"
+
 #include <gio/gunixfdlist.h>
 #include <glib-unix.h>
 #include <sys/mman.h>
@@ -24,12 +27,37 @@ on_preview (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spe
             const char *copy_id, InfFakeNode *fake)
 {
   inf_fake_node_record (fake, "Preview");
+  if (fake->offers)
+    {
+      g_autofree char *text = g_strdup_printf ("{'offers': <[%s]>}", fake->offers);
+
+      inf_dbus_jobs1_complete_preview (jobs, invocation, g_variant_new_parsed (text));
+      return TRUE;
+    }
   inf_dbus_jobs1_complete_preview (
       jobs, invocation,
       g_variant_new_parsed ("{'software': <{'description': <'lammps'>, 'size-bytes': <@t 2048>}>,"
                             " 'parts': <[{'kind': <'package'>, 'name': <'lammps'>}]>,"
                             " 'variables': <['PATH=/usr/bin']>,"
                             " 'inputs': <[{'path': <'/data/in.melt'>}]>}"));
+  return TRUE;
+}
+
+static gboolean
+on_approve (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, GVariant *list,
+            InfFakeNode *fake)
+{
+  g_autoptr (GPtrArray) offers = inf_record_list_from_variant (&inf_offer_view_type, list, NULL);
+
+  for (guint i = 0; i < offers->len; i++)
+    {
+      const InfOfferView *offer = offers->pdata[i];
+
+      inf_fake_node_record (fake, "Approve %s%s", offer->is_left_out ? "without " : "",
+                            offer->path);
+    }
+  fake->offers = NULL;
+  inf_dbus_jobs1_complete_approve (jobs, invocation);
   return TRUE;
 }
 
@@ -41,6 +69,12 @@ on_submit (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec
   inf_fake_node_take (&fake->spec, g_variant_ref (spec));
   if (inf_fake_node_fails (fake, invocation))
     return TRUE;
+  if (fake->offers)
+    {
+      g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NEEDS_APPROVAL,
+                                             "the job would get more");
+      return TRUE;
+    }
   inf_dbus_jobs1_complete_submit (jobs, invocation, "jobid234567", (const char *[]){ NULL }, 0);
   if (fake->on_submitted)
     fake->on_submitted (fake);
@@ -210,6 +244,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
   const InfFakeMethod methods[] = {
     { fake->jobs, "handle-plan", G_CALLBACK (on_plan) },
     { fake->jobs, "handle-preview", G_CALLBACK (on_preview) },
+    { fake->jobs, "handle-approve", G_CALLBACK (on_approve) },
     { fake->jobs, "handle-submit", G_CALLBACK (on_submit) },
     { fake->jobs, "handle-submit-with-input", G_CALLBACK (on_submit_with_input) },
     { fake->jobs, "handle-list-tasks", G_CALLBACK (on_list_tasks) },

@@ -12,6 +12,7 @@
  * @spec: the last specification that was planned or submitted
  * @input: the program's standard input received so far
  * @plan: the reply of Plan
+ * @offers: (nullable): offers in GVariant text, for which Submit fails until Approve is called
  * @log: the job's log
  * @failure: (nullable): if set, every method except Get fails with this error
  * @copies_slowly: whether copy methods report 50 % progress and wait to be cancelled
@@ -53,6 +54,7 @@ struct _InfFakeNode
   int input_fd;
   guint input_source;
   GVariant *plan;
+  const char *offers;
   GVariant *job;
   GUnixFDList *log_files;
   GByteArray *log;

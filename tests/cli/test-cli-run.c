@@ -817,6 +817,57 @@ test_job_file_has_own_paths (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (spec, "'script-outputs': <true>");
 }
 
+#define OFFERS                                                                                     \
+  "{'path': <'/sw/env'>, 'kind': <'installation'>, 'all-projects': <true>},"                       \
+  "{'path': <'/p/my key'>, 'kind': <'private'>},"                                                  \
+  "{'path': <'BETAS'>, 'kind': <'variable'>, 'source': <'/p/sim.py'>},"                            \
+  "{'path': <'/out'>, 'kind': <'destination'>},"                                                   \
+  "{'path': <'/p/old'>, 'kind': <'private'>, 'approved': <true>, 'left-out': <true>}"
+
+static gboolean
+has_choice (gpointer user_data)
+{
+  return strstr (((InfCliRun *)user_data)->out->str, "[y/l/n]") != NULL;
+}
+
+static void
+test_question_has_a_choice (Fixture *fixture, gconstpointer reply)
+{
+  const char *const arguments[] = { "submit", "-q", "true", NULL };
+  gboolean leaves_out = g_str_equal (reply, "l\n");
+
+  fixture->fake->offers = OFFERS;
+  fixture->fake->on_submitted = run_to_the_end;
+  g_autoptr (InfCliRun) run = inf_cli_run_start_on_terminal (fixture->dir, 100, NULL, arguments);
+  inf_cli_run_wait_for (run, has_choice, run);
+  inf_cli_assert_contains (run->out->str, "; for all projects\r\n* /p/my key ");
+  inf_cli_assert_contains (run->out->str, "your variable, named in sim.py\r\n");
+  g_assert_cmpint (write (run->terminal, reply, 2), ==, 2);
+  inf_cli_run_wait (run);
+  g_assert_cmpint (run->status, ==, 0);
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Approve /sw/env"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake,
+                                           leaves_out ? "Approve without BETAS" : "Approve BETAS"));
+}
+
+static void
+test_refusal_names_one_command (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = write_job_file (fixture, "");
+  g_autofree char *command = g_strdup_printf (
+      "infinity places add --project %s --with /sw/env --leave-out '/p/my key' --leave-out BETAS "
+      "--to /out\n",
+      path);
+
+  fixture->fake->offers = OFFERS;
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "submit", path, NULL);
+  g_assert_cmpint (run->status, ==, 1);
+  inf_cli_assert_contains (run->err->str, command);
+  inf_cli_assert_contains (run->err->str, "replace --leave-out with --private");
+  g_autoptr (InfCliRun) dry = inf_cli_run (fixture->dir, "submit", "--dry-run", path, NULL);
+  inf_cli_assert_contains (dry->out->str, "LEFT OUT (1)\n  /p/old ");
+}
+
 #define ADD_WITH(name, data, function)                                                             \
   g_test_add ("/cli/run/" name, Fixture, data, set_up, function, tear_down)
 #define ADD(name, function) ADD_WITH (name, NULL, function)
@@ -856,6 +907,9 @@ main (int argc, char **argv)
   ADD ("job-file/refused", test_job_file_is_refused);
   ADD ("closed-output", test_closed_output);
   ADD ("directory-is-not-utf8", test_directory_is_not_utf8);
+  ADD_WITH ("question/yes", "y\n", test_question_has_a_choice);
+  ADD_WITH ("question/leave-out", "l\n", test_question_has_a_choice);
+  ADD ("question/refusal", test_refusal_names_one_command);
   ADD ("job-file/own-paths", test_job_file_has_own_paths);
   ADD_WITH ("interrupt-cancels", GINT_TO_POINTER (SIGINT), test_signals_cancel);
   ADD ("interrupt-ends-a-shell-loop", test_interrupt_ends_a_shell_loop);
