@@ -73,6 +73,42 @@ def refusal_names_the_command(grid):
     grid.type(f"cd p; {RUN} ./job", status=REFUSED)
 
 
+def http_job_is_refused_with_the_command(grid):
+    """Its working directory is named through a link."""
+    grid.type("mkdir p; ln -s p link; echo 1 >p/secrets.yaml; infinity web enable")
+    spec = json.dumps({"program": "/bin/true", "no-software": True, "working-dir": f"{grid.folder}/link",
+                       "inputs": [[".", f"{grid.folder}/p"]]})
+    post = ('curl -sS -H "Authorization: Bearer $(infinity web token)" "$(infinity web address)/api/jobs" '
+            f"-H 'Content-Type: application/json' -d '{spec}'")
+    grid.type(json.loads(grid.type(post))["detail"].split("run this on the node: ")[1])
+    grid.type(f"infinity job wait {json.loads(grid.type(post))['id']}")
+
+
+def private_file_is_left_out(grid):
+    grid.script("p/job", "cat *.yaml")
+    grid.type("echo 1 >p/a.yaml; echo 2 >p/secrets.yaml")
+    assert "[y/l/n]" in grid.answer("l", f"cd p; {RUN} ./job")
+    expect(grid.type(f"cd p; {RUN} ./job"), "1\n")
+    assert "LEFT OUT (1)" in grid.type(f"cd p; {RUN} --dry-run ./job")
+    grid.type("cd p; infinity places remove secrets.yaml")
+    grid.answer("y", f"cd p; {RUN} ./job")
+    expect(grid.type(f"cd p; {RUN} ./job"), "1\n2\n")
+
+
+def job_file_has_its_own_answers(grid):
+    grid.write("data/a", "1\n")
+    grid.write("p/a.infinity-job", "[Infinity Job]\nVersion=1\nProgram=/bin/cp\nArguments=in;out;\nSaveTo=../runs/new\n"
+                                   "[Input 1]\nPath=../data/a\nName=in\n")
+    grid.type(f"cd p; {RUN} --input ../data/a=in --to ../named a.infinity-job")
+    expect(grid.read("named/out"), "1\n")
+    grid.type(grid.find_answer(f"cd p; {RUN} a.infinity-job"))
+    grid.type(f"cd p; {RUN} a.infinity-job")
+    expect(grid.read("runs/new/out"), "1\n")
+    expect(list_places(grid, options="--project a.infinity-job"),
+           [("data/a", "data", "p/a.infinity-job"), ("runs/new", "destination", "p/a.infinity-job")])
+    expect(list_places(grid), [])
+
+
 def answers_of_0_12(grid):
     """That release had only these lists."""
     grid.type("mkdir p data sw; cd p; infinity places add ../data")
@@ -87,4 +123,5 @@ def answers_of_0_12(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    run_cases({"all": [add_list_and_remove, refusals, refusal_names_the_command, answers_of_0_12]}, n_hosts=1)
+    run_cases({"all": [add_list_and_remove, refusals, refusal_names_the_command, answers_of_0_12,
+                       job_file_has_its_own_answers, private_file_is_left_out, http_job_is_refused_with_the_command]}, n_hosts=1)

@@ -42,6 +42,18 @@ dup_file (const char *state_dir, const char *project)
   return g_build_filename (state_dir, DIR_NAME, name, NULL);
 }
 
+/* The client app and HTTP may name a project through a link, but the CLI never does. Release 0.12.0
+ * has saved answers under such a path, and those still apply.
+ *
+ * Returns: (transfer full): the path that the answers of @project are saved under */
+static char *
+find_saved_path (const char *state_dir, const char *project)
+{
+  g_autofree char *file = dup_file (state_dir, project);
+
+  return g_file_test (file, G_FILE_TEST_EXISTS) ? g_strdup (project) : inf_path_resolve (project);
+}
+
 static gboolean
 has_value (GKeyFile *keys, const char *key, const char *value)
 {
@@ -156,10 +168,11 @@ join_paths (GKeyFile *keys, GKeyFile *shared_keys, const char *key)
 InfApprovals *
 inf_approvals_load (const char *state_dir, const char *project)
 {
+  g_autofree char *saved = find_saved_path (state_dir, project);
   InfApprovals *self = g_new (InfApprovals, 1);
 
-  self->file = dup_file (state_dir, project);
-  g_autoptr (GKeyFile) keys = read_keys (self->file, project);
+  self->file = dup_file (state_dir, saved);
+  g_autoptr (GKeyFile) keys = read_keys (self->file, saved);
   self->was_sent = g_key_file_get_boolean (keys, GROUP, "Sent", NULL);
   self->inputs = get_paths (keys, "Inputs");
   self->software = get_paths (keys, "Software");
@@ -256,6 +269,7 @@ gboolean
 inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *offers,
                    GError **error)
 {
+  g_autofree char *saved = find_saved_path (state_dir, project);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
 
   for (guint i = 0; i < offers->len; i++)
@@ -266,7 +280,7 @@ inf_approvals_add (const char *state_dir, const char *project, const GPtrArray *
         return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
                               offer->path);
     }
-  return add_answers (state_dir, project, offers, error)
+  return add_answers (state_dir, saved, offers, error)
          && add_answers (state_dir, ALL_PROJECTS, offers, error);
 }
 
@@ -330,11 +344,12 @@ list_projects (const char *state_dir)
 GPtrArray *
 inf_approvals_list (const char *state_dir, const char *project)
 {
+  g_autofree char *saved = project ? find_saved_path (state_dir, project) : NULL;
   GPtrArray *places = inf_record_list_new ();
   g_autoptr (GPtrArray) projects = project ? NULL : list_projects (state_dir);
 
   if (project)
-    list_answers (places, state_dir, project);
+    list_answers (places, state_dir, saved);
   for (guint i = 0; projects && i < projects->len; i++)
     list_answers (places, state_dir, projects->pdata[i]);
   list_answers (places, state_dir, ALL_PROJECTS);
@@ -402,10 +417,11 @@ gboolean
 inf_approvals_remove (const char *state_dir, const char *project, const char *const *paths,
                       GError **error)
 {
+  g_autofree char *saved = find_saved_path (state_dir, project);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
-  g_autofree char *file = dup_file (state_dir, project);
+  g_autofree char *file = dup_file (state_dir, saved);
   g_autofree char *shared_file = dup_file (state_dir, ALL_PROJECTS);
-  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  g_autoptr (GKeyFile) keys = read_keys (file, saved);
   g_autoptr (GKeyFile) shared_keys = read_keys (shared_file, ALL_PROJECTS);
 
   for (const char *const *path = paths; *path; path++)
@@ -414,7 +430,7 @@ inf_approvals_remove (const char *state_dir, const char *project, const char *co
                             "the project has no saved answer about '%s'" INF_HINT
                             "run 'infinity places --all' for a list",
                             *path);
-  return remove_answers (state_dir, project, paths, error)
+  return remove_answers (state_dir, saved, paths, error)
          && remove_answers (state_dir, ALL_PROJECTS, paths, error);
 }
 
@@ -422,9 +438,10 @@ inf_approvals_remove (const char *state_dir, const char *project, const char *co
 gboolean
 inf_approvals_mark_sent (const char *state_dir, const char *project, GError **error)
 {
+  g_autofree char *saved = find_saved_path (state_dir, project);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&lock);
-  g_autofree char *file = dup_file (state_dir, project);
-  g_autoptr (GKeyFile) keys = read_keys (file, project);
+  g_autofree char *file = dup_file (state_dir, saved);
+  g_autoptr (GKeyFile) keys = read_keys (file, saved);
 
   if (g_key_file_get_boolean (keys, GROUP, "Sent", NULL))
     return TRUE;
