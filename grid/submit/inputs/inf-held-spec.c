@@ -144,10 +144,7 @@ inf_held_spec_use_saved_script (InfJobSpec *spec, const InfJobSnapshot *saved, I
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
 
   g_autofree char *place = inf_job_spec_dup_sandbox_path (spec, spec->program);
-  g_autoptr (GStrvBuilder) own_paths = g_strv_builder_new ();
-  g_strv_builder_addv (own_paths, (const char **)spec->own_paths);
-  g_strv_builder_add (own_paths, path);
-  inf_set_strv (&spec->own_paths, g_strv_builder_end (own_paths));
+  inf_job_spec_add_own_path (spec, path);
   inf_job_spec_add_input (spec, place, path);
   inf_set_string (&spec->program, g_steal_pointer (&path));
   return TRUE;
