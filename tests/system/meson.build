@@ -180,6 +180,7 @@ test('grid-lease-cheats',
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_lease_cheat])
 
 subdir('direct')
+subdir('gate')
 subdir('lying')
 
 test('grid-old-results',
