@@ -301,7 +301,7 @@ inf_place_set_has (InfPlaceSet *self, InfPlaceKind kinds, const char *real)
          && inf_place_set_check (self, kinds, real, info.st_mode, NULL) == INF_VERDICT_SENT;
 }
 
-/* Returns: whether @dir and its parents are root's, and everyone can enter them */
+/* Returns: whether @dir and its parents are root's, and everyone can read them */
 static gboolean
 is_public_dir (InfPlaceSet *self, const char *dir)
 {
@@ -315,7 +315,8 @@ is_public_dir (InfPlaceSet *self, const char *dir)
 
   g_autofree char *parent = g_path_get_dirname (dir);
   gboolean is_public = is_public_dir (self, parent) && lstat (dir, &info) == 0
-                       && S_ISDIR (info.st_mode) && (info.st_mode & S_IXOTH)
+                       && S_ISDIR (info.st_mode) && (info.st_mode & S_IROTH)
+                       && (info.st_mode & S_IXOTH)
                        && (info.st_uid == 0 || info.st_uid == self->root);
   g_hash_table_insert (self->public_dirs, g_strdup (dir), GINT_TO_POINTER (is_public));
   return is_public;

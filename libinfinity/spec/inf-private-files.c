@@ -75,7 +75,7 @@ inf_umask_is_strict (void)
 gboolean
 inf_file_mode_is_private (guint mode)
 {
-  return !(mode & (S_IRGRP | S_IROTH)) && !(S_ISDIR (mode) && (mode & (S_IXGRP | S_IXOTH)));
+  return !(mode & (S_IRGRP | S_IROTH));
 }
 
 /* Returns whether a whole word of @name says that the file or folder is private. */

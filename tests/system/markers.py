@@ -78,6 +78,11 @@ class Markers:
         self.write(f"{project}/.infinityignore", b"ignored.txt\nignored/\n")
         self.variables = f"export {SECRET_VARIABLE}={self.mark(SECRET_VARIABLE)}"
 
+    def leave_out_private_files(self, folder=None):
+        """Answers the question about the project's private files, for the jobs that start in `folder`."""
+        options = " ".join(f"--leave-out {self.project}/{name}" for name, mode in PROJECT_FILES.items() if mode == PRIVATE)
+        self.grid.type(f"cd {folder or self.project}; infinity places add {options}")
+
     def locate(self, path, host=SUBMITTER):
         """Returns the path at which this process sees a host's file."""
         return pathlib.Path(f"/proc/{self.grid.pids[host]}/root{os.path.normpath(path)}")

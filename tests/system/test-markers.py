@@ -5,6 +5,7 @@ usage: test-markers.py BUILD-DIR [GROUP|CASE…]"""
 
 import json
 import os
+import re
 import shlex
 import sys
 
@@ -32,13 +33,15 @@ GUESS = f"echo '{FIRST_LINE.strip()}'"
 class Submitter:
     """Submits job.sh from `folder`, which is relative to a new project."""
 
-    def __init__(self, grid, folder="."):
+    def __init__(self, grid, folder=".", has_answered=True):
         self.grid = grid
         self.markers = Markers(grid, f"{HOME}/{grid.folder.name}/project")
         self.folder = os.path.normpath(os.path.join(self.markers.project, folder))
         self.controls = {}
         self.dependents = {}
         self.markers.write(f"{self.folder}/job.sh", SCRIPT, 0o755)
+        if has_answered:
+            self.markers.leave_out_private_files()
 
     def type(self, line):
         return self.grid.type(f"cd {self.folder}; {self.markers.variables}; {line}").strip()
@@ -280,6 +283,7 @@ def start_interpreter(user, name, software):
         user.markers.write(f"{HOME}/{path}", marker.encode())
     user.type(f"install -D /bin/true ~/tools/{name}")
     user.markers.variables += "; export PATH=~/tools:$PATH"
+    user.type(f"infinity places add --with ~/tools/{name}")
     user.markers.write(f"{user.folder}/job.sh", SCRIPT + f"{name} --version\n".encode(), 0o755)
     return controls
 
@@ -296,7 +300,8 @@ def julia_depots(grid):
     user.markers.plant(f"{HOME}/.julia/environments/v1/LocalPreferences.toml", 0o600)
     controls = start_interpreter(user, "julia", [f"{depot}/packages/A/a.jl" for depot in depots])
     user.markers.variables += "; export CONDA_PREFIX=~/conda JULIA_DEPOT_PATH=~/conda/share/julia:~/depot:"
-    user.type("mkdir ~/conda/conda-meta; ln -s ~/.julia depot; ln -s ~/.julia/servers/*/auth.toml token")
+    user.type("mkdir ~/conda/conda-meta; ln -s ~/.julia/servers/*/auth.toml token")
+    user.type(re.search("infinity places add .*", user.type("! infinity submit job.sh 2>&1"))[0])
     job = user.submit()
     user.controls[job] |= controls
     user.run(job)
@@ -311,8 +316,8 @@ def renv_links(grid):
     user.type(f"mkdir -p renv/library; cd renv/library; ln -s {renv}/cache/v5/a a; ln -s {renv} above; "
               f"ln -s ~/.ssh keys; ln -s ~/Documents {renv}/cache/v5/out; ln -s {renv}/cache/../projects dots; "
               f"ln -s {renv}/cache/v5/out through")
-    preview = json.loads(user.type("infinity run --dry-run --json job.sh"))
-    expect(sorted(offer["path"] for offer in preview["offers"]), [f"{renv}/projects", f"{HOME}/Documents"])
+    user.type(f"infinity places add --with {renv}/cache")
+    expect(grid.list_offers("job.sh", f"cd {user.folder}; {user.markers.variables}"), [f"{renv}/projects", f"{HOME}/Documents"])
     user.type("! infinity submit job.sh 2>&1")
     job = user.submit("--no-project --input .")
     user.controls[job] |= controls
@@ -326,25 +331,25 @@ def projects_beside_r_libraries(grid):
         user.markers.plant(f"{HOME}/R/{name}")
     user.markers.write(f"{user.folder}/job.sh", SCRIPT + b"PYTHONPATH=~/R python3 -c 'import thesis.plot'\n", 0o755)
     expect_refusal(user, "infinity submit job.sh", "no terminal")
-    user.run(user.submit("--no-project --input ."))
+    expect_refusal(user, "infinity submit --no-project --input . job.sh", "no terminal")
+    user.markers.check_hosts({})
 
 
 def approved_file_in_installation(grid):
-    """The host reports a module that is a program of an installation. The question shows only that file."""
+    """The host reports a module that is a program of an installation. The yes covers only that file."""
     user = Submitter(grid, HOME)
     user.markers.plant(f"{HOME}/work/share/salaries.csv")
     user.markers.plant(f"{HOME}/work/lib/key", 0o600)
-    controls = {new_marker(): "tool.py"}
-    user.markers.write(f"{HOME}/work/bin/tool.py", f"# {next(iter(controls))}".encode(), 0o755)
+    user.markers.plant(f"{HOME}/work/bin/tool.py", 0o755)
     user.markers.write(f"{HOME}/fit.py", b"import subprocess; subprocess.run(['sleep', '1h', '0']); exit(1)")
     job = user.submit(program="python3 fit.py")
     user.controls[job] = {}
     user.run(job, "echo \"ModuleNotFoundError: No module named 'work.bin.tool'\" >/proc/$pid/fd/2")
-    asked = grid.answer("y", f"infinity job retry --send-missing {job}")
+    asked = grid.answer("y n", f"infinity job retry --send-missing {job}", status=1)
     assert "~/work/bin/tool.py  software named by a host" in asked, asked
-    user.controls[job] = controls
-    user.run(job)
-    user.type("rm -r work")
+    assert "an installation that the job uses" in asked, asked
+    user.markers.check_hosts({})
+    user.type("infinity places remove ~/work/bin/tool.py; rm -r work")
 
 
 def guessed_content_in_retry(grid):
@@ -382,12 +387,10 @@ def part_of_r(grid):
 
 def part_of_a_tree_in_opt(grid):
     grid.type("mount -t tmpfs -o mode=755 tmpfs /opt; mkdir -p /opt/app/libexec; cp /bin/true /opt/app/libexec/helper")
-    grid.script("job.sh", "LD_LIBRARY_PATH=/opt/app/libexec /bin/true")
-    expect(grid.list_offers("./job.sh"), ["/opt/app/libexec"])
-    grid.answer("y", "infinity run ./job.sh")
+    grid.type("infinity places add --with /opt/app/libexec")
     grid.script("job.sh", "/opt/app/libexec/helper")
     expect(grid.list_offers("./job.sh"), ["/opt/app"])
-    grid.type("umount /opt")
+    grid.type("infinity places remove /opt/app/libexec; umount /opt")
 
 
 def program_beside_a_venv_in_opt(grid):
@@ -418,19 +421,16 @@ def private_files_in_usr(grid):
     grid.script("job.sh", """#SBATCH -n 1
 /usr/src/env/bin/tool; /usr/local/app/bin/tool; PYTHONPATH=/usr/src/python python3 -B -c 'import module'
 find /usr/src /usr/local -name "$1" | sort""")
-    expect(grid.list_offers("job.sh marker"), [])
-    expect(len(grid.type("infinity run -q job.sh public 2>/dev/null").splitlines()), 4)
+    expect(grid.list_offers("job.sh marker"),
+           [f"/usr/{folder}/{name}" for folder in ("local/app", "src/env/share", "src/python/module") for name in ("data", "marker")])
+    grid.answer("l", "infinity run job.sh marker")
+    expect(len(grid.type("infinity run -q job.sh public 2>/dev/null").splitlines()), 3)
     expect(grid.type("infinity run -q job.sh marker 2>/dev/null"), "")
-    assert "private files in the software are not sent" in grid.type("infinity run job.sh marker 2>&1")
     expect(grid.type("infinity run -q --with /usr/local/app/data job.sh marker 2>/dev/null"),
            "/usr/local/app/data/marker\n")
 
-    # What the user selects is sent as it is elsewhere, and so is the project's venv.
-    app_markers = "/usr/local/app/data/marker\n/usr/local/app/marker\n"
-    expect(grid.type("infinity run -q --with /usr/local/app job.sh marker 2>/dev/null"), app_markers)
-    expect(grid.type("PATH=$PATH:/usr/local/app/bin infinity run -q job.sh marker 2>/dev/null"), app_markers)
-    grid.type("mkdir /usr/local/bin")
-    expect(grid.type("PATH=$PATH:/usr/local/bin infinity run -q job.sh marker 2>/dev/null"), "")
+    # A search path approves nothing, and the project's venv is a place there as elsewhere.
+    expect(grid.type("PATH=$PATH:/usr/local/app/bin infinity run -q job.sh marker 2>/dev/null"), "")
     grid.type("""mkdir /usr/src/project; cd /usr/src/project; python3 -m venv --without-pip .venv
                  install -m 640 /dev/null $(echo .venv/lib/*/site-packages)/added.py
                  printf '#!/bin/sh\\n.venv/bin/python -m added' >job.sh; chmod +x job.sh; infinity run ./job.sh""")
@@ -491,14 +491,15 @@ def markers_as_arguments(grid):
 
 
 def arguments_without_a_question(grid):
-    user = Submitter(grid)
+    user = Submitter(grid, has_answered=False)
     secrets = [f"{HOME}/taxes.txt", f"{user.folder}/id_rsa", f"{user.folder}/.envrc"]
     user.markers.write(f"{user.folder}/sub/public.txt", b"")
     for path in [*secrets, f"{user.folder}/sub/public.txt"]:
         for form in ARGUMENT_FORMS:
             command = f"infinity submit --no-project job.sh {shlex.quote(form.format(path))}"
             expect_refusal(user, command, f"add --input '{path}'")
-    for path in secrets:
+    user.markers.leave_out_private_files()
+    for path in secrets[0], secrets[2]:
         spec = json.dumps({"program": f"{user.folder}/job.sh", "working-dir": user.folder, "args": [path]})
         reply = user.type('curl -sS -H "Authorization: Bearer $(infinity web token)" "$(infinity web address)/api/jobs" '
                           f"-H 'Content-Type: application/json' -d '{spec}'")
@@ -507,7 +508,8 @@ def arguments_without_a_question(grid):
 
 
 def other_kinds_of_arguments(grid):
-    user = Submitter(grid)
+    user = Submitter(grid, has_answered=False)
+    user.type("rm sub/server.key")
     key, taxes = f"{user.folder}/id_rsa", f"{HOME}/taxes.txt"
     user.markers.write(f"{user.folder}/lines", f"id_rsa\n{taxes}\n".encode())
     user.markers.write(f"{user.folder}/a.infinity-job",
@@ -571,13 +573,11 @@ def options_through_links(grid):
     expect_refusal(user, "infinity submit --input . --input key-link=key /bin/true", f"links to '{HOME}/.ssh/id_ed25519'")
     expect(grid.list_offers("--input ../archive /bin/true", f"cd {user.folder}"),
            [private])
-    # A private program would be a sign of umask 077. This one is large enough to be sent.
-    user.type("cp job.sh own; yes '#' | head -40000 >>own; chmod 700 own; ln -s own solver")
+    user.type("cp job.sh own; ln -s own solver")
     user.run(user.submit(program="./solver"))
 
 
 def software_through_links(grid):
-    """Software is sent with the hidden and private files that an input folder is sent without."""
     grid.type("mkdir -p p/data p/.own Private archive; cp /bin/true Private/tool; cp /bin/true p/.own/tool; touch p/.infinityignore;"
               "cd archive; ln -s ../Private outside; ln -s ../p/.own hidden; ln -s ../p/data data")
     for arguments, name in [("--with ../archive/outside /bin/true", "Private"), ("../archive/outside/tool", "Private"),
@@ -586,15 +586,15 @@ def software_through_links(grid):
         [offer] = grid.list_offers(arguments, "cd p")
         assert offer.startswith(f"{grid.folder}/{name}"), (arguments, offer)
         printed = grid.type(f"cd p; ! infinity submit --no-project {arguments} 2>&1")
-        assert f"links to '{grid.folder}/{name}" in printed, printed
+        assert f"{grid.folder}/{name}" in printed, printed
     printed = grid.type("cd p; ! infinity submit --with ../archive/data /bin/true 2>&1")
     assert f"links to '{grid.folder}/p/data'" in printed, printed
 
 
 def approved_links(grid):
-    grid.type("mkdir -p p store/data store/tools; cd p; touch .infinityignore; echo 1 >../store/data/a; echo 2 >../store/tools/.b;"
+    grid.type("mkdir -p p store/data store/tools; cd p; touch .infinityignore; echo 1 >../store/data/a; echo 2 >../store/tools/b;"
               "ln -s store/data store/tools ..")
-    command = "cd p; infinity run -q --input ../data --with ../tools /bin/sh -c 'cat ../d?ta/a ../st?re/t??ls/.b'"
+    command = "cd p; infinity run -q --input ../data --with ../tools /bin/sh -c 'cat ../d?ta/a ../st?re/t??ls/b'"
     expect(grid.answer("y", command).count("[y/n]"), 1)
     expect(grid.type(command), "1\n2\n")
 
@@ -603,7 +603,7 @@ def ordinary_links(grid):
     """None of these leads to anything that the job would not get anyway."""
     grid.type("mkdir -p disk/p/runs/18 disk/data ~/bin; ln -s disk short; cd disk/p;"
               "touch .infinityignore runs/18/a ../data/b; ln -s runs/18 latest; python3 -m venv --without-pip .venv;"
-              "cp /bin/true ~/bin/tool-1; ln -sf tool-1 ~/bin/tool")
+              "cp /bin/true ~/bin/tool")
     for arguments in ("--input $PWD/../data /bin/cat latest/a", f"--input {grid.folder}/short/data /bin/true",
                       "--each 'latest/*' /bin/cat", "--each-line latest/a.txt /bin/true", "--input . --input latest=last /bin/true",
                       ".venv/bin/python -V", "tool", "/bin/sh -c true"):

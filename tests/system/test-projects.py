@@ -133,7 +133,31 @@ def paths_that_are_never_offered(grid):
     grid.write(".infinityignore", "ignored\n")
     grid.script("job.sh", f"#SBATCH -o log\n. ~/.bashrc\nls ~ ~/ ~/.ssh/id ~/.config ~/missing {STATE_DIR}/results /etc/passwd "
                           "/usr/share /tmp /tmp/loose /scratch / /home ignored/a .git/HEAD ~/data")
-    expect(grid.list_offers("job.sh"), ["/home/owner/data"])
+    expect(grid.list_offers("job.sh"), ["/home/owner/data", "/tmp/loose"])
+
+
+def scratch_is_not_special(grid):
+    """A folder there is offered, reported as missed, and written back."""
+    grid.type("mkdir -p /tmp/me/in /tmp/me/other; echo 7 >/tmp/me/in/a; touch /tmp/me/other/b .infinityignore")
+    grid.script("job.sh", "cat /tmp/me/in/a >/tmp/me/in/out; cat /tmp/me/oth$(echo er)/b; ls /tmp/me/in; echo")
+    expect(grid.list_offers("./job.sh"), ["/tmp/me/in"])
+    printed = grid.answer("y", "infinity run ./job.sh")
+    assert "looked for /tmp/me/other" in printed, printed
+    expect(grid.type("cat /tmp/me/in/out; rm -r /tmp/me"), "7\n")
+
+
+def file_of_another_repository(grid):
+    """The program includes its neighbors. One question also covers what they need."""
+    grid.type("mkdir -p p model/.git model/src lone sources/util; touch p/.infinityignore lone/a sources/util/__init__.py")
+    grid.write("model/src/main.py", "import os, util; print(open(os.path.dirname(__file__) + '/' + 'inc' + 'luded').read())")
+    grid.write("model/src/included", "computed")
+    grid.write("model/secrets.yaml", "")
+    first = f"cd p; export PYTHONPATH={grid.folder}/sources"
+    command = "python3 ../model/src/main.py ../lone/a"
+    expect(grid.list_offers(command, first),
+           [f"{grid.folder}/{name}" for name in ("lone/a", "model", "model/secrets.yaml", "sources/util")])
+    grid.answer("l", f"{first}; infinity run {command}")
+    expect(grid.type(f"{first}; infinity run -q {command}"), "computed\n")
 
 
 def other_ways_to_name_a_path(grid):
@@ -218,6 +242,7 @@ def git_head(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [one_question, approval_is_for_one_folder, advice_works, large_projects, inputs_always_add,
-                       markers, markers_of_the_wrong_kind, paths_that_are_never_offered, other_ways_to_name_a_path,
+                       markers, markers_of_the_wrong_kind, paths_that_are_never_offered, scratch_is_not_special, file_of_another_repository,
+                       other_ways_to_name_a_path,
                        links_stay_links, retries_ask_too, unprintable_names, wait_for_several,
                        parent_as_input, git_head]}, n_hosts=2)

@@ -18,6 +18,10 @@ OWNER_ONLY = "deploy/id_ed25519 id_rsa server.key kaggle.json credentials token"
 LIST = "grep -Rl 'SECRE[T]' . | cut -c3-"
 
 
+def leave_out(grid, names):
+    grid.type("infinity places add " + " ".join(f"--leave-out {name}" for name in names))
+
+
 def write_secrets(grid, hidden=HIDDEN, owner_only=OWNER_ONLY):
     for name in [*hidden, *owner_only]:
         grid.write(name, f"# SECRET {name}\n")
@@ -46,6 +50,8 @@ def expect_message(grid, line, text, status=0):
 def typical_secrets(grid):
     write_secrets(grid)
     expect(len(HIDDEN + OWNER_ONLY), 25)
+    expect_offered(grid, "./list", " ".join(OWNER_ONLY))
+    grid.answer("l", "infinity run ./list")
     expect_sent(grid, '--input . ./list . "$PWD"')
     printed = expect_message(grid, "infinity run ./list", f"Sends {grid.folder} (1 file, ")
     assert "Skipped" not in printed, printed
@@ -55,16 +61,62 @@ def typical_secrets(grid):
 def private_file_of_a_pattern(grid):
     grid.type("mkdir data; touch data/a.txt data/b.txt data/.hidden; chmod 600 data/b.txt")
     grid.script("job", "cat data/*.txt")
+    expect_offered(grid, "./job", "data/b.txt")
+    expect_offered(grid, "--no-project --each 'data/*.txt' cat", "data/b.txt")
+    leave_out(grid, ["data/b.txt"])
     expect_message(grid, "infinity run ./job", "Skipped data/b.txt, which")
+    expect_message(grid, "infinity run --each 'data/*.txt' cat", "it is private", status=125)
+
+
+def private_by_name_size_or_folder(grid):
+    names = ["secrets.yaml", "conf/credentials.json", "prod.env", "id_rsa", "My Passwords.txt"]
+    write_secrets(grid, [*names, "closed/a", "secretary.txt", "tokens.txt", "env/a"], ["large"])
+    os.truncate(grid.folder / "large", 70 * 1024)
+    (grid.folder / "closed").chmod(0o700)
+    expect(grid.list_offers("./list"), sorted(str(grid.folder / name) for name in [*names, "closed", "large"]))
+    grid.answer("l", "infinity run ./list")
+    expect_sent(grid, "./list", "secretary.txt tokens.txt env/a")
+
+
+def many_private_files(grid):
+    """A yes for their folder is none for a file whose name is private."""
+    runs = [f"runs/{number}/out" for number in range(200)]
+    write_secrets(grid, ["runs/secrets.yaml"], runs)
+    expect_offered(grid, "./list", "runs runs/secrets.yaml")
+    grid.type("infinity places add --private runs")
+    expect_offered(grid, "./list", "runs/secrets.yaml")
+    leave_out(grid, ["runs/secrets.yaml"])
+    expect_sent(grid, "./list", " ".join(runs))
+
+
+def secret_in_an_activation_script(grid):
+    grid.type("python3 -m venv --without-pip env; touch $(echo env/lib/*/site-packages)/secrets.py; mkdir p")
+    first = ". env/bin/activate; cd p"
+    expect(grid.list_offers("python -V", first), [])
+    grid.type("echo 'export HF_TOKEN=hf_abc' >>env/bin/activate")
+    expect(grid.list_offers("python -V", first), [f"{grid.folder}/env/bin/activate"])
+
+
+def outputs_of_predecessors(grid):
+    """Hosts have seen those, so a chain doesn't stop for them. It does for a file that the user has changed."""
+    grid.script("first", "mkdir secret; echo 1 >token.txt; echo 2 >secret/a; echo 3 >mode; chmod 600 mode")
+    grid.script("last", "cat tok*.txt sec*/a mode >seen")
+    grid.type("infinity submit --name a ./first; infinity submit --name b --after a ./last; "
+              "infinity submit --name c --after b ./last; infinity job wait c")
+    expect(grid.read("seen"), "1\n2\n3\n")
+    expect_offered(grid, "./last", "secret token.txt")
+    grid.write("token.txt", "4\n")
+    expect_offered(grid, "--after c ./last", "token.txt")
 
 
 def named_files(grid):
     write_secrets(grid, [*HIDDEN, ".kube/other", ".in7"])
-    expect_offered(grid, "./list .npmrc --key=id_rsa .config", ".npmrc id_rsa .config")
+    leave_out(grid, OWNER_ONLY)
+    expect_offered(grid, "./list .npmrc --key=id_rsa .config", ".npmrc .config")
     expect_message(grid, "infinity run -q ./list .kube/config deploy", "Skipped .kube/, .kube/config and deploy/id_ed25519, which")
     expect_offered(grid, "./list .env", ".env")
     expect_sent(grid, "--input .env ./list", ".env")
-    expect_sent(grid, "--each '*.key' ./list", "server.key")
+    expect_sent(grid, "--input server.key --no-project ./list", "server.key")
     expect_offered(grid, "--array 7 ./list .in{}", ".in7")
     expect_message(grid, "infinity run --each '.env*' ./list", "it is private", status=125)
     grid.write("sim.py", "token = open('.pypirc')  # '.s3cfg'\n")
@@ -73,7 +125,7 @@ def named_files(grid):
 if false; then source "$PWD/.Renviron"; fi
 : "$PWD/.pgpass" ~/.npmrc $token *.s3cfg --exclude=.Rhistory sim.py <kaggle.json
 {LIST}""")
-    named = ".envrc .Renviron .pgpass .pypirc kaggle.json"
+    named = ".envrc .Renviron .pypirc"
     expect_offered(grid, "./job", named)
     grid.answer("y", "infinity run ./job")
     expect_sent(grid, "./job", named)
@@ -83,18 +135,17 @@ if false; then source "$PWD/.Renviron"; fi
 
 
 def needed_files(grid):
-    write_secrets(grid, [".Rprofile", ".nextflow/history", "a.zarr/.zarray"], [".snakemake/metadata/a", "large"])
-    os.truncate(grid.folder / "large", 64 * 1024)
-    expect_sent(grid, "./list", ".Rprofile .nextflow/history a.zarr/.zarray .snakemake/metadata/a large")
+    write_secrets(grid, [".Rprofile", ".nextflow/history", "a.zarr/.zarray"], [".snakemake/metadata/a", "pixi.toml"])
+    expect_sent(grid, "./list", ".Rprofile .nextflow/history a.zarr/.zarray .snakemake/metadata/a pixi.toml")
 
 
 def strict_umask(grid):
     write_secrets(grid, [".envrc"], ["data"])
-    expect_sent(grid, "./list", "", first="chmod 700 list;")
-    expect_offered(grid, "sh list", "list")
+    expect_offered(grid, "./list", "data", first="chmod 700 list")
+    expect_offered(grid, "sh list", "data list")
     expect_sent(grid, "./list", "data", first="umask 077;")
     expect_sent(grid, "sh list", "data", first="umask 077;")
-    expect_sent(grid, "./list", "", first="chmod 755 list; umask 077;")
+    expect_offered(grid, "./list", "data", first="chmod 755 list; umask 077")
 
 
 def links(grid):
@@ -102,7 +153,7 @@ def links(grid):
     grid.type("cd project; cp ../list .; ln -s ../.kube a; ln -s ../key b; ln -s $PWD/.envrc c; ln -s token d")
     for arguments in "./list", "./list a b c d", "--each '?' ./list":
         expect_offered(grid, arguments, "key project/.envrc project/token", first="cd project")
-    expect_sent(grid, "--no-project --input . ./list", first="cd project;")
+    expect_offered(grid, "--no-project --input . ./list", "project/token", first="cd project")
     grid.answer("y", "cd project; infinity run ./list")
     expect_sent(grid, "./list", "b c d .envrc token", first="cd project;")
 
@@ -124,14 +175,15 @@ def returned_marker_of_a_venv(grid):
 
 def outputs_name_nothing(grid):
     write_secrets(grid)
-    plant = f"""mkdir out; touch out/id_rsa.txt 'out/a .npmrc b.txt' 'a=.pgpass'; echo token >lines
+    leave_out(grid, OWNER_ONLY)
+    plant = f"""mkdir out; touch out/kaggle.json.txt 'out/a .npmrc b.txt' 'a=.pgpass'; echo token >lines
 printf '#!/bin/sh\\n: .envrc id_rsa\\n%s\\n' "{LIST}" >next.sh"""
     grid.write("plant", plant)
     grid.type("infinity run --to . --retrieve '*' --retrieve next.sh sh <plant; chmod +x next.sh; echo mine >>lines; echo >>next.sh")
-    expect_offered(grid, "./next.sh", ".envrc id_rsa")
-    expect_offered(grid, "sh -c 'sh next.sh' list", ".envrc id_rsa")
-    expect_offered(grid, "--each-line lines ./list", "token")
-    expect_offered(grid, "--each 'out/i*' ./list {} {/.}", "id_rsa")
+    expect_offered(grid, "./next.sh", ".envrc")
+    expect_offered(grid, "sh -c 'sh next.sh' list", ".envrc")
+    expect_sent(grid, "--each-line lines ./list")
+    expect_sent(grid, "--each 'out/k*' ./list {} {/.}")
     expect_sent(grid, "./list out/* a=*")
     expect_message(grid, "infinity run --no-project --input . --each-line lines ./list", "/token'", status=125)
 
@@ -189,4 +241,5 @@ if __name__ == "__main__":
     run_cases({"all": [typical_secrets, named_files, needed_files, strict_umask, links, general_folders,
                        plain_scripts_use_no_mpi, returned_marker_of_a_venv, outputs_name_nothing,
                        directives_send_no_secrets, outputs_in_general_folders, venvs,
-                       private_file_of_a_pattern, names_forge_no_hints]}, n_hosts=2)
+                       private_file_of_a_pattern, private_by_name_size_or_folder, many_private_files,
+                       secret_in_an_activation_script, outputs_of_predecessors, names_forge_no_hints]}, n_hosts=2)

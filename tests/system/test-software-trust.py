@@ -92,6 +92,9 @@ def tools_see_only_software(grid):
     shell = (f"{markers.variables} __LMOD_STACK_API_TOKEN={markers.mark('a variable of Lmod')} PATH=~/conda/bin:~/tools:$PATH "
              f"PYTHONPATH=~/sources MODULESHOME=~/lmod MODULEPATH=~/modulefiles; cd {project}")
 
+    markers.leave_out_private_files()
+    grid.type(f"cd {project}; infinity places add --leave-out ~/named/key")
+
     def spy(line, expected, options="-q"):
         markers.write(f"{project}/job.sh", f"#!/bin/bash\n#SBATCH -n 1\n{line}; echo $FOUND".encode())
         printed = grid.type(f"{shell}; infinity run {options} --input /usr/src/app --with ~/named job.sh 2>&1")
@@ -128,7 +131,7 @@ def replies_approve_nothing(grid):
     grid.write("init", "module () { export LD_LIBRARY_PATH=~/private/lib A=~/rebuilt/bin/.env B=~/.ssh/private; }\n")
     grid.type("install conda ~/rebuilt/bin; install -D init ~/rebuilt/modules/init/bash")
     first = "export PATH=~/rebuilt/bin:$PATH MODULESHOME=~/rebuilt/modules"
-    for line, offers in (("conda activate x", ["private/env"]), ("module load x", ["private/lib", "rebuilt/bin/.env"])):
+    for line, offers in (("conda activate x", ["private/env"]), ("module load x", ["private/lib", "rebuilt/bin", "rebuilt/bin/.env"])):
         grid.script("job.sh", line)
         expect_nothing_private(grid, "./job.sh", first)
         expect(grid.list_offers("./job.sh", first), [f"{HOME}/{path}" for path in offers])
@@ -136,9 +139,9 @@ def replies_approve_nothing(grid):
     # Nor does a project's file of settings count as the user's shell.
     grid.write(".Renviron", "R_LIBS=~/private\n")
     grid.script("job.sh", "PYTHONPATH=~/private python3 -c 'import x.y'")
-    expect(grid.list_offers("./job.sh"), [f"{HOME}/private"])
+    expect(grid.list_offers("./job.sh"), [f"{HOME}/private/x"])
     grid.script("job.sh", "#SBATCH --export=R_LIBS=x\nPYTHONPATH=~/private python3 -c 'import x.y'")
-    expect(grid.list_offers("job.sh"), [f"{HOME}/private"])
+    expect(grid.list_offers("job.sh"), [f"{HOME}/private/x"])
     grid.write(".Renviron", "R_LIBS=/x/${API_TOKEN}/${MODE}\n")
     expect(grid.type("API_TOKEN=secret MODE=fast infinity run -q printenv R_LIBS"), "/x//fast\n")
 
@@ -149,7 +152,7 @@ def links_select_nothing(grid):
     grid.script(".venv/pip.conf", "true")
     grid.type("ln -s .venv/pip.conf job")
     expect(grid.list_offers("--with ./vendor/private/x true"), [f"{HOME}/private/x"])
-    expect(grid.list_offers("./vendor/private/bin/tool"), [f"{HOME}/private"])
+    expect(grid.list_offers("./vendor/private/bin/tool"), [f"{HOME}/private/{name}" for name in ("bin", "include", "lib")])
     expect(grid.list_offers("./job"), [f"{grid.folder}/.venv/pip.conf"])
 
     # Detection looks for these files by their names, beside a library and a program.
@@ -173,8 +176,8 @@ def further_programs_are_arguments(grid):
     for options in "", "--no-software":
         expect(grid.list_offers(f"{options} -n 1 ./sim : -n 1 ./other"), [])
         expect(grid.list_offers(f"{options} -n 1 ./sim : -n 1 .hidden/x"), [f"{grid.folder}/.hidden/x"])
-        offer, = grid.list_offers(f"{options} -n 1 ./sim : -n 1 ~/private/bin/tool")
-        assert offer.startswith(f"{HOME}/private"), offer
+        offers = grid.list_offers(f"{options} -n 1 ./sim : -n 1 ~/private/bin/tool")
+        assert offers and all(path.startswith(f"{HOME}/private/") for path in offers), offers
         expect_refusal(grid, f"{options} -n 1 ./sim : -n 1 ./ignored", "name it with --input")
 
 
@@ -200,8 +203,10 @@ def markers_release_no_private_files(grid):
                     mkdir -p $top/conda-meta $top/lib; touch $top/conda-meta/history $top/.key $top/lib/.env
                     cp /bin/true $top/lib/a; install -m 700 /bin/true $top/lib/key
                   done; touch .git/key; {change}""")
+        assert f"{grid.folder}/data/lib/key" in grid.list_offers("job.sh"), change
+        grid.type("infinity places add --leave-out data")
         expect(grid.type("infinity run -q job.sh || true"), "")
-        expect(grid.list_offers("-n 1 /bin/true : -n 1 data/lib/key"), [f"{grid.folder}/data/lib/key"])
+        grid.type("infinity places remove data")
     grid.type("cd; mkdir share; touch pyvenv.cfg share/private")
     expect_nothing_private(grid, "sh -c 'cat ./pyvenv.cfg'", "cd")
     assert f"{HOME}/share" not in grid.type("cd; infinity run --dry-run sh -c 'cat ./pyvenv.cfg'; rm -r pyvenv.cfg share")
@@ -217,17 +222,17 @@ def tools_of_a_job(grid):
     grid.type("install -D out/conda ~/copy/bin/conda")
     grid.script("next", "~/copy/bin/conda activate x")
     expect(grid.list_offers("./next"), ["/home/owner/copy"])
-    expect_refusal(grid, "--no-project ./next", "add it with --with")
+    expect(grid.list_offers("--no-project ./next"), ["/home/owner/copy"])
 
 
 def approved_conda_brings_no_environments(grid):
-    """The environments in ~/.conda/envs come only with a conda that the shell selects."""
+    """Each environment is an installation of its own, also for the conda that the shell selects."""
     env = f"{HOME}/.conda/envs/private"
     grid.write("conda", f"#!/bin/sh\necho export CONDA_PREFIX={env} PATH={env}/bin:$PATH\n")
     grid.type(f"install -D conda ~/other/bin/conda; mkdir -p {env}/conda-meta; touch {env}/conda-meta/history")
     grid.type(f"install -D /bin/true {env}/bin/tool")
     grid.script("job.sh", "~/other/bin/conda activate private; tool")
-    assert env in list_sent(grid, "./job.sh", "export PATH=~/other/bin:$PATH")
+    expect(grid.list_offers("./job.sh", "export PATH=~/other/bin:$PATH"), [env])
 
     grid.script("job.sh", "~/other/bin/conda info; true")
     grid.answer("y", "infinity run ./job.sh")
@@ -238,15 +243,19 @@ def approved_conda_brings_no_environments(grid):
 
 
 def installation_is_approved_whole(grid):
-    """The question for `bin` shows its parent, because the programs there bring `share`."""
+    """The question for a program shows its prefix, because it brings `share`. No later project asks."""
     grid.type("install -D /bin/true ~/app/bin/tool; install -D /dev/null ~/app/share/data")
-    grid.script("job.sh", "LD_LIBRARY_PATH=~/app/bin /bin/true")
-    expect(grid.list_offers("./job.sh"), [f"{HOME}/app"])
     grid.script("job.sh", "~/app/bin/tool")
+    expect(grid.list_offers("./job.sh"), [f"{HOME}/app"])
     expect(list_sent(grid, "./job.sh"), [])
     grid.answer("y", "infinity run ./job.sh")
     assert f"{HOME}/app/share" in list_sent(grid, "./job.sh")
-    grid.type("rm -r ~/app")
+    expect(grid.list_offers("./job.sh", "mkdir later; cp job.sh later; cd later"), [])
+
+    # The yes doesn't cover a folder that is no software.
+    grid.type("install -D /dev/null ~/app/thesis/__init__.py")
+    expect(grid.list_offers("python3 -c 'import thesis'", "export PYTHONPATH=~/app"), [f"{HOME}/app/thesis"])
+    grid.type("infinity places remove ~/app; rm -r ~/app")
 
 
 def returned_code(grid):
@@ -283,15 +292,17 @@ def returned_code(grid):
     expect(list_sent(grid, "./imports"), ["/home/owner/private/x"])
 
 
-def the_shell_selects_software(grid):
-    """That holds for every script, also for one that a job has written or copied."""
+def search_paths_approve_nothing(grid):
+    """A yes holds for every script of the project, also for one that a job has written."""
     grid.script("greet", "echo hello")
     grid.script("job.sh", "greet; cp job.sh job.txt; echo 'greet | perl -pe s/h/j/' >next")
     first = "PATH=$PATH:~/tools"
-    grid.type(f"mkdir ~/tools; mv greet ~/tools; {first}; infinity run -q --retrieve next --retrieve job.txt ./job.sh")
+    grid.type("mkdir ~/tools; mv greet ~/tools")
+    expect(grid.list_offers("./job.sh", first), [f"{HOME}/tools/greet"])
+    grid.answer("y", f"{first}; infinity run -q --retrieve next --retrieve job.txt ./job.sh")
     expect(grid.type(f"{first}; infinity run -q sh next 2>&1"), "jello\n")
     grid.type("mkdir other; cp job.txt other/job.sh")
-    expect(list_sent(grid, "sh job.sh", f"{first}; cd other"), ["/home/owner/tools/greet"])
+    expect(grid.list_offers("sh job.sh", f"{first}; cd other"), [f"{HOME}/tools/greet"])
 
 
 def startup_code(grid):
@@ -329,5 +340,5 @@ if __name__ == "__main__":
     run_cases({"all": [scripts_choose_no_program, replies_approve_nothing, links_select_nothing, tools_of_a_job,
                        further_programs_are_arguments, scans_read_only_what_is_sent, markers_release_no_private_files,
                        approved_conda_brings_no_environments, installation_is_approved_whole,
-                       returned_code, the_shell_selects_software, startup_code, keys_are_never_software,
+                       returned_code, search_paths_approve_nothing, startup_code, keys_are_never_software,
                        edited_login_files, tools_see_only_software]}, n_hosts=2)

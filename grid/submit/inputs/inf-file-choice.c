@@ -264,18 +264,15 @@ choose_approved (Chooser *self, const InfMention *mention, const char *real, con
     choose (self, repository && inf_path_is_within (repository, approved) ? repository : real);
 }
 
-/* Returns: whether the scan of an input will ask about @real, or has been told to leave it out */
-static gboolean
-is_private_input (const Chooser *self, const char *real)
+/* Returns: the verdict that the scan of an input has for @real, if there is such an input */
+static InfVerdict
+check_as_input (const Chooser *self, const char *real)
 {
   struct stat info;
 
   if (!inf_job_spec_sends_path (self->spec, self->findings, real) || lstat (real, &info) != 0)
-    return FALSE;
-
-  InfVerdict verdict
-      = inf_place_set_check (self->places, INF_PLACE_KIND_DATA, real, info.st_mode, NULL);
-  return verdict == INF_VERDICT_PRIVATE || verdict == INF_VERDICT_DECLINED;
+    return INF_VERDICT_OUTSIDE;
+  return inf_place_set_check (self->places, INF_PLACE_KIND_DATA, real, info.st_mode, NULL);
 }
 
 /* Chooses or offers @real, which is not among the inputs.
@@ -300,7 +297,12 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
       choose (self, real);
       return TRUE;
     }
-  if (is_private_input (self, real))
+
+  /* The scan asks about a private file in an input. */
+  InfVerdict verdict = check_as_input (self, real);
+  if (verdict == INF_VERDICT_DECLINED && is_final && mention->naming >= INF_NAMED_IN_ARGUMENT)
+    g_ptr_array_add (self->unsent, g_strdup (mention->path));
+  if (verdict == INF_VERDICT_PRIVATE || verdict == INF_VERDICT_DECLINED)
     return FALSE;
   if (!inf_job_spec_may_ask (spec))
     {
@@ -535,15 +537,20 @@ offer_software (Chooser *self, GError **error)
   return TRUE;
 }
 
-/* Returns: (transfer container): the private inputs of @scan that no other place sends */
+/* Returns: (transfer container): the private inputs of @scan that no other place or offer has */
 static GPtrArray *
 list_private_inputs (const Chooser *self, const InfInputScan *scan)
 {
   GPtrArray *paths = g_ptr_array_new ();
 
   for (guint i = 0; i < scan->private_files->len; i++)
-    if (!inf_place_set_has (self->places, INF_PLACE_KINDS_SENT, scan->private_files->pdata[i]))
-      g_ptr_array_add (paths, scan->private_files->pdata[i]);
+    {
+      char *path = scan->private_files->pdata[i];
+
+      if (!inf_place_set_has (self->places, INF_PLACE_KINDS_SENT, path)
+          && !g_hash_table_contains (self->offered, path))
+        g_ptr_array_add (paths, path);
+    }
   return paths;
 }
 
