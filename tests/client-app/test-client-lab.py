@@ -95,7 +95,7 @@ def run_in_repository(app, infinity_client, folder):
     subprocess.run([infinity_client, run / "copy.infinity-job"], check=True, timeout=30)
     app.wait_shows("3 files, ")
     app.press("Run")
-    app.wait_shows("The repository, also what Git ignores")
+    app.wait_shows("later jobs of this job file")
     # The user has not typed a job file's arguments.
     app.wait_shows("Named in the command")
     app.press("Send")

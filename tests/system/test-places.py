@@ -75,7 +75,7 @@ def refusal_names_the_command(grid):
 
 def http_job_is_refused_with_the_command(grid):
     """Its working directory is named through a link."""
-    grid.type("mkdir p; ln -s p link; echo 1 >p/secrets.yaml; infinity web enable")
+    grid.type("mkdir p; ln -s p link; echo 1 >p/secrets.yaml")
     spec = json.dumps({"program": "/bin/true", "no-software": True, "working-dir": f"{grid.folder}/link",
                        "inputs": [[".", f"{grid.folder}/p"]]})
     post = ('curl -sS -H "Authorization: Bearer $(infinity web token)" "$(infinity web address)/api/jobs" '
@@ -107,6 +107,10 @@ def job_file_has_its_own_answers(grid):
     expect(list_places(grid, options="--project a.infinity-job"),
            [("data/a", "data", "p/a.infinity-job"), ("runs/new", "destination", "p/a.infinity-job")])
     expect(list_places(grid), [])
+    grid.write("p/a.infinity-job", "[Infinity Job]\nVersion=1\nProgram=/bin/true\nSaveTo=/home/owner\n")
+    grid.type(grid.find_answer(f"cd p; {RUN} a.infinity-job"))
+    grid.type(f"cd p; {RUN} a.infinity-job")
+    expect_error(grid, "infinity places add --project p/a.infinity-job --to ~/.ssh", "holds keys")
 
 
 def answers_of_0_12(grid):

@@ -7,6 +7,7 @@
 #include "grid/submit/inputs/inf-offer-rules.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
+#include "libinfinity/spec/inf-project-folder.h"
 
 #include <stdlib.h>
 
@@ -87,6 +88,15 @@ explain_refusal (const char *real, const char *home, const char *project)
   return NULL;
 }
 
+/* A job cannot read its destination, so that may also be the home directory. */
+static const char *
+explain_destination_refusal (const char *real)
+{
+  return inf_project_folder_is_usable (real)
+             ? NULL
+             : "it is a system folder, or holds keys or a node's state";
+}
+
 /* A job creates its destination, so the end of @path may be missing. */
 static char *
 resolve_destination (const char *path)
@@ -126,7 +136,8 @@ add_path_offer (GPtrArray *offers, const InfPlaceView *place, const Request *req
       = is_destination ? resolve_destination (place->path) : realpath (place->path, NULL);
   if (!real)
     return inf_error_set_errno (error, INF_ERROR_NOT_FOUND, "cannot add '%s'", place->path);
-  const char *refusal = explain_refusal (real, home, request->project);
+  const char *refusal = is_destination ? explain_destination_refusal (real)
+                                       : explain_refusal (real, home, request->project);
   if (refusal)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot add '%s': %s", real, refusal);
 
