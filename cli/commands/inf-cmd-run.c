@@ -522,6 +522,7 @@ approve (const InfJobSpec *spec, InfPlanView *plan, GError **error)
     return FALSE;
   plan->n_input_files = current->n_input_files;
   plan->has_outside_inputs = current->has_outside_inputs;
+  plan->n_left_out = current->n_left_out;
   plan->input_bytes = current->input_bytes;
   plan->sends_no_files = current->sends_no_files;
   return TRUE;

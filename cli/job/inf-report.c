@@ -569,6 +569,8 @@ describe_inputs (const InfPlanView *plan)
   g_autofree char *project = inf_display_path (plan->project ?: "");
   g_autofree char *safe_project = inf_text_make_safe (project);
 
+  if (plan->n_left_out > 0)
+    inf_set_string (&amount, g_strdup_printf ("%s; %u left out", amount, plan->n_left_out));
   if (*project)
     return g_strdup_printf ("%s%s (%s)", safe_project,
                             plan->has_outside_inputs ? " and other paths" : "", amount);

@@ -195,6 +195,13 @@ inf_project_folder_apply (InfJobSpec *spec, gboolean is_wanted)
 
   if (!dir || !inf_project_folder_is_usable (dir) || spec->gets_named_files)
     return;
+  /* A job file has no project. It gets what it names, and what its script names in its folder. */
+  if (spec->job_file)
+    {
+      if (!spec->to && access (inf_job_spec_get_project_dir (spec), W_OK) == 0)
+        spec->to = g_strdup (inf_job_spec_get_project_dir (spec));
+      return;
+    }
   g_autofree char *project = spec->never_asks ? g_strdup (dir) : find_project (dir);
   gboolean has_project = !spec->no_project && !inf_project_folder_is_general (dir)
                          && (is_wanted || is_used (spec, project));

@@ -63,6 +63,8 @@ static const InfField plan_fields[] = {
     .help = "The project folder; empty if the job has none" },
   { "outside-inputs", INF_BOOLEAN (InfPlanView, has_outside_inputs), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether the job gets files outside the project" },
+  { "left-out", INF_UINT32 (InfPlanView, n_left_out), .flags = INF_FIELD_OPTIONAL,
+    .help = "The number of private inputs that the user has chosen to leave out" },
   { "sends-no-files", INF_BOOLEAN (InfPlanView, sends_no_files), .flags = INF_FIELD_OPTIONAL,
     .help = "Whether the user's program starts in an empty folder" },
 };

@@ -39,6 +39,7 @@ typedef struct
   guint64 input_bytes;
   const char *project;
   gboolean has_outside_inputs;
+  guint n_left_out;
   gboolean sends_no_files;
   guint64 large_result_bytes;
   gint64 unattended_us;

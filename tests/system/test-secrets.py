@@ -54,6 +54,7 @@ def typical_secrets(grid):
     grid.answer("l", "infinity run ./list")
     expect_sent(grid, '--input . ./list . "$PWD"')
     printed = expect_message(grid, "infinity run ./list", f"Sends {grid.folder} (1 file, ")
+    assert "; 6 left out)" in printed, printed
     assert "Skipped" not in printed, printed
     expect_message(grid, "infinity run --dry-run ./list", "FILES\nlist\n\nSKIPPED\n.Renviron\n")
 

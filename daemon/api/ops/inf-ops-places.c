@@ -52,22 +52,6 @@ is_job_file (const char *project)
   return g_file_test (project, G_FILE_TEST_IS_REGULAR);
 }
 
-static gboolean
-is_scratch_root (const char *real)
-{
-  g_autofree char *own = g_build_filename (INF_JOB_FOLDER_SCRATCH, g_get_user_name (), NULL);
-  const char *const roots[] = { "/tmp", "/var/tmp", "/dev/shm", INF_JOB_FOLDER_SCRATCH, own, NULL };
-
-  for (const char *const *root = roots; *root; root++)
-    {
-      g_autofree char *real_root = inf_path_resolve (*root);
-
-      if (g_str_equal (real, real_root))
-        return TRUE;
-    }
-  return FALSE;
-}
-
 /* Returns: (nullable): why no job may be offered @real */
 static const char *
 explain_refusal (const char *real, const char *home, const char *project)
@@ -77,7 +61,7 @@ explain_refusal (const char *real, const char *home, const char *project)
 
   if (inf_path_is_within (home, real))
     return "it contains all your files; name a folder in it";
-  if (is_scratch_root (real))
+  if (inf_path_is_scratch_root (real))
     return "unrelated files collect there; name a folder in it";
   if (!inf_software_may_be_offered (real, &spec))
     return "it has credentials or a node's state";

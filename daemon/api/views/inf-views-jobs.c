@@ -528,6 +528,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfJo
     .n_input_files = inputs->n_files,
     .input_bytes = inputs->size_bytes,
     .project = spec->working_dir && inf_job_spec_has_input (spec, project) ? project : NULL,
+    .n_left_out = inputs->n_left_out,
     .has_outside_inputs = inputs->has_outside_inputs,
     .sends_no_files = spec->kind != INF_PROGRAM_BUILTIN && spec->inputs->len == 0
                       && inputs->n_files == 0 && !spec->each && !spec->after[0],

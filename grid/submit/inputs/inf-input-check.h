@@ -7,8 +7,9 @@
 /* What a plan reports about a job's inputs. */
 typedef struct
 {
-  guint n_files;               /* of a program; see inf_input_scan_count() */
-  guint64 size_bytes;          /* of those files */
+  guint n_files;      /* of a program; see inf_input_scan_count() */
+  guint64 size_bytes; /* of those files */
+  guint n_left_out;   /* the private files and folders that the user has chosen to leave out */
   gboolean has_outside_inputs; /* whether some are outside the project */
   InfCause *refusal;           /* why a built-in task cannot use its input, or NULL */
   guint64 large_result_bytes;  /* that task's estimated output, or 0 if it needs no warning */

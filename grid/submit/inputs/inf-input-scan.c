@@ -1130,16 +1130,23 @@ inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error
  * The files of an array's tasks don't count, because the user has named them. @error must not be
  * %NULL. Blocks. */
 gboolean
-inf_input_scan_count (const InfScanRequest *request, guint *ret_n_files, guint64 *ret_size_bytes,
-                      GError **error)
+inf_input_scan_count (const InfScanRequest *request, InfInputCheck *check, GError **error)
 {
   g_auto (Walk) walk = { 0 };
 
   walk_init (&walk, request, TRUE);
   if (!add_all (&walk, error) && *error)
     return FALSE;
-  *ret_n_files = g_hash_table_size (walk.scan->sources);
-  *ret_size_bytes = inf_tree_count_bytes (walk.scan->files->files);
+  check->n_files = g_hash_table_size (walk.scan->sources);
+  check->size_bytes = inf_tree_count_bytes (walk.scan->files->files);
+  for (guint i = 0; i < walk.scan->private_files->len; i++)
+    {
+      const char *path = walk.scan->private_files->pdata[i];
+
+      check->n_left_out
+          += !g_hash_table_contains (walk.entries, path)
+             && inf_place_filter_get_answer (request->filter, path) == INF_VERDICT_DECLINED;
+    }
   return TRUE;
 }
 

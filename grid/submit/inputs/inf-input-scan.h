@@ -4,6 +4,7 @@
 #include "grid/detect/inf-input-names.h"
 #include "grid/detect/inf-place-filter.h"
 #include "grid/software/inf-manifest.h"
+#include "grid/submit/inputs/inf-input-check.h"
 #include "libinfinity/spec/inf-file-list.h"
 
 /**
@@ -81,8 +82,7 @@ typedef struct
 } InfScanRequest;
 
 InfInputScan *inf_input_scan_run (const InfScanRequest *request, InfCopy *copy, GError **error);
-gboolean inf_input_scan_count (const InfScanRequest *request, guint *ret_n_files,
-                               guint64 *ret_size_bytes, GError **error);
+gboolean inf_input_scan_count (const InfScanRequest *request, InfInputCheck *check, GError **error);
 void inf_input_scan_measure (const InfJobSpec *spec, const InfJobFindings *findings,
                              const char *path, guint *ret_n_files, guint64 *ret_size_bytes);
 char **inf_input_scan_dup_skipped (const InfInputScan *scan, guint max_paths);

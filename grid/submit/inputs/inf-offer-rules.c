@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-offer-rules.h"
 
 #include "common/inf-dir.h"
+#include "common/inf-error.h"
 #include "grid/detect/inf-main-script.h"
 #include "grid/submit/inputs/inf-job-file-paths.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -18,9 +19,6 @@
 /* The paths that every sandbox has. */
 #define SANDBOX_PATHS "^/(proc|sys|dev(?!/shm/))(/|$)|^/(usr|etc)$|^/etc/(passwd|group|hosts)$"
 #define STARTUP_FILES "/\\.(bashrc|bash_profile|profile|zshrc)$"
-
-static const char *const scratch_dirs[]
-    = { "/tmp", "/var/tmp", "/dev/shm", INF_JOB_FOLDER_SCRATCH, NULL };
 
 static char *
 dup_real_home (const InfJobSpec *spec)
@@ -78,12 +76,20 @@ is_tool_data (const char *real, const InfJobSpec *spec)
 }
 
 /* Every job has its own of these. What is in them is like any other path. */
-static gboolean
-is_scratch_root (const char *real)
+gboolean
+inf_path_is_scratch_root (const char *real)
 {
   g_autofree char *own = g_build_filename (INF_JOB_FOLDER_SCRATCH, g_get_user_name (), NULL);
+  const char *const roots[] = { "/tmp", "/var/tmp", "/dev/shm", INF_JOB_FOLDER_SCRATCH, own, NULL };
 
-  return g_strv_contains (scratch_dirs, real) || g_str_equal (real, own);
+  for (const char *const *root = roots; *root; root++)
+    {
+      g_autofree char *real_root = inf_path_resolve (*root);
+
+      if (g_str_equal (real, real_root))
+        return TRUE;
+    }
+  return FALSE;
 }
 
 static gboolean
@@ -118,11 +124,11 @@ inf_mention_may_be_offered (const InfMention *mention, const char *real, const I
     return FALSE;
   /* The user wants the path, and only has to confirm where it leads. */
   if (mention->naming == INF_NAMED_BY_OPTION_LINK)
-    return !has_credentials (real, spec) && !is_scratch_root (real);
+    return !has_credentials (real, spec) && !inf_path_is_scratch_root (real);
   /* The submitting shell has already run these. */
   if (g_regex_match_simple (STARTUP_FILES, real, G_REGEX_RAW, 0))
     return FALSE;
-  return !is_system_path (mention, real, spec, findings) && !is_scratch_root (real)
+  return !is_system_path (mention, real, spec, findings) && !inf_path_is_scratch_root (real)
          && !has_credentials (real, spec) && !is_tool_data (real, spec)
          && !inf_project_folder_ignores (top, real);
 }
@@ -134,7 +140,7 @@ inf_software_may_be_offered (const char *real, const InfJobSpec *spec)
   g_autofree char *home = dup_real_home (spec);
 
   return !inf_path_is_within (home, real) && !has_credentials (real, spec)
-         && !is_scratch_root (real);
+         && !inf_path_is_scratch_root (real);
 }
 
 /* Returns: whether a host's report about @real may lead to a question. The user has not chosen it,
@@ -212,7 +218,7 @@ inf_mention_is_missed (const InfMention *mention, const char *real, const InfJob
     return FALSE;
   /* The job has folders of these names. */
   if (inf_path_is_within (inf_job_spec_get_working_dir (spec), real)
-      || inf_path_is_within (home, real) || is_scratch_root (real))
+      || inf_path_is_within (home, real) || inf_path_is_scratch_root (real))
     return FALSE;
   /* Code names the job's own system files for many reasons. */
   if (mention->naming == INF_NAMED_IN_ARGUMENT)
@@ -221,4 +227,16 @@ inf_mention_is_missed (const InfMention *mention, const char *real, const InfJob
     return FALSE;
   return !inf_job_spec_uses_host_software (spec)
          || !g_regex_match_simple (HOST_SOFTWARE, mention->path, G_REGEX_RAW, 0);
+}
+
+/* Refuses the link @path, which the user may not be asked about. Returns: %FALSE */
+gboolean
+inf_link_refuse (const char *path, const char *real, const char *option, GError **error)
+{
+  g_autofree char *shown_path = g_filename_display_name (path);
+  g_autofree char *shown = g_filename_display_name (real);
+
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' links to '%s'; if you expect that, name that path with %s",
+                        shown_path, shown, option);
 }

@@ -12,6 +12,7 @@ gboolean inf_mention_is_sent_unasked (const InfMention *mention, const char *rea
                                       InfPlaceFilter *filter);
 gboolean inf_mention_may_be_offered (const InfMention *mention, const char *real,
                                      const InfJobSpec *spec, const InfJobFindings *findings);
+gboolean inf_path_is_scratch_root (const char *real);
 gboolean inf_software_may_be_offered (const char *real, const InfJobSpec *spec);
 gboolean inf_reported_path_may_be_offered (const char *real, const InfJobSpec *spec,
                                            const InfJobFindings *findings);
@@ -20,3 +21,4 @@ char *inf_mention_find_repository (const InfMention *mention, const char *real,
                                    InfPlaceFilter *filter);
 gboolean inf_mention_is_missed (const InfMention *mention, const char *real, const InfJobSpec *spec,
                                 const InfJobFindings *findings);
+gboolean inf_link_refuse (const char *path, const char *real, const char *option, GError **error);
