@@ -262,43 +262,6 @@ check_inputs (const InfPlanView *plan, GError **error)
   return TRUE;
 }
 
-static gboolean
-has_peer (const GPtrArray *peers, const char *name)
-{
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerView *peer = peers->pdata[i];
-      if (g_str_equal (peer->name, name) || inf_base32_is_abbreviation (name, peer->id))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-/* Warns about names in --exclude that match no known node. This is not an error, because the
- * host may be offline. The warning is printed even with --quiet, because after a typo the job
- * could run on the host that the user meant to exclude. */
-static gboolean
-warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
-{
-  char **names = spec->excluded;
-  g_autoptr (GVariant) rows = NULL;
-  g_autoptr (GPtrArray) peers = NULL;
-
-  if (!names[0])
-    return TRUE;
-  InfDBusNode1 *node = inf_client_get_node (inf_daemon_connection_open (error), error);
-  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error))
-    return FALSE;
-  peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error);
-  if (!peers)
-    return FALSE;
-  for (guint i = 0; names[i]; i++)
-    if (!has_peer (peers, names[i]))
-      inf_terminal_message (
-          "--exclude %s: no known node has this name; run 'infinity peers' for a list", names[i]);
-  return TRUE;
-}
-
 /* An array's plan describes one task. If that runs for free, as on this node, the rate that matters
  * is that of the next host. */
 static void
@@ -351,7 +314,7 @@ check_plan (InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  if (!plan || !check_inputs (plan, error) || !warn_of_unknown_excluded (spec, error))
+  if (!plan || !check_inputs (plan, error))
     return NULL;
   /* With whole hosts, only the plan shows that the job is too small for its script. */
   if (!plan->is_possible && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS)

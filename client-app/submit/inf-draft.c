@@ -31,8 +31,9 @@ static const char *const not_settings[]
 /* A loaded job keeps these, which say who chose its files. The user can neither see nor reset them.
  */
 static const char *const kept_settings[]
-    = { "implied-project", "named-files", "no-project", "never-asks", "script-variables",
-        "script-outputs",  "project-dir", "job-file",   "own-paths",  NULL };
+    = { "implied-project",  "named-files",    "no-project",  "never-asks",
+        "script-variables", "script-outputs", "project-dir", "job-file",
+        "own-paths",        "cluster-nodes",  NULL };
 /* The settings that are not advanced. */
 static const char *const basic_settings[]
     = { "args", "nodes",         "batch",       "step-slots", "image-from-script",

@@ -263,6 +263,8 @@ drop_conflicts (InfJobSpec *wanted, const InfJobSpec *spec)
   wanted->all_slots = wants_all_slots && !spec->has_slots && spec->ranks == 0;
   if (spec->all_slots)
     wanted->ranks = 0;
+  if (spec->excluded[0])
+    inf_set_strv (&wanted->cluster_nodes, g_new0 (char *, 1));
 }
 
 /* Copies each field that only the script has set. */

@@ -86,7 +86,7 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The first rows are set only by Infinity's own clients, so the HTTP API does not accept them. */
-#define N_INTERNAL 15
+#define N_INTERNAL 16
 
 static const InfField fields[] = {
   { "implied-project", INF_BOOLEAN (InfJobSpec, is_project_implied), .flags = INF_FIELD_OPTIONAL },
@@ -94,6 +94,8 @@ static const InfField fields[] = {
   { "strict-umask", INF_BOOLEAN (InfJobSpec, has_strict_umask), .flags = INF_FIELD_OPTIONAL },
   { "never-asks", INF_BOOLEAN (InfJobSpec, never_asks), .flags = INF_FIELD_OPTIONAL },
   { "script-variables", INF_STRV (InfJobSpec, script_variables), .max = INF_JOB_SPEC_MAX_ENV,
+    .flags = INF_FIELD_OPTIONAL },
+  { "cluster-nodes", INF_STRV (InfJobSpec, cluster_nodes), .max = INF_JOB_SPEC_MAX_NODES,
     .flags = INF_FIELD_OPTIONAL },
   { "script-outputs", INF_BOOLEAN (InfJobSpec, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
   { "job-file", INF_STRING (InfJobSpec, job_file), .flags = UNSET },

@@ -85,7 +85,8 @@ typedef struct
   guint cpus_per_rank; /* 0 if the user didn't say */
   char **hosts;        /* in order of preference; or NAME:SLOTS for each host, if @slots is 0 */
   char **excluded;
-  GPtrArray *inputs; /* InfJobInput */
+  char **cluster_nodes; /* those of @excluded that #SBATCH names; they need not be members */
+  GPtrArray *inputs;    /* InfJobInput */
   gboolean no_project;
   char **outputs; /* empty for all output files */
   char *to;

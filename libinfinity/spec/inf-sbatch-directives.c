@@ -254,7 +254,10 @@ apply_others (InfJobSpec *wanted, const InfSlurmOptions *options)
   if (options->node_list)
     inf_set_strv (&wanted->hosts, g_strsplit (options->node_list, ",", -1));
   if (options->excluded)
-    inf_set_strv (&wanted->excluded, g_strsplit (options->excluded, ",", -1));
+    {
+      inf_set_strv (&wanted->excluded, g_strsplit (options->excluded, ",", -1));
+      inf_set_strv (&wanted->cluster_nodes, g_strdupv (wanted->excluded));
+    }
   /* As in Slurm, the variable applies to the script and to srun. */
   if (options->appends != INF_SLURM_UNSET)
     wanted->env = g_environ_setenv (wanted->env, "SLURM_OPEN_MODE",

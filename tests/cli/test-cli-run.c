@@ -151,20 +151,6 @@ test_dry_run (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_unknown_excluded (Fixture *fixture, gconstpointer data)
-{
-  g_autoptr (InfCliRun) run = NULL;
-
-  fixture->fake->on_submitted = run_to_the_end;
-  inf_fake_node_take (&fixture->fake->peers, g_variant_new_parsed ("[{'name': <'oak'>}]"));
-  run = inf_cli_run (fixture->dir, "run", "--quiet", "--exclude", "oak,okk", "true", NULL);
-  g_assert_cmpint (run->status, ==, 0);
-  g_assert_cmpstr (run->err->str, ==,
-                   "--exclude okk: no known node has this name; run 'infinity peers' for a list\n"
-                   "Output files are in /out/sum-1\n");
-}
-
-static void
 test_json (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
@@ -880,7 +866,6 @@ main (int argc, char **argv)
   ADD ("quiet", test_quiet);
   ADD ("reports-software", test_reports_software);
   ADD ("dry-run", test_dry_run);
-  ADD ("unknown-excluded", test_unknown_excluded);
   ADD ("json", test_json);
   ADD ("arguments-are-passed-on", test_arguments_are_passed_on);
   ADD ("stdin-is-forwarded", test_stdin_is_forwarded);

@@ -26,6 +26,19 @@ def count_received(grid):
     return sum(count_received_bytes(grid.pids[host]) for host in grid.hosts[1:])
 
 
+def excluded_names(grid):
+    """After a typo, the job must not go to the host that the user meant."""
+    grid.script("job", "echo on $INFINITY_HOST")
+    for command in "run", "run --dry-run", "submit":
+        printed = grid.type(f"infinity {command} --exclude elm,ahs ./job 2>&1", status=125 if "run" in command else 1)
+        assert "cannot exclude 'ahs': no member" in printed, printed
+    grid.script("cluster", "#SBATCH --exclude=node17,oak,elm,fir,yew\necho on $INFINITY_HOST")
+    expect(grid.type("infinity run -q ./cluster"), "on ash\n")
+    assert "cannot exclude 'node17'" in grid.type("infinity run --exclude node17 ./cluster 2>&1", status=125)
+    grid.script("own", "#INFINITY --exclude ahs\ntrue")
+    assert "cannot exclude 'ahs'" in grid.type("infinity run ./own 2>&1", status=125)
+
+
 def make_software(grid, name):
     """Returns the option that sends it."""
     directory = grid.folder.with_name(name)
@@ -82,5 +95,5 @@ def only_a_large_array_spreads(grid):
         grid.finish(name)
 
 
-run_cases({"all": [each_software_finds_its_host, a_second_job_sends_little, inputs_and_outputs_count,
+run_cases({"all": [excluded_names, each_software_finds_its_host, a_second_job_sends_little, inputs_and_outputs_count,
                    only_a_large_array_spreads]}, 5)

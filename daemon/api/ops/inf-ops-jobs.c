@@ -4,6 +4,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-hint.h"
 #include "common/inf-picture-name.h"
 #include "common/inf-wire.h"
 #include "daemon/node/inf-node-grid.h"
@@ -64,6 +65,27 @@ expand_ids (const InfMembership *membership, char **entries, gboolean binds_name
   return TRUE;
 }
 
+/* After a typo, the job could run on the very host that the user meant to exclude. */
+static gboolean
+check_excluded (const InfMembership *membership, const InfJobSpec *spec, GError **error)
+{
+  for (char **name = spec->excluded; *name; name++)
+    {
+      InfPeerId id;
+
+      if (g_strv_contains ((const char *const *)spec->cluster_nodes, *name))
+        continue;
+      gboolean is_known = inf_node_name_resolve (membership, *name, &id, NULL);
+      if (!is_known || !inf_membership_lookup (membership, &id))
+        return inf_error_set (
+            error, INF_ERROR_INVALID,
+            "cannot exclude '%s': no member of the grid has this name or id" INF_HINT
+            "run 'infinity grid members' for a list",
+            *name);
+    }
+  return TRUE;
+}
+
 /* Like inf_job_spec_complete(), and expands the ids of hosts. @node must have a grid. */
 static gboolean
 complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
@@ -72,7 +94,8 @@ complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
 
   return inf_job_spec_complete (spec, inf_node_get_builtins (node), error)
          && expand_ids (membership, spec->hosts, TRUE, error)
-         && expand_ids (membership, spec->excluded, FALSE, error);
+         && expand_ids (membership, spec->excluded, FALSE, error)
+         && check_excluded (membership, spec, error);
 }
 
 /* Decodes a job spec. A node without a grid creates its own.
