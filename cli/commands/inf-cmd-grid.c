@@ -9,6 +9,7 @@
 #include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
+#include "libinfinity/client/inf-reply.h"
 #include "libinfinity/views/inf-identity-view.h"
 #include "libinfinity/views/inf-member-view.h"
 
@@ -224,14 +225,30 @@ join_grid (InfDBusNode1 *node, char **arguments, GError **error)
   return TRUE;
 }
 
-/* Unlike inf_terminal_confirm(), this defaults to yes, also without a terminal. */
+/* Says what joining means, unless the owner has turned hosting off. */
+static gboolean
+announce_hosting (GError **error)
+{
+  InfDBusHost1 *host = inf_client_get_host (inf_daemon_connection_open (error), error);
+  InfSettings policy;
+
+  if (!host)
+    return FALSE;
+  inf_reply_decode_policy (&policy, inf_dbus_host1_get_policy (host));
+  if (policy.hosting)
+    inf_terminal_message ("As a member, this node will run the other members' jobs in a sandbox.\n"
+                          "To turn that off, run 'infinity host stop'.");
+  return TRUE;
+}
+
+/* Unlike inf_terminal_confirm(), this defaults to yes. */
 static gboolean
 confirm_join (const char *grid_name, const char *inviter, GError **error)
 {
   char answer[64] = "";
 
-  if (!isatty (STDIN_FILENO) || !isatty (STDERR_FILENO))
-    return TRUE;
+  if (!announce_hosting (error))
+    return FALSE;
   g_printerr ("Join the grid '%s'%s%s? [Y/n] ", grid_name, *inviter ? ", invited by " : "",
               inviter);
   if (read (STDIN_FILENO, answer, sizeof answer) > 0 && strchr ("yY\n", answer[0]))
@@ -255,8 +272,14 @@ run_join (char **arguments, GError **error)
       = text ? inf_client_get_node (inf_daemon_connection_open (error), error) : NULL;
   if (!node
       || !inf_dbus_node1_call_resolve_invite_sync (node, text, &token, &grid_name, &inviter, NULL,
-                                                   error)
-      || !confirm_join (grid_name, inviter, error) || !change_grid (join_grid, &token, error))
+                                                   error))
+    return INF_EXIT_FAILURE;
+  gboolean has_terminal = isatty (STDIN_FILENO) && isatty (STDERR_FILENO);
+  if (has_terminal && !confirm_join (grid_name, inviter, error))
+    return INF_EXIT_FAILURE;
+  if (!change_grid (join_grid, &token, error))
+    return INF_EXIT_FAILURE;
+  if (!has_terminal && !announce_hosting (error))
     return INF_EXIT_FAILURE;
   return INF_EXIT_SUCCESS;
 }

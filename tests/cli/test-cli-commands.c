@@ -257,6 +257,7 @@ test_join_reads_standard_input (Fixture *fixture, gconstpointer data)
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:abc', '', false)"));
+  inf_cli_assert_contains (run->err->str, "will run the other members' jobs");
 }
 
 static gboolean

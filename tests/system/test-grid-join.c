@@ -99,7 +99,9 @@ test_codes (void)
 
   grid_must (grid, "oak", "daemon", "stop", NULL);
   grid_must (grid, "oak", "daemon", "start", NULL);
-  grid_assert_prints_on (grid, "elm", on_terminal, "*, invited by oak? [Y/n] *Joined the grid*");
+  grid_assert_prints_on (
+      grid, "elm", on_terminal,
+      "*will run the other members' jobs*, invited by oak? [Y/n] *Joined the grid*");
   join_and_be_refused (grid, "ash", code + 1, "a code has 12 letters and digits");
   join_and_be_refused (grid, "ash", bad_port, "invalid address");
   grid_must (grid, "ash", "grid", "join", by_name, NULL);
