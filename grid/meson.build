@@ -27,7 +27,8 @@ infinity_mmap = shared_module('infinity-mmap', 'runtime/sandbox/helper/infinity-
 infinity_opens = shared_module('infinity-opens', opens_sources,
   name_prefix: '', include_directories: root_inc, gnu_symbol_visibility: 'hidden',
   # Outline atomics, the default on ARM, would need libgcc.
-  c_args: ['-fno-sanitize=all', '-fno-stack-protector',
+  # The library replaces syscall(), but must not record its own calls; see inf-lookup-calls.c.
+  c_args: ['-fno-sanitize=all', '-fno-stack-protector', '-Dsyscall=inf_own_syscall',
            meson.get_compiler('c').get_supported_arguments('-mno-outline-atomics')],
   link_args: ['-nostdlib', '-fno-sanitize=all'],
   install: true, install_dir: libexec_dir)

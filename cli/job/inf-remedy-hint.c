@@ -154,8 +154,10 @@ describe (const InfRemedy *remedy, const char *name)
     case INF_REMEDY_WORKFLOW:
       return g_strdup ("the job calls sbatch, so submit it with --workflow");
     case INF_REMEDY_REQUEST_INTERNET:
-      return g_strdup ("the job had no internet access; request it with --internet, or send the "
-                       "downloaded files with --with");
+      return g_strdup_printf (
+          "the job %s%s%shad no internet access; request it with --internet, or "
+          "send the downloaded files with --with",
+          *names ? "tried to reach " : "", names, *names ? ", but " : "");
     case INF_REMEDY_PROGRAM:
       return g_strdup_printf ("give the program's path to send it with the job, or ask host owners "
                               "to run 'infinity host set --offers %s'",

@@ -119,6 +119,9 @@ inf_remedy_text_describe (const InfRemedy *remedy)
     return g_strdup_printf (ngettext ("The job looked for %s, which was not sent.",
                                       "The job looked for %s, which were not sent.", n_paths),
                             paths);
+  if (remedy->code == INF_REMEDY_REQUEST_INTERNET && n_paths > 0)
+    /* Translators: %s is a list of host names */
+    return g_strdup_printf (_ ("The job tried to reach %s, but had no internet access."), paths);
   if (remedy->code == INF_REMEDY_OTHER_GPU)
     /* Translators: %s is a model of GPU */
     return g_strdup_printf (_ ("If the program is right, the card or its driver may be too old for "

@@ -43,8 +43,8 @@ static const InfField fields[] = {
   { "value", INF_UINT64 (InfRemedy, value),
     .help = "The new value of a setting, in the unit of the job spec; otherwise 0" },
   { "names", INF_STRV (InfRemedy, names),
-    .help
-    = "The paths to send, which a host has named; the program that hosts lack; or a model of GPU" },
+    .help = "The paths to send or the domains to reach, which a host has named; the program that "
+            "hosts lack; or a model of GPU" },
   { "retry", INF_BOOLEAN (InfRemedy, is_retry),
     .help = "Whether it retries the job, instead of submitting a new one" },
 };

@@ -237,11 +237,12 @@ test('grid-missed-files', missed_test,
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-missed-software', missed_test,
   args: [meson.project_build_root(), 'errors_in_a_file', 'array_errors_in_a_file', 'header_and_library',
-    'healthy_gcc'],
+    'healthy_gcc', 'healthy_mpi', 'system_calls', 'scratch_is_recorded', 'host_names'],
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 600, depends: grid_programs, priority: 1)
 test('grid-missed-tools', missed_test,
   args: [meson.project_build_root(), 'late_failure', 'healthy_python', 'healthy_r', 'healthy_java',
-    'healthy_lammps', 'healthy_snakemake', 'probed_command', 'computed_r'],
+    'healthy_lammps', 'healthy_snakemake', 'probed_command', 'computed_r', 'pip_without_internet',
+    'julia_checks_a_file'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-workflow-tools', find_program('test-workflow-tools.py'), args: meson.project_build_root(),

@@ -9,7 +9,7 @@ import shutil
 import sys
 
 sys.dont_write_bytecode = True
-from program_cases import BENCH, create_venv, run_cases
+from program_cases import BENCH, MICROMAMBA, create_conda_environment, create_venv, run_cases
 
 LOOKED_FOR = re.compile(r"he job looked for (.*), which w(?:as|ere) not sent")
 SETTINGS = """.bashrc .profile .inputrc .gitconfig .Rhistory .Renviron .R/Makevars .lesshst .condarc .python_history
@@ -133,6 +133,72 @@ def flood(case):
     expect_named(run(case, "-q ./job"), "~/late/data")
 
 
+def system_calls(case):
+    """libuv passes statx() to syscall()."""
+    case.type("mkdir ~/raw; cd ~/raw; touch checked opened; mkdir folder")
+    case.write("probe.c", r"""#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int main (void) {
+  char info[256];
+  int home = open (getenv ("HOME"), O_PATH);
+  if (syscall (SYS_statx, home, "raw/checked", 0, 0, info) != -1 || errno != ENOENT) return 1;
+  if (syscall (SYS_openat, home, "raw/opened", O_RDONLY) != -1 || errno != ENOENT) return 2;
+  if (syscall (SYS_openat, home, "raw/folder/new", O_WRONLY | O_CREAT, 0666) != -1) return 3;
+  if (syscall (SYS_statx, home, NULL, 0, 0, info) != -1) return 4;
+  return syscall (SYS_getpid) != getpid ();
+}
+""")
+    case.type("gcc -D_GNU_SOURCE probe.c -o probe; rm probe.c")
+    printed = run(case, "-q ./probe")
+    expect_named(printed, "~/raw/checked, ~/raw/opened and ~/raw/folder")
+    assert "status" not in printed, printed
+
+
+def scratch_is_recorded(case):
+    case.write("job", "#!/bin/sh\nfor top in scratch tmp; do test -e /$top/me/in.dat; done\n"
+                      "tr '\\0' '\\n' </infinity/lookups | grep -a /in.dat\n")
+    assert run(case, "-q ./job") == "/scratch/me/in.dat\n/tmp/me/in.dat\n"
+
+
+def host_names(case):
+    """The job hides its errors, and succeeds. It can name anything, as a host can."""
+    ignored = ["localhost", "$(hostname)", "nodot", "192.0.2.1", "elm.local", "'a b.example.org'",
+               "\"$(printf 'a\\033[2J.example.org')\"", "$(printf 'long.%.0s' $(seq 60))org"]
+    case.write("job", f'#!/bin/sh\nfor name in {" ".join(ignored)} "$@"; do getent ahosts "$name"; done >/dev/null\n'
+                      'test -e "$HOME/$(echo unsent)"\necho finished\n')
+    assert run(case, "-q ./job") == "finished\n"
+    expected = "he job tried to reach data.example.org, but had no internet access"
+    printed = run(case, "--name offline ./job Data.Example.org. data.example.org")
+    assert expected in printed and "--internet" in printed and "status" not in printed, printed
+    assert expected in case.type("infinity job show offline-1")
+    remedy = show(case, "offline-1")["remedy"]
+    assert (remedy["code"], remedy["names"]) == ("request-internet", ["data.example.org"]), remedy
+    printed = run(case, "-q --array 1-20 ./job n{}.example.org")
+    assert re.search(r"tried to reach (n\d+.example.org(, | and )){3}13 more", printed), printed
+    # A missed file keeps its remedy.
+    printed = run(case, "-q ./job data.example.org", first="touch ~/unsent")
+    assert expected in printed and "--send-missing" in printed, printed
+
+
+def pip_without_internet(case):
+    case.write("job.sh", "#!/bin/sh\n#SBATCH --time=5\n"
+                         "pip install --user --break-system-packages --retries 0 absent\necho finished\n")
+    printed = run(case, "job.sh")
+    assert "tried to reach pypi.org" in printed and "\nstatus" not in printed, printed
+
+
+def julia_checks_a_file(case):
+    create_conda_environment(case.folder / "../julia", "julia")
+    case.type("mkdir ~/tables; touch ~/tables/a.csv")
+    case.write("sim.jl", 'println(isfile(joinpath(homedir(), "tables", ARGS[1])))\n')
+    first = "export CONDA_PREFIX=$(realpath ../julia); PATH=$CONDA_PREFIX/bin:$PATH; julia sim.jl a.csv"
+    expect_named(run(case, "--memory 2G julia sim.jl a.csv", first), "~/tables/a.csv")
+    expect_healthy(case, "--memory 2G julia sim.jl b.csv", first)
+
+
 def errors_in_a_file(case):
     """Each attempt fails at the next command, and prints nothing."""
     commands = ["ninja", "xmllint", "openssl", "git", "make"]
@@ -198,6 +264,7 @@ def expect_healthy(case, arguments, first="true"):
     case.type("git init -q; touch .DS_Store .env; mkdir -p __pycache__ .vscode; touch .vscode/settings.json")
     for _ in range(2):
         printed = run(case, arguments, first=f"PATH=~/bin:~/.local/bin:$PATH; {first}")
+        assert "tried to reach" not in printed, printed
         assert "looked for" not in printed and "retrying" not in printed and "\nstatus" not in printed, printed
 
 
@@ -209,6 +276,12 @@ def healthy_shell(case):
 def healthy_gcc(case):
     case.write("a.c", '#include <math.h>\n#include <stdio.h>\nint main (int n) { printf ("%f", sin (n)); }\n')
     expect_healthy(case, "sh -c 'gcc a.c -lm -o /tmp/a && /tmp/a'")
+
+
+def healthy_mpi(case):
+    case.write("a.c", "#include <mpi.h>\nint main (void) { MPI_Init (0, 0); MPI_Barrier (MPI_COMM_WORLD); MPI_Finalize (); }\n")
+    case.type("mpicc a.c -o a")
+    expect_healthy(case, "-N 2 -n 4 ./a")
 
 
 def healthy_python(case):
@@ -255,6 +328,11 @@ NEEDS = {
     replaced_project: SHELL,
     damaged_table: SHELL,
     flood: SHELL,
+    system_calls: ("/usr/bin/gcc", "gcc"),
+    scratch_is_recorded: SHELL,
+    host_names: SHELL,
+    pip_without_internet: ("/usr/bin/pip", "python3-pip"),
+    julia_checks_a_file: (MICROMAMBA, "micromamba"),
     errors_in_a_file: ("/usr/bin/xmllint", "libxml2-utils"),
     array_errors_in_a_file: ("/usr/bin/xmllint", "libxml2-utils"),
     header_and_library: ("/usr/include/zlib.h", "zlib1g-dev"),
@@ -264,6 +342,7 @@ NEEDS = {
     late_failure: ("/usr/bin/ninja", "ninja-build"),
     healthy_shell: SHELL,
     healthy_gcc: ("/usr/bin/gcc", "gcc"),
+    healthy_mpi: ("/usr/bin/mpicc", "libopenmpi-dev"),
     healthy_python: VENV,
     healthy_r: ("/usr/bin/Rscript", "r-base-core"),
     healthy_java: ("/usr/bin/javac", "default-jdk-headless"),

@@ -1,6 +1,8 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
+#include "common/inf-display.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inputs/inf-held-spec.h"
@@ -181,6 +183,19 @@ describe_missed (char **paths)
                           paths[1] ? "were" : "was");
 }
 
+/* Returns: (transfer full) (nullable): a notice for a job that has another remedy */
+static char *
+describe_missed_hosts (char **hosts)
+{
+  g_autofree char *names = inf_display_strv (hosts);
+
+  if (!hosts[0])
+    return NULL;
+  return g_strdup_printf ("The job tried to reach %s, but had no internet access." INF_HINT
+                          "request it with --internet",
+                          names);
+}
+
 /* A program that measures its own time has counted the suspension too. */
 static char *
 describe_suspended_time (const InfJob *job)
@@ -238,6 +253,9 @@ join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, cons
   /* Healthy programs look for optional software too. */
   g_autofree char *missed_software
       = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE ? describe_missed (software) : NULL;
+  g_autofree char *missed_hosts = has_ended && remedy->code != INF_REMEDY_REQUEST_INTERNET
+                                      ? describe_missed_hosts (job->notices.missed_hosts)
+                                      : NULL;
   const char *idle_gpus = has_ended ? describe_idle_gpus (job, &status->resources) : NULL;
   g_autofree char *other_gpu = describe_other_gpu (job);
   const char *parts[] = { idle_gpus,
@@ -246,6 +264,7 @@ join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, cons
                           status->notices.text,
                           job->delivery.export_notice,
                           job->delivery.export_errors,
+                          missed_hosts,
                           missed_paths,
                           missed_software };
   GString *text = g_string_new (NULL);

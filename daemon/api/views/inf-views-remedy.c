@@ -48,12 +48,17 @@ needs_retries_to_move (const InfJobContext *context, const InfJob *job, const In
 static void
 add_reports (InfRemedy *remedy, const InfJob *job, gboolean may_send)
 {
-  if (job->notices.remedy != INF_REMEDY_NONE)
+  if (job->notices.remedy == INF_REMEDY_REQUEST_INTERNET)
+    replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->notices.missed_hosts));
+  else if (job->notices.remedy != INF_REMEDY_NONE)
     replace (remedy, job->notices.remedy, NULL);
   else if (may_send && job->delivery.unsent_folders[0])
     replace (remedy, INF_REMEDY_SEND_FOLDERS, g_strdupv (job->delivery.unsent_folders));
   else if (may_send && job->notices.missed_paths[0])
     replace (remedy, INF_REMEDY_SEND_FILES, g_strdupv (job->notices.missed_paths));
+  /* This comes last, because programs also look for updates, and do without them. */
+  else if (job->notices.missed_hosts[0])
+    replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->notices.missed_hosts));
 }
 
 static void

@@ -5,6 +5,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdarg.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -130,4 +132,113 @@ INF_INTERCEPT (int, execvp, (const char *name, char *const argv[]))
 INF_INTERCEPT (int, execvpe, (const char *name, char *const argv[], char *const env[]))
 {
   return watch_search (INF_NEXT (execvpe) (name, argv, env), name);
+}
+
+/* libuv, and so Julia and Node.js, look for files with syscall(). In this library's own code, the
+ * build has renamed that to inf_own_syscall(), which records nothing. */
+#undef syscall
+long syscall (long number, ...);
+
+#define N_SYSCALL_ARGUMENTS 6
+
+/* Like the C library, this passes on six arguments, however many the caller has given.
+ * @ret_arguments: receives them */
+static long
+forward_syscall (long number, va_list list, long ret_arguments[static N_SYSCALL_ARGUMENTS])
+{
+  long *a = ret_arguments;
+
+  for (int i = 0; i < N_SYSCALL_ARGUMENTS; i++)
+    a[i] = va_arg (list, long);
+  return INF_NEXT (syscall) (number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
+
+long
+inf_own_syscall (long number, ...)
+{
+  long arguments[N_SYSCALL_ARGUMENTS];
+  va_list list;
+
+  va_start (list, number);
+  long result = forward_syscall (number, list, arguments);
+  va_end (list);
+  return result;
+}
+
+static void
+note_failed_open (int dir, const char *path, long flags)
+{
+  if (flags & O_CREAT)
+    inf_lookups_note_failed_creation (dir, path);
+  else
+    inf_lookups_note_failure (dir, path);
+}
+
+/* Call this after the system call @number with the arguments @a has failed with ENOENT. */
+static void
+note_failed_syscall (long number, const long *a)
+{
+  const char *first = (const char *)a[0];
+  const char *second = (const char *)a[1];
+  int dir = (int)a[0];
+
+  switch (number)
+    {
+    /* With AT_EMPTY_PATH, these two accept NULL. */
+    case SYS_statx:
+      watch_check (-1, dir, second ?: "", (int)a[2]);
+      break;
+#ifdef SYS_newfstatat
+    case SYS_newfstatat:
+      watch_check (-1, dir, second ?: "", (int)a[3]);
+      break;
+#endif
+    case SYS_faccessat:
+      watch_check (-1, dir, second, 0);
+      break;
+    case SYS_faccessat2:
+      watch_check (-1, dir, second, (int)a[3]);
+      break;
+    case SYS_openat:
+      note_failed_open (dir, second, a[2]);
+      break;
+    case SYS_openat2:
+      note_failed_open (dir, second, (long)((const struct open_how *)a[2])->flags);
+      break;
+    case SYS_execveat:
+      inf_lookups_note_failure (dir, second);
+      break;
+    case SYS_chdir:
+    case SYS_execve:
+      inf_lookups_note_failure (AT_FDCWD, first);
+      break;
+/* Newer architectures lack the calls without a folder. */
+#ifdef SYS_open
+    case SYS_open:
+      note_failed_open (AT_FDCWD, first, a[1]);
+      break;
+    case SYS_stat:
+    case SYS_access:
+      watch_check (-1, AT_FDCWD, first, 0);
+      break;
+    case SYS_lstat:
+      inf_lookups_note_failure (AT_FDCWD, first);
+      break;
+#endif
+    default:
+      break;
+    }
+}
+
+INF_INTERCEPT (long, syscall, (long number, ...))
+{
+  long arguments[N_SYSCALL_ARGUMENTS];
+  va_list list;
+
+  va_start (list, number);
+  long result = forward_syscall (number, list, arguments);
+  va_end (list);
+  if (result == -1 && errno == ENOENT)
+    note_failed_syscall (number, arguments);
+  return result;
 }

@@ -7,6 +7,10 @@
 /* Longer paths are not recorded. The size includes the NUL. */
 #define INF_LOOKUP_MAX_PATH_BYTES 1024
 #define INF_LOOKUP_MAX_TEXT_BYTES (512 * 1024)
+/* A program that probes a million names in one folder must not crowd out the other folders. */
+#define INF_LOOKUP_MAX_MISSES_IN_FOLDER 200
+/* Precedes a host name in the text. The slash makes all host names count as one folder. */
+#define INF_LOOKUP_HOST_PREFIX "host:/"
 #define INF_LOOKUP_N_SLOTS 16384
 #define INF_LOOKUP_N_ACCESSES 262144
 
@@ -16,7 +20,8 @@
  * @n_misses: the number of paths in @text, by the hash of their folder
  * @hashes: a hash set of the paths in @text; 0 marks a free slot
  * @text: absolute paths that were not found, each followed by a NUL. A process that is killed while
- *   it adds one leaves more NULs. The paths may contain "." and ".."
+ *   it adds one leaves more NULs. The paths may contain "." and "..". Between them are the host
+ *   names that were not resolved, each after %INF_LOOKUP_HOST_PREFIX
  * @task_number: counts the array tasks that have started in the sandbox
  * @accesses: what the current task did first with each file; see inf-first-access.c
  *

@@ -14,8 +14,6 @@
 /* Records the paths that a job's programs did not find. The submitter decides which of them matter,
  * so this leaves out only what would fill the table. */
 
-/* A program that probes a million names in one folder must not crowd out the other folders. */
-#define MAX_MISSES_IN_FOLDER 200
 #define MAX_PROBES 32
 #define DEFAULT_SEARCH_PATH "/bin:/usr/bin"
 
@@ -143,7 +141,7 @@ hash_folder (char *path)
   return hash;
 }
 
-/* @path: absolute */
+/* @path: absolute, or the entry of a host name */
 static void
 record_miss (char *path)
 {
@@ -153,7 +151,8 @@ record_miss (char *path)
   if (!table || table->text_bytes >= INF_LOOKUP_MAX_TEXT_BYTES)
     return;
   _Atomic uint8_t *n_misses = &table->n_misses[hash_folder (path) % INF_LOOKUP_N_SLOTS];
-  if (*n_misses >= MAX_MISSES_IN_FOLDER || !add_hash (table, inf_write_mark_hash_path (path)))
+  if (*n_misses >= INF_LOOKUP_MAX_MISSES_IN_FOLDER
+      || !add_hash (table, inf_write_mark_hash_path (path)))
     return;
   atomic_fetch_add (n_misses, 1);
   uint32_t start = atomic_fetch_add (&table->text_bytes, size_bytes);
@@ -224,4 +223,21 @@ inf_lookups_note_failed_command (const char *name)
       dirs += strspn (dirs, ":");
     }
   errno = ENOENT;
+}
+
+/* Call this after the host @name was not resolved. Preserves errno. */
+__attribute__ ((noinline)) void
+inf_lookups_note_failed_host (const char *name)
+{
+  char entry[INF_LOOKUP_MAX_PATH_BYTES];
+  size_t prefix_length = strlen (INF_LOOKUP_HOST_PREFIX);
+  size_t name_bytes = strlen (name) + 1;
+  int saved_errno = errno;
+
+  if (prefix_length + name_bytes > sizeof entry)
+    return;
+  memcpy (entry, INF_LOOKUP_HOST_PREFIX, prefix_length);
+  memcpy (entry + prefix_length, name, name_bytes);
+  record_miss (entry);
+  errno = saved_errno;
 }

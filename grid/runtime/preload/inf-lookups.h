@@ -12,3 +12,4 @@ bool inf_lookups_make_absolute (int dir, const char *path,
 void inf_lookups_note_failure (int dir, const char *path);
 void inf_lookups_note_failed_creation (int dir, const char *path);
 void inf_lookups_note_failed_command (const char *name);
+void inf_lookups_note_failed_host (const char *name);

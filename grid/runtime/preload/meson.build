@@ -7,4 +7,5 @@ opens_sources = write_mark_source + files(
   'inf-job-control.c',
   'inf-listing.c',
   'inf-lookup-calls.c',
+  'inf-resolver-calls.c',
   'infinity-opens.c')

@@ -104,6 +104,8 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
       finish (reading);
       return;
     }
+  if (!driver->job->spec->internet)
+    inf_notices_add_missed_hosts (&driver->run->notices, lookups);
   const Query query = {
     .context = inf_job_context_ref (driver->context),
     .spec = inf_job_spec_ref (driver->job->spec),
@@ -126,7 +128,8 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
  * @client: of a host of the driver's run, which is running or collecting
  * @callback: gets a #GTask that succeeds unless it is cancelled
  *
- * Adds the missed paths to the notices of the run, unless that has left its state meanwhile.
+ * Adds the missed paths and host names to the notices of the run, unless that has left its state
+ * meanwhile.
  */
 void
 inf_lookup_reader_run_async (InfRunDriver *driver, InfLeaseClient *client,

@@ -108,6 +108,7 @@ static const InfField run_fields[] = {
   { "reported-remedy", INF_ENUM (InfRun, notices.remedy, inf_remedy_names),
     .flags = INF_FIELD_OPTIONAL },
   { "not-found", INF_STRV (InfRun, notices.not_found), .flags = INF_FIELD_OPTIONAL },
+  { "missed-hosts", INF_STRV (InfRun, notices.missed_hosts), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean

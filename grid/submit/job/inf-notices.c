@@ -2,11 +2,18 @@
 
 #include "common/inf-credits.h"
 #include "common/inf-hint.h"
+#include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/software/inf-missing.h"
 
 #include <string.h>
 
 #define MISSING_BILL_TEXT " has not sent its bill; "
+#define MAX_HOST_NAME_BYTES 253
+/* Neither an address, nor the name of a job's host, which has no dot. */
+#define DOMAIN_NAME "\\A([a-z0-9_-]{1,63}\\.)+[a-z][a-z0-9-]{1,62}\\z"
+/* No internet access would resolve these (RFC 6761, RFC 6762 and RFC 8375). Libraries probe them.
+ */
+#define LOCAL_DOMAIN "\\.(localhost|localdomain|local|internal|invalid|arpa)\\z"
 
 static const InfField fields[] = {
   { "text", INF_STRING (InfNotices, text), .flags = INF_FIELD_NULLABLE },
@@ -14,6 +21,7 @@ static const InfField fields[] = {
   { "missed-software", INF_STRV (InfNotices, missed_software) },
   { "remedy", INF_ENUM (InfNotices, remedy, inf_remedy_names) },
   { "not-found", INF_STRV (InfNotices, not_found), .flags = INF_FIELD_OPTIONAL },
+  { "missed-hosts", INF_STRV (InfNotices, missed_hosts), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_notices_type = { "job notices", INF_FIELDS (InfNotices, fields) };
@@ -57,6 +65,44 @@ inf_notices_add_missed (InfNotices *self, char **paths, char **software)
 {
   add_distinct (&self->missed_paths, paths, INF_NOTICES_MAX_MISSED_PATHS);
   add_distinct (&self->missed_software, software, INF_MISSING_MAX_MESSAGES);
+}
+
+/* @name: untrusted; @length bytes */
+static void
+add_missed_host (InfNotices *self, const char *name, gsize length)
+{
+  if (length > 0 && name[length - 1] == '.')
+    length--;
+  if (length > MAX_HOST_NAME_BYTES)
+    return;
+  g_autofree char *lowercase = g_ascii_strdown (name, (gssize)length);
+  gboolean is_domain = g_regex_match_simple (DOMAIN_NAME, lowercase, G_REGEX_RAW, 0);
+  if (is_domain && !g_regex_match_simple (LOCAL_DOMAIN, lowercase, G_REGEX_RAW, 0))
+    add_distinct (&self->missed_hosts, (char *[]){ lowercase, NULL }, INF_NOTICES_MAX_MISSED_HOSTS);
+}
+
+/* @lookups: untrusted; the text of an #InfLookupTable */
+void
+inf_notices_add_missed_hosts (InfNotices *self, GBytes *lookups)
+{
+  const gsize prefix_length = strlen (INF_LOOKUP_HOST_PREFIX);
+  gsize size_bytes;
+  const char *text = g_bytes_get_data (lookups, &size_bytes);
+  guint n_examined = 0;
+
+  for (gsize start = 0; start < size_bytes && n_examined < INF_LOOKUP_MAX_MISSES_IN_FOLDER;)
+    {
+      const char *entry = text + start;
+      gsize length = strnlen (entry, size_bytes - start);
+      gboolean is_complete = start + length < size_bytes;
+
+      if (is_complete && g_str_has_prefix (entry, INF_LOOKUP_HOST_PREFIX))
+        {
+          add_missed_host (self, entry + prefix_length, length - prefix_length);
+          n_examined++;
+        }
+      start += length + 1;
+    }
 }
 
 /* The first remedy stays. */
@@ -119,6 +165,7 @@ inf_notices_copy_not_found (InfNotices *self, const InfNotices *other)
 {
   add_distinct (&self->not_found, other->not_found, INF_MISSING_MAX_MESSAGES);
   inf_notices_add_missed (self, other->missed_paths, other->missed_software);
+  add_distinct (&self->missed_hosts, other->missed_hosts, INF_NOTICES_MAX_MISSED_HOSTS);
   inf_notices_suggest (self, other->remedy);
 }
 

@@ -5,12 +5,14 @@
 
 /* A host chooses them, and the user must read them all in the question. */
 #define INF_NOTICES_MAX_MISSED_PATHS 64
+#define INF_NOTICES_MAX_MISSED_HOSTS 16
 
 /**
  * InfNotices:
  * @text: (nullable): messages about the result, one per line
  * @missed_paths: what the program did not find, although this node has it; see #InfMissedPaths
  * @missed_software: likewise
+ * @missed_hosts: the internet host names that it tried to resolve without internet access
  * @not_found: the software that the program has reported as missing, although it succeeded
  * @remedy: a setting that the program has needed, according to its output
  *
@@ -21,6 +23,7 @@ typedef struct
   char *text;
   char **missed_paths;
   char **missed_software;
+  char **missed_hosts;
   char **not_found;
   InfRemedyCode remedy;
 } InfNotices;
@@ -32,6 +35,7 @@ void inf_notices_add_all (InfNotices *self, const InfNotices *other);
 void inf_notices_reset (InfNotices *self);
 
 void inf_notices_add_missed (InfNotices *self, char **paths, char **software);
+void inf_notices_add_missed_hosts (InfNotices *self, GBytes *lookups);
 void inf_notices_add_not_found (InfNotices *self, const char *const *items);
 void inf_notices_suggest (InfNotices *self, InfRemedyCode remedy);
 void inf_notices_copy_not_found (InfNotices *self, const InfNotices *other);
