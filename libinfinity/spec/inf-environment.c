@@ -18,6 +18,11 @@ static const char secret_pattern[]
       /* A value can hold a login, as in a URL or a connection string. */
       "|://[^/]*@|=[^/:]+:[^/]+@|=.*(token|secret|passw(or)?d|pwd|key)=";
 
+/* The names among those whose value may be a number. MAX_TOKENS=512 is a setting. */
+static const char password_pattern[]
+    = "(?i)^[^=]*(SECRET|PASS(W|PHRASE|CODE|\\d*[_=])|PSWD|\\wPWD|\\wPW=)"
+      "|^(\\w*_)?(PWD|PW|PIN|OTP|PSK)\\d*[_=]";
+
 /* Variables that describe this machine or this shell, and would be wrong on a host. */
 static const char local_pattern[]
     = "^("
@@ -51,7 +56,9 @@ static const char local_pattern[]
 
 static const char locale_pattern[] = "^(LANG|LANGUAGE|LC_\\w+|LOCPATH)=";
 /* A decimal number, also with Fortran's exponent "d". */
-static const char number_pattern[] = "^\\w+=[-+]?(\\d+\\.?\\d*|\\.\\d+)([eEdD][-+]?\\d+)?\\z";
+#define NUMBER "[-+]?+(?:\\d++\\.?+\\d*+|\\.\\d++)(?:[eEdD][-+]?+\\d++)?+"
+/* A number or a list of them, such as 0.1,0.2 or [1, 2] or 0:0.5:10. */
+static const char numbers_pattern[] = "^\\w+=[[( ]*+" NUMBER "(?:[,;: ]++" NUMBER ")*+[]), ]*+\\z";
 
 /* A path that is not anchored must have an extension, or folders in lowercase. Base64 has
  * neither. */
@@ -64,15 +71,16 @@ static const char export_item_pattern[]
     = "\\G([A-Za-z_]\\w*)(?|(=)'([^']*)'|(=)\"([^\"]*)\"|(=)([^,]*))?(?:,|\\z)";
 
 static GOnce once = G_ONCE_INIT;
-static GRegex *secret, *local, *locale, *number, *path;
+static GRegex *secret, *password, *local, *locale, *numbers, *path;
 
 static gpointer
 compile_patterns (gpointer data)
 {
   secret = g_regex_new (secret_pattern, G_REGEX_RAW, 0, NULL);
+  password = g_regex_new (password_pattern, G_REGEX_RAW, 0, NULL);
   local = g_regex_new (local_pattern, G_REGEX_RAW, 0, NULL);
   locale = g_regex_new (locale_pattern, G_REGEX_RAW, 0, NULL);
-  number = g_regex_new (number_pattern, G_REGEX_RAW, 0, NULL);
+  numbers = g_regex_new (numbers_pattern, G_REGEX_RAW, 0, NULL);
   path = g_regex_new (path_pattern, G_REGEX_RAW, 0, NULL);
   return NULL;
 }
@@ -122,7 +130,7 @@ is_setting (const char *entry)
     return TRUE;
   if (g_str_has_prefix (entry, "TZ=") || g_str_has_prefix (entry, "USER="))
     return TRUE;
-  return g_regex_match (number, entry, 0, NULL) || is_path_list (value);
+  return g_regex_match (numbers, entry, 0, NULL) || is_path_list (value);
 }
 
 /* Returns: whether NAME=VALUE looks like a secret, even if it also describes this machine */
@@ -130,6 +138,8 @@ gboolean
 inf_environment_is_secret (const char *entry)
 {
   g_once (&once, compile_patterns, NULL);
+  if (g_regex_match (numbers, entry, 0, NULL))
+    return g_regex_match (password, entry, 0, NULL);
   return g_regex_match (secret, entry, 0, NULL);
 }
 

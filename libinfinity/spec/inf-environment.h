@@ -4,7 +4,7 @@
 
 /**
  * InfVariableKind:
- * @INF_VARIABLE_SETTING: a number, paths, a time zone or a short value
+ * @INF_VARIABLE_SETTING: numbers, paths, a time zone or a short value
  * @INF_VARIABLE_LOCALE: chooses the locale, and works only with that locale's data
  * @INF_VARIABLE_TEXT: any other value, which may be a secret despite its name
  * @INF_VARIABLE_SECRET: its name suggests a secret, or its value holds a login
