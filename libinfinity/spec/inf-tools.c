@@ -137,6 +137,8 @@ static const struct
   [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches", COMPONENT_START, "$" },
   /* Commands that the tool looks for, and does without. Only an error message adds one to a job. */
   [INF_TOOL_PROBED_COMMANDS] = { "ProbedCommands" },
+  /* Files besides those of Code that can read a variable. */
+  [INF_TOOL_SOURCES] = { "Sources", COMPONENT_START, "$", .ignores_case = TRUE },
 };
 
 typedef struct
