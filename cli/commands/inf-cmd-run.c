@@ -443,10 +443,7 @@ print_unsent_variables (const InfJobSpec *spec)
   g_auto (GStrv) env = g_get_environ ();
   g_auto (GStrv) names = inf_job_script_list_unsent_variables (spec, env);
 
-  for (char **name = names; *name; name++)
-    inf_terminal_message ("Warning: the script uses $%s, which is not sent to the hosts. Send it "
-                          "with '-x %s'.",
-                          *name, *name);
+  inf_job_report_unsent_variables (names);
 }
 
 /* Warns if the job won't have the working directory, or a variable that its script uses. @spec is

@@ -82,7 +82,7 @@ append_offers (GString *text, const InfJobSpec *spec, const GPtrArray *offers)
     g_string_append_printf (text, "To withdraw an answer, run: %s PATH\n", safe_command);
 }
 
-/* infinityd never sees these variables. */
+/* infinityd does not see all of these variables. */
 static char **
 list_withheld (char **passed)
 {
@@ -129,6 +129,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
   inf_terminal_flush ();
   if (!inf_list_options.is_quiet)
     inf_job_report_dry_run (plan, preview->has_software ? &preview->software : NULL);
+  inf_job_report_unsent_variables (preview->unsent_variables);
   if (preview->has_software)
     inf_job_report_software_warnings (&preview->software);
   return TRUE;

@@ -798,7 +798,17 @@ inf_job_report_json (const InfJobView *job)
   inf_terminal_print (json);
 }
 
-/* Prints the skipped inputs that the command or a script names, and a log that has moved. */
+/* @names: (nullable): of the user's variables that the job reads */
+void
+inf_job_report_unsent_variables (char **names)
+{
+  for (; names && *names; names++)
+    inf_terminal_message (
+        "Warning: the job uses $%s, which is not sent to the hosts. Send it with '-x %s'.", *names,
+        *names);
+}
+
+/* Prints the skipped inputs and variables that the job names, and a log that has moved. */
 void
 inf_job_report_skipped (const InfJobView *job)
 {
@@ -808,6 +818,7 @@ inf_job_report_skipped (const InfJobView *job)
   if (*names)
     inf_terminal_message (
         "Skipped %s, which the job names; to send a skipped path, add it with --input.", names);
+  inf_job_report_unsent_variables (job->unsent_variables);
   if (job->script_notice)
     {
       g_autofree char *notice = inf_text_make_safe (job->script_notice);

@@ -21,4 +21,5 @@ void inf_job_report_retry (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job, const InfResultView *result);
 void inf_job_report_json (const InfJobView *job);
+void inf_job_report_unsent_variables (char **names);
 void inf_job_report_skipped (const InfJobView *job);

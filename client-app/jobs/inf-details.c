@@ -334,6 +334,20 @@ format_delivery (const InfJobView *job)
   return g_strdup_printf (_ ("The output files were copied to %s"), folders);
 }
 
+static char *
+format_unsent_variables (const InfJobView *job)
+{
+  guint n_names = job->unsent_variables ? g_strv_length (job->unsent_variables) : 0;
+
+  if (n_names == 0)
+    return NULL;
+  g_autofree char *names = inf_display_strv (job->unsent_variables);
+  /* Translators: %s is a list of environment variables */
+  return g_strdup_printf (ngettext ("The job uses the variable %s, which was not sent.",
+                                    "The job uses the variables %s, which were not sent.", n_names),
+                          names);
+}
+
 /* What the message of a job that has ended leaves out, and what to do about it.
  * @error_line: (nullable): the part of its cause that is the message */
 static char *
@@ -351,6 +365,7 @@ format_advice (InfJobItem *item, const char *error_line)
     append_line (text, g_strdup (_ ("The job was removed, but its output files were kept.")));
   append_line (text, inf_remedy_text_describe (&job->remedy));
   append_line (text, inf_hint_remove (job->script_notice));
+  append_line (text, format_unsent_variables (job));
   return g_string_free (text, FALSE);
 }
 

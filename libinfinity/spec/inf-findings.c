@@ -11,6 +11,7 @@ static const InfField fields[] = {
   { "software", INF_DICTIONARY (InfJobFindings, software), .flags = INF_FIELD_NULLABLE },
   { "tasks", INF_UINT32 (InfJobFindings, n_tasks), .max = INF_JOB_SPEC_MAX_TASKS },
   { "script-notice", INF_STRING (InfJobFindings, script_notice), .flags = UNSET },
+  { "unsent-variables", INF_STRV (InfJobFindings, unsent_variables), .flags = INF_FIELD_OPTIONAL },
   { "skipped", INF_STRV (InfJobFindings, skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-count", INF_UINT32 (InfJobFindings, n_skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-named", INF_UINT32 (InfJobFindings, n_skipped_named), .flags = INF_FIELD_OPTIONAL },

@@ -10,6 +10,7 @@
  * @software: (nullable): from inf_software_summarize(), if the job has a software environment
  * @n_tasks: of an array; 0 for another job, or until a dependent array has been released
  * @script_notice: (nullable): says which directives of a job script were ignored or changed
+ * @unsent_variables: the names of the variables that its code reads, but that only `env` can send
  * @project_id: (nullable): from inf_dir_identify(), to notice that the project was replaced
  * @git_head: (nullable): the commit that was checked out
  * @chosen_inputs: the absolute paths that the job gets in addition to the inputs of its spec
@@ -42,6 +43,7 @@ typedef struct
   GVariant *software;
   guint n_tasks;
   char *script_notice;
+  char **unsent_variables;
   char *project_id;
   char *git_head;
   char **chosen_inputs;

@@ -152,7 +152,7 @@ typedef struct
   char *job_file;   /* the real path of the job file that it comes from. That creates no place */
   char **own_paths; /* with @job_file, the paths in this spec that the user has named */
   /* The user's variables that are not in @software_env, and not the machine's own. Those that look
-   * like secrets have no value. infinityd consumes this at submission. */
+   * like secrets or are too large have no value. See inf-variable-choice.c. */
   char **withheld_env;
 
   char *activate;       /* consumed by inf_activation_put() */

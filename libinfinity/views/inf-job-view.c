@@ -167,6 +167,8 @@ static const InfField job_fields[] = {
             "failed or delivered none" },
   { "output-folder-count", INF_UINT32 (InfJobView, n_output_folders),
     .help = "The number of all such folders" },
+  { "unsent-variables", INF_STRV (InfJobView, unsent_variables), .flags = INF_FIELD_OPTIONAL,
+    .help = "The user's variables that the job's code reads, but that need `-x`, such as secrets" },
   { "script-notice", INF_STRING (InfJobView, script_notice),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE,
     .help = "The directives that were ignored or changed, and warnings about the command" },

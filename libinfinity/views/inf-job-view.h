@@ -123,6 +123,7 @@ typedef struct
   const char *notice;
   GPtrArray *notice_lists; /* of InfNoticeListView */
   const char *script_notice;
+  char **unsent_variables;
   const char *slurm_job_id;
   InfDelivery delivery;
   guint64 log_bytes;

@@ -114,6 +114,8 @@ static const InfField preview_fields[] = {
     .help = "The NAME=VALUE entries that the job gets from the submitter" },
   { "withheld-variables", INF_STRV (InfPreviewView, withheld),
     .help = "The names of the user's other variables; only `--dry-run` fills this in" },
+  { "unsent-variables", INF_STRV (InfPreviewView, unsent_variables), .flags = INF_FIELD_OPTIONAL,
+    .help = "The user's variables that the job's code reads, but that need `-x`, such as secrets" },
   { "inputs", INF_LIST (InfPreviewView, inputs, inf_input_view_type),
     .help = "The inputs, and programs outside them that are not part of the software" },
   { "files", INF_STRV (InfPreviewView, files), .help = "The first 10,000 files of the inputs" },

@@ -91,6 +91,7 @@ typedef struct
   GPtrArray *parts; /* of InfSoftwarePartView */
   char **variables;
   char **withheld;
+  char **unsent_variables;
   GPtrArray *inputs; /* of InfInputView */
   char **files;
   char **skipped;

@@ -14,6 +14,7 @@
 #include "grid/submit/inputs/inf-approvals.h"
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/inputs/inf-variable-choice.h"
 #include "grid/submit/job/inf-defaults.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -121,6 +122,7 @@ typedef struct
   InfInputCheck inputs;
   InfJobContext *context;
   InfJobFindings *findings;
+  const char *state_dir;
 } Request;
 
 static void
@@ -162,7 +164,10 @@ read_script (InfOp *op, GError **error)
 {
   Request *request = op->data;
 
-  return apply_script (request->spec, &request->findings->script_notice, error);
+  if (!apply_script (request->spec, &request->findings->script_notice, error))
+    return FALSE;
+  inf_variable_choice_apply (request->spec, request->state_dir);
+  return TRUE;
 }
 
 /* A plan omits the count after an error, which the submission reports. */
@@ -240,6 +245,7 @@ static void
 set_request (InfOp *op, Request request)
 {
   request.findings = inf_job_findings_new ();
+  request.state_dir = inf_node_get_storage (op->node)->state_dir;
   op->data = inf_op_own (op, g_memdup2 (&request, sizeof request), request_free);
 }
 

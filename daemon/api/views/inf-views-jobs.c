@@ -446,6 +446,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .notice = notice,
     .notice_lists = notice_lists,
     .script_notice = findings->script_notice,
+    .unsent_variables = findings->unsent_variables,
     .slurm_job_id = slurm_id,
     .delivery = job->delivery.has_lost_outputs || job->delivery.undelivered[0]
                     ? INF_DELIVERY_INCOMPLETE
