@@ -20,6 +20,7 @@
 #include "grid/submit/inputs/inf-project-changes.h"
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "grid/submit/inputs/inf-script-logs.h"
+#include "grid/submit/inputs/inf-variable-choice.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-log.h"
@@ -739,6 +740,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
     inf_set_string (&name, inf_job_store_next_name (store, base, error));
   if (!name)
     return FALSE;
+  inf_variable_choice_end (submission->spec);
   InfJob *job = inf_job_new (submission->id, name, spec, g_get_real_time ());
   submission->job = job;
   inf_job_set_findings (job, findings);

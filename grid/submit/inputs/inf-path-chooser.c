@@ -13,6 +13,7 @@
 #include "grid/submit/inputs/inf-job-software.h"
 #include "grid/submit/inputs/inf-offer-rules.h"
 #include "grid/submit/inputs/inf-private-offers.h"
+#include "grid/submit/inputs/inf-variable-choice.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -959,6 +960,8 @@ inf_path_chooser_choose (const InfChoiceRequest *request, GError **error)
   if (!offer_software (&self, error) || !offer_private_files (&self, scan, error)
       || !offer_destinations (&self, error))
     return NULL;
+  inf_variable_choice_offer (self.spec, self.findings, scan, self.software, self.approvals,
+                             self.offers);
 
   InfFileChoice *choice = g_new (InfFileChoice, 1);
   choice->software = g_steal_pointer (&self.software);
