@@ -20,6 +20,10 @@
 #define MAX_SCRIPT_BYTES (1 << 20)
 /* A venv can be active on top of a conda environment. */
 #define MAX_ACTIVE_PREFIXES 2
+/* These keep `withheld-env` well within the size of a job spec. */
+#define MAX_WITHHELD_NAME_BYTES 64
+#define MAX_WITHHELD_VALUE_BYTES 4096
+#define MAX_WITHHELD_BYTES (16 * 1024)
 
 /* A line such as 'export NAME="$CONDA_PREFIX/path"'. The groups are the name and the path. */
 #define CONDA_ASSIGNMENT "^\\s*export (\\w+)=\"?\\$\\{?CONDA_PREFIX\\}?\"?([\\w/.+-]*)\"?\\s*$"
@@ -360,14 +364,44 @@ is_wanted (const InfJobSpec *spec, const char *entry)
   return !exported[0] || g_strv_contains (exported, "ALL") || g_strv_contains (exported, name);
 }
 
+/* Lists the variables that infinityd may ask about. A value that cannot be sent stays here. */
+static char **
+list_withheld (const InfJobSpec *spec, const char *const *environment)
+{
+  g_autoptr (GStrvBuilder) withheld = g_strv_builder_new ();
+  guint n_entries = 0;
+  gsize size_bytes = 0;
+
+  for (; *environment && n_entries < INF_JOB_SPEC_MAX_ENV; environment++)
+    {
+      const char *entry = *environment;
+      InfVariableKind kind = inf_environment_classify (entry);
+      g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
+
+      if (kind == INF_VARIABLE_LOCAL || is_selected (entry) || !is_wanted (spec, entry))
+        continue;
+      gsize value_bytes = strlen (entry) - strlen (name) - 1;
+      if (value_bytes == 0 || strlen (name) > MAX_WITHHELD_NAME_BYTES
+          || g_environ_getenv (spec->env, name))
+        continue;
+      gboolean fits = value_bytes <= MAX_WITHHELD_VALUE_BYTES
+                      && size_bytes + value_bytes <= MAX_WITHHELD_BYTES;
+      gboolean has_value = kind == INF_VARIABLE_TEXT && fits && g_utf8_validate (entry, -1, NULL);
+      g_strv_builder_add (withheld, has_value ? entry : name);
+      size_bytes += has_value ? value_bytes : 0;
+      n_entries++;
+    }
+  return g_strv_builder_end (withheld);
+}
+
 /**
  * inf_activation_pass_variables:
  * @spec: a job specification whose program is not a built-in task
  * @error: %INF_ERROR_DENIED if `export` names a variable that may be a secret and that `env`
  *   lacks; %INF_ERROR_INVALID
  *
- * Sets `software-env` to the variables from @environment that `export` allows. A job with an image
- * or the hosts' software gets neither this machine's search paths nor its locale.
+ * Sets `software-env` and `withheld-env` to the variables from @environment that `export` allows. A
+ * job with an image or the hosts' software gets neither this machine's search paths nor its locale.
  */
 gboolean
 inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment, GError **error)
@@ -394,6 +428,7 @@ inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment,
     if (is_wanted (spec, *entry))
       g_strv_builder_add (passed, *entry);
   inf_set_strv (&spec->software_env, g_strv_builder_end (passed));
+  inf_set_strv (&spec->withheld_env, list_withheld (spec, environment));
   return TRUE;
 }
 

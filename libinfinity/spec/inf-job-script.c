@@ -582,6 +582,14 @@ gets_variable (const InfJobSpec *spec, const char *name)
          || g_environ_getenv (spec->software_env, name) || g_environ_getenv (spec->tool_env, name);
 }
 
+/* infinityd looks for these itself, and in all of the job's code. */
+static gboolean
+is_withheld (const InfJobSpec *spec, const char *name)
+{
+  return g_environ_getenv (spec->withheld_env, name)
+         || g_strv_contains ((const char *const *)spec->withheld_env, name);
+}
+
 /* Returns whether @pattern occurs in a line of @text, before any comment. */
 static gboolean
 has_code (const char *text, const char *pattern)
@@ -611,6 +619,7 @@ needs_variable (const char *text, const char *name)
  * Blocks to read the script.
  *
  * Returns: (transfer full): the names from @env that the script seems to read, but will not get
+ *   because of `export`, or because they describe this machine
  */
 char **
 inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env)
@@ -622,7 +631,7 @@ inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env)
     {
       g_autofree char *name = g_strndup (*env, strcspn (*env, "="));
 
-      if (!*name || !strstr (text, name) || gets_variable (spec, name))
+      if (!*name || !strstr (text, name) || gets_variable (spec, name) || is_withheld (spec, name))
         continue;
       if (needs_variable (text, name))
         g_strv_builder_add (unsent, name);

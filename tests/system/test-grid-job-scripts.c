@@ -88,7 +88,7 @@ test_unsent_variables (void)
                  "export A_PW=a B=b C_PW=c D_PW=d SEED=7; infinity run -q -x C_PW ./job\n"
                  "infinity run --dry-run ./job 2>&1 | grep -o 'SEED=7\\|D_PW..'\n"
                  "infinity run -q --no-software /usr/bin/printenv SEED",
-                 "Warning: the script uses $A_PW, which is not sent to the hosts. Send it with "
+                 "Warning: the job uses $A_PW, which is not sent to the hosts. Send it with "
                  "'-x A_PW'.\n1 2 c 7 /*\nSEED=7\nD_PW ?\n7\n");
 }
 

@@ -355,6 +355,12 @@ test_shows_notice (InfClientFixture *fixture, gconstpointer data)
                           " 'missed-software': <['fc-list']>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "looked for /data/digits, which was not sent"));
   g_assert_false (inf_gui_test_shows (fixture->root, "fc-list"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'remedy': <{'code': <'request-internet'>, 'names': <['pypi.org']>}>,"
+                          " 'unsent-variables': <['HF_TOKEN']>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "tried to reach pypi.org"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Request Internet Access"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "variable HF_TOKEN, which was not sent"));
 }
 
 static void

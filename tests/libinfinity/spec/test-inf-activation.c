@@ -1,4 +1,5 @@
 #include "libinfinity/spec/inf-activation.h"
+#include "libinfinity/spec/inf-job-file.h"
 
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
@@ -146,6 +147,35 @@ test_export_only_narrows (void)
                                     : NULL;
 
       g_assert_cmpstr (passed, ==, cases[i][1]);
+    }
+}
+
+static void
+test_lists_withheld (void)
+{
+  g_autofree char *long_value = g_strnfill (5000, 'x');
+  g_autofree char *large = g_strconcat ("LARGE=", long_value, NULL);
+  const char *const environment[]
+      = { "PATH=/bin",     "A=1",       "DISPLAY=a value of this desktop",
+          "TOKEN=t",       "NO_TOKEN=", "NOTE=seventeen letters",
+          "LATIN=caf\xe9", large,       NULL };
+  static const char *const cases[][2] = {
+    { "'export': <['ALL']>", "TOKEN,NOTE=seventeen letters,LATIN,LARGE" },
+    { "'export': <['A']>", "" },
+    { "'env': <['TOKEN=t', 'NOTE=n']>", "LATIN,LARGE" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = g_strdup_printf ("{'program': <'a'>, %s}", cases[i][0]);
+      g_autoptr (InfJobSpec) spec
+          = inf_job_spec_from_dictionary (g_variant_new_parsed (text), NULL);
+
+      g_assert_true (inf_activation_pass_variables (spec, environment, NULL));
+      g_autofree char *withheld = g_strjoinv (",", spec->withheld_env);
+      g_assert_cmpstr (withheld, ==, cases[i][1]);
+      g_autofree char *job_file = inf_job_file_format (spec, "/");
+      g_assert_null (strstr (job_file, "seventeen"));
     }
 }
 
@@ -316,6 +346,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/activation/selects-variables", test_selects_variables);
   g_test_add_func ("/activation/export-only-narrows", test_export_only_narrows);
+  g_test_add_func ("/activation/lists-withheld", test_lists_withheld);
   g_test_add_func ("/activation/rejects-invalid-encoding", test_rejects_invalid_encoding);
   ADD ("switches-prefix", test_switches_prefix);
   ADD ("chooses-the-version-of-pyenv", test_chooses_the_version_of_pyenv);

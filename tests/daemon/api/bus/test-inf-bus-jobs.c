@@ -1,6 +1,7 @@
 #include "common/inf-error.h"
 #include "daemon/api/ops/inf-ops.h"
 #include "libinfinity/spec/inf-job-spec.h"
+#include "libinfinity/views/inf-plan-view.h"
 #include "tests/daemon/node-fixture.h"
 
 #include <fcntl.h>
@@ -268,6 +269,40 @@ test_a_spec_keeps_its_software_options (NodeFixture *fixture, gconstpointer data
     g_assert_nonnull (strstr (text, entries[i]));
 }
 
+static void
+test_variables_have_two_answers (NodeFixture *fixture, gconstpointer data)
+{
+  GVariant *floating = g_variant_new_parsed (
+      "{'program': <'/bin/echo'>, 'args': <['$SENT $LEFT $TOKEN']>, 'nodes': <@u 3>,"
+      " 'wait-for-hosts': <true>,"
+      " 'withheld-env': <['SENT=public', 'LEFT=hidden', 'UNUSED=hidden', 'TOKEN']>}");
+  g_autoptr (GVariant) spec = g_variant_ref_sink (floating);
+
+  node_fixture_must_fail (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""),
+                          INF_ERROR_NEEDS_APPROVAL);
+  g_autoptr (GPtrArray) answers = inf_record_list_new ();
+  inf_record_list_add (answers, &inf_offer_view_type,
+                       &(InfOfferView){ "SENT", INF_OFFER_VARIABLE, "" });
+  inf_record_list_add (answers, &inf_offer_view_type,
+                       &(InfOfferView){ "LEFT", INF_OFFER_VARIABLE, "", .is_left_out = TRUE });
+  node_fixture_must (fixture, "Jobs1.Approve",
+                     g_variant_new ("(@a{sv}@aa{sv})", spec,
+                                    inf_record_list_to_variant (&inf_offer_view_type, answers)));
+  g_autoptr (GVariant) preview
+      = node_fixture_call (fixture, "Jobs1.Preview", g_variant_new ("(@a{sv}s)", spec, ""));
+  g_autofree char *shown = g_variant_print (preview, FALSE);
+  g_assert_true (g_pattern_match_simple (
+      "*'unsent-variables': <['TOKEN']>*'LEFT'*'left-out': <true>*", shown));
+  g_assert_null (strstr (shown, "hidden"));
+
+  node_fixture_must (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""));
+  g_autoptr (GVariant) saved = get_spec (fixture, "echo-1");
+  g_autofree char *text = g_variant_print (saved, FALSE);
+  g_assert_nonnull (strstr (text, "SENT=public"));
+  g_assert_null (strstr (text, "hidden"));
+  g_assert_null (strstr (text, "UNUSED"));
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/bus/jobs/" name, NodeFixture, NULL, node_fixture_set_up, function,                 \
               node_fixture_tear_down)
@@ -284,6 +319,7 @@ main (int argc, char **argv)
   ADD ("job-reports-its-price", test_job_reports_its_price);
   ADD ("preview-lists-what-is-sent", test_preview_lists_what_is_sent);
   ADD ("a-spec-keeps-its-software-options", test_a_spec_keeps_its_software_options);
+  ADD ("variables-have-two-answers", test_variables_have_two_answers);
   ADD ("tasks-are-translated", test_tasks_are_translated);
   return g_test_run ();
 }
