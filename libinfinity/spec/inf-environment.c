@@ -16,7 +16,7 @@ static const char secret_pattern[]
     = "(?i)^[^=]*(TOKEN|SECRET|PASS(W|PHRASE|FILE|CODE|\\d*[_=])|KEY|CRED|AUTH|COOKIE|LICEN[CS]E"
       "|PRIVATE|BEARER|PSWD|\\wPWD|\\wPW=)|^(\\w*_)?(PWD|PAT|PW|PIN|OTP|PSK|JWT)\\d*[_=]"
       /* A value can hold a login, as in a URL or a connection string. */
-      "|://[^/]*@|=[^/:]+:[^/]+@|=.*(token|secret|passw(or)?d|pwd|key)=";
+      "|://[^/]*@|=[^/:]+:[^/]*[^/:]@|=.*(token|secret|passw(or)?d|pwd|key)=";
 
 /* The names among those whose value may be a number. MAX_TOKENS=512 is a setting. */
 static const char password_pattern[]

@@ -63,6 +63,7 @@ test_selects_variables (void)
                                         "EMPTY=",
                                         "TEMP=300",
                                         "MAX_TOKENS=512",
+                                        "JULIA_LOAD_PATH=@:@env:@stdlib",
                                         "KEYFRAMES=1,2",
                                         "BETAS=0.1,0.2,0.5,0.75,0.9",
                                         "SIZES=[1024, 2048, 4096, 8192]",
