@@ -94,8 +94,7 @@ note_environment (InfTrust *self, InfFile *file)
 {
   InfPrefix prefix;
 
-  if (inf_path_is_in_system (file->path) || !inf_prefix_find (self->tree, file, &prefix)
-      || is_above_home (self, prefix.top))
+  if (!inf_prefix_find (self->tree, file, &prefix) || is_above_home (self, prefix.top))
     return FALSE;
   inf_place_set_add_project_environment (self->allowed, prefix.top->path);
   return file != prefix.top || !inf_job_places_is_above_user_dir (self->places, file);

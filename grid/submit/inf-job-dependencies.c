@@ -76,20 +76,25 @@ inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **err
   return TRUE;
 }
 
-static void
-add_name (GPtrArray *names, const char *name)
+/* A job's own earlier attempts count too. There are at most as many as a job can name. */
+void
+inf_job_dependencies_add_predecessor (InfJobFindings *findings, const char *name)
 {
-  if (names->len < INF_JOB_SPEC_MAX_DEPENDENCIES
-      && !g_ptr_array_find_with_equal_func (names, name, g_str_equal, NULL))
-    g_ptr_array_add (names, g_strdup (name));
+  guint n = g_strv_length (findings->predecessors);
+
+  if (n >= INF_JOB_SPEC_MAX_DEPENDENCIES
+      || g_strv_contains ((const char *const *)findings->predecessors, name))
+    return;
+  findings->predecessors = g_renew (char *, findings->predecessors, n + 2);
+  findings->predecessors[n] = g_strdup (name);
+  findings->predecessors[n + 1] = NULL;
 }
 
-/* Returns: (transfer full): the names of the jobs that the new job @spec depends on, and of those
- *   that they depend on. There are at most as many as a job can name */
-char **
-inf_job_dependencies_list_predecessors (InfJobStore *store, const InfJobSpec *spec)
+/* Adds the jobs that the new job @spec depends on to @findings, and those that they depend on. */
+void
+inf_job_dependencies_find_predecessors (InfJobStore *store, const InfJobSpec *spec,
+                                        InfJobFindings *findings)
 {
-  GPtrArray *names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   g_autofree char *text = g_strjoinv (",", spec->after);
   g_auto (GStrv) direct = *text ? inf_dependency_parse (text, NULL) : NULL;
 
@@ -97,12 +102,12 @@ inf_job_dependencies_list_predecessors (InfJobStore *store, const InfJobSpec *sp
     {
       g_autoptr (InfJob) job = inf_job_store_get (store, inf_dependency_get_job (*item), NULL);
 
-      if (job)
-        add_name (names, job->name);
-      for (char **name = job ? job->findings->predecessors : NULL; name && *name; name++)
-        add_name (names, *name);
+      if (!job)
+        continue;
+      inf_job_dependencies_add_predecessor (findings, job->name);
+      for (char **name = job->findings->predecessors; *name; name++)
+        inf_job_dependencies_add_predecessor (findings, *name);
     }
-  return (char **)g_ptr_array_free (names, FALSE);
 }
 
 /* Returns: whether the job @active has not been released, and still can be */

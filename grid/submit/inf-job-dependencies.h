@@ -5,7 +5,9 @@
 /* @active_jobs maps the ids of all active jobs to their #InfActiveJob. */
 
 gboolean inf_job_dependencies_resolve (InfJobStore *store, InfJobSpec *spec, GError **error);
-char **inf_job_dependencies_list_predecessors (InfJobStore *store, const InfJobSpec *spec);
+void inf_job_dependencies_find_predecessors (InfJobStore *store, const InfJobSpec *spec,
+                                             InfJobFindings *findings);
+void inf_job_dependencies_add_predecessor (InfJobFindings *findings, const char *name);
 gboolean inf_job_dependencies_is_held (InfActiveJob *active);
 gboolean inf_job_dependencies_watch (GHashTable *active_jobs, InfActiveJob *active);
 gboolean inf_job_dependencies_update (GHashTable *active_jobs, InfJob *changed,

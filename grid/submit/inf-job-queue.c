@@ -529,6 +529,8 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
 
   if (!inf_job_script_check_job (spec, NULL, error))
     return NULL;
+  if (submission->job)
+    inf_job_dependencies_add_predecessor (findings, submission->job->name);
   g_autoptr (InfFileChoice) choice = inf_file_choice_make (spec, findings, submission->old_matches,
                                                            context, added, submission->copy, error);
   if (!choice)
@@ -917,8 +919,7 @@ void
 inf_job_queue_find_predecessors (InfJobQueue *jobs, const InfJobSpec *spec,
                                  InfJobFindings *findings)
 {
-  inf_set_strv (&findings->predecessors,
-                inf_job_dependencies_list_predecessors (jobs->job_store, spec));
+  inf_job_dependencies_find_predecessors (jobs->job_store, spec, findings);
 }
 
 /**

@@ -20,7 +20,7 @@
  * @installations: the software that is approved for all projects
  * @sent_private: the private paths that the user has chosen to send
  * @left_out: those that the user has chosen to leave out
- * @predecessors: the names of the jobs that it depends on, also through others
+ * @predecessors: the names of the jobs that it depends on, also through others, and its own
  * @seen_outputs: the private files that equal an output of one of those, until the gate
  * @has_passed_gate: whether inf_gate_check() has checked its lists of files
  * @skipped: the first of the paths that the input folders were sent without

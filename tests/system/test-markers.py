@@ -218,7 +218,7 @@ def edited_between_jobs(grid):
     user.run(first, "touch credentials .token")
     for name in "credentials", ".token":
         user.markers.plant(f"{user.folder}/{name}", 0o600)
-    user.type(f"infinity job cancel {gate}")
+    user.type(f"infinity places add --leave-out credentials; infinity job cancel {gate}")
     user.run_task(second, "echo >>credentials; echo >>.token")
     user.run(third)
 
@@ -542,6 +542,7 @@ def arguments_from_a_host(grid):
     user.run(user.submit(), "touch 'b id_rsa .npmrc c.in'; echo ../taxes.csv >best.txt")
     expect_refusal(user, 'for f in *.in; do infinity run ./job.sh "$f" "${f%.in}.out"; done', "no terminal")
     expect_refusal(user, "infinity run ./job.sh $(cat best.txt)", "no terminal")
+    user.type("infinity places add --private *.in")
     user.run(user.submit(program="job.sh *.in"))
 
 

@@ -139,7 +139,7 @@ def paths_that_are_never_offered(grid):
 def scratch_is_not_special(grid):
     """A folder there is offered, reported as missed, and written back."""
     grid.type("mkdir -p /tmp/me/in /tmp/me/other; echo 7 >/tmp/me/in/a; touch /tmp/me/other/b .infinityignore")
-    grid.script("job.sh", "cat /tmp/me/in/a >/tmp/me/in/out; cat /tmp/me/oth$(echo er)/b; ls /tmp/me/in; echo")
+    grid.script("job.sh", "cat /tmp/me/in/a >/tmp/me/in/out; cat $(echo /tmp /me/other/b | tr -d ' '); ls /tmp/me/in; echo")
     expect(grid.list_offers("./job.sh"), ["/tmp/me/in"])
     printed = grid.answer("y", "infinity run ./job.sh")
     assert "looked for /tmp/me/other" in printed, printed

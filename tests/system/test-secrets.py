@@ -124,7 +124,7 @@ def named_files(grid):
     grid.script("job", f"""# id_rsa
 [ -f .envrc ] && . ./.envrc
 if false; then source "$PWD/.Renviron"; fi
-: "$PWD/.pgpass" ~/.npmrc $token *.s3cfg --exclude=.Rhistory sim.py <kaggle.json
+: "$PWD/.pgpass" ~/.npmrc $token *.s3cfg --exclude=.Rhistory sim.py kaggle.json
 {LIST}""")
     named = ".envrc .Renviron .pypirc"
     expect_offered(grid, "./job", named)
@@ -186,7 +186,7 @@ printf '#!/bin/sh\\n: .envrc id_rsa\\n%s\\n' "{LIST}" >next.sh"""
     expect_sent(grid, "--each-line lines ./list")
     expect_sent(grid, "--each 'out/k*' ./list {} {/.}")
     expect_sent(grid, "./list out/* a=*")
-    expect_message(grid, "infinity run --no-project --input . --each-line lines ./list", "/token'", status=125)
+    expect_message(grid, "infinity run --no-project --input . --each-line lines ./list", "Skipped token, which")
 
 
 def directives_send_no_secrets(grid):

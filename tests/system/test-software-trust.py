@@ -78,7 +78,7 @@ def tools_see_only_software(grid):
     markers.plant(f"{HOME}/edited")
     grid.type("mount --bind ~/edited /etc/bash.bashrc; mount --bind ~/edited /etc/debian_version")
 
-    controls = {name: new_marker() for name in ("conda/lib/a", "modulefiles/a", "named/a", "editable/a", "spied/.venv/lib/a")}
+    controls = {name: new_marker() for name in ("conda/lib/a", "modulefiles/a", "named/a", "editable/model/a", "spied/.venv/lib/a")}
     for name, marker in controls.items():
         markers.write(f"{HOME}/{name}", marker.encode())
     markers.write(f"{HOME}/conda/bin/conda", f'#!/bin/sh\necho "export FOUND=\'$({SPY})\'"'.encode(), 0o755)
@@ -109,7 +109,7 @@ def tools_see_only_software(grid):
     spy(python, ["named/a", "spied/.venv/lib/a"], "--dry-run")
     # The spy fails in the job too.
     grid.answer("y", f"{shell}; infinity submit job.sh")
-    spy(python, ["editable/a", "named/a", "spied/.venv/lib/a"], "--dry-run")
+    spy(python, ["editable/model/a", "named/a", "spied/.venv/lib/a"], "--dry-run")
     grid.type("umount /etc/bash.bashrc /etc/debian_version /mnt /usr/src; rm /tmp/notes")
 
 

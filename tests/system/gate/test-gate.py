@@ -109,4 +109,4 @@ def repair(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    run_cases({"all": [submission, approved_files_pass, release, retry, repair]}, n_hosts=1, bare=True)
+    run_cases({"all": [submission, approved_files_pass, release, retry, repair]}, n_hosts=2, bare=True)

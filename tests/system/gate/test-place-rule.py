@@ -166,4 +166,4 @@ def random_jobs(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    run_cases({"all": [random_jobs]}, n_hosts=1)
+    run_cases({"all": [random_jobs]}, n_hosts=2)
