@@ -683,6 +683,25 @@
       <arg name="copy" type="s" direction="in"/>
       <arg name="report" type="a{sv}" direction="out"/>
     </method>
+    <!-- Returns the view "output offer": the files that the result's job wrote outside its folders,
+         and that can be put at their paths. The job must still exist. -->
+    <method name="GetOffer">
+      <arg name="name" type="s" direction="in"/>
+      <arg name="copy" type="s" direction="in"/>
+      <arg name="offer" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Writes the files of the offer with this CODE, which the user must have seen in full. Fails
+         with Invalid if the offer has changed. REPORT is the view "delivery report". -->
+    <method name="Deliver">
+      <arg name="name" type="s" direction="in"/>
+      <arg name="code" type="s" direction="in"/>
+      <arg name="copy" type="s" direction="in"/>
+      <arg name="report" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Saves the user's no to the offer. Its files can still be delivered later. -->
+    <method name="Decline">
+      <arg name="name" type="s" direction="in"/>
+    </method>
     <!-- Deletes a result with all its files, and emits ResultChanged. -->
     <method name="Remove">
       <arg name="name" type="s" direction="in"/>

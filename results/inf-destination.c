@@ -1,5 +1,6 @@
 #include "results/inf-destination.h"
 
+#include "common/inf-dir.h"
 #include "common/inf-fd.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-result-file.h"
@@ -66,6 +67,25 @@ inf_destination_open_path (InfDestination *self, const char *path)
   if (self->fd < 0)
     return FALSE;
   self->real_directory = inf_path_resolve (path);
+  return TRUE;
+}
+
+/* Opens the destination's input folder, unless a symbolic link leads there, or it was replaced. */
+gboolean
+inf_destination_open_without_links (InfDestination *self)
+{
+  const InfResultFolder *folder = self->input_folder;
+  const char *name;
+  inf_autofd int root_fd = open ("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
+  inf_autofd int parent_fd = inf_tree_open_parent (root_fd, folder->path, 0, &name);
+  inf_autofd int fd = openat (parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  g_autofree char *id = fd >= 0 ? inf_dir_identify (fd, "") : NULL;
+
+  g_assert (self->fd < 0);
+  if (g_strcmp0 (id, folder->id) != 0)
+    return FALSE;
+  self->fd = g_steal_fd (&fd);
+  inf_set_string (&self->real_directory, g_strdup (folder->path));
   return TRUE;
 }
 

@@ -34,6 +34,7 @@ void inf_destination_free (InfDestination *self);
 
 void inf_destination_open_job_folder (InfDestination *self, const InfResultFolder *folder);
 gboolean inf_destination_open_path (InfDestination *self, const char *path);
+gboolean inf_destination_open_without_links (InfDestination *self);
 void inf_destination_plan_path (InfDestination *self, const char *path);
 
 char *inf_destination_locate (const InfDestination *self, const char *path);

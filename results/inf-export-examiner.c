@@ -240,8 +240,8 @@ is_in_tagged_cache (InfExportExaminer *self, const char *path)
 }
 
 /* Returns whether this export, or an earlier one of the same attempt, created the destination. */
-static gboolean
-is_new_directory (InfExportExaminer *self)
+gboolean
+inf_export_examiner_is_new_directory (InfExportExaminer *self)
 {
   const InfExportSession *session = self->session;
 
@@ -276,7 +276,7 @@ inf_export_examiner_read_output (InfExportExaminer *self, InfExportItem *item)
   facts->names = session->names;
   facts->force = session->request.force;
   facts->is_input_folder = self->destination->input_folder != NULL;
-  facts->is_new_directory = is_new_directory (self);
+  facts->is_new_directory = inf_export_examiner_is_new_directory (self);
 
   facts->job_path = inf_result_path_get_job_path (item->result_path);
   facts->kind = output->kind;

@@ -603,6 +603,39 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
   return write_beside (facts);
 }
 
+/* Returns whether a yes to a list of paths is enough for the output. That is so only for data. */
+static gboolean
+may_be_offered (const InfExportFacts *facts)
+{
+  const Output output = classify (facts, FALSE);
+  g_auto (GStrv) components = g_strsplit (facts->job_path, "/", -1);
+  char *no_patterns[] = { NULL };
+
+  if (output.is_program || memcmp (facts->magic, ELF_MAGIC, INF_EXPORT_MAGIC_BYTES) == 0)
+    return FALSE;
+  if (is_refused (facts) || changes_folder_kind (facts->path) || facts->lacks_cache_stamp)
+    return FALSE;
+  if (facts->local_is_working_link || facts->local_is_disabled_link)
+    return FALSE;
+  for (char **name = components; *name; name++)
+    if (**name == '-' && !inf_output_filter_allows (no_patterns, facts->job_path, *name))
+      return FALSE;
+  return facts->local != INF_LOCAL_BLOCKED;
+}
+
+/* Decides what a yes would do with an output outside the job's folders. */
+static InfExportDecision
+decide_offered (const InfExportFacts *facts)
+{
+  if (facts->local == INF_LOCAL_SAME)
+    return leave (INF_EXPORT_NO_NOTE);
+  if (!may_be_offered (facts))
+    return leave (INF_EXPORT_OUTSIDE);
+  if (facts->local == INF_LOCAL_NOTHING)
+    return make_decision (INF_EXPORT_ACTION_WRITE, INF_EXPORT_NO_NOTE);
+  return make_decision (INF_EXPORT_ACTION_WRITE, INF_EXPORT_REPLACED);
+}
+
 /* Drops the messages about a file that a workflow tool wrote for its own use, because there are
  * many. */
 static InfExportDecision
@@ -631,6 +664,8 @@ silence_workflow_file (const InfExportFacts *facts, InfWorkflowFile kind,
 InfExportDecision
 inf_export_decide (const InfExportFacts *facts)
 {
+  if (facts->is_offered)
+    return decide_offered (facts);
   if (!facts->manifest->is_workflow || facts->is_selected)
     return apply_rules (facts, FALSE);
 

@@ -37,6 +37,7 @@ typedef struct
   gboolean force;
   gboolean is_new_directory; /* this export created the destination */
   gboolean is_input_folder;  /* the destination is one of the job's inputs outside the project */
+  gboolean is_offered;       /* it is outside the job's folders; see #InfOutputOffer */
 
   const char *path;
   const char *job_path;

@@ -2,10 +2,15 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "common/inf-tree-writer.h"
+#include "common/inf-umask.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-export-lock.h"
 #include "results/inf-results-private.h"
+
+#include <errno.h>
+#include <fcntl.h>
 
 /* Another export of a large result can take this long. */
 #define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
@@ -85,6 +90,10 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   for (char **path = manifest->sent_paths; *path; path++)
     g_hash_table_add (self->writable, g_strdup (*path));
 
+  guint own_umask;
+  if (manifest->has_umask && inf_umask_read (&own_umask))
+    self->corrects_modes = own_umask != manifest->umask;
+
   self->report = inf_results_new_summary (results, manifest->job_name, request->to_dir);
   self->report->job_id = g_strdup (manifest->job_id);
   self->report->is_partial = self->names[0] != NULL;
@@ -106,4 +115,29 @@ inf_export_session_free (InfExportSession *self)
   inf_export_summary_free (self->report);
   inf_fd_clear (&self->result_fd);
   g_free (self);
+}
+
+/* Gives a file or folder that the export has just created the mode that the user's shell would have
+ * given it. Some file systems have no modes, so a failure is ignored.
+ * @path: below @dir_fd, or "." */
+void
+inf_export_session_apply_umask (const InfExportSession *self, int dir_fd, const char *path)
+{
+  const char *name = path;
+  inf_autofd int parent_fd = -1;
+  struct stat info;
+
+  if (!self->corrects_modes)
+    return;
+  if (!g_str_equal (path, "."))
+    {
+      parent_fd = inf_tree_open_parent (dir_fd, path, 0, &name);
+      dir_fd = parent_fd;
+    }
+  if (fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) != 0 || S_ISLNK (info.st_mode))
+    return;
+  mode_t allowed = info.st_mode & S_IXUSR ? 0777 : 0666;
+  mode_t mode = (allowed & ~self->manifest.umask) | (info.st_mode & S_ISGID);
+  if (fchmodat (dir_fd, name, mode, AT_SYMLINK_NOFOLLOW) != 0)
+    g_debug ("cannot set the mode of '%s': %s", path, g_strerror (errno));
 }

@@ -20,6 +20,7 @@ typedef struct
  * @result_fd: the result's folder, which is locked until the session is freed
  * @staging_name: the name of the temporary folder in each destination
  * @writable: the set of job paths that were sent, or that are folders known to be from a job
+ * @corrects_modes: whether the user's umask differs from that of infinityd
  *
  * One export of one result. It has the state that all destination directories share.
  */
@@ -33,12 +34,15 @@ typedef struct
   InfAppendJournal *journal;
   InfProvenance *provenance;
   GHashTable *writable;
+  gboolean corrects_modes;
   InfExportSummary *report;
 } InfExportSession;
 
 InfExportSession *inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
                                            const InfExportRequest *request, GError **error);
 void inf_export_session_free (InfExportSession *self);
+
+void inf_export_session_apply_umask (const InfExportSession *self, int dir_fd, const char *path);
 
 InfExportSummary *inf_results_new_summary (InfResults *results, const char *name,
                                            const char *to_dir);

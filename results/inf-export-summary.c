@@ -86,6 +86,18 @@ inf_export_summary_get_reason (const InfExportSummary *report, const char *job_p
   return GPOINTER_TO_UINT (g_hash_table_lookup (report->reasons, job_path));
 }
 
+/* Gives the outputs in the set @job_paths the reason %INF_REASON_OFFERED. */
+void
+inf_export_summary_set_offered (InfExportSummary *report, GHashTable *job_paths)
+{
+  GHashTableIter iter;
+  gpointer path;
+
+  g_hash_table_iter_init (&iter, job_paths);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    g_hash_table_insert (report->reasons, g_strdup (path), GUINT_TO_POINTER (INF_REASON_OFFERED));
+}
+
 /**
  * inf_export_summary_is_complete:
  *

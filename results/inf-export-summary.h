@@ -43,6 +43,7 @@ typedef enum
   INF_REASON_USUAL,
   INF_REASON_DISPENSABLE,    /* it is withheld without a note */
   INF_REASON_TOOL_STATE,     /* of %INF_EXPORT_OUTSIDE; see inf_result_folders_is_tool_state() */
+  INF_REASON_OFFERED,        /* likewise; the user is asked instead of told */
   INF_REASON_WORKING_LINK,   /* of %INF_EXPORT_CONFLICT */
   INF_REASON_IN_ENVIRONMENT, /* this and the rest are for %INF_EXPORT_WITHHELD */
   INF_REASON_CACHE_STAMP,
@@ -64,6 +65,8 @@ typedef enum
  * @paths: (element-type utf8): for each #InfExportNote, the job paths that it applies to
  * @reasons: maps job paths to their #InfExportReason
  * @folders: the folders that got outputs; see inf_output_folders_add()
+ * @n_delivered: how many files and links the user has at their own paths; likewise
+ *   @delivered_bytes
  * @deleted: (element-type utf8): the outputs of earlier jobs that were deleted, as in the job
  * @not_deleted: (element-type utf8): the other files that the job deleted
  * @disabled_links: (element-type InfLinkView): the links that the destination has in that form
@@ -84,6 +87,8 @@ typedef struct
   GPtrArray *paths[INF_EXPORT_N_NOTES];
   GHashTable *reasons;
   GHashTable *folders;
+  guint n_delivered;
+  guint64 delivered_bytes;
   GPtrArray *deleted;
   GPtrArray *not_deleted;
   GPtrArray *disabled_links;
@@ -103,6 +108,7 @@ const char *inf_export_get_shown_path (const char *job_path);
 
 InfExportReason inf_export_summary_get_reason (const InfExportSummary *report,
                                                const char *job_path);
+void inf_export_summary_set_offered (InfExportSummary *report, GHashTable *job_paths);
 gboolean inf_export_summary_is_complete (const InfExportSummary *report);
 GVariant *inf_export_summary_to_variant (const InfExportSummary *report);
 

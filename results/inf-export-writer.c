@@ -118,7 +118,10 @@ stage (InfExportWriter *self, const InfExportItem *item, GError **error)
     .copy = self->session->request.copy,
     .verified_ctime_ns = output->verified_ctime_ns,
   };
-  return inf_tree_write (self->staging_fd, INF_TREE_RESULT, &output->entry, &source, error);
+  if (!inf_tree_write (self->staging_fd, INF_TREE_RESULT, &output->entry, &source, error))
+    return FALSE;
+  inf_export_session_apply_umask (self->session, self->staging_fd, output->entry.path);
+  return TRUE;
 }
 
 /* Copies the local file or link that @item replaces into the result.
@@ -186,6 +189,14 @@ decide_finally (InfExportWriter *self, InfExportItem *item)
   g_autoptr (InfTree) backups = inf_tree_new ();
   GError *error = NULL;
 
+  /* The user has agreed to the first decision only. */
+  if (item->facts.is_offered)
+    {
+      fail (self, item,
+            g_error_new (INF_ERROR, INF_ERROR_FAILED, "'%s' is being changed",
+                         item->output.entry.path));
+      return;
+    }
   inf_export_examiner_decide (self->examiner, item, NULL);
   if (item->decision.note != INF_EXPORT_REPLACED)
     return;
@@ -220,6 +231,8 @@ update_decision (InfExportWriter *self, InfExportItem *item)
 static gboolean
 delivers_appended_lines (const InfExportItem *item)
 {
+  if (item->facts.is_offered)
+    return FALSE;
   if (item->decision.action == INF_EXPORT_ACTION_WRITE)
     return inf_output_rule_is_appended (item->facts.version, item->input);
   return item->decision.action == INF_EXPORT_ACTION_APPEND;
@@ -351,8 +364,14 @@ create_folders (InfExportWriter *self, GPtrArray *items, InfTree *delivered, GEr
                                      folders, NULL, error))
     return FALSE;
   for (guint i = 0; i < folders->len; i++)
-    if (inf_tree_write (destination->fd, INF_TREE_RESULT, folders->pdata[i], NULL, NULL))
-      inf_tree_add (delivered, folders->pdata[i]);
+    {
+      const InfTreeEntry *folder = folders->pdata[i];
+
+      if (!inf_tree_write (destination->fd, INF_TREE_RESULT, folder, NULL, NULL))
+        continue;
+      inf_export_session_apply_umask (self->session, destination->fd, folder->path);
+      inf_tree_add (delivered, folder);
+    }
   return TRUE;
 }
 

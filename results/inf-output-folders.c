@@ -47,12 +47,16 @@ list_outermost (GHashTable *table)
 /* Records in @report that the output @job_path has reached the user. */
 void
 inf_output_folders_add (InfExportSummary *report, const InfResultManifest *manifest,
-                        const char *job_path, InfEntryKind kind)
+                        const char *job_path, const InfTreeEntry *entry)
 {
   const InfResultFolder *input = inf_result_folders_find_input (manifest->folders, job_path);
   g_autofree char *parent = g_path_get_dirname (job_path);
 
-  if (kind == INF_ENTRY_DIRECTORY || g_str_has_prefix (job_path, ".git/"))
+  if (entry->kind == INF_ENTRY_DIRECTORY)
+    return;
+  report->n_delivered++;
+  report->delivered_bytes += entry->object.size_bytes;
+  if (g_str_has_prefix (job_path, ".git/"))
     return;
   if (inf_workflow_file_classify (job_path) != INF_WORKFLOW_FILE_OTHER)
     return;
@@ -73,6 +77,22 @@ inf_output_folders_add (InfExportSummary *report, const InfResultManifest *manif
     add_to_table (report->folders, directory, directory);
   else
     add_to_table (report->folders, top, folder);
+}
+
+/* Likewise for an output outside the job's folders.
+ * @existing: the innermost folder on its path that was there before */
+void
+inf_output_folders_add_offered (InfExportSummary *report, const char *existing,
+                                const char *job_path, guint64 size_bytes)
+{
+  const char *path = inf_export_get_shown_path (job_path);
+  const char *new_end = strchr (inf_path_get_below (path, existing), '/');
+  g_autofree char *top = new_end ? g_strndup (path, (gsize)(new_end - path)) : g_strdup (existing);
+  g_autofree char *parent = g_path_get_dirname (path);
+
+  report->n_delivered++;
+  report->delivered_bytes += size_bytes;
+  add_to_table (report->folders, top, parent);
 }
 
 /* Returns: (transfer full): the absolute paths of the folders that got outputs */

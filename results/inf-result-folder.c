@@ -105,6 +105,29 @@ inf_result_folders_is_tool_state (const GPtrArray *folders, const char *job_path
   return !project || !inf_path_is_within (project->path, entry);
 }
 
+/* Returns: whether @job_path is in a folder of /scratch or /scratch/$USER that this machine lacks.
+ *   Scripts leave their temporary files there, so all other outputs take precedence. Blocks. */
+gboolean
+inf_result_folders_is_spare (const GPtrArray *folders, const char *job_path)
+{
+  const char *below = inf_path_get_below (job_path, INF_JOB_PATH_SCRATCH);
+
+  if (!below || inf_result_folders_contain (folders, job_path))
+    return FALSE;
+  const char *path = job_path + strlen (INF_JOB_FOLDER_OUTSIDE);
+  if (inf_path_is_within (path, g_get_home_dir ()))
+    return FALSE;
+
+  const char *below_own = inf_path_get_below (below, g_get_user_name ());
+  const char *end = below_own ? strchr (below_own, '/') : NULL;
+  if (!end)
+    end = strchr (below, '/');
+  if (!end)
+    return TRUE;
+  g_autofree char *folder = g_strndup (path, (gsize)(end - path));
+  return !g_file_test (folder, G_FILE_TEST_IS_DIR);
+}
+
 /**
  * inf_result_folder_get_below:
  * @folder: (nullable): from inf_result_folders_find_input(), or %NULL for the project

@@ -30,6 +30,7 @@ const InfResultFolder *inf_result_folders_find_input (const GPtrArray *folders,
 gboolean inf_result_folders_is_project_path (const GPtrArray *folders, const char *path);
 gboolean inf_result_folders_contain (const GPtrArray *folders, const char *job_path);
 gboolean inf_result_folders_is_tool_state (const GPtrArray *folders, const char *job_path);
+gboolean inf_result_folders_is_spare (const GPtrArray *folders, const char *job_path);
 
 const char *inf_result_folder_get_below (const InfResultFolder *folder, const char *job_path);
 gboolean inf_result_folder_is_at (const InfResultFolder *folder, const char *path);

@@ -166,7 +166,9 @@ typedef struct
   guint64 n_temporary;
   guint64 n_harmless;
   gboolean is_workflow;
-  gboolean has_script_outputs; /* as in #InfJobSpec */
+  gboolean has_script_outputs; /* as in #InfJobSpec, like the next two */
+  gboolean has_umask;
+  guint umask;
 
   /* The manifests of earlier releases have these keys, and an unknown key would be an error. */
   struct

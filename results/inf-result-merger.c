@@ -64,6 +64,8 @@ struct _InfResultMerger
   GHashTable *writers; /* job path → the change's InfFileWriters */
   GStrvBuilder *gone;  /* its removals, as in #InfMergeRecord */
   GHashTable *reread;  /* the set of the local files for which is_reread() was true */
+  GPtrArray *spares;   /* the paths of the outputs that may give way; NULL until they are needed */
+  gboolean has_dropped_spare;
 };
 
 static void
@@ -108,6 +110,7 @@ inf_result_merger_free (InfResultMerger *self)
   g_hash_table_unref (self->writers);
   g_strv_builder_unref (self->gone);
   g_hash_table_unref (self->reread);
+  g_clear_pointer (&self->spares, g_ptr_array_unref);
   g_free (self);
 }
 
@@ -1265,13 +1268,75 @@ add_missing (InfResultMerger *self, const char *path, InfMissingReason reason)
                                    inf_missing_reason_to_text (reason));
 }
 
+static gboolean
+is_spare (InfResultMerger *self, const char *path)
+{
+  return inf_result_folders_is_spare (self->manifest->folders, inf_result_path_get_job_path (path));
+}
+
+/* Reports that a scratch file does not fit into the result, which is no loss. One is enough. */
+static void
+note_dropped_spare (InfResultMerger *self, const char *path)
+{
+  InfResultManifest *manifest = self->manifest;
+  const char *shown = inf_export_get_shown_path (inf_result_path_get_job_path (path));
+
+  if (self->has_dropped_spare)
+    return;
+  self->has_dropped_spare = TRUE;
+  add_missing (self, shown, INF_MISSING_TEMPORARY);
+  manifest->n_temporary++;
+  manifest->n_harmless++;
+}
+
+/* Removes a scratch file from the full result, if it has one. */
+static void
+drop_spare (InfResultMerger *self)
+{
+  const InfTree *outputs = self->manifest->outputs;
+
+  if (!self->spares)
+    {
+      self->spares = g_ptr_array_new_with_free_func (g_free);
+      for (guint i = 0; i < outputs->len; i++)
+        if (is_spare (self, inf_tree_get (outputs, i)->path))
+          g_ptr_array_add (self->spares, g_strdup (inf_tree_get (outputs, i)->path));
+    }
+  while (self->spares->len > 0)
+    {
+      g_autofree char *path = g_ptr_array_steal_index (self->spares, self->spares->len - 1);
+      const Output *output = find (self, path);
+
+      if (!output)
+        continue;
+      note_dropped_spare (self, path);
+      unlink_output (self, output);
+      unlist_output (self, output);
+      return;
+    }
+}
+
+static gboolean
+is_full (InfResultMerger *self)
+{
+  return self->manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS;
+}
+
 /* A merge is repeated until it succeeds, so a bad file is left out instead of failing it. */
 static gboolean
 add_or_leave_out (InfResultMerger *self, const InfTreeEntry *file, GError **error)
 {
   g_autoptr (GError) local = NULL;
 
-  if (self->manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS)
+  if (is_full (self) && is_spare (self, file->path))
+    {
+      note_dropped_spare (self, file->path);
+      return TRUE;
+    }
+  if (is_full (self))
+    drop_spare (self);
+
+  if (is_full (self))
     add_missing (self, file->path, INF_MISSING_MANY);
   else if (add_file (self, file, &local))
     return TRUE;
@@ -1488,6 +1553,8 @@ inf_result_merger_merge (InfResultMerger *self, const InfChange *change, GError 
   if (change->sequence <= self->sequence)
     return TRUE;
   self->change = change;
+  g_clear_pointer (&self->spares, g_ptr_array_unref);
+  self->has_dropped_spare = FALSE;
   g_hash_table_remove_all (self->writers);
   for (guint i = 0; i < change->writers->len; i++)
     {
@@ -1620,7 +1687,7 @@ add_earlier_notes (InfResultMerger *self, InfExportSummary *report, const InfTre
       if (output->merge.note != INF_EXPORT_NO_NOTE)
         g_ptr_array_add (report->paths[output->merge.note], g_strdup (job_path));
       if (!output->stays_in_result)
-        inf_output_folders_add (report, self->manifest, job_path, output->entry.kind);
+        inf_output_folders_add (report, self->manifest, job_path, &output->entry);
       /* The exported version is unknown if the user had the same link already. */
       if (output->entry.kind == INF_ENTRY_LINK && inf_object_is_known (&output->merge.exported))
         inf_export_links_add_output (report->disabled_links, &output->entry);

@@ -338,10 +338,11 @@ add_matching (InfResultNotice *notice, const InfResultManifest *manifest, Output
   add_list (notice, kind, heading, paths, end);
 }
 
-/* Reports what an export would report, for a job that has no destination. @folder is the result. */
+/* Reports what an export would report, for a job that has no destination. @folder is the result.
+ * @offered: the set of the job paths that the user is asked about instead */
 void
 inf_result_notice_add_unexported (InfResultNotice *notice, const InfResultManifest *manifest,
-                                  const char *folder)
+                                  const char *folder, GHashTable *offered)
 {
   g_autoptr (GPtrArray) outside = g_ptr_array_new ();
   g_autoptr (GPtrArray) links = inf_record_list_new ();
@@ -353,7 +354,7 @@ inf_result_notice_add_unexported (InfResultNotice *notice, const InfResultManife
       const InfTreeEntry *output = inf_tree_get (manifest->outputs, i);
       const char *job_path = inf_result_path_get_job_path (output->path);
 
-      if (output->kind == INF_ENTRY_DIRECTORY
+      if (output->kind == INF_ENTRY_DIRECTORY || g_hash_table_contains (offered, output->path)
           || inf_result_folders_is_tool_state (manifest->folders, job_path))
         continue;
       if (inf_job_path_is_outside (job_path))

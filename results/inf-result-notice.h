@@ -24,7 +24,7 @@ void inf_result_notice_add (InfResultNotice *notice, const char *format, ...) G_
 void inf_result_notice_add_missing (InfResultNotice *notice, const InfResultManifest *manifest,
                                     gboolean has_lost_data);
 void inf_result_notice_add_unexported (InfResultNotice *notice, const InfResultManifest *manifest,
-                                       const char *folder);
+                                       const char *folder, GHashTable *offered);
 GPtrArray *inf_result_notice_list_failed (const InfResultManifest *manifest);
 void inf_result_notice_add_limit (InfResultNotice *notice, const InfResultManifest *manifest);
 gboolean inf_result_notice_add_merged (InfResultNotice *notice, const InfResultManifest *manifest,

@@ -190,7 +190,8 @@ report_item (Export *export, const InfExportItem *item)
     g_hash_table_insert (report->reasons, g_strdup (item->facts.path),
                          GUINT_TO_POINTER (item->decision.reason));
   if (is_in_place && means_delivered (item->decision.note))
-    inf_output_folders_add (report, &export->session->manifest, item->facts.path, item->facts.kind);
+    inf_output_folders_add (report, &export->session->manifest, item->facts.path,
+                            &item->output.entry);
   if (item->facts.kind == INF_ENTRY_LINK && means_delivered (item->decision.note))
     report_link (export, item);
   if (item->decision.withholds_data)
@@ -222,6 +223,8 @@ run_exports (InfExportSession *session, InfExportPlan *plan, GError **error)
   Export *first = export_new (session, chosen);
 
   g_ptr_array_add (exports, first);
+  if (!chosen->error && inf_export_examiner_is_new_directory (first->examiner))
+    inf_export_session_apply_umask (session, chosen->fd, ".");
   if (chosen->error)
     fail_export (first);
   else if (!export_files (first, error))

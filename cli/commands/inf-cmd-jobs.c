@@ -7,6 +7,7 @@
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-array-report.h"
+#include "cli/job/inf-delivery-question.h"
 #include "cli/job/inf-exec.h"
 #include "cli/job/inf-forward.h"
 #include "cli/job/inf-log-output.h"
@@ -186,6 +187,14 @@ warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
     inf_terminal_message ("Warning: some outputs of %s were not delivered. Run 'infinity job show "
                           "JOB' for details, or 'infinity job rm JOB' to dismiss this.",
                           names->str);
+  for (guint i = 0; i < newest->len; i++)
+    {
+      const InfJobView *job = newest->pdata[i];
+
+      if (job->awaits_answer)
+        inf_terminal_message ("%s waits for your answer. Run 'infinity results %s --deliver'.",
+                              job->name, job->name);
+    }
   return TRUE;
 }
 
@@ -601,13 +610,16 @@ wait_for_job (const char *name, gboolean *ret_is_interrupted, GError **error)
     *ret_is_interrupted = inf_job_watch_get_signal (watch) != 0;
   if (inf_job_watch_get_signal (watch))
     return 128 + inf_job_watch_get_signal (watch);
+  /* It would take Ctrl+C during the question. */
+  g_clear_pointer (&watch, inf_job_watch_free);
+  int delivery_status = inf_delivery_question_resolve (&job);
   if (inf_list_options.is_json)
     inf_job_report_json (job);
   if (!inf_list_options.is_quiet)
     inf_job_outcome_print (job, "");
   else
     inf_job_outcome_print_quietly (job);
-  return inf_exit_from_job (job);
+  return inf_exit_from_job (job) ?: delivery_status;
 }
 
 /* Saves the job's result if that had failed, because another attempt would discard it. Returns

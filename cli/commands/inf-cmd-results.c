@@ -5,13 +5,16 @@
 #include "cli/inf-older-than.h"
 #include "cli/inf-progress.h"
 #include "cli/inf-terminal.h"
+#include "cli/job/inf-delivery-question.h"
 #include "common/inf-display.h"
 #include "common/inf-error.h"
+#include "common/inf-hint.h"
 #include "common/inf-quantity.h"
 #include "libinfinity/client/inf-client.h"
 #include "libinfinity/views/inf-result-view.h"
 
 static gboolean opt_verify;
+static gboolean opt_deliver;
 static gboolean opt_force;
 static char *opt_to;
 
@@ -150,6 +153,56 @@ export_files (InfDBusResults1 *results, const char *name, char **files, GError *
   return report->is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;
 }
 
+static InfJobView *
+fetch_job (const char *name, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (error), error);
+
+  return jobs ? inf_client_fetch_job (jobs, name, error) : NULL;
+}
+
+/* @code: (nullable): of a list that was printed earlier */
+static int
+deliver (const char *name, const char *code, GError **error)
+{
+  g_autoptr (InfJobView) job = fetch_job (name, error);
+
+  if (!job)
+    return INF_EXIT_FAILURE;
+  if (!code)
+    return inf_delivery_question_ask (job, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+
+  g_autoptr (GError) local = NULL;
+  if (inf_delivery_question_accept (name, code, &local))
+    return INF_EXIT_SUCCESS;
+  if (g_error_matches (local, INF_ERROR, INF_ERROR_INVALID))
+    inf_error_set (error, INF_ERROR_INVALID,
+                   "%s" INF_HINT "to list them again, run: infinity results %s --deliver",
+                   local->message, name);
+  else
+    g_propagate_error (error, g_steal_pointer (&local));
+  return INF_EXIT_FAILURE;
+}
+
+/* Shows the result, and then any question that its job waits for. */
+static int
+show_and_ask (InfDBusResults1 *results, const char *name, GError **error)
+{
+  int status = show_result (results, name, error);
+
+  if (status != INF_EXIT_SUCCESS || inf_list_options.is_json || inf_list_options.is_quiet)
+    return status;
+  g_autoptr (InfJobView) job = fetch_job (name, NULL);
+  if (!job || !g_str_equal (job->name, name))
+    return status;
+  inf_terminal_flush ();
+  /* A pager may be reading the terminal. */
+  if (inf_terminal_is_stdout ())
+    status = inf_delivery_question_resolve (&job);
+  inf_delivery_question_print (job);
+  return status;
+}
+
 static gboolean
 check_options (char **arguments, GError **error)
 {
@@ -157,11 +210,15 @@ check_options (char **arguments, GError **error)
 
   if (opt_verify && opt_to)
     problem = "use either --verify or --to";
-  else if ((opt_verify || opt_to) && !arguments[0])
+  else if (opt_deliver && (opt_verify || opt_to || inf_list_options.is_json))
+    problem = "--deliver cannot be combined with --verify, --to or --json";
+  else if ((opt_verify || opt_to || opt_deliver) && !arguments[0])
     problem = "missing result name; run 'infinity results' for a list";
   else if (opt_force && !opt_to)
     problem = "--force requires --to";
-  else if (!opt_to && arguments[0] && arguments[1])
+  else if (opt_deliver && g_strv_length (arguments) > 2)
+    problem = "--deliver takes a result name, and at most one code";
+  else if (!opt_to && !opt_deliver && arguments[0] && arguments[1])
     problem = "FILE arguments require --to";
   if (problem)
     g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, problem);
@@ -242,8 +299,10 @@ run_results (char **arguments, GError **error)
     return verify (results, name, error);
   if (opt_to)
     return export_files (results, name, arguments + 1, error);
+  if (opt_deliver)
+    return deliver (name, arguments[1], error);
   if (name)
-    return show_result (results, name, error);
+    return show_and_ask (results, name, error);
   if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
     return INF_EXIT_FAILURE;
   all = inf_record_list_from_variant (&inf_result_view_type, list, error);
@@ -306,6 +365,8 @@ static const GOptionEntry options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
     "Copy the result's files to DIR (default: only list them)", "DIR" },
   { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Overwrite files in DIR that differ", NULL },
+  { "deliver", 0, 0, G_OPTION_ARG_NONE, &opt_deliver,
+    "Put the files that the job wrote outside its folders there", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -319,9 +380,13 @@ const InfCommand inf_commands_results[] = {
                "with existing files. New scripts, hidden files and unsent folders are copied into "
                "an existing directory only if you name the FILE. A symbolic link is disabled "
                "unless you name it. Ctrl+C cancels a copy "
-               "and removes the partial output.",
+               "and removes the partial output.\n"
+               "\n"
+               "--deliver lists the files and asks. Without a terminal, it prints a command with "
+               "a code in place of FILE, which delivers exactly the listed files.",
     .examples = "infinity results\n"
-                "infinity results melt-1 --to out",
+                "infinity results melt-1 --to out\n"
+                "infinity results melt-1 --deliver",
     .options = options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,

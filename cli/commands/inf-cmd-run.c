@@ -6,6 +6,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-cluster-options.h"
+#include "cli/job/inf-delivery-question.h"
 #include "cli/job/inf-dry-run.h"
 #include "cli/job/inf-input-options.h"
 #include "cli/job/inf-outcome.h"
@@ -388,11 +389,11 @@ choose_flags (gboolean is_builtin)
   return flags;
 }
 
+/* @errors: as from inf_job_watch_get_errors()
+ * @number: the signal that has cancelled the job, or 0 */
 static int
-report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_builtin)
+report_job (const InfJobView *job, const char *errors, int number, gboolean is_builtin)
 {
-  int number = inf_job_watch_get_signal (watch);
-
   if (inf_list_options.is_json)
     inf_job_report_json (job);
   if (!inf_list_options.is_quiet || job->state != INF_JOB_DONE)
@@ -402,7 +403,7 @@ report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_builtin)
       /* A built-in task prints its summary itself. */
       if (is_builtin)
         shown.summary = "";
-      inf_job_outcome_print (&shown, inf_job_watch_get_errors (watch));
+      inf_job_outcome_print (&shown, errors);
     }
   else
     inf_job_outcome_print_quietly (job);
@@ -529,7 +530,17 @@ run_run (char **arguments, GError **error)
         return fail_submission (spec, error);
     }
   job = inf_job_watch_wait (watch, error);
-  return job ? report_job (watch, job, builtin != NULL) : INF_EXIT_FAILURE;
+  if (!job)
+    return INF_EXIT_FAILURE;
+
+  g_autofree char *errors = g_strdup (inf_job_watch_get_errors (watch));
+  int number = inf_job_watch_get_signal (watch);
+  int delivery_status = INF_EXIT_SUCCESS;
+  g_clear_pointer (&watch, inf_job_watch_free);
+  g_clear_pointer (&input, inf_run_input_free);
+  if (number == 0)
+    delivery_status = inf_delivery_question_resolve (&job);
+  return report_job (job, errors, number, builtin != NULL) ?: delivery_status;
 }
 
 /* Waits until a job has hosts, and fails if it gets none. A plan can be out of date. */

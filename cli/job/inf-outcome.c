@@ -3,6 +3,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-array-report.h"
+#include "cli/job/inf-delivery-question.h"
 #include "cli/job/inf-remedy-hint.h"
 #include "cli/job/inf-report.h"
 #include "common/inf-credits.h"
@@ -127,6 +128,7 @@ inf_job_outcome_print (const InfJobView *job, const char *printed)
     g_string_append_printf (text, "\n" OUTPUTS_FORMAT, folders);
   g_string_append (text, hint);
   inf_terminal_message_wrapped (text->str);
+  inf_delivery_question_print (job);
 }
 
 /* Prints the part of the outcome that --quiet keeps: the warnings, the remedy, and the location of
@@ -146,4 +148,5 @@ inf_job_outcome_print_quietly (const InfJobView *job)
     inf_terminal_message ("%s", job->notice);
   if (*hint && (job->state == INF_JOB_DONE || inf_remedy_sends_more (&job->remedy)))
     inf_terminal_message ("%s", hint + strlen ("\n"));
+  inf_delivery_question_print (job);
 }

@@ -104,6 +104,8 @@ format_reason (gconstpointer record)
 {
   const InfJobView *job = record;
 
+  if (job->awaits_answer)
+    return g_strconcat ("outputs await your answer", *job->reason ? "; " : "", job->reason, NULL);
   if (job->delivery != INF_DELIVERY_COMPLETE)
     return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
                                                                : "outputs not delivered",
@@ -223,23 +225,11 @@ const InfColumn inf_job_columns[] = {
 };
 
 /* The fields from which the id and the columns that are not extra are made. */
-const char *const inf_job_main_keys[] = { "id",
-                                          "name",
-                                          "state",
-                                          "condition",
-                                          "reason",
-                                          "cause",
-                                          "restart-cause",
-                                          "progress",
-                                          "progress-text",
-                                          "blocked",
-                                          "hosts",
-                                          "elapsed-us",
-                                          "array",
-                                          "workflow",
-                                          "finished-unix",
-                                          "delivery",
-                                          NULL };
+const char *const inf_job_main_keys[]
+    = { "id",       "name",          "state",    "condition",     "reason",
+        "cause",    "restart-cause", "progress", "progress-text", "blocked",
+        "hosts",    "elapsed-us",    "array",    "workflow",      "finished-unix",
+        "delivery", "awaits-answer", NULL };
 
 static const InfColumn detail_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
@@ -450,11 +440,7 @@ format_gpus (const InfJobView *job)
 static char *
 format_outputs (const InfJobView *job, const InfResultView *result)
 {
-  gboolean is_copied
-      = *job->copied_to && job->delivery == INF_DELIVERY_COMPLETE && job->n_output_folders > 0;
-  g_autofree char *folder = is_copied ? inf_display_paths ((const char *const *)job->output_folders,
-                                                           job->n_output_folders)
-                                      : inf_display_path (job->result);
+  g_autofree char *kept_in = inf_display_path (job->result);
   guint n_files = result->outputs->len;
   guint64 size_bytes = 0;
 
@@ -462,9 +448,27 @@ format_outputs (const InfJobView *job, const InfResultView *result)
     return g_strdup ("none");
   for (guint i = 0; i < n_files; i++)
     size_bytes += ((InfOutputFileView *)result->outputs->pdata[i])->size_bytes;
-  g_autofree char *size = inf_quantity_format_size (size_bytes);
-  return g_strdup_printf ("%u file%s, %s, %s %s", n_files, n_files == 1 ? "" : "s", size,
-                          is_copied ? "copied to" : "in", folder);
+  g_autofree char *all = inf_job_report_describe_files (n_files, size_bytes);
+  if (job->n_delivered == 0)
+    return g_strdup_printf ("%s, in %s", all, kept_in);
+
+  g_autofree char *copied = inf_job_report_describe_files (job->n_delivered, job->delivered_bytes);
+  g_autofree char *folders
+      = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
+  if (job->n_delivered >= n_files)
+    return g_strdup_printf ("%s, copied to %s", copied, folders);
+  return g_strdup_printf ("%s, copied to %s; %u more in %s", copied, folders,
+                          n_files - job->n_delivered, kept_in);
+}
+
+/* Returns: (transfer full) (nullable): how to deliver the outputs outside the job's folders */
+static char *
+format_offered (const InfJobView *job)
+{
+  if (job->n_offered == 0)
+    return NULL;
+  return g_strdup_printf ("%u file%s not delivered; run 'infinity results %s --deliver'",
+                          job->n_offered, job->n_offered == 1 ? "" : "s", job->name);
 }
 
 /* Prints and frees @value, which may be NULL or empty. */
@@ -526,6 +530,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("Memory:", format_memory (job));
   print_field ("GPUs:", format_gpus (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
+  print_field ("Outside:", format_offered (job));
   g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
   /* Each warning may end with a command to paste, so it gets a line of its own. */
   for (guint i = 0; warnings[i]; i++)

@@ -59,6 +59,8 @@ struct _InfJobDetails
   gboolean has_remedy;
   gboolean offers_edit;
   char *delivery;
+  char *offer;
+  gboolean awaits_answer;
   gboolean offers_download;
   gboolean offers_folder;
   char *nodes_heading;
@@ -327,6 +329,14 @@ format_delivery (const InfJobView *job)
   g_autofree char *folders
       = inf_display_paths ((const char *const *)job->output_folders, job->n_output_folders);
 
+  /* format_offer() describes the outputs outside the job's folders. */
+  if (job->delivery == INF_DELIVERY_WITHHELD && job->n_offered > 0)
+    return job->n_delivered == 0
+               ? g_strdup ("")
+               /* Translators: %s is a list of folders */
+               : g_strdup_printf (ngettext ("%u output file was copied to %s",
+                                            "%u output files were copied to %s", job->n_delivered),
+                                  job->n_delivered, folders);
   if (*job->to && job->delivery != INF_DELIVERY_COMPLETE)
     return g_strdup_printf (_ ("Some output files were not copied to %s"), to);
   if (!*job->copied_to || !*folders || g_str_equal (job->output_folders[0], job->result))
@@ -346,6 +356,18 @@ format_unsent_variables (const InfJobView *job)
   return g_strdup_printf (ngettext ("The job uses the variable %s, which was not sent.",
                                     "The job uses the variables %s, which were not sent.", n_names),
                           names);
+}
+
+static char *
+format_offer (InfJobItem *job)
+{
+  guint n_files = job->view.n_offered;
+
+  if (n_files == 0 || job->is_removed)
+    return g_strdup ("");
+  return g_strdup_printf (ngettext ("The job wrote %u file outside its folders",
+                                    "The job wrote %u files outside its folders", n_files),
+                          n_files);
 }
 
 /* What the message of a job that has ended leaves out, and what to do about it.
@@ -418,10 +440,13 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
   gboolean offers_files = job->view.state == INF_JOB_DONE || job->is_removed;
+  offers_files &= job->is_removed || !job->view.awaits_answer;
   self->offers_folder
       = offers_files && *job->view.copied_to && job->view.delivery == INF_DELIVERY_COMPLETE;
   self->offers_download = offers_files && !self->offers_folder;
   self->delivery = format_delivery (&job->view);
+  self->offer = format_offer (job);
+  self->awaits_answer = job->view.awaits_answer;
 }
 
 static void
@@ -497,6 +522,8 @@ static const InfField derived[] = {
   { "offers-download", INF_BOOLEAN (InfJobDetails, offers_download) },
   { "offers-folder", INF_BOOLEAN (InfJobDetails, offers_folder) },
   { "delivery", INF_STRING (InfJobDetails, delivery) },
+  { "offer", INF_STRING (InfJobDetails, offer) },
+  { "awaits-answer", INF_BOOLEAN (InfJobDetails, awaits_answer) },
   { "network", INF_STRING (InfJobDetails, network) },
   { "nodes-heading", INF_STRING (InfJobDetails, nodes_heading) },
   { "has-log", INF_BOOLEAN (InfJobDetails, has_log) },

@@ -31,6 +31,8 @@ static const State states[INF_JOB_N_STATES] = {
 };
 
 static const State incomplete = { N_ ("Incomplete"), "dialog-warning-symbolic", "warning" };
+static const State unanswered
+    = { N_ ("Outputs Need Your Answer"), "dialog-question-symbolic", "warning" };
 static const State deliveries[] = {
   [INF_DELIVERY_WITHHELD] = { N_ ("Outputs Withheld"), "dialog-warning-symbolic", "warning" },
   [INF_DELIVERY_INCOMPLETE]
@@ -47,6 +49,8 @@ find_state (InfJobItem *self)
 {
   if (self->is_incomplete)
     return &incomplete;
+  if (self->view.state == INF_JOB_DONE && self->view.awaits_answer)
+    return &unanswered;
   if (self->view.state == INF_JOB_DONE && self->view.delivery != INF_DELIVERY_COMPLETE)
     return &deliveries[self->view.delivery];
   if (self->view.condition != INF_JOB_CONDITION_NONE)

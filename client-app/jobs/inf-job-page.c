@@ -2,6 +2,7 @@
 
 #include "client-app/jobs/inf-array-panel.h"
 #include "client-app/jobs/inf-client-log.h"
+#include "client-app/jobs/inf-delivery-dialog.h"
 #include "client-app/jobs/inf-details.h"
 #include "client-app/jobs/inf-gallery.h"
 #include "client-app/jobs/inf-node-card.h"
@@ -217,6 +218,36 @@ activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
 }
 
 static void
+activate_deliver (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  InfJobPage *self = INF_JOB_PAGE (widget);
+
+  inf_delivery_dialog_begin (get_window (widget), self->model, self->job->view.name);
+}
+
+static void
+on_declined (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientModel) model = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_dbus_results1_call_decline_finish (INF_DBUS_RESULTS1 (proxy), result, &error))
+    inf_client_model_show_error (model, error);
+}
+
+static void
+activate_decline (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  InfJobPage *self = INF_JOB_PAGE (widget);
+  InfDBusResults1 *results = inf_service_get_results (inf_client_model_get_service (self->model));
+
+  if (results)
+    inf_dbus_results1_call_decline (results, self->job->view.name,
+                                    inf_client_model_get_cancellable (self->model), on_declined,
+                                    g_object_ref (self->model));
+}
+
+static void
 on_folder_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfClientModel) model = user_data;
@@ -302,6 +333,8 @@ inf_job_page_class_init (InfJobPageClass *klass)
 
   gtk_widget_class_install_action (widget_class, "result.download-file", "(s)", activate_download);
   gtk_widget_class_install_action (widget_class, "result.download", NULL, activate_download);
+  gtk_widget_class_install_action (widget_class, "result.deliver", NULL, activate_deliver);
+  gtk_widget_class_install_action (widget_class, "result.decline", NULL, activate_decline);
   gtk_widget_class_install_action (widget_class, "result.open-folder", NULL, activate_open_folder);
 }
 

@@ -25,9 +25,9 @@ static guint script_chosen_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-draft-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",  "kind",         "inputs",       "all-slots", "replace",     "working-dir",
-        "home-dir", "activate",     "software-env", "tool-env",  "needs-stdin", "attached",
-        "workflow", "strict-umask", "withheld-env", NULL };
+    = { "program",  "kind",         "inputs",       "all-slots", "replace",      "working-dir",
+        "home-dir", "activate",     "software-env", "tool-env",  "needs-stdin",  "attached",
+        "workflow", "strict-umask", "withheld-env", "umask",     "search-paths", NULL };
 /* A loaded job keeps these, which say who chose its files. The user can neither see nor reset them.
  */
 static const char *const kept_settings[]

@@ -123,7 +123,8 @@ inf_storage_open (const char *state_dir, GError **error)
   self->results = inf_results_new (results, self->provenance);
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * Loading the owner's files removes unused files from the store. */
-  self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
+  self->result_writer
+      = inf_result_writer_new (self->results, self->store, self->job_store, self->state_dir);
   self->traffic = inf_traffic_new (traffic);
   self->folders = inf_shared_folders_new (state_dir, self->store);
   self->owner_files = inf_owner_files_new (files, self->store);

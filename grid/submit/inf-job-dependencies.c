@@ -416,11 +416,18 @@ check_outside_outputs (const InfJob *earlier, const InfResultManifest *result,
       if (went_to_folders && inf_result_folders_contain (result->folders, output->path))
         continue;
       const char *path = output->path + strlen (INF_JOB_FOLDER_OUTSIDE);
-      if (is_stale (spec, findings, output, path))
+      if (!is_stale (spec, findings, output, path))
+        continue;
+      if (earlier->delivery.n_offered > 0)
         return inf_error_set (error, INF_ERROR_INVALID,
-                              "job %s wrote '%s', which stayed in its result; copy it from there, "
-                              "or give that job the folder as an input",
-                              earlier->name, path);
+                              "job %s wrote '%s', which stayed in its result; deliver it with "
+                              "\"infinity results %s --deliver\", or give that job the folder as "
+                              "an input",
+                              earlier->name, path, earlier->name);
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "job %s wrote '%s', which stayed in its result; copy it from there, "
+                            "or give that job the folder as an input",
+                            earlier->name, path);
     }
   return TRUE;
 }

@@ -16,6 +16,7 @@
 #define INF_JOB_FOLDER_DEFAULT_DIR "/job"
 #define INF_JOB_FOLDER_OUTSIDE "outside-workdir"
 #define INF_JOB_FOLDER_SCRATCH "/scratch"
+#define INF_JOB_PATH_SCRATCH INF_JOB_FOLDER_OUTSIDE INF_JOB_FOLDER_SCRATCH
 #define INF_JOB_FOLDER_MAX_SHARED_PATHS 128
 /* The job's XDG_CACHE_HOME, unless /tmp is part of its folder. */
 #define INF_JOB_CACHE_DIR "/tmp/.cache"

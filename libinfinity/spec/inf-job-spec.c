@@ -299,6 +299,10 @@ static const InfField fields[] = {
     .help = "A job script's signal before its time limit, such as `B:USR1@60`" },
   { "ignore-gpus", INF_BOOLEAN (InfJobSpec, ignores_gpus), .flags = INF_FIELD_OPTIONAL,
     .key = "IgnoreGpus", .help = "Ignore the requests of scripts and steps for GPUs" },
+  { "umask", INF_UINT32 (InfJobSpec, umask), INF_PRESENCE (InfJobSpec, has_umask), .max = 0777,
+    .flags = INF_FIELD_OPTIONAL },
+  { "search-paths", INF_STRV (InfJobSpec, search_paths), .max = G_MAXINT32,
+    .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_job_spec_stored_type

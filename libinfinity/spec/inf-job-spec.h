@@ -145,6 +145,9 @@ typedef struct
   gboolean is_project_implied; /* the project is among @inputs, but the user has not named it */
   gboolean gets_named_files;   /* the job also gets the files that its command names */
   gboolean has_strict_umask;   /* see inf_umask_is_strict(), for the user's shell */
+  gboolean has_umask;
+  guint umask;                 /* of that shell, for the outputs */
+  char **search_paths;         /* of that shell, which get no outputs */
   gboolean never_asks;         /* the client cannot ask the user, as over HTTP */
   char **script_variables;     /* the variables that directives or a project's .Renviron set */
   gboolean has_script_outputs; /* @outputs are from directives, which a host may have written */
@@ -211,6 +214,7 @@ const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_project_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_start_folder (const InfJobSpec *spec);
 char *inf_job_spec_dup_script_dir (const InfJobSpec *spec);
+char **inf_search_paths_list (char **environment);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
 const char *inf_job_spec_get_answers_owner (const InfJobSpec *spec);
 gboolean inf_job_spec_is_own_path (const InfJobSpec *spec, const char *path);

@@ -1,8 +1,10 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
+#include "common/inf-umask.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-private-files.h"
+#include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
 
 #include <stdlib.h>
@@ -113,12 +115,39 @@ inf_job_spec_dup_script_dir (const InfJobSpec *spec)
   return spec->script_dir ? g_canonicalize_filename (spec->script_dir, dir) : g_strdup (dir);
 }
 
+static void
+add_search_paths (GStrvBuilder *paths, char **environment, const char *const *names)
+{
+  for (; *names; names++)
+    {
+      g_auto (GStrv) entries = g_strsplit (g_environ_getenv (environment, *names) ?: "", ":", -1);
+
+      for (char **entry = entries; *entry; entry++)
+        if (g_path_is_absolute (*entry) && g_utf8_validate (*entry, -1, NULL))
+          g_strv_builder_add (paths, *entry);
+    }
+}
+
+/* Returns: (transfer full): the folders in which @environment makes programs look for software or
+ *   settings */
+char **
+inf_search_paths_list (char **environment)
+{
+  static const char *const others[]
+      = { "MODULEPATH", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", NULL };
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  add_search_paths (paths, environment, inf_tools_get (INF_TOOL_SOFTWARE_VARIABLES));
+  add_search_paths (paths, environment, others);
+  return g_strv_builder_end (paths);
+}
+
 /**
  * inf_job_spec_set_dirs:
  * @working_dir: the local directory that the job starts in, or "" if there is none
  *
- * Sets the working directory and the home directory, and notes the user's umask. A directory that
- * a job can't use is left unset.
+ * Sets the working directory and the home directory, and notes the user's umask and search paths.
+ * A directory that a job can't use is left unset.
  */
 void
 inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
@@ -130,6 +159,9 @@ inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
   if (inf_job_folder_can_cover (home_dir))
     inf_set_string (&spec->home_dir, g_steal_pointer (&home_dir));
   spec->has_strict_umask = inf_umask_is_strict ();
+  spec->has_umask = inf_umask_read (&spec->umask);
+  g_auto (GStrv) environment = g_get_environ ();
+  inf_set_strv (&spec->search_paths, inf_search_paths_list (environment));
 }
 
 /* Returns: the project or the job file that the user's answers for this job are saved for */

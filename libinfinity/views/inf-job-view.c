@@ -181,6 +181,15 @@ static const InfField job_fields[] = {
   { "delivery", INF_ENUM (InfJobView, delivery, delivery_names),
     .help = "Whether outputs were withheld from 'to' for safety, or were lost or could not be "
             "copied there" },
+  { "delivered-count", INF_UINT32 (InfJobView, n_delivered),
+    .help = "The number of files and links that were copied to 'output-folders'" },
+  { "delivered-bytes", INF_UINT64 (InfJobView, delivered_bytes), .unit = INF_UNIT_BYTES,
+    .help = "Their size" },
+  { "offered-count", INF_UINT32 (InfJobView, n_offered),
+    .help = "The number of outputs outside the job's folders that a yes would deliver. They count "
+            "as withheld" },
+  { "awaits-answer", INF_BOOLEAN (InfJobView, awaits_answer),
+    .help = "Whether the user has yet to say yes or no to those" },
   { "log-bytes", INF_UINT64 (InfJobView, log_bytes), .unit = INF_UNIT_BYTES,
     .help = "The size of the log" },
   { "skipped", INF_STRV (InfJobView, skipped),

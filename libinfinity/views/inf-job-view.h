@@ -126,6 +126,10 @@ typedef struct
   char **unsent_variables;
   const char *slurm_job_id;
   InfDelivery delivery;
+  guint n_delivered;
+  guint64 delivered_bytes;
+  guint n_offered;
+  gboolean awaits_answer;
   guint64 log_bytes;
   char **skipped;
   guint n_skipped;

@@ -102,3 +102,43 @@ static const InfField export_fields[] = {
 };
 const InfRecordType inf_export_view_type
     = { "export report", INF_FIELDS (InfExportView, export_fields), INF_RECORD_DICTIONARY };
+
+static const InfField offered_output_fields[] = {
+  { "path", INF_STRING (InfOfferedOutputView, path), .help = "Absolute; a host has chosen it" },
+  { "size-bytes", INF_UINT64 (InfOfferedOutputView, size_bytes), .unit = INF_UNIT_BYTES },
+  { "replaces", INF_BOOLEAN (InfOfferedOutputView, replaces),
+    .help = "Whether a different file exists there" },
+  { "old-size-bytes", INF_UINT64 (InfOfferedOutputView, old_size_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of that file" },
+  { "new-folder", INF_BOOLEAN (InfOfferedOutputView, is_in_new_folder),
+    .help = "Whether its folder would be created" },
+};
+const InfRecordType inf_offered_output_view_type
+    = { "offered output", INF_FIELDS (InfOfferedOutputView, offered_output_fields),
+        INF_RECORD_DICTIONARY };
+
+static const InfField output_offer_fields[] = {
+  { "files", INF_LIST (InfOutputOfferView, files, inf_offered_output_view_type),
+    .help = "The replacements come first" },
+  { "code", INF_STRING (InfOutputOfferView, code),
+    .help = "Identifies these outputs, and the versions of the files that they replace" },
+};
+const InfRecordType inf_output_offer_view_type
+    = { "output offer", INF_FIELDS (InfOutputOfferView, output_offer_fields),
+        INF_RECORD_DICTIONARY };
+
+static const InfField output_delivery_fields[] = {
+  { "delivered-count", INF_UINT32 (InfOutputDeliveryView, n_delivered),
+    .help = "The number of files that were written" },
+  { "folders", INF_STRV (InfOutputDeliveryView, folders), .help = "The folders that got them" },
+  { "replaced-count", INF_UINT32 (InfOutputDeliveryView, n_replaced),
+    .help = "How many of them replaced a file" },
+  { "backup-directory", INF_STRING (InfOutputDeliveryView, backup_directory),
+    .help = "Has the old versions" },
+  { "failed-count", INF_UINT32 (InfOutputDeliveryView, n_failed),
+    .help = "The number of files that could not be written" },
+  { "error", INF_STRING (InfOutputDeliveryView, error), .help = "Why the first failed, or empty" },
+};
+const InfRecordType inf_output_delivery_view_type
+    = { "delivery report", INF_FIELDS (InfOutputDeliveryView, output_delivery_fields),
+        INF_RECORD_DICTIONARY };

@@ -86,8 +86,39 @@ typedef struct
   GPtrArray *enabled_links;  /* of InfLinkView */
 } InfExportView;
 
+typedef struct
+{
+  const char *path;
+  guint64 size_bytes;
+  gboolean replaces;
+  guint64 old_size_bytes;
+  gboolean is_in_new_folder;
+} InfOfferedOutputView;
+
+/* The outputs outside a job's folders that the user can have put at their paths. */
+typedef struct
+{
+  GPtrArray *files; /* of InfOfferedOutputView */
+  char *code;
+} InfOutputOfferView;
+
+/* The outcome of a yes to that. */
+typedef struct
+{
+  guint n_delivered;
+  char **folders;
+  guint n_replaced;
+  const char *backup_directory;
+  guint n_failed;
+  const char *error;
+} InfOutputDeliveryView;
+
+extern const InfRecordType inf_offered_output_view_type, inf_output_offer_view_type,
+    inf_output_delivery_view_type;
 extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,
     inf_result_view_type, inf_output_check_view_type, inf_link_view_type, inf_export_view_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportView, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfOutputOfferView, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfOutputDeliveryView, inf_record_unref)

@@ -214,9 +214,10 @@ def sbatch(grid):
 
 
 def unsent_folder(grid):
+    """A program arrives only in a folder that was sent."""
     grid.type("mkdir ../results; echo old >../results/first")
     grid.write("make.py", "import os\nout = os.path.join(os.pardir, 'res' + 'ults')\nos.makedirs(out, exist_ok=True)\n"
-                          "open(os.path.join(out, 'second'), 'w').write('new')")
+                          "open(os.path.join(out, 'second'), 'w').write(chr(127) + 'ELF')")
     return grid.run("python3 make.py", 0)
 
 
@@ -389,6 +390,26 @@ def check_download(grid):
     grid.client.press("Close")
 
 
+def check_delivery(grid):
+    grid.use_folder("delivery")
+    grid.type("mkdir ../graphs; echo old >../graphs/a")
+    grid.write("plot", "#!/bin/sh\ncd $(dirname $(pwd)); d=gra; mkdir ${d}phs; echo new | tee ${d}phs/a '<b>&'")
+    name, _ = grid.run("./plot", 0)
+    show_job(grid.job(name)["id"])
+    grid.client.bring_to_front()
+    grid.client.wait_shows("Outputs Need Your Answer")
+    grid.client.press("Don’t Save")
+    grid.await_job(name, "delivery", "withheld")
+    grid.client.wait_shows("Outputs Withheld")
+    grid.client.press("Review and Save…")
+    for text in "Put 2 Files There?", "~/delivery/graphs/a", "replaces your file", "~/delivery/<b>&":
+        grid.client.wait_shows(text)
+    grid.client.press("Save")
+    grid.await_job(name, "delivery", "complete")
+    assert grid.type("cat ../graphs/a ../?b*") == "new\nnew\n"
+    grid.client.wait_shows("The output files were copied to ~/delivery")
+
+
 def main():
     enter_session()
     steps = Steps()
@@ -404,6 +425,8 @@ def main():
             for way in ("hint", "button") if case.button else ("hint",):
                 with steps.step(f"{case.cause.__name__}, by its {way}" if case.button else case.cause.__name__):
                     check_case(grid, case, way)
+        with steps.step("the app asks about files outside the job's folders"):
+            check_delivery(grid)
         with steps.step("a download gives each withheld file its one reason"):
             check_download(grid)
     print(f"1..{steps.number}", flush=True)

@@ -314,6 +314,8 @@ test('grid-places', find_program('test-places.py'), args: meson.project_build_ro
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-question', find_program('test-question.py'), args: meson.project_build_root(),
   suite: ['lab', 'long', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
+test('grid-offered-outputs', find_program('test-offered-outputs.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-tool-files', find_program('test-tool-files.py'), args: meson.project_build_root(),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 if find_program('rpmbuild', required: false).found()

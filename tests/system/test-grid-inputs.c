@@ -286,7 +286,7 @@ test_only_inputs_get_outside_outputs (void)
   grid_assert_prints (grid,
                       "mkdir case data; touch data/x; cd case;"
                       "infinity run -q -i ../data --to . ../spread; echo $? $(ls; cat ../data/x)",
-                      "*Files written outside the job's folders are in the result: *\n0 here 3\n");
+                      "*wrote 1 file outside its folders*~/results/e*\n0 here 3\n");
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "spread-1");
   g_autofree char *script
       = g_strdup_printf ("out='%s/outside-workdir'; cat $out$HOME/results/e $out$PWD/data/x;"

@@ -10,17 +10,17 @@ test_home_is_in_the_result (void)
 {
   grid_assert_prints (
       grid,
-      "job 'mkdir -p ~/results ~/.cache ~ada/passwd; echo 1 >~/.cache/a\n"
-      "echo 2 | tee ~/results/$INFINITY_HOST >~ada/passwd/$INFINITY_HOST'\n"
+      "job 'mkdir -p ~/results ~/.cache ~ada/by-name; echo 1 >~/.cache/a\n"
+      "echo 2 | tee ~/results/$INFINITY_HOST >~ada/by-name/$INFINITY_HOST'\n"
       "USER=ada infinity run -q --name one --host elm --to one ./job >/dev/null 2>&1\n"
       "ls -A one; infinity results one-1 --to one outside-workdir >/dev/null 2>&1\n"
       "cd one/outside-workdir$HOME; find * .cache -type f 2>&- | sort",
-      "passwd/elm\nresults/elm\n");
+      "by-name/elm\nresults/elm\n");
   grid_assert_prints (
       grid,
       "for o in '' --separate-folders; do infinity run -q --host elm,ash $o ./job; done\n"
       "cd $INFINITY_HOME/results; echo $(ls job-[12]/outside-workdir$HOME/results | grep -v /)",
-      "*are in the result: *\nash elm ash elm\n");
+      "*wrote 2 files outside its folders*\nash elm ash elm\n");
 }
 
 static void

@@ -71,8 +71,8 @@ def input_folders(grid):
     expect(grid.type("cat data/x data/new one/file; ls data one"), "2\n2\n2\ndata:\nnew\nx\n\none:\nfile\n")
     backups = re.search(r"changed 2 files .*old versions are in (.*)", printed)[1]
     expect(grid.type(f"cat {backups}/outside-workdir$PWD/data/x"), "1\n")
-    fetch = re.search(r"one/beside.\nhint: to copy them, run: (.*)", printed)[1]
-    expect(grid.type(f"{fetch}; cat DIR/outside-workdir$PWD/one/beside"), "2\n")
+    fetch = re.search(r"one/beside .*\nhint: to deliver it, run: (.*)", printed)[1]
+    expect(grid.type(f"{fetch}; cat one/beside"), "2\n")
 
     grid.type("rm data/new; infinity results writer-1 --to other; test ! -e data/new")
     expect(grid.type("infinity results writer-1 --to p; cat data/new"), "2\n")
@@ -243,7 +243,8 @@ def byproducts_get_no_message(grid):
         expect(grid.query("job show")["notice"], "")
     grid.type("cd p; test ! -e .lint; test ! -e .snakemake/other; test ! -e cache/.gitignore")
     printed = run_script(grid, "mkdir ~/results ~/.ssh; echo 1 | tee ~/results/x ~/.ssh/config >/tmp/table")
-    assert "discarded: /tmp/table.\n" in printed and "in the result: ~/.ssh/config and ~/results/x.\n" in printed, printed
+    assert "discarded: /tmp/table.\n" in printed and "in the result: ~/.ssh/config.\n" in printed, printed
+    assert "wrote 1 file outside its folders" in printed, printed
 
 
 def size_includes_replaced_files(grid):

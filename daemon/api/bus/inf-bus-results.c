@@ -11,6 +11,9 @@ static const InfBusMethod methods[] = {
   { "Get", G_CALLBACK (inf_ops_get_result), INF_BUS_OP },
   { "Verify", G_CALLBACK (inf_ops_verify_result), INF_BUS_OP },
   { "Export", G_CALLBACK (inf_ops_export_result), INF_BUS_OP },
+  { "GetOffer", G_CALLBACK (inf_ops_get_output_offer), INF_BUS_OP },
+  { "Deliver", G_CALLBACK (inf_ops_deliver_outputs), INF_BUS_OP },
+  { "Decline", G_CALLBACK (inf_ops_decline_outputs), INF_BUS_OP },
   { "Remove", G_CALLBACK (inf_ops_remove_result), INF_BUS_OP },
   { NULL },
 };

@@ -105,6 +105,10 @@ void inf_ops_verify_result (InfOp *op, const char *name, GError **error);
 void inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,
                             const char *directory, gboolean force, const char *copy_id,
                             GError **error);
+void inf_ops_get_output_offer (InfOp *op, const char *name, const char *copy_id, GError **error);
+void inf_ops_deliver_outputs (InfOp *op, const char *name, const char *code, const char *copy_id,
+                              GError **error);
+void inf_ops_decline_outputs (InfOp *op, const char *name, GError **error);
 void inf_ops_check_disk (InfOp *op, GError **error);
 void inf_ops_remove_result (InfOp *op, const char *name, GError **error);
 

@@ -7,6 +7,7 @@
 #include "grid/software/inf-missing.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/job/inf-job-status.h"
+#include "grid/submit/result/inf-job-delivery.h"
 #include "libinfinity/spec/inf-job-folder.h"
 
 /* Returns: (transfer container): @state_times, filled with the states that have begun */
@@ -358,7 +359,9 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
-  gboolean is_copied = job->delivery.copied_to && job->delivery.n_output_folders > 0;
+  const InfJobDelivery *delivery = &job->delivery;
+  guint n_folders;
+  g_auto (GStrv) folders = inf_job_delivery_list_folders (job, &n_folders);
   char *kept_in[] = { job->delivery.has_outputs ? result : NULL, NULL };
   g_autofree char *slurm_id
       = spec->is_script || inf_job_is_array (job) ? inf_job_id_to_slurm (job->id_text) : NULL;
@@ -441,8 +444,8 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .save_error = job->save_error,
     .to = spec->to,
     .copied_to = job->delivery.copied_to,
-    .output_folders = is_copied ? job->delivery.output_folders : kept_in,
-    .n_output_folders = is_copied ? job->delivery.n_output_folders : g_strv_length (kept_in),
+    .output_folders = n_folders > 0 ? folders : kept_in,
+    .n_output_folders = n_folders > 0 ? n_folders : g_strv_length (kept_in),
     .notice = notice,
     .notice_lists = notice_lists,
     .script_notice = findings->script_notice,
@@ -450,8 +453,13 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .slurm_job_id = slurm_id,
     .delivery = job->delivery.has_lost_outputs || job->delivery.undelivered[0]
                     ? INF_DELIVERY_INCOMPLETE
-                : job->delivery.withheld[0] ? INF_DELIVERY_WITHHELD
-                                            : INF_DELIVERY_COMPLETE,
+                : delivery->withheld[0] || delivery->n_offered > 0 ? INF_DELIVERY_WITHHELD
+                                                                   : INF_DELIVERY_COMPLETE,
+    .n_delivered = (delivery->copied_to ? delivery->n_copied : 0) + delivery->n_accepted,
+    .delivered_bytes
+    = (delivery->copied_to ? delivery->copied_bytes : 0) + delivery->accepted_bytes,
+    .n_offered = delivery->n_offered,
+    .awaits_answer = inf_job_awaits_answer (job),
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = findings->skipped,
     .missed_paths

@@ -161,6 +161,13 @@ static const InfField delivery_fields[] = {
   { "output-folder-count", INF_UINT32 (InfJobDelivery, n_output_folders),
     .flags = INF_FIELD_OPTIONAL },
   { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders), .flags = INF_FIELD_OPTIONAL },
+  { "copied-count", INF_UINT32 (InfJobDelivery, n_copied), .flags = INF_FIELD_OPTIONAL },
+  { "copied-bytes", INF_UINT64 (InfJobDelivery, copied_bytes), .flags = INF_FIELD_OPTIONAL },
+  { "offered-count", INF_UINT32 (InfJobDelivery, n_offered), .flags = INF_FIELD_OPTIONAL },
+  { "declined", INF_BOOLEAN (InfJobDelivery, is_declined), .flags = INF_FIELD_OPTIONAL },
+  { "accepted-folders", INF_STRV (InfJobDelivery, accepted_folders), .flags = INF_FIELD_OPTIONAL },
+  { "accepted-count", INF_UINT32 (InfJobDelivery, n_accepted), .flags = INF_FIELD_OPTIONAL },
+  { "accepted-bytes", INF_UINT64 (InfJobDelivery, accepted_bytes), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_job_delivery_type

@@ -193,6 +193,13 @@ inf_job_set_merged_outputs (InfJob *job, guint n_outputs)
   job->n_merged_outputs = n_outputs;
 }
 
+/* Returns: whether the user has yet to decide about outputs outside the job's folders */
+gboolean
+inf_job_awaits_answer (const InfJob *job)
+{
+  return job->delivery.n_offered > 0 && !job->delivery.is_declined;
+}
+
 void
 inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi)
 {

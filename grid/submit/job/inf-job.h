@@ -27,6 +27,15 @@ typedef struct
   char **output_folders;     /* those that got outputs, if @copied_to is set */
   guint n_output_folders;
   char **unsent_folders; /* see inf_output_folders_find_unsent() */
+  guint n_copied;        /* the files and links in @output_folders */
+  guint64 copied_bytes;
+
+  /* The outputs outside the job's folders; see #InfOutputOffer. */
+  guint n_offered;      /* those that are not delivered yet */
+  gboolean is_declined; /* the user has said no to them */
+  char **accepted_folders;
+  guint n_accepted;
+  guint64 accepted_bytes;
 } InfJobDelivery;
 
 /* What a job has learned from its failed runs. Written by inf-retry-policy.c. */
@@ -158,6 +167,7 @@ char *inf_job_id_to_slurm (const char *id_text);
 gint64 inf_job_get_time_left_us (const InfJob *job);
 void inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter);
 void inf_job_set_merged_outputs (InfJob *job, guint n_outputs);
+gboolean inf_job_awaits_answer (const InfJob *job);
 void inf_job_set_program (InfJob *job, const InfObject *program);
 void inf_job_set_blocked (InfJob *job, const char *reason);
 double inf_job_get_task_progress (const InfJob *job);

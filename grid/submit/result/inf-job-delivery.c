@@ -1,5 +1,7 @@
 #include "grid/submit/result/inf-job-delivery.h"
 
+#include "grid/detect/inf-installation.h"
+#include "grid/submit/inputs/inf-approvals.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "results/inf-output-folders.h"
 #include "results/inf-result-notice.h"
@@ -144,6 +146,8 @@ inf_job_delivery_update (const InfExportSummary *report, InfJob *job, gboolean i
     {
       char **folders = inf_output_folders_list (report);
 
+      job->delivery.n_copied = report->n_delivered;
+      job->delivery.copied_bytes = report->delivered_bytes;
       job->delivery.n_output_folders = g_strv_length (folders);
       inf_output_folders_truncate (folders, MAX_OUTPUT_FOLDERS);
       inf_set_strv (&job->delivery.output_folders, folders);
@@ -205,4 +209,77 @@ inf_job_delivery_set_folders (InfJob *job, gboolean has_outputs, char **unsent_f
 {
   job->delivery.has_outputs = has_outputs;
   inf_set_strv (&job->delivery.unsent_folders, g_strdupv (unsent_folders) ?: g_new0 (char *, 1));
+}
+
+/* Like inf_output_offer_new(), with the software that the user has approved. Blocks. */
+InfOutputOffer *
+inf_job_delivery_make_offer (InfResults *results, const char *state_dir,
+                             const InfResultManifest *manifest, const InfJobSpec *spec,
+                             InfCopy *copy, GError **error)
+{
+  g_autoptr (InfApprovals) approvals
+      = inf_approvals_load (state_dir, inf_job_spec_get_answers_owner (spec));
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)approvals->installations);
+  g_strv_builder_addv (builder, (const char **)approvals->software);
+  g_strv_builder_addv (builder, (const char **)approvals->reported_software);
+  g_auto (GStrv) software = g_strv_builder_end (builder);
+  return inf_output_offer_new (results, manifest, spec, software, inf_installation_contains, copy,
+                               error);
+}
+
+/* Records how many outputs a yes would deliver. */
+void
+inf_job_delivery_set_offered (InfJob *job, guint n_offered)
+{
+  job->delivery.n_offered = n_offered;
+}
+
+void
+inf_job_delivery_decline (InfJob *job)
+{
+  job->delivery.is_declined = TRUE;
+}
+
+/* Returns: (transfer full): @first, followed by those of @second that it lacks */
+static char **
+join_folders (char **first, char **second)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_addv (builder, (const char **)first);
+  for (char **folder = second; *folder; folder++)
+    if (!g_strv_contains ((const char *const *)first, *folder))
+      g_strv_builder_add (builder, *folder);
+  return g_strv_builder_end (builder);
+}
+
+/* @report: from inf_output_offer_deliver() */
+void
+inf_job_delivery_add_accepted (InfJob *job, const InfExportSummary *report)
+{
+  InfJobDelivery *delivery = &job->delivery;
+  g_auto (GStrv) folders = inf_output_folders_list (report);
+
+  inf_set_strv (&delivery->accepted_folders, join_folders (delivery->accepted_folders, folders));
+  inf_output_folders_truncate (delivery->accepted_folders, MAX_OUTPUT_FOLDERS);
+  delivery->n_accepted += report->n_delivered;
+  delivery->accepted_bytes += report->delivered_bytes;
+}
+
+/* Returns: (transfer full): the first folders that got outputs
+ * @ret_n_folders: (out): the number of all */
+char **
+inf_job_delivery_list_folders (const InfJob *job, guint *ret_n_folders)
+{
+  const InfJobDelivery *delivery = &job->delivery;
+  char *none[] = { NULL };
+  char **copied = delivery->copied_to ? delivery->output_folders : none;
+  char **folders = join_folders (copied, delivery->accepted_folders);
+  guint n_unlisted = delivery->copied_to ? delivery->n_output_folders - g_strv_length (copied) : 0;
+
+  *ret_n_folders = g_strv_length (folders) + n_unlisted;
+  inf_output_folders_truncate (folders, MAX_OUTPUT_FOLDERS);
+  return folders;
 }

@@ -68,6 +68,8 @@ describe_job (const InfJob *job)
   manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_workflow = spec->is_workflow;
   manifest->has_script_outputs = spec->has_script_outputs;
+  manifest->has_umask = spec->has_umask;
+  manifest->umask = spec->umask;
   manifest->nodes = hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
@@ -162,6 +164,7 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
         && (job->ending.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
   self->notice = inf_result_notice_new (job->notices.text);
   self->missed_paths = g_strdupv (job->notices.missed_paths);
+  self->offered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   add_not_found (self->notice, job->notices.not_found);
   add_abandoned_outputs (self->notice, job);
   return self;
@@ -186,6 +189,8 @@ inf_merge_pass_free (gpointer pass)
   inf_result_notice_free (self->notice);
   g_strfreev (self->unsent_folders);
   g_strfreev (self->missed_paths);
+  g_hash_table_unref (self->offered);
+  g_free (self->state_dir);
   g_free (self);
 }
 
@@ -260,6 +265,31 @@ choose_unsent_folders (const InfMergePass *self)
   return g_strv_builder_end (chosen);
 }
 
+/* Finds the outputs that the user will be asked about, and marks them in the report. After an
+ * error, they are reported like the others outside the job's folders. */
+static void
+find_offered (InfMergePass *self)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfOutputOffer) offer = inf_job_delivery_make_offer (
+      self->results, self->state_dir, self->job.manifest, self->job.spec, NULL, &error);
+
+  if (!offer)
+    {
+      g_message ("%s", error->message);
+      return;
+    }
+  const GPtrArray *files = inf_output_offer_get_view (offer)->files;
+  for (guint i = 0; i < files->len; i++)
+    {
+      const InfOfferedOutputView *file = files->pdata[i];
+
+      g_hash_table_add (self->offered, g_strconcat (INF_JOB_FOLDER_OUTSIDE, file->path, NULL));
+    }
+  if (self->report)
+    inf_export_summary_set_offered (self->report, self->offered);
+}
+
 /* Warns of the files that did not carry over from a lost attempt. */
 static void
 add_lost_attempts (InfMergePass *self)
@@ -286,7 +316,7 @@ add_notices (InfMergePass *self)
   inf_result_notice_add_missing (self->notice, manifest, self->has_lost_data);
   inf_result_notice_add_patterns (self->notice, manifest);
   if (!self->job.spec->to)
-    inf_result_notice_add_unexported (self->notice, manifest, folder);
+    inf_result_notice_add_unexported (self->notice, manifest, folder, self->offered);
   if (self->is_at_limit)
     inf_result_notice_add_limit (self->notice, manifest);
   self->has_conflict = inf_result_notice_add_merged (self->notice, manifest, folder);
@@ -328,6 +358,7 @@ complete_result (InfMergePass *self, GError **error)
   if (!inf_results_finish (self->results, manifest->job_name, manifest, error))
     return FALSE;
 
+  find_offered (self);
   if (self->report)
     {
       inf_results_apply_deletions (self->results, manifest, self->report);
@@ -351,6 +382,20 @@ merge_changes (InfMergePass *self, GError **error)
   return inf_result_merger_export (self->merger, &self->report, error);
 }
 
+static void
+count_spares (InfMergePass *self)
+{
+  const InfResultManifest *manifest = self->job.manifest;
+
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const char *path = inf_tree_get (manifest->outputs, i)->path;
+
+      if (inf_result_folders_is_spare (manifest->folders, inf_result_path_get_job_path (path)))
+        self->n_spares++;
+    }
+}
+
 /* Does the work of the #InfMergePass. Blocks. */
 void
 inf_merge_pass_run (gpointer pass, GError **error)
@@ -362,6 +407,7 @@ inf_merge_pass_run (gpointer pass, GError **error)
       = inf_result_merger_open (self->merger, &self->job, error) && merge_changes (self, error);
   if (is_merged && self->is_final)
     complete_result (self, error);
+  count_spares (self);
   inf_result_merger_close (self->merger);
 }
 
@@ -407,7 +453,9 @@ void
 inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
 {
   const InfResultManifest *manifest = self->job.manifest;
-  guint64 n_outputs = manifest->outputs->len + manifest->n_missing - manifest->n_harmless;
+  /* Scratch files give way to other outputs, so they don't count toward an array's limit. */
+  guint64 n_outputs
+      = manifest->outputs->len - self->n_spares + manifest->n_missing - manifest->n_harmless;
 
   inf_job_set_merged_outputs (job, (guint)MIN (n_outputs, G_MAXINT));
   if (!self->is_final)
@@ -427,6 +475,7 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
   note_failed_outputs (job, manifest);
   inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);
   inf_job_delivery_set_folders (job, has_outputs (self), self->unsent_folders);
+  inf_job_delivery_set_offered (job, g_hash_table_size (self->offered));
   if (self->report)
     inf_job_delivery_update (self->report, job, TRUE);
 }

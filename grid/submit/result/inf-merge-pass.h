@@ -10,6 +10,7 @@
  * InfMergePass:
  * @changes: (element-type InfChange): those to merge, in their order
  * @merger: set by the caller, who may take it back for the next pass unless this one is final
+ * @state_dir: set by the caller; has the user's approvals
  * @user_data: for the caller
  *
  * The work of one thread on a job's result. It has a copy of all that it needs from the job.
@@ -18,6 +19,7 @@ typedef struct
 {
   GPtrArray *changes;
   InfResultMerger *merger;
+  char *state_dir;
   gpointer user_data;
 
   /*< private >*/
@@ -30,10 +32,12 @@ typedef struct
   char *log_path;           /* NULL if the program never ran */
   gboolean is_at_limit;     /* a limit has stopped the program */
   InfExportSummary *report; /* of the last export, or NULL */
+  guint n_spares;           /* see inf_result_folders_is_spare() */
   gboolean has_lost_data;
   gboolean has_conflict; /* between the job's tasks */
   InfResultNotice *notice;
   char **unsent_folders; /* NULL unless the final pass has a report */
+  GHashTable *offered;   /* the set of the job paths that the user will be asked about */
   char **missed_paths;   /* as in #InfRun */
 } InfMergePass;
 

@@ -20,6 +20,7 @@ struct _InfResultWriter
   InfResults *results;
   InfStore *store;
   InfJobStore *job_store;
+  char *state_dir;
   InfJobPins *pins;
   GHashTable *outputs; /* job id → JobOutputs, from the job's first merge until it is saved */
 };
@@ -56,13 +57,15 @@ job_outputs_free (gpointer data)
  * Returns: (transfer full): a new writer
  */
 InfResultWriter *
-inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_store)
+inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_store,
+                       const char *state_dir)
 {
   InfResultWriter *writer = g_rc_box_new0 (InfResultWriter);
 
   writer->results = inf_results_ref (results);
   writer->store = inf_store_ref (store);
   writer->job_store = inf_job_store_ref (job_store);
+  writer->state_dir = g_strdup (state_dir);
   writer->pins = inf_job_pins_new (store, job_store);
   writer->outputs = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, job_outputs_free);
   return writer;
@@ -74,6 +77,7 @@ clear (gpointer data)
   InfResultWriter *writer = data;
 
   g_hash_table_unref (writer->outputs);
+  g_free (writer->state_dir);
   inf_job_pins_free (writer->pins);
   inf_results_unref (writer->results);
   inf_store_unref (writer->store);
@@ -318,6 +322,7 @@ start_request (Request *request)
   InfMergePass *pass
       = inf_merge_pass_new (self->results, self->store, job, snapshot, changes, request->is_final);
   pass->merger = merger ? g_steal_pointer (&merger) : inf_result_merger_new (self->results);
+  pass->state_dir = g_strdup (self->state_dir);
   pass->user_data = request;
   /* After a power failure, the result must have nothing that the job store has forgotten. */
   inf_db_when_saved (on_changes_saved, pass);

@@ -9,7 +9,7 @@
 typedef struct _InfResultWriter InfResultWriter;
 
 InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
-                                        InfJobStore *job_store);
+                                        InfJobStore *job_store, const char *state_dir);
 void inf_result_writer_free (InfResultWriter *writer);
 
 void inf_result_writer_set_inputs (InfResultWriter *writer, const char *id, InfStorePins *pins);

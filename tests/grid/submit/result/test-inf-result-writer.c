@@ -44,7 +44,7 @@ start (Fixture *f)
   f->job_store = inf_job_store_open (jobs, &error);
   g_assert_no_error (error);
   f->results = inf_results_new (results, f->provenance);
-  f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
+  f->writer = inf_result_writer_new (f->results, f->store, f->job_store, f->dir);
   f->owner_files = inf_owner_files_new (files, f->store);
 }
 

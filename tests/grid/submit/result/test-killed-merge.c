@@ -49,7 +49,7 @@ static InfFileList *store_files (Node *node, const char *text, gboolean are_outp
 static void
 open_writer (Node *node)
 {
-  node->writer = inf_result_writer_new (node->results, node->store, node->job_store);
+  node->writer = inf_result_writer_new (node->results, node->store, node->job_store, ".");
 }
 
 static void

@@ -1,0 +1,5 @@
+#pragma once
+
+#include <glib.h>
+
+gboolean inf_umask_read (guint *ret_umask);
