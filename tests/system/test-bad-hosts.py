@@ -130,8 +130,18 @@ def too_many_outputs(grid):
     expect([len(list(grid.folder.glob(f"d{i}/*"))) for i in done], [5000] * len(done))
 
 
+def too_many_scratch_files(grid):
+    job = submit(grid, "echo $1 >out-$1; mkdir /scratch/$1; cd /scratch/$1; seq 9000 | xargs touch", "--array 1-30")
+    deadline = time.monotonic() + 1500
+    while show(grid, job)["state"] not in ("done", "failed"):
+        assert time.monotonic() < deadline, show(grid, job)
+        time.sleep(1)
+    assert "Scratch files were discarded" in grid.type(f"infinity job wait {job} 2>&1")
+    expect(len(grid.read_all("out-*")), 30)
+
+
 if __name__ == "__main__":
     run_cases({"hosts": [one_host_fails_every_task, failures_that_are_not_the_hosts, tasks_fail_everywhere,
                          the_last_task_hangs, illegal_instruction, owners_return, a_week_in_a_busy_grid,
                          the_last_host_leaves],
-               "outputs": [too_many_outputs]}, n_hosts=3)
+               "outputs": [too_many_outputs, too_many_scratch_files]}, n_hosts=3)

@@ -519,7 +519,29 @@ typedef struct
   GHashTable *versions;   /* "INODE CTIME PATH" → InfObject; NULL unless files are copied */
   GHashTable *linked; /* "DEVICE INODE" → InfObject, for the stored files with several names */
   guint64 hashed_bytes;
+  GPtrArray *postponed; /* of Postponed; NULL while those are being collected */
+  gboolean has_dropped; /* some of their files did not fit into the list */
 } Walk;
+
+/* The folders that the job has made in /scratch or /scratch/$USER. Scripts leave their temporary
+ * files there, so these are collected last, while the list has space. */
+typedef struct
+{
+  int parent_fd;
+  char *parent_place;
+  GPtrArray *names;
+} Postponed;
+
+static void
+postponed_free (gpointer data)
+{
+  Postponed *self = data;
+
+  close (self->parent_fd);
+  g_free (self->parent_place);
+  g_ptr_array_unref (self->names);
+  g_free (self);
+}
 
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *place,
                              GError **error);
@@ -790,6 +812,13 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     return collect_dir (walk, dir_fd, name, place, error);
   if (!is_selected (walk, path) && !may_hold_selected (walk, dir_fd, name, path))
     return TRUE;
+  if (!walk->postponed && walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
+    {
+      if (!walk->has_dropped)
+        inf_file_list_add_missing (walk->files, place, INF_MISSING_TEMPORARY);
+      walk->has_dropped = TRUE;
+      return TRUE;
+    }
   if (!inf_job_path_is_safe (path))
     reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
   else if (walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
@@ -882,6 +911,45 @@ note_entry (Walk *walk, const char *place, const struct dirent *entry)
   return entry->d_type != DT_CHR;
 }
 
+/* Returns whether @entry of the directory @place is a folder that is collected last. */
+static gboolean
+may_postpone (const Walk *walk, const char *place, const struct dirent *entry)
+{
+  const InfLeaseDir *dir = walk->dir;
+  const char *below = inf_path_get_below (place, INF_JOB_FOLDER_SCRATCH);
+
+  if (!walk->postponed || !below || entry->d_type != DT_DIR)
+    return FALSE;
+  if (inf_path_is_within (place, dir->working_dir))
+    return FALSE;
+  /* Only /scratch/$USER and the home directory are made there, unless they are inputs. */
+  if (*below && (strchr (below, '/') || !g_hash_table_contains (dir->made, place)))
+    return FALSE;
+
+  g_autofree char *folder = g_strconcat (place, "/", entry->d_name, NULL);
+  g_autofree char *path = inf_job_path_from_absolute (dir->working_dir, folder);
+  g_autofree char *prefix = g_strconcat (path, "/", NULL);
+  const InfTree *inputs = dir->files->files;
+  guint next = inf_tree_search (inputs, prefix);
+  if (next < inputs->len && g_str_has_prefix (inf_tree_get (inputs, next)->path, prefix))
+    return FALSE;
+  return !inf_path_is_within (dir->working_dir, folder) && !find_staged (dir, path)
+         && !g_hash_table_contains (dir->made, folder);
+}
+
+/* @names: folders in the directory @fd at @place */
+static gboolean
+postpone (Walk *walk, int fd, const char *place, GPtrArray *names, GError **error)
+{
+  int parent_fd = fcntl (fd, F_DUPFD_CLOEXEC, 0);
+
+  if (parent_fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", place);
+  const Postponed postponed = { parent_fd, g_strdup (place), g_ptr_array_ref (names) };
+  g_ptr_array_add (walk->postponed, g_memdup2 (&postponed, sizeof postponed));
+  return TRUE;
+}
+
 /* @place is the directory's path in the sandbox, or "" for the job folder itself. */
 static gboolean
 collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GError **error)
@@ -904,12 +972,18 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
     }
   if (*place && is_opaque (fd))
     note_cover (walk, g_strdup (place));
+  g_autoptr (GPtrArray) later = g_ptr_array_new_with_free_func (g_free);
   while (collected && (entry = inf_dir_read (stream)))
     if (note_entry (walk, place, entry))
       {
         is_empty = FALSE;
-        collected = collect_entry (walk, dirfd (stream), entry->d_name, place, error);
+        if (may_postpone (walk, place, entry))
+          g_ptr_array_add (later, g_strdup (entry->d_name));
+        else
+          collected = collect_entry (walk, dirfd (stream), entry->d_name, place, error);
       }
+  if (collected && later->len > 0)
+    collected = postpone (walk, dirfd (stream), place, later, error);
   closedir (stream);
   is_empty = is_empty && !holds_mounted (walk, path);
   const InfTreeEntry self = { .path = path,
@@ -923,6 +997,25 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
   else if (g_hash_table_size (walk->files->parent_times) < INF_FILE_LIST_MAX_FILES)
     inf_file_list_set_parent_time (walk->files, path, self.mtime_unix_ns);
   return collected;
+}
+
+static gboolean
+collect_job_folder (Walk *walk, const char *job_path, GError **error)
+{
+  g_autoptr (GPtrArray) all = g_ptr_array_new_with_free_func (postponed_free);
+
+  walk->postponed = all;
+  gboolean is_collected = collect_dir (walk, AT_FDCWD, job_path, "", error);
+  walk->postponed = NULL;
+  for (guint i = 0; is_collected && i < all->len; i++)
+    {
+      const Postponed *folders = all->pdata[i];
+
+      for (guint k = 0; is_collected && k < folders->names->len; k++)
+        is_collected = collect_entry (walk, folders->parent_fd, folders->names->pdata[k],
+                                      folders->parent_place, error);
+    }
+  return is_collected;
 }
 
 static void
@@ -962,7 +1055,7 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   g_autoptr (GHashTable) linked = walk.linked
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 
-  if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+  if (!walk.dir || !collect_job_folder (&walk, dir->job_path, error))
     return FALSE;
   list_removed (&walk);
   inf_write_modes_read (outputs->files->files, walk.dir->files->files, dir->job_path,
@@ -994,7 +1087,7 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
           covers,  .versions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free) };
   g_autoptr (GHashTable) linked = walk.linked
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  gboolean is_copied = collect_dir (&walk, AT_FDCWD, dir->job_path, "", error);
+  gboolean is_copied = collect_job_folder (&walk, dir->job_path, error);
 
   g_clear_pointer (&dir->versions, g_hash_table_unref);
   dir->versions = walk.versions;
@@ -1040,7 +1133,7 @@ inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
                 .covers = covers,
                 .patterns = patterns };
 
-  if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+  if (!walk.dir || !collect_job_folder (&walk, dir->job_path, error))
     return NULL;
   if (walk.is_incomplete)
     {

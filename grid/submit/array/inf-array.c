@@ -5,6 +5,7 @@
 #include "grid/submit/array/inf-array-log.h"
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inputs/inf-held-spec.h"
+#include "grid/submit/result/inf-run-outputs.h"
 
 /* The array accepts the savepoints of a running batch, and its final outputs, in these steps:
  *
@@ -410,6 +411,17 @@ start_merge (InfArray *self)
                            g_task_new (NULL, NULL, on_merged, self));
 }
 
+static guint
+count_without_scratch (InfArray *self, const InfFileList *list)
+{
+  guint n_files = 0;
+
+  for (guint i = 0; i < list->files->len; i++)
+    if (!inf_run_outputs_is_unsent_scratch (self->job, inf_tree_get (list->files, i)->path))
+      n_files++;
+  return n_files;
+}
+
 /* Returns whether the new files in @outputs fit into the result. */
 static gboolean
 fits_result (InfArray *self, const InfJobCommit *outputs)
@@ -420,7 +432,8 @@ fits_result (InfArray *self, const InfJobCommit *outputs)
     {
       const InfChange *change = outputs->changes->pdata[i];
 
-      n_files += (gint64)change->files->files->len - change->previous->files->len;
+      n_files += count_without_scratch (self, change->files);
+      n_files -= count_without_scratch (self, change->previous);
     }
   return n_files <= INF_FILE_LIST_MAX_FILES;
 }

@@ -4,9 +4,11 @@
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
+#include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
 #include "libinfinity/spec/inf-tools.h"
 #include "libinfinity/spec/inf-workflow-files.h"
+#include "results/inf-output-rule.h"
 
 #include <string.h>
 
@@ -334,6 +336,34 @@ is_any_file (const InfJobSpec *spec, const char *path)
   return TRUE;
 }
 
+/* Returns whether @job_path is in /scratch, and in none of the job's folders. Unlike
+ * inf_result_folders_is_spare(), this does not block, and so includes folders that exist here. */
+gboolean
+inf_run_outputs_is_unsent_scratch (const InfJob *job, const char *job_path)
+{
+  if (!inf_path_is_within (job_path, INF_JOB_PATH_SCRATCH))
+    return FALSE;
+  const char *path = job_path + strlen (INF_JOB_FOLDER_OUTSIDE);
+  return !inf_job_spec_sends_path (job->spec, job->findings, path);
+}
+
+/* Removes the scratch files that earlier runs have left from @snapshot. */
+static void
+drop_scratch (const InfJob *job, InfJobSnapshot *snapshot)
+{
+  g_autoptr (InfFileList) change = inf_file_list_new ();
+
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
+
+      if (!inf_output_rule_is_submitted (file)
+          && inf_run_outputs_is_unsent_scratch (job, file->path))
+        g_ptr_array_add (change->removed, g_strdup (file->path));
+    }
+  inf_job_snapshot_add_outputs (snapshot, change);
+}
+
 /* Adds the files of @changes that @carries accepts to the job's @snapshot, and that to @commit. */
 static void
 carry_over (InfJobCommit *commit, InfJobSnapshot *snapshot, const GPtrArray *changes,
@@ -347,6 +377,8 @@ carry_over (InfJobCommit *commit, InfJobSnapshot *snapshot, const GPtrArray *cha
 
       inf_job_snapshot_add_outputs (snapshot, carried);
     }
+  if (snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
+    drop_scratch (commit->job, snapshot);
   if (snapshot->files->files->len > INF_FILE_LIST_MAX_FILES)
     commit->has_too_many_files = TRUE;
   else

@@ -14,3 +14,4 @@ gboolean inf_run_outputs_decide_ended (InfJobStore *store, const InfJob *job,
 InfJobCommit *inf_run_outputs_decide_tasks (InfJobStore *store, const InfRun *batch,
                                             const InfJobPart *savepoint, GPtrArray *writers,
                                             gboolean carries_over, GError **error);
+gboolean inf_run_outputs_is_unsent_scratch (const InfJob *job, const char *job_path);

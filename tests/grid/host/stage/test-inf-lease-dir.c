@@ -273,6 +273,36 @@ test_too_many_files_are_cut (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_scratch_files_come_last (Fixture *fixture, gconstpointer data)
+{
+  /* Some of these come after /scratch in any order of the directory. */
+  const guint n_others = 26;
+
+  for (guint i = n_others + 1; i < INF_FILE_LIST_MAX_FILES; i++)
+    {
+      g_autofree char *name = g_strdup_printf ("earlier-%u", i);
+      inf_file_list_add (fixture->outputs.files, name, INF_ENTRY_FILE);
+    }
+  for (guint i = 0; i < n_others; i++)
+    {
+      g_autofree char *other = g_strdup_printf ("../%c/out", 'a' + i);
+      g_autofree char *scratch = g_strdup_printf ("../scratch/run-%u/part", i);
+
+      write_in_job (fixture, other, "x");
+      write_in_job (fixture, scratch, "x");
+    }
+  g_assert_true (collect (fixture, NULL));
+  for (guint i = 0; i < n_others; i++)
+    {
+      g_autofree char *path = g_strdup_printf ("outside-workdir/%c/out", 'a' + i);
+
+      g_assert_nonnull (find_output (fixture, path));
+    }
+  g_assert_cmpuint (fixture->outputs.files->files->len, ==, INF_FILE_LIST_MAX_FILES);
+  assert_missing (fixture, 1, INF_MISSING_TEMPORARY);
+}
+
+static void
 test_a_file_longer_than_the_disk_is_refused (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = in_job (fixture, "endless");
@@ -473,6 +503,7 @@ main (int argc, char **argv)
     { "non-utf8-names-are-skipped", test_non_utf8_names_are_skipped },
     { "a-deep-tree-is-cut-and-removed", test_a_deep_tree_is_cut_and_removed },
     { "unreadable-files-are-collected", test_unreadable_files_are_collected },
+    { "scratch-files-come-last", test_scratch_files_come_last },
     { "too-many-files-are-cut", test_too_many_files_are_cut },
     { "a-file-longer-than-the-disk-is-refused", test_a_file_longer_than_the_disk_is_refused },
     { "an-input-is-an-output-only-when-it-changed",
