@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-private-files.h"
 #include "common/inf-dir.h"
 #include "common/inf-paths.h"
+#include "common/inf-umask.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-tools.h"
 
@@ -62,13 +63,9 @@ inf_file_is_login_token (const char *path)
 gboolean
 inf_umask_is_strict (void)
 {
-  g_autofree char *status = NULL;
+  guint mask;
 
-  if (!g_file_get_contents ("/proc/self/status", &status, NULL, NULL))
-    return FALSE;
-  const char *line = strstr (status, "\nUmask:");
-  guint64 mask = line ? g_ascii_strtoull (line + strlen ("\nUmask:"), NULL, 8) : 0;
-  return (mask & S_IRGRP) && (mask & S_IROTH);
+  return inf_umask_read (&mask) && (mask & S_IRGRP) && (mask & S_IROTH);
 }
 
 /* Returns whether only its owner can read a file or folder of this @mode. */

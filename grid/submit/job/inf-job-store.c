@@ -72,6 +72,9 @@ static const InfDbMigration migrations[] = {
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { CHANGES_TABLE },
+  /* Nothing is converted. An older release would take the paths of a job file for the user's own.
+   */
+  { "" },
   { NULL },
 };
 
