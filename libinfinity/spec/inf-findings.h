@@ -22,7 +22,7 @@
  * @left_out: those that the user has chosen to leave out
  * @predecessors: the names of the jobs that it depends on, also through others, and its own
  * @seen_outputs: the private files that equal an output of one of those, until the gate
- * @has_passed_gate: whether inf_gate_check() has checked its lists of files
+ * @has_passed_gate: whether inf_file_gate_check() has checked its lists of files
  * @skipped: the first of the paths that the input folders were sent without
  * @n_skipped: the number of all such paths
  * @n_skipped_named: how many of them the job names. These come first in @skipped

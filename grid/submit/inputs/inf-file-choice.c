@@ -4,7 +4,7 @@
 #include "common/inf-display.h"
 #include "common/inf-hint.h"
 #include "grid/submit/inputs/inf-approvals.h"
-#include "grid/submit/inputs/inf-gate.h"
+#include "grid/submit/inputs/inf-file-gate.h"
 #include "grid/submit/inputs/inf-job-software.h"
 #include "grid/submit/inputs/inf-offer-rules.h"
 #include "grid/submit/inputs/inf-path-chooser.h"
@@ -308,14 +308,14 @@ pass_gate (const InfFileChoice *self, const InfJobSpec *spec, InfJobFindings *fi
            const InfJobContext *context, GError **error)
 {
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
-  const InfGateLists lists = { inputs, self->software, self->task_values };
   GHashTableIter iter;
   gpointer source;
 
   for (g_hash_table_iter_init (&iter, self->scan->sources);
        g_hash_table_iter_next (&iter, NULL, &source);)
     g_ptr_array_add (inputs, source);
-  findings->has_passed_gate = inf_gate_check (spec, findings, context, &lists, error);
+  findings->has_passed_gate = inf_file_gate_check (spec, findings, context, inputs,
+                                                   self->task_values, self->software, error);
   /* There may be too many to store, and the next choice compares the files again. */
   inf_set_strv (&findings->seen_outputs, g_new0 (char *, 1));
   return findings->has_passed_gate;

@@ -30,6 +30,27 @@ typedef struct
   gboolean ignores_number;
 } InfFileChoice;
 
+/**
+ * InfChoiceRequest:
+ * @task_values: (nullable): from inf_array_list_values()
+ * @assumed: (nullable) (element-type InfOfferView): offers that count as approved
+ * @reads_image: whether to find the software of a job that has an image, which unpacks that
+ *
+ * The other members are the arguments of inf_file_choice_make().
+ */
+typedef struct
+{
+  const InfJobSpec *spec;
+  InfJobFindings *findings;
+  const InfJobContext *context;
+  InfCopy *copy;
+  GPtrArray *task_values;
+  gboolean has_old_matches;
+  const char *const *added;
+  const GPtrArray *assumed;
+  gboolean reads_image;
+} InfChoiceRequest;
+
 InfFileChoice *inf_file_choice_make (const InfJobSpec *spec, InfJobFindings *findings,
                                      GPtrArray *old_matches, const InfJobContext *context,
                                      const char *const *added, InfCopy *copy, GError **error);

@@ -4,7 +4,7 @@
 #include "common/inf-hint.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/software/inf-executable.h"
-#include "grid/submit/inputs/inf-gate.h"
+#include "grid/submit/inputs/inf-file-gate.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
 
 #include <fcntl.h>
@@ -146,7 +146,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
   if (is_compatible && !query->findings->has_passed_gate)
     is_compatible
-        = inf_gate_check_snapshot (spec, query->findings, query->context, snapshot, &error);
+        = inf_file_gate_check_snapshot (spec, query->findings, query->context, snapshot, &error);
   if (is_compatible)
     needs->software = g_steal_pointer (&snapshot->software);
   for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)

@@ -8,7 +8,7 @@
 #include "grid/detect/inf-place-set.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/submit/inputs/inf-approvals.h"
-#include "grid/submit/inputs/inf-gate.h"
+#include "grid/submit/inputs/inf-file-gate.h"
 #include "grid/submit/inputs/inf-job-file-paths.h"
 #include "grid/submit/inputs/inf-job-software.h"
 #include "grid/submit/inputs/inf-offer-rules.h"
@@ -885,7 +885,7 @@ chooser_init (Chooser *self, const InfChoiceRequest *request)
 
   g_strfreev (findings->chosen_inputs);
   findings->chosen_inputs = (char **)self->chosen->pdata;
-  inf_gate_put_answers (findings, spec, self->approvals);
+  inf_file_gate_put_answers (findings, spec, self->approvals);
   if (request->assumed)
     assume_answers (findings, request->assumed);
   self->names = inf_input_names_new (spec, findings, request->task_values);

@@ -8,7 +8,7 @@
 #include "grid/detect/inf-learned-software.h"
 #include "grid/detect/inf-prefix.h"
 #include "grid/detect/inf-script-scan.h"
-#include "grid/submit/inputs/inf-gate.h"
+#include "grid/submit/inputs/inf-file-gate.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
 #include "grid/submit/inputs/inf-job-software.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -282,8 +282,8 @@ replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *sof
   g_auto (GStrv) changes = list_changes (snapshot->software, software);
   g_autoptr (GStrvBuilder) all = g_strv_builder_new ();
 
-  if (!inf_gate_check (query->spec, query->findings, query->context,
-                       &(InfGateLists){ .software = software }, error))
+  if (!inf_file_gate_check (query->spec, query->findings, query->context, NULL, NULL, software,
+                            error))
     return FALSE;
   /* The user has seen only the warnings of the submission. */
   for (char **warning = software->warnings; repair->description && *warning; warning++)

@@ -1,4 +1,4 @@
-#include "grid/submit/inputs/inf-gate.h"
+#include "grid/submit/inputs/inf-file-gate.h"
 
 #include "common/inf-display.h"
 #include "common/inf-error.h"
@@ -50,8 +50,8 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Gate, gate_clear)
 
 /* Copies the answers that apply to the job @spec, for inf_place_set_new(). */
 void
-inf_gate_put_answers (InfJobFindings *findings, const InfJobSpec *spec,
-                      const InfApprovals *approvals)
+inf_file_gate_put_answers (InfJobFindings *findings, const InfJobSpec *spec,
+                           const InfApprovals *approvals)
 {
   char *none[] = { NULL };
 
@@ -109,7 +109,7 @@ gate_init (Gate *self, const InfJobSpec *spec, const InfJobFindings *findings,
   self->spec = spec;
   self->finder = context->software_finder;
   self->findings = inf_job_findings_copy (findings);
-  inf_gate_put_answers (self->findings, spec, approvals);
+  inf_file_gate_put_answers (self->findings, spec, approvals);
   self->names = inf_input_names_new (spec, self->findings, NULL);
   self->places = inf_place_set_new (spec, self->findings, self->names);
   self->matches = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
@@ -227,43 +227,48 @@ check_software (Gate *self, const InfSoftware *software, GError **error)
 }
 
 /**
- * inf_gate_check:
+ * inf_file_gate_check:
+ * @inputs: (nullable) (element-type filename): the local paths of the regular files of the job's
+ *   folder, with its programs. %NULL checks only the software
+ * @task_values: (nullable): from inf_array_list_values()
+ * @software: (nullable)
  * @error: #INF_ERROR_DENIED, with the first file that the job may not get
  *
  * Blocks, and is thread-safe.
  */
 gboolean
-inf_gate_check (const InfJobSpec *spec, const InfJobFindings *findings,
-                const InfJobContext *context, const InfGateLists *lists, GError **error)
+inf_file_gate_check (const InfJobSpec *spec, const InfJobFindings *findings,
+                     const InfJobContext *context, const GPtrArray *inputs,
+                     const GPtrArray *task_values, const InfSoftware *software, GError **error)
 {
   const char *const read_files[] = { spec->image, spec->each_line };
   g_auto (Gate) self;
 
   gate_init (&self, spec, findings, context);
-  add_matches (&self, lists->task_values);
-  if (lists->software && !check_software (&self, lists->software, error))
+  add_matches (&self, task_values);
+  if (software && !check_software (&self, software, error))
     return FALSE;
-  for (guint i = 0; lists->inputs && i < lists->inputs->len; i++)
-    if (!check_file (&self, lists->inputs->pdata[i], 0644, error))
+  for (guint i = 0; inputs && i < inputs->len; i++)
+    if (!check_file (&self, inputs->pdata[i], 0644, error))
       return FALSE;
   /* The hosts get what is in these. */
-  for (guint i = 0; lists->inputs && i < G_N_ELEMENTS (read_files); i++)
+  for (guint i = 0; inputs && i < G_N_ELEMENTS (read_files); i++)
     if (read_files[i] && !check_file (&self, read_files[i], 0644, error))
       return FALSE;
   return TRUE;
 }
 
 /**
- * inf_gate_check_snapshot:
+ * inf_file_gate_check_snapshot:
  * @snapshot: with its software loaded
  * @error: #INF_ERROR_NEEDS_APPROVAL
  *
  * Checks a stored job whose files have not passed the gate. Blocks, and is thread-safe.
  */
 gboolean
-inf_gate_check_snapshot (const InfJobSpec *spec, const InfJobFindings *findings,
-                         const InfJobContext *context, const InfJobSnapshot *snapshot,
-                         GError **error)
+inf_file_gate_check_snapshot (const InfJobSpec *spec, const InfJobFindings *findings,
+                              const InfJobContext *context, const InfJobSnapshot *snapshot,
+                              GError **error)
 {
   /* Outputs that have carried over are not the user's files. */
   g_autoptr (InfFileList) files = snapshot->project_files
@@ -287,8 +292,7 @@ inf_gate_check_snapshot (const InfJobSpec *spec, const InfJobFindings *findings,
                          inf_job_spec_find_local_path (spec, findings, place) ?: g_strdup (place));
     }
 
-  const InfGateLists lists = { inputs, snapshot->software, values };
-  if (inf_gate_check (spec, findings, context, &lists, &refusal))
+  if (inf_file_gate_check (spec, findings, context, inputs, values, snapshot->software, &refusal))
     return TRUE;
   return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
                         "%s; retry the job to be asked about its files", refusal->message);
