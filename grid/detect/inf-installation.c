@@ -23,6 +23,10 @@ static const char *const standard_names[] = {
   "libexec", "pyvenv.cfg", "sbin", "share",   "ssl", NULL,
 };
 
+/* The usual names of folders with Python's packages, and with module files. */
+static const char *const library_names[]
+    = { "site-packages", "dist-packages", "modulefiles", "privatemodules", NULL };
+
 /* Other environments, downloads, documentation, and settings that can hold tokens, as hidden
  * entries and the records in conda-meta can. */
 static const char *const omitted_paths[] = {
@@ -86,7 +90,7 @@ is_library (const char *dir, const GPtrArray *usual_folders)
 {
   const char *name = strrchr (dir, '/') + 1;
 
-  if (g_str_equal (name, "site-packages") || g_str_equal (name, "dist-packages"))
+  if (g_strv_contains (library_names, name))
     return TRUE;
   if (g_ptr_array_find_with_equal_func ((GPtrArray *)usual_folders, dir, g_str_equal, NULL))
     return TRUE;
