@@ -107,6 +107,18 @@ add_base_interpreter (InfPlaceSet *self, const char *venv)
     add (self, prefix, INF_PLACE_KIND_INSTALLATION);
 }
 
+/* A venv is useless without its base interpreter. @path: a --with */
+static void
+add_with (InfPlaceSet *self, const char *path)
+{
+  g_autofree char *real = g_path_is_absolute (path) ? inf_path_resolve (path) : NULL;
+
+  add_named (self, path, INF_PLACE_KIND_SOFTWARE);
+  if (real
+      && (GPOINTER_TO_UINT (g_hash_table_lookup (self->places, real)) & INF_PLACE_KIND_SOFTWARE))
+    add_base_interpreter (self, real);
+}
+
 /* @path: (nullable) */
 static void
 add_environment (InfPlaceSet *self, const char *path)
@@ -169,7 +181,7 @@ inf_place_set_new (const InfJobSpec *spec, const InfJobFindings *findings,
   add_named (self, spec->each_line, INF_PLACE_KIND_DATA);
   add_named (self, spec->is_image_from_script ? NULL : spec->image, INF_PLACE_KIND_SOFTWARE);
   for (char **path = spec->with; path && *path; path++)
-    add_named (self, *path, INF_PLACE_KIND_SOFTWARE);
+    add_with (self, *path);
   add_environment (self, g_environ_getenv (env, "VIRTUAL_ENV"));
   add_environment (self, g_environ_getenv (env, "CONDA_PREFIX"));
   if (spec->kind == INF_PROGRAM_BUILTIN)
