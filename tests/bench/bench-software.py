@@ -176,7 +176,7 @@ def measure_first_venv_job(options):
         def time_first_job():
             with LabGrid(options.build_dir, 2, bare=True) as lab:
                 os.sync()
-                return time_job(lab, "-n", "1", f"{prefix}/bin/python3", "-c", "import numpy")
+                return time_job(lab, "-n", "1", "--with", prefix, f"{prefix}/bin/python3", "-c", "import numpy")
 
         def time_copy():
             with tempfile.TemporaryDirectory(prefix="infinity-bench-") as copy:
@@ -220,7 +220,7 @@ def compare_conda(rounds, prefix, bare, full):
     script = ["-c", "import numpy, scipy.linalg, sys; assert scipy.__file__.startswith(sys.argv[1])"]
     return compare_repeated_runs(
         f"conda with {n_files:,} files", rounds,
-        lambda: time_job(bare, "--nodes", "2", f"{prefix}/bin/python3", *script, prefix),
+        lambda: time_job(bare, "--nodes", "2", "--with", prefix, f"{prefix}/bin/python3", *script, prefix),
         lambda: time_job(full, "--nodes", "2", "--no-software", "conda-python", *script, "/usr/local/conda"))
 
 

@@ -4,6 +4,7 @@ import os
 import pathlib
 import platform
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -13,7 +14,7 @@ from unittest import SkipTest
 BENCH = pathlib.Path(__file__).resolve().parents[1] / "bench"
 sys.path.insert(0, str(BENCH))
 import terminal
-from lab_grid import SUBMITTER, LabGrid, run
+from lab_grid import HOME, SUBMITTER, LabGrid, run
 
 MICROMAMBA = shutil.which("micromamba") or ""
 MPI4PY = ("/usr/lib/python3/dist-packages/mpi4py", "python3-mpi4py")
@@ -38,6 +39,24 @@ class Case:
         return self.lab.on(SUBMITTER, "sh", "-ec", f'PATH=$PATH:${{0%/*}}; cd {folder or self.folder}; {line}',
                            self.lab.infinity)
 
+    def approve(self, line, *paths, is_for_all_projects=True, sends_private=False):
+        """The job in `line` must be refused for exactly these paths. Runs the command that the refusal prints. An
+        answer for all projects is given in a copy of the folder, so that the case goes on as a later project."""
+        folder = self.copy_folder() if is_for_all_projects else self.folder
+        printed = self.type(f"{line} 2>&1 || echo status $?", folder)
+        commands = re.findall("run: (infinity places add .*)", printed)
+        assert len(commands) == 1 and printed.endswith("status 125\n"), printed
+        found = [word.replace(HOME, "~") for word in shlex.split(commands[0])[3:] if not word.startswith("--")]
+        assert sorted(found) == sorted(map(str, paths)), printed
+        self.type(commands[0].replace("--leave-out", "--private") if sends_private else commands[0], folder)
+
+    def forget_answers(self):
+        """Removes the answers for this project and for all."""
+        self.type("infinity places -q | xargs -rd '\\n' infinity places remove")
+
+    def copy_folder(self):
+        return shutil.copytree(self.folder, tempfile.mkdtemp(dir=self.folder.parent), symlinks=True, dirs_exist_ok=True)
+
     def send_missing(self, reply):
         """Follows the last job's hint, and returns what the terminal shows."""
         line = "infinity job retry --send-missing || true"
@@ -46,8 +65,7 @@ class Case:
     def compare(self, command, pattern, options="", first="true", then="true", threads=1):
         """Runs `first`, the command and `then` both ways. `pattern` must find the same, non-empty
         matches."""
-        reference = shutil.copytree(self.folder, tempfile.mkdtemp(dir=self.folder.parent), symlinks=True,
-                                    dirs_exist_ok=True)
+        reference = self.copy_folder()
         expected = self.type(f"{first}; ulimit -s $(ulimit -Hs); OMP_NUM_THREADS={threads} mpirun --allow-run-as-root --oversubscribe "
                              f"{command}; {then}", reference)
         printed = self.type(f"{first}; infinity run --input . --to . {options} {command}; {then}")
@@ -93,7 +111,9 @@ def run_cases(needs):
             try:
                 if not os.path.exists(path):
                     raise SkipTest(f"needs the package {package}")
-                case(Case(lab, case.__name__))
+                project = Case(lab, case.__name__)
+                project.forget_answers()
+                case(project)
                 print(f"ok {number} {case.__name__}", flush=True)
             except SkipTest as reason:
                 print(f"ok {number} {case.__name__} # SKIP {reason}")

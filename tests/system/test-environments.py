@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Selects software with the real conda, module systems, pyenv and pip, and runs it on bare hosts.
 
-Each job must print the right result. It may ask once for each piece of software that only its script names, and must
-ask nothing the second time. test-project-tools.py does the same for uv and pixi.
+Each job must print the right result. It asks on one screen about software that is not active, or not at all, and a
+later project asks nothing. test-project-tools.py does the same for uv and pixi.
 
 usage: test-environments.py BUILD-DIR [CASE…]"""
 
@@ -66,22 +66,27 @@ version = "1"
 """
 
 
-def check(grid, arguments, expected, first="true", n_pieces=1):
-    """Runs a job twice in the project p, after the shell command `first`. The second run has no terminal to ask on."""
-    # Answers are saved for a project until its folder is replaced.
-    grid.type("cp -a p new; rm -r p; mv new p")
+def check(grid, arguments, expected, first="true", n_screens=1, is_for_all_projects=True):
+    """Runs a job without saved answers in the project p, after the shell command `first`. Then runs it again as a later
+    project, without a terminal to ask on."""
+    grid.type("cd p; infinity places -q | xargs -rd '\\n' infinity places remove")
     line = "bash -ec " + shlex.quote(f"cd p; {first}; infinity run -q {arguments} >~/output")
-    shown = grid.answer("y " * n_pieces, line)
-    print(f"# {shown.count('[y/n]')} questions: {first}; infinity run {arguments}")
+    screens = []
+    shown = grid.converse(lambda text: screens.append(text) or "y\n", line)
+    print(f"# {len(screens)} questions: {first}; infinity run {arguments}")
     print("".join(f"#   {row}\n" for row in shown.splitlines()), end="", flush=True)
+    expect(len(screens), n_screens)
     expect(grid.type("cat ~/output"), expected)
     assert "retrying" not in shown and "Warning" not in shown, shown
+    # Answers are saved for a project until its folder is replaced.
+    if is_for_all_projects:
+        grid.type("cp -a p new; rm -r p; mv new p")
     expect(grid.type(f"{line} 2>&1; cat ~/output"), expected)
 
 
-def check_script(grid, text, expected, first="true", n_pieces=1):
+def check_script(grid, text, expected, first="true", **options):
     grid.write("p/job.sh", f"#!/bin/bash -e\n#SBATCH -n 1\n{text}\n")
-    check(grid, "job.sh", expected, first, n_pieces)
+    check(grid, "job.sh", expected, first, **options)
 
 
 def install_from_conda_forge(grid, prefix, *packages):
@@ -100,16 +105,16 @@ def check_conda(grid, name, prefix):
     expected = f"17 fast {prefix}/bin/jq\n"
     init = f"source {CONDA}/etc/profile.d/conda.sh"
 
-    check_script(grid, work, expected, f"{init}; conda activate {name}", n_pieces=0)
+    check_script(grid, work, expected, f"{init}; conda activate {name}", n_screens=0)
     check_script(grid, f"source $(conda info --base)/etc/profile.d/conda.sh\nconda activate {name}\n{work}", expected,
                  f"{init}; conda activate")
     check_script(grid, f'eval "$(conda shell.bash hook)"\nconda activate {name}\n{work}', expected, init)
     # A variable with a long value reaches the job only by way of the script's activation.
     grid.type(f"""echo '{{"env_vars": {{"FLAGS": "{LONG_VALUE}"}}}}' >{prefix}/conda-meta/state""")
     check_script(grid, f"conda activate {name}\nconda info >/dev/null\nconda list | grep -c '^jq '\nprintenv FLAGS",
-                 f"1\n{LONG_VALUE}\n", f"{init}; conda activate {name}", n_pieces=0)
-    # The shell knows nothing about conda, so that is a piece of its own.
-    check_script(grid, f"{init}\nconda activate {name}\n{work}", expected, n_pieces=2)
+                 f"1\n{LONG_VALUE}\n", f"{init}; conda activate {name}", n_screens=0)
+    # The shell knows nothing about conda.
+    check_script(grid, f"{init}\nconda activate {name}\n{work}", expected)
 
 
 def conda_in_its_base(grid):
@@ -144,10 +149,9 @@ def check_modules(grid, init, names):
     shell = f"source {init}; module use ~/modulefiles"
     for name in names:
         grid.type(f"prefix=~/sw/{name}; {BUILD_SOLVER}")
-        check(grid, "solver", "42\n", f"{shell}; module load {name}", n_pieces=0)
+        check(grid, "solver", "42\n", f"{shell}; module load {name}")
         check_script(grid, f"module load {name}\nsolver", "42\n", shell)
-        # The module files are a piece of their own.
-        check_script(grid, f"module use ~/modulefiles\nmodule load {name}/1.0\nsolver", "42\n", f"source {init}", n_pieces=2)
+        check_script(grid, f"module use ~/modulefiles\nmodule load {name}/1.0\nsolver", "42\n", f"source {init}")
 
 
 def lmod(grid):
@@ -183,21 +187,27 @@ def pyenv(grid):
     grid.write("p/main.py", "import sqlite3, ssl, sys\nprint(sys.prefix)\n")
     init = (f"unset PYENV_VERSION; export PYENV_ROOT={shlex.quote(str(PYENV))}; PATH=$PYENV_ROOT/bin:$PATH; "
             'eval "$(pyenv init --no-rehash - bash)"')
-    check(grid, "python main.py", f"{version}\n", init, n_pieces=0)
-    check_script(grid, "python3 main.py", f"{version}\n", init, n_pieces=0)
+    check(grid, "python main.py", f"{version}\n", init)
+    check_script(grid, "python3 main.py", f"{version}\n", init)
 
 
-def check_venv(grid, python, n_pieces):
+def check_venv(grid, python):
     grid.type(f"{shlex.quote(python)} -m venv --without-pip p/.venv; cd p/.venv/lib/*/site-packages; echo VALUE = 17 >model.py")
     grid.write("p/main.py", "import model, sqlite3, sys\nprint(model.VALUE, sys.prefix)\n")
     expected = f"17 {grid.folder}/p/.venv\n"
-    check(grid, "python main.py", expected, "source .venv/bin/activate", n_pieces)
-    check(grid, ".venv/bin/python main.py", expected, n_pieces=n_pieces)
-    check_script(grid, "source .venv/bin/activate\npython main.py", expected, n_pieces=n_pieces)
+    check(grid, "python main.py", expected, "source .venv/bin/activate", n_screens=0)
+    check(grid, ".venv/bin/python main.py", expected, n_screens=0)
+    check_script(grid, "source .venv/bin/activate\npython main.py", expected, n_screens=0)
+    venv = f"{HOME}/{grid.folder.name}"
+    grid.type(f"mv p/.venv {venv}; {shlex.quote(python)} -m venv --without-pip {venv}")
+    expected = f"17 {venv}\n"
+    check(grid, "python main.py", expected, f"source {venv}/bin/activate", n_screens=0)
+    check(grid, f"--with {venv} {venv}/bin/python main.py", expected, n_screens=0)
+    check_script(grid, f"source {venv}/bin/activate\npython main.py", expected)
 
 
 def project_venv(grid):
-    check_venv(grid, "/usr/bin/python3", n_pieces=0)
+    check_venv(grid, "/usr/bin/python3")
 
 
 def project_venv_from_pyenv(grid):
@@ -205,7 +215,14 @@ def project_venv_from_pyenv(grid):
     version = find_pyenv_version()
     if not version:
         return "needs pyenv with a version of Python"
-    check_venv(grid, f"{version}/bin/python", n_pieces=1)
+    check_venv(grid, f"{version}/bin/python")
+
+
+def project_venv_from_conda(grid):
+    if not MICROMAMBA:
+        return "needs micromamba"
+    install_from_conda_forge(grid, CONDA, "conda")
+    check_venv(grid, f"{CONDA}/bin/python")
 
 
 def check_editable(grid, package, record, is_in_project):
@@ -222,9 +239,9 @@ def check_editable(grid, package, record, is_in_project):
               PYTHONPATH={SYSTEM_MODULES} .venv/bin/python -m pip install --no-index --no-build-isolation -e "{source}"
               grep -q {record} .venv/lib/*/site-packages/__editable__*.pth""")
     expected = f"17 {source}/{package}\n"
-    n_pieces = 0 if is_in_project else 1
-    check(grid, "python scripts/main.py", expected, "source .venv/bin/activate", n_pieces)
-    check_script(grid, "source .venv/bin/activate\npython scripts/main.py", expected, n_pieces=n_pieces)
+    options = {"n_screens": 0 if is_in_project else 1, "is_for_all_projects": False}
+    check(grid, "python scripts/main.py", expected, "source .venv/bin/activate", **options)
+    check_script(grid, "source .venv/bin/activate\npython scripts/main.py", expected, **options)
 
 
 def editable_path_in_the_project(grid):
@@ -246,11 +263,11 @@ def editable_finder_elsewhere(grid):
 def program_in_the_home_directory(grid):
     grid.type(f"mkdir p; prefix=~/sw/bare; {BUILD_SOLVER}")
     settings = "export PATH=~/sw/bare/bin:$PATH LD_LIBRARY_PATH=~/sw/bare/lib"
-    check(grid, "solver", "42\n", settings, n_pieces=0)
+    check(grid, "solver", "42\n", settings)
     check_script(grid, f"{settings}\nsolver", "42\n")
 
     grid.type(f"prefix=~/sw/linked; flags=-Wl,-rpath,$prefix/lib; {BUILD_SOLVER}")
-    check(grid, "~/sw/linked/bin/solver", "42\n", n_pieces=0)
+    check(grid, "~/sw/linked/bin/solver", "42\n")
     check_script(grid, "~/sw/linked/bin/solver", "42\n")
 
     # Only the headers of the project's program name the library.
@@ -263,6 +280,7 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"conda": [conda_in_its_base, conda_in_the_home_directory, conda_with_settings],
                "modules": [lmod, packaged_environment_modules, own_environment_modules],
-               "python": [pyenv, project_venv, project_venv_from_pyenv, editable_path_in_the_project,
-                          editable_path_elsewhere, editable_finder_in_the_project, editable_finder_elsewhere],
+               "python": [pyenv, project_venv, project_venv_from_pyenv, project_venv_from_conda,
+                          editable_path_in_the_project, editable_path_elsewhere, editable_finder_in_the_project,
+                          editable_finder_elsewhere],
                "programs": [program_in_the_home_directory]}, n_hosts=2, bare=True)

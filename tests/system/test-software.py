@@ -15,8 +15,8 @@ import sys
 
 sys.dont_write_bytecode = True
 from dht_grid import poll
-from program_cases import (BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, create_venv,
-                           download, run, run_cases)
+from program_cases import (BENCH, HOME, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system,
+                           create_venv, download, run, run_cases)
 
 SOLVER = """#include <mpi.h>
 #include <stdio.h>
@@ -67,10 +67,14 @@ catch {close [open $env(HOME)/written w]}
 """
 
 
-def run_script(case, text, first="true", shell="bash", options=""):
-    """Returns the output and errors of a job script, and its status if that is not 0."""
+def run_script(case, text, first="true", shell="bash", asks=()):
+    """Returns the output and errors of a job script, and its status if that is not 0. It must first be refused for the
+    paths in `asks`."""
     case.write("job.sh", f"#!/bin/{shell}\n#SBATCH -n 1\n{text}\n")
-    return case.type(f"{first}; infinity run -q {options} job.sh 2>&1 || echo status $?")
+    line = f"{first}; infinity run -q job.sh"
+    if asks:
+        case.approve(line, *asks)
+    return case.type(f"{line} 2>&1 || echo status $?")
 
 
 def run_direct(case, arguments, first="true"):
@@ -90,6 +94,7 @@ def libraries(case):
               "ln -sf libscale.so.1.0 ~/opt/lib/libscale.so.1; "
               "mpicc -o solver solver.c ~/opt/lib/libscale.so.1; "
               "mpicc -o ~/opt/bin/solver solver.c ~/opt/lib/libscale.so.1 -Wl,-rpath,'$ORIGIN/../lib'")
+    case.approve("LD_LIBRARY_PATH=~/opt/lib infinity run -n 4 ./solver", "~/opt")
     # A retry could add the library too, so check that it is found before the job runs.
     listed = case.type("LD_LIBRARY_PATH=~/opt/lib infinity run --dry-run -n 4 ./solver")
     assert "libscale.so.1.0" in listed, listed
@@ -107,10 +112,12 @@ def home_prefix(case):
     case.write("solver", '#!/bin/sh\ncat "${0%/*}/../share/table"; ls "${0%/*}/.."\n')
     case.type("mkdir -p ~/sw/1.0/bin ~/sw/1.0/share ~/sw/1.0/src; mv solver ~/sw/1.0/bin; ln -s 1.0 ~/sw/current; "
               "echo 17 >~/sw/1.0/share/table")
+    case.approve("infinity run ~/sw/1.0/bin/solver", "~/sw/1.0/share")
     assert case.type("infinity run -q -n 1 ~/sw/1.0/bin/solver").split() == ["17", "bin", "share"]
     # Neither a link nor an argument selects software.
     for command in ("~/sw/current/bin/solver", "sh -c '$HOME/sw/1.0/bin/solver'"):
         assert case.type(f"infinity run -q -n 1 --with ~/sw/1.0/bin/solver {command}").split() == ["17", "bin", "share"]
+    case.type("rm -r ~/sw")
 
 
 def toolchain(case):
@@ -186,7 +193,7 @@ def sent_caches(case):
         printed = case.type(f"infinity run -q {ranks} --with ~/.cache/huggingface/hub/model ./job")
         assert sorted(printed.split()) == ["17", "17", "hub", "hub"], printed
     printed = case.type("XDG_CACHE_HOME=~/moved infinity run -n 1 --with ~/moved ./job 2>&1")
-    assert re.search(r"not sent: ~/moved/huggingface/token\nhint: .*\n17\nhub\n(?!token).*finished after", printed, re.S), printed
+    assert re.search(r"\n17\nhub\nJob .* finished after", printed), printed
     assert "Output files" not in printed, printed
     assert "discarded" not in printed, printed
     assert case.type("infinity run -q -n 1 --input ~/moved ls ~/moved/huggingface") == "hub\n"
@@ -247,7 +254,7 @@ def conda_activate(case):
     printed = run_script(case, """set -eu; source ~/.bashrc; tool; eval "$(conda shell.bash hook)"
                          source "$HOME/mini/etc/profile.d/conda.sh"; conda activate a; srun tool
                          srun conda run -n b tool; tool; source ~/mini/bin/activate b; tool
-                         conda deactivate; tool""", base)
+                         conda deactivate; tool""", base, asks=["~/mini/envs/a", "~/mini/envs/b"])
     warning, printed = printed.split("\n", 1)
     assert warning.startswith("Warning: the job skips ~/.bashrc;"), warning
     assert printed == ".\nenvs/a\nenvs/b 1\nenvs/a\nenvs/b 1\n. 1\n", printed
@@ -276,17 +283,11 @@ def modules(case):
     show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN"'
     script = f"""source /etc/profile.d/lmod.sh; module use ~/modulefiles; {show}
              module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}"""
-    # Only the script selects these module files, so they are not run without the user's consent.
-    printed = run_script(case, script)
-    assert re.search(r"infinity places add --with \S+/modulefiles\n.*status 125\n", printed, re.S), printed
-    # Their reply approves nothing either.
-    printed = run_script(case, script, options="--with ~/modulefiles")
-    assert re.search(r"infinity places add --with \S+/sw/1.0\n.*status 125\n", printed, re.S), printed
-    printed = run_script(case, script, options="--with ~/modulefiles --with ~/sw/1.0")
+    printed = run_script(case, script, asks=["~/modulefiles", "~/sw/1.0"])
     assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\nhint: .* -x\n/\n.*'module load cluster/2 solver' fails.*\n"
                         "7\n--a .* --flags/\n/\n", printed), printed
     printed = run_script(case, f"for m in cluster solver; do module load $m; done; solver; echo $?; {show}",
-                         "export MODULEPATH=~/modulefiles", options="--with ~/sw/1.0")
+                         "export MODULEPATH=~/modulefiles")
     assert "\n7\n--a --long --list --of --flags/\n" in printed, printed
     # The user's default version holds. This one would find its software only if it could see it.
     case.write("guarded", "#%Module\nif {[file exists $env(HOME)/sw/1.0]} { prepend-path PATH $env(HOME)/sw/1.0/bin }\n")
@@ -312,7 +313,8 @@ def retries(case):
     """No scan can find a module or a command whose name is computed."""
     site = "~/python/site-packages"  # beside os.py, like pyenv's, of which only the imported part is sent
     case.type(f"mkdir -p {site} ~/bin ~/project/model; echo 'VALUE = 5' >{site}/plugin_a.py; "
-              "touch ~/python/os.py ~/project/model/__init__.py; cp /bin/true ~/bin/private-tool")
+              "touch ~/python/os.py ~/project/model/__init__.py; cp /bin/true ~/bin/private-tool; "
+              f"infinity places add --with {site}")
     case.write("load.py", "import importlib, os\nprint('start', flush=True)\n"
                "print('value', importlib.import_module('plugin_' + 'a').VALUE, flush=True)\n"
                "os.system('nin' + 'ja --version | wc -l')\n")
@@ -471,23 +473,32 @@ def python_user_site(case):
     case.write("local/bin/model", "#!/usr/bin/python3\nimport model\nmodel.main()\n")
     case.write("run.sh", "#!/bin/sh\nmodel\n")
     case.type("mkdir -p ~/.local; cp -r local/* ~/.local; rm -r local")
-    for command in ("model", "./run.sh"):
+    case.write("main.py", "import model\nmodel.main()\n")
+    case.approve("infinity run python3 main.py", f"~/.{site}")
+    assert case.compare("-n 4 python3 main.py", r"model .*") == ["model 2 17"] * 4
+    for command, *paths in ("model", f"~/.{site}"), ("./run.sh", f"~/.{site}", "~/.local/bin/model"):
+        case.forget_answers()
+        case.approve(f"PATH=~/.local/bin:$PATH infinity run {command}", *paths)
         assert case.compare(f"-n 4 {command}", r"model .*", first="PATH=~/.local/bin:$PATH") == ["model 2 17"] * 4
 
 
 def r_user_library(case):
-    """The default library, one in a variable, and one that ~/.Renviron names."""
+    """The default library, one in a variable, and one that a startup file names. ~/.Renviron is left out."""
     case.write("model/DESCRIPTION", "Package: model\nVersion: 1.0\n")
     case.write("model/NAMESPACE", "export(answer)\n")
     case.write("model/R/model.R", "answer <- 17\n")
     case.write("fit.R", 'library(model)\ncat(paste("answer", answer, "\\n"))\n')
     default = case.type("Rscript -e 'cat(Sys.getenv(\"R_LIBS_USER\"))'")
     case.type("mkdir -p ~/built; R CMD INSTALL --no-docs --no-test-load -l ~/built model 2>&1; rm -r model")
-    for library, first in ((default, "true"), ("~/rlibs", "export R_LIBS_USER=~/rlibs"),
-                           ("~/rlibs", "printf 'API_TOKEN=private\\nR_LIBS_USER=~/rlibs\\n' >~/.Renviron")):
+    for first, library, *startup in (("true", default.replace(HOME, "~")), ("export R_LIBS_USER=~/rlibs", "~/rlibs"),
+                                     ("printf 'API_TOKEN=private\\nR_LIBS_USER=~/rlibs\\n' >~/.Renviron", "~/rlibs",
+                                      "~/.Renviron"),
+                                     ("""echo '.libPaths("~/rlibs")' >~/.Rprofile""", "~/rlibs", "~/.Rprofile")):
         case.type(f"mkdir -p {library}; cp -r ~/built/model {library}")
+        case.approve(f"{first}; infinity run Rscript fit.R", library, *startup, sends_private="~/.Rprofile" in startup)
         assert case.compare("-n 2 Rscript fit.R", r"answer \d+", first=first) == ["answer 17"] * 2
-        case.type(f"rm -rf {library} ~/.Renviron")
+        case.forget_answers()
+        case.type(f"rm -rf {library} ~/.Renviron ~/.Rprofile")
 
 
 def r_computed_source(case):
@@ -501,6 +512,7 @@ def r_computed_source(case):
     case.write("lib.R", f'library(abind); library(model); cat(answer, dir("{library}"), file = "out")\n')
     case.write("main.R", 'source(file.path(getwd(), paste0("lib", ".R")))\n')
     case.write("job.sh", "#!/bin/sh\n#SBATCH --time=2\nR CMD BATCH --no-save main.R\necho finished\n")
+    case.approve("infinity run job.sh", f"{library.replace(HOME, '~')}/model")
     printed = case.type("infinity run job.sh 2>&1")
     assert case.type("cat out || cat main.Rout") == "7 model" and "retrying" not in printed, printed
     case.type(f"rm -r {library}")
@@ -539,6 +551,7 @@ def r_with_renv(case):
                 -e 'renv::init(bare = TRUE); renv::install("model"); renv::snapshot(type = "all")'""")
     assert "/.cache/R/renv/cache/" in case.type("find renv/library -name model -printf %l")
     case.write("fit.R", 'library(model)\ncat("answer", answer, "\\n")\n')
+    case.approve("infinity run Rscript fit.R", "~/.cache/R/renv/cache")
     printed = case.type("infinity run Rscript fit.R 2>&1")
     assert "answer 17" in printed and not re.search("Warning|retrying|not sent", printed), printed
 
@@ -570,11 +583,21 @@ println("answer ", Model.answer(), " ", is_compiled)
               mv registries ~/.julia; mv Model.jl ~/.julia/packages/Model/$slug/src
               environment=~/.julia/environments/$(julia -e 'print("v$(VERSION.major).$(VERSION.minor)")')
               mkdir -p $environment; mv *.toml $environment; julia fit.jl""")
+    depot = [f"~/.julia/{name}" for name in ("artifacts", "compiled", "environments", "packages", "registries")]
+    case.approve(f"{first}; infinity run julia fit.jl", prefix, *depot)
     printed = case.type(f"{first}; infinity run julia fit.jl 2>&1")
     assert "answer 17 true" in printed and not re.search("^Warning|retrying|not sent", printed, re.M), printed
     # Other options need other compiled code, as another processor would.
     printed = case.type(f"{first}; infinity run julia --check-bounds=yes load.jl 2>&1")
     assert 'answer 17 ["compiled"' in printed and "Output files" not in printed, printed
+    # A program in another repository includes its neighbor.
+    case.write("model/src/main.jl", 'include("util.jl")\nprintln("twice ", twice(21))\n')
+    case.write("model/src/util.jl", "twice(value) = 2 * value\n")
+    case.type("git init -q model; mv model ~/model")
+    line = f"{first}; infinity run -q julia ~/model/src/main.jl"
+    case.approve(line, "~/model", is_for_all_projects=False)
+    assert case.type(f"{line} 2>&1") == "twice 42\n"
+    case.type("rm -rf ~/.julia ~/model")
 
 
 def juliaup(case):
@@ -587,7 +610,9 @@ def juliaup(case):
         "Default": "1.10.0", "InstalledVersions": {version: {"Path": f"./julia-{version}"}},
         "InstalledChannels": {"1.10.0": {"Version": version}}}))
     case.type("mkdir -p ~/.julia; mv juliaup ~/.julia")
-    printed = case.type(f"PATH={prefix}/bin:$PATH infinity run julia 2>&1")
+    line = f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH; infinity run julia"
+    case.approve(line, f"~/.julia/juliaup/julia-{version}", "~/.julia/juliaup/juliaup.json")
+    printed = case.type(f"{line} 2>&1")
     assert "\nstarted\n" in printed and "Output files" not in printed and "Warning" not in printed, printed
 
 
@@ -627,7 +652,8 @@ def real_conda_activate(case):
     case.write("sim.py", "import importlib, sys\nMPI = importlib.import_module('mpi4' + 'py.MPI')\n"
                "sys.stdout.write(f'{MPI.COMM_WORLD.size} {sys.prefix}\\n')\n")
     printed = run_script(case, "#SBATCH -n 2\nsource $(conda info --base)/etc/profile.d/conda.sh\n"
-                         "conda activate sim\nmpirun python sim.py", f". {root}/etc/profile.d/conda.sh; conda activate")
+                         "conda activate sim\nmpirun python sim.py", f". {root}/etc/profile.d/conda.sh; conda activate",
+                         asks=[root / "envs/sim"])
     assert printed == f"2 {root}/envs/sim\n" * 2, printed
     case.write("sim.py", "from mpi4py import MPI\nprint(MPI.COMM_WORLD.allreduce(1))\n")
     assert run_direct(case, "-n 4 python sim.py", f". {root}/etc/profile.d/conda.sh; conda activate sim") == "4\n" * 4
