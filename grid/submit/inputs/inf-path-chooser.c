@@ -225,7 +225,7 @@ offer (Chooser *self, const InfMention *mention, const char *real)
   if (mention->naming == INF_NAMED_IN_SCRIPT && g_file_test (real, G_FILE_TEST_IS_DIR)
       && inf_place_set_has (self->places, INF_PLACE_KINDS_SOFTWARE, real))
     return;
-  if (kind != INF_OFFER_LINKED && may_become_software (self, real))
+  if (mention->naming != INF_NAMED_BY_OPTION_LINK && may_become_software (self, real))
     return;
 
   g_autofree char *repository
