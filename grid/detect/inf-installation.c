@@ -51,6 +51,12 @@ has_marker (const char *dir, const char *name, mode_t type)
 }
 
 static gboolean
+is_locale (const char *dir)
+{
+  return has_marker (dir, "LC_CTYPE", S_IFREG);
+}
+
+static gboolean
 is_r_package (const char *dir)
 {
   return has_marker (dir, "Meta/package.rds", S_IFREG);
@@ -96,7 +102,7 @@ is_library (const char *dir, const GPtrArray *usual_folders)
     return TRUE;
   if (g_strv_contains ((const char *const[]){ "lib", "lib32", "lib64", NULL }, name))
     return has_shared_library (dir);
-  return is_r_package (dir) || is_r_library (dir);
+  return is_locale (dir) || is_r_package (dir) || is_r_library (dir);
 }
 
 /* These hold unrelated software, or the user's data. */

@@ -14,7 +14,7 @@ typedef enum
   INF_INSTALLATION_VENV,
   INF_INSTALLATION_CONDA,
   INF_INSTALLATION_PREFIX,  /* a folder with "bin", as `make install` fills it */
-  INF_INSTALLATION_LIBRARY, /* an interpreter's packages, or shared libraries */
+  INF_INSTALLATION_LIBRARY, /* packages, shared libraries, module files or a locale */
 } InfInstallationKind;
 
 InfInstallationKind inf_installation_recognize (const char *dir, const char *home,
