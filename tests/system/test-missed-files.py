@@ -297,6 +297,7 @@ table.plot().figure.savefig("plot.png")
 
 def healthy_r(case):
     case.write("fit.R", 'png("plot.png"); plot(cars); write.csv(coef(lm(dist ~ speed, cars)), "fit.csv")\n')
+    case.type("touch ~/.Renviron; infinity places add --leave-out ~/.Renviron")
     expect_healthy(case, "R CMD BATCH fit.R", first="mkdir -p $(Rscript -e 'cat(Sys.getenv(\"R_LIBS_USER\"))')")
 
 

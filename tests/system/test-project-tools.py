@@ -8,9 +8,10 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from unittest import SkipTest
 
 sys.dont_write_bytecode = True
-from program_cases import MICROMAMBA, run, run_cases
+from program_cases import HOME, MICROMAMBA, create_conda_environment, run, run_cases
 
 SIMULATION = """import sys, model
 from mpi4py import MPI
@@ -31,6 +32,11 @@ def install(case, name):
     case.type(f"mkdir -p ~/.local/bin; mv {name} ~/.local/bin")
 
 
+def approve_tool(case, name):
+    """The tool is a program in the home directory, which only job.sh names. The environment needs no question."""
+    case.approve("PATH=$PATH:~/.local/bin infinity run job.sh", f"~/.local/bin/{name}", is_for_all_projects=False)
+
+
 def uv(case):
     """The project itself is an editable installation."""
     install(case, "uv")
@@ -43,11 +49,27 @@ def uv(case):
     expect(case, "infinity run uv run scripts/sim.py", one, "sim.py-")
     expect(case, "infinity run --dry-run uv run scripts/sim.py", "environment as it is")
     expect(case, "infinity run -n 4 uv run python scripts/sim.py", four * 4)
+    approve_tool(case, "uv")
     expect(case, "infinity run job.sh", four * 4, "skipped 'uv sync'")
     expect(case, "infinity run sh -ec 'uv sync; uv run scripts/sim.py'", one, "skipped 'uv sync'")
     expect(case, "cd scripts; infinity run --input .. uv run -m sim sim.py", one)
     expect(case, "infinity run -q uv run --no-dev model", "main 17", "--no-dev is not applied")
     expect(case, "infinity run --array 1-2 uv run scripts/sim.py", one)
+
+
+def uv_with_its_own_python(case):
+    """A copy of conda-forge's Python stands in for one that uv has downloaded from GitHub."""
+    if not MICROMAMBA:
+        raise SkipTest("needs micromamba")
+    install(case, "uv")
+    python = f"{HOME}/.local/share/uv/python/cpython-3.12-linux-gnu"
+    create_conda_environment(case.folder / "download", "--relocate-prefix", python, "python=3.12")
+    case.write("main.py", "import sqlite3, sys\nprint('base', sys.base_prefix)\n")
+    case.type(f"""rm -r download/conda-meta; mkdir -p {os.path.dirname(python)}; mv download {python}
+              ~/.local/bin/uv init --bare --name model --python {python}/bin/python3
+              ~/.local/bin/uv sync --offline --python {python}/bin/python3""")
+    for command in ("infinity run uv run main.py", ". .venv/bin/activate; infinity run python main.py"):
+        expect(case, command, f"base {python}\n")
 
 
 def pixi(case):
@@ -61,6 +83,7 @@ def pixi(case):
     expect(case, "infinity run --input . pixi run fit", result, "fit-", " and cost ")
     expect(case, "cd scripts; infinity run --input .. -n 4 pixi run sh fit.sh", result * 4)
     expect(case, "infinity run --array 1-2 pixi run sh scripts/fit.sh", result)
+    approve_tool(case, "pixi")
     expect(case, "infinity run job.sh", result, "skipped 'pixi install'")
 
 
@@ -70,4 +93,4 @@ with tempfile.TemporaryDirectory() as downloads:
         if MICROMAMBA and not os.path.exists(program):
             subprocess.run([MICROMAMBA, "create", "-qy", "-p", f"{downloads}/{name}", "-c", "conda-forge", name],
                            stdout=sys.stderr, check=False)
-    run_cases({uv: (TOOLS["uv"], "uv"), pixi: (TOOLS["pixi"], "pixi")})
+    run_cases({uv: (TOOLS["uv"], "uv"), uv_with_its_own_python: (TOOLS["uv"], "uv"), pixi: (TOOLS["pixi"], "pixi")})

@@ -305,7 +305,9 @@ def modules(case):
 def locale(case):
     """The job writes a decimal comma, but Infinity's English messages don't."""
     case.type("mkdir ~/locales; localedef -i de_DE -f ISO-8859-1 ~/locales/de_DE")
-    printed = case.type("LOCPATH=~/locales LC_ALL=de_DE infinity run -n 1 printf '%.1f\\n' 1 2>&1")
+    line = "LOCPATH=~/locales LC_ALL=de_DE infinity run -n 1 printf '%.1f\\n' 1"
+    case.approve(line, "~/locales/de_DE")
+    printed = case.type(f"{line} 2>&1")
     assert "\n1,0\n" in printed and re.search(r"after [\d.]+ m?s", printed), printed
 
 
@@ -597,7 +599,12 @@ println("answer ", Model.answer(), " ", is_compiled)
     line = f"{first}; infinity run -q julia ~/model/src/main.jl"
     case.approve(line, "~/model", is_for_all_projects=False)
     assert case.type(f"{line} 2>&1") == "twice 42\n"
+    # Active, the environment has a depot of its own, and needs no question.
+    case.forget_answers()
     case.type("rm -rf ~/.julia ~/model")
+    case.write("active.sh", f"export CONDA_PREFIX={prefix} {first}\n. {prefix}/etc/conda/activate.d/julia_activate.sh\n"
+               "infinity run -q julia -e 'print(17)'\n")
+    assert case.type("bash -e active.sh 2>&1") == "17"
 
 
 def juliaup(case):
