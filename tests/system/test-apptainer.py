@@ -257,8 +257,9 @@ apptainer exec a.sif sh -c 'ls -a ~/; echo listed'
 
     case.write(".settings.sh", "RUN='apptainer exec a.sif'\n")
     case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\n. ./.settings.sh\n$RUN python x\n")
-    expect_refusal(case, "job.sh", "send it with --input")
     assert "image python" in case.type("infinity run -q --input .settings.sh job.sh")
+    case.approve("infinity run job.sh", case.folder / ".settings.sh", is_for_all_projects=False)
+    assert "image python" in case.type("infinity run -q job.sh")
 
     case.write(".steps/run.sh", "#!/bin/sh\napptainer exec a.sif python x\n")
     case.write("job.sh", "#!/bin/sh\n#SBATCH -n 1\n.steps/run.sh\n")
