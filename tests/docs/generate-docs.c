@@ -127,6 +127,7 @@ static const char *const paths[] = {
   "docs/reference/file-rules.md",
   "docs/reference/job-file.md",
   "docs/reference/settings.md",
+  "docs/reference/software.md",
   "libinfinity/views/KEYS.md",
 };
 

@@ -73,19 +73,40 @@ def unpack(grid, release, host):
                    input=lzma.decompress((release / f"{host}.tar.xz").read_bytes()))
 
 
+def start_saved_nodes(grid, release, change=":"):
+    """Runs `change` on oak before the nodes start. Returns the release's own summary of their state."""
+    saved = json.loads((release / "state.json").read_bytes())
+    # The nodes run at the time of the recording, so that nothing has expired.
+    clock = [f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0",
+             *preload(BUILD / "tests/system/grid-clock.so"), f"GRID_CLOCK_AHEAD_S={saved['time'] - int(time.time())}"]
+    for host in grid.hosts:
+        unpack(grid, release, host)
+    grid.sh("oak", change)
+    for host in grid.hosts:
+        grid.on(host, "env", *clock, grid.infinity, "daemon", "start")
+    return saved["summary"]
+
+
 def saved_state():
     for release in RELEASES:
-        saved = json.loads((release / "state.json").read_bytes())
-        # The nodes run at the time of the recording, so that nothing has expired.
-        clock = [f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0",
-                 *preload(BUILD / "tests/system/grid-clock.so"), f"GRID_CLOCK_AHEAD_S={saved['time'] - int(time.time())}"]
         with UpgradeGrid(2) as grid:
-            for host in grid.hosts:
-                unpack(grid, release, host)
-                grid.on(host, "env", *clock, grid.infinity, "daemon", "start")
-            expect(grid.summarize(), saved["summary"])
+            summary = start_saved_nodes(grid, release)
+            expect(grid.summarize(), summary)
             grid.sh("elm", "infinity host start")
             grid.sh("oak", "infinity job wait queued; infinity job log queued | grep -x 42")
+
+
+def queued_job_asks():
+    """A job that 0.12.0 has queued with a private file doesn't start until the user has answered."""
+    with UpgradeGrid(2) as grid:
+        start_saved_nodes(grid, HERE / "releases/0.12.0", "chmod 600 input")
+        grid.sh("elm", "infinity host start")
+        outcome = grid.sh("oak", "! infinity job wait queued 2>&1")
+        assert "work/input', which is private" in outcome and "retry" in outcome, outcome
+        expect(grid.sh("oak", "infinity job log queued | grep -cx 42 || true"), "0\n")
+        refusal = grid.sh("oak", "! infinity job retry queued 2>&1")
+        grid.sh("oak", re.search(r"infinity places add .*input", refusal)[0])
+        grid.sh("oak", "infinity job retry queued; infinity job wait queued; infinity job log queued | grep -x 42")
 
 
 def results_of_attempts():
