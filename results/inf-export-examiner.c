@@ -276,7 +276,10 @@ inf_export_examiner_read_output (InfExportExaminer *self, InfExportItem *item)
   facts->names = session->names;
   facts->force = session->request.force;
   facts->is_input_folder = self->destination->input_folder != NULL;
-  facts->is_new_directory = inf_export_examiner_is_new_directory (self);
+  /* A job file could name its new folder after a module that the user's own code imports. */
+  gboolean is_users_choice
+      = !self->session->request.merged_outputs || !self->session->manifest.has_job_file_destination;
+  facts->is_new_directory = is_users_choice && inf_export_examiner_is_new_directory (self);
 
   facts->job_path = inf_result_path_get_job_path (item->result_path);
   facts->kind = output->kind;

@@ -613,6 +613,8 @@ may_be_offered (const InfExportFacts *facts)
 
   if (output.is_program || memcmp (facts->magic, ELF_MAGIC, INF_EXPORT_MAGIC_BYTES) == 0)
     return FALSE;
+  if (inf_tools_match (INF_TOOL_SOURCES, facts->path))
+    return FALSE;
   if (is_refused (facts) || changes_folder_kind (facts->path) || facts->lacks_cache_stamp)
     return FALSE;
   if (facts->local_is_working_link || facts->local_is_disabled_link)

@@ -59,9 +59,10 @@ exclude_all (InfOutputOffer *self, char **paths)
     exclude (self, *path);
 }
 
-/* Many users keep their settings in a visible folder, and link to them from the hidden names. */
+/* Many users keep their settings in a visible folder, and link to them from the hidden names.
+ * @depth: the number of levels of subfolders to search too */
 static void
-exclude_link_targets (InfOutputOffer *self, const char *folder, const char *prefix)
+exclude_link_targets (InfOutputOffer *self, const char *folder, const char *prefix, guint depth)
 {
   g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
   const char *name;
@@ -70,8 +71,12 @@ exclude_link_targets (InfOutputOffer *self, const char *folder, const char *pref
     {
       g_autofree char *path = g_build_filename (folder, name, NULL);
 
-      if (g_str_has_prefix (name, prefix) && g_file_test (path, G_FILE_TEST_IS_SYMLINK))
+      if (!g_str_has_prefix (name, prefix))
+        continue;
+      if (g_file_test (path, G_FILE_TEST_IS_SYMLINK))
         exclude (self, path);
+      else if (depth > 0)
+        exclude_link_targets (self, path, "", depth - 1);
     }
 }
 
@@ -97,8 +102,8 @@ list_excluded (InfOutputOffer *self, const InfJobSpec *spec, char **installation
 
       exclude (self, store);
     }
-  exclude_link_targets (self, self->home, ".");
-  exclude_link_targets (self, settings, "");
+  exclude_link_targets (self, self->home, ".", 1);
+  exclude_link_targets (self, settings, "", 1);
 }
 
 static gboolean

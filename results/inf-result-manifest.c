@@ -260,6 +260,8 @@ static const InfField manifest_fields[] = {
   { "folders", INF_LIST (Manifest, folders, inf_result_folder_type), .max = G_MAXINT32,
     .flags = INF_FIELD_OPTIONAL },
   { "script-outputs", INF_BOOLEAN (Manifest, has_script_outputs), .flags = INF_FIELD_OPTIONAL },
+  { "job-file-destination", INF_BOOLEAN (Manifest, has_job_file_destination),
+    .flags = INF_FIELD_OPTIONAL },
   { "umask", INF_UINT32 (Manifest, umask), INF_PRESENCE (Manifest, has_umask), .max = 0777,
     .flags = INF_FIELD_OPTIONAL },
 };

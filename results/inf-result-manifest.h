@@ -166,7 +166,8 @@ typedef struct
   guint64 n_temporary;
   guint64 n_harmless;
   gboolean is_workflow;
-  gboolean has_script_outputs; /* as in #InfJobSpec, like the next two */
+  gboolean has_job_file_destination; /* a job file has chosen where the outputs go */
+  gboolean has_script_outputs;       /* as in #InfJobSpec, like the next two */
   gboolean has_umask;
   guint umask;
 

@@ -16,6 +16,8 @@ test_env = environment({
   'PYTHONUNBUFFERED': '', # jobs would inherit it, and mix the words of several ranks
   'PYTHONDONTWRITEBYTECODE': '',
 })
+# Jobs that named the developer's own python3, such as pyenv's, would stop at a question.
+test_env.prepend('PATH', '/usr/bin')
 
 # Tests start in the order of their priority: 2 if they take half a minute, 1 for ten seconds.
 subdir('pch')

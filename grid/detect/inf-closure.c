@@ -744,7 +744,8 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
     {
       InfFile *child = children->pdata[i];
 
-      if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child) || is_stale_byte_code (self, child))
+      if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child)
+          || is_stale_byte_code (self, child))
         continue;
       if (pending->prefix.omits_job_folder
           && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))

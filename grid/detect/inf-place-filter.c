@@ -349,10 +349,9 @@ is_excluded_software (InfPlaceFilter *self, Entry *entry)
 
 /* Returns: whether a tool needs the hidden @name, and all that is in it, whatever their modes */
 static gboolean
-is_needed_name (const char *name)
+is_metadata_name (const char *name)
 {
-  return *name == '.'
-         && (inf_tools_match (INF_TOOL_NEEDED, name) || inf_file_name_is_metadata (name));
+  return *name == '.' && inf_file_name_is_metadata (name);
 }
 
 /* Returns: whether the job is a workflow whose tool needs @entry to resume, or a file in it */
@@ -374,6 +373,8 @@ is_hidden (const InfPlaceFilter *self, const Entry *entry)
   static const char *const git_names[] = { ".gitignore", ".gitattributes", NULL };
 
   if (*entry->name != '.' || entry->installation || entry->way->kind == INF_PLACE_KIND_TOOL)
+    return FALSE;
+  if (inf_tools_match (INF_TOOL_NEEDED, entry->name))
     return FALSE;
   return !(self->sends_history && g_strv_contains (git_names, entry->name));
 }
@@ -437,7 +438,7 @@ check_entry (InfPlaceFilter *self, Folder *folder, const Way *way, const char *p
     return INF_VERDICT_IGNORED;
   if (is_foreign || is_excluded (self, &entry))
     return INF_VERDICT_EXCLUDED;
-  if (match == INF_IGNORE_INCLUDED || is_needed_name (name))
+  if (match == INF_IGNORE_INCLUDED || is_metadata_name (name))
     return INF_VERDICT_SENT;
 
   InfVerdict verdict = is_hidden (self, &entry) ? INF_VERDICT_HIDDEN : check_private (self, &entry);
@@ -474,7 +475,7 @@ get_way (InfPlaceFilter *self, const Folder *top, InfPlaceKind kind, Folder *fol
     {
       way.verdict = check_entry (self, folder->parent, &way, folder->path, folder->mode);
       way.cause = folder;
-      way.ignores_modes |= is_needed_name (strrchr (folder->path, '/') + 1);
+      way.ignores_modes |= is_metadata_name (strrchr (folder->path, '/') + 1);
     }
   g_array_append_val (folder->ways, way);
   return way;

@@ -119,14 +119,19 @@ add_with (InfPlaceSet *self, const char *path)
     add_base_interpreter (self, real);
 }
 
+static gboolean
+is_environment (const char *real)
+{
+  return inf_dir_has_marker (real, "pyvenv.cfg") || inf_dir_has_marker (real, "conda-meta/");
+}
+
 /* @path: (nullable) */
 static void
 add_environment (InfPlaceSet *self, const char *path)
 {
   g_autofree char *real = path && g_path_is_absolute (path) ? realpath (path, NULL) : NULL;
 
-  if (!real
-      || !(inf_dir_has_marker (real, "pyvenv.cfg") || inf_dir_has_marker (real, "conda-meta/")))
+  if (!real || !is_environment (real))
     return;
   add (self, real, INF_PLACE_KIND_INSTALLATION);
   add_base_interpreter (self, real);
@@ -210,7 +215,7 @@ inf_place_set_free (InfPlaceSet *self)
 }
 
 /* Adds the venv or conda environment @top with its base interpreter, if it is in the job's folders.
- * It may be hidden or ignored there, except beside a job file. */
+ * It may be hidden or ignored there. Beside a job file, it must be visible, and brings no base. */
 void
 inf_place_set_add_project_environment (InfPlaceSet *self, const char *top)
 {
@@ -224,7 +229,10 @@ inf_place_set_add_project_environment (InfPlaceSet *self, const char *top)
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (self->places, part)) & INF_PLACE_KIND_DATA)
         {
-          add_environment (self, top);
+          if (!self->spec->job_file)
+            add_environment (self, top);
+          else if (is_environment (top))
+            add (self, top, INF_PLACE_KIND_INSTALLATION);
           return;
         }
       if (inf_file_name_is_never_sent (name) || (self->spec->job_file && *name == '.'))

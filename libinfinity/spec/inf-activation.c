@@ -463,7 +463,8 @@ find_settings_dir (const InfJobSpec *spec)
     return g_strdup (spec->working_dir);
   g_autofree char *folder = g_path_get_dirname (spec->job_file);
   g_autofree char *real = inf_path_resolve (spec->working_dir);
-  return g_strdup (inf_path_is_within (real, folder) ? real : folder);
+  gboolean is_in_own_folder = !g_str_equal (folder, "/") && inf_path_is_within (real, folder);
+  return g_strdup (is_in_own_folder ? real : folder);
 }
 
 /**

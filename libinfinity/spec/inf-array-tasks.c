@@ -4,6 +4,7 @@
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
+#include "libinfinity/spec/inf-tools.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -471,4 +472,23 @@ inf_array_count_tasks (const InfJobSpec *spec, InfJobFindings *findings, guint n
                           spec->each ? "files" : "lines", n_values);
   findings->n_tasks = range.indices->len;
   return TRUE;
+}
+
+/* Returns: (transfer full): the index files that exist beside the file @match, such as a.bam.bai or
+ *   a.bai */
+char **
+inf_array_list_indexes (const char *match)
+{
+  const char *const *suffixes = inf_tools_get (INF_TOOL_INDEX_SUFFIXES);
+  g_autoptr (GStrvBuilder) indexes = g_strv_builder_new ();
+  g_autofree char *stem = inf_array_expand ("{.}", match, 0);
+
+  for (guint i = 0; suffixes[i / 2]; i++)
+    {
+      g_autofree char *path = g_strconcat (i % 2 ? stem : match, ".", suffixes[i / 2], NULL);
+
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !g_str_equal (path, match))
+        g_strv_builder_add (indexes, path);
+    }
+  return g_strv_builder_end (indexes);
 }

@@ -4,6 +4,7 @@
 
 const char *inf_array_find_placeholder (const char *arg);
 char *inf_array_expand (const char *arg, const char *value, guint number);
+char **inf_array_list_indexes (const char *match);
 char *inf_array_dup_folder (const char *arg);
 char **inf_array_list_words (const InfJobSpec *spec, guint command, const char *line);
 const char *inf_array_find_unsupported (const InfJobSpec *spec);

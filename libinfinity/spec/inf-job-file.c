@@ -286,6 +286,18 @@ read_file (const char *path, GError **error)
   return spec;
 }
 
+static void
+mark_as_foreign (InfJobSpec *spec)
+{
+  for (char **entry = spec->env; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      inf_job_spec_mark_script_variable (spec, name);
+    }
+  spec->has_script_outputs = spec->outputs[0] != NULL;
+}
+
 /**
  * inf_job_file_read:
  *
@@ -305,13 +317,21 @@ inf_job_file_read (const char *path, GError **error)
       g_prefix_error (error, "cannot read job file '%s': ", path);
       return NULL;
     }
-  for (char **entry = spec->env; *entry; entry++)
-    {
-      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+  mark_as_foreign (spec);
+  return spec;
+}
 
-      inf_job_spec_mark_script_variable (spec, name);
-    }
-  spec->has_script_outputs = spec->outputs[0] != NULL;
+/* Like inf_job_file_read(), for a job file that arrives without a path. It has no folder of its
+ * own, and uses the answers of the jobs that have no working directory. */
+InfJobSpec *
+inf_job_file_read_data (const char *data, gsize length_bytes, GError **error)
+{
+  InfJobSpec *spec = inf_job_file_parse (data, length_bytes, "/", error);
+
+  if (!spec)
+    return NULL;
+  spec->job_file = g_strdup (INF_JOB_FOLDER_DEFAULT_DIR);
+  mark_as_foreign (spec);
   return spec;
 }
 

@@ -8,4 +8,5 @@
 InfJobSpec *inf_job_file_parse (const char *data, gsize length_bytes, const char *folder,
                                 GError **error);
 InfJobSpec *inf_job_file_read (const char *path, GError **error);
+InfJobSpec *inf_job_file_read_data (const char *data, gsize length_bytes, GError **error);
 char *inf_job_file_format (const InfJobSpec *spec, const char *folder);

@@ -154,7 +154,7 @@ static const InfField fields[] = {
     .help = "Also send a file or folder, to the same path or to NAME" },
   { "no-project", INF_BOOLEAN (InfJobSpec, no_project), .flags = INF_FIELD_OPTIONAL,
     .option = "no-project",
-    .help = "Send only the inputs and the named files in this folder, and ask nothing" },
+    .help = "Send no data but the inputs and the named files in this folder" },
   { "outputs", INF_STRV (InfJobSpec, outputs), .max = INF_JOB_SPEC_MAX_OUTPUTS, .key = "Outputs",
     .option = "retrieve", .placeholder = "PATTERN",
     .help = "Retrieve only matching output files, such as '*.txt'", .default_help = "all" },

@@ -137,8 +137,10 @@ static const struct
   [INF_TOOL_FUNCTION_CACHES] = { "FunctionCaches", COMPONENT_START, "$" },
   /* Commands that the tool looks for, and does without. Only an error message adds one to a job. */
   [INF_TOOL_PROBED_COMMANDS] = { "ProbedCommands" },
-  /* Files besides those of Code that can read a variable. */
+  /* Source code besides that of Code. It is delivered only to a job's own folders. */
   [INF_TOOL_SOURCES] = { "Sources", COMPONENT_START, "$", .ignores_case = TRUE },
+  /* Files besides code that can read a variable. */
+  [INF_TOOL_CONFIGURATIONS] = { "Configurations", COMPONENT_START, "$", .ignores_case = TRUE },
 };
 
 typedef struct

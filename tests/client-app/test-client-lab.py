@@ -93,7 +93,7 @@ def run_in_repository(app, infinity_client, folder):
     (run / "copy.sh").chmod(0o755)
     (run / "copy.infinity-job").write_text("[Infinity Job]\nVersion=1\nProgram=./copy.sh\nArguments=../../numbers.txt;\n")
     subprocess.run([infinity_client, run / "copy.infinity-job"], check=True, timeout=30)
-    app.wait_shows("3 files, ")
+    app.wait_shows("Sends 1 file, ")
     app.press("Run")
     app.wait_shows("later jobs of this job file")
     # The user has not typed a job file's arguments.
@@ -138,7 +138,7 @@ def drive(infinity_client, infinity, infinity_host):
             with steps.step("shows the result"):
                 app.select("Pages", "My Jobs")
                 app.wait_shows("my-sum")
-            with steps.step("asks before it sends a repository"):
+            with steps.step("asks about the files outside a job file's folder"):
                 run_in_repository(app, infinity_client, folder)
             with steps.step("is killed"):
                 app.process.kill()

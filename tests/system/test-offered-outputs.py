@@ -109,10 +109,12 @@ def awkward_names(grid):
     names = ["a b", "$(touch x)", "it's", "*", "ü", "a\\n", "-1.5.dat", "a  (1 B)"]
     refused = """.hidden w/.hidden/a w/-rf w/a.py w/Makefile w/.git/config w/repo/HEAD w/repo/refs/a w/new/pyvenv.cfg
         bin/a sw/lib/a.dat sw/share/a sw/etc/a env/data R/x86-library/4/p/DESCRIPTION tools/ls modules/p/a.txt
-        linked/a w/link w/folder w/file/a w/program w/script dotfiles/rc keys/config state/a""".split()
+        linked/a w/link w/folder w/file/a w/program w/script dotfiles/rc keys/config state/a
+        w/a.c w/a.ipynb w/a.desktop dotfiles/fish""".split()
     grid.type("cd; mkdir -p w/folder sw/bin sw/share env tools real dotfiles keys state; ln -s real linked; "
               "touch w/file env/pyvenv.cfg dotfiles/rc state/identity state/jobs.db real/b; ln -s ../real/b w/link; "
-              "echo 1 >w/program; chmod +x w/program; echo '#!/bin/sh' >w/script; ln -s dotfiles/rc .rc; ln -s keys .gnupg")
+              "echo 1 >w/program; chmod +x w/program; echo '#!/bin/sh' >w/script; ln -s dotfiles/rc .rc; ln -s keys .gnupg; "
+              "mkdir -p .config/fish; touch dotfiles/fish; ln -s ~/dotfiles/fish .config/fish/config.fish")
     grid.write("names", "\n".join([f"w/{name}" for name in names] + refused) + "\n")
     grid.script("odd", 'while read -r name; do (cd; mkdir -p "./$(dirname "./$name")"; echo x >"./$name"); done <names\n'
                 "cd; echo '#!/bin/sh' >w/new-script; cp /bin/true w/elf; ln -s /etc/passwd w/new-link")

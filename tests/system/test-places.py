@@ -113,6 +113,82 @@ def job_file_has_its_own_answers(grid):
     expect_error(grid, "infinity places add --project p/a.infinity-job --to ~/.ssh", "holds keys")
 
 
+def write_job_file(grid, text, name="p/a.infinity-job"):
+    grid.write(name, f"[Infinity Job]\nVersion=1\n{text}\n")
+
+
+def posted_job_file_makes_no_place(grid):
+    grid.write("thesis/a", "1\n")
+    write_job_file(grid, f"Program=/bin/sh\nArguments=-c;cp in/a out && touch .envrc;\nNoSoftware=true\n"
+                         f"SaveTo={grid.folder}/p\nOutputs=out;.envrc;\n[Input 1]\nPath={grid.folder}/thesis\nName=in")
+    post = ('curl -sS -H "Authorization: Bearer $(infinity web token)" "$(infinity web address)/api/jobs" '
+            "-H 'Content-Type: application/x-infinity-job' --data-binary @p/a.infinity-job")
+    command = json.loads(grid.type(post))["detail"].split("run this on the node: ")[1]
+    assert f"{grid.folder}/thesis" in command and f"--to {grid.folder}/p" in command, command
+    grid.type(command)
+    grid.type(f"infinity job wait {json.loads(grid.type(post))['id']}; test ! -e p/.envrc")
+    expect(grid.read("p/out"), "1\n")
+    grid.type("infinity places remove --project /job thesis p")
+
+
+def job_file_plants_no_module(grid):
+    write_job_file(grid, "Program=/bin/touch\nArguments=__init__.py;a.txt;\nSaveTo=numpy")
+    grid.type(f"cd p; {RUN} a.infinity-job; {RUN} --to mine a.infinity-job")
+    expect(sorted(grid.read_all("p/*/*")), ["p/mine/__init__.py", "p/mine/a.txt", "p/numpy/a.txt"])
+
+
+def job_file_asks_about_needed_hidden_files(grid):
+    grid.write("p/.Rprofile", "token <- 1\n")
+    write_job_file(grid, "Program=/bin/true\n[Input 1]\nPath=.Rprofile")
+    expect(grid.list_offers("--no-software a.infinity-job", "cd p"), [f"{grid.folder}/p/.Rprofile"])
+    # A project's is sent, unless it is private.
+    grid.script("p/job", "true")
+    expect(grid.list_offers("--no-software ./job", "cd p"), [])
+    expect(grid.list_offers("--no-software ./job", "cd p; chmod 600 .Rprofile"), [f"{grid.folder}/p/.Rprofile"])
+
+
+def job_file_gets_no_base_interpreter(grid):
+    grid.type("mkdir -p p/env/bin mine/bin mine/lib/python3.11; touch mine/lib/python3.11/os.py; "
+              "cp /bin/true mine/bin/python3.11; ln -s $PWD/mine/bin/python3.11 p/env/bin/python; "
+              "printf '%s\\n' \"home = $PWD/mine/bin\" 'version = 3.11.2' >p/env/pyvenv.cfg")
+    write_job_file(grid, "Program=./env/bin/python")
+    expect(grid.list_offers("a.infinity-job", "cd p"), [f"{grid.folder}/mine"])
+
+
+def job_file_gets_indexes_and_needs_no_project(grid):
+    grid.type("mkdir p data; echo 1 >data/a.bam; echo 2 >data/a.bai")
+    write_job_file(grid, "Program=/bin/sh\nArguments=-c;cat $(dirname {})/* >out;\nSaveTo=.\nEach=../data/*.bam")
+    grid.type(grid.find_answer(f"cd p; {RUN} --no-project a.infinity-job"))
+    grid.type(f"cd p; {RUN} --no-project a.infinity-job")
+    expect(grid.read("p/out"), "2\n1\n")
+
+
+def chain_of_job_files_does_not_ask(grid):
+    write_job_file(grid, "Program=/bin/sh\nArguments=-c;echo 7 >token_counts.csv;\nSaveTo=.")
+    write_job_file(grid, "Program=/bin/cp\nArguments=token_counts.csv;out;\nSaveTo=.\n[Input 1]\nPath=token_counts.csv",
+                   "p/b.infinity-job")
+    grid.set_hosting("oak", False)
+    first = grid.type("cd p; infinity submit -q --no-software a.infinity-job").strip()
+    second = grid.type(f"cd p; infinity submit -q --no-software --after {first} b.infinity-job").strip()
+    grid.set_hosting("oak", True)
+    grid.type(f"infinity job wait {second}")
+    expect(grid.read("p/out"), "7\n")
+
+
+def one_answer_covers_no_project(grid):
+    grid.script("p/job", "true")
+    grid.type("cd p; mkdir raw; umask 077; touch $(seq 10) $(seq -f raw/%g 10)")
+    expect(grid.list_offers("--no-software ./job", "cd p"),
+           sorted(f"{grid.folder}/p/{name}" for name in [*range(1, 11), "raw"]))
+
+
+def folder_in_unused_software_is_offered(grid):
+    grid.type("mkdir -p sw/bin sw/share/examples; cp /bin/true sw/bin/solver; touch sw/share/examples/a")
+    grid.script("p/job", "cp -r ../sw/share/examples .")
+    expect(grid.list_offers("./job", "cd p; infinity places add --with ../sw"), [f"{grid.folder}/sw/share/examples"])
+    grid.type("cd p; infinity places remove ../sw")
+
+
 def answers_of_0_12(grid):
     """That release had only these lists."""
     grid.type("mkdir p data sw; cd p; infinity places add ../data")
@@ -128,4 +204,8 @@ def answers_of_0_12(grid):
 if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"all": [add_list_and_remove, refusals, refusal_names_the_command, answers_of_0_12,
-                       job_file_has_its_own_answers, private_file_is_left_out, http_job_is_refused_with_the_command]}, n_hosts=1)
+                       job_file_has_its_own_answers, private_file_is_left_out, http_job_is_refused_with_the_command,
+                       posted_job_file_makes_no_place, job_file_plants_no_module, job_file_asks_about_needed_hidden_files,
+                       job_file_gets_no_base_interpreter, job_file_gets_indexes_and_needs_no_project,
+                       chain_of_job_files_does_not_ask, one_answer_covers_no_project,
+                       folder_in_unused_software_is_offered]}, n_hosts=1)

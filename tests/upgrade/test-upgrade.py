@@ -105,7 +105,8 @@ def queued_job_asks():
         assert "work/input', which is private" in outcome and "retry" in outcome, outcome
         expect(grid.sh("oak", "infinity job log queued | grep -cx 42 || true"), "0\n")
         refusal = grid.sh("oak", "! infinity job retry queued 2>&1")
-        grid.sh("oak", re.search(r"infinity places add .*input", refusal)[0])
+        assert "infinity places add" in refusal, refusal
+        grid.sh("oak", "infinity places add input")
         grid.sh("oak", "infinity job retry queued; infinity job wait queued; infinity job log queued | grep -x 42")
 
 

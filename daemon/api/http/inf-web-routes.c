@@ -156,7 +156,6 @@ static void
 submit (InfOp *op, InfJobSpec *spec, GError **error)
 {
   spec->never_asks = TRUE;
-  /* The token's holder has named every input of a job file. */
   spec->is_project_implied = FALSE;
   if (inf_node_ensure_grid (op->node, error) && find_programs (op->node, spec, error))
     inf_ops_submit (op, spec, NULL, FALSE, "", inf_view_describe_job, error);
@@ -170,7 +169,7 @@ handle_submit (InfHttpCall *call, InfWeb *web, GError **error)
   const char *text = g_bytes_get_data (inf_http_call_get_body (call), &size_bytes);
   g_autoptr (InfJobSpec) spec = object
                                     ? inf_http_body_read_job (object, error)
-                                    : inf_job_file_parse (text ? text : "", size_bytes, "/", error);
+                                    : inf_job_file_read_data (text ? text : "", size_bytes, error);
 
   if (spec)
     submit (inf_http_call_begin_op (call, web->node, send_new_job), spec, error);

@@ -112,7 +112,9 @@ add_path_offer (GPtrArray *offers, const InfPlaceView *place, const Request *req
 
   if (!g_path_is_absolute (place->path))
     return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path", place->path);
-  if (is_destination && !is_job_file (request->project))
+  /* Job files from HTTP have no path of their own. */
+  if (is_destination && !is_job_file (request->project)
+      && !g_str_equal (request->project, INF_JOB_FOLDER_DEFAULT_DIR))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "only a job file needs an answer about its destination" INF_HINT
                           "name the job file with --project");

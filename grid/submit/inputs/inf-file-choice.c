@@ -85,6 +85,23 @@ refuse_many_offers (const GPtrArray *offers, GError **error)
       MAX_OFFERS, offer->path);
 }
 
+/* Returns: (transfer container): the private files of @choice, with those that a job file names */
+static GPtrArray *
+list_doubtful_paths (const InfFileChoice *choice)
+{
+  GPtrArray *paths = g_ptr_array_new ();
+
+  g_ptr_array_extend (paths, choice->scan->private_files, NULL, NULL);
+  for (guint i = 0; i < choice->offers->len; i++)
+    {
+      const InfOfferView *offer = choice->offers->pdata[i];
+
+      if (!offer->is_approved && offer->kind == INF_OFFER_NAMED)
+        g_ptr_array_add (paths, (char *)offer->path);
+    }
+  return paths;
+}
+
 /* Like inf_path_chooser_choose(), but asks nothing about the outputs of the job's predecessors. */
 static InfFileChoice *
 choose_with_outputs (const InfChoiceRequest *request, GError **error)
@@ -92,12 +109,14 @@ choose_with_outputs (const InfChoiceRequest *request, GError **error)
   InfJobFindings *findings = request->findings;
   g_autoptr (InfFileChoice) choice = inf_path_chooser_choose (request, error);
 
-  if (!choice || !findings->predecessors[0] || choice->scan->private_files->len == 0
-      || findings->seen_outputs[0])
+  if (!choice || !findings->predecessors[0] || findings->seen_outputs[0])
+    return g_steal_pointer (&choice);
+
+  g_autoptr (GPtrArray) paths = list_doubtful_paths (choice);
+  if (paths->len == 0)
     return g_steal_pointer (&choice);
   inf_set_strv (&findings->seen_outputs,
-                inf_seen_outputs_find (choice->scan->private_files, findings, request->context,
-                                       request->copy));
+                inf_seen_outputs_find (paths, findings, request->context, request->copy));
   return findings->seen_outputs[0] ? inf_path_chooser_choose (request, error)
                                    : g_steal_pointer (&choice);
 }

@@ -54,9 +54,10 @@ inf_file_gate_put_answers (InfJobFindings *findings, const InfJobSpec *spec,
                            const InfApprovals *approvals)
 {
   char *none[] = { NULL };
+  /* The inputs of a job file have no other way to become places. */
+  gboolean gets_data = inf_job_spec_may_ask (spec) || spec->job_file;
 
-  inf_set_strv (&findings->approved_inputs,
-                g_strdupv (inf_job_spec_may_ask (spec) ? approvals->inputs : none));
+  inf_set_strv (&findings->approved_inputs, g_strdupv (gets_data ? approvals->inputs : none));
   inf_set_strv (&findings->chosen_software, g_strdupv (approvals->software));
   inf_set_strv (&findings->installations, g_strdupv (approvals->installations));
   inf_set_strv (&findings->sent_private, g_strdupv (approvals->sent));
@@ -294,6 +295,7 @@ inf_file_gate_check_snapshot (const InfJobSpec *spec, const InfJobFindings *find
 
   if (inf_file_gate_check (spec, findings, context, inputs, values, snapshot->software, &refusal))
     return TRUE;
-  return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
-                        "%s; retry the job to be asked about its files", refusal->message);
+  /* A retry reads only a working directory again. */
+  return inf_error_set (error, INF_ERROR_NEEDS_APPROVAL, "%s; %s to be asked about its files",
+                        refusal->message, spec->working_dir ? "retry the job" : "submit it again");
 }

@@ -620,21 +620,16 @@ list_matches (Walk *walk, GError **error)
 static gboolean
 add_companions (Walk *walk, const char *source, GError **error)
 {
-  const char *const *suffixes = inf_tools_get (INF_TOOL_INDEX_SUFFIXES);
-  g_autofree char *stem = inf_array_expand ("{.}", source, 0);
-  struct stat info;
+  g_auto (GStrv) indexes = inf_array_list_indexes (source);
 
-  for (guint i = 0; suffixes[i / 2]; i++)
+  for (char **path = indexes; *path; path++)
     {
-      g_autofree char *path = g_strconcat (i % 2 ? stem : source, ".", suffixes[i / 2], NULL);
-
-      if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || g_str_equal (path, source)
-          || g_hash_table_contains (walk->skipped, path)
-          || check_match (walk, path) != INF_VERDICT_SENT || !may_follow (walk, path))
+      if (g_hash_table_contains (walk->skipped, *path)
+          || check_match (walk, *path) != INF_VERDICT_SENT || !may_follow (walk, *path))
         continue;
-      if (!add_input (walk, &(InfJobInput){ path, path }, error))
+      if (!add_input (walk, &(InfJobInput){ *path, *path }, error))
         return FALSE;
-      g_ptr_array_add (walk->companions, g_steal_pointer (&path));
+      g_ptr_array_add (walk->companions, g_strdup (*path));
     }
   return TRUE;
 }

@@ -1,5 +1,6 @@
 #include "grid/submit/inputs/inf-job-file-paths.h"
 
+#include "libinfinity/spec/inf-array-tasks.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-project-folder.h"
 
@@ -50,8 +51,11 @@ inf_job_file_list_inputs (const InfJobSpec *spec, const GPtrArray *task_values)
     {
       g_autofree char *match
           = g_canonicalize_filename (task_values->pdata[i], inf_job_spec_get_working_dir (spec));
+      g_auto (GStrv) indexes = inf_array_list_indexes (match);
 
       add_existing (paths, spec, match);
+      for (char **index = indexes; *index; index++)
+        add_existing (paths, spec, *index);
     }
   return paths;
 }
@@ -83,6 +87,15 @@ inf_job_file_dup_own_folder (const InfJobSpec *spec)
   return g_steal_pointer (&folder);
 }
 
+/* Returns: whether @real is in the job file's own folder, and hidden there */
+gboolean
+inf_job_file_is_hidden_path (const InfJobSpec *spec, const char *real)
+{
+  g_autofree char *own = inf_job_file_dup_own_folder (spec);
+
+  return own && inf_path_is_within (real, own) && strstr (real + strlen (own), "/.");
+}
+
 /* Returns: (transfer full) (element-type filename): the folders that it starts in or writes to,
  *   apart from the visible ones in its own folder. They need not exist */
 GPtrArray *
@@ -99,7 +112,7 @@ inf_job_file_list_destinations (const InfJobSpec *spec)
         continue;
       g_autofree char *real = resolve_existing (named[i]);
       gboolean is_visible
-          = own && inf_path_is_within (real, own) && !strstr (real + strlen (own), "/.");
+          = own && inf_path_is_within (real, own) && !inf_job_file_is_hidden_path (spec, real);
       gboolean is_default = named[i] == spec->working_dir && g_str_equal (real, folder);
 
       if (!is_visible && !is_default

@@ -7,5 +7,6 @@
 
 GPtrArray *inf_job_file_list_inputs (const InfJobSpec *spec, const GPtrArray *task_values);
 GPtrArray *inf_job_file_list_software (const InfJobSpec *spec);
+gboolean inf_job_file_is_hidden_path (const InfJobSpec *spec, const char *real);
 GPtrArray *inf_job_file_list_destinations (const InfJobSpec *spec);
 char *inf_job_file_dup_own_folder (const InfJobSpec *spec);

@@ -28,9 +28,9 @@
  *   3. the other named paths, unless the software has them;
  *   4. the files in all those inputs, and the targets of their links.
  *
- * A path that needs approval and lacks it is only listed, and then nothing large is read.
- * Who wrote a name or made a link never
- * matters. Only options and the program name paths, and not through a user's link. */
+ * A path that needs approval and lacks it is only listed, and then nothing large is read. The
+ * author of a name or a link never matters. Only options and the program name paths, and not
+ * through a user's link. */
 
 #define MAX_DETECTIONS 8
 #define MAX_SCRIPTS 256
@@ -216,6 +216,14 @@ find_approval (Chooser *self, const InfMention *mention, const char *real)
   return approved;
 }
 
+static gboolean
+is_approved_software (const Chooser *self, const char *real)
+{
+  return g_strv_contains ((const char *const *)self->findings->installations, real)
+         || g_strv_contains ((const char *const *)self->findings->chosen_software, real)
+         || g_strv_contains ((const char *const *)self->spec->with, real);
+}
+
 static void
 offer (Chooser *self, const InfMention *mention, const char *real)
 {
@@ -223,7 +231,7 @@ offer (Chooser *self, const InfMention *mention, const char *real)
 
   /* The job gets nothing of some approved software, such as the folder in "module use DIR". */
   if (mention->naming == INF_NAMED_IN_SCRIPT && g_file_test (real, G_FILE_TEST_IS_DIR)
-      && inf_place_set_has (self->places, INF_PLACE_KINDS_SOFTWARE, real))
+      && is_approved_software (self, real))
     return;
   if (mention->naming != INF_NAMED_BY_OPTION_LINK && may_become_software (self, real))
     return;
@@ -771,7 +779,8 @@ check_job_file (Chooser *self, const GPtrArray *task_values, GError **error)
 
       if (approved)
         add_offer (self, approved, INF_OFFER_NAMED, spec->job_file, TRUE);
-      else if (inf_place_set_has (self->places, INF_PLACE_KIND_DATA, mention.path))
+      else if (inf_place_set_has (self->places, INF_PLACE_KIND_DATA, mention.path)
+               && !inf_job_file_is_hidden_path (spec, mention.path))
         continue;
       else if (inf_mention_may_be_offered (&mention, mention.path, spec, self->findings)
                || (g_strcmp0 (mention.path, spec->working_dir) == 0

@@ -40,13 +40,15 @@ may_be_merged (const char *path, InfVerdict answer)
 /* @counts: a folder → the number of private paths below it
  * Returns: (transfer full): the nearest folder of a place that has many of them, or else @path */
 static char *
-find_group (const char *path, GHashTable *counts, InfPlaceSet *places)
+find_group (const char *path, GHashTable *counts, const InfJobSpec *spec, InfPlaceSet *places)
 {
   g_autofree char *dir = g_path_get_dirname (path);
 
   while (get_count (counts, dir) < MIN_MERGED_FILES && !g_str_equal (dir, "/"))
     inf_set_string (&dir, g_path_get_dirname (dir));
-  if (inf_place_set_has (places, INF_PLACE_KINDS_SENT, dir))
+  /* An answer about the job's own folder would cover every secret that is put there later. */
+  if (!inf_path_is_within (inf_job_spec_get_working_dir (spec), dir)
+      && inf_place_set_has (places, INF_PLACE_KINDS_SENT, dir))
     return g_steal_pointer (&dir);
   return g_strdup (path);
 }
@@ -115,8 +117,8 @@ add_offers (GPtrArray *offers, const GPtrArray *paths, InfVerdict answer, const 
   for (guint i = 0; i < paths->len; i++)
     {
       const char *path = paths->pdata[i];
-      char *group
-          = may_be_merged (path, answer) ? find_group (path, counts, places) : g_strdup (path);
+      char *group = may_be_merged (path, answer) ? find_group (path, counts, spec, places)
+                                                 : g_strdup (path);
 
       count (sizes, group);
       g_ptr_array_add (groups, group);

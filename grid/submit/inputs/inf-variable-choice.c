@@ -229,7 +229,8 @@ is_code (const InfTreeEntry *file)
   if (inf_tree_entry_is_executable (file) && !strchr (basename (file->path), '.'))
     return TRUE;
   return inf_tools_match (INF_TOOL_CODE, file->path)
-         || inf_tools_match (INF_TOOL_SOURCES, file->path);
+         || inf_tools_match (INF_TOOL_SOURCES, file->path)
+         || inf_tools_match (INF_TOOL_CONFIGURATIONS, file->path);
 }
 
 static guint

@@ -68,6 +68,7 @@ describe_job (const InfJob *job)
   manifest->n_merged_outputs = job->n_merged_outputs;
   manifest->is_workflow = spec->is_workflow;
   manifest->has_script_outputs = spec->has_script_outputs;
+  manifest->has_job_file_destination = spec->to && !inf_job_spec_is_own_path (spec, spec->to);
   manifest->has_umask = spec->has_umask;
   manifest->umask = spec->umask;
   manifest->nodes = hosts->len;

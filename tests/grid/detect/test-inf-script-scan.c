@@ -19,7 +19,8 @@
 static char *none[] = { NULL };
 static char *approved[2];
 static char *installations[4];
-static const InfJobFindings findings = { .chosen_inputs = none, .chosen_software = approved, .installations = installations };
+static const InfJobFindings findings
+    = { .chosen_inputs = none, .chosen_software = approved, .installations = installations };
 
 static InfPackageDb *package_db;
 

@@ -387,7 +387,8 @@ test_with (Fixture *f, gconstpointer data)
   assert_sent (f, "@/home/data/named !@/home/data/large !@/home/data/hub/token !@/home/data/key "
                   "!@/home/data/token !@/home/data/stored_tokens");
   g_autofree char *asked = g_strjoinv (" ", f->software->private_files);
-  g_assert_cmpstr (asked, ==, expand (f, "@/home/data/hub/token @/home/data/key @/home/data/large"));
+  g_assert_cmpstr (asked, ==,
+                   expand (f, "@/home/data/hub/token @/home/data/key @/home/data/large"));
   find (f, "@/home/work/a");
   assert_sent (f, "!@/home/data/key");
   shell (f, "chmod 700 home/data");
@@ -778,7 +779,9 @@ test_home_prefix (Fixture *f, gconstpointer data)
          "cd @; done; ln -s 1 home/sw/now");
   set_variable (f, "PATH", "@/home/sw/now/bin");
   /* The link may have come from an archive, and the prefix has more than software. */
-  find_after_question (f, "@/home/sw/now/bin/script", "@/home/sw/1/bin @/home/sw/1/include @/home/sw/1/lib @/home/sw/1/libexec @/home/sw/1/share");
+  find_after_question (
+      f, "@/home/sw/now/bin/script",
+      "@/home/sw/1/bin @/home/sw/1/include @/home/sw/1/lib @/home/sw/1/libexec @/home/sw/1/share");
   for (guint i = 0; i < G_N_ELEMENTS (commands); i++)
     {
       inf_set_strv (&f->spec->args, g_strsplit (commands[i], " ", -1));
