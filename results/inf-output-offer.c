@@ -465,8 +465,8 @@ inf_output_offer_deliver (InfOutputOffer *self, const char *code, GError **error
   if (self->view.files->len == 0 || !g_str_equal (code, self->view.code))
     {
       inf_error_set (error, INF_ERROR_INVALID,
-                     "nothing was delivered, because the files have changed since they were "
-                     "listed");
+                     "nothing was delivered, because the code is wrong, or the files have changed "
+                     "since they were listed");
       return NULL;
     }
   for (guint i = 0; i < self->destinations->len; i++)

@@ -240,7 +240,7 @@ static const GOptionEntry add_options[] = {
   { "env", 'x', 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_variables, "Send this variable (default: ask)",
     "NAME" },
   { "leave-out", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_left_out,
-    "Run jobs without this private file, startup file or variable (default: ask)", "PATH|NAME" },
+    "Run jobs without this file, folder or variable (default: ask)", "PATH|NAME" },
   { "to", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_destinations,
     "Let the job file start in DIR, and copy output files there (default: ask)", "DIR" },
   G_OPTION_ENTRY_NULL,

@@ -222,7 +222,10 @@ inf_delivery_question_resolve (InfJobView **job)
   if (!(*job)->awaits_answer || !inf_delivery_question_is_possible ())
     return INF_EXIT_SUCCESS;
   if (!inf_delivery_question_ask (*job, &error))
-    inf_terminal_message ("Error: %s", error->message);
+    {
+      g_dbus_error_strip_remote_error (error);
+      inf_terminal_message ("Error: %s", error->message);
+    }
 
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_daemon_connection_open (NULL), NULL);
   InfJobView *answered = jobs ? inf_client_fetch_job (jobs, (*job)->id, NULL) : NULL;

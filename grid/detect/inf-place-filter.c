@@ -403,6 +403,18 @@ get_own_answer (const InfPlaceFilter *self, const char *real)
   return verdict;
 }
 
+/* The answer holds even if @entry is not private. In an installation, an answer about a
+ * folder is only about its private files. */
+static gboolean
+is_left_out (const InfPlaceFilter *self, const Entry *entry)
+{
+  gboolean is_installed = entry->installation || entry->way->kind == INF_PLACE_KIND_INSTALLATION;
+  gpointer answer = g_hash_table_lookup (self->answers, entry->real);
+
+  return GPOINTER_TO_UINT (answer) == INF_VERDICT_DECLINED
+         && !(is_installed && S_ISDIR (entry->mode));
+}
+
 static InfVerdict
 check_private (const InfPlaceFilter *self, const Entry *entry)
 {
@@ -411,6 +423,8 @@ check_private (const InfPlaceFilter *self, const Entry *entry)
   /* The target of a link is checked by itself. */
   if (S_ISLNK (entry->mode))
     return INF_VERDICT_SENT;
+  if (is_left_out (self, entry))
+    return INF_VERDICT_DECLINED;
   if (!is_installed && inf_file_name_suggests_secret (entry->name))
     return get_own_answer (self, entry->real);
   if (S_ISREG (entry->mode) && inf_installation_script_sets_secret (entry->real))

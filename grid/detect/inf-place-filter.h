@@ -25,7 +25,7 @@ typedef enum
 {
   INF_VERDICT_SENT,
   INF_VERDICT_PRIVATE,  /* and the user has not answered */
-  INF_VERDICT_DECLINED, /* private, and the user has chosen to leave it out */
+  INF_VERDICT_DECLINED, /* the user has chosen to leave it out */
   INF_VERDICT_HIDDEN,
   INF_VERDICT_IGNORED,
   INF_VERDICT_EXCLUDED, /* by the table of tools, or as no part of its installation */

@@ -73,7 +73,8 @@ test_working_directory_is_searched (void)
                       "mkdir -p ~/.local/lib; echo 'int value (void) { return 7; }' >lib.c\n"
                       "echo 'int value (void); int main (void) { return value () - 7; }' >main.c\n"
                       "cc -shared -fPIC -o ~/.local/lib/libvalue.so lib.c\n"
-                      "cc -o solver main.c -L ~/.local/lib -lvalue -Wl,-rpath,$HOME/.local/lib",
+                      "cc -o solver main.c -L ~/.local/lib -lvalue -Wl,-rpath,$HOME/.local/lib\n"
+                      "infinity places add --with ~/.local/lib",
                       "");
   assert_script ("srun solver && srun -n1 solver && mpirun solver && srun -n1 hostname\n"
                  "mpirun -n 1 --path $PWD hostname",

@@ -5,6 +5,7 @@ usage: test-places.py BUILD-DIR [CASE…]"""
 
 import json
 import os
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -175,6 +176,25 @@ def chain_of_job_files_does_not_ask(grid):
     expect(grid.read("p/out"), "7\n")
 
 
+def left_out_holds_for_anything(grid):
+    grid.type("mkdir -p p/raw graphs; cd p; echo 1 | tee a.csv b.csv raw/c ../graphs/d >/dev/null; "
+              "infinity places add ../graphs; infinity places add --leave-out a.csv --leave-out raw --leave-out SHORT "
+              "--leave-out ../graphs")
+    grid.script("p/job", "echo *.csv raw/* ../graphs/* ${SHORT:-none}; test ! -e ../graphs")
+    expect(grid.type(f"cd p; SHORT=hunter2 {RUN} ./job"), "b.csv raw/* ../graphs/* none\n")
+    expect(grid.type(f"cd p; SHORT=hunter2 {RUN} -x SHORT ./job"), "b.csv raw/* ../graphs/* hunter2\n")
+    expect({kind for _, kind, _ in list_places(grid)}, {"left-out"})
+
+
+def left_out_activation_is_named(grid):
+    grid.type("python3 -m venv --without-pip env; echo 'export HF_TOKEN=hf_abcdefghijklmnop' >>env/bin/activate")
+    grid.script("p/job", ". ../env/bin/activate")
+    grid.type(f"cd p; {grid.find_answer('cd p; infinity run ./job')}")
+    printed = grid.type("cd p; ! infinity run ./job 2>&1")
+    assert re.search(r"Skipped.*env/bin/activate", printed) and "--send-missing" not in printed, printed
+    grid.type("cd p; infinity places remove ../env ../env/bin/activate")
+
+
 def one_answer_covers_no_project(grid):
     grid.script("p/job", "true")
     grid.type("cd p; mkdir raw; umask 077; touch $(seq 10) $(seq -f raw/%g 10)")
@@ -208,4 +228,4 @@ if __name__ == "__main__":
                        posted_job_file_makes_no_place, job_file_plants_no_module, job_file_asks_about_needed_hidden_files,
                        job_file_gets_no_base_interpreter, job_file_gets_indexes_and_needs_no_project,
                        chain_of_job_files_does_not_ask, one_answer_covers_no_project,
-                       folder_in_unused_software_is_offered]}, n_hosts=1)
+                       folder_in_unused_software_is_offered, left_out_holds_for_anything, left_out_activation_is_named]}, n_hosts=1)

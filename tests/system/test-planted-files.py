@@ -4,6 +4,7 @@
 usage: test-planted-files.py BUILD-DIR [CASE…]"""
 
 import os
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -86,6 +87,7 @@ def directives_rename_onto_no_file(grid):
         grid.script("next", f"#INFINITY --input {name}\n{code}")
         grid.type(f"{RUN} ./next || true")
         expect(grid.type("cat ignored; test ! -e .vscode"), "mine\n")
+    grid.type("rm -r keys")
     grid.script("next", "#INFINITY --input empty=renamed --input empty=list\ntest -e renamed -a ! -s list")
     grid.type(f"{RUN} ./next")
 
@@ -100,13 +102,13 @@ def directives_name_no_general_folder(grid):
 
 
 def question_counts_all_software(grid):
-    """Software is sent with the files that an input folder is sent without."""
+    """A search path leads to one package, which passes the same filter as an input."""
     make_project(grid)
     grid.type("mkdir -p ~/other/model; cd ~/other/model; touch __init__.py key ignored; chmod 600 key;"
               "echo ignored >../.infinityignore")
     grid.script("next", "PYTHONPATH=~/other python3 -c 'import model'")
     shown = grid.answer("n", "infinity run ./next", status=REFUSED)
-    assert "~/other  software that the job uses: 4 files" in shown, shown
+    assert re.search(r"~/other/model +software that the job uses: 1 file.*\n\* ~/other/model/key +private", shown), shown
 
 
 if __name__ == "__main__":

@@ -235,6 +235,10 @@ add_answer (GKeyFile *keys, const InfOfferView *offer)
 
   if (inf_offer_view_may_be_left_out (offer))
     remove_path (keys, offer->is_left_out ? "Private" : "LeftOut", offer->path);
+  if (offer->is_left_out)
+    remove_path (keys, "Inputs", offer->path);
+  else if (g_str_equal (choose_list (offer), "Inputs"))
+    remove_path (keys, "LeftOut", offer->path);
   add_path (keys, choose_list (offer), offer->path);
   if (!may_be_missing && !g_file_test (offer->path, G_FILE_TEST_IS_DIR))
     add_path (keys, "Files", offer->path);

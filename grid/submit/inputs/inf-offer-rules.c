@@ -155,6 +155,9 @@ inf_reported_path_may_be_offered (const char *real, const InfJobSpec *spec,
       = inf_path_is_within (real, home) ? g_strdup (home) : g_path_get_dirname (real);
   const char *project = inf_job_spec_get_project_dir (spec);
 
+  for (char **path = findings->left_out; path && *path; path++)
+    if (g_path_is_absolute (*path) && inf_path_is_within (real, *path))
+      return FALSE;
   return !inf_path_is_private (inf_path_is_within (real, project) ? project : top, real,
                                inf_script_shows_strict_umask (spec, findings));
 }

@@ -277,6 +277,12 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
   gboolean is_search_dir
       = mention->naming != INF_NAMED_BY_LINK && is_searched (self, mention->path);
 
+  if (inf_place_filter_get_answer (self->filter, real) == INF_VERDICT_DECLINED)
+    {
+      if (is_final && mention->naming >= INF_NAMED_IN_SCRIPT)
+        g_ptr_array_add (self->unsent, g_strdup (mention->path));
+      return FALSE;
+    }
   if (is_search_dir || !inf_mention_may_be_offered (mention, real, spec, self->findings))
     {
       if (is_final && inf_mention_is_missed (mention, real, spec, self->findings))
@@ -290,10 +296,7 @@ decide (Chooser *self, const InfMention *mention, const char *real, gboolean is_
     }
 
   /* The scan asks about a private file in an input. */
-  InfVerdict verdict = check_as_input (self, real);
-  if (verdict == INF_VERDICT_DECLINED && is_final && mention->naming >= INF_NAMED_IN_ARGUMENT)
-    g_ptr_array_add (self->unsent, g_strdup (mention->path));
-  if (verdict == INF_VERDICT_PRIVATE || verdict == INF_VERDICT_DECLINED)
+  if (check_as_input (self, real) == INF_VERDICT_PRIVATE)
     return FALSE;
   if (!inf_job_spec_may_ask (spec))
     {

@@ -37,20 +37,59 @@ may_be_merged (const char *path, InfVerdict answer)
          && !inf_installation_script_sets_secret (path);
 }
 
-/* @counts: a folder → the number of private paths below it
- * Returns: (transfer full): the nearest folder of a place that has many of them, or else @path */
+/* Decides which private paths are shown as their folder. */
+typedef struct
+{
+  InfPlaceSet *places;
+  GHashTable *paths;    /* the set of the private ones */
+  GHashTable *counts;   /* a folder → the number of those below it that may be merged */
+  GHashTable *is_group; /* caches may_be_group() */
+} Grouper;
+
+static gboolean
+has_only_private_files (const Grouper *self, const char *path)
+{
+  struct stat info;
+
+  if (g_hash_table_contains (self->paths, path) || lstat (path, &info) != 0)
+    return TRUE;
+  g_autoptr (GDir) dir = S_ISDIR (info.st_mode) ? g_dir_open (path, 0, NULL) : NULL;
+  for (const char *name; dir && (name = g_dir_read_name (dir));)
+    {
+      g_autofree char *child = g_build_filename (path, name, NULL);
+
+      if (*name != '.' && !has_only_private_files (self, child))
+        return FALSE;
+    }
+  return S_ISDIR (info.st_mode);
+}
+
+/* Among readable files, a mode is the user's decision about one file, and so is the answer. Tools
+ * leave owner-only files all over an installation. */
+static gboolean
+may_be_group (const Grouper *self, const char *dir)
+{
+  gpointer known;
+
+  if (g_hash_table_lookup_extended (self->is_group, dir, NULL, &known))
+    return GPOINTER_TO_INT (known);
+
+  gboolean is_group = inf_place_set_has (self->places, INF_PLACE_KIND_INSTALLATION, dir)
+                      || (inf_place_set_has (self->places, INF_PLACE_KINDS_SENT, dir)
+                          && has_only_private_files (self, dir));
+  g_hash_table_insert (self->is_group, g_strdup (dir), GINT_TO_POINTER (is_group));
+  return is_group;
+}
+
+/* Returns: (transfer full): the nearest folder that has many private paths, or else @path */
 static char *
-find_group (const char *path, GHashTable *counts, const InfJobSpec *spec, InfPlaceSet *places)
+find_group (const Grouper *self, const char *path)
 {
   g_autofree char *dir = g_path_get_dirname (path);
 
-  while (get_count (counts, dir) < MIN_MERGED_FILES && !g_str_equal (dir, "/"))
+  while (get_count (self->counts, dir) < MIN_MERGED_FILES && !g_str_equal (dir, "/"))
     inf_set_string (&dir, g_path_get_dirname (dir));
-  /* An answer about the job's own folder would cover every secret that is put there later. */
-  if (!inf_path_is_within (inf_job_spec_get_working_dir (spec), dir)
-      && inf_place_set_has (places, INF_PLACE_KINDS_SENT, dir))
-    return g_steal_pointer (&dir);
-  return g_strdup (path);
+  return may_be_group (self, dir) ? g_steal_pointer (&dir) : g_strdup (path);
 }
 
 /* Stops once there are too many files. */
@@ -104,11 +143,15 @@ add_offers (GPtrArray *offers, const GPtrArray *paths, InfVerdict answer, const 
   g_autoptr (GHashTable) sizes = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) added = g_hash_table_new (g_str_hash, g_str_equal);
   g_autoptr (GPtrArray) groups = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GHashTable) all = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GHashTable) is_group = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  const Grouper grouper = { places, all, counts, is_group };
 
   for (guint i = 0; i < paths->len; i++)
     {
       g_autofree char *dir = g_strdup (paths->pdata[i]);
 
+      g_hash_table_add (all, paths->pdata[i]);
       if (!may_be_merged (dir, answer))
         continue;
       for (*strrchr (dir, '/') = '\0'; *dir; *strrchr (dir, '/') = '\0')
@@ -117,8 +160,7 @@ add_offers (GPtrArray *offers, const GPtrArray *paths, InfVerdict answer, const 
   for (guint i = 0; i < paths->len; i++)
     {
       const char *path = paths->pdata[i];
-      char *group = may_be_merged (path, answer) ? find_group (path, counts, spec, places)
-                                                 : g_strdup (path);
+      char *group = may_be_merged (path, answer) ? find_group (&grouper, path) : g_strdup (path);
 
       count (sizes, group);
       g_ptr_array_add (groups, group);

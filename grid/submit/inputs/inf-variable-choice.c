@@ -12,8 +12,9 @@
 
 /* Decides about the variables in a new job's `withheld-env`, in three steps:
  *
- *   1. apply: those that the user has chosen to send join the job. All other values are erased, so
- *      nothing later can store or show them. "NAME=" remains, or "NAME" if it may be a secret;
+ *   1. apply: those that the user has chosen to send join the job, and those that are left out
+ *      leave it. All other values are erased, so nothing later can store or show them.
+ *      "NAME=" remains, or "NAME" if it may be a secret;
  *   2. offer: each that the job's code reads becomes an offer, or a warning if it has no value;
  *   3. end: the names are erased too, so a release or a retry never asks.
  *
@@ -43,12 +44,13 @@ dup_name (const char *entry)
 void
 inf_variable_choice_apply (InfJobSpec *spec, const char *state_dir)
 {
-  if (!spec->withheld_env[0])
-    return;
   g_autoptr (InfApprovals) approvals
       = inf_approvals_load (state_dir, inf_job_spec_get_answers_owner (spec));
   g_autoptr (GStrvBuilder) remaining = g_strv_builder_new ();
 
+  for (char **name = approvals->left_out; *name; name++)
+    if (!g_path_is_absolute (*name) && !strchr (*name, '='))
+      spec->software_env = g_environ_unsetenv (spec->software_env, *name);
   for (char **entry = spec->withheld_env; *entry; entry++)
     {
       g_autofree char *name = dup_name (*entry);

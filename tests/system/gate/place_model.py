@@ -28,6 +28,8 @@ class Model:
         is_exempt = is_software and self.is_installed(path)
         if path in self.ignored or (path.name.startswith(".") and not is_exempt):
             return False
+        if path in self.left_out and not is_exempt:
+            return False
         if SECRET_NAME.search(path.name) and not is_exempt:
             return path in self.sent
         return self.modes[path] & 0o044 != 0 or bool(self.sent & {path, *path.parents})
