@@ -71,7 +71,7 @@ def fill_lists(grid):
     for _ in range(2):
         grid.type(f"infinity submit --name {JOB} -N 2 --slots 2 ./{PROGRAM} wait")
     grid.type("infinity files add data", "ash")
-    grid.type(f"infinity places add data/{FILE}")
+    grid.type(f"mkdir ~/thesis; cp data/{FILE} ~; infinity places add --project ~/thesis ~/{FILE}")
     for host in grid.hosts:
         grid.type("infinity host set --managed yes", host)
     grid.type(f"infinity host --on {NODE} set --price 1.25 --disk 20G; "
@@ -88,7 +88,7 @@ def lists_fit(grid):
     lists = {
         "oak": {
             "peers": [NODE, address, "MEMORY", "FREE", "NEIGHBORS"],
-            "jobs": [f"{JOB}-4"], "jobs --all": [f"{JOB}-1"], "jobs --grid": [f"{JOB}-3"], "places": [FILE],
+            "jobs": [f"{JOB}-4"], "jobs --all": [f"{JOB}-1"], "jobs --grid": [f"{JOB}-3"], "places --all": [FILE],
             f"job tasks {JOB}-1": [FILE], f"job ls {JOB}-3": [FILE],
             "results": [f"{JOB}-2"], f"results {JOB}-2": [FILE], f"results --verify {JOB}-2": [FILE],
             "grid members": [NODE], "credits audit": [NODE], "credits history": [f"{JOB}-2"],
