@@ -237,6 +237,7 @@ def optional_command(case):
 def probed_command(case):
     """R looks for timedatectl. That is not why a task has failed."""
     case.write("task.R", 'Sys.unsetenv("TZ"); zone <- Sys.timezone(); quit(status = commandArgs(TRUE) == "2")\n')
+    case.type("touch ~/.Renviron; infinity places add --leave-out ~/.Renviron")
     printed = run(case, "--name probe --array 1-2 Rscript task.R {}")
     assert "status 123" in printed and not re.search("retrying|timedatectl", printed), printed
     job = show(case, "probe-1")
