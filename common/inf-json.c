@@ -1,5 +1,7 @@
 #include "common/inf-json.h"
 
+#include "common/inf-plain-text.h"
+
 #include <string.h>
 
 /**
@@ -108,21 +110,16 @@ inf_json_is_safe_to_parse (const char *text, gsize size_bytes, guint max_depth)
 
 /**
  * inf_json_parse_object:
- * @text: (array length=size_bytes): untrusted
+ * @data: (array length=size_bytes): untrusted
  *
- * Returns: (transfer full) (nullable): the object, or %NULL if @text is not a JSON object
+ * Returns: (transfer full) (nullable): the object, or %NULL if @data is not a JSON object
  */
 JsonObject *
-inf_json_parse_object (const char *text, gsize size_bytes)
+inf_json_parse_object (const char *data, gsize size_bytes)
 {
   g_autoptr (JsonParser) parser = json_parser_new ();
+  g_autofree char *text = inf_plain_text_convert (data, size_bytes, &size_bytes);
 
-  /* Windows programs often write a byte order mark. */
-  if (size_bytes >= 3 && memcmp (text, "\xef\xbb\xbf", 3) == 0)
-    {
-      text += 3;
-      size_bytes -= 3;
-    }
   if (size_bytes == 0 || !g_utf8_validate (text, (gssize)size_bytes, NULL)
       || !inf_json_is_safe_to_parse (text, size_bytes, MAX_DEPTH)
       || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL))

@@ -1,6 +1,7 @@
 # The tasks depend only on MPI and GMP, so that they run on hosts without the rest of Infinity.
 # taskfetch also needs libcurl, and libcurl's own dependency OpenSSL.
 tasks_pure_lib = static_library('inf-tasks-pure',
+  '../common/inf-plain-text.c',
   'integers/inf-block-reader.c',
   'integers/inf-decimal.c',
   'integers/inf-integer-options.c',

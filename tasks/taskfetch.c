@@ -1,3 +1,4 @@
+#include "common/inf-plain-text.h"
 #include "config.h"
 #include "tasks/fetch/inf-body-printer.h"
 #include "tasks/fetch/inf-fetch-dispatcher.h"
@@ -37,7 +38,6 @@ typedef struct
 static char *
 read_list (const InfFetchOptions *options, InfFetchList *list, InfBuiltinError *error)
 {
-  char *text = NULL;
   size_t size_bytes;
 
   for (int i = 0; i < options->n_urls; i++)
@@ -49,8 +49,10 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfBuiltinError *
           inf_fetch_list_add (list, c, length);
         c += length + (c[length] != '\0');
       }
-  if (options->input)
-    text = inf_input_file_read (options->input, SIZE_MAX, &size_bytes, error);
+  char *data
+      = options->input ? inf_input_file_read (options->input, SIZE_MAX, &size_bytes, error) : NULL;
+  char *text = data ? inf_plain_text_convert (data, size_bytes, &size_bytes) : NULL;
+  free (data);
   if (text)
     inf_fetch_list_add_lines (list, text, size_bytes);
   if (list->n_urls == 0 && options->input && strcmp (options->input, "-") != 0)

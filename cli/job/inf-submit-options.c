@@ -6,6 +6,7 @@
 #include "cli/job/inf-software-request.h"
 #include "common/inf-quantity.h"
 #include "common/inf-slurm-options.h"
+#include "common/inf-text-file.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-host-slots.h"
@@ -357,7 +358,7 @@ find_count (const char *line, const char *key)
 /**
  * host_list_read_file:
  * @path: a file with lines of "NAME", "NAME:SLOTS" or "NAME slots=SLOTS"; # starts a comment
- * @error: a #GFileError, or %G_OPTION_ERROR_BAD_VALUE with the line's number
+ * @error: as for inf_text_file_read(), or %G_OPTION_ERROR_BAD_VALUE with the line's number
  *
  * Returns: (transfer full) (nullable): NAME or NAME:SLOTS for each line; at least one
  */
@@ -365,13 +366,11 @@ static char **
 host_list_read_file (const char *path, GError **error)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_autofree char *text = NULL;
-  gsize size_bytes;
+  g_autofree char *text = inf_text_file_read (path, error);
 
-  if (!g_file_get_contents (path, &text, &size_bytes, error))
+  if (!text)
     return NULL;
-  g_autofree char *valid = g_utf8_make_valid (text, (gssize)size_bytes);
-  g_auto (GStrv) lines = g_strsplit (valid, "\n", -1);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
   for (guint i = 0; lines[i]; i++)
     {
       char *line = lines[i];

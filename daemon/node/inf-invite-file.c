@@ -2,6 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
+#include "common/inf-text-file.h"
 #include "daemon/node/inf-node-grid.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
@@ -58,9 +59,9 @@ static gboolean
 is_for_own_grid (InfNode *node, const char *path)
 {
   InfMembership *membership = inf_node_get_account (node)->membership;
-  g_autofree char *token = NULL;
+  g_autofree char *token = membership ? inf_text_file_read_unchecked (path, NULL, NULL) : NULL;
 
-  if (!membership || !g_file_get_contents (path, &token, NULL, NULL))
+  if (!token)
     return FALSE;
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);
   return invite && inf_grid_id_equal (&invite->grid_id, &inf_membership_get_grid (membership)->id);
@@ -109,7 +110,6 @@ static gboolean
 try_join (gpointer user_data)
 {
   InfInviteFile *file = user_data;
-  g_autofree char *token = NULL, *name = NULL;
 
   file->timer = 0;
   if (!is_cloned (file->node) && is_for_own_grid (file->node, file->path))
@@ -117,10 +117,11 @@ try_join (gpointer user_data)
   else if (is_cloned (file->node) && !g_file_test (file->path, G_FILE_TEST_EXISTS)
            && is_for_own_grid (file->node, file->spare_path))
     g_rename (file->spare_path, file->path);
-  if (!g_file_get_contents (file->path, &token, NULL, NULL))
+  g_autofree char *token = inf_text_file_read_unchecked (file->path, NULL, NULL);
+  if (!token)
     return G_SOURCE_REMOVE;
-  if (g_file_get_contents (file->name_path, &name, NULL, NULL)
-      && !inf_name_is_valid (g_strstrip (name)))
+  g_autofree char *name = inf_text_file_read_unchecked (file->name_path, NULL, NULL);
+  if (name && !inf_name_is_valid (g_strstrip (name)))
     {
       g_message ("invalid node name in '%s'; using the host name", file->name_path);
       g_clear_pointer (&name, g_free);

@@ -2,6 +2,7 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "common/inf-text-file.h"
 #include "common/record/inf-record-key-file.h"
 
 #include <string.h>
@@ -65,11 +66,11 @@ static gboolean
 replace_if_damaged (const char *state_dir, GError **error)
 {
   g_autofree char *path = settings_path (state_dir);
-  g_autofree char *text = NULL;
-  InfSettings settings;
   gsize size;
+  g_autofree char *text = inf_text_file_read_unchecked (path, &size, NULL);
+  InfSettings settings;
 
-  if (!g_file_get_contents (path, &text, &size, NULL) || !is_damaged (text, size))
+  if (!text || !is_damaged (text, size))
     return TRUE;
   inf_record_init (&inf_settings_type, &settings);
   settings.hosting = FALSE;
@@ -93,8 +94,10 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   inf_record_init (&inf_settings_type, &read);
   if (!replace_if_damaged (state_dir, error))
     return FALSE;
-  if (!g_key_file_load_from_file (file, path, G_KEY_FILE_NONE, &local_error)
-      && !g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT))
+  g_autofree char *text = inf_text_file_read_unchecked (path, NULL, &local_error);
+  if (text)
+    g_key_file_load_from_data (file, text, (gsize)-1, G_KEY_FILE_NONE, &local_error);
+  if (local_error && !g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT))
     return inf_error_set (error, INF_ERROR_INVALID, "%s: %s", path, local_error->message);
   /* A damaged settings file was moved aside, but a full disk may have prevented writing a new
    * file. Keep hosting off in that case too. */

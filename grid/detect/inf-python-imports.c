@@ -142,8 +142,6 @@ inf_python_list_imports (const char *source, GPtrArray *imports)
   g_autoptr (GString) line = g_string_new (NULL);
   gsize deferred_indent = G_MAXSIZE; /* of the outermost line that starts a deferred block */
 
-  if (g_str_has_prefix (source, "\xef\xbb\xbf"))
-    source += 3;
   while (*source)
     {
       source = read_line (source, line);

@@ -1,5 +1,7 @@
 #include "grid/detect/inf-source-file.h"
 
+#include "common/inf-plain-text.h"
+
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,8 +12,8 @@
 /**
  * inf_source_read:
  *
- * Returns: (transfer full) (nullable): up to @max_bytes from the start of the file, or %NULL unless
- *   it is a readable regular file
+ * Returns: (transfer full) (nullable): up to @max_bytes from the start of the file, as from
+ *   inf_plain_text_convert(); or %NULL unless it is a readable regular file
  */
 char *
 inf_source_read (const char *path, gsize max_bytes)
@@ -26,12 +28,11 @@ inf_source_read (const char *path, gsize max_bytes)
     return NULL;
 
   gsize size = MIN ((gsize)info.st_size, max_bytes), length = 0;
-  char *text = g_malloc (size + 1);
+  g_autofree char *text = g_malloc (size + 1);
   for (gssize n; length < size && (n = read (fd, text + length, size - length)) > 0;)
     length += (gsize)n;
-  text[length] = '\0';
   close (fd);
-  return text;
+  return inf_plain_text_convert (text, length, NULL);
 }
 
 /**

@@ -3,6 +3,7 @@
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
+#include "common/inf-text-file.h"
 #include "libinfinity/spec/inf-environment.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-pyenv.h"
@@ -153,12 +154,11 @@ deactivate (char **environment, const char *prefix)
 static char *
 read_script (const char *path)
 {
-  char *text = NULL;
   struct stat info;
 
-  if (stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size <= MAX_SCRIPT_BYTES)
-    g_file_get_contents (path, &text, NULL, NULL);
-  return text;
+  if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size > MAX_SCRIPT_BYTES)
+    return NULL;
+  return inf_text_file_read_unchecked (path, NULL, NULL);
 }
 
 /* Sets the variables that conda's activation scripts point into @prefix. The scripts are read

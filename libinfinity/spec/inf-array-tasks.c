@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-array-tasks.h"
 
 #include "common/inf-error.h"
+#include "common/inf-text-file.h"
 #include "libinfinity/spec/inf-array-range.h"
 #include "libinfinity/spec/inf-decimal-range.h"
 #include "libinfinity/spec/inf-shell-lexer.h"
@@ -19,7 +20,6 @@
 #define MAX_LINE_BYTES 8192
 #define MAX_LIST_MIB 64
 /* Spreadsheets write this at the start of a file. */
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 /* Such as {1}, {2/.}, {%} and {//}. */
 #define OTHER_PLACEHOLDER "^\\{([1-9]\\d*[/.]*|%|//)\\}$"
 
@@ -366,8 +366,6 @@ add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
 static gboolean
 add_lines (GPtrArray *values, const char *path, GError **error)
 {
-  g_autofree char *text = NULL;
-  gsize size_bytes;
   struct stat info;
 
   if (stat (path, &info) != 0)
@@ -376,17 +374,14 @@ add_lines (GPtrArray *values, const char *path, GError **error)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "cannot read '%s': expected a regular file of at most %d MiB", path,
                           MAX_LIST_MIB);
-  if (!g_file_get_contents (path, &text, &size_bytes, error))
+  g_autofree char *text = inf_text_file_read (path, error);
+  if (!text)
     return FALSE;
-  if (!g_utf8_validate_len (text, size_bytes, NULL))
-    return inf_error_set (error, INF_ERROR_INVALID, "cannot read '%s': it is not UTF-8 text", path);
 
   const char *line = text;
-  if (g_str_has_prefix (line, BYTE_ORDER_MARK))
-    line += strlen (BYTE_ORDER_MARK);
   for (guint number = 1; *line && values->len <= INF_JOB_SPEC_MAX_TASKS; number++)
     {
-      gsize length = strcspn (line, "\r\n");
+      gsize length = strcspn (line, "\n");
 
       if (length > MAX_LINE_BYTES)
         return inf_error_set (error, INF_ERROR_INVALID, "%s:%u: the line is longer than %d bytes",
@@ -395,8 +390,6 @@ add_lines (GPtrArray *values, const char *path, GError **error)
       if (!is_blank)
         g_ptr_array_add (values, g_strndup (line, length));
       line += length;
-      if (*line == '\r')
-        line++;
       if (*line == '\n')
         line++;
     }

@@ -1,5 +1,7 @@
 #include "libinfinity/spec/inf-pyenv.h"
 
+#include "common/inf-text-file.h"
+
 #include <string.h>
 #include <sys/stat.h>
 
@@ -12,12 +14,11 @@ static char *
 read_version_file (const char *folder, const char *name)
 {
   g_autofree char *path = g_build_filename (folder, name, NULL);
-  char *text = NULL;
   struct stat info;
 
-  if (stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size <= MAX_VERSION_FILE_BYTES)
-    g_file_get_contents (path, &text, NULL, NULL);
-  return text;
+  if (stat (path, &info) != 0 || !S_ISREG (info.st_mode) || info.st_size > MAX_VERSION_FILE_BYTES)
+    return NULL;
+  return inf_text_file_read_unchecked (path, NULL, NULL);
 }
 
 /* Returns: (transfer full) (nullable): the nearest .python-version from @working_dir upward */

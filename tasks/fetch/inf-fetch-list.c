@@ -17,7 +17,6 @@
 
 #define NONE UINT32_MAX
 /* Some editors start UTF-8 files with these bytes. */
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Makes sure that an array of @n elements has space for one more, doubling it when it is full. */
 static void *
@@ -72,9 +71,6 @@ inf_fetch_list_add_lines (InfFetchList *list, const char *text, size_t size_byte
 {
   const char *end = text + size_bytes;
 
-  if (size_bytes >= strlen (BYTE_ORDER_MARK)
-      && memcmp (text, BYTE_ORDER_MARK, strlen (BYTE_ORDER_MARK)) == 0)
-    text += strlen (BYTE_ORDER_MARK);
   while (text < end)
     {
       const char *line_end = memchr (text, '\n', (size_t)(end - text));

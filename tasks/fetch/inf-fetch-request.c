@@ -1,5 +1,6 @@
 #include "tasks/fetch/inf-fetch-request.h"
 
+#include "common/inf-plain-text.h"
 #include "tasks/fetch/inf-fetch-url.h"
 #include "tasks/inf-builtin-memory.h"
 #include "tasks/inf-input-file.h"
@@ -83,11 +84,13 @@ static bool
 read_header_file (InfFetchRequest *self, const char *path, InfBuiltinError *error)
 {
   size_t size_bytes;
-  char *text = inf_input_file_read (path, MAX_HEADER_BYTES, &size_bytes, error);
+  char *data = inf_input_file_read (path, MAX_HEADER_BYTES, &size_bytes, error);
+  char *text = data ? inf_plain_text_convert (data, size_bytes, &size_bytes) : NULL;
 
+  free (data);
   for (size_t at = 0, length; error->status == INF_BUILTIN_OK && at < size_bytes; at += length + 1)
     {
-      length = strcspn (text + at, "\r\n");
+      length = strcspn (text + at, "\n");
       if (length > 0)
         add_header (self, text + at, length, error);
     }

@@ -1,5 +1,6 @@
 #include "tasks/fetch/inf-robots.h"
 
+#include "common/inf-plain-text.h"
 #include "tasks/inf-builtin-memory.h"
 
 #include <ctype.h>
@@ -139,20 +140,20 @@ collect_rules (const char *text, const char *end, const char *robot, InfRobots *
 
 /**
  * inf_robots_parse:
- * @text: (array length=size_bytes): an untrusted robots.txt
+ * @data: (array length=size_bytes): an untrusted robots.txt
  * @robot: the crawler's product token, consisting of letters, - and _
  * @ret_robots: (out): the rules for @robot; release them with inf_robots_clear()
  */
 void
-inf_robots_parse (const char *text, size_t size_bytes, const char *robot, InfRobots *ret_robots)
+inf_robots_parse (const char *data, size_t size_bytes, const char *robot, InfRobots *ret_robots)
 {
+  char *text = inf_plain_text_convert (data, size_bytes, &size_bytes);
   const char *end = text + size_bytes;
 
   *ret_robots = (InfRobots){ .rules = NULL };
-  if (size_bytes >= 3 && memcmp (text, "\xef\xbb\xbf", 3) == 0)
-    text += 3;
   if (!collect_rules (text, end, robot, ret_robots))
     collect_rules (text, end, "*", ret_robots);
+  free (text);
   if (ret_robots->rules)
     ret_robots->rules = inf_builtin_realloc (ret_robots->rules, ret_robots->size_bytes, 1);
 }

@@ -1,5 +1,6 @@
 #include "tasks/integers/inf-block-reader.h"
 
+#include "common/inf-plain-text.h"
 #include "tasks/inf-builtin-memory.h"
 #include "tasks/integers/inf-integer-parser.h"
 
@@ -14,8 +15,6 @@
  * the parser to reject an integer as too long. */
 #define LONGEST_BYTES (INF_INTEGER_MAX_DIGITS + 2)
 /* Spreadsheets and Windows editors start UTF-8 files with these bytes. */
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define BYTE_ORDER_MARK_BYTES (sizeof BYTE_ORDER_MARK - 1)
 
 /* Grows @block to @capacity_bytes. Its data is never NULL afterwards. */
 void
@@ -88,9 +87,12 @@ fill (InfBlockReader *reader, InfBlock *block, InfBuiltinError *error)
       block->size_bytes += (size_t)n;
       reader->n_read_bytes += (size_t)n;
     }
-  if (is_first && block->size_bytes >= BYTE_ORDER_MARK_BYTES
-      && memcmp (block->data, BYTE_ORDER_MARK, BYTE_ORDER_MARK_BYTES) == 0)
-    memset (block->data, ' ', BYTE_ORDER_MARK_BYTES);
+  /* An input of any size is read in blocks, so it is not converted. */
+  size_t mark_bytes = is_first ? inf_plain_text_measure_mark (block->data, block->size_bytes) : 0;
+  if (mark_bytes == INF_PLAIN_TEXT_UTF16_MARK_BYTES)
+    return inf_builtin_error_set (error, INF_BUILTIN_BAD_DATA,
+                                  "the input is UTF-16 text; save it as UTF-8");
+  memset (block->data, ' ', mark_bytes);
   return true;
 }
 

@@ -34,6 +34,10 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->fake->on_submitted = finish_job;
   write_file (fixture, "hosts",
               "# mine\nelm slots=4 max_slots=8\r\n\n ash\tslots = 2 # slow\nfir\n");
+  write_file (fixture, "marked",
+              "\xef\xbb\xbf"
+              "elm slots=4\rash slots=2\r");
+  write_file (fixture, "latin", "elm\n\xe9lm\n");
   write_file (fixture, "names", "elm\nash\n");
   write_file (fixture, "bad", "elm\nash cpus=2\n");
 }
@@ -77,6 +81,7 @@ test_accepted (Fixture *fixture, gconstpointer command)
     { "-H a:2,b:3", "hosts", "['a:2', 'b:3']" },
     { "-host a,b,a", "hosts", "['a:2', 'b:1']" },
     { "-np 3 -host a:2,b:2,c:2", "hosts", "['a:2', 'b:2']" },
+    { "--hostfile DIR/marked", "hosts", "['elm:4', 'ash:2']" },
     { "--hostfile DIR/hosts", "hosts", "['elm:4', 'ash:2', 'fir:1']" },
     { "-machinefile DIR/names", "hosts", "['elm', 'ash']" },
     { "-x TZ -x A=-np", "env", "['TZ=UTC', 'A=-np']" },
@@ -141,6 +146,7 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "-hots elm", "unknown option '-hots'" },
     { "-host a:0", "NAME:SLOTS" },
     { "--hostfile DIR/bad", "bad, line 2" },
+    { "--hostfile DIR/latin", "line 2 is not UTF-8" },
     { "--hostfile DIR/missing", "missing" },
     { "--hostfile /dev/null", "lists no hosts" },
     { "--mca btl openib,self", "must include tcp" },

@@ -25,6 +25,8 @@ sources = [path for folder in {name.split("/")[0] for name in cells} for path in
 for path in sources:
     name = str(path.relative_to(ROOT))
     for header in re.findall(r'^#include "(.*/.*)"', path.read_text(encoding="utf-8"), re.MULTILINE):
+        if header == "common/inf-plain-text.h" and name.startswith("tasks/"):
+            continue
         own, other = find_cell(name), find_cell(header)
         if not own or not other or own != other and not (other.row > own.row and other.columns & own.columns):
             problems.append(f"{name} may not include {header}")

@@ -65,6 +65,12 @@ class Lines(FetchCase):
         ranks = collections.Counter(line["rank"] for line in lines.values())
         self.assertEqual(ranks, {0: 100, 1: 100, 2: 100})
 
+    def test_other_encodings_and_line_endings(self):
+        urls = [f"{self.server.url}/a", f"{self.server.url}/b"]
+        for encoding in "utf-8-sig", "utf-16":
+            self.write("urls.txt", "\r".join(urls).encode(encoding))
+            self.assertEqual(sorted(self.fetch(1, "--input", "urls.txt")), urls)
+
     def test_standard_input(self):
         done = self.run_task(1, "taskfetch", "--input", "-", text=f"{self.server.url}/page/1\n")
         self.assertIn("fetched 1 URL ", done.stdout)

@@ -1,12 +1,12 @@
 #include "widgets/preview/inf-csv.h"
 
+#include "common/inf-plain-text.h"
 #include "common/inf-sanitize.h"
 
 #include <glib/gi18n.h>
 #include <math.h>
 #include <string.h>
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define MAX_LABEL_CHARS 24
 #define CHUNK_BYTES 65536
 
@@ -242,8 +242,8 @@ InfCsv *
 inf_csv_parse (const char *name, GBytes *bytes, gboolean is_whole)
 {
   gsize size_bytes;
-  const char *text = g_bytes_get_data (bytes, &size_bytes);
-  gsize mark_bytes = strlen (BYTE_ORDER_MARK);
+  const char *data = g_bytes_get_data (bytes, &size_bytes);
+  g_autofree char *text = inf_plain_text_convert (data, size_bytes, &size_bytes);
 
   if (size_bytes == 0)
     return NULL;
@@ -251,8 +251,6 @@ inf_csv_parse (const char *name, GBytes *bytes, gboolean is_whole)
       = { text, text + size_bytes, choose_separator (name, text, size_bytes), INF_CSV_MAX_ROWS };
   if (!reader.separator)
     return NULL;
-  if (size_bytes >= mark_bytes && memcmp (text, BYTE_ORDER_MARK, mark_bytes) == 0)
-    reader.at += mark_bytes;
   return read_table (&reader, is_whole);
 }
 

@@ -1,6 +1,7 @@
 #include "grid/submit/inputs/inf-input-check.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-plain-text.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -14,13 +15,15 @@ static gboolean
 starts_as_expected (const char *path, const char *pattern)
 {
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  char start[1024] = "";
-  gssize n_bytes = fd >= 0 ? read (fd, start, sizeof start - 1) : 0;
-  const char *text = start + (g_str_has_prefix (start, "\xef\xbb\xbf") ? 3 : 0);
+  char start[1024];
+  gssize n_bytes = fd >= 0 ? read (fd, start, sizeof start) : 0;
+  gsize length;
 
-  return n_bytes <= 0
-         || (strlen (start) == (gsize)n_bytes
-             && g_regex_match_simple (pattern, text, G_REGEX_RAW | G_REGEX_ANCHORED, 0));
+  if (n_bytes <= 0)
+    return TRUE;
+  g_autofree char *text = inf_plain_text_convert (start, (gsize)n_bytes, &length);
+  return strlen (text) == length
+         && g_regex_match_simple (pattern, text, G_REGEX_RAW | G_REGEX_ANCHORED, 0);
 }
 
 /* Checks the main input of @spec, a complete job of @builtin, and estimates its result. Blocks. */

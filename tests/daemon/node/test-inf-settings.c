@@ -71,6 +71,24 @@ test_save_and_load (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_reads_a_file_from_windows (Fixture *fixture, gconstpointer data)
+{
+  static const char *const encodings[] = { "UTF-8", "UTF-16LE", "UTF-16BE" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (encodings); i++)
+    {
+      gsize size_bytes;
+      g_autofree char *text = g_convert ("\ufeff[host]\r\nslots=3\r\n", -1, encodings[i], "UTF-8",
+                                         NULL, &size_bytes, NULL);
+      InfSettings settings;
+
+      g_assert_true (g_file_set_contents (fixture->path, text, (gssize)size_bytes, NULL));
+      g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
+      g_assert_cmpuint (settings.slots, ==, 3);
+    }
+}
+
+static void
 test_error_names_the_invalid_key (Fixture *fixture, gconstpointer data)
 {
   static const struct
@@ -230,6 +248,7 @@ main (int argc, char **argv)
 #define ADD(path, func) g_test_add ("/settings/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("no-file-gives-the-defaults", test_no_file_gives_the_defaults);
   ADD ("save-and-load", test_save_and_load);
+  ADD ("reads-a-file-from-windows", test_reads_a_file_from_windows);
   ADD ("error-names-the-invalid-key", test_error_names_the_invalid_key);
   ADD ("truncated-file", test_a_truncated_file_turns_hosting_off);
   ADD ("offers-that-are-too-long-are-refused", test_offers_that_are_too_long_are_refused);

@@ -239,6 +239,19 @@ test_python_imports (void)
 }
 
 static void
+test_python_file_from_windows (void)
+{
+  g_autofree char *path = g_build_filename (g_get_tmp_dir (), "marked-XXXXXX", NULL);
+  guint64 read_bytes = 0;
+
+  g_close (g_mkstemp (path), NULL);
+  g_assert_true (g_file_set_contents (path, "\ufeffimport a\r\nimport b\rimport c", -1, NULL));
+  g_auto (GStrv) imports = inf_source_parse (path, inf_python_list_imports, &read_bytes);
+  g_assert_no_errno (g_unlink (path));
+  g_assert_cmpstrv (imports, ((const char *[]){ "a", "b", "c", NULL }));
+}
+
+static void
 put_user_site (void)
 {
   put (SITE "num/__init__.py", "from . import core\ndef plot():\n  import optional\n");
@@ -548,6 +561,7 @@ main (int argc, char **argv)
   isolated_dirs_add_test ("/script-scan/missing-software-is-sought-as-the-job-would",
                           test_missing_software_is_sought_as_the_job_would);
   isolated_dirs_add_test ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
+  isolated_dirs_add_test ("/script-scan/python-file-from-windows", test_python_file_from_windows);
   isolated_dirs_add_test ("/script-scan/cancel", test_cancel);
   isolated_dirs_add_test ("/script-scan/debian-numpy", test_debian_numpy);
   isolated_dirs_add_test ("/script-scan/unowned-module-in-usr", test_unowned_module_in_usr);

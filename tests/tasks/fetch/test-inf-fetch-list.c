@@ -45,9 +45,8 @@ is_next (Fixture *fixture, int rank, const char *expected)
 static void
 test_lines (Fixture *fixture, gconstpointer data)
 {
-  const char *text
-      = "\xef\xbb\xbf# a list\n\n http://a/ \r\nnothing\nHTTPS://b:81/?c#d\nhttp://a/\n"
-        "http://[::1]/";
+  const char *text = "# a list\n\n http://a/ \r\nnothing\nHTTPS://b:81/?c#d\nhttp://a/\n"
+                     "http://[::1]/";
 
   inf_fetch_list_add_lines (&fixture->list, text, strlen (text));
   g_assert_cmpuint (fixture->list.n_urls, ==, 4);

@@ -246,7 +246,9 @@ test_lines_are_tasks (Fixture *fixture, gconstpointer data)
   shell (fixture, "printf '\\n%9000d' 1 >>list");
   assert_refused (fixture, INF_ERROR_INVALID, "list:6:");
   shell (fixture, "printf 'a\\000b' >list");
-  assert_refused (fixture, INF_ERROR_INVALID, "UTF-8");
+  assert_refused (fixture, INF_ERROR_INVALID, "line 1 is not UTF-8");
+  shell (fixture, "printf 'a\\r\\nb\\r\\n' | iconv -t UTF-16 >list");
+  assert_tasks (fixture, "a|b", "");
   shell (fixture, "echo >list");
   assert_refused (fixture, INF_ERROR_INVALID, "no lines");
 }

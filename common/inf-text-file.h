@@ -1,0 +1,7 @@
+#pragma once
+
+#include <glib.h>
+
+char *inf_text_file_decode (const char *data, gsize size_bytes, GError **error);
+char *inf_text_file_read (const char *path, GError **error);
+char *inf_text_file_read_unchecked (const char *path, gsize *ret_size_bytes, GError **error);
