@@ -1,9 +1,15 @@
 #include "common/inf-slurm-words.h"
 
+#include "common/inf-look-alike.h"
+#include "common/inf-plain-text.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* The syntax is that of sbatch(1) in Slurm 24.05. */
+
+#define WINDOWS_TEXT "has Windows line endings; convert it with dos2unix"
 
 static const InfSlurmSpelling *
 find_by_letter (const InfSlurmSpelling *const *known, char letter)
@@ -149,6 +155,130 @@ advance_line (InfDirectiveLines *lines)
   lines->rest = *end == '\n' ? end + 1 : NULL;
 }
 
+/* Returns: (nullable): why neither the kernel nor a shell can run the script that starts with
+ *   @text, as the rest of a sentence about it */
+const char *
+inf_script_check_first_line (const char *text)
+{
+  size_t mark_bytes = inf_plain_text_measure_mark (text, strnlen (text, 3));
+  const char *end = text + strcspn (text, "\r\n");
+
+  if (mark_bytes == INF_PLAIN_TEXT_UTF16_MARK_BYTES)
+    return "is saved as UTF-16; convert it with dos2unix -r";
+  if (mark_bytes > 0)
+    return "starts with a byte order mark; remove that with dos2unix -r";
+  if (*end != '\r')
+    return NULL;
+  return end[1] == '\n' ? WINDOWS_TEXT : "has old Mac line endings; convert it with mac2unix";
+}
+
+/* Returns whether @line reads as @marker, a blank and a dash. A byte that is not UTF-8 may be
+ * either of those two. */
+static bool
+looks_like_directive (const char *line, const char *marker)
+{
+  bool has_blank = false;
+
+  for (InfLookAlike c;; line += c.size_bytes)
+    {
+      c = inf_look_alike_read (line);
+      bool is_invalid = c.ascii == INF_LOOK_ALIKE_INVALID;
+
+      if (c.ascii == INF_LOOK_ALIKE_INVISIBLE)
+        continue;
+      if (*marker && c.ascii != *marker)
+        return false;
+      if (*marker)
+        marker++;
+      else if (has_blank && (c.ascii == '-' || is_invalid))
+        return true;
+      else if (is_blank (c.ascii) || is_invalid)
+        has_blank = true;
+      else
+        return false;
+    }
+}
+
+/* Returns: (nullable): the first look-alike in the syntax of the directive @line. Values may have
+ *   any visible character, and quoted ones any at all */
+static const char *
+find_look_alike (const char *line)
+{
+  const char *word = line;
+  bool is_in_value = false;
+  char quote = '\0';
+  InfLookAlike c;
+
+  for (const char *at = line; *at && *at != '\n'; at += c.size_bytes)
+    {
+      c = inf_look_alike_read (at);
+      bool is_unseen = c.ascii == ' ' || c.ascii == INF_LOOK_ALIKE_INVISIBLE;
+      bool is_in_name = !is_in_value && (*word == '-' || at == word);
+      bool may_be_dash = c.ascii == '-' || c.ascii == INF_LOOK_ALIKE_INVALID;
+
+      if (quote)
+        quote = *at == quote ? '\0' : quote;
+      else if (c.code >= 0x80 && (word == line || is_unseen || (is_in_name && may_be_dash)))
+        return at;
+      else if (*at == '#' && at > line)
+        return NULL;
+      else if (*at == '"' || *at == '\'')
+        quote = *at;
+      else if (*at == '=')
+        is_in_value = true;
+      else if (is_blank (*at))
+        {
+          word = at + 1;
+          is_in_value = false;
+        }
+    }
+  return NULL;
+}
+
+/* Returns: (nullable): the look-alike that makes the command @line of an empty line or a comment */
+static const char *
+find_false_command (const char *line)
+{
+  const char *first = line + strspn (line, " \t");
+  InfLookAlike c;
+
+  for (const char *at = first;; at += c.size_bytes)
+    {
+      c = inf_look_alike_read (at);
+      if (!is_blank (c.ascii) && c.ascii != INF_LOOK_ALIKE_INVISIBLE)
+        return c.ascii == '#' || c.ascii == '\n' || c.ascii == '\0' ? first : NULL;
+    }
+}
+
+static InfDirectiveKind
+report_look_alike (InfDirectiveLines *lines, const char *at, unsigned line_number)
+{
+  InfLookAlike c = inf_look_alike_read (at);
+  char *text = lines->problem;
+  size_t size_bytes = sizeof lines->problem;
+
+  if (c.ascii == INF_LOOK_ALIKE_INVALID)
+    snprintf (text, size_bytes, "line %u has the byte 0x%02X, which is not UTF-8; retype the line",
+              line_number, c.code);
+  else if (c.ascii == INF_LOOK_ALIKE_INVISIBLE)
+    snprintf (text, size_bytes, "line %u has the invisible character U+%04X; retype the line",
+              line_number, c.code);
+  else
+    snprintf (text, size_bytes,
+              "line %u has the character U+%04X, which only looks like '%c'; retype the line",
+              line_number, c.code, c.ascii);
+  return INF_DIRECTIVE_LOOK_ALIKE;
+}
+
+/* Returns: (nullable): as for inf_script_check_first_line(), for the current line */
+static const char *
+check_line (const InfDirectiveLines *lines)
+{
+  if (lines->line_number == 1)
+    return inf_script_check_first_line (lines->line);
+  return lines->length > 0 && lines->line[lines->length - 1] == '\r' ? WINDOWS_TEXT : NULL;
+}
+
 /* Advances to the next line that a reader of directives must know about. */
 InfDirectiveKind
 inf_directive_lines_next (InfDirectiveLines *lines)
@@ -156,18 +286,39 @@ inf_directive_lines_next (InfDirectiveLines *lines)
   while (lines->rest)
     {
       advance_line (lines);
-      bool is_sbatch = starts_with_word (lines->line, "#SBATCH");
-      bool is_infinity = starts_with_word (lines->line, "#INFINITY");
+      const char *line = lines->line;
+      const char *problem = check_line (lines);
+      bool is_sbatch = starts_with_word (line, "#SBATCH");
+      bool is_directive = is_sbatch || starts_with_word (line, "#INFINITY");
 
-      if (lines->length > 0 && lines->line[lines->length - 1] == '\r')
-        return INF_DIRECTIVE_WINDOWS_LINE;
-      if (is_command (lines->line))
-        lines->has_seen_command = true;
-      if (!is_sbatch && !is_infinity)
-        continue;
-      if (lines->has_seen_command)
+      if (problem)
+        {
+          snprintf (lines->problem, sizeof lines->problem, "the script %s", problem);
+          return INF_DIRECTIVE_UNRUNNABLE;
+        }
+      if (lines->has_seen_command && is_directive)
         return INF_DIRECTIVE_LATE;
-      return is_sbatch ? INF_DIRECTIVE_SBATCH : INF_DIRECTIVE_INFINITY;
+      if (lines->has_seen_command)
+        continue;
+
+      bool is_meant
+          = looks_like_directive (line, "#SBATCH") || looks_like_directive (line, "#INFINITY");
+      const char *look_alike = is_meant ? find_look_alike (line) : NULL;
+      if (is_meant && lines->false_command)
+        return report_look_alike (lines, lines->false_command, lines->false_command_line_number);
+      if (look_alike)
+        return report_look_alike (lines, look_alike, lines->line_number);
+      if (is_directive)
+        return is_sbatch ? INF_DIRECTIVE_SBATCH : INF_DIRECTIVE_INFINITY;
+      if (!is_command (line))
+        continue;
+      const char *false_command = find_false_command (line);
+      lines->has_seen_command = !false_command;
+      if (false_command && !lines->false_command)
+        {
+          lines->false_command = false_command;
+          lines->false_command_line_number = lines->line_number;
+        }
     }
   return INF_DIRECTIVE_END;
 }

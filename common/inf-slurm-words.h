@@ -51,8 +51,9 @@ typedef enum
   INF_DIRECTIVE_END,
   INF_DIRECTIVE_SBATCH,
   INF_DIRECTIVE_INFINITY,
-  INF_DIRECTIVE_LATE,         /* either kind after the first command, where Slurm ignores it */
-  INF_DIRECTIVE_WINDOWS_LINE, /* any line that ends with a carriage return */
+  INF_DIRECTIVE_LATE,       /* either kind after the first command, where Slurm ignores it */
+  INF_DIRECTIVE_UNRUNNABLE, /* any line that a shell would misread, as with a carriage return */
+  INF_DIRECTIVE_LOOK_ALIKE, /* it would be a directive, but for a character such as a pasted dash */
 } InfDirectiveKind;
 
 /* A position in a job script. The caller sets the first member. */
@@ -60,15 +61,19 @@ typedef struct
 {
   const char *rest; /* NULL after the last line */
   bool has_seen_command;
+  /* The first look-alike that makes a command of a line before the first real one, or NULL. */
+  const char *false_command;
+  unsigned false_command_line_number;
 
   /* These describe the line that was read last. */
   const char *line;
   size_t length;
   unsigned line_number;
+  char problem[200]; /* for the last two kinds */
 } InfDirectiveLines;
 
-#define INF_DIRECTIVE_WINDOWS_TEXT "the script has Windows line endings; convert it with dos2unix"
 #define INF_DIRECTIVE_QUOTE_TEXT "a quote is not closed"
 
+const char *inf_script_check_first_line (const char *text);
 InfDirectiveKind inf_directive_lines_next (InfDirectiveLines *lines);
 char **inf_directive_lines_split (const InfDirectiveLines *lines);

@@ -26,6 +26,7 @@ tee_sources = step_base_sources + files(
   'tee/infinity-tee.c')
 
 step_sources = step_base_sources + files(
+  '../../common/inf-look-alike.c',
   '../../common/inf-slurm-gpus.c',
   '../../common/inf-slurm-options.c',
   '../../common/inf-slurm-syntax.c',

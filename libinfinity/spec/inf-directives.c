@@ -48,8 +48,8 @@ static gboolean
 read_line (InfScriptRequest *request, const char *text, const InfDirectiveLines *lines,
            InfDirectiveKind kind, GError **error)
 {
-  if (kind == INF_DIRECTIVE_WINDOWS_LINE)
-    return inf_error_set (error, INF_ERROR_INVALID, INF_DIRECTIVE_WINDOWS_TEXT);
+  if (kind == INF_DIRECTIVE_UNRUNNABLE)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", lines->problem);
   if (kind == INF_DIRECTIVE_LATE)
     {
       inf_script_request_ignore (request, "directives after the first command");
@@ -80,6 +80,9 @@ read_lines (InfScriptRequest *request, const char *text, const char *file_name, 
     {
       g_autoptr (GError) problem = NULL;
 
+      /* The character may be in an earlier line. */
+      if (kind == INF_DIRECTIVE_LOOK_ALIKE)
+        return inf_error_set (error, INF_ERROR_INVALID, "%s: %s", file_name, lines.problem);
       if (!read_line (request, text, &lines, kind, &problem))
         return inf_error_set (error, INF_ERROR_INVALID, "%s:%u: %s", file_name, lines.line_number,
                               problem->message);
@@ -325,7 +328,7 @@ format_notice (const GPtrArray *ignored, const char *file_name)
 /**
  * inf_directives_apply:
  * @spec: what the user chose; its working directory is where relative paths start
- * @text: the untrusted script
+ * @text: the untrusted script, from inf_script_text_read_raw()
  * @file_name: its name in messages
  * @ret_notice: (out) (nullable): one sentence that lists the ignored directives, if there are any
  * @error: %INF_ERROR_INVALID, whose message names the script, and usually the line

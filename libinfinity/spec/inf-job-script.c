@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
 #include "common/inf-slurm-options.h"
+#include "common/inf-slurm-words.h"
 #include "libinfinity/spec/inf-container-script.h"
 #include "libinfinity/spec/inf-directives.h"
 #include "libinfinity/spec/inf-launcher-options.h"
@@ -259,6 +260,22 @@ begin_script (Scan *scan)
   return scan->n_scripts <= MAX_SCRIPTS;
 }
 
+/* A directive with a look-alike character counts, so that inf_job_script_apply() refuses it. */
+static void
+scan_look_alikes (Scan *scan, const char *text)
+{
+  InfDirectiveLines lines = { .rest = text };
+  InfDirectiveKind kind;
+
+  do
+    kind = inf_directive_lines_next (&lines);
+  while (kind != INF_DIRECTIVE_END && kind != INF_DIRECTIVE_LOOK_ALIKE);
+  if (kind == INF_DIRECTIVE_END)
+    return;
+  const char *marker = memmem (lines.line, lines.length, "#INF", 4) ? "#INFINITY" : "#SBATCH";
+  note_use (scan, &scan->directive, marker, strlen (marker));
+}
+
 /* In another language than the shell's, only the comments before the first statement count. */
 static void
 scan_leading_comments (Scan *scan, const char *text)
@@ -267,7 +284,9 @@ scan_leading_comments (Scan *scan, const char *text)
 
   for (guint i = 0; lines[i]; i++)
     {
-      if (lines[i][0] != '#' && lines[i][0] != '\0')
+      char first = lines[i][strspn (lines[i], " \t")];
+
+      if (first != '#' && first != '\0')
         return;
       scan_comment (lines[i], scan);
     }
@@ -285,6 +304,8 @@ scan_file (Scan *scan, const char *path)
     return;
   scan->file = get_base_name (path);
   scan->depth++;
+  if (scan->depth == 1)
+    scan_look_alikes (scan, text);
   if (inf_script_text_is_shell (text))
     inf_shell_lex (text, &scan_funcs, scan);
   else
@@ -548,7 +569,7 @@ apply_launches (InfJobSpec *spec, const char *path, GError **error)
 gboolean
 inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GError **error)
 {
-  g_autofree char *text = inf_script_text_read (path);
+  g_autofree char *text = inf_script_text_read_raw (path);
   g_autofree char *name = g_filename_display_basename (path);
   g_autofree char *notice = NULL;
   gboolean has_inputs = spec->inputs->len > 0;

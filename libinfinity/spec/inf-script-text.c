@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-script-text.h"
 
 #include "common/inf-fd.h"
+#include "common/inf-plain-text.h"
 
 #include <elf.h>
 #include <fcntl.h>
@@ -33,10 +34,8 @@ is_compiled (int fd)
   return pread (fd, magic, SELFMAG, 0) == SELFMAG && memcmp (magic, ELFMAG, SELFMAG) == 0;
 }
 
-/* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file, unless it is
- *   a compiled program */
-char *
-inf_script_text_read (const char *path)
+static char *
+read_start (const char *path, gsize *ret_size_bytes)
 {
   inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   struct stat info;
@@ -48,9 +47,29 @@ inf_script_text_read (const char *path)
 
   gsize size_bytes = (gsize)MIN (info.st_size, MAX_SCRIPT_BYTES);
   char *text = g_malloc0 (size_bytes + 1);
-  if (read (fd, text, size_bytes) < 0)
-    *text = '\0';
+  gssize n_bytes = read (fd, text, size_bytes);
+  *ret_size_bytes = (gsize)MAX (n_bytes, 0);
   return text;
+}
+
+/* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file, as from
+ *   inf_plain_text_convert(), unless it is a compiled program */
+char *
+inf_script_text_read (const char *path)
+{
+  gsize size_bytes;
+  g_autofree char *data = read_start (path, &size_bytes);
+
+  return data ? inf_plain_text_convert (data, size_bytes, NULL) : NULL;
+}
+
+/* Like inf_script_text_read(), but returns the bytes as a shell gets them. */
+char *
+inf_script_text_read_raw (const char *path)
+{
+  gsize size_bytes;
+
+  return read_start (path, &size_bytes);
 }
 
 /* A shell also runs a script that names no interpreter. */

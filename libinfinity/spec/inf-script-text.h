@@ -5,6 +5,7 @@
 /* Reads scripts in any language, and finds the paths that they name. */
 
 char *inf_script_text_read (const char *path);
+char *inf_script_text_read_raw (const char *path);
 gboolean inf_script_text_is_shell (const char *text);
 char **inf_script_text_find_paths (const char *text, gboolean is_shell);
 char **inf_script_text_read_paths (const char *path);

@@ -171,8 +171,8 @@ append_directives (char **end, const char *script)
 
   while ((kind = inf_directive_lines_next (&lines)) != INF_DIRECTIVE_END)
     {
-      if (kind == INF_DIRECTIVE_WINDOWS_LINE)
-        exit_with_message (INF_DIRECTIVE_WINDOWS_TEXT);
+      if (kind == INF_DIRECTIVE_UNRUNNABLE || kind == INF_DIRECTIVE_LOOK_ALIKE)
+        exit_with_message (lines.problem);
       if (kind != INF_DIRECTIVE_SBATCH)
         continue;
       char **words = inf_directive_lines_split (&lines);

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-hint.h"
+#include "common/inf-slurm-words.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/software/inf-executable.h"
 #include "grid/submit/inputs/inf-file-gate.h"
@@ -49,7 +50,7 @@ query_free (Query *query)
   g_free (query);
 }
 
-/* Rejects a script whose "#!" line cannot work on any host. Without a software environment, the
+/* Rejects a script whose first line cannot work on any host. Without a software environment, the
  * sandbox only contains programs below /usr and the job's own files. */
 static gboolean
 check_script (const char *path, const char *stored, gboolean has_software, GError **error)
@@ -62,9 +63,9 @@ check_script (const char *path, const char *stored, gboolean has_software, GErro
   gboolean is_script
       = read (fd, line, sizeof line - 1) > 0 && sscanf (line, "#! %255[^ \t\n]", interpreter) == 1;
   close (fd);
-  if (is_script && line[strcspn (line, "\r\n")] == '\r')
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "'%s' has Windows line endings; convert it with dos2unix", path);
+  const char *problem = inf_script_check_first_line (line);
+  if (problem)
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "'%s' %s", path, problem);
   else if (is_script && !has_software
            && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job|etc/alternatives)/|[^/])",
                                      interpreter, 0, 0))

@@ -389,6 +389,70 @@ test_survives_noise (void)
     }
 }
 
+static void
+test_look_alikes (void)
+{
+  static const char *const refused[][3] = {
+    { "#SBATCH –array=1-3", "", "job.sh: line 2 has the character U+2013, *like '-'*" },
+    { "#SBATCH -–array=1-3", "", "*line 2 *U+2013*" },
+    { "#INFINITY —retries 2", "", "*line 2 *U+2014*" },
+    { "#SBATCH\u00a0--array=1-3", "", "*line 2 *U+00A0, *like ' '*" },
+    { "#SBATCH -p a\u00a0--array=1-3", "", "*line 2 *U+00A0*" },
+    { "\u200b#SBATCH --array=1-3", "", "*line 2 has the invisible character U+200B*" },
+    { "\uff03SBATCH --array=1-3", "", "*line 2 *U+FF03, *like '#'*" },
+    { "#SBAT\u0421H --array=1-3", "", "*line 2 *U+0421, *like 'C'*" },
+    { "#SBATCH \226array=1-3", "", "*line 2 has the byte 0x96*" },
+    { "#SBATCH\240--array=1-3", "", "*line 2 has the byte 0xA0*" },
+    { "\n\u00a0\n#SBATCH --array=1-3", "", "*line 3 *U+00A0*" },
+  };
+  static const char *const accepted[][3] = {
+    { "#SBATCH --job-name=a–é # –\u00a0\xe9", "", "*name: <a–é>*" },
+    { "#SBATCH -J 'a\u00a0b'", "", "*name: <a\u00a0b>*" },
+    { "#SBATCH -n 2\n##SBATCH –n 3\n# SBATCH –n 4\n#\u00a0SBATCH -n 5\ntrue\n#SBATCH –n 6", "",
+      "*ranks: <2>*" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (refused); i++)
+    if (!is_script (refused[i][0]))
+      g_test_fail_printf ("not recognized: %s", refused[i][0]);
+  assert_cases (refused, G_N_ELEMENTS (refused));
+  assert_cases (accepted, G_N_ELEMENTS (accepted));
+  g_assert_false (is_script ("\u00a0\n##SBATCH –n 3\n#SBATCH\uff1a\u6ce8\ntrue\n#SBATCH –n 6"));
+}
+
+static void
+test_other_forms_of_text (void)
+{
+  static const char *const cases[][3] = {
+    { "\ufeff#!/bin/sh\n#SBATCH -n 2\n", "UTF-8", "*starts with a byte order mark*" },
+    { "\ufeff#SBATCH -n 2\n", "UTF-8", "*starts with a byte order mark*" },
+    { "\ufeff#!/bin/sh\n#INFINITY -n 2\n", "UTF-16LE", "*is saved as UTF-16*" },
+    { "\ufeff#!/bin/sh\n#SBATCH -n 2\n", "UTF-16BE", "*is saved as UTF-16*" },
+    { "# note\r#SBATCH -n 2\r", "UTF-8", "*old Mac line endings*" },
+    { "#!/usr/bin/python3\r\n\r\n#SBATCH -n 2\r\n", "UTF-8", "*Windows line endings*" },
+    { "#!/usr/bin/python3\n \n  # note\n#SBATCH -n 2\n", "UTF-8", "accepted" },
+    { "#!/bin/sh\n# café\n#SBATCH -n 2\n", "ISO-8859-1", "accepted" },
+  };
+  g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      gsize size_bytes;
+      g_autofree char *data
+          = g_convert (cases[i][0], -1, cases[i][1], "UTF-8", NULL, &size_bytes, NULL);
+      g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
+      g_autoptr (GError) error = NULL;
+      g_autofree char *notice = NULL;
+
+      g_assert_true (g_file_set_contents (path, data, (gssize)size_bytes, NULL));
+      g_assert_true (inf_job_script_recognize (path));
+      inf_job_script_apply (spec, path, &notice, &error);
+      const char *result = error ? error->message : "accepted";
+      if (!g_pattern_match_simple (cases[i][2], result))
+        g_test_fail_printf ("case %u: %s", i, result);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -406,6 +470,8 @@ main (int argc, char **argv)
   g_test_add_func ("/job-script/accepts-mentions", test_accepts_mere_mentions);
   g_test_add_func ("/job-script/command-lines", test_command_lines);
   g_test_add_func ("/job-script/noise", test_survives_noise);
+  g_test_add_func ("/job-script/look-alikes", test_look_alikes);
+  g_test_add_func ("/job-script/other-forms-of-text", test_other_forms_of_text);
   int status = g_test_run ();
   inf_tree_remove (dir, NULL);
   g_free (dir);
