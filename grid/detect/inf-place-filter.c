@@ -2,6 +2,7 @@
 
 #include "common/inf-dir.h"
 #include "common/inf-error.h"
+#include "common/inf-text-file.h"
 #include "grid/detect/inf-installation.h"
 #include "grid/detect/inf-main-script.h"
 #include "libinfinity/spec/inf-ignore-file.h"
@@ -119,6 +120,7 @@ read_ignore_file (Folder *folder)
 {
   g_autofree char *path = g_strconcat (folder->path, "/" INF_IGNORE_FILE_NAME, NULL);
   g_autoptr (GError) local = NULL;
+  g_autofree char *data = NULL;
   g_autofree char *text = NULL;
   const char *problem = NULL;
   gsize size_bytes;
@@ -133,12 +135,12 @@ read_ignore_file (Folder *folder)
     problem = g_strerror (errno);
   else if (!S_ISREG (info.st_mode) || info.st_size > MAX_IGNORE_FILE_BYTES)
     problem = "not a regular file of at most 1 MiB";
-  else if (!g_file_get_contents (path, &text, &size_bytes, &local))
-    problem = local->message;
-  else if (strlen (text) != size_bytes)
-    problem = "not a text file; save it as UTF-8";
-  else
+  else if (g_file_get_contents (path, &data, &size_bytes, &local))
+    text = inf_text_file_decode (data, size_bytes, &local);
+  if (text && inf_ignore_file_check (text, &local))
     folder->ignore_file = inf_ignore_file_parse (text);
+  if (local)
+    problem = local->message;
   if (problem)
     inf_error_set (&folder->error, INF_ERROR_FAILED, "cannot read '%s': %s", path, problem);
 }

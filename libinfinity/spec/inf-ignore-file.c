@@ -1,9 +1,10 @@
 #include "libinfinity/spec/inf-ignore-file.h"
 
+#include "common/inf-error.h"
+
 #include <fnmatch.h>
 #include <string.h>
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define ANY_DEPTH "**"
 
 typedef struct
@@ -24,32 +25,42 @@ pattern_clear (gpointer data)
   g_strfreev (((Pattern *)data)->components);
 }
 
-/* Removes a final carriage return and trailing spaces, except for a space after a backslash. */
-static void
-trim_end (char *line)
+static gboolean
+is_blank (const char *text)
 {
-  char *end = line;
+  gunichar c = g_utf8_get_char (text);
 
-  for (char *c = line; *c && !g_str_equal (c, "\r"); c++)
+  return g_unichar_isspace (c) || g_unichar_type (c) == G_UNICODE_FORMAT;
+}
+
+/* Removes white space and invisible characters from both ends, except after a backslash.
+ *
+ * Returns: the new start of @line */
+static char *
+trim (char *line)
+{
+  while (is_blank (line))
+    line = g_utf8_next_char (line);
+
+  char *end = line;
+  for (char *c = line; *c; c = g_utf8_next_char (c))
     {
       gboolean is_escape = *c == '\\' && c[1];
 
       if (is_escape)
         c++;
-      if (is_escape || *c != ' ')
-        end = c + 1;
+      if (is_escape || !is_blank (c))
+        end = g_utf8_next_char (c);
     }
   *end = '\0';
+  return line;
 }
 
 static void
-add_line (InfIgnoreFile *file, char *line)
+add_pattern (InfIgnoreFile *file, char *line)
 {
   Pattern pattern = { .is_negated = *line == '!' };
 
-  if (*line == '#')
-    return;
-  trim_end (line);
   if (pattern.is_negated)
     line++;
   pattern.needs_directory = g_str_has_suffix (line, "/");
@@ -72,9 +83,27 @@ add_line (InfIgnoreFile *file, char *line)
   g_array_append_val (file->patterns, pattern);
 }
 
+static void
+add_line (InfIgnoreFile *file, char *line)
+{
+  static const GNormalizeMode modes[] = { G_NORMALIZE_NFC, G_NORMALIZE_NFD };
+
+  if (*line == '#')
+    return;
+  /* macOS decomposes the accented letters in names, and most editors don't. */
+  for (guint i = 0; i < G_N_ELEMENTS (modes); i++)
+    {
+      g_autofree char *normal = g_utf8_normalize (line, -1, modes[i]);
+
+      if (!g_str_equal (normal, line))
+        add_pattern (file, normal);
+    }
+  add_pattern (file, line);
+}
+
 /**
  * inf_ignore_file_parse:
- * @text: any text; as in Git, a malformed pattern matches nothing
+ * @text: any text, as from inf_plain_text_convert(); as in Git, a malformed pattern matches nothing
  *
  * Returns: (transfer full): the patterns
  */
@@ -82,15 +111,49 @@ InfIgnoreFile *
 inf_ignore_file_parse (const char *text)
 {
   InfIgnoreFile *file = g_new0 (InfIgnoreFile, 1);
+  g_autofree char *valid = g_utf8_make_valid (text, -1);
+  g_auto (GStrv) lines = g_strsplit (valid, "\n", -1);
 
-  if (g_str_has_prefix (text, BYTE_ORDER_MARK))
-    text += strlen (BYTE_ORDER_MARK);
-  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
   file->patterns = g_array_new (FALSE, FALSE, sizeof (Pattern));
   g_array_set_clear_func (file->patterns, pattern_clear);
   for (char **line = lines; *line; line++)
-    add_line (file, *line);
+    add_line (file, trim (*line));
   return file;
+}
+
+/* Returns: (nullable): why the pattern @line would probably not match the files that it means */
+static const char *
+find_mistake (const char *line)
+{
+  static const char *const mistakes[][2] = {
+    { "(?<!\\\\)\\s#", "has a comment after its pattern; put that on a line of its own, or write "
+                       "\\# for a name with #" },
+    { "(?<!\\\\)\\\\\\w", "has a backslash in a path; separate folders with /" },
+    { "^[\"'“‘].*[\"'”’]$", "is in quotes, which would be part of the name; remove them" },
+  };
+
+  for (guint i = 0; *line != '#' && i < G_N_ELEMENTS (mistakes); i++)
+    if (g_regex_match_simple (mistakes[i][0], line, 0, 0))
+      return mistakes[i][1];
+  return NULL;
+}
+
+/* Refuses the lines of the UTF-8 @text that Git accepts, but that would send the files which they
+ * are meant to exclude. The error is %INF_ERROR_INVALID. */
+gboolean
+inf_ignore_file_check (const char *text, GError **error)
+{
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+
+  for (guint i = 0; lines[i]; i++)
+    {
+      /* The first test only saves time. */
+      const char *mistake = strpbrk (lines[i], "#\\\"'“") ? find_mistake (trim (lines[i])) : NULL;
+
+      if (mistake)
+        return inf_error_set (error, INF_ERROR_INVALID, "line %u %s", i + 1, mistake);
+    }
+  return TRUE;
 }
 
 void
@@ -167,7 +230,7 @@ inf_ignore_file_make_pattern (const char *name)
       gboolean is_ascii = (guchar)*c < 0x80;
 
       if (g_ascii_isprint (*c))
-        g_string_append_c (pattern, strchr ("\\*[!# ", *c) ? '?' : *c);
+        g_string_append_c (pattern, strchr ("\\*[!# \"'", *c) ? '?' : *c);
       else if (is_ascii)
         g_string_append (pattern, "[[:cntrl:]]");
       /* The locale decides how many bytes are one character. */

@@ -41,7 +41,13 @@ test_patterns_match_as_in_git (void)
     { "\\*", "x", FALSE },
     { "x  ", "x", TRUE },
     { "x\\ ", "x ", TRUE },
-    { " x", "x", FALSE },
+    { " \tx", "x", TRUE },
+    { "\\ x", " x", TRUE },
+    { "x\t", "x", TRUE },
+    { "\u00a0x/\u200b\u00a0", "x/", TRUE },
+    { "*.dat\n !x.dat\t", "x.dat", FALSE },
+    { "\u00e9", "e\u0301", TRUE },
+    { "e\u0301", "\u00e9", TRUE },
     { "x\r\ny\r\n", "x", TRUE },
     { "\xef\xbb\xbfx", "x", TRUE },
     { "\n!\n/\n\\\n[", "x", FALSE },
@@ -59,10 +65,26 @@ test_patterns_match_as_in_git (void)
     }
 }
 
+static void
+test_mistakes_are_refused (void)
+{
+  static const char *const wrong[] = { "#\nx # secret", "#\ndata\\x", "#\n\"x y\"\t", "#\n“x”" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
+    {
+      g_autoptr (GError) error = NULL;
+
+      g_assert_false (inf_ignore_file_check (wrong[i], &error));
+      g_assert_true (g_str_has_prefix (error->message, "line 2 "));
+    }
+  g_assert_true (inf_ignore_file_check (" # a # b\\c\nx \\#1\nx#\na\\\\b\nit's\n\\\"x\"", NULL));
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/ignore-file/patterns", test_patterns_match_as_in_git);
+  g_test_add_func ("/ignore-file/mistakes-are-refused", test_mistakes_are_refused);
   return g_test_run ();
 }

@@ -388,6 +388,18 @@ test_ignore_files_nest (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_ignore_file_does_not_fail_open (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "cd case; touch a b c; printf 'a\\t\\rb\\r' | iconv -t UTF-16 >.infinityignore");
+  add_input (fixture, ".", "case");
+  assert_sends (fixture, "c", ".infinityignore a b");
+  shell (fixture, "printf 'a\\ncaf\\351\\n' >case/.infinityignore");
+  assert_refused (fixture, INF_ERROR_FAILED, "line 2 is not UTF-8");
+  shell (fixture, "echo 'a # secret' >case/.infinityignore");
+  assert_refused (fixture, INF_ERROR_FAILED, "line 1 has a comment");
+}
+
+static void
 test_links_bypass_no_ignore_file (Fixture *fixture, gconstpointer data)
 {
   shell (fixture, "mkdir -p project/data project/private;"
@@ -675,6 +687,7 @@ main (int argc, char **argv)
   ADD ("links", test_links_disclose_nothing);
   ADD ("named-paths", test_named_paths_are_sent);
   ADD ("nested-ignore-files", test_ignore_files_nest);
+  ADD ("ignore-file-does-not-fail-open", test_ignore_file_does_not_fail_open);
   ADD ("ignore-files-and-links", test_links_bypass_no_ignore_file);
   ADD ("state-directory", test_the_private_key_is_not_sent);
   ADD ("unreadable-ignore-file", test_an_unreadable_ignore_file_is_an_error);
