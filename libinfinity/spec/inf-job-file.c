@@ -1,6 +1,7 @@
 #include "libinfinity/spec/inf-job-file.h"
 
 #include "common/inf-error.h"
+#include "common/inf-text-file.h"
 #include "common/record/inf-record-key-file.h"
 #include "libinfinity/spec/inf-activation.h"
 #include "libinfinity/spec/inf-job-folder.h"
@@ -19,6 +20,24 @@
 #define PROGRAM_GROUP "Program "
 #define VERSION 1
 #define MAX_TEXT_BYTES 4096
+
+typedef struct
+{
+  GKeyFile *file;
+  const char *folder;
+  /* GKeyFile knows no line numbers. This has that of each "GROUP\nKEY", and of each "GROUP\n". */
+  GHashTable *line_numbers;
+  guint line_number; /* of the entry that is being read, or 0 */
+} Parser;
+
+/* @key: empty for the group itself */
+static void
+move_to (Parser *parser, const char *group, const char *key)
+{
+  g_autofree char *entry = g_strconcat (group, "\n", key, NULL);
+
+  parser->line_number = GPOINTER_TO_UINT (g_hash_table_lookup (parser->line_numbers, entry));
+}
 
 /* Rejects empty, overlong and unprintable text, which the user could not review before running
  * the job. */
@@ -96,27 +115,29 @@ read_key (GKeyFile *file, const char *group, const InfField *field, gpointer rec
 }
 
 static gboolean
-read_group (GKeyFile *file, const char *group, const InfRecordType *type, gpointer record,
-            const char *folder, GError **error)
+read_group (Parser *parser, const char *group, const InfRecordType *type, gpointer record,
+            GError **error)
 {
-  g_auto (GStrv) keys = g_key_file_get_keys (file, group, NULL, NULL);
+  g_auto (GStrv) keys = g_key_file_get_keys (parser->file, group, NULL, NULL);
 
   for (char **key = keys; *key; key++)
     {
       if (g_str_equal (group, GROUP) && g_str_equal (*key, "Version"))
         continue;
 
+      move_to (parser, group, *key);
       const InfField *field = inf_record_find_key (type, group, *key);
       if (!field)
         return refuse_entry (*key, error);
-      if (!read_key (file, group, field, record, folder, error))
+      if (!read_key (parser->file, group, field, record, parser->folder, error))
         return FALSE;
     }
+  move_to (parser, group, "");
   return TRUE;
 }
 
 static gboolean
-read_input (GKeyFile *file, const char *group, const char *folder, InfJobSpec *spec, GError **error)
+read_input (Parser *parser, const char *group, InfJobSpec *spec, GError **error)
 {
   InfJobInput *input = inf_record_new (&inf_job_input_type);
 
@@ -124,23 +145,22 @@ read_input (GKeyFile *file, const char *group, const char *folder, InfJobSpec *s
   if (spec->inputs->len > INF_JOB_SPEC_MAX_INPUTS)
     return inf_field_reject (error, _ ("A job file can list at most %d inputs."),
                              INF_JOB_SPEC_MAX_INPUTS);
-  if (!read_group (file, group, &inf_job_input_type, input, folder, error))
+  if (!read_group (parser, group, &inf_job_input_type, input, error))
     return FALSE;
   if (!input->path)
     return inf_field_reject (error, _ ("“%s” has a missing or invalid path."), group);
   if (!input->name)
-    input->name = inf_job_folder_name_input (spec->working_dir ?: folder, input->path);
+    input->name = inf_job_folder_name_input (spec->working_dir ?: parser->folder, input->path);
   return TRUE;
 }
 
 static gboolean
-read_command (GKeyFile *file, const char *group, const char *folder, InfJobSpec *spec,
-              GError **error)
+read_command (Parser *parser, const char *group, InfJobSpec *spec, GError **error)
 {
   InfJobCommand *command = inf_record_new (&inf_job_command_type);
 
   g_ptr_array_add (spec->commands, command);
-  if (!read_group (file, group, &inf_job_command_type, command, folder, error))
+  if (!read_group (parser, group, &inf_job_command_type, command, error))
     return FALSE;
   if (!*command->program || command->ranks == 0 || spec->commands->len > INF_JOB_SPEC_MAX_COMMANDS)
     return inf_field_reject (error, _ ("Invalid value for “%s”."), group);
@@ -149,26 +169,27 @@ read_command (GKeyFile *file, const char *group, const char *folder, InfJobSpec 
 
 /* Reads a group other than the main one. */
 static gboolean
-read_further_group (GKeyFile *file, const char *group, const char *folder, InfJobSpec *spec,
-                    GError **error)
+read_further_group (Parser *parser, const char *group, InfJobSpec *spec, GError **error)
 {
+  move_to (parser, group, "");
   if (g_str_has_prefix (group, INPUT_GROUP))
-    return read_input (file, group, folder, spec, error);
+    return read_input (parser, group, spec, error);
   if (g_str_has_prefix (group, PROGRAM_GROUP))
-    return read_command (file, group, folder, spec, error);
+    return read_command (parser, group, spec, error);
   return refuse_entry (group, error);
 }
 
 static gboolean
-read_groups (GKeyFile *file, const char *folder, InfJobSpec *spec, GError **error)
+read_groups (Parser *parser, InfJobSpec *spec, GError **error)
 {
-  g_auto (GStrv) groups = g_key_file_get_groups (file, NULL);
+  g_auto (GStrv) groups = g_key_file_get_groups (parser->file, NULL);
 
-  if (!read_group (file, GROUP, &inf_job_spec_type, spec, folder, error))
+  if (!read_group (parser, GROUP, &inf_job_spec_type, spec, error))
     return FALSE;
   for (char **group = groups; *group; group++)
-    if (!g_str_equal (*group, GROUP) && !read_further_group (file, *group, folder, spec, error))
+    if (!g_str_equal (*group, GROUP) && !read_further_group (parser, *group, spec, error))
       return FALSE;
+  parser->line_number = 0;
   if (!*spec->program)
     return inf_field_reject (error, _ ("The job file does not specify a program."));
   /* Saving a job must not turn the repository above its folder into an input that needs no yes. */
@@ -176,46 +197,93 @@ read_groups (GKeyFile *file, const char *folder, InfJobSpec *spec, GError **erro
   return TRUE;
 }
 
-/* GKeyFile merges groups of the same name, which would silently drop an input or a program. */
+/* @line: "[NAME]" */
 static gboolean
-check_groups_are_unique (const char *data, gsize length_bytes, GError **error)
+load_group (Parser *parser, const char *line, char **group, GError **error)
 {
-  g_autofree char *text = g_strndup (data, length_bytes);
-  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
-  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
+  inf_set_string (group, g_strndup (line + 1, strlen (line) - 2));
+  /* Merging two groups would silently drop an input or a program. */
+  if (g_key_file_has_group (parser->file, *group))
+    return inf_field_reject (error, _ ("The group “%s” appears more than once."), line);
+  /* GKeyFile has no other way to add an empty group. */
+  g_key_file_set_value (parser->file, *group, "Key", "");
+  g_key_file_remove_key (parser->file, *group, "Key", NULL);
+  g_hash_table_insert (parser->line_numbers, g_strconcat (*group, "\n", NULL),
+                       GUINT_TO_POINTER (parser->line_number));
+  return TRUE;
+}
 
-  for (char **line = lines; *line; line++)
-    {
-      g_strstrip (*line);
-      if (**line != '[')
-        continue;
-      if (g_hash_table_contains (seen, *line))
-        return inf_field_reject (error, _ ("The group “%s” appears more than once."), *line);
-      g_hash_table_add (seen, *line);
-    }
+/* @group: (nullable): that of @line, which is "KEY=VALUE" */
+static gboolean
+load_key (Parser *parser, const char *line, const char *group, GError **error)
+{
+  g_auto (GStrv) pair = g_strsplit (line, "=", 2);
+  const char *key = g_strchomp (pair[0]);
+  const char *value = g_strchug (pair[1]);
+
+  if (!group)
+    return inf_field_reject (error, _ ("A job file must start with “[%s]”."), GROUP);
+  g_autofree char *earlier = g_key_file_get_value (parser->file, group, key, NULL);
+  if (earlier && !g_str_equal (earlier, value))
+    return inf_field_reject (error, _ ("“%s” already has another value."), key);
+  if (!g_regex_match_simple ("^[\\w-]+$", key, 0, 0))
+    return refuse_entry (key, error);
+  g_key_file_set_value (parser->file, group, key, value);
+  g_hash_table_insert (parser->line_numbers, g_strconcat (group, "\n", key, NULL),
+                       GUINT_TO_POINTER (parser->line_number));
   return TRUE;
 }
 
 static gboolean
-load_key_file (GKeyFile *file, const char *data, gsize length_bytes, GError **error)
+load_line (Parser *parser, const char *line, char **group, GError **error)
 {
+  if (*line == '\0' || *line == '#')
+    return TRUE;
+  if (*line == '[' && g_regex_match_simple ("^\\[[^][\\p{Cc}]+\\]$", line, 0, 0))
+    return load_group (parser, line, group, error);
+  if (*line != '=' && strchr (line, '='))
+    return load_key (parser, line, *group, error);
+  return inf_field_reject (error, _ ("Expected “Key=value”, “[Group]” or a comment with “#”."));
+}
+
+static gboolean
+load (Parser *parser, const char *data, gsize length_bytes, GError **error)
+{
+  g_autofree char *group = NULL;
+
   if (length_bytes > INF_JOB_FILE_MAX_BYTES)
     return inf_error_set (error, INF_ERROR_TOO_LARGE, "%s",
                           _ ("The file is too large to be a job file."));
-  if (!g_utf8_validate (data, (gssize)length_bytes, NULL)
-      || !g_key_file_load_from_data (file, data, length_bytes, G_KEY_FILE_NONE, NULL)
-      || !g_key_file_has_group (file, GROUP))
-    return inf_field_reject (error, _ ("This is not a job file."));
-  if (g_key_file_get_integer (file, GROUP, "Version", NULL) != VERSION)
+  g_autofree char *text = inf_text_file_decode (data, length_bytes, error);
+  if (!text)
+    return FALSE;
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+  for (char **line = lines; *line; line++)
+    {
+      parser->line_number++;
+      if (!load_line (parser, g_strstrip (*line), &group, error))
+        return FALSE;
+    }
+
+  move_to (parser, GROUP, "");
+  if (parser->line_number == 0)
+    return inf_field_reject (error, _ ("A job file must start with “[%s]”."), GROUP);
+  if (!g_key_file_has_key (parser->file, GROUP, "Version", NULL))
+    return inf_field_reject (error, _ ("The group lacks “Version=%d”."), VERSION);
+  move_to (parser, GROUP, "Version");
+  int version = g_key_file_get_integer (parser->file, GROUP, "Version", NULL);
+  if (version == 0)
+    return inf_field_reject (error, _ ("Invalid value for “%s”."), "Version");
+  if (version != VERSION)
     return inf_field_reject (error, _ ("This job file version is not supported."));
-  return check_groups_are_unique (data, length_bytes, error);
+  return TRUE;
 }
 
 /**
  * inf_job_file_parse:
  * @data: untrusted file content
  * @folder: the absolute path against which relative paths are resolved
- * @error: %INF_ERROR_TOO_LARGE or %INF_ERROR_INVALID, with a translated sentence
+ * @error: %INF_ERROR_TOO_LARGE or %INF_ERROR_INVALID, with a translated sentence and its line
  *
  * Parses a job file. Reads no other files, and does not check whether the job can run.
  *
@@ -226,10 +294,15 @@ inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GE
 {
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   g_autoptr (GKeyFile) file = g_key_file_new ();
+  g_autoptr (GHashTable) line_numbers
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Parser parser = { file, folder, line_numbers };
 
-  if (!load_key_file (file, data, length_bytes, error) || !read_groups (file, folder, spec, error))
-    return NULL;
-  return g_steal_pointer (&spec);
+  if (load (&parser, data, length_bytes, error) && read_groups (&parser, spec, error))
+    return g_steal_pointer (&spec);
+  if (parser.line_number > 0)
+    g_prefix_error (error, _ ("Line %u: "), parser.line_number);
+  return NULL;
 }
 
 static gboolean
@@ -413,5 +486,10 @@ inf_job_file_format (const InfJobSpec *spec, const char *folder)
         g_clear_pointer (&input->name, g_free);
       write_group (file, group, &inf_job_input_type, input, folder);
     }
-  return g_key_file_to_data (file, NULL, NULL);
+
+  /* White space at the end of a line does not count. */
+  g_autofree char *data = g_key_file_to_data (file, NULL, NULL);
+  GString *text = g_string_new (data);
+  g_string_replace (text, " \n", "\\s\n", 0);
+  return g_string_free (text, FALSE);
 }

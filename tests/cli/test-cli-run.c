@@ -687,7 +687,8 @@ write_job_file (Fixture *fixture, const char *entries)
 {
   g_autofree char *folder = g_build_filename (fixture->dir, "case", NULL);
   g_autofree char *mesh = g_build_filename (folder, "mesh.dat", NULL);
-  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=true\n", entries, NULL);
+  const char *program = g_str_has_prefix (entries, "Program=") ? "" : "Program=true\n";
+  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\n", program, entries, NULL);
   char *path = g_build_filename (folder, "my.infinity-job", NULL);
 
   g_assert_cmpint (g_mkdir_with_parents (folder, 0700), ==, 0);
@@ -721,7 +722,7 @@ test_job_file (Fixture *fixture, gconstpointer data)
 static void
 test_job_file_of_a_task (Fixture *fixture, gconstpointer data)
 {
-  /* The later Program entry replaces the first. There are no arguments. */
+  /* There are no arguments. */
   g_autofree char *path = write_job_file (fixture, "Program=taskadd\n[Input 1]\nPath=mesh.dat\n");
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", path, NULL);
 
@@ -732,7 +733,7 @@ static void
 test_job_file_is_refused (Fixture *fixture, gconstpointer data)
 {
   static const char *const cases[][2] = {
-    { "Nodez=4\n", "my.infinity-job': Unknown entry “Nodez”" },
+    { "Nodez=4\n", "my.infinity-job': Line 4: Unknown entry “Nodez”" },
     { "[Input 1]\nPath=missing\n", "/case/missing': No such file" },
   };
 

@@ -161,6 +161,50 @@ test_trusted_fields_have_no_key (void)
     g_assert_null (inf_record_find_field (&inf_job_spec_type, names[i])->key);
 }
 
+static void
+test_error_has_line_and_reason (void)
+{
+#define START "[Infinity Job]\r\nVersion=1\r\nProgram=a\r\n"
+  static const char *const cases[][2] = {
+    { "# job\nProgram=a\n", "Line 2: A job file must start with “[Infinity Job]”." },
+    { "\n[Infinity Job]\nProgram=a\n", "Line 2: The group lacks “Version=1”." },
+    { "[Infinity Job]\nVersion=\"1\"\n", "Line 2: Invalid value for “Version”." },
+    { START "Ranks 4\n", "Line 4: Expected “Key=value”*" },
+    { START "\nRanks=many\n", "Line 5: Invalid value for “Ranks”." },
+    { START "Ranks[de]=4\n", "Line 4: Unknown entry “Ranks[de]”*" },
+    { START "Ranks=4\nRanks=8\n", "Line 5: “Ranks” already has another value." },
+    { START "[Input 1]\n", "Line 4: “Input 1” has a missing or invalid path." },
+    { START "[Input 1]\nPath=x\nNmae=y\n", "Line 6: Unknown entry “Nmae”*" },
+    { START "Name=caf\xe9\n", "line 4 is not UTF-8 text*" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autoptr (GError) error = NULL;
+
+      g_assert_null (parse (cases[i][0], &error));
+      if (!g_pattern_match_simple (cases[i][1], error->message))
+        g_test_fail_printf ("expected “%s”, got: %s", cases[i][1], error->message);
+    }
+}
+
+static void
+test_reads_a_file_from_windows (void)
+{
+  gsize size_bytes;
+  g_autofree char *data
+      = g_convert ("[Infinity Job]\r\nVersion=1\r\nProgram=a \r\nArguments=x; \r\nName=b\\s\r\n",
+                   -1, "UTF-16", "UTF-8", NULL, &size_bytes, NULL);
+  g_autoptr (InfJobSpec) spec = inf_job_file_parse (data, size_bytes, "/", NULL);
+
+  g_assert_nonnull (spec);
+  g_assert_cmpstr (spec->program, ==, "a");
+  g_assert_cmpstrv (spec->args, ((const char *[]){ "x", NULL }));
+  g_autofree char *text = inf_job_file_format (spec, "/");
+  g_autoptr (InfJobSpec) again = inf_job_file_parse (text, strlen (text), "/", NULL);
+  g_assert_cmpstr (again->name, ==, "b ");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -173,5 +217,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-file/round-trip-to-another-folder", test_round_trip_to_another_folder);
   g_test_add_func ("/job-file/error-lists-choices", test_error_lists_the_choices);
   g_test_add_func ("/job-file/trusted-fields-have-no-key", test_trusted_fields_have_no_key);
+  g_test_add_func ("/job-file/error-has-line-and-reason", test_error_has_line_and_reason);
+  g_test_add_func ("/job-file/reads-a-file-from-windows", test_reads_a_file_from_windows);
   return g_test_run ();
 }
