@@ -14,6 +14,7 @@ typedef struct
   char **next;
   GStrvBuilder *words;
   const GOptionEntry *incomplete; /* an option whose value is missing at the end */
+  GHashTable *values;             /* nullable; GOptionEntry → the value that it was given */
 } Reader;
 
 /* Finds the option called @name, which is a long name or a single letter. */
@@ -58,6 +59,31 @@ takes_value (const GOptionEntry *entry)
   return entry->arg != G_OPTION_ARG_NONE && !inf_argv_has_optional_value (entry);
 }
 
+/* Sets a #GOptionError, and returns %FALSE. */
+gboolean
+inf_argv_refuse_second_value (const char *option, const char *first, const char *second,
+                              GError **error)
+{
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+               "--%s takes one value, but was given '%s' and '%s'; remove one of them", option,
+               first, second);
+  return FALSE;
+}
+
+/* Refuses another value for an option that takes only one, because GLib would keep the last. */
+static gboolean
+note_value (Reader *reader, const GOptionEntry *entry, const char *value, GError **error)
+{
+  if (!reader->values || entry->arg == G_OPTION_ARG_STRING_ARRAY
+      || entry->arg == G_OPTION_ARG_FILENAME_ARRAY)
+    return TRUE;
+  const char *earlier = g_hash_table_lookup (reader->values, entry);
+  if (earlier && !g_str_equal (earlier, value))
+    return inf_argv_refuse_second_value (entry->long_name, earlier, value, error);
+  g_hash_table_insert (reader->values, (gpointer)entry, (gpointer)value);
+  return TRUE;
+}
+
 /* Adds an option to the rewritten arguments. @value is the value attached to the option, or
  * NULL. @written is the argument as the user typed it. */
 static gboolean
@@ -81,6 +107,8 @@ add_option (Reader *reader, const GOptionEntry *entry, const char *written, cons
     second = *reader->next++;
   if (takes_value (entry) && (!value || (is_pair && !second && !strchr (value, '='))))
     reader->incomplete = entry;
+  if (value && !note_value (reader, entry, value, error))
+    return FALSE;
   g_autofree char *word = g_strconcat ("--", entry->long_name, value ? "=" : NULL, value,
                                        second ? "=" : NULL, second, NULL);
   g_strv_builder_add (reader->words, word);
@@ -235,7 +263,7 @@ inf_argv_protect_value (char **argv, const GOptionEntry *entries)
  * @entries: (nullable): the command's options
  * @foreign: (nullable): options of other programs to translate or explain
  * @is_strict: whether the first positional argument ends the options
- * @error: a #GOptionError
+ * @error: a #GOptionError, also for two different values of an option that takes one
  *
  * Rewrites each known option as a single "--name" or "--name=value". Positional arguments are
  * unchanged.
@@ -247,7 +275,8 @@ inf_argv_normalize (char **argv, const GOptionEntry *entries, const InfForeignOp
                     gboolean is_strict, GError **error)
 {
   g_autoptr (GStrvBuilder) words = g_strv_builder_new ();
-  Reader reader = { entries, foreign, argv + 1, words };
+  g_autoptr (GHashTable) values = g_hash_table_new (NULL, NULL);
+  Reader reader = { entries, foreign, argv + 1, words, .values = values };
   gboolean has_options = TRUE;
 
   g_strv_builder_add (words, argv[0]);

@@ -28,3 +28,5 @@ char **inf_argv_skip_option (char **words, const GOptionEntry *entries,
 char **inf_argv_protect_value (char **argv, const GOptionEntry *entries);
 gboolean inf_argv_has_optional_value (const GOptionEntry *entry);
 gboolean inf_argv_is_help (const char *word);
+gboolean inf_argv_refuse_second_value (const char *option, const char *first, const char *second,
+                                       GError **error);

@@ -86,9 +86,6 @@ check_quoted (const InfJobOptions *options, const char *program, GError **error)
   char **patterns = inf_record_options_get (&options->fields, "each");
   g_autofree char *path = inf_local_path_make_absolute (program);
 
-  if (patterns && patterns[1])
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "give --each only once; combine patterns as in '{a,b}/*.fa'");
   if (!patterns || !g_file_test (*patterns, G_FILE_TEST_EXISTS)
       || !g_file_test (path, G_FILE_TEST_EXISTS))
     return TRUE;

@@ -1,5 +1,6 @@
 #include "cli/job/inf-submit-options.h"
 
+#include "cli/inf-argv.h"
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-local-path.h"
@@ -126,7 +127,7 @@ static gboolean
 apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
 {
   char **limits = inf_record_options_get (&options->fields, "time-limit");
-  const char *limit = limits ? limits[g_strv_length (limits) - 1] : NULL;
+  const char *limit = limits ? limits[0] : NULL;
   guint64 seconds;
 
   /* Slurm users expect minutes. */
@@ -180,7 +181,17 @@ apply_gpus (char **values, InfJobSpec *spec, GError **error)
   /* "--gpus 0" overrides the other requests on the command line, as it does those of a script. */
   if (values && g_strv_contains ((const char *const *)values, "0"))
     return inf_job_gpus_parse (spec, "0", error);
-  return !values || inf_job_gpus_parse (spec, values[g_strv_length (values) - 1], error);
+  for (guint i = 0; values && values[i]; i++)
+    {
+      guint earlier_count = spec->gpus;
+      g_autofree char *earlier_type = g_strdup (spec->gpu_type);
+
+      if (!inf_job_gpus_parse (spec, values[i], error))
+        return FALSE;
+      if (i > 0 && (spec->gpus != earlier_count || g_strcmp0 (spec->gpu_type, earlier_type) != 0))
+        return inf_argv_refuse_second_value ("gpus", values[i - 1], values[i], error);
+    }
+  return TRUE;
 }
 
 /* The paths stay as they were written, until inf_job_script_apply() has read the script. */

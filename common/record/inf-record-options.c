@@ -6,14 +6,16 @@
 /* The command-line form of a record has the fields whose row has an option.
  *
  * A number is written with its unit. A boolean is a flag, unless its placeholder is "yes|no". Each
- * use of a list's option adds to the list; for the other types, the last use counts. A list of
- * records without a parse function is left to the caller; see inf_record_options_get(). */
+ * use of a list's option adds to the list; for the other types, the last use counts, as in a
+ * script's directives. A list of records without a parse function is left to the caller; see
+ * inf_record_options_get(). */
 
 /* What GLib's parser stores for one field. */
 typedef struct _InfOptionValue
 {
   gboolean is_set;
-  char **texts;
+  char **texts;  /* of an option that may be repeated */
+  char *text[2]; /* of any other, as a NULL-terminated list */
 } Value;
 
 static gboolean
@@ -26,6 +28,12 @@ static gboolean
 is_left_to_caller (const InfField *field)
 {
   return field->record && !field->parse_option;
+}
+
+static char **
+get_texts (Value *value)
+{
+  return value->text[0] ? value->text : value->texts;
 }
 
 /* Returns: (transfer full) (nullable): the value of the option in help; %NULL for a flag */
@@ -57,13 +65,20 @@ make_entry (const InfField *field, Value *value)
     g_string_append (help, "; may be repeated");
   if (placeholder || field->default_help)
     g_string_append_printf (help, " (default: %s)", initial);
-  /* GLib doesn't convert file names from the locale's encoding, which may be ASCII. */
-  return (GOptionEntry){ field->option,
+  GOptionEntry entry = { field->option,
                          field->short_option,
-                         .arg = placeholder ? G_OPTION_ARG_FILENAME_ARRAY : G_OPTION_ARG_NONE,
-                         .arg_data = placeholder ? (gpointer)&value->texts : &value->is_set,
+                         .arg = G_OPTION_ARG_NONE,
+                         .arg_data = &value->is_set,
                          .description = g_string_free (help, FALSE),
                          .arg_description = placeholder };
+  if (!placeholder)
+    return entry;
+
+  /* GLib doesn't convert file names from the locale's encoding, which may be ASCII. */
+  gboolean is_list = is_left_to_caller (field) || has_signature (field, "as");
+  entry.arg = is_list ? G_OPTION_ARG_FILENAME_ARRAY : G_OPTION_ARG_FILENAME;
+  entry.arg_data = is_list ? (gpointer)&value->texts : value->text;
+  return entry;
 }
 
 /* Returns: (transfer none) (array zero-terminated=1): entries that store values in @options */
@@ -90,18 +105,19 @@ inf_record_options_clear (InfRecordOptions *options)
       g_free ((char *)options->entries[i].description);
       g_free ((char *)options->entries[i].arg_description);
       g_strfreev (options->values[i].texts);
+      g_free (options->values[i].text[0]);
     }
   g_clear_pointer (&options->entries, g_free);
   g_clear_pointer (&options->values, g_free);
 }
 
-/* Returns: (transfer none) (nullable): each value of the long @option, as the user wrote it */
+/* Returns: (transfer none) (nullable): the values of the long @option, as the user wrote them */
 char **
 inf_record_options_get (const InfRecordOptions *options, const char *option)
 {
   for (guint i = 0; options->values && i < options->type->n_fields; i++)
     if (g_strcmp0 (options->type->fields[i].option, option) == 0)
-      return options->values[i].texts;
+      return get_texts (&options->values[i]);
   return NULL;
 }
 
@@ -141,7 +157,7 @@ parse_value (const InfField *field, const Value *value, GError **error)
   if (value->is_set)
     return g_variant_new_boolean (TRUE);
   if (!has_signature (field, "as"))
-    return parse_text (field, value->texts[g_strv_length (value->texts) - 1], error);
+    return parse_text (field, value->text[0], error);
 
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   for (char **text = value->texts; *text; text++)
@@ -176,7 +192,8 @@ inf_record_options_parse (const InfRecordOptions *options, GError **error)
     {
       const InfField *field = &options->type->fields[i];
 
-      if ((!options->values[i].is_set && !options->values[i].texts) || is_left_to_caller (field))
+      if ((!options->values[i].is_set && !get_texts (&options->values[i]))
+          || is_left_to_caller (field))
         continue;
       g_autoptr (GVariant) value = parse_value (field, &options->values[i], &problem);
       if (value)

@@ -183,6 +183,7 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options,
                          InfBuiltinError *error)
 {
   InfFetchOptions *options = ret_options;
+  InfOptionValues values = { 0 };
   int option;
 
   *options = (InfFetchOptions){ .urls = inf_builtin_alloc ((size_t)argc + 1, sizeof (char *)),
@@ -199,8 +200,15 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options,
   while ((option = getopt_long (argc, argv, ":i:IOH:d:X:r:c:t:R:" INF_OPTION_HELP_LETTERS,
                                 long_options, NULL))
          != -1)
-    if (!inf_option_check (option, argv, error) || !take_option (option, options, error))
-      return false;
+    {
+      bool is_list
+          = option == 'H' || option == 'd' || option == OPTION_DATA_BINARY || option == 'r';
+
+      if (!inf_option_check (option, argv, error) || !take_option (option, options, error))
+        return false;
+      if (!is_list && !inf_option_check_repetition (&values, option, long_options, error))
+        return false;
+    }
   return choose_method (options, error) && check_combination (options, error)
          && take_urls (options, argv + optind, argc - optind, error);
 }

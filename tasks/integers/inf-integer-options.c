@@ -85,6 +85,7 @@ inf_integer_options_parse (int argc, char **argv, const char *default_output,
   InfIntegerOptions options = { .output = default_output,
                                 .n_generated = INF_RANDOM_INTEGERS_N,
                                 .seed = INF_RANDOM_INTEGERS_SEED };
+  InfOptionValues values = { 0 };
   int option;
 
   optind = 0;
@@ -92,7 +93,8 @@ inf_integer_options_parse (int argc, char **argv, const char *default_output,
   while (
       (option = getopt_long (argc, argv, ":i:o:g:s:w:" INF_OPTION_HELP_LETTERS, long_options, NULL))
       != -1)
-    if (!inf_option_check (option, argv, error) || !take_option (option, &options, error))
+    if (!inf_option_check (option, argv, error) || !take_option (option, &options, error)
+        || !inf_option_check_repetition (&values, option, long_options, error))
       return false;
   for (; optind < argc; optind++)
     if (!take_input (argv[optind], &options, error))

@@ -71,6 +71,8 @@ test_accepted (Fixture *fixture, gconstpointer command)
   static const char *const cases[][3] = {
     { "-np 4", "ranks", "uint32 4" },
     { "--np=4", "ranks", "uint32 4" },
+    { "-n 4 --ntasks=4", "ranks", "uint32 4" },
+    { "--gres=gpu:2 --gpus 2", "gpus", "uint32 2" },
     { "-qn4", "ranks", "uint32 4" },
     { "--ntasks=4", "ranks", "uint32 4" },
     { "-c4", "cpus-per-rank", "uint32 4" },
@@ -162,6 +164,11 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "--no-requeue --retries 2", "--no-requeue cannot be combined" },
     { "-N 251", "--nodes must be at most 250" },
     { "-n 1 a : -n 999999", "the number of ranks must be at most" },
+    { "--array 1-3 -a 7", "--array takes one value, but was given '1-3' and '7'" },
+    { "-n2 -np 4", "--ranks takes one value" },
+    { "-t 5 --time=10", "--time takes one value" },
+    { "--internet --internet=example.org", "--internet takes one value" },
+    { "--gres=gpu:2 --gpus 1", "--gpus takes one value" },
     { "--force=no", "takes no value" },
   };
 

@@ -49,6 +49,10 @@ class Failures(TaskCase):
         self.check(2, "taskadd", ["numbers.txt"], BAD_DATA,
                    "numbers.txt, line 2: expected an integer, found '\\x00'")
 
+    def test_two_values(self):
+        self.check(1, "taskadd", ["-g", "5", "--generate=6"], USAGE,
+                   "--generate takes one value, but was given '5' and '6'; remove one of them")
+
     def test_utf_16(self):
         self.write("numbers.txt", "1\r\n".encode("utf-16"))
         self.check(2, "taskadd", ["numbers.txt"], BAD_DATA, "numbers.txt, line 1: the input is UTF-16 text; save it as UTF-8")

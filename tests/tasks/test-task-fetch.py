@@ -249,6 +249,7 @@ class InvalidInput(FetchCase):
     def test_options(self):
         self.check([], USAGE, "no URLs given; pass them as arguments, on standard input, or in a file with '--input'")
         self.check(["--head", "--remote-name", "http://a/"], USAGE, "cannot use '--head' with '--remote-name': a response to HEAD has no body")
+        self.check(["-t", "5", "--timeout=6"], USAGE, "--timeout takes one value, but was given '5' and '6'; remove one of them")
         self.check(["--input", "nowhere.txt"], IO_ERROR,
                    "cannot read input 'nowhere.txt': No such file or directory")
 

@@ -107,6 +107,7 @@ test_syntax (void)
     { "#SBATCH --requeue --open-mode=append", "",
       "*retries: <3>, requeue: <true>*SLURM_OPEN_MODE=a*" },
     { "#SBATCH -a 0-90:10%4", "", "*array: <0-90:10%4>*" },
+    { "#SBATCH -a 1 -a 2\n#INFINITY --retries 4 --retries 5", "", "*retries: <5>*array: <2>*" },
     { "#SBATCH --array=1-N", "'array': <'7'>", "*array: <7>*" },
     { "#INFINITY --each '*.sh'", "", "*each: <*" },
     { "#INFINITY --retries 5\n#SBATCH --requeue", "", "*retries: <5>*" },
