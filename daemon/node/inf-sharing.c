@@ -39,8 +39,13 @@ get_month_bytes (gpointer user_data)
 static gboolean
 pause_stops (InfSharing *self, InfOwnerReason reason)
 {
-  return reason == INF_OWNER_SNOOZED ? self->settings->snooze_stops
-                                     : self->settings->when_paused == INF_PAUSE_STOP;
+  const InfSettings *settings = self->settings;
+  gint64 now_us = g_get_real_time ();
+
+  if (reason != INF_OWNER_SNOOZED)
+    return settings->when_paused == INF_PAUSE_STOP;
+  return (settings->snooze_stops && settings->rules.snoozed_until_unix_us > now_us)
+         || (settings->remote_pause_stops && settings->rules.remote_pause_until_unix_us > now_us);
 }
 
 /* Pauses or resumes hosting according to the rules. A pause suspends the leases, or ends them if

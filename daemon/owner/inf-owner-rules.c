@@ -103,6 +103,13 @@ are_others_busy (const InfOwnerRules *rules, int busy_percent, InfOwnerReason be
   return busy_percent > limit;
 }
 
+/* Returns: when the pauses of both the owner and an administrator have ended, or 0 without any */
+gint64
+inf_owner_rules_get_pause_end_unix_us (const InfOwnerRules *rules)
+{
+  return MAX (rules->snoozed_until_unix_us, rules->remote_pause_until_unix_us);
+}
+
 /**
  * inf_owner_rules_evaluate:
  * @now: the local time
@@ -119,11 +126,12 @@ inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sen
                           GDateTime *now, InfOwnerReason before)
 {
   gint64 now_us = to_unix_us (now);
+  gint64 pause_end_us = inf_owner_rules_get_pause_end_unix_us (rules);
 
-  if (rules->snoozed_until_unix_us == INF_OWNER_SNOOZED_UNTIL_RESUMED)
+  if (pause_end_us == INF_OWNER_SNOOZED_UNTIL_RESUMED)
     return make_verdict (INF_OWNER_SNOOZED, 0);
-  if (rules->snoozed_until_unix_us > now_us)
-    return make_verdict (INF_OWNER_SNOOZED, rules->snoozed_until_unix_us);
+  if (pause_end_us > now_us)
+    return make_verdict (INF_OWNER_SNOOZED, pause_end_us);
   if (!is_within (rules, (guint)g_date_time_get_day_of_week (now), minute_of (now)))
     return make_verdict (INF_OWNER_OUTSIDE_HOURS, next_begin_unix_us (rules, now));
   if (rules->mains_only && sensors->power == INF_POWER_BATTERY)

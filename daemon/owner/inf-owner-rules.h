@@ -56,6 +56,7 @@ typedef struct
 InfOwnerVerdict inf_owner_rules_evaluate (const InfOwnerRules *rules,
                                           const InfOwnerSensors *sensors, GDateTime *now,
                                           InfOwnerReason before);
+gint64 inf_owner_rules_get_pause_end_unix_us (const InfOwnerRules *rules);
 gint64 inf_owner_rules_tomorrow_unix_us (GDateTime *now);
 gint64 inf_owner_verdict_get_end_unix_us (const InfOwnerVerdict *verdict, GDateTime *now);
 InfSuspensionReason inf_owner_reason_to_suspension (InfOwnerReason reason);

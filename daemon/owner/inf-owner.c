@@ -97,12 +97,12 @@ static gboolean
 needs_timer (const InfOwner *self)
 {
   const InfOwnerRules *rules = &self->rules;
+  gint64 pause_end_us = inf_owner_rules_get_pause_end_unix_us (rules);
 
   return (self->claim && !inf_machine_claim_is_listening (self->claim)) || rules->hours.n_ranges > 0
          || self->idle_watch || self->has_battery || rules->busy_percent > 0
          || rules->month_bytes > 0
-         || (rules->snoozed_until_unix_us > 0
-             && rules->snoozed_until_unix_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
+         || (pause_end_us > 0 && pause_end_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
 }
 
 /**

@@ -301,7 +301,11 @@ test_remote_management (void)
   g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
   g_autofree char *change
       = g_strdup_printf ("*%s*--hours always --idle-minutes 0*", grid_text (status, "id"));
-  check_command (grid, "oak", "host --on ash set --slots 6 --hours always --idle-minutes 0",
+  grid_must (grid, "ash", "host", "set", "--slots", "9", NULL);
+  check_command (grid, "oak", "host --on ash set --slots 1024", "*ash: it has only * core*[1]");
+  check_command (grid, "oak", "host --on ash set --memory 900T", "*only * of memory*[1]");
+  check_command (grid, "oak", "host --on ash set --disk 900T", "*only * of disk space*[1]");
+  check_command (grid, "oak", "host --on ash set --slots 8 --hours always --idle-minutes 0",
                  "*[0]");
   check_command (grid, "ash", "host history --changes --json", change);
 
@@ -312,6 +316,14 @@ test_remote_management (void)
   check_command (grid, "oak", "status --on all", "NODE*VERSION*\nash *[0]");
   check_command (grid, "oak", "status --on ash --json | grep balance", "[1]");
   check_command (grid, "oak", "host --on all stop-lease 1234567", "*at least 8 characters*");
+
+  grid_must (grid, "ash", "host", "pause", NULL);
+  check_command (grid, "oak", "host --on ash pause 1s", "ash: done; state: paused*[0]");
+  check_command (grid, "oak", "host --on ash resume", "*ash: its owner has paused it*[1]");
+  check_command (grid, "oak", "host --on ash set --idle-minutes 0", "*state: paused*[0]");
+  check_command (grid, "oak", "host --on ash pause", "*[0]");
+  grid_must (grid, "ash", "host", "resume", NULL);
+  check_command (grid, "oak", "host --on ash set --idle-minutes 0", "*state: ready*[0]");
 
   check_command (grid, "oak", "grid appoint elm", "*control managed nodes*[0]");
   await_member (grid, "ash", "elm", "administrator", 1);

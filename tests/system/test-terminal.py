@@ -74,7 +74,7 @@ def fill_lists(grid):
     grid.type(f"mkdir ~/thesis; cp data/{FILE} ~; infinity places add --project ~/thesis ~/{FILE}")
     for host in grid.hosts:
         grid.type("infinity host set --managed yes", host)
-    grid.type(f"infinity host --on {NODE} set --price 1.25 --disk 20G; "
+    grid.type(f"infinity host --on {NODE} set --price 1.25 --disk 2G; "
               f"infinity put results/{FILE} 1; infinity chat serve molecular-dynamics")
     await_value(lambda: FILE in grid.type("infinity files search trajectory || true"), True)
     grid.type(f"infinity files get {FILE} --to copy; infinity files add data/{FILE}")

@@ -84,19 +84,26 @@ read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **erro
   return TRUE;
 }
 
-/* Sets the owner's manual pause, which overrides all rules. 0 resumes now. */
+/* Sets a manual pause, which overrides all rules. 0 resumes now. The owner's choice replaces an
+ * administrator's, but an administrator's only adds to the owner's. */
 static gboolean
-set_pause (InfNode *node, gint64 until_unix_us, gboolean stops, GError **error)
+set_pause (InfNode *node, gboolean is_remote, gint64 until_unix_us, gboolean stops, GError **error)
 {
   InfSettings settings = *inf_node_get_settings (node);
 
-  settings.rules.snoozed_until_unix_us = until_unix_us;
-  settings.snooze_stops = stops;
+  settings.rules.remote_pause_until_unix_us = is_remote ? until_unix_us : 0;
+  settings.remote_pause_stops = is_remote && stops;
+  if (!is_remote)
+    {
+      settings.rules.snoozed_until_unix_us = until_unix_us;
+      settings.snooze_stops = stops;
+    }
   return inf_node_set_settings (node, &settings, error);
 }
 
-gboolean
-inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *running, GError **error)
+static gboolean
+pause_hosting (InfNode *node, gboolean is_remote, const char *until, guint seconds,
+               const char *running, GError **error)
 {
   gboolean stops = *running ? g_str_equal (running, "stop")
                             : inf_node_get_settings (node)->when_paused == INF_PAUSE_STOP;
@@ -107,13 +114,39 @@ inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *runn
     return inf_error_set (error, INF_ERROR_INVALID,
                           "invalid action '%s' for running jobs; use 'stop' or none", running);
   return read_until (until, seconds, &until_unix_us, error)
-         && set_pause (node, until_unix_us, stops, error);
+         && set_pause (node, is_remote, until_unix_us, stops, error);
+}
+
+gboolean
+inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *running, GError **error)
+{
+  return pause_hosting (node, FALSE, until, seconds, running, error);
 }
 
 gboolean
 inf_ops_resume (InfNode *node, GError **error)
 {
-  return set_pause (node, 0, FALSE, error);
+  return set_pause (node, FALSE, 0, FALSE, error);
+}
+
+/* Like inf_ops_pause(), for an administrator. */
+gboolean
+inf_ops_pause_remotely (InfNode *node, const char *until, guint seconds, const char *running,
+                        GError **error)
+{
+  return pause_hosting (node, TRUE, until, seconds, running, error);
+}
+
+/* Ends an administrator's pause. Fails afterward if the owner has paused the node too. */
+gboolean
+inf_ops_resume_remotely (InfNode *node, GError **error)
+{
+  if (!set_pause (node, TRUE, 0, FALSE, error))
+    return FALSE;
+  if (inf_node_get_settings (node)->rules.snoozed_until_unix_us > g_get_real_time ())
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "its owner has paused it, and only the owner can end that pause");
+  return TRUE;
 }
 
 /* Returns: (transfer none) (nullable): the only hosted job whose id starts with @prefix */

@@ -10,6 +10,7 @@
 #include "libinfinity/views/host/inf-remote.h"
 
 #include <string.h>
+#include <sys/statvfs.h>
 
 static const InfRpcMethod method
     = { "node.remote", &inf_remote_request_type, &inf_remote_reply_type, 10000 };
@@ -177,6 +178,45 @@ dup_settings_text (InfNode *node)
   return g_key_file_to_data (file, NULL, NULL);
 }
 
+/* @current_bytes: the present setting, which the owner may have chosen */
+static gboolean
+check_size (GVariant *policy, const char *key, const char *noun, guint64 current_bytes,
+            guint64 total_bytes, GError **error)
+{
+  guint64 wanted_bytes = 0;
+
+  g_variant_lookup (policy, key, "t", &wanted_bytes);
+  if (wanted_bytes <= MAX (current_bytes, total_bytes))
+    return TRUE;
+  g_autofree char *total = inf_quantity_format_size (total_bytes);
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "it has only %s of %s, and only its owner can offer more", total, noun);
+}
+
+/* An administrator can lower an offer that exceeds the machine, but cannot make or raise one. */
+static gboolean
+set_policy (InfNode *node, GVariant *policy, GError **error)
+{
+  const InfSettings *current = inf_node_get_settings (node);
+  const InfMachine *machine = inf_node_get_machine (node);
+  const char *local_dir = inf_node_get_storage (node)->local_dir;
+  struct statvfs disk;
+  guint slots = 0;
+
+  g_variant_lookup (policy, "slots", "u", &slots);
+  if (slots > MAX (current->slots, machine->cores))
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "it has only %u %s, and only its owner can offer more slots",
+                          machine->cores, machine->cores == 1 ? "core" : "cores");
+  if (statvfs (local_dir, &disk) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read the size of its disk");
+  return check_size (policy, "memory-bytes", "memory", current->memory_bytes, machine->memory_bytes,
+                     error)
+         && check_size (policy, "disk-bytes", "disk space", current->disk_bytes,
+                        (guint64)disk.f_blocks * disk.f_frsize, error)
+         && inf_ops_set_policy (node, policy, error);
+}
+
 /* Records the change first, so that a full disk cannot hide it from the owner. A call that
  * changes nothing is removed again, so that it cannot evict real changes. */
 static void
@@ -194,10 +234,10 @@ apply_change (InfOp *op, const InfRemoteRequest *request, const InfMember *calle
     return;
   if (request->action == INF_REMOTE_STOP_LEASE)
     has_stopped = inf_ops_withdraw_lease (op, request->lease, "an administrator stopped it", error);
-  else if (request->action == INF_REMOTE_SET ? inf_ops_set_policy (op->node, request->policy, error)
-           : request->action == INF_REMOTE_PAUSE
-               ? inf_ops_pause (op->node, request->until, request->seconds, request->running, error)
-               : inf_ops_resume (op->node, error))
+  else if (request->action == INF_REMOTE_SET     ? set_policy (op->node, request->policy, error)
+           : request->action == INF_REMOTE_PAUSE ? inf_ops_pause_remotely (
+                 op->node, request->until, request->seconds, request->running, error)
+                                                 : inf_ops_resume_remotely (op->node, error))
     inf_op_return (op, NULL, NULL);
   g_autofree char *after = dup_settings_text (node);
   if (!has_stopped && g_str_equal (before, after)

@@ -55,6 +55,9 @@ gboolean inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error);
 gboolean inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *running,
                         GError **error);
 gboolean inf_ops_resume (InfNode *node, GError **error);
+gboolean inf_ops_pause_remotely (InfNode *node, const char *until, guint seconds,
+                                 const char *running, GError **error);
+gboolean inf_ops_resume_remotely (InfNode *node, GError **error);
 void inf_ops_call_nodes (InfOp *op, const char *target, GVariant *request, GError **error);
 void inf_ops_serve_remote_calls (InfNode *node);
 GVariant *inf_ops_list_changes (InfNode *node, GError **error);

@@ -428,6 +428,13 @@ static const InfField fields[] = {
     .initial = 7849, .key = "web/port", .help = "HTTP port; a free one is used if it is taken" },
   { "web-plain", INF_BOOLEAN (InfSettings, web_is_plain), .flags = INF_FIELD_KEY_FILE_ONLY,
     .key = "web/plain", .help = "Disable TLS; set by 'web address --plain'" },
+  { "remote-pause-until-unix", INF_INT64 (InfSettings, rules.remote_pause_until_unix_us),
+    .flags = INF_FIELD_KEY_FILE_ONLY | INF_FIELD_OPTIONAL, .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .max = G_MAXINT64, .key = "rules/remote-pause-until-unix-us",
+    .help = "End of the pause set by an administrator" },
+  { "remote-pause-stops", INF_BOOLEAN (InfSettings, remote_pause_stops),
+    .flags = INF_FIELD_KEY_FILE_ONLY | INF_FIELD_OPTIONAL, .key = "rules/remote-pause-stops",
+    .help = "Stop running jobs for an administrator's pause" },
 };
 
 /* This is not a range in the table, because settings.ini may have lower rates. */

@@ -73,6 +73,7 @@ typedef struct
   guint busy_percent;
   guint64 month_bytes;
   gint64 snoozed_until_unix_us;
+  gint64 remote_pause_until_unix_us; /* likewise for an administrator's pause */
   gboolean was_refused; /* another node had the machine, and `host start` has not run since */
 } InfOwnerRules;
 
@@ -108,6 +109,7 @@ typedef struct
   gboolean relays;
   char address[81];
   gboolean snooze_stops;
+  gboolean remote_pause_stops;
   guint16 port;
   gboolean connected;
   char web_address[64];
