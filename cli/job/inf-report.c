@@ -367,7 +367,7 @@ inf_job_report_retry (const InfJobView *job)
   else
     inf_terminal_message ("Changed files: %s", changed);
   if (*changed && job->array.n_done > 0)
-    inf_terminal_message ("Finished tasks used the old files. The list of tasks stays the same.");
+    inf_terminal_message ("Finished tasks used the old files. No task is added or removed.");
   inf_job_report_skipped (job);
 }
 

@@ -13,6 +13,7 @@
 #include "grid/submit/array/inf-array-placer.h"
 #include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inf-job-dependencies.h"
+#include "grid/submit/inf-line-changes.h"
 #include "grid/submit/inputs/inf-file-choice.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/inputs/inf-job-snapshot.h"
@@ -21,6 +22,7 @@
 #include "grid/submit/inputs/inf-script-dir.h"
 #include "grid/submit/inputs/inf-script-logs.h"
 #include "grid/submit/inputs/inf-variable-choice.h"
+#include "grid/submit/job/inf-script-changes.h"
 #include "grid/submit/job/inf-sent-files.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/run/inf-job-log.h"
@@ -474,6 +476,7 @@ typedef struct
   InfJobSpec *spec;
   InfJobFindings *findings;
   guint64 quote_ucredits; /* of a new job */
+  InfJobLimits limits;    /* of a retry */
   GPtrArray *old_matches; /* borrowed; see inf_file_choice_make() */
   InfJobStdin *in;        /* the job's standard input, or NULL */
   InfCopy *copy;
@@ -572,6 +575,17 @@ read_project (Submission *submission, const InfJobSpec *spec, GError **error)
   return g_steal_pointer (&snapshot);
 }
 
+static gboolean
+apply_changed_script (Submission *retry, GError **error)
+{
+  if (!retry->spec->is_script || retry->spec->kind != INF_PROGRAM_OWN)
+    return TRUE;
+  /* The findings are saved together with the spec, and the snapshot is not. */
+  g_autofree char *old_path
+      = inf_store_get_path (retry->context->store, &retry->job->findings->program.id);
+  return inf_script_changes_apply (retry->spec, old_path, &retry->limits, error);
+}
+
 /* Returns: (transfer full): the snapshot for a retry, which has the same tasks */
 static InfJobSnapshot *
 read_project_again (Submission *retry, GError **error)
@@ -598,7 +612,8 @@ read_project_again (Submission *retry, GError **error)
   for (gsize at = 0; at < size_bytes; at += strnlen (values + at, size_bytes - at) + 1)
     g_ptr_array_add (matches, g_strndup (values + at, strnlen (values + at, size_bytes - at)));
   retry->old_matches = spec->each ? matches : NULL;
-  InfJobSnapshot *snapshot = read_project (retry, spec, error);
+  InfJobSnapshot *snapshot
+      = apply_changed_script (retry, error) ? read_project (retry, spec, error) : NULL;
   retry->old_matches = NULL;
   if (!snapshot)
     {
@@ -1166,6 +1181,11 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
     return FALSE;
   if (current->ended_unix_us != job->ended_unix_us)
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has just been retried", job->name);
+  gboolean has_new_lines = retry->spec->each_line && !current->awaits_release && retry->task_values;
+  if (has_new_lines
+      && !inf_line_changes_apply (self->job_store, current, retry->task_values, retry->findings,
+                                  error))
+    return FALSE;
   if (!save_inputs (self, retry, error))
     return FALSE;
   /* A late bill may have changed the stored job. */
@@ -1173,6 +1193,8 @@ renew_job (InfJobQueue *self, Submission *retry, GError **error)
   inf_record_unref (job);
   inf_job_set_spec (current, retry->spec);
   inf_job_set_findings (current, retry->findings);
+  inf_job_set_avoids_submitter (current, inf_job_planner_should_avoid_submitter (
+                                             self->context, retry->spec, retry->findings));
   if (!inf_result_writer_has_result (self->result_writer, current->name))
     inf_job_set_merged_outputs (current, 0);
   inf_result_writer_set_inputs (self->result_writer, current->id_text,
@@ -1187,6 +1209,7 @@ prepare_retry (InfJobQueue *self, Submission *retry, const InfJobLimits *limits,
   InfJobSpec *spec = inf_job_spec_copy (job->spec);
 
   retry->spec = spec;
+  retry->limits = *limits;
   retry->findings = inf_job_findings_copy (job->findings);
   memcpy (retry->id, job->id, sizeof retry->id);
   spec->time_limit_us = limits->time_limit_us ?: spec->time_limit_us;

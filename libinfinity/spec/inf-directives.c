@@ -70,8 +70,34 @@ read_line (InfScriptRequest *request, const char *text, const InfDirectiveLines 
   return inf_infinity_directive_read (request->given, request->wanted, words, error);
 }
 
+/* Returns: (transfer full): the lines of @text that count for its job, or make it invalid */
+static char **
+list_lines (const char *text)
+{
+  GPtrArray *list = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  InfDirectiveLines lines = { .rest = text };
+  InfDirectiveKind kind;
+
+  while ((kind = inf_directive_lines_next (&lines)) != INF_DIRECTIVE_END)
+    if (kind != INF_DIRECTIVE_LATE)
+      g_ptr_array_add (list, g_strndup (lines.line, lines.length));
+  return (char **)g_ptr_array_free (list, FALSE);
+}
+
+/* Returns whether two scripts have the same directives. */
+gboolean
+inf_directives_are_equal (const char *text, const char *other)
+{
+  g_auto (GStrv) first = list_lines (text);
+  g_auto (GStrv) second = list_lines (other);
+
+  return g_strv_equal ((const char *const *)first, (const char *const *)second);
+}
+
+/* @excused: (nullable): the lines whose errors don't count */
 static gboolean
-read_lines (InfScriptRequest *request, const char *text, const char *file_name, GError **error)
+read_lines (InfScriptRequest *request, const char *text, char **excused, const char *file_name,
+            GError **error)
 {
   InfDirectiveLines lines = { .rest = text };
   InfDirectiveKind kind;
@@ -83,7 +109,10 @@ read_lines (InfScriptRequest *request, const char *text, const char *file_name, 
       /* The character may be in an earlier line. */
       if (kind == INF_DIRECTIVE_LOOK_ALIKE)
         return inf_error_set (error, INF_ERROR_INVALID, "%s: %s", file_name, lines.problem);
-      if (!read_line (request, text, &lines, kind, &problem))
+      if (read_line (request, text, &lines, kind, &problem))
+        continue;
+      g_autofree char *line = g_strndup (lines.line, lines.length);
+      if (!excused || !g_strv_contains ((const char *const *)excused, line))
         return inf_error_set (error, INF_ERROR_INVALID, "%s:%u: %s", file_name, lines.line_number,
                               problem->message);
     }
@@ -325,6 +354,27 @@ format_notice (const GPtrArray *ignored, const char *file_name)
   return g_strdup_printf ("Ignored in %s: %s.", file_name, list);
 }
 
+static gboolean
+apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name, char **ret_notice,
+       GError **error)
+{
+  g_autoptr (InfJobSpec) wanted = inf_record_new (&inf_job_spec_type);
+  g_autoptr (GPtrArray) ignored = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  InfScriptRequest request = { .given = spec, .wanted = wanted, .ignored = ignored };
+
+  if (!read_lines (&request, text, excused, file_name, error))
+    return FALSE;
+  if (!merge (&request, spec, error))
+    {
+      g_prefix_error (error, "%s: ", file_name);
+      return FALSE;
+    }
+  if (request.names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
+    inf_script_request_ignore (&request, "the GPUs of its partition (the job requests none)");
+  *ret_notice = format_notice (ignored, file_name);
+  return TRUE;
+}
+
 /**
  * inf_directives_apply:
  * @spec: what the user chose; its working directory is where relative paths start
@@ -340,19 +390,17 @@ gboolean
 inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name, char **ret_notice,
                       GError **error)
 {
-  g_autoptr (InfJobSpec) wanted = inf_record_new (&inf_job_spec_type);
-  g_autoptr (GPtrArray) ignored = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  InfScriptRequest request = { .given = spec, .wanted = wanted, .ignored = ignored };
+  return apply (spec, text, NULL, file_name, ret_notice, error);
+}
 
-  if (!read_lines (&request, text, file_name, error))
-    return FALSE;
-  if (!merge (&request, spec, error))
-    {
-      g_prefix_error (error, "%s: ", file_name);
-      return FALSE;
-    }
-  if (request.names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
-    inf_script_request_ignore (&request, "the GPUs of its partition (the job requests none)");
-  *ret_notice = format_notice (ignored, file_name);
-  return TRUE;
+/* Like inf_directives_apply(), for a new version of the accepted script @old_text. A line that both
+ * have may fail, because it may depend on an option that @spec lacks, as "--array=1-N" does. */
+gboolean
+inf_directives_apply_again (InfJobSpec *spec, const char *text, const char *old_text,
+                            const char *file_name, GError **error)
+{
+  g_auto (GStrv) old_lines = list_lines (old_text);
+  g_autofree char *notice = NULL;
+
+  return apply (spec, text, old_lines, file_name, &notice, error);
 }

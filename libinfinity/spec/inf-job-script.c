@@ -532,9 +532,9 @@ apply_container (InfJobSpec *spec, GError **error)
 }
 
 /* Refuses launcher calls that request GPUs in a job without any, and sets the slots that the
- * largest call needs, or 0 if that is unknown. */
-static gboolean
-apply_launches (InfJobSpec *spec, const char *path, GError **error)
+ * largest call needs, or 0 if that is unknown. Blocks. */
+gboolean
+inf_job_script_apply_launches (InfJobSpec *spec, const char *path, GError **error)
 {
   g_autofree char *script_dir = inf_job_spec_dup_script_dir (spec);
   g_auto (Scan) scan = { .inputs = spec->inputs,
@@ -590,7 +590,7 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
                           "directory or holds keys; submit it from a directory of its own" INF_HINT
                           "or name its files with --input",
                           spec->working_dir);
-  if (!apply_launches (spec, path, error) || !apply_container (spec, error))
+  if (!inf_job_script_apply_launches (spec, path, error) || !apply_container (spec, error))
     return FALSE;
   *ret_notice = g_steal_pointer (&notice);
   return TRUE;

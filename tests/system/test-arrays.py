@@ -279,6 +279,34 @@ def retry_with_new_limits(grid):
     expect(grid.query("job show long-1")["time-limit-us"], 60_000_000)
 
 
+def retry_uses_changed_directives(grid):
+    def write(*directives):
+        grid.script("job.sh", "".join(f"#SBATCH {each}\n" for each in directives)
+                    + "echo $SLURM_CPUS_PER_TASK >cpus; [ $SLURM_CPUS_PER_TASK = 2 ]")
+
+    write("-c 1", "-t 5")
+    grid.type("infinity submit --name edited job.sh; ! infinity job wait edited-1")
+    write("-c 2", "-t 7", "--array=1-2")
+    assert "infinity submit job.sh" in grid.type("! infinity job retry edited-1 2>&1")
+    write("-c 2", "-t 7")
+    assert "Changed files: job.sh\n" in grid.type("infinity job retry edited-1 2>&1; infinity job wait edited-1")
+    expect(grid.read("cpus"), "2\n")
+    expect(grid.query("job show edited-1")["time-limit-us"], 420_000_000)
+
+
+def retry_uses_corrected_lines(grid):
+    grid.script("copy", "set -e; cat $1 >out-$2")
+    grid.type("echo A >a; echo B >b; printf 'a\\ntypo\\n' >list")
+    grid.type("infinity run --each-line list ./copy {} {#}", status=TASKS_FAILED)
+    for lines, refusal in ("b\nb\n", "--array 1"), ("a\nb\nb\n", "3 lines instead of 2"):
+        grid.write("list", lines)
+        printed = grid.type("! infinity job retry copy-1 2>&1")
+        assert refusal in printed, printed
+    grid.write("list", "a\nb\n")
+    assert "Changed files: list\n" in grid.type("infinity job retry copy-1 2>&1; infinity job wait copy-1")
+    expect([grid.read("out-1"), grid.read("out-2")], ["A\n", "B\n"])
+
+
 def retry_of_a_plain_job(grid):
     grid.type("echo 0 >rows; touch gone; infinity run --name before --input . sh -c 'echo 1 >given'")
     grid.script("plain", "set -e; rm gone; cat given >>rows; cat fix")
@@ -895,6 +923,7 @@ GROUPS = {
               time_limit_is_per_task, task_over_its_memory, progress_line, retry_replaces_and_needs_result,
               shell_code_names_files, indices_select_values, other_placeholders, fix_and_retry, retry_with_new_limits,
               retry_of_updated_files, retry_after_a_rollback, retry_keeps_edits, removed_file_is_no_conflict,
+              retry_uses_changed_directives, retry_uses_corrected_lines,
               retry_of_a_plain_job, companions_are_sent, lists_fit_the_disk, new_sandbox_stays_frozen,
               typo_stops_the_array, slow_success_continues_the_array],
     "sharing": [own_job_gets_a_turn, other_user_gets_a_turn, small_balance_is_divided, maximum_cost_binds,

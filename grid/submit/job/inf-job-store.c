@@ -623,6 +623,17 @@ inf_job_store_append_tasks (InfJobStore *store, const InfJob *array, const InfTa
                          INF_DB_BYTES (record->lines));
 }
 
+/* Replaces the first record of the journal, which has the files or lines of the tasks. */
+gboolean
+inf_job_store_replace_task_values (InfJobStore *store, const InfJob *array, GBytes *values,
+                                   GError **error)
+{
+  return inf_db_execute (
+      store->db, error,
+      "UPDATE tasks SET record = ?2 WHERE id = (SELECT min(id) FROM tasks WHERE job = ?1)",
+      INF_DB_TEXT (array->id_text), INF_DB_BYTES (values));
+}
+
 gboolean
 inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error)
 {

@@ -124,6 +124,8 @@ GPtrArray *inf_job_store_list_changes (InfJobStore *store, const char *job_id, G
 gboolean inf_job_store_remove_change (InfJobStore *store, const InfChange *change, GError **error);
 gboolean inf_job_store_append_tasks (InfJobStore *store, const InfJob *array,
                                      const InfTaskRecord *record, GError **error);
+gboolean inf_job_store_replace_task_values (InfJobStore *store, const InfJob *array, GBytes *values,
+                                            GError **error);
 gboolean inf_job_store_remove_tasks (InfJobStore *store, const InfJob *array, GError **error);
 GPtrArray *inf_job_store_list_tasks (InfJobStore *store, const InfJob *array, GError **error);
 gboolean inf_job_store_put_run (InfJobStore *store, InfJob *job, InfRun *run, GError **error);
