@@ -363,6 +363,16 @@ add_matches (GPtrArray *values, const InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
+/* Returns: the length of @line without the spaces at its end, which nobody can see in an editor. A
+ *   tab stays, because it may start an empty column. So does a space after a backslash */
+static gsize
+measure_without_spaces (const char *line, gsize length)
+{
+  while (length > 1 && line[length - 1] == ' ' && line[length - 2] != '\\')
+    length--;
+  return length;
+}
+
 static gboolean
 add_lines (GPtrArray *values, const char *path, GError **error)
 {
@@ -388,7 +398,7 @@ add_lines (GPtrArray *values, const char *path, GError **error)
                               path, number, MAX_LINE_BYTES);
       gboolean is_blank = strspn (line, " \t") >= length;
       if (!is_blank)
-        g_ptr_array_add (values, g_strndup (line, length));
+        g_ptr_array_add (values, g_strndup (line, measure_without_spaces (line, length)));
       line += length;
       if (*line == '\n')
         line++;

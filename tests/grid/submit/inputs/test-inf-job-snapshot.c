@@ -249,6 +249,8 @@ test_lines_are_tasks (Fixture *fixture, gconstpointer data)
   assert_refused (fixture, INF_ERROR_INVALID, "line 1 is not UTF-8");
   shell (fixture, "printf 'a\\r\\nb\\r\\n' | iconv -t UTF-16 >list");
   assert_tasks (fixture, "a|b", "");
+  shell (fixture, "printf 'a  \\nb\\t \\nc\\\\  ' >list");
+  assert_tasks (fixture, "a|b\t|c\\ ", "");
   shell (fixture, "echo >list");
   assert_refused (fixture, INF_ERROR_INVALID, "no lines");
 }
