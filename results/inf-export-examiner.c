@@ -419,19 +419,14 @@ local_is_from_job (InfExportExaminer *self, const InfExportItem *item)
   return FALSE;
 }
 
-/* Finds out what earlier exports have appended to the local file @fd. */
+/* Finds out how much of the output the @last delivery has put into the local file. */
 static void
-find_delivered_part (InfExportExaminer *self, InfExportItem *item, int fd)
+find_delivered_part (InfExportExaminer *self, InfExportItem *item, const InfAppend *last)
 {
   InfExportSession *session = self->session;
   InfExportFacts *facts = &item->facts;
-  const InfObject *delivered = inf_append_journal_find (
-      session->journal, self->destination->real_directory, item->output.entry.path, fd);
+  const InfObject *delivered = &last->output;
 
-  facts->local_has_stale_part = FALSE;
-  facts->delivered_bytes = 0;
-  if (!delivered)
-    return;
   if (inf_object_equal (delivered, &item->output.entry.object))
     {
       facts->was_appended = TRUE;
@@ -445,6 +440,36 @@ find_delivered_part (InfExportExaminer *self, InfExportItem *item, int fd)
     facts->delivered_bytes = delivered->size_bytes - item->input_bytes;
 }
 
+/* Returns whether the output continues the local file, which is a version that the job has seen. */
+static gboolean
+local_is_start (InfExportExaminer *self, const InfExportItem *item)
+{
+  const InfExportFacts *facts = &item->facts;
+
+  if ((guint64)item->existing.st_size >= facts->size_bytes)
+    return FALSE;
+  if (faccessat (self->destination->fd, item->output.entry.path, W_OK, AT_EACCESS) != 0)
+    return FALSE;
+  if (facts->local == INF_LOCAL_SENT)
+    return TRUE;
+  if (!facts->local_is_superseded)
+    return FALSE;
+
+  inf_autofd int fd = inf_result_file_open (self->session->result_fd, item->result_path, NULL);
+  return inf_result_file_starts_with (fd, &item->output.merge.exported);
+}
+
+/* Returns whether the user has only added lines to the file @fd since jobs appended its @origin. */
+static gboolean
+has_gained_lines (int fd, const InfObject *origin)
+{
+  const InfTreeEntry start = { .kind = INF_ENTRY_FILE, .object = *origin };
+
+  if (origin->size_bytes == 0)
+    return FALSE;
+  return inf_result_file_examine (fd, INF_WRITE_UNKNOWN, &start).growth == INF_GROWTH_LINES;
+}
+
 /* Gathers the facts for appending the job's lines to the local file @fd, which may be -1. */
 static void
 examine_appending (InfExportExaminer *self, InfExportItem *item, int fd)
@@ -453,6 +478,11 @@ examine_appending (InfExportExaminer *self, InfExportItem *item, int fd)
 
   facts->local_version = (InfOutputVersion){ .mode = INF_WRITE_UNKNOWN, .growth = INF_GROWTH_NONE };
   facts->was_appended = FALSE;
+  facts->local_has_stale_part = FALSE;
+  facts->delivered_bytes = 0;
+  facts->local_is_start = FALSE;
+  facts->local_has_users_lines = FALSE;
+  item->append = (InfAppend){ 0 };
   if (fd < 0 || !inf_output_rule_is_appended (facts->version, item->input))
     return;
   if (has_guessed_input (self, item, NULL))
@@ -461,7 +491,16 @@ examine_appending (InfExportExaminer *self, InfExportItem *item, int fd)
   g_autofree char *path = locate (self, item);
   InfWriteMode mode = inf_provenance_get_write_mode (self->session->provenance, path);
   facts->local_version = inf_result_file_examine (fd, mode, item->input);
-  find_delivered_part (self, item, fd);
+  facts->local_is_start = local_is_start (self, item);
+
+  const InfAppend *last = inf_append_journal_find (
+      self->session->journal, self->destination->real_directory, item->output.entry.path, fd);
+  if (!last)
+    return;
+  find_delivered_part (self, item, last);
+  item->append.origin = last->origin;
+  if (!item->input && mode != INF_WRITE_APPENDED)
+    facts->local_has_users_lines = has_gained_lines (fd, &last->origin);
 }
 
 /**
@@ -499,6 +538,7 @@ inf_export_examiner_decide (InfExportExaminer *self, InfExportItem *item, InfCop
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111) != 0;
   facts->local_is_from_job = local_is_from_job (self, item);
+  facts->local_writer = fd >= 0 ? inf_local_file_find_writer (fd) : INF_WRITER_NONE;
   examine_appending (self, item, fd);
 
   item->decision = inf_export_decide (facts);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "results/inf-append-journal.h"
 #include "results/inf-export-rules.h"
 
 #include <sys/stat.h>
@@ -14,7 +15,7 @@
  * @input: (nullable): the job's input with the same path
  * @input_bytes: the size of @input, or 0
  * @existing: the file at the destination when @decision was made; `st_mode` is 0 if there was none
- * @merged_content: the local file with the job's lines appended, once that is staged
+ * @append: how the job's lines are delivered. It is complete once the journal has it
  *
  * One output on its way to a destination. The paths, except @linked_path, belong to the manifest.
  */
@@ -29,7 +30,7 @@ typedef struct
   struct stat existing;
   InfExportFacts facts;
   InfExportDecision decision;
-  InfObject merged_content;
+  InfAppend append;
 } InfExportItem;
 
 GPtrArray *inf_export_items_new (const InfResultManifest *manifest);

@@ -383,6 +383,9 @@ may_merge (const Output *output)
 
   if (output->is_program || facts->is_executable)
     return FALSE;
+  /* That program would write over the job's lines. */
+  if (facts->local_writer == INF_WRITER_OTHER)
+    return FALSE;
   /* With --force, an appended file that the job created replaces that of an earlier job. */
   if (facts->force && !output->input && !has_delivered_part)
     return FALSE;
@@ -396,12 +399,15 @@ static InfMeetingOutcome
 meet_local_file (const Output *output)
 {
   const InfExportFacts *facts = output->facts;
+  gboolean is_known = facts->local == INF_LOCAL_SENT || facts->local_is_superseded;
+  const InfOutputVersion appended = { INF_WRITE_APPENDED, INF_GROWTH_LINES };
   const InfMeeting meeting = {
     .input = output->input,
     .output = facts->version,
-    .other = facts->local_version,
+    .other = facts->local_has_users_lines ? appended : facts->local_version,
     .is_equal = facts->local == INF_LOCAL_SAME,
-    .saw_other = facts->local == INF_LOCAL_SENT || facts->local_is_superseded,
+    /* A program that has the file open is about to change it. */
+    .saw_other = is_known && facts->local_writer == INF_WRITER_NONE,
     .is_protected = !may_merge (output),
   };
 
@@ -558,6 +564,7 @@ replace_local_file (const Output *output)
   /* This note causes a backup, which only the job's own intermediate version does not need. */
   if (facts->local == INF_LOCAL_SENT || !facts->local_is_interim)
     decision.note = INF_EXPORT_REPLACED;
+  decision.is_in_place = facts->local_is_start && may_merge (output);
   return decision;
 }
 
@@ -593,7 +600,8 @@ apply_rules (const InfExportFacts *facts, gboolean is_record)
 
   /* The destination has another version. */
   if (has_new_lines)
-    return make_decision (INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED);
+    return (InfExportDecision){ INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED,
+                                .is_in_place = TRUE };
   if (outcome == INF_MEETING_APPEND)
     return leave (INF_EXPORT_NO_NOTE);
   if (local_is_protected (&output))

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "results/inf-export-summary.h"
+#include "results/inf-local-file.h"
 #include "results/inf-output-rule.h"
 #include "results/inf-result-manifest.h"
 
@@ -64,10 +65,14 @@ typedef struct
   gboolean local_is_working_link;
   gboolean local_is_from_job; /* a job created it, and only jobs have changed it */
   InfOutputVersion local_version;
-  gboolean local_is_superseded;  /* it is the job's own earlier output, unchanged */
-  gboolean local_is_interim;     /* the running job has delivered it, and now continues it */
-  gboolean local_has_stale_part; /* it has received lines that the output now lacks */
-  guint64 delivered_bytes;       /* how much of the job's part it has received before */
+  InfWriter local_writer;
+  gboolean
+      local_is_start; /* it is writable, and the input or superseded, and the output has more */
+  gboolean local_is_superseded;   /* it is the job's own earlier output, unchanged */
+  gboolean local_is_interim;      /* the running job has delivered it, and now continues it */
+  gboolean local_has_stale_part;  /* it has received lines that the output now lacks */
+  gboolean local_has_users_lines; /* jobs began it by appending, and the user has added lines */
+  guint64 delivered_bytes;        /* how much of the job's part it has received before */
 } InfExportFacts;
 
 typedef enum
@@ -88,6 +93,7 @@ typedef struct
   gboolean may_have_lost_update; /* see %INF_MEETING_MAY_HAVE_LOST_UPDATE */
   gboolean withholds_data;       /* see #InfExportSummary */
   gboolean enables_link;         /* otherwise a written link is disabled */
+  gboolean is_in_place; /* the local file is extended, because a program may have it open */
 } InfExportDecision;
 
 gboolean inf_export_is_bookkeeping (const char *job_path);

@@ -99,7 +99,7 @@ inf_export_session_open (InfResults *results, const InfResultManifest *manifest,
   self->report->is_partial = self->names[0] != NULL;
 
   g_autofree char *folder = inf_results_get_path (results, manifest->job_name);
-  self->journal = inf_append_journal_open (folder, self->staging_name, error);
+  self->journal = inf_append_journal_open (folder, self->staging_name, self->provenance, error);
   if (!self->journal)
     return NULL;
   return g_steal_pointer (&self);

@@ -18,7 +18,7 @@
  *   2. Back up the files that they will replace.
  *   3. Lock the destination, and decide again about the files that have changed meanwhile.
  *   4. Record the delivery in the provenance and in the append journal.
- *   5. Rename the staged files into place. */
+ *   5. Rename the staged files into place, or append their new lines to the local files. */
 
 #define DESTINATION_LOCK_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 
@@ -238,12 +238,20 @@ delivers_appended_lines (const InfExportItem *item)
   return item->decision.action == INF_EXPORT_ACTION_APPEND;
 }
 
-/* Replaces the staged output with the local file, followed by the part that the job added. */
+/* Returns: (transfer full) (nullable): the lines that are to be appended to the local file */
+static GBytes *
+map_new_lines (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  inf_autofd int fd = inf_result_file_open (self->staging_fd, item->output.entry.path, error);
+
+  return fd >= 0 ? inf_result_file_map (fd, item->append.part_offset, error) : NULL;
+}
+
+/* Sets the content of the local file once the job's part is added to the other lines in it. */
 static gboolean
-stage_appended (InfExportWriter *self, const InfExportItem *item, GError **error)
+predict_content (InfExportWriter *self, InfExportItem *item, GError **error)
 {
   const char *path = item->output.entry.path;
-  guint64 offset = item->input_bytes + item->facts.delivered_bytes;
   inf_autofd int output_fd = inf_result_file_open (self->staging_fd, path, error);
 
   if (output_fd < 0)
@@ -251,12 +259,16 @@ stage_appended (InfExportWriter *self, const InfExportItem *item, GError **error
   inf_autofd int local_fd = inf_result_file_open (self->destination->fd, path, error);
   if (local_fd < 0)
     return FALSE;
-  if (offset == 0 && inf_result_file_repeats_header (output_fd, local_fd))
+  g_autoptr (GBytes) lines = map_new_lines (self, item, error);
+  if (!lines)
+    return FALSE;
+  if (item->append.part_offset == 0 && inf_result_file_repeats_header (output_fd, local_fd))
     item->merge->repeats_header = TRUE;
-  return inf_result_file_concatenate (local_fd, output_fd, offset, self->staging_fd, path, error);
+  item->append.content = inf_result_file_hash_start (local_fd, item->append.local_bytes, lines);
+  return TRUE;
 }
 
-/* Returns whether the staged file of @item has nothing but lines that jobs appended. */
+/* Returns whether the local file of @item will have nothing but lines that jobs appended. */
 static gboolean
 is_all_appended (const InfExportItem *item)
 {
@@ -265,30 +277,35 @@ is_all_appended (const InfExportItem *item)
   return item->decision.action == INF_EXPORT_ACTION_WRITE && item->input_bytes == 0;
 }
 
-/* Completes the staged file of @item, which has appended lines, and adds it to the journal. */
+/* Adds @item, which has appended lines, to the journal. */
 static gboolean
 prepare_appended (InfExportWriter *self, InfExportItem *item, GError **error)
 {
   InfExportSession *session = self->session;
   const InfTreeEntry *output = &item->output.entry;
-  gboolean extends_local_file = item->decision.action == INF_EXPORT_ACTION_APPEND;
+  InfAppend *append = &item->append;
 
-  if (extends_local_file && !stage_appended (self, item, error))
-    return FALSE;
-  inf_autofd int fd = inf_result_file_open (self->staging_fd, output->path, error);
-  if (fd < 0)
-    return FALSE;
-  if (!extends_local_file)
-    item->merged_content = output->object;
-  else if (!inf_result_file_hash (fd, &item->merged_content, error))
-    return FALSE;
+  append->output = output->object;
+  append->content = output->object;
+  append->is_in_place = item->decision.is_in_place;
+  append->local_bytes = (guint64)item->existing.st_size;
+  append->part_offset = append->local_bytes;
+  if (item->decision.action == INF_EXPORT_ACTION_APPEND)
+    {
+      append->part_offset = item->input_bytes + item->facts.delivered_bytes;
+      if (!predict_content (self, item, error))
+        return FALSE;
+    }
+  if (is_all_appended (item))
+    {
+      g_autofree char *path = locate (self, item);
 
-  inf_append_journal_add (session->journal, self->destination->real_directory, output->path,
-                          &output->object, &item->merged_content);
-  if (!is_all_appended (item))
-    return TRUE;
-  g_autofree char *path = locate (self, item);
-  return inf_provenance_add_appended (session->provenance, path, &item->merged_content, error);
+      append->origin = append->content;
+      if (!inf_provenance_add_appended (session->provenance, path, &append->content, error))
+        return FALSE;
+    }
+  return inf_append_journal_add (session->journal, self->destination->real_directory, output->path,
+                                 append, error);
 }
 
 /* Returns whether the local file of @item is missing, or only jobs have written it. */
@@ -312,7 +329,7 @@ list_created (InfExportWriter *self, const InfExportItem *item, InfTree *created
   InfTreeEntry file = { .path = item->output.entry.path };
 
   if (has_no_users_content (self, item))
-    file.object = is_appended ? item->merged_content : item->output.entry.object;
+    file.object = is_appended ? item->append.content : item->output.entry.object;
   inf_tree_add (created, &file);
 }
 
@@ -488,6 +505,44 @@ put_in_place (InfExportWriter *self, const InfExportItem *item, GError **error)
   return TRUE;
 }
 
+/* Returns whether the local file @fd is the one that the decision about @item was made for, with at
+ * most some more lines. */
+static gboolean
+can_take_lines (const InfExportItem *item, int fd)
+{
+  const struct stat *before = &item->existing;
+  struct stat now;
+
+  if (fstat (fd, &now) != 0 || now.st_ino != before->st_ino || now.st_size < before->st_size)
+    return FALSE;
+  return now.st_size == before->st_size || inf_result_file_is_line_start (fd, (guint64)now.st_size);
+}
+
+/* Appends the job's new lines to the local file. Renaming a longer copy over it would lose the
+ * lines of a program that has it open. */
+static gboolean
+extend_in_place (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  const InfTreeEntry *output = &item->output.entry;
+  g_autoptr (GBytes) lines = map_new_lines (self, item, error);
+
+  if (!lines)
+    return FALSE;
+  inf_autofd int fd = inf_result_file_open_to_append (self->destination->fd, output->path, error);
+  if (fd < 0)
+    return FALSE;
+  if (!can_take_lines (item, fd))
+    return inf_error_set (error, INF_ERROR_FAILED, "'%s' is being changed", output->path);
+  if (!inf_local_file_append (fd, lines, output->path, error))
+    return FALSE;
+
+  gboolean equals_output = item->decision.action == INF_EXPORT_ACTION_WRITE
+                           && (guint64)lseek (fd, 0, SEEK_END) == output->object.size_bytes;
+  if (equals_output)
+    inf_file_time_set (self->destination->fd, output->path, output->mtime_unix_ns);
+  return TRUE;
+}
+
 /* Carries out the final decision about @item. A failure affects only that item. */
 static void
 deliver (InfExportWriter *self, InfExportItem *item)
@@ -496,6 +551,8 @@ deliver (InfExportWriter *self, InfExportItem *item)
 
   if (item->decision.action == INF_EXPORT_ACTION_WRITE_BESIDE)
     put_beside (self, item, &error);
+  else if (item->decision.is_in_place)
+    extend_in_place (self, item, &error);
   else if (inf_export_item_is_to_be_written (item))
     put_in_place (self, item, &error);
   if (error)
@@ -522,18 +579,23 @@ commit (InfExportWriter *self, GPtrArray *items, GError **error)
       else
         fail (self, item, local);
     }
-  if (!inf_result_file_sync (self->staging_fd, journaled, error)
-      || !record_delivery (self, items, error)
-      || !inf_append_journal_save (session->journal, error))
+  if (!record_delivery (self, items, error) || !inf_append_journal_save (session->journal, error))
     return FALSE;
   for (guint i = 0; i < items->len; i++)
     deliver (self, items->pdata[i]);
 
-  /* A rename must reach the disk before a journal records it as done. The append journal records
+  /* A change must reach the disk before a journal records it as done. The append journal records
    * only the files with appended lines, but the merge journal records every output. */
   gboolean is_merge = session->request.merged_outputs != NULL;
   GPtrArray *confirmed = is_merge ? items : journaled;
   inf_result_file_sync (self->destination->fd, confirmed, NULL);
+  for (guint i = 0; i < journaled->len; i++)
+    {
+      const InfExportItem *item = journaled->pdata[i];
+
+      if (item->decision.is_in_place)
+        inf_result_file_unlink (self->staging_fd, item->output.entry.path, 0);
+    }
   return TRUE;
 }
 

@@ -18,11 +18,16 @@ struct _InfProvenance
  *
  *   delivered  the last file or folder that an export wrote; no hash until a folder exists
  *   created    the last version of a file that a job created, and that only jobs have changed
- *   appended   each version that consists only of what jobs appended */
+ *   appended   each version that consists only of what jobs appended
+ *
+ * `appends` has each job that has extended a file in place, and the file's size when the next
+ * export began to extend it. */
 static const char tables[]
     = "CREATE TABLE delivered (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
       "CREATE TABLE created (path TEXT PRIMARY KEY, hash BLOB NOT NULL) WITHOUT ROWID;"
-      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;";
+      "CREATE TABLE appended (path TEXT, hash BLOB, PRIMARY KEY (path, hash)) WITHOUT ROWID;"
+      "CREATE TABLE appends (path TEXT, job TEXT, end_bytes INTEGER, PRIMARY KEY (path, job))"
+      " WITHOUT ROWID;";
 
 static const InfDbMigration migrations[] = {
   { "DROP TABLE outputs; DROP TABLE complete; DROP TABLE lists; DROP TABLE software;"
@@ -30,6 +35,8 @@ static const InfDbMigration migrations[] = {
     "CREATE TABLE replaced (hash BLOB PRIMARY KEY) WITHOUT ROWID;"
     "CREATE TABLE links (target TEXT PRIMARY KEY) WITHOUT ROWID;" },
   { "DROP TABLE replaced; DROP TABLE links;" },
+  { "CREATE TABLE appends (path TEXT, job TEXT, end_bytes INTEGER, PRIMARY KEY (path, job))"
+    " WITHOUT ROWID;" },
   { NULL },
 };
 
@@ -232,6 +239,40 @@ inf_provenance_add_appended (InfProvenance *self, const char *path, const InfObj
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
   return inf_db_execute (self->db, error, "INSERT OR IGNORE INTO appended VALUES (?, ?)",
                          INF_DB_TEXT (path), INF_DB_ID (content->id));
+}
+
+/* Records that an export of @job is about to extend the real path @path, which has @size_bytes. */
+gboolean
+inf_provenance_begin_append (InfProvenance *self, const char *path, const char *job,
+                             guint64 size_bytes, GError **error)
+{
+  if (!self)
+    return TRUE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  if (!inf_db_execute (self->db, error,
+                       "UPDATE appends SET end_bytes = ? WHERE path = ? AND end_bytes IS NULL",
+                       INF_DB_UINT (size_bytes), INF_DB_TEXT (path)))
+    return FALSE;
+  return inf_db_execute (self->db, error, "REPLACE INTO appends VALUES (?, ?, NULL)",
+                         INF_DB_TEXT (path), INF_DB_TEXT (job));
+}
+
+/* Returns: the offset in @path from which no line can be from the last export of @job, because
+ *   another job's export began there; or %G_MAXINT64 */
+guint64
+inf_provenance_get_append_end (InfProvenance *self, const char *path, const char *job)
+{
+  guint64 end = G_MAXINT64;
+
+  if (!self)
+    return end;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  g_auto (InfDbQuery) query = inf_db_query (
+      self->db, NULL,
+      "SELECT end_bytes FROM appends WHERE path = ? AND job = ? AND end_bytes IS NOT NULL",
+      INF_DB_TEXT (path), INF_DB_TEXT (job));
+  inf_db_next (&query, INF_DB_INTO (end));
+  return end;
 }
 
 /* Returns: how jobs wrote the file @path; unknown if the user has created or edited it */

@@ -20,6 +20,9 @@ gboolean inf_provenance_add_delivered (InfProvenance *self, const char *director
                                        GError **error);
 gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
                                       const InfObject *content, GError **error);
+gboolean inf_provenance_begin_append (InfProvenance *self, const char *path, const char *job,
+                                      guint64 size_bytes, GError **error);
+guint64 inf_provenance_get_append_end (InfProvenance *self, const char *path, const char *job);
 
 gboolean inf_provenance_is_created (InfProvenance *self, const char *path,
                                     const InfObject *content);

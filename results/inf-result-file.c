@@ -105,25 +105,61 @@ fail_to_write (const char *path, GError **error)
   return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write '%s'", path);
 }
 
-/* Replaces the file @path under @dir_fd, not atomically, with the content of @first_fd followed by
- * that of @second_fd from @offset on. */
-gboolean
-inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int dir_fd,
-                             const char *path, GError **error)
+/* Opens the existing regular file @path with O_APPEND, and for reading. */
+int
+inf_result_file_open_to_append (int dir_fd, const char *path, GError **error)
 {
-  const char *name;
-  inf_autofd int parent = inf_tree_open_parent (dir_fd, path, 0, &name);
-  guint64 size_bytes;
+  inf_autofd int fd = open_below (dir_fd, path, O_RDWR | O_APPEND | O_NOCTTY);
+  struct stat info;
 
-  /* One of the sources may be the old file, so it must not be truncated. */
-  if (parent < 0 || unlinkat (parent, name, 0) != 0)
-    return fail_to_write (path, error);
-  inf_autofd int fd = openat (parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-  if (fd < 0)
-    return fail_to_write (path, error);
-  if (!inf_sparse_copy (first_fd, fd, G_MAXUINT64, NULL, NULL, &size_bytes, error))
-    return FALSE;
-  return inf_result_file_append (fd, second_fd, offset, path, error);
+  if (fd >= 0 && fstat (fd, &info) == 0 && S_ISREG (info.st_mode))
+    return g_steal_fd (&fd);
+  if (fd >= 0)
+    errno = ENOENT;
+  fail_to_write (path, error);
+  return -1;
+}
+
+/* Returns: (transfer full) (nullable): the content of @fd from @offset on. Nothing may truncate the
+ *   file while that exists */
+GBytes *
+inf_result_file_map (int fd, guint64 offset, GError **error)
+{
+  g_autoptr (GMappedFile) mapping = g_mapped_file_new_from_fd (fd, FALSE, error);
+
+  if (!mapping)
+    return NULL;
+  g_autoptr (GBytes) all = g_mapped_file_get_bytes (mapping);
+  gsize size_bytes = g_bytes_get_size (all);
+  gsize start = (gsize)MIN (offset, size_bytes);
+  return g_bytes_new_from_bytes (all, start, size_bytes - start);
+}
+
+/* Returns: the hash and size of the first @size_bytes of @fd, followed by @rest (nullable) */
+InfObject
+inf_result_file_hash_start (int fd, guint64 size_bytes, GBytes *rest)
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint8 buffer[BUFFER_BYTES];
+  InfObject found = { 0 };
+
+  while (found.size_bytes < size_bytes)
+    {
+      gsize wanted_bytes = MIN (size_bytes - found.size_bytes, sizeof buffer);
+      gssize n = pread (fd, buffer, wanted_bytes, (off_t)found.size_bytes);
+
+      if (n <= 0)
+        break;
+      inf_sha256_update (hash, buffer, (gsize)n);
+      found.size_bytes += (guint64)n;
+    }
+  if (rest && g_bytes_get_size (rest) > 0)
+    {
+      inf_sha256_update (hash, g_bytes_get_data (rest, NULL), g_bytes_get_size (rest));
+      found.size_bytes += g_bytes_get_size (rest);
+    }
+  inf_sha256_finish (hash, found.id.bytes);
+  return found;
 }
 
 static gboolean
@@ -219,26 +255,13 @@ inf_result_file_rehash (int dir_fd, InfTreeEntry *entry, GError **error)
 gboolean
 inf_result_file_starts_with (int fd, const InfObject *start)
 {
-  g_autoptr (InfSha256) hash = inf_sha256_new ();
-  guint8 buffer[BUFFER_BYTES];
-  InfObject found = { 0 };
+  InfObject found = inf_result_file_hash_start (fd, start->size_bytes, NULL);
 
-  while (found.size_bytes < start->size_bytes)
-    {
-      gsize wanted_bytes = MIN (start->size_bytes - found.size_bytes, sizeof buffer);
-      gssize n = pread (fd, buffer, wanted_bytes, (off_t)found.size_bytes);
-
-      if (n <= 0)
-        break;
-      inf_sha256_update (hash, buffer, (gsize)n);
-      found.size_bytes += (guint64)n;
-    }
-  inf_sha256_finish (hash, found.id.bytes);
   return inf_object_equal (&found, start);
 }
 
-static gboolean
-is_line_start (int fd, guint64 offset)
+gboolean
+inf_result_file_is_line_start (int fd, guint64 offset)
 {
   char previous;
 
@@ -277,7 +300,8 @@ find_growth (int fd, const InfTreeEntry *input)
     return INF_GROWTH_NONE;
   if (input && !inf_result_file_starts_with (fd, &input->object))
     return INF_GROWTH_NONE;
-  if (is_line_start (fd, size_bytes) && is_line_start (fd, input_bytes))
+  if (inf_result_file_is_line_start (fd, size_bytes)
+      && inf_result_file_is_line_start (fd, input_bytes))
     return INF_GROWTH_LINES;
   return INF_GROWTH_TEXT;
 }

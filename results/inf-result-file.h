@@ -14,8 +14,10 @@ gboolean inf_result_file_hash (int fd, InfObject *ret_object, GError **error);
 InfObject inf_result_file_hash_target (const char *target);
 InfResultCheck inf_result_file_check (int dir_fd, const InfTreeEntry *entry, InfCopy *copy);
 gboolean inf_result_file_sync (int dir_fd, InfTree *outputs, GError **error);
-gboolean inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int dir_fd,
-                                      const char *path, GError **error);
+int inf_result_file_open_to_append (int dir_fd, const char *path, GError **error);
+GBytes *inf_result_file_map (int fd, guint64 offset, GError **error);
+InfObject inf_result_file_hash_start (int fd, guint64 size_bytes, GBytes *rest);
+gboolean inf_result_file_is_line_start (int fd, guint64 offset);
 gboolean inf_result_file_append (int fd, int from_fd, guint64 offset, const char *path,
                                  GError **error);
 int inf_result_file_truncate (int dir_fd, const InfTreeEntry *entry, GError **error);

@@ -64,9 +64,9 @@ export_files (Export *export, GError **error)
       g_ptr_array_add (to_write, item);
       inf_copy_expect (copy, item->output.entry.object.size_bytes);
       needed_bytes += space_bytes;
-      /* The extended file is a second copy, of both the local file and the output. */
-      if (item->decision.action == INF_EXPORT_ACTION_APPEND)
-        needed_bytes += (guint64)item->existing.st_size + space_bytes;
+      /* The new lines are copied again, from the staged file. */
+      if (item->decision.is_in_place)
+        needed_bytes += space_bytes;
     }
   /* A comparison of two files that was cancelled has wrongly found a conflict. */
   if (!inf_copy_advance (copy, 0, error))

@@ -1,4 +1,5 @@
 #include "common/inf-disabled-link.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "results/inf-append-journal.h"
 #include "results/inf-output-filter.h"
@@ -548,7 +549,7 @@ static void
 test_append_survives_a_crash (Fixture *f, gconstpointer was_renamed)
 {
   g_autoptr (InfAppendJournal) journal
-      = inf_append_journal_open ("job", ".infinity-abcdefgh", NULL);
+      = inf_append_journal_open ("job", ".infinity-abcdefgh", NULL, NULL);
   g_autofree char *directory = realpath ("to", NULL);
 
   add_extended (f, "table", "n\n", "n\n1\n");
@@ -557,12 +558,139 @@ test_append_survives_a_crash (Fixture *f, gconstpointer was_renamed)
   if (!was_renamed)
     write_local (".infinity-abcdefgh/table", "n\n1\n", 0644);
   const InfObject *table = &inf_tree_lookup (f->manifest->outputs, "table")->object;
-  inf_append_journal_add (journal, directory, "table", table, table);
+  g_assert_true (
+      inf_append_journal_add (journal, directory, "table", &(InfAppend){ *table, *table }, NULL));
   g_assert_true (inf_append_journal_save (journal, NULL));
   export(f, NULL, FALSE);
   export(f, NULL, FALSE);
   assert_content ("to/table", was_renamed ? "n\n1\n" : "n\n1\n1\n");
   g_assert_false (g_file_test ("to/.infinity-abcdefgh", G_FILE_TEST_EXISTS));
+}
+
+static void
+add_appended (Fixture *f, const char *path, const char *sent, const char *returned)
+{
+  add_extended (f, path, sent, returned);
+  inf_tree_lookup (f->manifest->outputs, path)->write_mode = INF_WRITE_APPENDED;
+}
+
+static void
+write_text (int fd, const char *text)
+{
+  g_assert_true (inf_fd_write_all (fd, text, strlen (text)));
+}
+
+/* Local programs have these files open. One of them has not written anything yet. */
+static void
+test_open_files_lose_nothing (Fixture *f, gconstpointer data)
+{
+  static const struct
+  {
+    const char *name, *local, *expected;
+    int flags;
+  } files[] = {
+    { "grown", "n\n1\n", "n\n1\njob\n2\n", O_APPEND },
+    { "positioned", "n\n1\n", "n\n1\n2\n", 0 },
+    { "replaced", "n\n", "n\n2\n", O_APPEND },
+    { "unchanged", "n\n", "n\njob\n2\n", O_APPEND },
+  };
+  int fds[G_N_ELEMENTS (files)];
+
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    {
+      g_autofree char *path = g_build_filename ("to", files[i].name, NULL);
+      gboolean is_replaced = g_str_equal (files[i].name, "replaced");
+
+      add_appended (f, files[i].name, "n\n", is_replaced ? "job\n" : "n\njob\n");
+      fds[i] = open (path, O_WRONLY | O_CREAT | files[i].flags, 0644);
+      write_text (fds[i], files[i].local);
+    }
+  export(f, NULL, FALSE);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_CONFLICT, "positioned replaced");
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    {
+      g_autofree char *path = g_build_filename ("to", files[i].name, NULL);
+
+      write_text (fds[i], "2\n");
+      close (fds[i]);
+      assert_content (path, files[i].expected);
+    }
+}
+
+/* A program may open the file at any time, so even one without a writer is not replaced. */
+static void
+test_appended_file_keeps_its_inode (Fixture *f, gconstpointer data)
+{
+  add_appended (f, "table", "n\n", "n\njob\n");
+  write_local ("table", "n\n", 0644);
+  g_assert_no_errno (link ("to/table", "same-inode"));
+  export(f, NULL, FALSE);
+  assert_content ("same-inode", "n\njob\n");
+}
+
+/* Leaves what an export of "table" leaves if it is killed after it has saved its journal. The
+ * local file had the line "n" then, and has gained @tail. */
+static void
+interrupt_append (Fixture *f, const char *lines, const char *tail)
+{
+  g_autofree char *output = g_strconcat ("n\n", lines, NULL);
+  g_autofree char *local = g_strconcat ("n\n", tail, NULL);
+  g_autofree char *directory = realpath ("to", NULL);
+  g_autoptr (InfAppendJournal) journal = inf_append_journal_open (
+      "job", ".infinity-abcdefgh", inf_results_get_provenance (f->results), NULL);
+
+  add_appended (f, "table", "n\n", output);
+  g_assert_no_errno (g_mkdir ("to/.infinity-abcdefgh", 0700));
+  write_local (".infinity-abcdefgh/table", output, 0644);
+  write_local ("table", local, 0644);
+
+  const InfObject *table = &inf_tree_lookup (f->manifest->outputs, "table")->object;
+  const InfAppend append
+      = { *table, *table, .is_in_place = TRUE, .local_bytes = 2, .part_offset = 2 };
+  g_assert_true (inf_append_journal_add (journal, directory, "table", &append, NULL));
+  g_assert_true (inf_append_journal_save (journal, NULL));
+}
+
+/* @data: the job's lines, the local file's after the kill, and those at the end. A dot stands for
+ *   170 characters, so that three of them fill a sector */
+static void
+test_interrupted_append (Fixture *f, gconstpointer data)
+{
+  g_autofree char *filler = g_strnfill (170, 'x');
+  g_autoptr (GString) text = g_string_new (data);
+
+  g_string_replace (text, ".", filler, 0);
+  g_auto (GStrv) parts = g_strsplit (text->str, "|", -1);
+  g_autofree char *expected = g_strconcat ("n\n", parts[2], NULL);
+  interrupt_append (f, parts[0], parts[1]);
+  for (guint i = 0; i < 2; i++)
+    {
+      export(f, NULL, FALSE);
+      assert_content ("to/table", expected);
+      g_assert_true (inf_export_summary_is_complete (f->report));
+    }
+}
+
+/* The export was killed before its write, and another job has then appended the same row. */
+static void
+test_interrupted_append_and_equal_row (Fixture *f, gconstpointer data)
+{
+  interrupt_append (f, "1\n", "");
+  g_assert_true (inf_results_finish (f->results, "job", f->manifest, NULL));
+
+  inf_record_unref (f->manifest);
+  f->manifest = inf_result_manifest_new ("other", "other", "done", "solver");
+  f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+  add_folder (f, "", "to", FALSE);
+  result_builder_free (f->builder);
+  f->builder = result_builder_new (f->results, f->manifest, NULL);
+  add_appended (f, "table", "n\n", "n\n1\n");
+  g_assert_true (inf_results_finish (f->results, "other", f->manifest, NULL));
+
+  inf_export_summary_free (inf_results_export (f->results, "other", NULL, "to", FALSE, NULL, NULL));
+  inf_export_summary_free (inf_results_export (f->results, "job", NULL, "to", FALSE, NULL, NULL));
+  assert_content ("to/table", "n\n1\n1\n");
 }
 
 static void
@@ -769,6 +897,9 @@ test_project_has_one_name (Fixture *f, gconstpointer data)
 }
 
 #define ADD(path, func) g_test_add ("/export/" path, Fixture, NULL, set_up, func, tear_down)
+#define ADD_INTERRUPTED(path, lines)                                                               \
+  g_test_add ("/export/interrupted/" path, Fixture, lines, set_up, test_interrupted_append,        \
+              tear_down)
 
 int
 main (int argc, char **argv)
@@ -796,6 +927,14 @@ main (int argc, char **argv)
   ADD ("crash-before-rename", test_append_survives_a_crash);
   g_test_add ("/export/crash-after-rename", Fixture, "", set_up, test_append_survives_a_crash,
               tear_down);
+  ADD ("open-files", test_open_files_lose_nothing);
+  ADD ("append-in-place", test_appended_file_keeps_its_inode);
+  ADD_INTERRUPTED ("before", "1\n2\n|own\n|own\n1\n2\n");
+  ADD_INTERRUPTED ("before-similar-row", "1\n2\n|1\n|1\n1\n2\n");
+  ADD_INTERRUPTED ("after", "1\n2\n|own\n1\n2\nown\n|own\n1\n2\nown\n");
+  ADD_INTERRUPTED ("within-line", "..\n..\n3\n|own\n..\n.|own\n..\n..\n3\n");
+  ADD_INTERRUPTED ("between-lines", "...\n2\n|...\nown\n|...\nown\n2\n");
+  ADD ("interrupted/equal-row", test_interrupted_append_and_equal_row);
   ADD ("provenance", test_outputs_are_recognized);
   ADD ("unsent-folders", test_unsent_folders);
   ADD ("many-unsent-folders", test_many_unsent_folders);

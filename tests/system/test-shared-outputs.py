@@ -183,6 +183,21 @@ def interrupted_tasks_append_once(grid):
     expect_lines(grid, "rows", numbers(1, 8))
 
 
+def local_programs_append_too(grid):
+    """The array finds one of the tables, and creates the other."""
+    with open(grid.folder / "found", "a", buffering=1) as found:
+        grid.script("task", f"[ $1 -le 4 ] || {HOLD}; echo $1 | tee -a found >>created")
+        array = grid.type(f"{SUBMIT} --to . --array 1-8 ./task {{}}").strip()
+        found.write("9\n")
+        await_value(lambda: (grid.folder / "created").exists(), True)
+        with open(grid.folder / "created", "a", buffering=1) as created:
+            created.write("9\n")
+            grid.finish(array)
+            for table in found, created:
+                table.write("10\n")
+    expect_lines(grid, "found created", numbers(1, 10))
+
+
 def jobs_append(grid):
     grid.write("empty", "")
     for n_runs in 1, 2:
@@ -288,7 +303,8 @@ def only_withheld_data_stays_a_warning(grid):
 if __name__ == "__main__":
     run_cases({"all": [tasks_append, tasks_conflict, unread_files_arrive_once, rewritten_files_conflict,
                        only_delivered_hidden_files_conflict, reads_count_for_their_own_task,
-                       interrupted_tasks_append_once, jobs_append, a_later_job_gets_only_delivered_rows,
+                       interrupted_tasks_append_once, local_programs_append_too, jobs_append,
+                       a_later_job_gets_only_delivered_rows,
                        a_chain_changes_its_own_files, force_replaces_the_last_table, jobs_conflict,
                        jobs_delete_only_earlier_outputs, a_write_beats_a_deletion, tasks_take_the_first_free_folder,
                        only_withheld_data_stays_a_warning]}, n_hosts=3)
