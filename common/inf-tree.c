@@ -123,7 +123,7 @@ find_problem (const InfTreeEntry *entry, const InfTreeRules *rules)
 {
   if (!rules->path_is_valid (entry->path))
     return "is not a valid path";
-  if (entry->kind > INF_ENTRY_LINK || entry->mode > 0777 || entry->write_mode > INF_WRITE_UPDATED
+  if (entry->kind > INF_ENTRY_LINK || entry->mode > 0777 || entry->write_mode > INF_WRITE_RESTARTED
       || (entry->kind != INF_ENTRY_FILE
           && (entry->mode || entry->object.size_bytes || inf_object_is_known (&entry->object))))
     return "has an invalid type, mode or size";

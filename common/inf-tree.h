@@ -21,6 +21,7 @@ typedef enum
  * @INF_WRITE_REPLACED: the job only created, truncated or renamed the file
  * @INF_WRITE_APPENDED: the job only appended to the file
  * @INF_WRITE_UPDATED: the job changed the file in another way, or in several
+ * @INF_WRITE_RESTARTED: likewise, but it discarded the old content at some point
  *
  * How a job wrote an output file. This is a hint from an untrusted host. For the mode of an input,
  * see inf_output_rule_is_submitted().
@@ -31,6 +32,7 @@ typedef enum
   INF_WRITE_REPLACED,
   INF_WRITE_APPENDED,
   INF_WRITE_UPDATED,
+  INF_WRITE_RESTARTED,
 } InfWriteMode;
 
 /**

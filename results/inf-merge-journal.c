@@ -29,7 +29,7 @@ static const InfField entry_fields[] = {
   { "mode", INF_UINT32 (InfTreeEntry, mode) },
   { "object", INF_RECORD (InfTreeEntry, object, inf_object_type) },
   { "modified-unix-ns", INF_INT64 (InfTreeEntry, mtime_unix_ns) },
-  { "write-mode", INF_UINT32 (InfTreeEntry, write_mode), .max = INF_WRITE_UPDATED },
+  { "write-mode", INF_UINT32 (InfTreeEntry, write_mode), .max = INF_WRITE_RESTARTED },
 };
 static const InfRecordType entry_type = { "merged file", INF_FIELDS (InfTreeEntry, entry_fields) };
 

@@ -12,13 +12,22 @@ inf_output_rule_is_submitted (const InfTreeEntry *input)
   return input && input->write_mode == INF_WRITE_UNKNOWN;
 }
 
+static gboolean
+discards_content (InfWriteMode mode)
+{
+  return mode == INF_WRITE_REPLACED || mode == INF_WRITE_RESTARTED;
+}
+
 /* Returns whether @version is @input (nullable) with text added at its end. */
 gboolean
 inf_output_rule_is_appended (InfOutputVersion version, const InfTreeEntry *input)
 {
   if (version.mode == INF_WRITE_APPENDED)
     return version.growth != INF_GROWTH_NONE;
-  /* An input that has gained whole lines counts too, however the job opened it. */
+  /* Such a file may start like its input by chance, as the output of a longer run does. */
+  if (discards_content (version.mode))
+    return FALSE;
+  /* Otherwise, an input that has gained whole lines counts too. */
   if (!input || version.growth != INF_GROWTH_LINES)
     return FALSE;
   /* Every file starts with an empty input, so the host's report takes precedence there. */
@@ -29,9 +38,11 @@ inf_output_rule_is_appended (InfOutputVersion version, const InfTreeEntry *input
 InfWriteMode
 inf_output_rule_chain (InfWriteMode earlier, InfWriteMode later)
 {
-  if (later != INF_WRITE_APPENDED)
+  if (discards_content (later))
     return later;
-  return earlier == INF_WRITE_REPLACED ? INF_WRITE_UPDATED : earlier;
+  if (discards_content (earlier))
+    return INF_WRITE_RESTARTED;
+  return later == INF_WRITE_APPENDED ? earlier : later;
 }
 
 /* Returns whether two tasks have each overwritten a file whose old content did not matter. A file

@@ -129,7 +129,7 @@ static const InfField input_fields[] = {
   { "link", INF_STRING (Input, target), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
   { "modified-unix-ns", INF_INT64 (Input, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS,
     .flags = INF_FIELD_OPTIONAL },
-  { "write-mode", INF_UINT32 (Input, write_mode), .max = INF_WRITE_UPDATED,
+  { "write-mode", INF_UINT32 (Input, write_mode), .max = INF_WRITE_RESTARTED,
     .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType input_type
@@ -143,7 +143,7 @@ static const InfField file_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "modified-unix-ns", INF_INT64 (Output, entry.mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
   { "host", PEER (Output, host) },
-  { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_UPDATED,
+  { "write-mode", INF_UINT32 (Output, entry.write_mode), .max = INF_WRITE_RESTARTED,
     .flags = INF_FIELD_OPTIONAL },
   { "spare", INF_BOOLEAN (Output, stays_in_result), .flags = INF_FIELD_OPTIONAL },
   { "combined", INF_BOOLEAN (Output, merge.is_combined), .flags = INF_FIELD_OPTIONAL },

@@ -215,8 +215,9 @@ classify_version (const InfResultManifest *manifest, const InfResultManifestOutp
     return VERSION_SPARE;
   if (inf_tree_lookup (manifest->inputs, inf_result_path_get_job_path (output->entry.path)))
     return VERSION_CHANGED_INPUT;
-  return output->entry.write_mode == INF_WRITE_UPDATED ? VERSION_CHANGED_NEW_FILE
-                                                       : VERSION_REPLACED;
+  InfWriteMode mode = output->entry.write_mode;
+  gboolean is_changed = mode == INF_WRITE_UPDATED || mode == INF_WRITE_RESTARTED;
+  return is_changed ? VERSION_CHANGED_NEW_FILE : VERSION_REPLACED;
 }
 
 /* Returns: (transfer container): the job paths that have other versions of this @kind, once each */

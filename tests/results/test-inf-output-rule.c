@@ -20,7 +20,7 @@ static const struct
   { INF_MEETING_APPEND, { BOTH (APPENDED, LINES), SAFE, .is_retry = TRUE } },
   { INF_MEETING_APPEND, { &empty, BOTH (APPENDED, LINES) } },
   { INF_MEETING_APPEND, { &empty, BOTH (UNKNOWN, LINES) } },
-  { INF_MEETING_APPEND, { &header, OUTPUT (REPLACED, LINES), OTHER (UPDATED, LINES) } },
+  { INF_MEETING_APPEND, { &header, OUTPUT (UNKNOWN, LINES), OTHER (UPDATED, LINES) } },
 
   { INF_MEETING_REPLACE, { &header, BOTH (APPENDED, LINES), .saw_other = TRUE } },
   { INF_MEETING_REPLACE, { &header, BOTH (UPDATED, NONE), .saw_other = TRUE } },
@@ -35,6 +35,9 @@ static const struct
   { INF_MEETING_MAY_HAVE_LOST_UPDATE, { BOTH (APPENDED, NONE), EQUAL } },
 
   { INF_MEETING_CONFLICT, { BOTH (REPLACED, NONE) } },
+  { INF_MEETING_CONFLICT, { &header, OUTPUT (REPLACED, LINES), OTHER (UPDATED, LINES) } },
+  { INF_MEETING_CONFLICT, { &header, OUTPUT (RESTARTED, LINES), OTHER (UNKNOWN, LINES) } },
+  { INF_MEETING_CONFLICT, { &header, BOTH (RESTARTED, LINES), SAFE } },
   { INF_MEETING_CONFLICT, { &header, BOTH (REPLACED, NONE), TASKS } },
   { INF_MEETING_CONFLICT, { &empty, BOTH (REPLACED, LINES), TASKS } },
   { INF_MEETING_CONFLICT, { BOTH (UPDATED, LINES), SAFE } },
@@ -63,7 +66,9 @@ test_chain (void)
   g_assert_cmpint (inf_output_rule_chain (INF_WRITE_APPENDED, INF_WRITE_APPENDED), ==,
                    INF_WRITE_APPENDED);
   g_assert_cmpint (inf_output_rule_chain (INF_WRITE_REPLACED, INF_WRITE_APPENDED), ==,
-                   INF_WRITE_UPDATED);
+                   INF_WRITE_RESTARTED);
+  g_assert_cmpint (inf_output_rule_chain (INF_WRITE_REPLACED, INF_WRITE_UPDATED), ==,
+                   INF_WRITE_RESTARTED);
   g_assert_cmpint (inf_output_rule_chain (INF_WRITE_APPENDED, INF_WRITE_REPLACED), ==,
                    INF_WRITE_REPLACED);
 }

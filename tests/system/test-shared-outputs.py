@@ -249,6 +249,16 @@ def jobs_conflict(grid):
     wait(grid, submit(grid, ":", f"--after {second}"))
 
 
+def longer_replacements_conflict(grid):
+    """Each version starts like the one that its job got."""
+    grid.type("seq 3 | tee plain >twice")
+    with together(grid) as held:
+        second = submit(grid, "seq 6 >plain; echo 1 >twice; seq 2 6 >>twice", held)
+        wait(grid, submit(grid, "seq 5 >plain; echo 1 >twice; seq 2 5 >>twice"))
+    wait(grid, second, ": plain and twice. ", status=CONFLICT)
+    expect_lines(grid, "plain twice", numbers(1, 5))
+
+
 def files(grid):
     return " ".join(sorted(str(path.relative_to(grid.folder)) for path in grid.folder.rglob("*")))
 
@@ -306,5 +316,5 @@ if __name__ == "__main__":
                        interrupted_tasks_append_once, local_programs_append_too, jobs_append,
                        a_later_job_gets_only_delivered_rows,
                        a_chain_changes_its_own_files, force_replaces_the_last_table, jobs_conflict,
-                       jobs_delete_only_earlier_outputs, a_write_beats_a_deletion, tasks_take_the_first_free_folder,
-                       only_withheld_data_stays_a_warning]}, n_hosts=3)
+                       longer_replacements_conflict, jobs_delete_only_earlier_outputs, a_write_beats_a_deletion,
+                       tasks_take_the_first_free_folder, only_withheld_data_stays_a_warning]}, n_hosts=3)

@@ -19,15 +19,26 @@ read_mode (const char *job_dir, const char *place, const InfTreeEntry *input)
       || statx (AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &info) != 0)
     return INF_WRITE_UNKNOWN;
   gboolean is_own = mark.birth_unix_ns == inf_write_mark_get_birth_unix_ns (&info);
-  /* A copied mark does not say how the input was changed. */
+  /* A copied mark does not say how the input was changed. But if it is newer than the input, the
+   * job has copied one of its own files over that. */
   if (input && !is_own)
-    return INF_WRITE_UNKNOWN;
+    {
+      gboolean is_copy = mark.birth_unix_ns > (guint64)input->mtime_unix_ns;
+
+      return is_copy && mark.kind != INF_MARK_UPDATED ? INF_WRITE_RESTARTED : INF_WRITE_UNKNOWN;
+    }
   if (mark.kind == INF_MARK_REPLACED)
     return INF_WRITE_REPLACED;
-  if (mark.kind == INF_MARK_APPENDED && is_own && mark.path_hash == inf_write_mark_hash_path (place)
-      && mark.start_bytes == (input ? input->object.size_bytes : 0))
-    return INF_WRITE_APPENDED;
-  return INF_WRITE_UPDATED;
+  if (mark.kind == INF_MARK_RESTARTED)
+    return INF_WRITE_RESTARTED;
+  if (mark.kind != INF_MARK_APPENDED)
+    return INF_WRITE_UPDATED;
+
+  guint64 input_bytes = input ? input->object.size_bytes : 0;
+  gboolean is_other_file = !is_own || mark.path_hash != inf_write_mark_hash_path (place);
+  if (is_other_file || mark.start_bytes < input_bytes)
+    return INF_WRITE_RESTARTED;
+  return mark.start_bytes == input_bytes ? INF_WRITE_APPENDED : INF_WRITE_UPDATED;
 }
 
 /**
@@ -58,7 +69,8 @@ inf_write_modes_restore (const InfTree *outputs, const InfTree *inputs, const ch
 {
   static const InfMarkKind kinds[] = { [INF_WRITE_REPLACED] = INF_MARK_REPLACED,
                                        [INF_WRITE_APPENDED] = INF_MARK_APPENDED,
-                                       [INF_WRITE_UPDATED] = INF_MARK_UPDATED };
+                                       [INF_WRITE_UPDATED] = INF_MARK_UPDATED,
+                                       [INF_WRITE_RESTARTED] = INF_MARK_RESTARTED };
 
   for (guint i = 0; i < outputs->len; i++)
     {

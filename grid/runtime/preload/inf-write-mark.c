@@ -59,6 +59,23 @@ hash_open_path (int fd, const char *root)
   return inf_write_mark_hash_path (path + strlen (root));
 }
 
+/* Returns the kind of a file that had the @old one, and is now written in the @new way. */
+static InfMarkKind
+combine (InfMarkKind old, InfMarkKind new)
+{
+  if (old == new)
+    return old;
+  /* A file that was truncated once can be truncated again. */
+  if (old == INF_MARK_REPLACED)
+    return new == INF_MARK_RESTARTED ? old : INF_MARK_RESTARTED;
+  if (old == INF_MARK_RESTARTED || new == INF_MARK_RESTARTED)
+    return INF_MARK_RESTARTED;
+  /* The task runner sets this after a read and a replacement, which each task may repeat. */
+  if (old == INF_MARK_UPDATED)
+    return old;
+  return new == INF_MARK_REPLACED ? INF_MARK_RESTARTED : INF_MARK_UPDATED;
+}
+
 /* Returns false if another process has marked the file meanwhile. */
 static bool
 try_to_mark (int fd, InfMarkKind kind, const char *root)
@@ -78,10 +95,13 @@ try_to_mark (int fd, InfMarkKind kind, const char *root)
 
   InfWriteMark mark = { kind, inf_write_mark_get_birth_unix_ns (&info), 0, info.stx_size };
   bool is_own = has_mark && old.birth_unix_ns == mark.birth_unix_ns;
-  if (is_own && (old.kind == kind || old.kind == INF_MARK_UPDATED))
+  if (is_own && combine (old.kind, kind) == old.kind)
     return true;
   if (is_own)
-    mark.kind = INF_MARK_UPDATED;
+    {
+      mark = old;
+      mark.kind = combine (old.kind, kind);
+    }
   else if (kind == INF_MARK_APPENDED)
     mark.path_hash = hash_open_path (fd, root);
   int flags = has_mark ? 0 : XATTR_CREATE;
@@ -131,22 +151,39 @@ inf_write_mark_note_truncation (int fd)
   int saved_errno = errno;
 
   fgetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark);
-  if (mark.kind == INF_MARK_APPENDED)
-    try_to_mark (fd, INF_MARK_UPDATED, "");
+  if (mark.kind == INF_MARK_APPENDED || mark.kind == INF_MARK_UPDATED)
+    try_to_mark (fd, INF_MARK_RESTARTED, "");
   errno = saved_errno;
 }
 
-/* A file that takes the place of an appended one may be a sorted or filtered version of it. Without
- * its mark, it does not count as a plain replacement. Call this before renaming. */
+static void
+mark_path (const char *path, InfMarkKind kind, int flags)
+{
+  const unsigned mask = STATX_TYPE | STATX_BTIME;
+  struct statx info;
+
+  if (syscall (SYS_statx, AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, mask, &info) != 0
+      || !S_ISREG (info.stx_mode))
+    return;
+  const InfWriteMark mark = { kind, inf_write_mark_get_birth_unix_ns (&info) };
+  lsetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, flags);
+}
+
+/* A file that takes the place of an appended one may be a sorted or filtered version of it, so it
+ * does not count as a plain replacement. Call this before renaming. */
 void
 inf_write_mark_note_rename (const char *from, const char *to)
 {
   InfWriteMark mark = { 0 };
   int saved_errno = errno;
+  bool has_mark = lgetxattr (to, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark) >= 0;
 
-  lgetxattr (to, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark);
-  if (mark.kind == INF_MARK_APPENDED || mark.kind == INF_MARK_UPDATED)
+  if (mark.kind == INF_MARK_APPENDED || mark.kind == INF_MARK_RESTARTED)
+    mark_path (from, INF_MARK_RESTARTED, 0);
+  else if (mark.kind == INF_MARK_UPDATED)
     lremovexattr (from, INF_WRITE_MARK_ATTRIBUTE);
+  else if (has_mark || errno == ENODATA)
+    inf_write_mark_note_replacement (from);
   errno = saved_errno;
 }
 
@@ -155,13 +192,7 @@ inf_write_mark_note_rename (const char *from, const char *to)
 void
 inf_write_mark_note_replacement (const char *path)
 {
-  struct statx info;
-
-  if (syscall (SYS_statx, AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &info) != 0)
-    return;
-  const InfWriteMark mark
-      = { .kind = INF_MARK_REPLACED, .birth_unix_ns = inf_write_mark_get_birth_unix_ns (&info) };
-  lsetxattr (path, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, XATTR_CREATE);
+  mark_path (path, INF_MARK_REPLACED, XATTR_CREATE);
 }
 
 /* Marks the regular file @path as updated if it counts as replaced, because it was read before.

@@ -13,6 +13,7 @@ typedef enum
   INF_MARK_REPLACED,
   INF_MARK_APPENDED,
   INF_MARK_UPDATED,
+  INF_MARK_RESTARTED,
 } InfMarkKind;
 
 /**
