@@ -30,7 +30,8 @@ infinity_opens = shared_module('infinity-opens', opens_sources,
   # The library replaces syscall(), but must not record its own calls; see inf-lookup-calls.c.
   c_args: ['-fno-sanitize=all', '-fno-stack-protector', '-Dsyscall=inf_own_syscall',
            meson.get_compiler('c').get_supported_arguments('-mno-outline-atomics')],
-  link_args: ['-nostdlib', '-fno-sanitize=all'],
+  link_args: ['-nostdlib', '-fno-sanitize=all', '-Wl,--version-script=' + opens_versions],
+  link_depends: opens_versions,
   install: true, install_dir: libexec_dir)
 
 # The helper programs are built into one directory, as they are when installed.

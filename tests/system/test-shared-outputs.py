@@ -64,6 +64,13 @@ def tasks_append(grid):
         grid.type(f"ls {STATE_DIR}/results/*-{n_runs}/from-*/scratch.log")
 
 
+def tasks_append_by_seeking(grid):
+    """Julia does this."""
+    seek = "python3 -c \"from os import *; f = open('table.csv', O_RDWR | O_CREAT); lseek(f, 0, SEEK_END); "
+    run_tasks(grid, 8, seek + "write(f, b'$N\\n')\"")
+    expect_lines(grid, "table.csv", numbers(1, 8))
+
+
 def tasks_conflict(grid):
     grid.type("echo 0 | tee count >best")
     array, later = run_tasks(grid, 4, "echo n >table.csv; echo $N >>table.csv; echo $(cat best)$N >best; "
@@ -311,8 +318,8 @@ def only_withheld_data_stays_a_warning(grid):
 
 
 if __name__ == "__main__":
-    run_cases({"all": [tasks_append, tasks_conflict, unread_files_arrive_once, rewritten_files_conflict,
-                       only_delivered_hidden_files_conflict, reads_count_for_their_own_task,
+    run_cases({"all": [tasks_append, tasks_append_by_seeking, tasks_conflict, unread_files_arrive_once,
+                       rewritten_files_conflict, only_delivered_hidden_files_conflict, reads_count_for_their_own_task,
                        interrupted_tasks_append_once, local_programs_append_too, jobs_append,
                        a_later_job_gets_only_delivered_rows,
                        a_chain_changes_its_own_files, force_replaces_the_last_table, jobs_conflict,

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -125,22 +124,72 @@ classify (int flags)
   return flags & O_EXCL ? INF_MARK_REPLACED : INF_MARK_UPDATED;
 }
 
+/* Returns: the mark of @fd, or an empty one if it has none or only a copied one */
+static InfWriteMark
+read_own_mark (int fd)
+{
+  InfWriteMark mark = { 0 };
+  struct statx info;
+
+  if (fgetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark) < 0
+      || syscall (SYS_statx, fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_BTIME, &info) != 0)
+    return (InfWriteMark){ 0 };
+  bool is_own = mark.birth_unix_ns == inf_write_mark_get_birth_unix_ns (&info);
+  return is_own ? mark : (InfWriteMark){ 0 };
+}
+
 /**
  * inf_write_mark_note_open:
  * @fd: the result of open() with @flags, which may have failed
  * @root: where the caller sees the sandbox's root directory; "" in the sandbox
  *
  * Updates the file's mark. Call this before writing. Errors are ignored.
+ *
+ * Returns: whether a seek to the end would make the file count as appended
  */
-void
+bool
 inf_write_mark_note_open (int fd, int flags, const char *root)
 {
   InfMarkKind kind = classify (flags);
   int saved_errno = errno;
 
-  if (fd >= 0 && kind != INF_MARK_NONE && !try_to_mark (fd, kind, root))
+  if (fd < 0 || kind == INF_MARK_NONE)
+    return false;
+  bool may_append = false;
+  if (kind == INF_MARK_UPDATED)
+    {
+      InfWriteMark old = read_own_mark (fd);
+
+      may_append = old.kind == INF_MARK_NONE || old.kind == INF_MARK_APPENDED;
+    }
+  if (!try_to_mark (fd, kind, root))
     try_to_mark (fd, kind, root);
   errno = saved_errno;
+  return may_append;
+}
+
+/* Takes back the mark of an inf_write_mark_note_open() that has returned true. Changes errno. */
+void
+inf_write_mark_note_seek_to_end (int fd)
+{
+  InfWriteMark mark = read_own_mark (fd);
+
+  if (mark.kind != INF_MARK_UPDATED)
+    {
+      inf_write_mark_note_open (fd, O_WRONLY | O_APPEND, "");
+      return;
+    }
+  mark.kind = INF_MARK_APPENDED;
+  if (mark.path_hash == 0)
+    mark.path_hash = hash_open_path (fd, "");
+  fsetxattr (fd, INF_WRITE_MARK_ATTRIBUTE, &mark, sizeof mark, 0);
+}
+
+/* Call this if @fd was opened for updating, and is truncated. Changes errno. */
+void
+inf_write_mark_note_restart (int fd)
+{
+  try_to_mark (fd, INF_MARK_RESTARTED, "");
 }
 
 /* Programs also rewrite a file that they have opened for appending. */

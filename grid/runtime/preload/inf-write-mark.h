@@ -1,5 +1,6 @@
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define INF_WRITE_MARK_ATTRIBUTE "user.infinity"
@@ -37,7 +38,9 @@ typedef struct
 
 struct statx;
 
-void inf_write_mark_note_open (int fd, int flags, const char *root);
+bool inf_write_mark_note_open (int fd, int flags, const char *root);
+void inf_write_mark_note_seek_to_end (int fd);
+void inf_write_mark_note_restart (int fd);
 void inf_write_mark_note_truncation (int fd);
 void inf_write_mark_note_rename (const char *from, const char *to);
 void inf_write_mark_note_replacement (const char *path);

@@ -12,7 +12,9 @@
 #include "grid/runtime/preload/inf-byte-code.h"
 #include "grid/runtime/preload/inf-directory-move.h"
 #include "grid/runtime/preload/inf-first-access.h"
+#include "grid/runtime/preload/inf-fortran.h"
 #include "grid/runtime/preload/inf-lookups.h"
+#include "grid/runtime/preload/inf-seeks.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 #include "grid/software/inf-device-paths.h"
 
@@ -41,12 +43,15 @@ static int
 watch_open (int fd, int dir, const char *path, int flags)
 {
   inf_first_access_note_open (fd, dir, path, flags, "");
-  if (fd >= 0)
-    inf_write_mark_note_open (fd, flags, "");
-  else if (flags & O_CREAT)
+  inf_seeks_forget (fd);
+  if (fd < 0 && (flags & O_CREAT))
     inf_lookups_note_failed_creation (dir, path);
-  else
+  else if (fd < 0)
     inf_lookups_note_failure (dir, path);
+
+  bool may_append = inf_write_mark_note_open (fd, flags, "");
+  if (may_append)
+    inf_seeks_watch (fd, inf_fortran_is_opening_to_append ());
   return fd;
 }
 
@@ -128,6 +133,7 @@ skip_thread_name (const char *path, int flags)
   }                                                                                                \
   INF_INTERCEPT (int, ftruncate##suffix, (int fd, off##suffix##_t size))                           \
   {                                                                                                \
+    inf_seeks_note_truncation (fd);                                                                \
     inf_write_mark_note_truncation (fd);                                                           \
     return INF_NEXT (ftruncate##suffix) (fd, size);                                                \
   }

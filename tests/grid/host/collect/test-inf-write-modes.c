@@ -14,6 +14,13 @@ typedef struct
 } Case;
 
 #define UNWATCHED "LD_PRELOAD= "
+/* Runs Perl code with the file open for updating, as F. */
+#define UPDATE(code) "perl -MFcntl -e 'sysopen F, \"f\", O_RDWR | O_CREAT; " code "'; "
+#define SEEK_APPEND UPDATE ("sysseek F, 0, 2; syswrite F, 1")
+#define FORTRAN(specifiers)                                                                        \
+  "echo \"character(9) :: p = 'Append'; open(9, file='f'" specifiers "); "                         \
+  "write(9, *) 1; end\" >a.f90; "
+#define FORTRAN_PROGRAM(specifiers) FORTRAN (specifiers) "gfortran a.f90; ./a.out; "
 
 static const Case cases[] = {
   { "sh", "echo a >>f; cat f >g; echo a >>f", INF_WRITE_APPENDED },
@@ -32,6 +39,25 @@ static const Case cases[] = {
   { "touched", "touch f; echo a >>f; touch f", INF_WRITE_APPENDED },
   { "update", "echo a 1<>f", INF_WRITE_UNKNOWN },
   { "update-append", "echo a 1<>f; echo b >>f", INF_WRITE_UPDATED },
+  { "seek", SEEK_APPEND SEEK_APPEND "echo a >>f; " SEEK_APPEND, INF_WRITE_APPENDED },
+  { "seek-to-size", UPDATE ("sysseek F, 2, 0; syswrite F, 1"), INF_WRITE_APPENDED, TRUE },
+  { "seek-back", UPDATE ("sysseek F, 0, 2; sysseek F, 0, 0; syswrite F, 1"), INF_WRITE_UPDATED },
+  { "write-seek", UPDATE ("syswrite F, 1; sysseek F, 0, 2; syswrite F, 1"), INF_WRITE_UNKNOWN },
+  { "seek-update", SEEK_APPEND "echo a 1<>f; " SEEK_APPEND, INF_WRITE_UPDATED },
+  { "replace-seek", "echo a >f; " SEEK_APPEND, INF_WRITE_RESTARTED },
+  { "fortran", FORTRAN_PROGRAM (", position=p") "./a.out", INF_WRITE_APPENDED },
+  { "fortran-access", FORTRAN_PROGRAM (", access='append'"), INF_WRITE_APPENDED },
+  { "fortran-new", FORTRAN_PROGRAM (", position='rewind'"), INF_WRITE_UNKNOWN },
+  { "fortran-overwrite", FORTRAN_PROGRAM (""), INF_WRITE_RESTARTED, TRUE },
+  /* Each module has its own copy of libgfortran. The wrong one would write to fort.9. */
+  { "fortran-modules",
+    "echo \"subroutine s; open(9, file='f', position='append'); write(9, *) 1; close(9); end\" "
+    ">a.f90; gfortran -shared -fPIC a.f90 -o a.so; rename=s/libgfortran.so/libgfortra2.so/g; "
+    "perl -pe $rename a.so >b.so; "
+    "perl -pe $rename \"$(gfortran -print-file-name=libgfortran.so.5)\" >libgfortra2.so.5; "
+    "LD_LIBRARY_PATH=. python3 -c 'from ctypes import *; "
+    "[CDLL(name).s_() for name in (\"./a.so\", \"./b.so\")]'; test $(wc -l <f) = 2",
+    INF_WRITE_APPENDED },
   { "input", "echo a >>f", INF_WRITE_APPENDED, TRUE },
   { "write", "echo a >f; echo b >f", INF_WRITE_REPLACED },
   { "write-rename", "echo a >g; mv g f", INF_WRITE_REPLACED },
@@ -56,6 +82,13 @@ static void
 test_case (gconstpointer data)
 {
   const Case *test = data;
+  g_autofree char *compiler = g_find_program_in_path ("gfortran");
+
+  if (!compiler && g_str_has_prefix (test->name, "fortran"))
+    {
+      g_test_skip ("gfortran is not installed");
+      return;
+    }
   g_autofree char *made = g_dir_make_tmp ("infinity-modes-XXXXXX", NULL);
   g_autofree char *dir = realpath (made, NULL);
   /* LD_PRELOAD cannot hold a path with a space. */

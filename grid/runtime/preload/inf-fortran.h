@@ -1,0 +1,5 @@
+#pragma once
+
+#include <stdbool.h>
+
+bool inf_fortran_is_opening_to_append (void);
