@@ -3,6 +3,7 @@
 #include "cli/inf-daemon-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-older-than.h"
+#include "cli/inf-paged-question.h"
 #include "cli/inf-progress.h"
 #include "cli/inf-remote-call.h"
 #include "cli/inf-terminal.h"
@@ -699,6 +700,36 @@ submit_again (InfDBusJobs1 *jobs, InfJobSpec *spec, GVariant *limits, GError **e
   return TRUE;
 }
 
+/* Returns whether the ended @job may be submitted again. The user decides if that would repeat
+ * rows, or tasks that a retry would leave out. */
+static gboolean
+confirm_repetition (const InfJobView *job, GError **error)
+{
+  g_autofree char *tables = inf_remedy_list_repeated (&job->remedy);
+  gboolean could_retry_tasks = job->is_array && job->can_retry;
+
+  if (!tables && !could_retry_tasks)
+    return TRUE;
+  const char *heading = job->is_array ? "Tasks that succeeded may have lacked these paths too."
+                                      : "The job can get these paths only as a new job.";
+  g_autofree char *effect
+      = tables ? g_strdup_printf (
+            "A new job would add its rows to %s again, so delete the old rows first.", tables)
+               : g_strdup ("A new job would replace their outputs.");
+  const char *question = job->is_array ? "Run all tasks again?" : "Run the job again?";
+  if (inf_paged_question_ask (heading, (char *[]){ effect, NULL }, question) == INF_ANSWER_YES)
+    return TRUE;
+  if (could_retry_tasks)
+    return inf_error_set (
+        error, INF_ERROR_CANCELLED,
+        "job %s was not submitted again" INF_HINT
+        "to run only its failed tasks with the paths, run 'infinity job retry %s'",
+        job->name, job->name);
+  return inf_error_set (error, INF_ERROR_CANCELLED,
+                        "job %s was not submitted again" INF_HINT "later jobs will get the paths",
+                        job->name);
+}
+
 /* Asks about the paths that the job @name has missed. A job that cannot be retried, as after its
  * success, is submitted again.
  *
@@ -715,7 +746,7 @@ send_missing (InfDBusJobs1 *jobs, const char *name, GVariant *limits, int *ret_s
     return FALSE;
   if (job->remedy.is_retry)
     return TRUE;
-  if (submit_again (jobs, spec, limits, error))
+  if (confirm_repetition (job, error) && submit_again (jobs, spec, limits, error))
     *ret_status = INF_EXIT_SUCCESS;
   return FALSE;
 }

@@ -83,9 +83,8 @@ inf_remedy_text_format_label (const InfRemedy *remedy)
     }
 }
 
-/* Returns: (transfer full) (nullable): what the label of @remedy leaves out */
-char *
-inf_remedy_text_describe (const InfRemedy *remedy)
+static char *
+describe (const InfRemedy *remedy)
 {
   static const char *const sentences[INF_N_REMEDIES] = {
     [INF_REMEDY_RETRIES] = N_ ("A job with retries would move to a free node, and start again."),
@@ -137,4 +136,19 @@ inf_remedy_text_describe (const InfRemedy *remedy)
       return g_strdup_printf (_ ("The retry will get %s."), amount);
     }
   return sentences[remedy->code] ? g_strdup (_ (sentences[remedy->code])) : NULL;
+}
+
+/* Returns: (transfer full) (nullable): what the label of @remedy leaves out */
+char *
+inf_remedy_text_describe (const InfRemedy *remedy)
+{
+  g_autofree char *text = describe (remedy);
+  g_autofree char *tables = inf_remedy_list_repeated (remedy);
+
+  if (!tables)
+    return g_steal_pointer (&text);
+  /* Translators: %s is a list of paths */
+  g_autofree char *warning = g_strdup_printf (
+      _ ("A new job would add its rows to %s again, so delete the old rows first."), tables);
+  return g_strjoin (" ", text ?: "", warning, NULL);
 }

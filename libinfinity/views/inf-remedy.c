@@ -47,6 +47,9 @@ static const InfField fields[] = {
             "hosts lack; or a model of GPU" },
   { "retry", INF_BOOLEAN (InfRemedy, is_retry),
     .help = "Whether it retries the job, instead of submitting a new one" },
+  { "repeated", INF_STRV (InfRemedy, repeated), .flags = INF_FIELD_OPTIONAL,
+    .help = "If it sends paths with a new job, the first 100 files to which that would append the "
+            "same rows again" },
 };
 
 const InfRecordType inf_remedy_type
@@ -115,13 +118,12 @@ inf_remedy_sends_more (const InfRemedy *remedy)
   return remedy->code >= INF_REMEDY_SEND_FILES;
 }
 
-/* Returns: (transfer full): the names of @remedy for a message, on one line */
-char *
-inf_remedy_list_paths (const InfRemedy *remedy)
+static char *
+list_paths (char **names)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  for (char **name = remedy->names; name && *name; name++)
+  for (char **name = names; name && *name; name++)
     {
       g_autofree char *abbreviated = inf_display_path (*name);
       g_autofree char *safe = inf_sanitize_path (abbreviated);
@@ -130,4 +132,18 @@ inf_remedy_list_paths (const InfRemedy *remedy)
     }
   g_auto (GStrv) paths = g_strv_builder_end (builder);
   return inf_display_strv (paths);
+}
+
+/* Returns: (transfer full): the names of @remedy for a message, on one line */
+char *
+inf_remedy_list_paths (const InfRemedy *remedy)
+{
+  return list_paths (remedy->names);
+}
+
+/* Returns: (transfer full) (nullable): likewise, the files whose rows would repeat */
+char *
+inf_remedy_list_repeated (const InfRemedy *remedy)
+{
+  return remedy->repeated && remedy->repeated[0] ? list_paths (remedy->repeated) : NULL;
 }

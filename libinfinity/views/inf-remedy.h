@@ -60,6 +60,7 @@ typedef struct
   guint64 value;
   char **names;
   gboolean is_retry;
+  char **repeated;
 } InfRemedy;
 
 extern const char *const inf_remedy_names[]; /* ends with NULL */
@@ -69,5 +70,6 @@ GVariant *inf_remedy_get_setting (const InfRemedy *remedy, const char **ret_key)
 gboolean inf_remedy_needs_edit (const InfRemedy *remedy);
 gboolean inf_remedy_sends_more (const InfRemedy *remedy);
 char *inf_remedy_list_paths (const InfRemedy *remedy);
+char *inf_remedy_list_repeated (const InfRemedy *remedy);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRemedy, inf_record_unref)

@@ -233,7 +233,7 @@ missed_test = find_program('test-missed-files.py')
 test('grid-missed-files', missed_test,
   args: [meson.project_build_root(), 'quiet_miss', 'every_host_and_task', 'tasks_that_did_without',
     'own_files_are_not_named', 'dishonest_list', 'replaced_project', 'damaged_table', 'flood', 'optional_command',
-    'healthy_shell'],
+    'only_failed_tasks_run_again', 'repeated_rows_need_a_yes', 'healthy_shell'],
   suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 400, depends: grid_programs, priority: 1)
 test('grid-missed-software', missed_test,
   args: [meson.project_build_root(), 'errors_in_a_file', 'array_errors_in_a_file', 'header_and_library',

@@ -57,10 +57,11 @@ class Case:
     def copy_folder(self):
         return shutil.copytree(self.folder, tempfile.mkdtemp(dir=self.folder.parent), symlinks=True, dirs_exist_ok=True)
 
-    def send_missing(self, reply):
-        """Follows the last job's hint, and returns what the terminal shows."""
+    def send_missing(self, *replies):
+        """Follows the last job's hint, and returns what the terminal shows. The last reply is repeated."""
+        left = iter(replies)
         line = "infinity job retry --send-missing || true"
-        return terminal.converse(self.lab, SUBMITTER, self.folder, line, lambda _: f"{reply}\n")
+        return terminal.converse(self.lab, SUBMITTER, self.folder, line, lambda _: f"{next(left, replies[-1])}\n")
 
     def compare(self, command, pattern, options="", first="true", then="true", threads=1):
         """Runs `first`, the command and `then` both ways. `pattern` must find the same, non-empty

@@ -71,6 +71,30 @@ def tasks_that_did_without(case):
     assert case.type("cat out1 out2 out3") == "7\n" * 3
 
 
+def only_failed_tasks_run_again(case):
+    case.type("echo 7 >~/divisor")
+    case.write("task", '#!/bin/sh -e\n[ $1 != 4 ] || cat "$HOME/$(echo divisor)"\necho $1 >>t.csv\n')
+    assert "--send-missing" in run(case, "--array 1-6 ./task {}")
+    assert "Retrying" in case.send_missing("y")
+    case.type("infinity job wait")
+    assert case.type("sort t.csv") == case.type("seq 6")
+
+
+def repeated_rows_need_a_yes(case):
+    """The first task does without the file. A retry in between must not hide that."""
+    case.type("echo 7 >~/offset")
+    case.write("task", '#!/bin/sh -e\ncat "$HOME/$(echo offset)" || [ $1 = 1 ]\necho $1 >>t.csv\n')
+    assert "--send-missing" in run(case, "--name rows --array 1-2%1 ./task {}")
+    case.type("infinity job retry rows-1; ! infinity job wait rows-1")
+    shown = case.send_missing("y", "n")
+    assert "add its rows to t.csv again" in shown and "run 'infinity job retry rows-1'" in shown, shown
+    case.type("! infinity job show rows-2")
+    case.type("rm t.csv")
+    assert "Run all tasks again?" in case.send_missing("y")
+    case.type("infinity job wait")
+    assert case.type("sort t.csv") == "1\n2\n"
+
+
 def own_files_are_not_named(case):
     case.write("input", "1\n")
     case.write(".hydra/config", "1\n")
@@ -325,6 +349,8 @@ NEEDS = {
     quiet_miss: ("/usr/bin/python3", "python3"),
     every_host_and_task: SHELL,
     tasks_that_did_without: SHELL,
+    only_failed_tasks_run_again: SHELL,
+    repeated_rows_need_a_yes: SHELL,
     own_files_are_not_named: SHELL,
     dishonest_list: SHELL,
     replaced_project: SHELL,

@@ -111,6 +111,16 @@ offer_other_gpu (InfRemedy *remedy, const InfJobContext *context, const InfJob *
   remedy->value = job->spec->gpus;
 }
 
+/* Returns whether tasks of @job have succeeded that may have lacked the paths of @remedy. A retry
+ * would keep their outputs. */
+static gboolean
+has_doubtful_tasks (const InfRemedy *remedy, const InfJob *job)
+{
+  if (!inf_remedy_sends_more (remedy) || !inf_job_is_array (job) || job->tasks.counts.n_done == 0)
+    return FALSE;
+  return remedy->code != INF_REMEDY_SEND_FILES || inf_notices_is_miss_tolerated (&job->notices);
+}
+
 /**
  * inf_view_choose_remedy:
  * @cause: (nullable): the one that users see
@@ -149,10 +159,9 @@ inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
     offer_other_gpu (remedy, context, job);
 
   remedy->is_retry = can_retry && remedy->code != INF_REMEDY_NONE;
-  /* A retry would keep the outputs of finished tasks, which may have lacked the same paths. */
-  gboolean has_doubtful_tasks
-      = inf_remedy_sends_more (remedy) && inf_job_is_array (job) && job->tasks.counts.n_done > 0;
-  if (inf_remedy_needs_edit (remedy) || has_doubtful_tasks)
+  if (inf_remedy_needs_edit (remedy) || has_doubtful_tasks (remedy, job))
     remedy->is_retry = FALSE;
+  if (inf_remedy_sends_more (remedy) && !remedy->is_retry)
+    inf_set_strv (&remedy->repeated, g_strdupv (job->delivery.appended));
   return remedy;
 }

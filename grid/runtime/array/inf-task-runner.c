@@ -6,6 +6,7 @@
 #include "grid/runtime/array/inf-task-writes.h"
 #include "grid/runtime/mpi/inf-batch-protocol.h"
 #include "grid/runtime/mpi/inf-step-exec.h"
+#include "grid/runtime/preload/inf-lookups.h"
 #include "grid/runtime/slurm/inf-script-runner.h"
 #include "grid/runtime/step/inf-step-clock.h"
 #include "grid/runtime/step/inf-step-error.h"
@@ -502,6 +503,8 @@ end_task (Task *task)
   bool has_failed = task->is_timed_out || status != 0;
   batch.state->has_failed_task |= has_failed;
   inf_task_writes_report (has_failed);
+  if (!has_failed)
+    inf_lookups_note_successful_task ();
   inf_task_report_add ("%s %d %lld", task->is_timed_out ? "timeout" : "end", status, run_us);
   batch.state->phase = INF_BATCH_PHASE_IDLE;
   return true;

@@ -11,6 +11,8 @@
 #define INF_LOOKUP_MAX_MISSES_IN_FOLDER 200
 /* Precedes a host name in the text. The slash makes all host names count as one folder. */
 #define INF_LOOKUP_HOST_PREFIX "host:/"
+/* Takes the place of a path's first slash until an array task succeeds without that path. */
+#define INF_LOOKUP_UNTOLERATED '!'
 #define INF_LOOKUP_N_SLOTS 16384
 #define INF_LOOKUP_N_ACCESSES 262144
 
@@ -21,7 +23,9 @@
  * @hashes: a hash set of the paths in @text; 0 marks a free slot
  * @text: absolute paths that were not found, each followed by a NUL. A process that is killed while
  *   it adds one leaves more NULs. The paths may contain "." and "..". Between them are the host
- *   names that were not resolved, each after %INF_LOOKUP_HOST_PREFIX
+ *   names that were not resolved, each after %INF_LOOKUP_HOST_PREFIX. See also
+ *   %INF_LOOKUP_UNTOLERATED
+ * @misses: for each of @hashes, where the path is in @text, and the last task that missed it
  * @task_number: counts the array tasks that have started in the sandbox
  * @accesses: what the current task did first with each file; see inf-first-access.c
  *
@@ -34,6 +38,11 @@ typedef struct
   _Atomic uint8_t n_misses[INF_LOOKUP_N_SLOTS];
   _Atomic uint32_t hashes[INF_LOOKUP_N_SLOTS];
   char text[INF_LOOKUP_MAX_TEXT_BYTES];
+  struct
+  {
+    _Atomic uint32_t start;
+    _Atomic uint32_t task_number;
+  } misses[INF_LOOKUP_N_SLOTS];
   _Atomic uint32_t task_number;
   _Atomic uint64_t accesses[INF_LOOKUP_N_ACCESSES];
 } InfLookupTable;

@@ -110,23 +110,26 @@ is_worth_recording (const char *path)
   return is_library || strstr (path, "bin/") || strstr (path, "/include/");
 }
 
-/* Returns: whether @hash was new, and the set had space for it */
-static bool
-add_hash (InfLookupTable *table, uint64_t hash)
+/* @may_add: whether @hash may be added if it is new
+ * Returns: the slot of @hash, or -1 if it has none */
+static int
+find_slot (InfLookupTable *table, uint64_t hash, bool may_add, bool *ret_is_new)
 {
   uint32_t value = (uint32_t)(hash >> 32) | 1;
 
   for (unsigned i = 0; i < MAX_PROBES; i++)
     {
-      _Atomic uint32_t *slot = &table->hashes[(hash + i) % INF_LOOKUP_N_SLOTS];
-      uint32_t found = *slot;
+      int slot = (int)((hash + i) % INF_LOOKUP_N_SLOTS);
+      uint32_t found = table->hashes[slot];
 
-      if (found == 0 && atomic_compare_exchange_strong (slot, &found, value))
-        return true;
-      if (found == value)
-        return false;
+      if (found == 0 && !may_add)
+        return -1;
+      *ret_is_new
+          = found == 0 && atomic_compare_exchange_strong (&table->hashes[slot], &found, value);
+      if (*ret_is_new || found == value)
+        return slot;
     }
-  return false;
+  return -1;
 }
 
 /* @path: absolute. It is modified and then restored */
@@ -148,16 +151,45 @@ record_miss (char *path)
   InfLookupTable *table = is_worth_recording (path) ? inf_lookups_get_table () : NULL;
   uint32_t size_bytes = (uint32_t)strlen (path) + 1;
 
-  if (!table || table->text_bytes >= INF_LOOKUP_MAX_TEXT_BYTES)
+  if (!table)
     return;
   _Atomic uint8_t *n_misses = &table->n_misses[hash_folder (path) % INF_LOOKUP_N_SLOTS];
-  if (*n_misses >= INF_LOOKUP_MAX_MISSES_IN_FOLDER
-      || !add_hash (table, inf_write_mark_hash_path (path)))
+  bool has_space = table->text_bytes < INF_LOOKUP_MAX_TEXT_BYTES
+                   && *n_misses < INF_LOOKUP_MAX_MISSES_IN_FOLDER;
+  bool is_new;
+  int slot = find_slot (table, inf_write_mark_hash_path (path), has_space, &is_new);
+  if (slot < 0)
     return;
+  uint32_t task_number = table->task_number;
+  if (table->misses[slot].task_number != task_number)
+    table->misses[slot].task_number = task_number;
+  if (!is_new)
+    return;
+
   atomic_fetch_add (n_misses, 1);
   uint32_t start = atomic_fetch_add (&table->text_bytes, size_bytes);
-  if (start <= INF_LOOKUP_MAX_TEXT_BYTES - size_bytes)
-    memcpy (table->text + start, path, size_bytes);
+  table->misses[slot].start = start;
+  if (start > INF_LOOKUP_MAX_TEXT_BYTES - size_bytes)
+    return;
+  memcpy (table->text + start, path, size_bytes);
+  if (task_number > 0 && *path == '/')
+    table->text[start] = INF_LOOKUP_UNTOLERATED;
+}
+
+/* Records that the current array task has succeeded without the paths that it has missed. */
+void
+inf_lookups_note_successful_task (void)
+{
+  InfLookupTable *table = inf_lookups_get_table ();
+
+  for (unsigned i = 0; table && i < INF_LOOKUP_N_SLOTS; i++)
+    {
+      if (table->misses[i].task_number != table->task_number)
+        continue;
+      uint32_t start = table->misses[i].start;
+      if (start < INF_LOOKUP_MAX_TEXT_BYTES && table->text[start] == INF_LOOKUP_UNTOLERATED)
+        table->text[start] = '/';
+    }
 }
 
 /* These functions are not inlined, so that only a failed call needs the stack for a path. */

@@ -13,3 +13,4 @@ void inf_lookups_note_failure (int dir, const char *path);
 void inf_lookups_note_failed_creation (int dir, const char *path);
 void inf_lookups_note_failed_command (const char *name);
 void inf_lookups_note_failed_host (const char *name);
+void inf_lookups_note_successful_task (void);

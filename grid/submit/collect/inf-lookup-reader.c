@@ -63,6 +63,8 @@ add_to_run (InfRun *run, const InfMissedPaths *missed)
   g_auto (InfBatchReport) report = { 0 };
 
   inf_notices_add_missed (&run->notices, missed->paths, missed->software);
+  if (run->batch.positions)
+    inf_notices_add_tolerated (&run->notices, missed->tolerated);
   if (!missed->software[0] || !run->batch.positions)
     return;
   inf_batch_report_update (&report, &run->batch, run->log.path);

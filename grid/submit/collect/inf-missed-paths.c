@@ -27,6 +27,7 @@ typedef struct
   gint64 launched_unix_us;
   GPtrArray *search_dirs; /* the entries of PATH and the other variables that select software */
   GPtrArray *paths;
+  GPtrArray *tolerated;
   GPtrArray *software;
 } Search;
 
@@ -34,6 +35,7 @@ void
 inf_missed_paths_free (InfMissedPaths *missed)
 {
   g_strfreev (missed->paths);
+  g_strfreev (missed->tolerated);
   g_strfreev (missed->software);
   g_free (missed);
 }
@@ -147,12 +149,19 @@ may_be_named (const Search *search, const char *path, const char *real, const st
   return inf_mention_may_be_offered (&mention, real, search->spec, search->findings);
 }
 
-/* @lookup: untrusted, but absolute */
+static gboolean
+has_path (GPtrArray *paths, const char *path)
+{
+  return g_ptr_array_find_with_equal_func (paths, path, g_str_equal, NULL);
+}
+
+/* @lookup: untrusted, but starts with a slash or %INF_LOOKUP_UNTOLERATED */
 static void
 examine (Search *search, const char *lookup)
 {
   const unsigned mask = STATX_TYPE | STATX_MODE | STATX_SIZE | STATX_CTIME | STATX_BTIME;
-  g_autofree char *path = g_canonicalize_filename (lookup, NULL);
+  g_autofree char *absolute = g_strconcat ("/", lookup + 1, NULL);
+  g_autofree char *path = g_canonicalize_filename (absolute, NULL);
   struct statx info;
 
   if (inf_path_is_system_state (path) || !g_utf8_validate (path, -1, NULL))
@@ -164,12 +173,15 @@ examine (Search *search, const char *lookup)
     return;
   if (S_ISREG (info.stx_mode) && inf_path_is_in_system (path) && add_if_packaged (search, path))
     return;
-  if (search->paths->len == INF_NOTICES_MAX_MISSED_PATHS
-      || g_ptr_array_find_with_equal_func (search->paths, path, g_str_equal, NULL))
-    return;
-  g_autofree char *real = inf_path_resolve (path);
-  if (may_be_named (search, path, real, &info))
-    g_ptr_array_add (search->paths, g_strdup (path));
+  if (search->paths->len < INF_NOTICES_MAX_MISSED_PATHS && !has_path (search->paths, path))
+    {
+      g_autofree char *real = inf_path_resolve (path);
+
+      if (may_be_named (search, path, real, &info))
+        g_ptr_array_add (search->paths, g_strdup (path));
+    }
+  if (*lookup == '/' && has_path (search->paths, path) && !has_path (search->tolerated, path))
+    g_ptr_array_add (search->tolerated, g_strdup (path));
 }
 
 /**
@@ -197,6 +209,7 @@ inf_missed_paths_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFind
     .finder = finder,
     .launched_unix_us = launched_unix_us,
     .paths = g_ptr_array_new_null_terminated (1, g_free, TRUE),
+    .tolerated = g_ptr_array_new_null_terminated (1, g_free, TRUE),
     .software = g_ptr_array_new_null_terminated (1, g_free, TRUE),
   };
   gsize size_bytes;
@@ -213,7 +226,7 @@ inf_missed_paths_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFind
 
       if (g_cancellable_is_cancelled (cancellable))
         break;
-      if (is_complete && text[start] == '/')
+      if (is_complete && (text[start] == '/' || text[start] == INF_LOOKUP_UNTOLERATED))
         {
           examine (&search, text + start);
           n_examined++;
@@ -223,6 +236,7 @@ inf_missed_paths_find (GBytes *lookups, const InfJobSpec *spec, const InfJobFind
 
   InfMissedPaths *missed = g_new0 (InfMissedPaths, 1);
   missed->paths = (char **)g_ptr_array_free (search.paths, FALSE);
+  missed->tolerated = (char **)g_ptr_array_free (search.tolerated, FALSE);
   missed->software = (char **)g_ptr_array_free (search.software, FALSE);
   return missed;
 }

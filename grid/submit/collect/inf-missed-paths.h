@@ -6,6 +6,7 @@
 /**
  * InfMissedPaths:
  * @paths: the user's files and folders; absolute, valid UTF-8, in the order of the lookups
+ * @tolerated: those of @paths that not only failed array tasks have missed
  * @software: the commands, headers and libraries of packages, as items for inf_missing_from_text()
  *
  * What a job did not find, although this node has it.
@@ -13,6 +14,7 @@
 typedef struct
 {
   char **paths;
+  char **tolerated;
   char **software;
 } InfMissedPaths;
 

@@ -109,6 +109,7 @@ static const InfField run_fields[] = {
     .flags = INF_FIELD_OPTIONAL },
   { "not-found", INF_STRV (InfRun, notices.not_found), .flags = INF_FIELD_OPTIONAL },
   { "missed-hosts", INF_STRV (InfRun, notices.missed_hosts), .flags = INF_FIELD_OPTIONAL },
+  { "tolerated-paths", INF_STRV (InfRun, notices.tolerated_paths), .flags = INF_FIELD_OPTIONAL },
 };
 
 static gboolean
@@ -168,6 +169,7 @@ static const InfField delivery_fields[] = {
   { "accepted-folders", INF_STRV (InfJobDelivery, accepted_folders), .flags = INF_FIELD_OPTIONAL },
   { "accepted-count", INF_UINT32 (InfJobDelivery, n_accepted), .flags = INF_FIELD_OPTIONAL },
   { "accepted-bytes", INF_UINT64 (InfJobDelivery, accepted_bytes), .flags = INF_FIELD_OPTIONAL },
+  { "appended", INF_STRV (InfJobDelivery, appended), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_job_delivery_type

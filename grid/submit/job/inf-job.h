@@ -29,6 +29,7 @@ typedef struct
   char **unsent_folders; /* see inf_output_folders_find_unsent() */
   guint n_copied;        /* the files and links in @output_folders */
   guint64 copied_bytes;
+  char **appended; /* the first outputs whose lines a new job would add again */
 
   /* The outputs outside the job's folders; see #InfOutputOffer. */
   guint n_offered;      /* those that are not delivered yet */

@@ -4,6 +4,7 @@
 #include "common/inf-hint.h"
 #include "grid/runtime/preload/inf-lookup-table.h"
 #include "grid/software/inf-missing.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <string.h>
 
@@ -22,6 +23,7 @@ static const InfField fields[] = {
   { "remedy", INF_ENUM (InfNotices, remedy, inf_remedy_names) },
   { "not-found", INF_STRV (InfNotices, not_found), .flags = INF_FIELD_OPTIONAL },
   { "missed-hosts", INF_STRV (InfNotices, missed_hosts), .flags = INF_FIELD_OPTIONAL },
+  { "tolerated-paths", INF_STRV (InfNotices, tolerated_paths), .flags = INF_FIELD_OPTIONAL },
 };
 
 const InfRecordType inf_notices_type = { "job notices", INF_FIELDS (InfNotices, fields) };
@@ -65,6 +67,26 @@ inf_notices_add_missed (InfNotices *self, char **paths, char **software)
 {
   add_distinct (&self->missed_paths, paths, INF_NOTICES_MAX_MISSED_PATHS);
   add_distinct (&self->missed_software, software, INF_MISSING_MAX_MESSAGES);
+}
+
+void
+inf_notices_add_tolerated (InfNotices *self, char **paths)
+{
+  add_distinct (&self->tolerated_paths, paths, INF_NOTICES_MAX_MISSED_PATHS);
+}
+
+/* Returns whether an array task may have succeeded without one of the missed paths. */
+gboolean
+inf_notices_is_miss_tolerated (const InfNotices *self)
+{
+  /* A full list may lack some. */
+  if (g_strv_length (self->tolerated_paths) == INF_NOTICES_MAX_MISSED_PATHS)
+    return TRUE;
+  for (char **tolerated = self->tolerated_paths; *tolerated; tolerated++)
+    for (char **missed = self->missed_paths; *missed; missed++)
+      if (inf_path_is_within (*missed, *tolerated) || inf_path_is_within (*tolerated, *missed))
+        return TRUE;
+  return FALSE;
 }
 
 /* @name: untrusted; @length bytes */
@@ -121,14 +143,17 @@ inf_notices_add_all (InfNotices *self, const InfNotices *other)
   inf_notices_copy_not_found (self, other);
 }
 
-/* Forgets what a new attempt makes obsolete. A bill is still missing then. */
+/* Forgets what a new attempt makes obsolete. A bill is still missing then, and the tasks that have
+ * succeeded don't run again. */
 void
 inf_notices_reset (InfNotices *self)
 {
   g_auto (GStrv) lines = list_lines (self);
+  g_auto (GStrv) tolerated = g_strdupv (self->tolerated_paths);
 
   inf_record_clear (&inf_notices_type, self);
   inf_record_init (&inf_notices_type, self);
+  inf_notices_add_tolerated (self, tolerated);
   for (char **line = lines; *line; line++)
     if (strstr (*line, MISSING_BILL_TEXT))
       inf_notices_add (self, *line);
@@ -165,6 +190,7 @@ inf_notices_copy_not_found (InfNotices *self, const InfNotices *other)
 {
   add_distinct (&self->not_found, other->not_found, INF_MISSING_MAX_MESSAGES);
   inf_notices_add_missed (self, other->missed_paths, other->missed_software);
+  inf_notices_add_tolerated (self, other->tolerated_paths);
   add_distinct (&self->missed_hosts, other->missed_hosts, INF_NOTICES_MAX_MISSED_HOSTS);
   inf_notices_suggest (self, other->remedy);
 }

@@ -11,6 +11,7 @@
  * InfNotices:
  * @text: (nullable): messages about the result, one per line
  * @missed_paths: what the program did not find, although this node has it; see #InfMissedPaths
+ * @tolerated_paths: those that an array task has missed without failing, in any attempt
  * @missed_software: likewise
  * @missed_hosts: the internet host names that it tried to resolve without internet access
  * @not_found: the software that the program has reported as missing, although it succeeded
@@ -22,6 +23,7 @@ typedef struct
 {
   char *text;
   char **missed_paths;
+  char **tolerated_paths;
   char **missed_software;
   char **missed_hosts;
   char **not_found;
@@ -35,6 +37,8 @@ void inf_notices_add_all (InfNotices *self, const InfNotices *other);
 void inf_notices_reset (InfNotices *self);
 
 void inf_notices_add_missed (InfNotices *self, char **paths, char **software);
+void inf_notices_add_tolerated (InfNotices *self, char **paths);
+gboolean inf_notices_is_miss_tolerated (const InfNotices *self);
 void inf_notices_add_missed_hosts (InfNotices *self, GBytes *lookups);
 void inf_notices_add_not_found (InfNotices *self, const char *const *items);
 void inf_notices_suggest (InfNotices *self, InfRemedyCode remedy);

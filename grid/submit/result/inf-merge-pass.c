@@ -10,6 +10,7 @@
 #include "results/inf-output-folders.h"
 #include "results/inf-result-path.h"
 
+#define MAX_APPENDED_OUTPUTS 100
 #define MAX_FAILED_OUTPUTS 100
 
 /* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
@@ -427,6 +428,34 @@ note_failed_outputs (InfJob *job, const InfResultManifest *manifest)
   inf_job_set_findings (job, findings);
 }
 
+/* Returns: (transfer full): the value of #InfJobDelivery.appended */
+static char **
+list_appended (const InfMergePass *self)
+{
+  const InfResultManifest *manifest = self->job.manifest;
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+  guint n_paths = 0;
+
+  for (guint i = 0; self->report && i < manifest->outputs->len; i++)
+    {
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+      const char *job_path = inf_result_path_get_job_path (output->entry.path);
+      gboolean is_appended
+          = output->entry.write_mode == INF_WRITE_APPENDED || output->merge.is_combined;
+
+      if (!is_appended || output->merge.state != INF_OUTPUT_EXPORTED)
+        continue;
+      if (inf_export_is_bookkeeping (job_path)
+          || inf_job_patterns_match (manifest->log_patterns, job_path))
+        continue;
+      g_strv_builder_add (paths, inf_export_get_shown_path (job_path));
+      n_paths++;
+      if (n_paths == MAX_APPENDED_OUTPUTS)
+        break;
+    }
+  return g_strv_builder_end (paths);
+}
+
 /* Returns whether the result has a file that is worth pointing the user to. */
 static gboolean
 has_outputs (const InfMergePass *self)
@@ -474,6 +503,7 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
   inf_set_string (&job->notices.text, notice->text->len > 0 ? g_strdup (notice->text->str) : NULL);
   inf_set_strv (&job->notices.missed_paths, g_strdupv (self->missed_paths));
   note_failed_outputs (job, manifest);
+  inf_set_strv (&job->delivery.appended, list_appended (self));
   inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);
   inf_job_delivery_set_folders (job, has_outputs (self), self->unsent_folders);
   inf_job_delivery_set_offered (job, g_hash_table_size (self->offered));
