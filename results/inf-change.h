@@ -14,8 +14,8 @@ typedef enum
 
 /**
  * InfFileWriters:
- * @path: the job path of an output
- * @has_failed: whether a task that failed has written it
+ * @path: the job path of an output, or of a removed file
+ * @has_failed: whether a task that failed has written or removed it
  * @has_finished: whether a task that succeeded has written it
  * @task: (nullable): the value of the only task that wrote it, if it is a picture
  *

@@ -72,6 +72,8 @@ static const InfField fields[] = {
   { "harmless-count", INF_UINT64 (InfMergeRecord, n_harmless) },
   { "creating-attempt", INF_UINT32 (InfMergeRecord, creating_attempt) },
   { "match", INF_BOOLEAN (InfMergeRecord, has_match) },
+  { "final-removals", INF_STRV (InfMergeRecord, final_removals), .max = G_MAXINT32,
+    .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType record_type
     = { "merged change", INF_FIELDS (InfMergeRecord, fields), .max_size_bytes = G_MAXINT32 };

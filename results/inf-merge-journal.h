@@ -12,6 +12,7 @@
  * @missing: (element-type InfResultManifestMissing): the new entries
  * @removed: the inputs that the run removed. Earlier outputs at these paths are gone. An entry that
  *   starts with "/" is a path in the result, and not a job path
+ * @final_removals: those of @removed that successful array tasks made. No retry repeats them
  *
  * An atomic update of an unfinished result. The other fields are the manifest's.
  */
@@ -27,6 +28,7 @@ typedef struct
   GPtrArray *inputs;
   GPtrArray *missing;
   char **removed;
+  char **final_removals;
   guint64 n_missing;
   guint64 n_temporary;
   guint64 n_harmless;

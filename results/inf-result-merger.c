@@ -38,6 +38,9 @@
 /* In a record's removals, this starts a path in the result, as opposed to a job path. */
 #define RESULT_PATH_MARK "/"
 
+/* In place of the attempt of a removal, this says that it counts in all later ones. */
+#define EVERY_ATTEMPT G_MAXUINT
+
 typedef InfResultManifestOutput Output;
 
 struct _InfResultMerger
@@ -167,6 +170,8 @@ note_record (InfResultMerger *self, const InfMergeRecord *record)
   for (char **removal = record->removed; *removal; removal++)
     g_hash_table_insert (self->removed, g_strdup (skip_mark (*removal)),
                          GUINT_TO_POINTER (record->attempt));
+  for (char **removal = record->final_removals; *removal; removal++)
+    g_hash_table_insert (self->removed, g_strdup (*removal), GUINT_TO_POINTER (EVERY_ATTEMPT));
   for (guint i = 0; i < record->outputs->len; i++)
     {
       const Output *output = record->outputs->pdata[i];
@@ -353,6 +358,24 @@ inf_result_merger_load (InfResults *results, const char *name, GError **error)
         output->merge = merged->merge;
     }
   return g_steal_pointer (&manifest);
+}
+
+/* Returns: (transfer full): the job paths that successful tasks of the array @name have removed;
+ *   none if its result cannot be read */
+char **
+inf_result_merger_list_final_removals (InfResults *results, const char *name)
+{
+  g_autoptr (InfResultMerger) self = inf_result_merger_new (results);
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+  GHashTableIter iter;
+  gpointer path, attempt;
+
+  inf_result_merger_read (self, name, NULL);
+  g_hash_table_iter_init (&iter, self->removed);
+  while (g_hash_table_iter_next (&iter, &path, &attempt))
+    if (GPOINTER_TO_UINT (attempt) == EVERY_ATTEMPT)
+      g_strv_builder_add (paths, path);
+  return g_strv_builder_end (paths);
 }
 
 /* Opens and locks the result's folder, which is created if necessary. */
@@ -1460,6 +1483,22 @@ list_input (InfResultMerger *self, const char *job_path, GPtrArray *inputs)
     g_ptr_array_add (inputs, input);
 }
 
+/* Returns: (transfer full): the value of #InfMergeRecord.final_removals. Only the first host knows
+ *   which task has removed a file */
+static char **
+select_final_removals (InfResultMerger *self, const InfChange *change, char **removed)
+{
+  g_autoptr (GStrvBuilder) paths = g_strv_builder_new ();
+
+  if (!change || !change->is_first_host || change->kind != INF_CHANGE_FINISHED)
+    return g_strv_builder_end (paths);
+  for (char **removal = removed; *removal; removal++)
+    if (!g_str_has_prefix (*removal, RESULT_PATH_MARK)
+        && !g_hash_table_contains (self->writers, *removal))
+      g_strv_builder_add (paths, *removal);
+  return g_strv_builder_end (paths);
+}
+
 /* Commits the state of @outputs to the journal.
  * @change: (nullable): the one that was merged, and that has @removed these paths */
 static gboolean
@@ -1469,8 +1508,14 @@ write_record (InfResultMerger *self, const InfChange *change, InfTree *outputs, 
   const InfResultManifest *manifest = self->manifest;
   g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
   g_autoptr (GPtrArray) missing = g_ptr_array_new ();
-  InfMergeRecord record
-      = { .outputs = outputs, .inputs = inputs, .missing = missing, .removed = removed };
+  g_auto (GStrv) final_removals = select_final_removals (self, change, removed);
+  InfMergeRecord record = {
+    .outputs = outputs,
+    .inputs = inputs,
+    .missing = missing,
+    .removed = removed,
+    .final_removals = final_removals,
+  };
 
   g_assert (is_open (self));
   if (change)

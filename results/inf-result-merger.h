@@ -49,5 +49,6 @@ gboolean inf_result_merger_complete (InfResultMerger *self, const InfTree *proje
 
 const InfTree *inf_result_merger_read (InfResultMerger *self, const char *name, GError **error);
 InfResultManifest *inf_result_merger_load (InfResults *results, const char *name, GError **error);
+char **inf_result_merger_list_final_removals (InfResults *results, const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultMerger, inf_result_merger_free)

@@ -623,7 +623,11 @@ read_project_again (Submission *retry, GError **error)
   snapshot->has_complete_checkpoint = old->has_complete_checkpoint;
   snapshot->first_attempt = retry->job->attempt + 1;
   /* The job may have saved no result, or the user may have removed it. */
-  inf_project_changes_find (snapshot, old, spec, result ? result->outputs : NULL, findings);
+  g_auto (GStrv) removals = NULL;
+  if (result && result->removed[0])
+    removals = inf_result_merger_list_final_removals (retry->context->results, retry->job->name);
+  inf_project_changes_find (snapshot, old, spec, result ? result->outputs : NULL, removals,
+                            findings);
   return snapshot;
 }
 

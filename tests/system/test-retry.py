@@ -170,6 +170,19 @@ def restored_file_is_not_removed_again(grid):
     expect(grid.read("seen"), "new\n")
 
 
+def deletions_of_finished_tasks_count(grid):
+    """An earlier job has made the files. Task 3 fails after it has removed two that its retry needs."""
+    make = ("infinity run -q --no-software --input . --to . /bin/sh -c "
+            "'mkdir todo done lib; for i in $(seq 6); do echo $i >todo/$i; done; touch lib/a'")
+    fail_once = "[ $i != 3 ] || [ $(cat code) = 0 ] || { rm todo/3; mv lib /tmp; exit 1; }"
+    for name, tasks, choice in ("by-index", "1-6", "$i"), ("in-turn", "1-6%1", "$(ls todo | head -1)"):
+        script = f"i=$SLURM_ARRAY_TASK_ID; {fail_once}; mv todo/{choice} done/"
+        job = fail(grid, name, f"--array {tasks}", script, before=f"touch code; {make}")
+        done = retry(grid, job)
+        assert done.status == 0, done
+        expect(sorted(grid.read_all("*/*")), [f"done/{i}" for i in range(1, 7)] + ["lib/a"])
+
+
 def retry_sees_the_project_as_it_is(grid):
     """The failed attempt does something, the user does something, and the retry writes what it sees."""
     remove_result = "infinity results rm $JOB"
@@ -222,6 +235,6 @@ if __name__ == "__main__":
     run_cases({"all": [all_kinds_keep_their_files, files_are_named_without_a_result,
                        old_conflict_does_not_fail_the_retry, unsent_table_keeps_its_rows, unsent_table_keeps_other_rows,
                        finished_rows_arrive_once_elsewhere, user_decides_on_checkpoints,
-                       restored_file_is_not_removed_again, retry_sees_the_project_as_it_is,
-                       deleted_output_is_made_again_elsewhere, rows_of_other_hosts_stay,
+                       restored_file_is_not_removed_again, deletions_of_finished_tasks_count,
+                       retry_sees_the_project_as_it_is, deleted_output_is_made_again_elsewhere, rows_of_other_hosts_stay,
                        file_and_folder_change_places, withheld_file_is_backed_up]}, n_hosts=3)

@@ -18,8 +18,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Reports the files that failed tasks wrote, so that the user can check them. A savepoint cannot
- * tell, because it has the work of many tasks. inotify saves scanning the folder after each.
+/* Reports the files that failed tasks wrote or removed, for the user and for a retry. A savepoint
+ * cannot tell, because it has the work of many tasks. inotify saves scanning the folder after each.
  *
  * Also reports which task wrote a picture, so that the apps can label it.
  *
@@ -29,7 +29,8 @@
 #define MAX_OPEN_DIRS 16
 #define MAX_PICTURES 20000
 /* IN_ACCESS would overflow the queue as soon as a task reads two files in turns. */
-#define WATCHED_EVENTS (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_CLOSE_NOWRITE)
+#define WATCHED_EVENTS (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_CLOSE_NOWRITE | REMOVAL_EVENTS)
+#define REMOVAL_EVENTS (IN_DELETE | IN_MOVED_FROM)
 #define EVENTS_BYTES 16384
 
 typedef struct
@@ -40,8 +41,9 @@ typedef struct
   bool may_be_reported_partial; /* the submitter may believe that only failed tasks wrote it */
   bool has_finished_writer;     /* a successful task has written it */
   bool is_rewritten;            /* a task has read it and then changed it */
-  unsigned n_records;           /* how many `wrote` records name it */
-  unsigned last_reader;         /* the number of the last task that inotify saw reading it, or 0 */
+  bool is_removed;
+  unsigned n_records;   /* how many `wrote` records name it */
+  unsigned last_reader; /* the number of the last task that inotify saw reading it, or 0 */
 } File;
 
 static struct
@@ -136,6 +138,40 @@ note_read (const char *path)
     (*node)->last_reader = folder.task_number;
 }
 
+/* Reports @file if a failed task has just removed it. A retry of that task may need it. */
+static void
+check_removal (File *file)
+{
+  char text[2 * PATH_MAX];
+  struct stat info;
+
+  if (file->is_removed || lstat (file->path, &info) == 0)
+    return;
+  file->is_removed = true;
+  if (!folder.has_failed)
+    return;
+  snprintf (text, sizeof text, "M %s", file->path);
+  inf_task_report_add_data ("wrote", text, strlen (text));
+}
+
+static void
+note_removal (const char *path)
+{
+  const File key = { .path = path };
+  File **node = tfind (&key, &folder.files, compare_paths);
+
+  if (node)
+    check_removal (*node);
+}
+
+/* The callback of twalk(), for removals whose events are lost. */
+static void
+check_node (const void *node, VISIT order, int depth)
+{
+  if (order == postorder || order == leaf)
+    check_removal (*(File *const *)node);
+}
+
 static bool
 is_read_only (const char *dir)
 {
@@ -203,6 +239,7 @@ visit (const char *path, const struct stat *info, int type, struct FTW *walk)
       file->may_be_reported_partial = true;
       file->has_finished_writer = true;
     }
+  file->is_removed = false;
   file->mtime_ns = mtime_ns;
   file->size_bytes = info->st_size;
 
@@ -262,6 +299,8 @@ visit_events (const char *events, size_t size_bytes)
         snprintf (path, sizeof path, "%s", folder.watched[event->wd]);
       if (event->mask & IN_CLOSE_NOWRITE)
         note_read (path);
+      else if (event->mask & REMOVAL_EVENTS)
+        note_removal (path);
       else
         nftw (path, visit, MAX_OPEN_DIRS, FTW_PHYS | FTW_ACTIONRETVAL);
       offset += sizeof *event + event->len;
@@ -315,6 +354,9 @@ inf_task_writes_report (bool has_failed)
         folder.lacks_events = true;
     }
   if (folder.lacks_events)
-    scan ();
+    {
+      scan ();
+      twalk (folder.files, check_node);
+    }
   inf_task_report_add_last_file (inf_last_file_get ());
 }

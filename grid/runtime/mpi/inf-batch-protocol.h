@@ -12,6 +12,7 @@
  *   wrote SIZE TIME           followed by "KIND PATH", like output. KIND is F if the task has
  *                             failed, or M if a successful task wrote that file too. S says that a
  *                             successful task wrote a picture, or a file that was reported as F.
+ *                             M also names a file or folder that a failed task has removed.
  *                             L names a failed task's last file, by its relative path
  *   end STATUS MICROSECONDS   the task has exited; STATUS is as in a shell
  *   timeout STATUS MICROSECONDS   likewise, after it was stopped at its time limit

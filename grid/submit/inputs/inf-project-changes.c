@@ -180,6 +180,17 @@ list_carried (const Comparison *self, const InfFileList *files, gboolean is_modi
   return carried;
 }
 
+/* Adds the @removals of successful tasks to @carried, if the array's next batch would have started
+ * without those @files too. */
+static void
+carry_removals (const Comparison *self, char **removals, const InfTree *files, InfFileList *carried)
+{
+  for (char **path = removals; path && *path; path++)
+    if (inf_tree_lookup (self->before, *path) && !inf_tree_lookup (files, *path)
+        && !has_changed (self, *path))
+      g_ptr_array_add (carried->removed, g_strdup (*path));
+}
+
 /* Takes the files that the user has deleted out of the job's failed outputs. */
 static void
 drop_deleted_outputs (const InfJobSpec *spec, const InfTree *inputs, InfJobFindings *findings)
@@ -205,6 +216,7 @@ drop_deleted_outputs (const InfJobSpec *spec, const InfTree *inputs, InfJobFindi
  * @old: the job's previous snapshot
  * @outputs: (nullable) (element-type InfResultManifestOutput): the job's result, with the state of
  *   each output
+ * @removals: (nullable): see inf_result_merger_list_final_removals()
  * @findings: receives the first of the changed files, and their number. It loses the failed
  *   outputs that are gone
  *
@@ -212,7 +224,8 @@ drop_deleted_outputs (const InfJobSpec *spec, const InfTree *inputs, InfJobFindi
  */
 void
 inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
-                          const InfJobSpec *spec, const InfTree *outputs, InfJobFindings *findings)
+                          const InfJobSpec *spec, const InfTree *outputs, char **removals,
+                          InfJobFindings *findings)
 {
   g_autoptr (GHashTable) delivered = list_delivered (spec, outputs, old->first_attempt);
   g_autoptr (InfFileList) before = inf_job_snapshot_list_project (old);
@@ -239,6 +252,7 @@ inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
   inf_set_strv (&findings->changed, g_strdupv ((char **)changed->pdata));
 
   g_autoptr (InfFileList) carried = list_carried (&comparison, old->files, findings->n_changed > 0);
+  carry_removals (&comparison, removals, old->files->files, carried);
   if (carried->files->len + carried->removed->len > 0)
     inf_job_snapshot_add_outputs (snapshot, carried);
   drop_deleted_outputs (spec, snapshot->files->files, findings);

@@ -4,5 +4,5 @@
 #include "results/inf-result-manifest.h"
 
 void inf_project_changes_find (InfJobSnapshot *snapshot, const InfJobSnapshot *old,
-                               const InfJobSpec *spec, const InfTree *outputs,
+                               const InfJobSpec *spec, const InfTree *outputs, char **removals,
                                InfJobFindings *findings);

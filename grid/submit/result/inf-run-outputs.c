@@ -558,6 +558,33 @@ subtract (InfChange *change, const InfFileList *base, const InfTree *inputs)
   subtract_missing (all, base, change->files);
 }
 
+/* Adds the removals of @change that failed tasks may have made to its writers. */
+static void
+add_failed_removals (InfChange *change, const GPtrArray *writers)
+{
+  g_autoptr (GHashTable) failed = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (guint i = 0; i < writers->len; i++)
+    {
+      const InfFileWriters *file = writers->pdata[i];
+
+      if (file->has_failed)
+        g_hash_table_add (failed, file->path);
+    }
+  for (guint i = 0; i < change->files->removed->len; i++)
+    {
+      const InfFileWriters file = { change->files->removed->pdata[i], .has_failed = TRUE };
+      g_autofree char *reported = g_strdup (file.path);
+      char *slash;
+
+      /* A folder that was renamed is reported without its files. */
+      while (!g_hash_table_contains (failed, reported) && (slash = strrchr (reported, '/')))
+        *slash = '\0';
+      if (g_hash_table_contains (failed, reported))
+        inf_record_list_add (change->writers, &inf_file_writers_type, &file);
+    }
+}
+
 /* Completes a @change of @batch, which has all of a host's files so far.
  * @base: (nullable): the first host's files at the batch's last change */
 static void
@@ -588,6 +615,7 @@ describe_tasks (InfChange *change, const InfRun *batch, const InfTree *inputs,
       if (inf_tree_lookup (change->files->files, file->path))
         g_ptr_array_add (change->writers, inf_record_ref (file));
     }
+  add_failed_removals (change, writers);
 }
 
 /**
