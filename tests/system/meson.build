@@ -405,6 +405,9 @@ mpi_io = executable('mpi-io', 'folder/mpi-io.c', dependencies: mpi_dep)
 test('grid-shared-folder', shared_folder_test,
   args: [meson.project_build_root(), 'cases_between_two_mounts', 'hostile_client'],
   suite: ['lab', 'fuse'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
+test('grid-shared-mappings', shared_folder_test,
+  args: [meson.project_build_root(), 'one_host_at_a_time_maps_a_file'],
+  suite: ['lab', 'fuse', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
 test('grid-shared-folder-slow', shared_folder_test, args: meson.project_build_root(),
   suite: ['slow', 'timed'], protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
 

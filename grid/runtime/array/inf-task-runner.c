@@ -111,6 +111,7 @@ typedef struct
   long long exit_us;
   bool is_timed_out;    /* whether its grace period has begun */
   bool may_lack_memory; /* whether the OOM killer may have hit one of its processes */
+  uint32_t n_earlier_mapping_conflicts;
 } Task;
 
 static bool
@@ -301,6 +302,7 @@ start_task (Task *task)
   char **argv = expand_command (index, value);
   set_variables (atoll (index));
   inf_task_writes_start_task ();
+  task->n_earlier_mapping_conflicts = inf_step_count_mapping_conflicts ();
   task->start_us = inf_step_now_us ();
   task->pid = spawn (argv, output[1], errors[1]);
   task->fds[OUTPUT] = output[0];
@@ -469,6 +471,11 @@ finish_output (Task *task)
     return status;
   if (!is_output_whole)
     return EXIT_FAILURE;
+  if (inf_step_count_mapping_conflicts () != task->n_earlier_mapping_conflicts)
+    {
+      inf_task_report_add_message (INF_STEP_MAPPING_CONFLICT_TEXT);
+      return EXIT_FAILURE;
+    }
   if (stub_error)
     {
       inf_task_report_add_message (stub_error);

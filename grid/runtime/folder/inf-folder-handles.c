@@ -39,6 +39,7 @@ handle_free (gpointer data)
     closedir (handle->listing);
   else
     close (handle->fd);
+  inf_folder_fd_clear (&handle->mapping_lock_fd);
   g_free (handle);
 }
 
@@ -100,7 +101,9 @@ inf_folder_handles_add (InfFolderHandles *handles, guint64 node_id, int fd)
       g_array_set_clear_func (file->owners, lock_owner_clear);
       g_hash_table_insert (handles->files, &file->node_id, file);
     }
-  *handle = (InfFolderHandle){ .id = ++handles->last_id, .node_id = node_id, .fd = fd };
+  *handle = (InfFolderHandle){
+    .id = ++handles->last_id, .node_id = node_id, .fd = fd, .mapping_lock_fd = -EBADF
+  };
   g_ptr_array_add (file->handles, handle);
   return handle;
 }

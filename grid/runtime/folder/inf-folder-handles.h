@@ -14,6 +14,7 @@ typedef enum
 
 /**
  * InfFolderHandle:
+ * @mapping_lock_fd: from inf_mapping_lock_take(), or negative
  * @is_cached: whether the client reads through its page cache
  * @listing: (nullable): the directory stream, if the file is a directory; owns @fd
  * @unsent: (nullable): the directory entry that did not fit in the last READDIRPLUS reply
@@ -26,6 +27,7 @@ typedef struct
   guint64 id;
   guint64 node_id;
   int fd;
+  int mapping_lock_fd;
   InfFolderLeaseState lease;
   gboolean is_cached;
   DIR *listing;

@@ -1,5 +1,7 @@
 #include "grid/runtime/folder/inf-folder-message.h"
 
+#include "grid/runtime/preload/inf-mapping-lock.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
@@ -50,6 +52,7 @@ static const Shape shapes[] = {
   [FUSE_SETLK] = { HANDLE, sizeof (struct fuse_lk_in) },
   [FUSE_SETLKW] = { HANDLE, sizeof (struct fuse_lk_in) },
   [FUSE_FLUSH] = { HANDLE, sizeof (struct fuse_flush_in) },
+  [FUSE_IOCTL] = { HANDLE, sizeof (struct fuse_ioctl_in) },
   [FUSE_RELEASE] = { NOTICE, sizeof (struct fuse_release_in) },
   [FUSE_OPENDIR] = { NODE, sizeof (struct fuse_open_in) },
   [FUSE_READDIRPLUS] = { HANDLE, sizeof (struct fuse_read_in) },
@@ -107,6 +110,12 @@ check_numbers (const InfFolderRequest *request)
     }
 }
 
+static gboolean
+is_known_ioctl (guint32 command)
+{
+  return command == INF_MAPPING_IOCTL_LOCK || command == INF_MAPPING_IOCTL_FAIL;
+}
+
 static guint64
 count_data_bytes (const InfFolderRequest *request)
 {
@@ -141,6 +150,8 @@ inf_folder_request_decode (InfFolderRequest *request, const guint8 *data, gsize 
     return -EPROTO;
   memcpy (&request->in, data, shape->body_bytes);
   data += shape->body_bytes;
+  if (opcode == FUSE_IOCTL && !is_known_ioctl (request->in.ioctl.cmd))
+    return -ENOTTY;
   for (guint i = 0; i < shape->n_names; i++)
     {
       const guint8 *nul = memchr (data, '\0', (gsize)(end - data));

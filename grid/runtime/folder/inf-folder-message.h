@@ -60,6 +60,7 @@ typedef struct
     struct fuse_fsync_in fsync;
     struct fuse_getattr_in getattr;
     struct fuse_interrupt_in interrupt;
+    struct fuse_ioctl_in ioctl;
     struct fuse_link_in link;
     struct fuse_lk_in lock;
     struct fuse_lseek_in lseek;

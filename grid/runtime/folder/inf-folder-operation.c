@@ -1,6 +1,7 @@
 #include "grid/runtime/folder/inf-folder-operation.h"
 
 #include "grid/runtime/preload/inf-first-access.h"
+#include "grid/runtime/preload/inf-mapping-lock.h"
 #include "grid/runtime/preload/inf-write-mark.h"
 
 #include <limits.h>
@@ -480,6 +481,23 @@ lock_range (InfFolderOperation *self, InfFolderHandle *handle)
 }
 
 static int
+control_mapping (InfFolderOperation *self, InfFolderHandle *handle)
+{
+  struct fuse_ioctl_out *out = self->reply;
+
+  *out = (struct fuse_ioctl_out){ 0 };
+  if (self->request->in.ioctl.cmd == INF_MAPPING_IOCTL_FAIL)
+    {
+      inf_mapping_lock_note_conflict ();
+      return sizeof *out;
+    }
+  /* Each client has its own server process. */
+  if (handle->mapping_lock_fd < 0)
+    handle->mapping_lock_fd = inf_mapping_lock_take (handle->fd, (unsigned)getpid ());
+  return handle->mapping_lock_fd < 0 ? handle->mapping_lock_fd : (int)sizeof *out;
+}
+
+static int
 perform_on_handle (InfFolderOperation *self, guint64 handle_id)
 {
   const InfFolderRequest *request = self->request;
@@ -513,6 +531,8 @@ perform_on_handle (InfFolderOperation *self, guint64 handle_id)
     case FUSE_SETLKW:
       return request->in.lock.lk_flags & FUSE_LK_FLOCK ? lock_whole (self, handle->fd)
                                                        : lock_range (self, handle);
+    case FUSE_IOCTL:
+      return control_mapping (self, handle);
     case FUSE_READDIRPLUS:
       return read_listing (self, handle);
     case FUSE_FLUSH:

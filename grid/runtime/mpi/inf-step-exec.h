@@ -2,9 +2,12 @@
 
 #include "common/inf-slurm-options.h"
 #include "grid/runtime/mpi/inf-step-protocol.h"
+#include "grid/runtime/preload/inf-lookup-table.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +15,9 @@
 #include <unistd.h>
 
 #define INF_STEP_EXIT_LAUNCHER_CALLED 126
+#define INF_STEP_MAPPING_CONFLICT_TEXT                                                             \
+  "Two hosts tried to map one file for writing, which would lose data. Use one host, or "          \
+  "ordinary writes; in SQLite, don't use WAL mode.\n"
 
 /* Returns the line that explains why a program has failed, or NULL unless it has called one of the
  * stubs. The stub for sbatch writes its name to the file @marker_path, and mpirun writes XML. */
@@ -26,6 +32,21 @@ inf_step_explain_marker (const char *marker_path)
     return INF_SLURM_NEEDS_WORKFLOW_TEXT "\n";
   return "The program called a launcher such as mpirun, which cannot run inside a job. "
          "Pass the MPI program itself to 'infinity run'.\n";
+}
+
+/* Returns: how many mappings were refused on this host, or by its server */
+static inline uint32_t
+inf_step_count_mapping_conflicts (void)
+{
+  int fd = open (INF_LOOKUP_TABLE_PATH, O_RDONLY | O_CLOEXEC);
+  uint64_t value = 0;
+
+  if (fd < 0)
+    return 0;
+  ssize_t n = pread (fd, &value, sizeof value, offsetof (InfLookupTable, mapping_conflicts));
+  close (fd);
+  uint32_t n_conflicts = (uint32_t)value;
+  return n == sizeof value && value == INF_LOOKUP_CONFLICT_TAG + n_conflicts ? n_conflicts : 0;
 }
 
 /* Like execvp(), but searches the working directory after PATH, as Slurm and Open MPI do. */

@@ -13,6 +13,8 @@
 #define INF_LOOKUP_HOST_PREFIX "host:/"
 /* Takes the place of a path's first slash until an array task succeeds without that path. */
 #define INF_LOOKUP_UNTOLERATED '!'
+/* Keeps a stray write to the table from failing the job. */
+#define INF_LOOKUP_CONFLICT_TAG UINT64_C (0x6d6d617000000000)
 #define INF_LOOKUP_N_SLOTS 16384
 #define INF_LOOKUP_N_ACCESSES 262144
 
@@ -28,6 +30,8 @@
  * @misses: for each of @hashes, where the path is in @text, and the last task that missed it
  * @task_number: counts the array tasks that have started in the sandbox
  * @accesses: what the current task did first with each file; see inf-first-access.c
+ * @mapping_conflicts: 0, or %INF_LOOKUP_CONFLICT_TAG plus the number of refused mappings; see
+ *   inf-mapping-lock.h
  *
  * A file in memory that all processes of a sandbox map and update without locks. It starts as all
  * zero. The job can write anything to it.
@@ -45,4 +49,5 @@ typedef struct
   } misses[INF_LOOKUP_N_SLOTS];
   _Atomic uint32_t task_number;
   _Atomic uint64_t accesses[INF_LOOKUP_N_ACCESSES];
+  _Atomic uint64_t mapping_conflicts;
 } InfLookupTable;

@@ -16,6 +16,12 @@
 
 #define MAX_PROBES 32
 #define DEFAULT_SEARCH_PATH "/bin:/usr/bin"
+/* The library replaces mmap(), but the table needs no lock. */
+#ifdef SYS_mmap2
+#define MMAP SYS_mmap2
+#else
+#define MMAP SYS_mmap
+#endif
 
 /* Nothing in these is ever sent. */
 static const char *const kernel_dirs[] = { "/proc/", "/sys/", "/dev/", "/infinity/", NULL };
@@ -34,7 +40,8 @@ inf_lookups_get_table (void)
   if (fd < 0)
     return NULL;
   /* Two threads may each map it. Both mappings show the same memory. */
-  void *mapping = mmap (NULL, sizeof *table, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  void *mapping
+      = (void *)syscall (MMAP, NULL, sizeof *table, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0L);
   syscall (SYS_close, fd);
   if (mapping != MAP_FAILED)
     table = mapping;

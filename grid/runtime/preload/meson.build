@@ -1,4 +1,4 @@
-write_mark_source = files('inf-first-access.c', 'inf-lookups.c', 'inf-write-mark.c')
+write_mark_source = files('inf-first-access.c', 'inf-lookups.c', 'inf-mapping-lock.c', 'inf-write-mark.c')
 
 opens_sources = write_mark_source + files(
   'inf-byte-code.c',
@@ -8,6 +8,7 @@ opens_sources = write_mark_source + files(
   'inf-job-control.c',
   'inf-listing.c',
   'inf-lookup-calls.c',
+  'inf-mapping-calls.c',
   'inf-resolver-calls.c',
   'inf-seeks.c',
   'infinity-opens.c')

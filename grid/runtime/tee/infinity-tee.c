@@ -71,6 +71,7 @@ typedef struct
 
 /* This file exists once a rank of this launch has called a launcher. */
 static char marker_path[sizeof INF_STEP_MARKER_FILE + 16];
+static uint32_t n_earlier_mapping_conflicts;
 static volatile sig_atomic_t is_in_grace;
 
 /* Tries the program in each of the colon-separated @dirs. Returns if none has it. */
@@ -151,13 +152,19 @@ stay_during_grace (void)
 }
 
 /* Returns the exit status that a shell would report for the program. Most scripts ignore the
- * failure of a launcher, so a program that has called one fails even if it has returned 0. */
+ * failure of a launcher, so a program that has called one fails even if it has returned 0. So does
+ * one whose process was refused a mapping. */
 static int
 judge_exit (int wait_status)
 {
   int status = inf_step_exit_status (wait_status);
   const char *explanation = inf_step_explain_marker (marker_path);
 
+  if (status == 0 && inf_step_count_mapping_conflicts () != n_earlier_mapping_conflicts)
+    {
+      fputs (INF_STEP_MAPPING_CONFLICT_TEXT, stderr);
+      return EXIT_FAILURE;
+    }
   if (status != 0 || !explanation)
     return status;
   fputs (explanation, stderr);
@@ -571,6 +578,7 @@ main (int argc, char **argv)
   const char *launch = getenv (INF_STEP_LAUNCH_VARIABLE) ?: "";
 
   snprintf (marker_path, sizeof marker_path, INF_STEP_MARKER_FILE "%.10s", launch);
+  n_earlier_mapping_conflicts = inf_step_count_mapping_conflicts ();
   if (!strstr (name, "tee"))
     return run_launcher_stub (name, argv);
   if (argc < 2)

@@ -44,11 +44,11 @@ class Trial:
     def infinity(self, *args, host=SUBMITTER):
         return self.lab.on(host, "env", "-C", str(self.folder), self.lab.infinity, *args)
 
-    def fail(self, *args):
-        """Runs a command that must exit with status 125, and returns its standard error."""
+    def fail(self, *args, status=125):
+        """Runs a command that must exit with this status, and returns its standard error."""
         done = subprocess.run(self.lab.command(SUBMITTER, "env", "-C", str(self.folder), self.lab.infinity, *args),
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-        assert done.returncode == 125, done
+        assert done.returncode == status, done
         return done.stderr
 
     def options(self, n_hosts):
@@ -369,6 +369,38 @@ def cancelled_rank_keeps_mapped_writes(trial):
     trial.infinity("job", "cancel", trial.job)
     trial.fail("job", "wait", trial.job)
     assert (trial.folder / "mapped").read_bytes().count(b"x") == 4 << 20
+
+
+MAPPER = """import mmap, os, sys, time
+def wait(name):
+    while not os.path.exists(name):
+        time.sleep(0.02)
+rank, order, overlaps = os.environ["SLURM_PROCID"], sys.argv[1], sys.argv[2] == "overlap"
+if rank in order:
+    turn = order.index(rank)
+    wait(f"turn{turn}")
+    with open("mapped", "r+b") as file, mmap.mmap(file.fileno(), 0) as pages:
+        pages[turn] = ord(rank)
+        if overlaps:
+            os.mkdir("turn1" if turn == 0 else "ended")
+            wait("ended")
+    os.makedirs(f"turn{turn + 1}", exist_ok=True)
+    wait("ended" if overlaps else f"turn{len(order)}")
+"""
+
+
+@test
+def one_host_at_a_time_maps_a_file(trial):
+    """The script ignores the failure of its ranks."""
+    (trial.folder / "map.py").write_text(MAPPER)
+    (trial.folder / "job.sh").write_text("#!/bin/sh\n#SBATCH -N 3 -n 3\n"
+                                         "printf ... >mapped; rm -rf ended turn*; mkdir turn0\n"
+                                         'srun sh -c "/usr/bin/python3 map.py $1 $2 || touch ended"\ntrue\n')
+    for order in "01", "10", "12":
+        printed = trial.fail("run", "--wait", *trial.options(3), "job.sh", order, "overlap", status=1)
+        assert re.search("cannot map '.*/mapped' for writing", printed) and "Two hosts tried" in printed, printed
+    trial.run(3, "job.sh", "102", "in-turn")
+    assert (trial.folder / "mapped").read_text() == "102"
 
 
 def kill_in_mid_write(trial, host):
