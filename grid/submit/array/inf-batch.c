@@ -307,7 +307,7 @@ is_catching_up (const InfBatch *self, gint64 now_us)
 }
 
 /* Updates the durations in #InfBatch, and whether the report is current.
- * @has_advanced: whether the run's state has changed, or a task has started or ended */
+ * @has_advanced: see #InfBatch.stalled_us */
 static void
 update_times (InfBatch *self, gboolean has_advanced)
 {
@@ -349,9 +349,12 @@ inf_batch_update (InfBatch *self, const InfTaskTable *table)
   guint progress = measure_progress (report);
 
   inf_batch_report_update (report, &self->run->batch, self->run->log.path);
-  gboolean has_advanced = measure_progress (report) != progress || self->run->state != self->state;
+  gboolean has_transferred = self->run->in_state.n_advances != self->n_advances;
+  gboolean has_advanced
+      = measure_progress (report) != progress || self->run->state != self->state || has_transferred;
   update_times (self, has_advanced);
   self->state = self->run->state;
+  self->n_advances = self->run->in_state.n_advances;
 
   report->running.run_us = self->stalled_us;
   report->running.host = self->host;

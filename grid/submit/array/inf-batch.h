@@ -14,7 +14,8 @@ typedef enum
  * InfBatch:
  * @positions: (element-type guint32): for each place in its list, the task's position in the array
  * @host: as in #InfTaskRow
- * @stalled_us: for how long it has neither changed its state nor started or ended a task
+ * @stalled_us: for how long it has not changed its state, transferred files, or started or ended a
+ *   task
  * @silent_us: for how long its host has not replied, while this node was online, or has
  *   suspended it
  * @age_us: the most running time that would be lost with it
@@ -42,6 +43,7 @@ typedef struct
 
   /*< private >*/
   InfJobState state; /* of the run, at the last update */
+  guint n_advances;  /* likewise */
   gboolean is_contended;
   GCancellable *download;   /* NULL unless a savepoint is being downloaded */
   GAsyncResult *downloaded; /* (nullable): keeps the files of the last one in the store */

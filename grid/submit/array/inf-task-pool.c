@@ -51,7 +51,7 @@ get_max_stall_us (const InfTaskPool *self, const InfBatch *batch)
 
   if (!has_mean && inf_batch_get_running (batch))
     return stall_us + (gint64)batch->run->batch.task_limit_us;
-  /* It is transferring files, and the tasks' mean does not say how long that takes. */
+  /* It is preparing or listing files, and the tasks' mean does not say how long that takes. */
   if (!has_mean || batch->report.is_done)
     return stall_us + G_TIME_SPAN_MINUTE + batch->age_us / AGE_PER_DELAY;
   return stall_us;

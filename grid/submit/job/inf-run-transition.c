@@ -118,6 +118,8 @@ inf_run_transition_note_progress (InfRunTransition *transition, const InfJobEven
   run->in_state.transferred = event->transfer.fraction;
   run->in_state.status = inf_sanitize_line (event->transfer.text, -1, MAX_STATUS_BYTES);
   run->in_state.is_blocked = event->transfer.is_blocked;
+  if (!event->transfer.is_blocked)
+    run->in_state.n_advances++;
   run->in_state.silent_host = NULL;
 }
 

@@ -44,6 +44,7 @@ typedef struct
   InfJobPhase phase;
   char *status;       /* transfer progress, or why the job is blocked */
   double transferred; /* the completed part of that transfer, or 0 */
+  guint n_advances;   /* how often a transfer has made progress */
   gboolean is_blocked;
   InfJobHost *silent_host; /* the host that blocks the job by not replying, or NULL */
   gboolean is_overdue;     /* that host has probably failed */

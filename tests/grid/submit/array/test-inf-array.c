@@ -194,6 +194,31 @@ test_overdue_task_is_repeated_once (Fixture *f, gconstpointer indices)
 }
 
 static void
+test_slow_transfer_is_not_repeated (Fixture *f, gconstpointer indices)
+{
+  static const InfJobState states[] = { INF_JOB_STAGING, INF_JOB_COLLECTING };
+  const InfJobEvent event = { INF_JOB_EVENT_TRANSFER_PROGRESS, .transfer.text = "files" };
+  InfBatch *batch = add_batch (f, 0, 0, "");
+
+  for (guint i = 0; i < G_N_ELEMENTS (states); i++)
+    {
+      if (states[i] == INF_JOB_COLLECTING)
+        receive (batch, "@task start 0\n@task end 0 1\n@task done\n", -1);
+      batch->run->state = states[i];
+      inf_batch_update (batch, f->table);
+
+      batch->updated_us -= G_TIME_SPAN_DAY;
+      g_ptr_array_unref (inf_run_handle (batch->run, 1, 1, &event));
+      inf_batch_update (batch, f->table);
+      assert_demand (f, 0, 0);
+
+      batch->updated_us -= G_TIME_SPAN_DAY;
+      inf_batch_update (batch, f->table);
+      assert_demand (f, 0, 1);
+    }
+}
+
+static void
 test_limit_counts_running_batches (Fixture *f, gconstpointer indices)
 {
   assert_demand (f, 2, 0);
@@ -342,6 +367,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
+  add_test ("slow-transfer", "1-1", test_slow_transfer_is_not_repeated);
   add_test ("report-arrives-in-pieces", "1-4", test_report_arrives_in_pieces);
   add_test ("false-reports-are-invalid", "1-4", test_false_reports_are_invalid);
   add_test ("only-a-retry-queues-failed-tasks", "9,0-4:2,2", test_only_a_retry_queues_failed_tasks);
