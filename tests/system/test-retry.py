@@ -236,5 +236,5 @@ if __name__ == "__main__":
                        old_conflict_does_not_fail_the_retry, unsent_table_keeps_its_rows, unsent_table_keeps_other_rows,
                        finished_rows_arrive_once_elsewhere, user_decides_on_checkpoints,
                        restored_file_is_not_removed_again, deletions_of_finished_tasks_count,
-                       retry_sees_the_project_as_it_is, deleted_output_is_made_again_elsewhere, rows_of_other_hosts_stay,
-                       file_and_folder_change_places, withheld_file_is_backed_up]}, n_hosts=3)
+                       retry_sees_the_project_as_it_is, deleted_output_is_made_again_elsewhere,
+                       rows_of_other_hosts_stay, file_and_folder_change_places, withheld_file_is_backed_up]}, n_hosts=3)
