@@ -233,10 +233,14 @@ inf_lease_table_make_room (InfLeaseTable *self, const InfPeerId *submitter, guin
 
   if (!has_too_many && self->all->len < MAX_LEASES + n_extra)
     return TRUE;
+  guint share = (MAX_LEASES + n_extra) / inf_host_disk_count_submitters (self->disk, submitter);
   for (guint i = 0; i < self->all->len; i++)
     {
       InfHostLease *lease = self->all->pdata[i];
 
+      if (!inf_host_lease_is_expendable (lease)
+          && count_leases_of (self, inf_host_lease_get_submitter (lease)) <= share)
+        continue;
       /* A submitter that has lost its jobs would otherwise be refused for ever. */
       if (has_too_many
           && !(inf_host_lease_is_submitter (lease, submitter) && inf_host_lease_is_saved (lease)

@@ -117,6 +117,22 @@ test_old_results_are_removed (void)
       "Removed 2 jobs.\nNAME\nqueued-1\ndeleted-1\n");
 }
 
+/* The disk has space for only one of these jobs, and the waiting result is within its share. */
+static void
+test_recent_result_is_kept (void)
+{
+  start_job ("kept", "ash", "4M");
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  finish_jobs ();
+  grid_shift_clocks (grid, NULL, GRID_CLOCK_MONOTONIC, 10 * 3600);
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--host", "elm", "--no-software", "--retries", "0", "/bin/sh",
+                     "-c", "head -c 6M /dev/urandom >large; sleep 20", NULL);
+  grid_refused (grid, 125, "disk", "oak", "job", "wait", job, NULL);
+  grid_restart_with_clocks (grid, "ash");
+  g_assert_cmpint (grid_wait (grid, "ash", "kept-1"), ==, 0);
+}
+
 static void
 add_tests (void)
 {
@@ -132,6 +148,7 @@ add_tests (void)
   g_test_add_func ("/old-results/offline", test_offline_for_nine_days);
   g_test_add_func ("/old-results/host-needs-the-space", test_host_needs_the_space);
   g_test_add_func ("/old-results/removed", test_old_results_are_removed);
+  g_test_add_func ("/old-results/recent-result-is-kept", test_recent_result_is_kept);
 }
 
 int

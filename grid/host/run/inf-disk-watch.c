@@ -335,7 +335,7 @@ enforce_reserve (InfDiskWatch *self, const struct statvfs *info, gint64 now_us)
   if (self->low_since_us == 0)
     self->low_since_us = now_us;
   request_scans (self);
-  inf_host_disk_reclaim (self->disk, NULL);
+  inf_host_disk_shrink (self->disk);
   for (guint i = 0; now_us - self->low_since_us >= RESERVE_TIMEOUT_US && i < self->watched->len;
        i++)
     {

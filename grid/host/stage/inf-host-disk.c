@@ -107,50 +107,128 @@ is_reclaimable (InfHostLease *lease, InfHostLease *requester)
          && inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING;
 }
 
-static gboolean
-is_reclaimed_before (InfHostLease *one, InfHostLease *other)
+static int
+compare_for_reclaiming (gconstpointer a, gconstpointer b)
 {
+  InfHostLease *one = *(InfHostLease *const *)a, *other = *(InfHostLease *const *)b;
+  guint64 one_bytes = inf_host_lease_get_disk_bytes (one);
+  guint64 other_bytes = inf_host_lease_get_disk_bytes (other);
+
   if (inf_host_lease_is_expendable (one) != inf_host_lease_is_expendable (other))
-    return inf_host_lease_is_expendable (one);
-  return inf_host_lease_get_disk_bytes (one) > inf_host_lease_get_disk_bytes (other);
+    return inf_host_lease_is_expendable (one) ? -1 : 1;
+  return (one_bytes < other_bytes) - (one_bytes > other_bytes);
+}
+
+/* Returns the number of submitters that share the host, at least 1.
+ * @newcomer: (nullable): counts even if it has no lease yet */
+guint
+inf_host_disk_count_submitters (InfHostDisk *self, const InfPeerId *newcomer)
+{
+  g_autoptr (GHashTable) submitters = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+
+  if (newcomer)
+    g_hash_table_add (submitters, (gpointer)newcomer);
+  for (guint i = 0; i < self->leases->len; i++)
+    if (inf_host_lease_get_state (self->leases->pdata[i]) != INF_HOST_LEASE_CLOSED)
+      g_hash_table_add (submitters,
+                        (gpointer)inf_host_lease_get_submitter (self->leases->pdata[i]));
+  return MAX (g_hash_table_size (submitters), 1);
+}
+
+/* Returns whether @lease has a paid result of the last week. */
+static gboolean
+has_recent_result (InfHostLease *lease)
+{
+  return inf_host_lease_get_state (lease) == INF_HOST_LEASE_STOPPED
+         && !inf_host_lease_is_expendable (lease);
+}
+
+/* Returns the size of the recent results that @submitter has among @leases. */
+static guint64
+count_result_bytes (const GPtrArray *leases, const InfPeerId *submitter)
+{
+  guint64 size_bytes = 0;
+
+  for (guint i = 0; i < leases->len; i++)
+    if (inf_host_lease_is_submitter (leases->pdata[i], submitter)
+        && has_recent_result (leases->pdata[i]))
+      size_bytes += inf_host_lease_get_disk_bytes (leases->pdata[i]);
+  return size_bytes;
+}
+
+/* Returns: (transfer container): the leases that may be deleted, in that order. Each submitter
+ *   keeps its recent results, up to an equal share of @capacity_bytes */
+static GPtrArray *
+list_reclaimable (InfHostDisk *self, InfHostLease *requester, guint64 capacity_bytes)
+{
+  guint64 share_bytes = capacity_bytes / inf_host_disk_count_submitters (self, NULL);
+  g_autoptr (GPtrArray) candidates = g_ptr_array_new ();
+  GPtrArray *chosen = g_ptr_array_new ();
+
+  for (guint i = 0; i < self->leases->len; i++)
+    if (is_reclaimable (self->leases->pdata[i], requester)
+        && inf_host_lease_get_disk_bytes (self->leases->pdata[i]) > 0)
+      g_ptr_array_add (candidates, self->leases->pdata[i]);
+  g_ptr_array_sort (candidates, compare_for_reclaiming);
+  for (guint i = 0; i < candidates->len; i++)
+    {
+      InfHostLease *lease = candidates->pdata[i];
+      const InfPeerId *submitter = inf_host_lease_get_submitter (lease);
+      guint64 kept_bytes
+          = count_result_bytes (self->leases, submitter) - count_result_bytes (chosen, submitter);
+
+      if (!has_recent_result (lease) || kept_bytes > share_bytes)
+        g_ptr_array_add (chosen, lease);
+    }
+  return chosen;
+}
+
+static gboolean
+reclaim (InfHostDisk *self, InfHostLease *requester, guint64 capacity_bytes)
+{
+  g_autoptr (GPtrArray) leases = list_reclaimable (self, requester, capacity_bytes);
+
+  if (leases->len == 0)
+    return FALSE;
+  inf_host_lease_discard (leases->pdata[0]);
+  return TRUE;
 }
 
 /**
  * inf_host_disk_reclaim:
  * @requester: (nullable): the lease that needs the space; its submitter's waiting leases are spared
  *
- * Deletes the largest preemptible lease with its files. Results of the last week go last.
+ * Deletes the largest preemptible lease with its files. Results of the last week go last, and only
+ * those of a submitter that has more than an equal share of the limit.
  *
  * Returns: whether there was one
  */
 gboolean
 inf_host_disk_reclaim (InfHostDisk *self, InfHostLease *requester)
 {
-  InfHostLease *largest = NULL;
+  return reclaim (self, requester, self->limit_bytes);
+}
 
-  for (guint i = 0; i < self->leases->len; i++)
-    {
-      InfHostLease *lease = self->leases->pdata[i];
+/* Like inf_host_disk_reclaim(), for a disk that is full before the limit is reached. The shares are
+ * then those of slightly less than the space in use. */
+gboolean
+inf_host_disk_shrink (InfHostDisk *self)
+{
+  guint64 used_bytes = count_disk_bytes (self);
 
-      if (is_reclaimable (lease, requester) && inf_host_lease_get_disk_bytes (lease) > 0
-          && (!largest || is_reclaimed_before (lease, largest)))
-        largest = lease;
-    }
-  if (largest)
-    inf_host_lease_discard (largest);
-  return largest != NULL;
+  return used_bytes > 0 && reclaim (self, NULL, MIN (used_bytes - 1, self->limit_bytes));
 }
 
 /* Returns the space that @requester would have after all possible inf_host_disk_reclaim() calls. */
 static guint64
 count_attainable_bytes (InfHostDisk *self, InfHostLease *requester)
 {
-  guint64 space_bytes = self->limit_bytes;
+  g_autoptr (GPtrArray) leases = list_reclaimable (self, requester, self->limit_bytes);
+  guint64 used_bytes = count_disk_bytes (self);
 
-  for (guint i = 0; i < self->leases->len; i++)
-    if (!is_reclaimable (self->leases->pdata[i], requester))
-      space_bytes -= MIN (inf_host_lease_get_disk_bytes (self->leases->pdata[i]), space_bytes);
-  return space_bytes;
+  for (guint i = 0; i < leases->len; i++)
+    used_bytes -= inf_host_lease_get_disk_bytes (leases->pdata[i]);
+  return self->limit_bytes - MIN (used_bytes, self->limit_bytes);
 }
 
 /* Checks the disk limit before @lease downloads its files or copies a checkpoint. Output files that

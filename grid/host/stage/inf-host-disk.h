@@ -11,6 +11,8 @@ InfHostDisk *inf_host_disk_new (InfJobContext *context, GPtrArray *leases);
 void inf_host_disk_set_limit (InfHostDisk *disk, guint64 limit_bytes);
 guint64 inf_host_disk_get_limit (InfHostDisk *disk);
 gboolean inf_host_disk_reclaim (InfHostDisk *disk, InfHostLease *requester);
+gboolean inf_host_disk_shrink (InfHostDisk *disk);
+guint inf_host_disk_count_submitters (InfHostDisk *disk, const InfPeerId *newcomer);
 gboolean inf_host_disk_make_space (InfHostDisk *disk, InfHostLease *lease, guint64 needed_bytes,
                                    GError **error);
 guint64 inf_host_disk_get_software_space (GObject *disk);
