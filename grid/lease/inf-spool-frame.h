@@ -8,7 +8,7 @@
 
 /**
  * InfSpoolFrameType:
- * @INF_SPOOL_TRUNCATED: the spool is full, and later output is discarded
+ * @INF_SPOOL_TRUNCATED: the spool is full, so only the end of the later output follows
  * @INF_SPOOL_PAID_TIME_OVER: the host is ending the program, because its paid time is used up.
  *   Eight bytes, big-endian: that time in microseconds
  * @INF_SPOOL_EXIT: one byte, the program's exit status. It is missing if the host ended the job

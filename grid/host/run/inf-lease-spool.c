@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "grid/lease/inf-lease-control.h"
-#include "grid/lease/inf-spool-frame.h"
+#include "grid/lease/inf-spool-tail.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -55,7 +55,7 @@ struct _InfLeaseSpool
   guint64 file_offset;
   guint64 buffer_offset;
   guint64 size_bytes; /* excludes the exit status until that is in the file */
-  gboolean is_truncated;
+  InfSpoolTail *tail; /* receives the output once the file is full; otherwise NULL */
   enum
   {
     WRITER_IDLE,
@@ -96,6 +96,7 @@ inf_lease_spool_finalize (GObject *object)
   close_stream (&self->streams[0]);
   close_stream (&self->streams[1]);
   g_byte_array_unref (self->buffer);
+  g_clear_pointer (&self->tail, inf_spool_tail_free);
   g_timer_destroy (self->clock);
   g_free (self->path);
   G_OBJECT_CLASS (inf_lease_spool_parent_class)->finalize (object);
@@ -263,6 +264,11 @@ update (InfLeaseSpool *self)
 static void
 append (InfLeaseSpool *self, InfSpoolFrameType type, guint8 *frame, gsize data_bytes)
 {
+  if (self->tail && type != INF_SPOOL_PAID_TIME_OVER)
+    {
+      inf_spool_tail_add (self->tail, type, frame + INF_SPOOL_HEADER_BYTES, data_bytes);
+      return;
+    }
   inf_spool_frame_write_header (frame, type, data_bytes);
   g_byte_array_append (self->buffer, frame, (guint)(INF_SPOOL_HEADER_BYTES + data_bytes));
   if (type == INF_SPOOL_EXIT)
@@ -310,14 +316,17 @@ copy_chunk (Stream *stream)
   guint8 frame[INF_SPOOL_HEADER_BYTES + INF_SPOOL_MAX_DATA_BYTES];
   gssize n = read (stream->fd, frame + INF_SPOOL_HEADER_BYTES, INF_SPOOL_MAX_DATA_BYTES);
 
-  if (n <= 0 || self->is_truncated)
+  if (n <= 0)
     return n;
-  self->is_truncated = self->size_bytes - self->file_offset >= MAX_SPOOL_BYTES;
+  if (!self->tail && self->size_bytes - self->file_offset >= MAX_SPOOL_BYTES)
+    {
+      guint8 header[INF_SPOOL_HEADER_BYTES];
+
+      append (self, INF_SPOOL_TRUNCATED, header, 0);
+      self->tail = inf_spool_tail_new ();
+    }
   note_time (self, stream->type == INF_SPOOL_STDOUT ? OUTPUT_TIME_INTERVAL_US : 0);
-  if (self->is_truncated)
-    append (self, INF_SPOOL_TRUNCATED, frame, 0);
-  else
-    append (self, stream->type, frame, (gsize)n);
+  append (self, stream->type, frame, (gsize)n);
   return n;
 }
 
@@ -403,6 +412,18 @@ inf_lease_spool_set_exit_status (InfLeaseSpool *self, guint8 exit_status)
   update (self);
 }
 
+static void
+append_tail (InfLeaseSpool *self)
+{
+  g_autoptr (GBytes) frames = inf_spool_tail_take (self->tail);
+
+  g_clear_pointer (&self->tail, inf_spool_tail_free);
+  g_byte_array_append (self->buffer, g_bytes_get_data (frames, NULL),
+                       (guint)g_bytes_get_size (frames));
+  self->size_bytes = self->buffer_offset + self->buffer->len;
+  g_signal_emit_by_name (self, "grew");
+}
+
 /* Saves the remaining output and the exit status. Call this when all processes have ended.
  * @callback is called when the file is complete, or after `failed`. Calls must not overlap. */
 void
@@ -418,6 +439,8 @@ inf_lease_spool_finish_async (InfLeaseSpool *self, GAsyncReadyCallback callback,
           break;
       close_stream (&self->streams[i]);
     }
+  if (self->tail)
+    append_tail (self);
   if (self->exit_status >= 0)
     append (self, INF_SPOOL_EXIT, frame, 1);
   self->exit_status = -1;

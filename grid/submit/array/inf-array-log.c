@@ -94,9 +94,11 @@ inf_array_log_advance (InfArrayLog *self, gboolean skips_pending)
                                                          copy_output, self);
       if (!is_intact || inf_job_log_is_truncated (self->log))
         self->job->log.is_truncated = TRUE;
-      else if (g_get_monotonic_time () >= self->deadline_us)
+      if (is_intact && g_get_monotonic_time () >= self->deadline_us)
         return TRUE;
     }
+  if (self->position == self->table->n_tasks)
+    inf_job_log_write_tail (self->log);
   return FALSE;
 }
 

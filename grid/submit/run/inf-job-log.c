@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
+#include "grid/lease/inf-spool-tail.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +15,8 @@
  * arrived. PATH.turns has the 64-bit offsets at which the log switches between the two streams.
  * A log starts with standard output. */
 
-/* Prevents a job with endless output from filling the submitter's disk. */
+/* Prevents a job with endless output from filling the submitter's disk. The end of each
+ * attempt's output is added beyond it. */
 #define MAX_LOG_BYTES ((guint64)256 * 1024 * 1024)
 
 /* A retry's standard output is left out of the log only if it repeats at most this much. */
@@ -24,6 +26,8 @@
 
 #define REPEATED_WARNING                                                                           \
   "infinity: warning: the standard output so far is from the failed attempt\n"
+#define GAP_NOTICE                                                                                 \
+  "\n[log size limit of 256 MiB reached; only the last 1 MiB of the further output is kept]\n"
 #define RESUMED_WARNING                                                                            \
   "\ninfinity: warning: the output so far is from a failed attempt, and is incomplete\n"
 
@@ -32,6 +36,7 @@ struct _InfJobLog
   int fd;
   guint64 size_bytes;
   gboolean is_truncated;
+  InfSpoolTail *tail;       /* receives the output once the log is full; otherwise NULL */
   guint64 n_replayed_bytes; /* how much of the coming output the log already has */
   int switches_fd;
   guint64 n_switches;
@@ -120,6 +125,8 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   log->switches_fd = switches_fd;
   log->n_switches = n_switches;
   log->is_truncated = get_used_bytes (log) > MAX_LOG_BYTES;
+  if (log->is_truncated)
+    log->tail = inf_spool_tail_new ();
   log->parsers[0] = inf_progress_parser_new (on_output_line, log);
   log->parsers[1] = inf_progress_parser_new (on_error_line, log);
   return log;
@@ -130,13 +137,15 @@ static void write_held_output (InfJobLog *log);
 /**
  * inf_job_log_end_output:
  *
- * Reports any unterminated last lines. Call this when the program has exited.
+ * Reports any unterminated last lines, and writes the end of a truncated output. Call this when the
+ * program has exited.
  */
 void
 inf_job_log_end_output (InfJobLog *log)
 {
   if (log->repeatable)
     write_held_output (log);
+  inf_job_log_write_tail (log);
   inf_progress_parser_finish (log->parsers[0]);
   inf_progress_parser_finish (log->parsers[1]);
 }
@@ -153,6 +162,7 @@ inf_job_log_close (InfJobLog *log)
     return;
   inf_progress_parser_free (log->parsers[0]);
   inf_progress_parser_free (log->parsers[1]);
+  g_clear_pointer (&log->tail, inf_spool_tail_free);
   close (log->switches_fd);
   close (log->fd);
   inf_epilogue_clear (&log->epilogue);
@@ -196,6 +206,43 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
     return;
   g_warning ("cannot write a job log: %s", g_strerror (errno));
   log->is_truncated = TRUE;
+}
+
+/* Leaves out the coming output, except for its end. Call this if the host has dropped some. */
+void
+inf_job_log_begin_gap (InfJobLog *log)
+{
+  if (log->is_truncated)
+    return;
+  /* If the log has more than has been replayed, that starts with the notice. */
+  if (log->n_replayed_bytes == 0)
+    append (log, GAP_NOTICE, strlen (GAP_NOTICE), TRUE);
+  log->n_replayed_bytes -= MIN (log->n_replayed_bytes, strlen (GAP_NOTICE));
+  log->is_truncated = TRUE;
+  log->tail = inf_spool_tail_new ();
+}
+
+/* Writes the end of the output that did not fit into the log, if there is any. */
+void
+inf_job_log_write_tail (InfJobLog *log)
+{
+  if (!log->tail)
+    return;
+  g_autoptr (GBytes) frames = inf_spool_tail_take (log->tail);
+  gsize size_bytes;
+  const guint8 *data = g_bytes_get_data (frames, &size_bytes);
+  for (gsize offset = 0; offset < size_bytes;)
+    {
+      InfSpoolFrame frame;
+
+      offset += inf_spool_frame_parse (data + offset, size_bytes - offset, &frame);
+      if (!write_to_stream (log, (const char *)frame.data, frame.size_bytes,
+                            frame.type == INF_SPOOL_STDERR))
+        {
+          g_warning ("cannot write a job log: %s", g_strerror (errno));
+          return;
+        }
+    }
 }
 
 /* Appends one line from Infinity to the standard error. Losing it does not truncate the log. */
@@ -255,6 +302,7 @@ inf_job_log_begin_attempt (InfJobLog *log)
     return;
   if (log->repeatable)
     g_string_free (g_steal_pointer (&log->repeatable), TRUE);
+  g_clear_pointer (&log->tail, inf_spool_tail_free);
   log->is_truncated = FALSE;
   append (log, RESUMED_WARNING, strlen (RESUMED_WARNING), TRUE);
 }
@@ -319,9 +367,6 @@ parse (InfJobLog *log, const char *text, gsize size_bytes, gboolean is_error)
 void
 inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
 {
-  static const char notice[]
-      = "\n"
-        "[log size limit of 256 MiB reached; further output is discarded, so write it to a file]\n";
   gsize size_bytes;
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 
@@ -332,17 +377,19 @@ inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
   gsize n_replayed = MIN (size_bytes - n_repeated, log->n_replayed_bytes);
   log->n_replayed_bytes -= n_replayed;
   n_repeated += n_replayed;
-  if (log->is_truncated || n_repeated == size_bytes)
-    return;
   bytes += n_repeated;
   size_bytes -= n_repeated;
+
   guint64 free_bytes = MAX_LOG_BYTES - MIN (get_used_bytes (log), MAX_LOG_BYTES);
-  append (log, bytes, MIN (size_bytes, free_bytes), is_error);
-  if (size_bytes > free_bytes && !log->is_truncated)
-    {
-      append (log, notice, sizeof notice - 1, TRUE);
-      log->is_truncated = TRUE;
-    }
+  gsize n_fitting = log->is_truncated ? 0 : MIN (size_bytes, free_bytes);
+  if (n_fitting > 0)
+    append (log, bytes, n_fitting, is_error);
+  if (n_fitting == size_bytes)
+    return;
+  inf_job_log_begin_gap (log);
+  if (log->tail)
+    inf_spool_tail_add (log->tail, is_error ? INF_SPOOL_STDERR : INF_SPOOL_STDOUT,
+                        (const guint8 *)bytes + n_fitting, size_bytes - n_fitting);
 }
 
 /* Searches a chunk of standard error for the reason of a failure, without recording it. */

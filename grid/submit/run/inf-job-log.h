@@ -17,6 +17,8 @@ void inf_job_log_end_output (InfJobLog *log);
 void inf_job_log_close (InfJobLog *log);
 
 void inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error);
+void inf_job_log_begin_gap (InfJobLog *log);
+void inf_job_log_write_tail (InfJobLog *log);
 void inf_job_log_scan_errors (InfJobLog *log, GBytes *data);
 gboolean inf_job_log_is_truncated (const InfJobLog *log);
 guint64 inf_job_log_get_size_bytes (const InfJobLog *log);

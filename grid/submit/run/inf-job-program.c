@@ -170,6 +170,14 @@ mark_log_truncated (InfJobProgram *self)
 }
 
 static void
+on_output_lost (InfJobLauncher *launcher, InfJobProgram *self)
+{
+  if (self->log)
+    inf_job_log_begin_gap (self->log);
+  mark_log_truncated (self);
+}
+
+static void
 on_event (InfJobLauncher *launcher, const InfJobEvent *event, InfJobProgram *self)
 {
   if (!self->is_stopping)
@@ -244,8 +252,7 @@ inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean ne
   self->launcher = inf_job_launcher_new (self->driver, software, needs_mpi);
   g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
   g_signal_connect_object (self->launcher, "timed", G_CALLBACK (on_timed), self, 0);
-  g_signal_connect_object (self->launcher, "output-lost", G_CALLBACK (mark_log_truncated), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->launcher, "output-lost", G_CALLBACK (on_output_lost), self, 0);
   g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
   self->net_member = inf_job_net_join (self->driver->context->net, self->run->id,
                                        INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);

@@ -15,6 +15,8 @@ typedef struct
   int fd; /* the program's standard output */
   guint64 printed_bytes, received_bytes, offset;
   int exit_status;
+  guint n_gaps;
+  guint8 last_byte;
 } Job;
 
 static Job
@@ -83,7 +85,12 @@ follow (Job *job, GError **error)
       if (frame.type == INF_SPOOL_EXIT)
         job->exit_status = frame.data[0];
       else if (frame.type == INF_SPOOL_STDOUT)
-        job->received_bytes += frame.size_bytes;
+        {
+          job->received_bytes += frame.size_bytes;
+          job->last_byte = frame.data[frame.size_bytes - 1];
+        }
+      else if (frame.type == INF_SPOOL_TRUNCATED)
+        job->n_gaps++;
     }
   job->offset += size_bytes;
   return size_bytes > 0;
@@ -158,6 +165,26 @@ test_write_error_withholds_exit_status (void)
   g_object_unref (job.spool);
 }
 
+static void
+test_full_spool_keeps_the_end (void)
+{
+  Job job = start (g_get_user_cache_dir (), FALSE);
+
+  while (job.printed_bytes < 260 * MIB)
+    if (!print (&job))
+      g_main_context_iteration (NULL, TRUE);
+  while (write (job.fd, "!", 1) < 0)
+    g_main_context_iteration (NULL, TRUE);
+  finish (&job);
+  while (follow (&job, NULL))
+    ;
+  g_assert_cmpuint (job.n_gaps, ==, 1);
+  g_assert_cmpuint (job.last_byte, ==, '!');
+  g_assert_cmpuint (job.received_bytes, <, 258 * MIB);
+  g_assert_cmpint (job.exit_status, ==, 7);
+  g_object_unref (job.spool);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -168,5 +195,6 @@ main (int argc, char **argv)
                           test_streamed_output_waits_for_its_reader);
   isolated_dirs_add_test ("/lease-spool/write-error-withholds-exit-status",
                           test_write_error_withholds_exit_status);
+  isolated_dirs_add_test ("/lease-spool/full-spool-keeps-the-end", test_full_spool_keeps_the_end);
   return g_test_run ();
 }

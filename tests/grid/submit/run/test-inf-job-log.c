@@ -332,6 +332,49 @@ test_truncation_is_reported (Fixture *fixture, gconstpointer data)
 }
 
 static void
+assert_ends_with (Fixture *fixture, const char *expected)
+{
+  g_autoptr (GMappedFile) file = g_mapped_file_new (fixture->path, FALSE, NULL);
+  const char *end = g_mapped_file_get_contents (file) + g_mapped_file_get_length (file);
+
+  g_assert_cmpmem (end - strlen (expected), strlen (expected), expected, strlen (expected));
+}
+
+static void
+test_long_log_keeps_its_end (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *filler = g_strnfill (3 << 20, '.');
+
+  inf_job_log_close (fixture->log);
+  g_assert_cmpint (truncate (fixture->path, (256 << 20) - 4), ==, 0);
+  open_log (fixture);
+  add (fixture, filler);
+  add (fixture, "result\n");
+  add_error (fixture, "error\n");
+  inf_job_log_end_output (fixture->log);
+  assert_ends_with (fixture, "...result\nerror\n");
+  g_assert_cmpuint (inf_job_log_get_size_bytes (fixture->log), <, (257 << 20) + 200);
+  g_assert_true (inf_job_log_is_truncated (fixture->log));
+}
+
+static void
+test_gap_of_host_is_marked_once (Fixture *fixture, gconstpointer data)
+{
+  add (fixture, "start");
+  inf_job_log_begin_gap (fixture->log);
+  guint64 size_bytes = inf_job_log_get_size_bytes (fixture->log);
+  inf_job_log_close (fixture->log);
+  open_log (fixture);
+  inf_job_log_replay_from (fixture->log, 0);
+  add (fixture, "start");
+  inf_job_log_begin_gap (fixture->log);
+  add (fixture, "end");
+  inf_job_log_end_output (fixture->log);
+  assert_ends_with (fixture, "is kept]\nend");
+  g_assert_cmpuint (inf_job_log_get_size_bytes (fixture->log), ==, size_bytes + strlen ("end"));
+}
+
+static void
 announce (Fixture *fixture, const char *text)
 {
   inf_job_log_announce (fixture->log, text);
@@ -401,6 +444,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/job-log/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("chunks-are-stored-in-order", test_chunks_are_stored_in_order);
+  ADD ("long-log-keeps-its-end", test_long_log_keeps_its_end);
+  ADD ("gap-of-host-is-marked-once", test_gap_of_host_is_marked_once);
   ADD ("reopened-log-is-appended-to", test_reopened_log_is_appended_to);
   ADD ("retry-repeats-no-output", test_retry_repeats_no_output);
   ADD ("retry-with-other-output-warns", test_retry_with_other_output_warns);
