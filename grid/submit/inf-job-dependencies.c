@@ -169,17 +169,29 @@ describe_pending (const InfJob *earlier, char **pending)
                           export, names->str);
 }
 
+static const char *
+describe_end (const InfJob *earlier)
+{
+  InfJobState state = inf_job_get_state (earlier);
+
+  if (state != INF_JOB_DONE)
+    return state == INF_JOB_FAILED ? "it failed" : "it was cancelled";
+  if (!inf_job_is_delivery_incomplete (earlier))
+    return "it succeeded";
+  if (earlier->delivery.had_conflict)
+    return "its outputs have a conflict";
+  return earlier->log.is_truncated ? "some of its printed output was lost"
+                                   : "some of its outputs were lost or not delivered";
+}
+
 /* Fails the held job if it depends on another end of the finished job @earlier, or on outputs that
  * the user does not have. */
 static gboolean
 check_end (InfActiveJob *active, const InfJob *earlier)
 {
   const InfJob *job = active->job;
-  const InfJobDelivery *delivery = &earlier->delivery;
   InfJobState state = inf_job_get_state (earlier);
-  gboolean has_conflict
-      = delivery->had_conflict && (delivery->has_lost_outputs || delivery->undelivered[0]);
-  gboolean is_ok = state == INF_JOB_DONE && !has_conflict;
+  gboolean is_ok = state == INF_JOB_DONE && !inf_job_is_delivery_incomplete (earlier);
   g_auto (GStrv) pending = inf_job_delivery_list_pending (earlier);
   gboolean lacks_outputs = state == INF_JOB_DONE && pending[0];
 
@@ -194,11 +206,7 @@ check_end (InfActiveJob *active, const InfJob *earlier)
     if (g_str_equal (inf_dependency_get_job (*item), earlier->id_text)
         && !inf_dependency_is_met (*item, is_ok))
       {
-        report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name,
-                is_ok                     ? "it succeeded"
-                : state == INF_JOB_DONE   ? "its outputs have a conflict"
-                : state == INF_JOB_FAILED ? "it failed"
-                                          : "it was cancelled");
+        report (active, INF_CAUSE_DEPENDENCY_FAILED, earlier->name, describe_end (earlier));
         return FALSE;
       }
   return TRUE;
@@ -442,16 +450,6 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, const InfJobFinding
   /* The user has removed the result, and so has no use for it. */
   if (!result)
     return TRUE;
-  for (guint i = 0; earlier->delivery.has_lost_outputs && i < result->missing->len; i++)
-    {
-      const InfResultManifestMissing *file = result->missing->pdata[i];
-
-      if (is_visible_output (earlier, file->path))
-        return inf_error_set (error, INF_ERROR_INVALID,
-                              "the output '%s' of job %s could not be retrieved; to go on without "
-                              "it, submit this job again with afterany",
-                              file->path, earlier->name);
-    }
   if (!check_outside_outputs (earlier, result, spec, findings, error))
     return FALSE;
   if (!is_elsewhere || !has_visible_output (earlier, result))
@@ -474,8 +472,8 @@ check_result (const InfJob *earlier, const InfJobSpec *spec, const InfJobFinding
  * @required: from inf_job_dependencies_list_required()
  * @error: #INF_ERROR_INVALID
  *
- * Refuses the job @spec if it would run without outputs that were lost, or that were copied to no
- * folder or another one. Blocks.
+ * Refuses the job @spec if it would run without outputs that were copied to no folder or another
+ * one. Blocks.
  */
 gboolean
 inf_job_dependencies_check_results (const GPtrArray *required, const InfJobSpec *spec,

@@ -259,11 +259,13 @@ static void
 test_truncated_log_is_an_error (void)
 {
   grid_assert_prints (grid,
-                      "id=$(infinity submit -q --host oak /bin/echo hello); infinity daemon stop\n"
-                      "truncate -s 256M $(find $INFINITY_HOME -name \"$id.log\")\n"
+                      "id=$(infinity submit -q --host oak /bin/echo hello)\n"
+                      "next=$(infinity submit -q --after $id /bin/true); infinity daemon stop\n"
+                      "log=$(find $INFINITY_HOME -name \"$id.log\"); truncate -s 256M $log\n"
                       "infinity daemon start; infinity host start\n"
-                      "infinity job wait -q $id; echo $?; infinity host stop",
-                      "*printed output was lost*\n125\n*");
+                      "infinity job wait -q $id; echo $?; tail -c 6 $log\n"
+                      "infinity job wait $next; echo $?; infinity host stop",
+                      "*printed output was lost*\n125\nhello\n*printed output was lost*\n125\n*");
 }
 
 static void

@@ -451,8 +451,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .script_notice = findings->script_notice,
     .unsent_variables = findings->unsent_variables,
     .slurm_job_id = slurm_id,
-    .delivery = job->delivery.has_lost_outputs || job->delivery.undelivered[0]
-                    ? INF_DELIVERY_INCOMPLETE
+    .delivery = inf_job_is_delivery_incomplete (job)               ? INF_DELIVERY_INCOMPLETE
                 : delivery->withheld[0] || delivery->n_offered > 0 ? INF_DELIVERY_WITHHELD
                                                                    : INF_DELIVERY_COMPLETE,
     .n_delivered = (delivery->copied_to ? delivery->n_copied : 0) + delivery->n_accepted,

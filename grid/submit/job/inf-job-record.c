@@ -200,6 +200,22 @@ inf_job_awaits_answer (const InfJob *job)
   return job->delivery.n_offered > 0 && !job->delivery.is_declined;
 }
 
+/* Returns: whether outputs were lost or could not be copied, which makes a job that is done count
+ *   as failed in its exit status and for `afterok` */
+gboolean
+inf_job_is_delivery_incomplete (const InfJob *job)
+{
+  return job->delivery.has_lost_outputs || job->delivery.undelivered[0];
+}
+
+/* Returns: whether the user lacks some of the job's data, and has not declined it */
+gboolean
+inf_job_has_undelivered_outputs (const InfJob *job)
+{
+  return job->save_error || inf_job_is_delivery_incomplete (job) || job->delivery.withholds_data
+         || inf_job_awaits_answer (job);
+}
+
 void
 inf_job_set_uses_mpi (InfJob *job, gboolean uses_mpi)
 {

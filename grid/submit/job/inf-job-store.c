@@ -187,9 +187,7 @@ write_job (InfJobStore *store, const InfJob *job, GError **error)
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) findings = inf_message_encode (&inf_job_findings_type, job->findings);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
-  gboolean is_undelivered = job->save_error || job->delivery.has_lost_outputs
-                            || job->delivery.undelivered[0] || job->delivery.withholds_data
-                            || inf_job_awaits_answer (job);
+  gboolean is_undelivered = inf_job_has_undelivered_outputs (job);
 
   return inf_db_execute (
              store->db, error,

@@ -169,6 +169,8 @@ gint64 inf_job_get_time_left_us (const InfJob *job);
 void inf_job_set_avoids_submitter (InfJob *job, gboolean avoids_submitter);
 void inf_job_set_merged_outputs (InfJob *job, guint n_outputs);
 gboolean inf_job_awaits_answer (const InfJob *job);
+gboolean inf_job_is_delivery_incomplete (const InfJob *job);
+gboolean inf_job_has_undelivered_outputs (const InfJob *job);
 void inf_job_set_program (InfJob *job, const InfObject *program);
 void inf_job_set_blocked (InfJob *job, const char *reason);
 double inf_job_get_task_progress (const InfJob *job);
