@@ -512,7 +512,8 @@ write_missing (InfCachedInputs *self, int top_fd, const char *spare_path, InfCop
 {
   g_autoptr (GHashTable) last_uses = g_hash_table_new (inf_object_hash, inf_object_equal);
 
-  inf_copy_expect (copy, inf_tree_count_bytes (self->missing));
+  /* Each entry counts as one more byte, so that empty files show progress. */
+  inf_copy_expect (copy, inf_tree_count_bytes (self->missing) + self->missing->len);
   for (guint i = 0; i < self->missing->len; i++)
     if (inf_tree_get (self->missing, i)->kind == INF_ENTRY_FILE)
       g_hash_table_insert (last_uses, &inf_tree_get (self->missing, i)->object,
@@ -523,6 +524,8 @@ write_missing (InfCachedInputs *self, int top_fd, const char *spare_path, InfCop
       gboolean is_last_use = g_hash_table_lookup (last_uses, &entry->object) == entry;
 
       if (!write_entry (self, top_fd, entry, is_last_use ? spare_path : NULL, copy, error))
+        return FALSE;
+      if (!inf_copy_advance (copy, 1, error))
         return FALSE;
     }
   return TRUE;

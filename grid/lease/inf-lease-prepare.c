@@ -91,6 +91,10 @@ static const InfField prepare_fields[] = {
   { "checkpoint-interval-us", INF_UINT64 (InfLeasePrepare, checkpoint_interval_us),
     .max = INF_JOB_SPEC_MAX_TIME_US },
   { "mounts-inputs", INF_BOOLEAN (InfLeasePrepare, mounts_inputs), .flags = INF_FIELD_OPTIONAL },
+  { "output-patterns", INF_STRV (InfLeasePrepare, output_patterns), .max = INF_JOB_SPEC_MAX_OUTPUTS,
+    .flags = INF_FIELD_OPTIONAL },
+  { "log-patterns", INF_STRV (InfLeasePrepare, log_patterns), .max = INF_JOB_SPEC_MAX_OUTPUTS,
+    .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_prepare_type
     = { "lease prepare request", INF_FIELDS (InfLeasePrepare, prepare_fields),

@@ -36,6 +36,8 @@
  * @is_unencrypted: whether the direct sockets between ranks are used without TLS
  * @checkpoint_files: (nullable): the patterns of the files to copy while the program runs
  * @mounts_inputs: whether the job folder may be an overlay on cached inputs, instead of a copy
+ * @output_patterns: (nullable): the outputs that are wanted, if the job leaves too many files
+ * @log_patterns: (nullable): match a job script's logs, which are wanted too
  *
  * The body of `lease.prepare`, which describes the job and makes the host download its files.
  */
@@ -66,6 +68,8 @@ typedef struct
   char **checkpoint_files;
   guint64 checkpoint_interval_us;
   gboolean mounts_inputs;
+  char **output_patterns;
+  char **log_patterns;
 } InfLeasePrepare;
 
 /* The reply, of type inf_lease_prepared_type, has no fields. */

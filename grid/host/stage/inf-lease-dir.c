@@ -13,6 +13,7 @@
 #include "grid/runtime/folder/inf-placeholder.h"
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "libinfinity/spec/inf-workflow-files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -52,16 +53,18 @@ struct _InfLeaseDir
   char *job_path;
   char *working_dir;
   char **shared_paths;
-  GHashTable *made;      /* the sandbox paths of directories that are not inputs or outputs */
-  char *program_path;    /* of a built-in task, once it is copied */
-  InfFileList *files;    /* the job's input files, sorted, with the times that they have on disk */
-  InfFileList *program;  /* likewise the user's own program, if any */
-  GBytes *is_mounted;    /* (nullable): a byte for each of @files, set if it comes from a layer */
-  GHashTable *inodes;    /* InfTreeEntry of a copied input → its inode number */
-  GHashTable *versions;  /* (nullable): those of the last inf_lease_dir_copy() */
-  GHashTable *changed;   /* a set of inputs; see inf_lease_dir_note_saved() */
-  gint64 filled_unix_ns; /* the ctime of PATH/inputs */
-  gboolean is_restored;  /* the list of inputs is only on disk */
+  char **output_patterns; /* (nullable): the outputs that the user has asked for */
+  char **record_patterns; /* (nullable): the logs and checkpoint files, which are wanted too */
+  GHashTable *made;       /* the sandbox paths of directories that are not inputs or outputs */
+  char *program_path;     /* of a built-in task, once it is copied */
+  InfFileList *files;     /* the job's input files, sorted, with the times that they have on disk */
+  InfFileList *program;   /* likewise the user's own program, if any */
+  GBytes *is_mounted;     /* (nullable): a byte for each of @files, set if it comes from a layer */
+  GHashTable *inodes;     /* InfTreeEntry of a copied input → its inode number */
+  GHashTable *versions;   /* (nullable): those of the last inf_lease_dir_copy() */
+  GHashTable *changed;    /* a set of inputs; see inf_lease_dir_note_saved() */
+  gint64 filled_unix_ns;  /* the ctime of PATH/inputs */
+  gboolean is_restored;   /* the list of inputs is only on disk */
   gboolean is_kept;
 };
 
@@ -104,6 +107,21 @@ lease_dir_new (const char *path, const char *working_dir, char **shared_paths)
   return dir;
 }
 
+static void
+set_patterns (InfLeaseDir *dir, const InfLeasePrepare *prepare)
+{
+  g_autoptr (GStrvBuilder) records = g_strv_builder_new ();
+
+  if (!prepare->output_patterns || !prepare->output_patterns[0])
+    return;
+  if (prepare->log_patterns)
+    g_strv_builder_addv (records, (const char **)prepare->log_patterns);
+  if (prepare->checkpoint_files)
+    g_strv_builder_addv (records, (const char **)prepare->checkpoint_files);
+  inf_set_strv (&dir->output_patterns, g_strdupv (prepare->output_patterns));
+  inf_set_strv (&dir->record_patterns, g_strv_builder_end (records));
+}
+
 /**
  * inf_lease_dir_new:
  * @path: the directory to create, which must not exist yet
@@ -132,6 +150,7 @@ inf_lease_dir_restore (const char *path, const InfLeasePrepare *prepare)
 {
   InfLeaseDir *dir = lease_dir_new (path, prepare->working_dir, prepare->shared_paths);
 
+  set_patterns (dir, prepare);
   dir->is_restored = TRUE;
   dir->is_kept = TRUE;
   return dir;
@@ -167,6 +186,8 @@ inf_lease_dir_free (InfLeaseDir *dir)
   g_hash_table_unref (dir->changed);
   g_clear_pointer (&dir->versions, g_hash_table_unref);
   g_strfreev (dir->shared_paths);
+  g_strfreev (dir->output_patterns);
+  g_strfreev (dir->record_patterns);
   g_free (dir->working_dir);
   g_free (dir->program_path);
   g_free (dir->job_path);
@@ -354,6 +375,7 @@ inf_lease_dir_plan (InfLeaseDir *dir, const InfLeasePrepare *prepare, InfFileLis
     inf_tree_add (dir->program->files, &program);
   inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
   inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
+  set_patterns (dir, prepare);
   return list_wanted (dir, prepare, dir->program->files, files->files, error);
 }
 
@@ -431,6 +453,8 @@ load_inputs (const InfLeaseDir *restored, GError **error)
   inf_file_list_unref (dir->program);
   dir->program = program;
   dir->is_mounted = g_steal_pointer (&saved->is_mounted);
+  dir->output_patterns = g_strdupv (restored->output_patterns);
+  dir->record_patterns = g_strdupv (restored->record_patterns);
   for (char **place = saved->made; *place; place++)
     g_hash_table_add (dir->made, g_strdup (*place));
   return dir;
@@ -521,6 +545,12 @@ typedef struct
   guint64 hashed_bytes;
   GPtrArray *postponed; /* of Postponed; NULL while those are being collected */
   gboolean has_dropped; /* some of their files did not fit into the list */
+
+  /* If the list is full, the files that the job has not asked for give way to the others. */
+  gboolean prefers_wanted;
+  guint n_wanted; /* the list starts with this many wanted entries */
+  guint64 n_left_out;
+  char first_left_out[PATH_MAX];
 } Walk;
 
 /* The folders that the job has made in /scratch or /scratch/$USER. Scripts leave their temporary
@@ -558,11 +588,86 @@ is_as_staged (const InfLeaseDir *dir, const InfTreeEntry *file)
          && inf_object_id_equal (&staged->object.id, &file->object.id);
 }
 
+static gboolean
+is_full (const Walk *walk)
+{
+  return walk->files->files->len >= INF_FILE_LIST_MAX_FILES;
+}
+
+/* Like inf_job_spec_wants_output(). */
+static gboolean
+is_wanted (const Walk *walk, const char *path)
+{
+  return !walk->prefers_wanted || inf_job_patterns_match (walk->dir->output_patterns, path)
+         || inf_job_patterns_match (walk->dir->record_patterns, path)
+         || inf_workflow_file_classify (path) != INF_WORKFLOW_FILE_OTHER;
+}
+
+/* Returns whether a wanted entry can be listed, if necessary in place of the one at `n_wanted`. */
+static gboolean
+find_space (Walk *walk)
+{
+  const InfTree *listed = walk->files->files;
+
+  if (!is_full (walk))
+    return TRUE;
+  while (walk->n_wanted < listed->len
+         && is_wanted (walk, inf_tree_get (listed, walk->n_wanted)->path))
+    walk->n_wanted++;
+  return walk->n_wanted < listed->len;
+}
+
+static void
+leave_out (Walk *walk, const char *path)
+{
+  if (walk->n_left_out == 0)
+    g_strlcpy (walk->first_left_out, path, sizeof walk->first_left_out);
+  walk->n_left_out++;
+}
+
+/* Lists @entry, after a successful find_space(). */
+static void
+add_output (Walk *walk, const InfTreeEntry *entry)
+{
+  InfTree *listed = walk->files->files;
+
+  if (is_full (walk) && walk->n_wanted < listed->len && is_wanted (walk, entry->path))
+    {
+      leave_out (walk, inf_tree_get (listed, walk->n_wanted)->path);
+      g_ptr_array_remove_index_fast (listed, walk->n_wanted);
+    }
+  if (is_full (walk))
+    leave_out (walk, entry->path);
+  else
+    inf_tree_add (listed, entry);
+}
+
+/* The submitter ignores a missing file that it doesn't want, but cannot judge those that are only
+ * counted. So one stands for all, unless no pattern matches and it therefore wants every file. */
+static void
+report_left_out (Walk *walk)
+{
+  const InfTree *listed = walk->files->files;
+
+  if (walk->n_left_out == 0)
+    return;
+  inf_file_list_add_missing (walk->files, walk->first_left_out, INF_MISSING_MANY);
+  for (guint i = 0; walk->prefers_wanted && i < listed->len; i++)
+    {
+      const InfTreeEntry *file = listed->pdata[i];
+
+      if (file->kind != INF_ENTRY_DIRECTORY
+          && inf_job_patterns_match (walk->dir->output_patterns, file->path))
+        return;
+    }
+  walk->files->n_missing += walk->n_left_out - 1;
+}
+
 static void
 list_file (Walk *walk, const InfTreeEntry *file)
 {
   if (!is_as_staged (walk->dir, file))
-    inf_tree_add (walk->files->files, file);
+    add_output (walk, file);
 }
 
 /* Opens a file or directory that the job left, restoring permissions that the job removed. That
@@ -765,7 +870,7 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
   g_autofree char *listed = length > 0 ? list_target (walk->dir, place, target) : NULL;
   file.target = listed;
   if (listed)
-    inf_tree_add (walk->files->files, &file);
+    add_output (walk, &file);
   else
     inf_file_list_add_missing (walk->files, path, INF_MISSING_LINK);
 }
@@ -791,12 +896,13 @@ is_selected (const Walk *walk, const char *path)
   return !walk->patterns || inf_job_patterns_match (walk->patterns, path);
 }
 
+/* Returns whether the entry is a directory in which one of @patterns can match. */
 static gboolean
-may_hold_selected (const Walk *walk, int dir_fd, const char *name, const char *path)
+may_hold (char **patterns, int dir_fd, const char *name, const char *path)
 {
   struct stat info;
 
-  return inf_job_patterns_may_match_below (walk->patterns, path)
+  return inf_job_patterns_may_match_below (patterns, path)
          && fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR (info.st_mode);
 }
 
@@ -808,11 +914,18 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
   InfMissingReason reason = INF_MISSING_SPECIAL;
   struct stat info;
 
+  /* Each entry counts as a byte, so that empty files show progress. */
+  inf_copy_expect (walk->copy, 1);
+  if (!inf_copy_advance (walk->copy, 1, error))
+    return FALSE;
   if (inf_path_get_below (walk->dir->working_dir, place))
     return collect_dir (walk, dir_fd, name, place, error);
-  if (!is_selected (walk, path) && !may_hold_selected (walk, dir_fd, name, path))
+  if (!is_selected (walk, path) && !may_hold (walk->patterns, dir_fd, name, path))
     return TRUE;
-  if (!walk->postponed && walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
+  gboolean has_space = find_space (walk);
+  gboolean is_surplus = is_full (walk) && !is_wanted (walk, path);
+  if (!walk->postponed
+      && (!has_space || (is_surplus && !may_hold (walk->dir->output_patterns, dir_fd, name, path))))
     {
       if (!walk->has_dropped)
         inf_file_list_add_missing (walk->files, place, INF_MISSING_TEMPORARY);
@@ -821,12 +934,17 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     }
   if (!inf_job_path_is_safe (path))
     reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
-  else if (walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
+  else if (!has_space)
     reason = INF_MISSING_MANY;
   else if (!examine_entry (walk, dir_fd, name, path, &info))
     reason = INF_MISSING_UNREADABLE;
   else if (!S_ISDIR (info.st_mode) && inf_is_placeholder (&info))
     return TRUE;
+  else if (S_ISREG (info.st_mode) && is_surplus && !find_staged (walk->dir, path))
+    {
+      leave_out (walk, path);
+      return TRUE;
+    }
   else if (S_ISREG (info.st_mode) && walk->patterns)
     {
       list_unhashed (walk, path, &info);
@@ -1055,8 +1173,10 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   g_autoptr (GHashTable) linked = walk.linked
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 
+  walk.prefers_wanted = dir->output_patterns != NULL;
   if (!walk.dir || !collect_job_folder (&walk, dir->job_path, error))
     return FALSE;
+  report_left_out (&walk);
   list_removed (&walk);
   inf_write_modes_read (outputs->files->files, walk.dir->files->files, dir->job_path,
                         dir->working_dir);

@@ -165,6 +165,9 @@ stage_one (InfInputStaging *self, GPtrArray *participants, const InfJobHost *hos
   prepare.list = self->staged->list;
   prepare.manifest = self->staged->manifest;
   prepare.memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
+  g_auto (GStrv) log_patterns = inf_job_spec_list_log_patterns (spec);
+  prepare.output_patterns = spec->outputs;
+  prepare.log_patterns = log_patterns;
   prepare.checkpoint_files = spec->checkpoint_files;
   prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
   prepare.time_limit_us = (guint64)self->driver->run->limit_us;

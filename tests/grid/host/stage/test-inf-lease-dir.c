@@ -272,6 +272,71 @@ test_too_many_files_are_cut (Fixture *fixture, gconstpointer data)
   assert_missing (fixture, 2, INF_MISSING_MANY);
 }
 
+/* Leaves 40 files that match "*.txt" or "*.log", and 200 others, where the list has space for 50.
+ */
+static void
+collect_among_scratch (Fixture *fixture, const char *pattern)
+{
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
+
+  inf_set_strv (&prepare->output_patterns, g_strsplit (pattern, " ", -1));
+  inf_set_strv (&prepare->log_patterns, g_strsplit ("*.log", " ", -1));
+  inf_file_list_add (prepare->files, "deleted", INF_ENTRY_DIRECTORY);
+  g_assert_true (fill (fixture, prepare, NULL));
+  g_autofree char *deleted = in_job (fixture, "deleted");
+  g_assert_no_errno (g_rmdir (deleted));
+  for (guint i = 50; i < INF_FILE_LIST_MAX_FILES; i++)
+    {
+      g_autofree char *name = g_strdup_printf ("earlier-%u.log", i);
+      inf_file_list_add (fixture->outputs.files, name, INF_ENTRY_FILE);
+    }
+  for (guint i = 0; i < 240; i++)
+    {
+      const char *suffix = i < 30 ? "txt" : i < 40 ? "log" : "tmp";
+      g_autofree char *name = g_strdup_printf ("%u/%u.%s", i % 7, i, suffix);
+
+      write_in_job (fixture, name, "");
+    }
+  g_assert_true (collect (fixture, NULL));
+  g_assert_cmpuint (fixture->outputs.files->files->len, ==, INF_FILE_LIST_MAX_FILES);
+}
+
+static void
+test_matching_files_come_first (Fixture *fixture, gconstpointer data)
+{
+  collect_among_scratch (fixture, "*.txt");
+  for (guint i = 0; i < 40; i++)
+    {
+      g_autofree char *name = g_strdup_printf ("%u/%u.%s", i % 7, i, i < 30 ? "txt" : "log");
+
+      g_assert_nonnull (find_output (fixture, name));
+    }
+  assert_missing (fixture, 1, INF_MISSING_MANY);
+  g_assert_cmpuint (fixture->outputs.files->removed->len, ==, 1);
+}
+
+static void
+test_all_files_count_without_a_match (Fixture *fixture, gconstpointer data)
+{
+  collect_among_scratch (fixture, "*.csv");
+  assert_missing (fixture, 240 - 50, INF_MISSING_MANY);
+}
+
+static void
+test_empty_files_are_progress (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCopy) copy = inf_copy_new ();
+  guint64 done_bytes, total_bytes;
+
+  write_in_job (fixture, "a", "");
+  write_in_job (fixture, "b", "");
+  g_assert_true (inf_lease_dir_collect (fixture->dir, fixture->store, fixture->pins, copy,
+                                        &fixture->outputs, NULL));
+  inf_copy_get_progress (copy, &done_bytes, &total_bytes);
+  g_assert_cmpuint (done_bytes, >=, 2);
+  g_assert_cmpuint (done_bytes, ==, total_bytes);
+}
+
 static void
 test_scratch_files_come_last (Fixture *fixture, gconstpointer data)
 {
@@ -504,6 +569,9 @@ main (int argc, char **argv)
     { "a-deep-tree-is-cut-and-removed", test_a_deep_tree_is_cut_and_removed },
     { "unreadable-files-are-collected", test_unreadable_files_are_collected },
     { "scratch-files-come-last", test_scratch_files_come_last },
+    { "matching-files-come-first", test_matching_files_come_first },
+    { "all-files-count-without-a-match", test_all_files_count_without_a_match },
+    { "empty-files-are-progress", test_empty_files_are_progress },
     { "too-many-files-are-cut", test_too_many_files_are_cut },
     { "a-file-longer-than-the-disk-is-refused", test_a_file_longer_than_the_disk_is_refused },
     { "an-input-is-an-output-only-when-it-changed",
