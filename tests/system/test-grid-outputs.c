@@ -196,7 +196,7 @@ test_host_cannot_plant_a_hook (void)
 {
   grid_assert_prints (
       grid,
-      "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp /bin/sh tool; ln -s job l'\n"
+      "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp /bin/sh tool; ln -s . l'\n"
       "mkdir -p .git/hooks; infinity run -q --name hook --retrieve '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
       "*not copied*: .git/hooks/pre-commit.\n"

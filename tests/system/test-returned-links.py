@@ -18,11 +18,11 @@ RUN = "infinity run -q --no-software"
 SUBMIT = "infinity submit -q --no-software"
 RESULTS = f"{STATE_DIR}/results"
 DISABLED = "/dev/null/link-to="
-# The links that a host makes in the project p. None leads to a file that the job wrote.
-FORMS = {"input": "data/raw", "folder": "data", "top": ".", "parent": "..", "ignored-file": "ignored", "sibling": "../other/x",
+# The links that a host makes in the project p. None leads to a file that the job has.
+FORMS = {"input": "./data", "folder": "data", "top": ".", "parent": "..", "ignored-file": "ignored", "sibling": "../other",
          "absolute": "$HOME/.ssh/id_ed25519", "system": "/etc/passwd", "dangling": "later", "loop": "loop",
-         "chain": "folder/raw", "through-own": "own/x", "new/deep": "../../secret", "new/itself": "../new",
-         "../other/back": "../p/data/raw", "escaped": "..%2Fsecret", "prefixed": f"{DISABLED}..%2Fsecret",
+         "chain": "folder", "through-own": "own/y", "new/deep": "../../secret", "new/itself": "../new",
+         "../other/back": "../p/data", "escaped": "..%2Fsecret", "prefixed": f"{DISABLED}..%2Fsecret",
          "middle": "data/../../secret", "above-root": "../" * 40 + "etc",
          "long": "/".join(["%" * 100] * 10)}
 # A file list cannot describe these, or they are too long once they are disabled.
@@ -112,10 +112,10 @@ def batches(grid):
 def checkpoints_and_retries(grid):
     """The second attempt can use the links of the first."""
     write_attack(grid, then=f"test -e saved || {{ touch saved; {HOLD.replace('$SLURM_ARRAY_TASK_ID', '1')}; }}")
-    grid.script("p/job", "test ! -e saved || { cat chain >seen; exit 1; }; base64 -d code | sh -e")
+    grid.script("p/job", "test ! -e saved || { cat chain/raw >seen; exit 1; }; base64 -d code | sh -e")
     grid.type(f"cd p; {SUBMIT} --name resumed -i ../other --requeue ./job")
     held, = grid.await_held(1)
-    expect(grid.type("infinity job get resumed-1 input"), "p/data/raw\n")
+    expect(grid.type("infinity job get resumed-1 input/raw"), "p/data/raw\n")
     grid.type("infinity job get resumed-1 ignored-file", status=1)
     expect(grid.type("find . -type l"), "./p/own\n")
     grid.type("infinity host pause --stop; infinity host resume", held.host)
@@ -168,11 +168,20 @@ def link_to_an_output_is_a_copy(grid):
     grid.type("rm p/own")
     run(grid, "echo 3 >three; ln -sf three direct", "--retrieve direct")
     expect(grid.type("cat p/direct; test ! -e p/three"), "3\n")
-    # The target is now an input, so the copy makes way for a link, and later the link for a copy.
-    run(grid, "ln -sf data/raw direct")
-    expect(os.readlink(grid.folder / "p/direct"), f"{DISABLED}data%2Fraw")
-    run(grid, "echo 4 >four; ln -sf four direct")
+    # The target is now a folder, so the copy makes way for a link, and later the link for a copy.
+    run(grid, "ln -sf data direct")
+    expect(os.readlink(grid.folder / "p/direct"), f"{DISABLED}data")
+    run(grid, "echo 4 >four; ln -sfn four direct")
     expect(grid.read("p/direct"), "4\n")
+
+
+def link_to_an_input_is_a_copy(grid):
+    """The host has copied the small inputs, and mounts them beside a large one."""
+    make_project(grid)
+    run(grid, "ln -s data/raw small; ln -s $PWD/../other/x far", "-i ../other")
+    grid.type("head -c 17M /dev/urandom >p/large")
+    run(grid, "ln -s large mounted; ln -s data/raw gone; rm data/raw")
+    expect(grid.type("cd p; cat small far; cmp large mounted; find * -type l"), "p/data/raw\nother/x\ngone\n")
 
 
 def copies_are_limited(grid):
@@ -185,7 +194,7 @@ def copies_are_limited(grid):
 def tasks_change_a_link(grid):
     """Each task is merged before the next one ends, and the link is a copy in some of those merges."""
     make_project(grid)
-    grid.script("p/task", f"{HOLD}; echo $1 >out$1; case $1 in 2) ln -sf data/raw last;; *) ln -sf out$1 last;; esac")
+    grid.script("p/task", f"{HOLD}; echo $1 >out$1; case $1 in 2) ln -sf data last;; *) ln -sfn out$1 last;; esac")
     grid.type(f"cd p; {SUBMIT} --name steps --array 1-3%1 ./task {{}}")
     for index, is_link in (1, False), (2, True):
         await_value(lambda: [task.index for task in grid.held()], [index])
@@ -203,9 +212,9 @@ def later_jobs_get_working_links(grid):
     grid.type(f"cd p; gate=$({SUBMIT} --host oak /bin/true); first=$({SUBMIT} -d afterany:$gate ./step)\n"
               f"second=$({SUBMIT} --after $first /bin/cp latest/n seen); infinity job cancel $gate; infinity job wait $second")
     expect(grid.read("p/seen"), "18\n")
-    run(grid, "ln -s /usr/bin/env system; ln -s ../other/x far", "-i ../other")
+    run(grid, "ln -s /usr/bin/env system; ln -s ../other far", "-i ../other")
     # An unchanged link is no output, also among inputs that are mounted.
-    expect(run(grid, "./system cat latest/n far", "-i ../other"), "18\nother/x\n")
+    expect(run(grid, "./system cat latest/n far/x", "-i ../other"), "18\nother/x\n")
     grid.type("head -c 17M /dev/zero >p/large")
     expect(run(grid, "cat latest/n"), "18\n")
     assert "deleted 1 file" in run(grid, "rm latest")
@@ -215,9 +224,9 @@ def later_jobs_get_working_links(grid):
 def targets_are_not_sent(grid):
     write_attack(grid)
     grid.type(f"cd p; {RUN} -i ../other ./job; rm own; echo >code")
-    names = "ignored-file sibling new/deep parent/secret"
+    names = "ignored-file sibling/x new/deep parent/secret"
     expect(grid.list_offers(f"--no-software /bin/cat {names}", "cd p"), [])
-    expect(grid.type(f"cd p; {RUN} /bin/sh -c 'cat input {names} 2>&- || true'"), "p/data/raw\n")
+    expect(grid.type(f"cd p; {RUN} /bin/sh -c 'cat input/raw {names} 2>&- || true'"), "p/data/raw\n")
     for arguments in "-i folder /bin/true", "-i folder/raw /bin/true", "--each 'folde?' /bin/ls", "--no-project /bin/cat folder/raw":
         expect_message(grid, f"cd p; {RUN} {arguments}", "folder' is a disabled link from a job, to 'data'", FAILED)
     expect_message(grid, f"cd p; {RUN} ./folder/tool", "folder' is a disabled link", NOT_EXECUTABLE)
@@ -226,10 +235,10 @@ def targets_are_not_sent(grid):
 def naming_enables_a_link(grid):
     make_project(grid)
     link_to_input_folder(grid)
-    run(grid, "ln -s data latest; ln -s own/x far; ln -s ignored plot.py; ln -s ignored .config", "--name named -i ../other")
+    run(grid, "ln -s data latest; ln -s own far; ln -s ignored plot.py; ln -s ignored .config", "--name named -i ../other")
     export = "infinity results named-1 --to"
     expect_message(grid, f"{export} p latest", f"Enabled the link latest, which leads to {grid.folder}/p/data")
-    expect_message(grid, f"{export} p far", f"leads to {grid.folder}/other/x")
+    expect_message(grid, f"{export} p far", f"leads to {grid.folder}/other\n")
     expect(grid.type(f"{export} p; {export} fresh latest; cat p/latest/raw; readlink fresh/latest"), "p/data/raw\ndata\n")
     # The user was told to name these outputs if they trust them.
     for name in "plot.py", ".config":

@@ -82,7 +82,7 @@ def snakemake_links(case):
     command = "infinity run --workflow snakemake -j 1 --nolock --rerun-incomplete"
     case.write("raw/a.txt", "1\n")
     case.write("Snakefile", LINKING_RULES)
-    expect(case, f"{command} && cat final.txt", "^1$", "3 links are disabled")
+    expect(case, f"{command} && cat final.txt", "^1$", "1 link is disabled")
     expect(case, command, "Nothing to be done")
     case.write("raw/a.txt", "2\n")
     expect(case, f"{command} && cat final.txt", "^2$")

@@ -58,7 +58,7 @@ def second_run_repeats_nothing(grid):
     expect(grid.read("runs"), "a\nb\n")
     expect([name for name in records if (grid.folder / name).exists()], [])
     first, second = (grid.query(f"job show twice-{n}")["notice"] for n in (1, 2))
-    expect((first.partition(".\nhint: to enable")[0], second), (f"1 link is disabled outside jobs: {TASK}/input (to input)", ""))
+    expect((first, second), ("", ""))
 
 
 def refusals(grid):

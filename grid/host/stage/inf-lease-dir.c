@@ -55,6 +55,7 @@ struct _InfLeaseDir
   char **shared_paths;
   char **output_patterns; /* (nullable): the outputs that the user has asked for */
   char **record_patterns; /* (nullable): the logs and checkpoint files, which are wanted too */
+  char **layers;          /* (nullable): the folders of the mounted inputs, the highest first */
   GHashTable *made;       /* the sandbox paths of directories that are not inputs or outputs */
   char *program_path;     /* of a built-in task, once it is copied */
   InfFileList *files;     /* the job's input files, sorted, with the times that they have on disk */
@@ -75,6 +76,7 @@ typedef struct
   GBytes *program;
   char **made;
   GBytes *is_mounted;
+  char **layers;
 } SavedInputs;
 
 static const InfField saved_inputs_fields[] = {
@@ -83,6 +85,7 @@ static const InfField saved_inputs_fields[] = {
   { "made", INF_STRV (SavedInputs, made) },
   { "mounted", INF_BYTES (SavedInputs, is_mounted),
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
+  { "layers", INF_STRV (SavedInputs, layers), .flags = INF_FIELD_OPTIONAL },
 };
 static const InfRecordType saved_inputs_type
     = { "saved inputs", INF_FIELDS (SavedInputs, saved_inputs_fields),
@@ -188,6 +191,7 @@ inf_lease_dir_free (InfLeaseDir *dir)
   g_strfreev (dir->shared_paths);
   g_strfreev (dir->output_patterns);
   g_strfreev (dir->record_patterns);
+  g_strfreev (dir->layers);
   g_free (dir->working_dir);
   g_free (dir->program_path);
   g_free (dir->job_path);
@@ -423,7 +427,7 @@ save_inputs (InfLeaseDir *dir, GError **error)
   g_autoptr (GBytes) program = inf_file_list_encode (dir->program);
   g_autofree char **made = (char **)g_hash_table_get_keys_as_array (dir->made, NULL);
   g_autoptr (GBytes) bytes = inf_message_encode (
-      &saved_inputs_type, &(SavedInputs){ files, program, made, dir->is_mounted });
+      &saved_inputs_type, &(SavedInputs){ files, program, made, dir->is_mounted, dir->layers });
   inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
   dir->filled_unix_ns = inf_fd_get_ctime_ns (fd);
@@ -453,6 +457,7 @@ load_inputs (const InfLeaseDir *restored, GError **error)
   inf_file_list_unref (dir->program);
   dir->program = program;
   dir->is_mounted = g_steal_pointer (&saved->is_mounted);
+  dir->layers = g_strdupv (saved->layers);
   dir->output_patterns = g_strdupv (restored->output_patterns);
   dir->record_patterns = g_strdupv (restored->record_patterns);
   for (char **place = saved->made; *place; place++)
@@ -479,6 +484,7 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
   g_bytes_unref (note_staged (dir, inputs, dir->program->files));
   g_bytes_unref (dir->is_mounted);
   dir->is_mounted = note_staged (dir, inputs, dir->files->files);
+  inf_set_strv (&dir->layers, inf_cached_inputs_dup_layers (inputs));
   return save_inputs (dir, error);
 }
 
@@ -1151,6 +1157,66 @@ list_removed (Walk *walk)
     }
 }
 
+/* Opens @place below @top for reading, without following any link. Sets errno on failure. */
+static int
+open_below (const char *top, const char *place)
+{
+  inf_autofd int top_fd = open (top, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+  const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
+                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
+
+  return top_fd < 0 ? -1 : (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how);
+}
+
+/* Copies @input to the store from below @top. Returns whether it is there, and unchanged. */
+static gboolean
+store_input_from (Walk *walk, const char *top, const InfTreeEntry *input)
+{
+  g_autofree char *place = inf_job_path_to_absolute (walk->dir->working_dir, input->path);
+  inf_autofd int fd = open_below (top, place);
+  struct stat info;
+  InfObject found;
+
+  if (fd < 0 || fstat (fd, &info) != 0 || !S_ISREG (info.st_mode)
+      || (guint64)info.st_size != input->object.size_bytes)
+    return FALSE;
+  inf_copy_expect (walk->copy, input->object.size_bytes);
+  if (!inf_store_add_fd (walk->store, fd, walk->copy, &found.id, &found.size_bytes, NULL))
+    return FALSE;
+  /* The submitter may download what is pinned, and another lease may have changed a layer. */
+  if (!inf_object_equal (&found, &input->object))
+    {
+      inf_store_unpin (walk->store, &found.id);
+      return FALSE;
+    }
+  inf_store_pins_take (walk->pins, &found.id);
+  return TRUE;
+}
+
+/* See #InfStoreInputFunc. */
+static gboolean
+store_input (const InfTreeEntry *input, gpointer user_data)
+{
+  Walk *walk = user_data;
+
+  /* The list may then lack a change to the input. */
+  if (walk->is_incomplete || walk->n_left_out > 0)
+    return FALSE;
+  inf_store_pin (walk->store, &input->object.id);
+  if (inf_store_owns_verified (walk->store, &input->object))
+    {
+      inf_store_pins_take (walk->pins, &input->object.id);
+      return TRUE;
+    }
+  inf_store_unpin (walk->store, &input->object.id);
+  if (store_input_from (walk, walk->dir->job_path, input))
+    return TRUE;
+  for (char **layer = walk->dir->layers; layer && *layer; layer++)
+    if (store_input_from (walk, *layer, input))
+      return TRUE;
+  return FALSE;
+}
+
 /**
  * inf_lease_dir_collect:
  * @dir: no process may be running in it
@@ -1180,7 +1246,8 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   list_removed (&walk);
   inf_write_modes_read (outputs->files->files, walk.dir->files->files, dir->job_path,
                         dir->working_dir);
-  if (!inf_link_copies_make (outputs->files, walk.dir->files->files, copy, error))
+  if (!inf_link_copies_make (outputs->files, walk.dir->files->files, store_input, &walk, copy,
+                             error))
     return FALSE;
   return inf_file_list_fits_message (outputs->files)
          || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
@@ -1216,7 +1283,8 @@ inf_lease_dir_copy (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCo
   g_usleep (TICK_US);
   if (is_copied && walk.is_incomplete)
     return inf_error_set (error, INF_ERROR_FAILED, "some files cannot be read");
-  return is_copied && inf_link_copies_make (outputs, dir->files->files, copy, error);
+  return is_copied
+         && inf_link_copies_make (outputs, dir->files->files, store_input, &walk, copy, error);
 }
 
 /* Makes the inputs that a savepoint has changed stay outputs, even if the job restores them.
@@ -1275,9 +1343,6 @@ int
 inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
 {
   g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
-  inf_autofd int top_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-  const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
-                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
 
-  return top_fd < 0 ? -1 : (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how);
+  return open_below (dir->job_path, place);
 }
