@@ -328,7 +328,8 @@ inf_export_examiner_is_unsent_own_file (InfExportExaminer *self, const InfExport
 {
   InfProvenance *provenance = self->session->provenance;
 
-  if (item->facts.kind == INF_ENTRY_DIRECTORY || item->facts.local_is_disabled_link)
+  if (item->facts.kind == INF_ENTRY_DIRECTORY || item->facts.local_is_disabled_link
+      || item->facts.local_is_enabled_link)
     return FALSE;
   if (item->facts.local_is_working_link)
     return TRUE;
@@ -369,6 +370,14 @@ local_is_input (InfExportExaminer *self, const InfExportItem *item, InfCopy *cop
   return local_equals (self, item, input, copy) && !has_guessed_input (self, item, &input->object);
 }
 
+static gboolean
+local_is_enabled_link (InfExportExaminer *self, const InfExportItem *item)
+{
+  g_autofree char *path = locate (self, item);
+
+  return inf_provenance_is_enabled_link (self->session->provenance, path);
+}
+
 /* @is_reachable: whether each parent of the local file is a folder, or missing */
 static InfLocalState
 classify_local_file (InfExportExaminer *self, const InfExportItem *item, gboolean is_reachable,
@@ -384,7 +393,7 @@ classify_local_file (InfExportExaminer *self, const InfExportItem *item, gboolea
   if (item->facts.kind == INF_ENTRY_DIRECTORY || !is_file_or_link)
     return INF_LOCAL_BLOCKED;
   /* Only jobs make such links, so nothing of the user's is there. */
-  if (item->facts.local_is_disabled_link)
+  if (item->facts.local_is_disabled_link || item->facts.local_is_enabled_link)
     return INF_LOCAL_NOTHING;
   if (local_is_input (self, item, copy))
     return INF_LOCAL_SENT;
@@ -529,7 +538,8 @@ inf_export_examiner_decide (InfExportExaminer *self, InfExportItem *item, InfCop
       = S_ISLNK (mode) ? inf_result_file_read_disabled_link (destination->fd, path) : NULL;
 
   facts->local_is_disabled_link = disabled != NULL;
-  facts->local_is_working_link = S_ISLNK (mode) && !disabled;
+  facts->local_is_enabled_link = S_ISLNK (mode) && local_is_enabled_link (self, item);
+  facts->local_is_working_link = S_ISLNK (mode) && !disabled && !facts->local_is_enabled_link;
   facts->local = classify_local_file (self, item, is_reachable, copy);
   facts->will_be_in_repository = inf_destination_will_be_in_repository (destination, path);
   facts->local_is_superseded = local_is_superseded (self, item, copy);

@@ -343,7 +343,8 @@ may_execute (const Output *output)
 
   if (output->is_named)
     return TRUE;
-  if (facts->is_in_search_path || output->is_record)
+  /* An enabled link may lead to a program that the user runs. */
+  if (facts->is_in_search_path || output->is_record || facts->local_is_enabled_link)
     return FALSE;
   return facts->local == INF_LOCAL_NOTHING || replaces_earlier_build (output);
 }
@@ -625,7 +626,7 @@ may_be_offered (const InfExportFacts *facts)
     return FALSE;
   if (is_refused (facts) || changes_folder_kind (facts->path) || facts->lacks_cache_stamp)
     return FALSE;
-  if (facts->local_is_working_link || facts->local_is_disabled_link)
+  if (facts->local_is_working_link || facts->local_is_enabled_link || facts->local_is_disabled_link)
     return FALSE;
   for (char **name = components; *name; name++)
     if (**name == '-' && !inf_output_filter_allows (no_patterns, facts->job_path, *name))

@@ -11,7 +11,7 @@
 /* What the destination has at an output's path. */
 typedef enum
 {
-  INF_LOCAL_NOTHING,   /* or a disabled link, which any file or link may replace */
+  INF_LOCAL_NOTHING,   /* or a job's link, which any file or link may replace */
   INF_LOCAL_SAME,      /* the output itself; a link may be disabled or working */
   INF_LOCAL_SENT,      /* the job's input file, unchanged */
   INF_LOCAL_DIFFERENT, /* any other file or working link */
@@ -62,8 +62,9 @@ typedef struct
   char local_magic[INF_EXPORT_MAGIC_BYTES];
   gboolean local_is_executable;
   gboolean local_is_disabled_link;
-  gboolean local_is_working_link;
-  gboolean local_is_from_job; /* a job created it, and only jobs have changed it */
+  gboolean local_is_enabled_link; /* a job's link that an export has enabled */
+  gboolean local_is_working_link; /* the user's own */
+  gboolean local_is_from_job;     /* a job created it, and only jobs have changed it */
   InfOutputVersion local_version;
   InfWriter local_writer;
   gboolean

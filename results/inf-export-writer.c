@@ -392,6 +392,18 @@ create_folders (InfExportWriter *self, GPtrArray *items, InfTree *delivered, GEr
   return TRUE;
 }
 
+/* Lets later jobs replace the link that @item enables, unless the user has made the same link. */
+static gboolean
+record_enabled_link (InfExportWriter *self, const InfExportItem *item, GError **error)
+{
+  g_autofree char *path = locate (self, item);
+
+  if (item->facts.local == INF_LOCAL_SAME && item->facts.local_is_working_link)
+    return TRUE;
+  return inf_provenance_add_enabled_link (self->session->provenance, path,
+                                          item->output.entry.target, error);
+}
+
 /* Creates the folders for @items, and records them and the outputs before any output appears. An
  * export that is repeated after a crash then finds its own folders. */
 static gboolean
@@ -413,6 +425,8 @@ record_delivery (InfExportWriter *self, GPtrArray *items, GError **error)
         list_created (self, item, created);
       if (is_file && is_written)
         inf_tree_add (delivered, &item->output.entry);
+      if (item->decision.enables_link && !record_enabled_link (self, item, error))
+        return FALSE;
     }
   if (!inf_provenance_add_delivered (self->session->provenance, self->destination->real_directory,
                                      delivered, created, error))

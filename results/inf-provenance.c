@@ -17,7 +17,8 @@ struct _InfProvenance
 /* These tables have real paths, and the hashes of what was there:
  *
  *   delivered  the last file or folder that an export wrote; no hash until a folder exists
- *   created    the last version of a file that a job created, and that only jobs have changed
+ *   created    the last version of a file that a job created, and that only jobs have changed;
+ *              or a link that an export enabled
  *   appended   each version that consists only of what jobs appended
  *
  * `appends` has each job that has extended a file in place, and the file's size when the next
@@ -226,6 +227,45 @@ inf_provenance_is_created (InfProvenance *self, const char *path, const InfObjec
       = inf_db_query (self->db, NULL, "SELECT 1 FROM created WHERE path = ? AND hash = ?",
                       INF_DB_TEXT (path), INF_DB_ID (content->id));
   return inf_db_next (&query);
+}
+
+/* The prefix keeps a file that has @target as its content from being taken for the link. */
+static InfObject
+identify_link (const char *target)
+{
+  g_autoptr (GString) text = g_string_new ("link");
+  InfObject object = { 0 };
+
+  g_string_append_c (text, '\0');
+  g_string_append (text, target);
+  inf_sha256_of_data (text->str, text->len, object.id.bytes);
+  return object;
+}
+
+/* Records that an export is about to enable a link to @target at @path, whose parent is real. */
+gboolean
+inf_provenance_add_enabled_link (InfProvenance *self, const char *path, const char *target,
+                                 GError **error)
+{
+  InfObject link = identify_link (target);
+
+  if (!self)
+    return TRUE;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+  return inf_db_execute (self->db, error, "REPLACE INTO created VALUES (?, ?)", INF_DB_TEXT (path),
+                         INF_DB_ID (link.id));
+}
+
+/* Returns: whether @path is a link that an export enabled, and that still has that target */
+gboolean
+inf_provenance_is_enabled_link (InfProvenance *self, const char *path)
+{
+  g_autofree char *target = g_file_read_link (path, NULL);
+
+  if (!target)
+    return FALSE;
+  InfObject link = identify_link (target);
+  return inf_provenance_is_created (self, path, &link);
 }
 
 /* Records that all of @content was appended by jobs to @path, which has no symbolic links. Earlier

@@ -20,12 +20,15 @@ gboolean inf_provenance_add_delivered (InfProvenance *self, const char *director
                                        GError **error);
 gboolean inf_provenance_add_appended (InfProvenance *self, const char *path,
                                       const InfObject *content, GError **error);
+gboolean inf_provenance_add_enabled_link (InfProvenance *self, const char *path, const char *target,
+                                          GError **error);
 gboolean inf_provenance_begin_append (InfProvenance *self, const char *path, const char *job,
                                       guint64 size_bytes, GError **error);
 guint64 inf_provenance_get_append_end (InfProvenance *self, const char *path, const char *job);
 
 gboolean inf_provenance_is_created (InfProvenance *self, const char *path,
                                     const InfObject *content);
+gboolean inf_provenance_is_enabled_link (InfProvenance *self, const char *path);
 InfWriteMode inf_provenance_get_write_mode (InfProvenance *self, const char *path);
 gboolean inf_provenance_was_delivered (InfProvenance *self, const char *path);
 gboolean inf_provenance_is_delivered (InfProvenance *self, const char *path);

@@ -246,6 +246,20 @@ def naming_enables_a_link(grid):
         expect_message(grid, f"{export} p {name}", f"Enabled the link {name}")
 
 
+def enabled_link_is_replaced(grid):
+    make_project(grid)
+    step = "n=$(($(cat latest/n 2>&- || echo 0) + 1)); mkdir run-$n; echo $n >run-$n/n; ln -sfn run-$n latest"
+    run(grid, step, "--name resume")
+    grid.type("infinity results resume-1 --to p latest")
+    assert "latest (to run-2)" in run(grid, step)
+    expect(os.readlink(grid.folder / "p/latest"), f"{DISABLED}run-2")
+    run(grid, step, "--name resume")
+    expect(grid.read("p/run-3/n"), "3\n")
+    # The link becomes the user's own once they change it.
+    grid.type("infinity results resume-2 --to p latest; ln -sfn data p/latest")
+    assert "cannot replace working links" in run(grid, "ln -sfn run-1 latest", status=FAILED)
+
+
 def working_link_is_not_replaced(grid):
     make_project(grid)
     grid.type("cd p; ln -s data latest; ln -s data/raw file")
@@ -260,7 +274,8 @@ def working_link_is_not_replaced(grid):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    run_cases({"uses": [link_to_an_output_is_a_copy, copies_are_limited, tasks_change_a_link, later_jobs_get_working_links,
-                        targets_are_not_sent, naming_enables_a_link, working_link_is_not_replaced],
+    run_cases({"uses": [link_to_an_output_is_a_copy, link_to_an_input_is_a_copy, copies_are_limited, tasks_change_a_link,
+                        later_jobs_get_working_links, targets_are_not_sent, naming_enables_a_link, enabled_link_is_replaced,
+                        working_link_is_not_replaced],
                "routes": [outputs, unsupported_targets, batches, checkpoints_and_retries, later_exports,
                           result_of_an_old_release]}, n_hosts=2)
