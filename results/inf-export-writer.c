@@ -124,6 +124,17 @@ stage (InfExportWriter *self, const InfExportItem *item, GError **error)
   return TRUE;
 }
 
+/* Returns whether the local file of @item, which has @content, is not just the output of a job. */
+static gboolean
+is_original (InfExportWriter *self, const InfExportItem *item, const InfObject *content)
+{
+  InfProvenance *provenance = self->session->provenance;
+  g_autofree char *path = locate (self, item);
+
+  return !inf_provenance_is_created (provenance, path, content)
+         && !inf_provenance_is_delivered (provenance, path);
+}
+
 /* Copies the local file or link that @item replaces into the result.
  * @unsynced: receives the copy */
 static gboolean
@@ -146,7 +157,7 @@ back_up (InfExportWriter *self, const InfExportItem *item, InfCopy *copy, InfTre
         return FALSE;
       old.kind = INF_ENTRY_LINK;
       old.target = target;
-      return inf_result_backup_save (result_fd, &old, -1, copy, unsynced, error);
+      return inf_result_backup_save (result_fd, &old, TRUE, -1, copy, unsynced, error);
     }
 
   inf_autofd int fd = inf_result_file_open (self->destination->fd, item->output.entry.path, error);
@@ -156,7 +167,8 @@ back_up (InfExportWriter *self, const InfExportItem *item, InfCopy *copy, InfTre
     old.object = item->input->object;
   else if (!inf_result_file_hash (fd, &old.object, error))
     return FALSE;
-  return inf_result_backup_save (result_fd, &old, fd, copy, unsynced, error);
+  return inf_result_backup_save (result_fd, &old, is_original (self, item, &old.object), fd, copy,
+                                 unsynced, error);
 }
 
 /* Saves the old versions of all @items, before the destination is locked. */

@@ -1,6 +1,17 @@
 #include "results/inf-result-backup.h"
 
+#include "common/inf-error.h"
+#include "common/inf-fd.h"
+#include "libinfinity/spec/inf-job-name.h"
 #include "results/inf-result-file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+/* This file exists while all old versions are outputs of earlier jobs. Without it they count as
+ * originals, which is also the safe choice for the results of earlier releases. */
+#define NO_ORIGINALS INF_JOB_PATH_OWN_PREFIX "no-originals"
 
 /* Returns: (transfer full): the folder for the old versions with this number, counted from 1 */
 static char *
@@ -46,22 +57,54 @@ inf_result_backup_find (int result_fd, const InfTreeEntry *old)
     }
 }
 
+/* Returns whether the result has a version of a file that the user wrote. Blocks. */
+gboolean
+inf_result_backup_has_originals (int result_fd)
+{
+  return inf_result_file_exists (result_fd, INF_RESULTS_BACKUP)
+         && !inf_result_file_exists (result_fd, NO_ORIGINALS);
+}
+
+static gboolean
+note_original (int result_fd, GError **error)
+{
+  gboolean is_noted
+      = unlinkat (result_fd, NO_ORIGINALS, 0) == 0 ? fsync (result_fd) == 0 : errno == ENOENT;
+
+  return is_noted || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to the result");
+}
+
+static void
+note_output (int result_fd)
+{
+  if (inf_result_file_exists (result_fd, INF_RESULTS_BACKUP))
+    return;
+  /* After a failure, the result is only kept for longer. */
+  int fd = openat (result_fd, NO_ORIGINALS, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  inf_fd_clear (&fd);
+}
+
 /**
  * inf_result_backup_save:
  * @old: a file or link, with its job path. The copy of a link is disabled
+ * @is_original: %FALSE if @old is the output of a job
  * @fd: the content of a file
  * @copy: (nullable): receives the progress
  * @unsynced: receives the backup, for inf_result_file_sync()
  * @error: #INF_ERROR_CORRUPT if @fd differs from @old, or as for inf_tree_write()
  */
 gboolean
-inf_result_backup_save (int result_fd, const InfTreeEntry *old, int fd, InfCopy *copy,
-                        InfTree *unsynced, GError **error)
+inf_result_backup_save (int result_fd, const InfTreeEntry *old, gboolean is_original, int fd,
+                        InfCopy *copy, InfTree *unsynced, GError **error)
 {
   g_autofree char *path = inf_result_backup_find (result_fd, old);
   const InfTreeSource source = { .fd = fd, .copy = copy };
   InfTreeEntry backup = *old;
 
+  if (!is_original)
+    note_output (result_fd);
+  else if (!note_original (result_fd, error))
+    return FALSE;
   backup.path = path;
   inf_copy_expect (copy, old->object.size_bytes);
   if (!inf_tree_write (result_fd, INF_TREE_RESULT, &backup, &source, error))

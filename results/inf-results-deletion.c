@@ -75,12 +75,12 @@ back_up (const Deletion *self, const InfTreeEntry *input, InfTree *backups)
   const InfTreeEntry link = { .path = input->path, .target = target, .kind = INF_ENTRY_LINK };
 
   if (target)
-    return inf_result_backup_save (self->result_fd, &link, -1, NULL, backups, NULL);
+    return inf_result_backup_save (self->result_fd, &link, FALSE, -1, NULL, backups, NULL);
 
   inf_autofd int fd = inf_result_file_open (self->to_fd, below, NULL);
   if (fd < 0)
     return FALSE;
-  return inf_result_backup_save (self->result_fd, input, fd, NULL, backups, NULL);
+  return inf_result_backup_save (self->result_fd, input, FALSE, fd, NULL, backups, NULL);
 }
 
 static gboolean

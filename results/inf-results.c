@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "libinfinity/spec/inf-job-name.h"
+#include "results/inf-result-backup.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
@@ -19,6 +20,7 @@
  * written last. Until then, inf-result-merger.c adds to it. */
 
 #define NOTICE_LISTS INF_JOB_PATH_OWN_PREFIX "notice-lists"
+#define UNDELIVERED INF_JOB_PATH_OWN_PREFIX "undelivered"
 /* Large enough for the maximum number of outputs with long names. */
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
 
@@ -450,6 +452,45 @@ inf_results_list (InfResults *results, GError **error)
       g_free (entry->name);
     }
   return g_strv_builder_end (names);
+}
+
+/* Returns whether the result @name has files of the user that its outputs replaced. */
+gboolean
+inf_results_has_originals (InfResults *results, const char *name)
+{
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, NULL);
+
+  return dir_fd >= 0 && inf_result_backup_has_originals (dir_fd);
+}
+
+/* Records whether the result @name has undelivered outputs, if it exists. Its job knows that, so
+ * this is only needed once the job is removed. */
+gboolean
+inf_results_set_undelivered (InfResults *results, const char *name, gboolean is_undelivered,
+                             GError **error)
+{
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, NULL);
+
+  if (dir_fd < 0)
+    return TRUE;
+  if (!is_undelivered)
+    {
+      unlinkat (dir_fd, UNDELIVERED, 0);
+      return TRUE;
+    }
+  inf_autofd int fd = openat (dir_fd, UNDELIVERED, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (fd < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to result '%s'", name);
+  return TRUE;
+}
+
+/* Returns: what inf_results_set_undelivered() has recorded */
+gboolean
+inf_results_is_undelivered (InfResults *results, const char *name)
+{
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, NULL);
+
+  return dir_fd >= 0 && inf_result_file_exists (dir_fd, UNDELIVERED);
 }
 
 /* Returns: the disk space of the folder of the result @name, which also has the files that the

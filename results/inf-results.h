@@ -32,6 +32,10 @@ GPtrArray *inf_results_load_notice_lists (InfResults *results, const char *name)
 
 GStrv inf_results_list (InfResults *results, GError **error);
 InfResultManifest *inf_results_load (InfResults *results, const char *name, GError **error);
+gboolean inf_results_has_originals (InfResults *results, const char *name);
+gboolean inf_results_set_undelivered (InfResults *results, const char *name,
+                                      gboolean is_undelivered, GError **error);
+gboolean inf_results_is_undelivered (InfResults *results, const char *name);
 guint64 inf_results_get_size_bytes (InfResults *results, const char *name);
 guint64 inf_results_get_total_bytes (InfResults *results);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);

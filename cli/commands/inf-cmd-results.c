@@ -315,11 +315,28 @@ run_results (char **arguments, GError **error)
   return status;
 }
 
+static void
+print_kept (const GPtrArray *kept)
+{
+  g_autoptr (GString) names = g_string_new (NULL);
+  guint n_named = MIN (kept->len, INF_DISPLAY_MAX_NAMES);
+
+  for (guint i = 0; i < n_named; i++)
+    g_string_append_printf (names, "%s%s", i > 0 ? ", " : "",
+                            ((const InfResultView *)kept->pdata[i])->name);
+  if (kept->len > n_named)
+    g_string_append_printf (names, " and %u more", kept->len - n_named);
+  inf_terminal_message ("Kept %u result%s with original files or undelivered outputs: %s.",
+                        kept->len, kept->len == 1 ? "" : "s", names->str);
+  inf_terminal_message ("Delete one with 'infinity results rm NAME'.");
+}
+
 static int
 remove_old (InfDBusResults1 *results, gint64 before_unix_us, GError **error)
 {
   g_autoptr (GVariant) list = NULL;
   g_autoptr (GPtrArray) old = NULL;
+  g_autoptr (GPtrArray) kept = inf_record_list_new ();
 
   if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
     return INF_EXIT_FAILURE;
@@ -334,11 +351,15 @@ remove_old (InfDBusResults1 *results, gint64 before_unix_us, GError **error)
       inf_progress_count (progress, "Deleting", n_all - i, n_all);
       if (result->finished_unix >= before_unix_us)
         g_ptr_array_remove_index_fast (old, i);
+      else if (result->has_originals || result->has_undelivered)
+        g_ptr_array_add (kept, g_ptr_array_steal_index_fast (old, i));
       else if (!inf_dbus_results1_call_remove_sync (results, result->name, NULL, error))
         return INF_EXIT_FAILURE;
     }
   inf_progress_hide (progress);
   print_total ("Deleted", old);
+  if (kept->len > 0)
+    print_kept (kept);
   return INF_EXIT_SUCCESS;
 }
 
@@ -394,6 +415,8 @@ const InfCommand inf_commands_results[] = {
   { .name = "results rm",
     .arguments = "[NAME…]",
     .summary = "Delete results and their files",
+    .details = "--older-than keeps results with undelivered outputs, and those with the originals "
+               "of files that their jobs replaced. Name such a result to delete it.",
     .examples = "infinity results rm melt-1\n"
                 "infinity results rm --older-than 30d",
     .options = inf_older_than_options,

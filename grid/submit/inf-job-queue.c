@@ -1107,6 +1107,9 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
   if (g_hash_table_contains (jobs->active_jobs, job->id_text))
     return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                           job->name);
+  if (inf_job_has_undelivered_outputs (job)
+      && !inf_results_set_undelivered (jobs->context->results, job->name, TRUE, error))
+    return FALSE;
   if (!inf_job_store_remove (jobs->job_store, job, error))
     return FALSE;
   inf_result_writer_set_inputs (jobs->result_writer, job->id_text, NULL);

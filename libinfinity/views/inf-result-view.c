@@ -44,6 +44,10 @@ static const InfField result_fields[] = {
     .help = "A warning about output patterns that match no file, or empty" },
   { "notice-lists", INF_LIST (InfResultView, notice_lists, inf_notice_list_view_type),
     .flags = INF_FIELD_OPTIONAL, .help = "As for its job; empty in a list of results" },
+  { "has-originals", INF_BOOLEAN (InfResultView, has_originals), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether it has files of the user that its outputs replaced" },
+  { "has-undelivered", INF_BOOLEAN (InfResultView, has_undelivered), .flags = INF_FIELD_OPTIONAL,
+    .help = "Whether some of its outputs were not delivered" },
 };
 const InfRecordType inf_result_view_type
     = { "result", INF_FIELDS (InfResultView, result_fields), INF_RECORD_DICTIONARY };

@@ -49,6 +49,8 @@ typedef struct
   guint64 size_bytes;
   const char *notice;
   GPtrArray *notice_lists; /* of InfNoticeListView */
+  gboolean has_originals;
+  gboolean has_undelivered;
 } InfResultView;
 
 typedef struct

@@ -260,6 +260,22 @@ def enabled_link_is_replaced(grid):
     assert "cannot replace working links" in run(grid, "ln -sfn run-1 latest", status=FAILED)
 
 
+def old_results_keep_only_copies(grid):
+    make_project(grid)
+    run(grid, "echo 1 >out", "--name old-new")
+    run(grid, "echo 2 >out; echo 1 >data/raw", "--name old-original")
+    run(grid, "echo 3 >out; echo 2 >data/raw", "--name old-output")
+    run(grid, "echo 1 >ignored", "--name old-conflict", FAILED)
+    # Results of other cases may be there too.
+    remove = "infinity results rm --older-than 0s"
+    left = "infinity results -q | grep -E '^old-[a-z]' | sort"
+    expect_message(grid, remove, "with original files or undelivered outputs: ")
+    expect(grid.type(left), "old-conflict-1\nold-original-1\n")
+    expect(grid.type(f"infinity job rm old-conflict-1; {remove}; {left}"), "old-conflict-1\nold-original-1\n")
+    expect(grid.type(f"infinity results old-conflict-1 --to fresh; {remove}; {left}"), "old-original-1\n")
+    expect(grid.type(f"infinity results rm old-original-1; {left}"), "")
+
+
 def working_link_is_not_replaced(grid):
     make_project(grid)
     grid.type("cd p; ln -s data latest; ln -s data/raw file")
@@ -276,6 +292,6 @@ if __name__ == "__main__":
     os.umask(0o022)
     run_cases({"uses": [link_to_an_output_is_a_copy, link_to_an_input_is_a_copy, copies_are_limited, tasks_change_a_link,
                         later_jobs_get_working_links, targets_are_not_sent, naming_enables_a_link, enabled_link_is_replaced,
-                        working_link_is_not_replaced],
+                        working_link_is_not_replaced, old_results_keep_only_copies],
                "routes": [outputs, unsupported_targets, batches, checkpoints_and_retries, later_exports,
                           result_of_an_old_release]}, n_hosts=2)

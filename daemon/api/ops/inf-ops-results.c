@@ -15,32 +15,50 @@ typedef struct
   InfExportSummary *report;
 } Request;
 
-static gboolean
-list_in_thread (InfOp *op, GError **error)
+/* A request to describe results. */
+typedef struct
 {
-  return inf_op_set_value (op,
-                           inf_view_list_results (op->node, GPOINTER_TO_UINT (op->data), error));
+  const char *name; /* NULL for a list */
+  guint limit;
+  char **undelivered; /* the names of the jobs with undelivered outputs */
+} Query;
+
+static gboolean
+query_in_thread (InfOp *op, GError **error)
+{
+  const Query *query = op->data;
+
+  if (query->name)
+    return inf_op_set_value (
+        op, inf_view_describe_result (op->node, query->name, query->undelivered, error));
+  return inf_op_set_value (
+      op, inf_view_list_results (op->node, query->limit, query->undelivered, error));
+}
+
+static void
+run_query (InfOp *op, const char *name, guint limit, GError **error)
+{
+  char **undelivered
+      = inf_job_store_list_undelivered (inf_node_get_storage (op->node)->job_store, error);
+
+  if (!undelivered)
+    return;
+  inf_op_own (op, undelivered, (GDestroyNotify)g_strfreev);
+  inf_op_set_data (op, &(Query){ name, limit, undelivered }, sizeof (Query));
+  inf_op_run_in_thread (op, query_in_thread, NULL);
 }
 
 /* Lists the newest @limit results. */
 void
 inf_ops_list_results (InfOp *op, guint limit, GError **error)
 {
-  op->data = GUINT_TO_POINTER (limit);
-  inf_op_run_in_thread (op, list_in_thread, NULL);
-}
-
-static gboolean
-get_in_thread (InfOp *op, GError **error)
-{
-  return inf_op_set_value (op, inf_view_describe_result (op->node, op->data, error));
+  run_query (op, NULL, limit, error);
 }
 
 void
 inf_ops_get_result (InfOp *op, const char *name, GError **error)
 {
-  op->data = (gpointer)name;
-  inf_op_run_in_thread (op, get_in_thread, NULL);
+  run_query (op, name, 0, error);
 }
 
 static gboolean
@@ -113,6 +131,12 @@ update_job (InfOp *op, GError **error)
       if (!save_job (op, job, error))
         return FALSE;
     }
+  gboolean has_copied_all = !report->is_partial && inf_export_summary_is_complete (report)
+                            && !report->withholds_data
+                            && report->paths[INF_EXPORT_OUTSIDE]->len == 0;
+  if (!job && has_copied_all)
+    inf_results_set_undelivered (inf_node_get_storage (op->node)->results, report->name, FALSE,
+                                 NULL);
   inf_op_return (op, NULL, NULL);
   return TRUE;
 }

@@ -55,11 +55,12 @@ list_outputs (const InfResultManifest *manifest)
 }
 
 static GVariant *
-describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *notice_lists)
+describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *notice_lists,
+                   char **undelivered)
 {
+  InfResults *results = inf_node_get_storage (node)->results;
   g_autoptr (GPtrArray) outputs = list_outputs (manifest), missing = list_missing (manifest);
-  g_autofree char *path
-      = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
+  g_autofree char *path = inf_results_get_path (results, manifest->job_name);
   g_autoptr (InfResultNotice) notice = inf_result_notice_new (NULL);
   guint64 n_missing = manifest->n_missing - manifest->n_temporary;
 
@@ -71,25 +72,28 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest, GPtrArray *
     .directory = path,
     .finished_unix = manifest->ended_unix_us,
     .is_complete = g_str_equal (manifest->state, "done") && n_missing == 0,
-    .size_bytes
-    = inf_results_get_size_bytes (inf_node_get_storage (node)->results, manifest->job_name),
+    .size_bytes = inf_results_get_size_bytes (results, manifest->job_name),
     .outputs = outputs,
     .missing = missing,
     .n_missing = n_missing,
     .notice = notice->text->str,
     .notice_lists = notice_lists,
+    .has_originals = inf_results_has_originals (results, manifest->job_name),
+    .has_undelivered = g_strv_contains ((const char *const *)undelivered, manifest->job_name)
+                       || inf_results_is_undelivered (results, manifest->job_name),
   };
   return inf_record_to_variant (&inf_result_view_type, &view);
 }
 
 /**
  * inf_view_list_results:
+ * @undelivered: the names of the jobs with undelivered outputs
  *
  * Returns: (transfer floating) (nullable): up to @limit results as `aa{sv}`, newest first; damaged
  *   ones are skipped
  */
 GVariant *
-inf_view_list_results (InfNode *node, guint limit, GError **error)
+inf_view_list_results (InfNode *node, guint limit, char **undelivered, GError **error)
 {
   InfResults *results = inf_node_get_storage (node)->results;
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
@@ -102,7 +106,8 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
       g_autoptr (GError) skipped = NULL;
       g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
       if (manifest)
-        g_variant_builder_add_value (&builder, describe_manifest (node, manifest, NULL));
+        g_variant_builder_add_value (&builder,
+                                     describe_manifest (node, manifest, NULL, undelivered));
       else if (inf_error_is_not_found (skipped)) /* it may just have been removed */
         g_info ("%s", skipped->message);
       else
@@ -114,11 +119,12 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
 /**
  * inf_view_describe_result:
  * @name: the job's name
+ * @undelivered: as for inf_view_list_results()
  *
  * Returns: (transfer floating) (nullable): a description of the job's saved result, as `a{sv}`
  */
 GVariant *
-inf_view_describe_result (InfNode *node, const char *name, GError **error)
+inf_view_describe_result (InfNode *node, const char *name, char **undelivered, GError **error)
 {
   InfResults *results = inf_node_get_storage (node)->results;
   g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
@@ -126,5 +132,5 @@ inf_view_describe_result (InfNode *node, const char *name, GError **error)
   if (!manifest)
     return NULL;
   g_autoptr (GPtrArray) notice_lists = inf_results_load_notice_lists (results, name);
-  return describe_manifest (node, manifest, notice_lists);
+  return describe_manifest (node, manifest, notice_lists, undelivered);
 }

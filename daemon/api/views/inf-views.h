@@ -38,8 +38,9 @@ InfPreviewView *inf_view_describe_preview (const InfJobSpec *spec, InfJobFinding
                                            const InfJobContext *context, InfCopy *copy,
                                            GError **error);
 
-GVariant *inf_view_describe_result (InfNode *node, const char *name, GError **error);
-GVariant *inf_view_list_results (InfNode *node, guint limit, GError **error);
+GVariant *inf_view_describe_result (InfNode *node, const char *name, char **undelivered,
+                                    GError **error);
+GVariant *inf_view_list_results (InfNode *node, guint limit, char **undelivered, GError **error);
 
 GVariant *inf_view_describe_file (InfNode *node, const InfStoreObject *object);
 GVariant *inf_view_list_files (InfNode *node);

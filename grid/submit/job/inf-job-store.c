@@ -770,6 +770,14 @@ inf_job_store_list_unfinished (InfJobStore *store, GError **error)
   return list_ids (store, "SELECT id FROM jobs WHERE finished = 0" AND_RUNS, error);
 }
 
+/* Returns: (transfer full) (nullable): the names of the jobs for which
+ *   inf_job_has_undelivered_outputs() */
+char **
+inf_job_store_list_undelivered (InfJobStore *store, GError **error)
+{
+  return list_ids (store, "SELECT name FROM jobs WHERE undelivered = 1", error);
+}
+
 void
 inf_job_part_free (InfJobPart *part)
 {

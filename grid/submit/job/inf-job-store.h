@@ -111,6 +111,7 @@ void inf_job_store_put_sample (InfJobStore *store, const char *job_id, GBytes *s
 GBytes *inf_job_store_get_sample (InfJobStore *store, const char *job_id);
 InfSentFiles *inf_job_store_get_sent_files (InfJobStore *store);
 char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
+char **inf_job_store_list_undelivered (InfJobStore *store, GError **error);
 char **inf_job_store_list_with_inputs (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
 GBytes *inf_job_store_get_statement (InfJobStore *store, const InfRun *run, gboolean is_copy);
