@@ -4,11 +4,11 @@
  * incompatible change. Increment its oldest version when support for that version is removed. */
 static const InfProtocols own = {
   .oldest = { [INF_PROTOCOL_LINKS] = 1,
-              [INF_PROTOCOL_JOBS] = 4,
+              [INF_PROTOCOL_JOBS] = 5,
               [INF_PROTOCOL_FILES] = 2,
               [INF_PROTOCOL_CHAT] = 2 },
   .newest = { [INF_PROTOCOL_LINKS] = 1,
-              [INF_PROTOCOL_JOBS] = 4,
+              [INF_PROTOCOL_JOBS] = 5,
               [INF_PROTOCOL_FILES] = 2,
               [INF_PROTOCOL_CHAT] = 2 },
 };
