@@ -128,7 +128,7 @@ find_mistake (const char *line)
   static const char *const mistakes[][2] = {
     { "(?<!\\\\)\\s#", "has a comment after its pattern; put that on a line of its own, or write "
                        "\\# for a name with #" },
-    { "(?<!\\\\)\\\\\\w", "has a backslash in a path; separate folders with /" },
+    { "(?<!\\\\)\\\\(\\w|$)|\\w\\\\[*.]", "has a backslash in a path; separate folders with /" },
     { "^[\"'“‘].*[\"'”’]$", "is in quotes, which would be part of the name; remove them" },
   };
 

@@ -68,7 +68,8 @@ test_patterns_match_as_in_git (void)
 static void
 test_mistakes_are_refused (void)
 {
-  static const char *const wrong[] = { "#\nx # secret", "#\ndata\\x", "#\n\"x y\"\t", "#\n“x”" };
+  static const char *const wrong[] = { "#\nx # secret",  "#\ndata\\x", "#\n\"x y\"\t", "#\n“x”",
+                                       "#\ndata\\*.csv", "#\ndata\\",  "#\ndata\\.raw" };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
     {
