@@ -548,6 +548,7 @@ inf_export_examiner_decide (InfExportExaminer *self, InfExportItem *item, InfCop
   read_magic (fd, facts->local_magic);
   facts->local_is_executable = S_ISREG (mode) && (mode & 0111) != 0;
   facts->local_is_from_job = local_is_from_job (self, item);
+  facts->local_has_hard_links = S_ISREG (mode) && item->existing.st_nlink > 1;
   facts->local_writer = fd >= 0 ? inf_local_file_find_writer (fd) : INF_WRITER_NONE;
   examine_appending (self, item, fd);
 

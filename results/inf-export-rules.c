@@ -387,6 +387,9 @@ may_merge (const Output *output)
   /* That program would write over the job's lines. */
   if (facts->local_writer == INF_WRITER_OTHER)
     return FALSE;
+  /* The file's other names may be a snapshot, or outside the job's folders. */
+  if (facts->local_has_hard_links)
+    return FALSE;
   /* With --force, an appended file that the job created replaces that of an earlier job. */
   if (facts->force && !output->input && !has_delivered_part)
     return FALSE;

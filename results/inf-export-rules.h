@@ -67,6 +67,7 @@ typedef struct
   gboolean local_is_from_job;     /* a job created it, and only jobs have changed it */
   InfOutputVersion local_version;
   InfWriter local_writer;
+  gboolean local_has_hard_links;
   gboolean
       local_is_start; /* it is writable, and the input or superseded, and the output has more */
   gboolean local_is_superseded;   /* it is the job's own earlier output, unchanged */

@@ -516,13 +516,24 @@ put_beside (InfExportWriter *self, const InfExportItem *item, GError **error)
   return TRUE;
 }
 
+/* Returns whether a program has opened the local file for writing since it was examined. */
+static gboolean
+has_new_writer (InfExportWriter *self, const InfExportItem *item, InfWriter harmless)
+{
+  if (!S_ISREG (item->existing.st_mode))
+    return FALSE;
+  inf_autofd int fd = inf_result_file_open (self->destination->fd, item->output.entry.path, NULL);
+  return fd >= 0 && inf_local_file_find_writer (fd) > MAX (harmless, item->facts.local_writer);
+}
+
 static gboolean
 put_in_place (InfExportWriter *self, const InfExportItem *item, GError **error)
 {
   const InfTreeEntry *output = &item->output.entry;
 
   /* The lock keeps out other exports, but not the user's own programs. */
-  if (output->kind != INF_ENTRY_DIRECTORY && has_changed (self, item))
+  if (output->kind != INF_ENTRY_DIRECTORY
+      && (has_changed (self, item) || has_new_writer (self, item, INF_WRITER_NONE)))
     return inf_error_set (error, INF_ERROR_FAILED, "'%s' is being changed", output->path);
   if (!put_output (self, item, output->path, error))
     return FALSE;
@@ -554,6 +565,8 @@ extend_in_place (InfExportWriter *self, const InfExportItem *item, GError **erro
 
   if (!lines)
     return FALSE;
+  if (has_new_writer (self, item, INF_WRITER_APPENDING))
+    return inf_error_set (error, INF_ERROR_FAILED, "'%s' is being changed", output->path);
   inf_autofd int fd = inf_result_file_open_to_append (self->destination->fd, output->path, error);
   if (fd < 0)
     return FALSE;

@@ -82,20 +82,25 @@ examine_process (const char *pid, const struct stat *file)
 }
 
 /* @fd: a regular file that is open for reading
- * Returns: how programs have it open for writing. One that is not visible counts as appending */
+ * Returns: how programs have it open for writing. One that is not visible counts as appending,
+ *   or as none on a file server */
 InfWriter
 inf_local_file_find_writer (int fd)
 {
-  InfWriter found = INF_WRITER_APPENDING;
   struct stat file;
   const char *name;
 
-  if (!may_have_writer (fd) || is_on_file_server (fd) || fstat (fd, &file) != 0)
+  if (!may_have_writer (fd) || fstat (fd, &file) != 0)
     return INF_WRITER_NONE;
+
+  InfWriter found = is_on_file_server (fd) ? INF_WRITER_NONE : INF_WRITER_APPENDING;
   g_autoptr (GDir) processes = g_dir_open ("/proc", 0, NULL);
   while (processes && found != INF_WRITER_OTHER && (name = g_dir_read_name (processes)))
-    if (g_ascii_isdigit (*name) && examine_process (name, &file) == INF_WRITER_OTHER)
-      found = INF_WRITER_OTHER;
+    {
+      InfWriter writer = g_ascii_isdigit (*name) ? examine_process (name, &file) : INF_WRITER_NONE;
+
+      found = MAX (found, writer);
+    }
   return found;
 }
 

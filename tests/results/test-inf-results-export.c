@@ -618,15 +618,25 @@ test_open_files_lose_nothing (Fixture *f, gconstpointer data)
     }
 }
 
-/* A program may open the file at any time, so even one without a writer is not replaced. */
+/* A program may open the file at any time, so even one without a writer is not replaced. One with
+ * a hard link is. */
 static void
 test_appended_file_keeps_its_inode (Fixture *f, gconstpointer data)
 {
+  struct stat before, after;
+
   add_appended (f, "table", "n\n", "n\njob\n");
   write_local ("table", "n\n", 0644);
-  g_assert_no_errno (link ("to/table", "same-inode"));
+  g_assert_no_errno (stat ("to/table", &before));
+  add_appended (f, "linked", "n\n", "n\njob\n");
+  write_local ("linked", "n\n", 0644);
+  g_assert_no_errno (link ("to/linked", "snapshot"));
   export(f, NULL, FALSE);
-  assert_content ("same-inode", "n\njob\n");
+  assert_content ("to/table", "n\njob\n");
+  g_assert_no_errno (stat ("to/table", &after));
+  g_assert_cmpuint (after.st_ino, ==, before.st_ino);
+  assert_content ("to/linked", "n\njob\n");
+  assert_content ("snapshot", "n\n");
 }
 
 /* Leaves what an export of "table" leaves if it is killed after it has saved its journal. The
