@@ -131,22 +131,6 @@ keep_lock (void *address, int lock_fd)
   return address;
 }
 
-INF_INTERCEPT (void *, mmap,
-               (void *address, size_t size, int protection, int flags, int fd, off_t offset))
-{
-  int lock_fd = lock (protection, flags, fd);
-
-  return keep_lock (INF_NEXT (mmap) (address, size, protection, flags, fd, offset), lock_fd);
-}
-
-INF_INTERCEPT (void *, mmap64,
-               (void *address, size_t size, int protection, int flags, int fd, off64_t offset))
-{
-  int lock_fd = lock (protection, flags, fd);
-
-  return keep_lock (INF_NEXT (mmap64) (address, size, protection, flags, fd, offset), lock_fd);
-}
-
 /* Releases the locks of the mappings that start in the range. */
 static void
 unlock (const char *start, size_t size)
@@ -166,6 +150,26 @@ unlock (const char *start, size_t size)
       n_mappings--;
       INF_NEXT (munmap) (atomic_exchange (&mappings[i].keeper, NULL), 1);
     }
+}
+
+INF_INTERCEPT (void *, mmap,
+               (void *address, size_t size, int protection, int flags, int fd, off_t offset))
+{
+  int lock_fd = lock (protection, flags, fd);
+
+  if (flags & MAP_FIXED)
+    unlock (address, size);
+  return keep_lock (INF_NEXT (mmap) (address, size, protection, flags, fd, offset), lock_fd);
+}
+
+INF_INTERCEPT (void *, mmap64,
+               (void *address, size_t size, int protection, int flags, int fd, off64_t offset))
+{
+  int lock_fd = lock (protection, flags, fd);
+
+  if (flags & MAP_FIXED)
+    unlock (address, size);
+  return keep_lock (INF_NEXT (mmap64) (address, size, protection, flags, fd, offset), lock_fd);
 }
 
 INF_INTERCEPT (int, munmap, (void *address, size_t size))
