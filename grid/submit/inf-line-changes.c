@@ -50,7 +50,10 @@ check_lines (const InfTaskTable *table, const GPtrArray *lines, const char *name
       guint index = inf_task_table_get_index (table, position);
       gboolean is_done = table->rows[position].state == INF_ARRAY_TASK_DONE;
 
-      if (is_done && !g_str_equal (table->values[position], lines->pdata[index - 1]))
+      /* A stored line may still have the spaces at its end. */
+      g_autofree char *old = g_strchomp (g_strdup (table->values[position]));
+      g_autofree char *new = g_strchomp (g_strdup (lines->pdata[index - 1]));
+      if (is_done && !g_str_equal (old, new))
         return inf_error_set (error, INF_ERROR_INVALID,
                               "the line of task %u has changed in '%s', but that task has "
                               "succeeded; undo that, or submit the line as a new job" INF_HINT
