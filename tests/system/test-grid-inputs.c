@@ -242,8 +242,9 @@ test_the_project_folder_is_implied (void)
 static void
 test_a_large_folder_needs_consent (void)
 {
-  grid_assert_prints (grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
-                      "*the project: 2 files, 101 MiB\n*places add /tmp/inputs/large-project\n*\n1\n");
+  grid_assert_prints (
+      grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
+      "*the project: 2 files, 101 MiB\n*places add /tmp/inputs/large-project\n*\n1\n");
   grid_assert_prints (grid, "ln -s $PWD/loop loop; infinity submit ./job; rm loop",
                       "*the project: *nothing was submitted*");
   /* An answer counts only after the question. */
