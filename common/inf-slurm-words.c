@@ -183,8 +183,9 @@ looks_like_directive (const char *line, const char *marker)
     {
       c = inf_look_alike_read (line);
       bool is_invalid = c.ascii == INF_LOOK_ALIKE_INVALID;
+      bool is_false_indent = *marker == '#' && c.ascii == ' ' && c.code >= 0x80;
 
-      if (c.ascii == INF_LOOK_ALIKE_INVISIBLE)
+      if (c.ascii == INF_LOOK_ALIKE_INVISIBLE || is_false_indent)
         continue;
       if (*marker && c.ascii != *marker)
         return false;
@@ -215,10 +216,12 @@ find_look_alike (const char *line)
       bool is_unseen = c.ascii == ' ' || c.ascii == INF_LOOK_ALIKE_INVISIBLE;
       bool is_in_name = !is_in_value && (*word == '-' || at == word);
       bool may_be_dash = c.ascii == '-' || c.ascii == INF_LOOK_ALIKE_INVALID;
+      bool opens_quote = (c.ascii == '"' || c.ascii == '\'') && (at == word || at[-1] == '=');
+      bool is_syntax = word == line || is_unseen || opens_quote || (is_in_name && may_be_dash);
 
       if (quote)
         quote = *at == quote ? '\0' : quote;
-      else if (c.code >= 0x80 && (word == line || is_unseen || (is_in_name && may_be_dash)))
+      else if (c.code >= 0x80 && is_syntax)
         return at;
       else if (*at == '#' && at > line)
         return NULL;

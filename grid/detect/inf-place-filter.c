@@ -137,7 +137,7 @@ read_ignore_file (Folder *folder)
     problem = "not a regular file of at most 1 MiB";
   else if (g_file_get_contents (path, &data, &size_bytes, &local))
     text = inf_text_file_decode (data, size_bytes, &local);
-  if (text && inf_ignore_file_check (text, &local))
+  if (text && inf_ignore_file_check (text, folder->path, &local))
     folder->ignore_file = inf_ignore_file_parse (text);
   if (local)
     problem = local->message;

@@ -123,15 +123,18 @@ inf_ignore_file_parse (const char *text)
 
 /* Returns: (nullable): why the pattern @line would probably not match the files that it means */
 static const char *
-find_mistake (const char *line)
+find_mistake (const char *line, const char *folder)
 {
   static const char *const mistakes[][2] = {
     { "(?<!\\\\)\\s#", "has a comment after its pattern; put that on a line of its own, or write "
                        "\\# for a name with #" },
     { "(?<!\\\\)\\\\(\\w|$)|\\w\\\\[*.]", "has a backslash in a path; separate folders with /" },
     { "^[\"'“‘].*[\"'”’]$", "is in quotes, which would be part of the name; remove them" },
+    { "(?<!\\\\)[,;]$", "ends with a separator, which would be part of the name; remove it" },
   };
 
+  if (*folder && g_str_has_prefix (line, folder) && line[strlen (folder)] == '/')
+    return "has a full path; write it relative to this file's folder";
   for (guint i = 0; *line != '#' && i < G_N_ELEMENTS (mistakes); i++)
     if (g_regex_match_simple (mistakes[i][0], line, 0, 0))
       return mistakes[i][1];
@@ -139,16 +142,19 @@ find_mistake (const char *line)
 }
 
 /* Refuses the lines of the UTF-8 @text that Git accepts, but that would send the files which they
- * are meant to exclude. The error is %INF_ERROR_INVALID. */
+ * are meant to exclude. The error is %INF_ERROR_INVALID.
+ *
+ * @folder: the absolute path of the file's folder, without a final slash */
 gboolean
-inf_ignore_file_check (const char *text, GError **error)
+inf_ignore_file_check (const char *text, const char *folder, GError **error)
 {
   g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
 
   for (guint i = 0; lines[i]; i++)
     {
       /* The first test only saves time. */
-      const char *mistake = strpbrk (lines[i], "#\\\"'“") ? find_mistake (trim (lines[i])) : NULL;
+      const char *mistake
+          = strpbrk (lines[i], "#\\\"'“,;/") ? find_mistake (trim (lines[i]), folder) : NULL;
 
       if (mistake)
         return inf_error_set (error, INF_ERROR_INVALID, "line %u %s", i + 1, mistake);
@@ -230,7 +236,7 @@ inf_ignore_file_make_pattern (const char *name)
       gboolean is_ascii = (guchar)*c < 0x80;
 
       if (g_ascii_isprint (*c))
-        g_string_append_c (pattern, strchr ("\\*[!# \"'", *c) ? '?' : *c);
+        g_string_append_c (pattern, strchr ("\\*[!# \"',;", *c) ? '?' : *c);
       else if (is_ascii)
         g_string_append (pattern, "[[:cntrl:]]");
       /* The locale decides how many bytes are one character. */

@@ -25,7 +25,7 @@ typedef enum
 } InfIgnoreMatch;
 
 InfIgnoreFile *inf_ignore_file_parse (const char *text);
-gboolean inf_ignore_file_check (const char *text, GError **error);
+gboolean inf_ignore_file_check (const char *text, const char *folder, GError **error);
 char *inf_ignore_file_make_pattern (const char *name);
 void inf_ignore_file_free (InfIgnoreFile *file);
 

@@ -164,7 +164,8 @@ os._exit(0)
 
 def foreign_scripts(case):
     for first_line, cause in (("#!/opt/none/python -u", "needs the interpreter '/opt/none/python'"), ("#!/bin/sh\r", "Windows line endings"),
-                              ("\ufeff#!/bin/sh", "byte order mark"), ("# no interpreter\rfalse", "old Mac line endings")):
+                              ("\ufeff#!/bin/sh", "byte order mark"), ("# no interpreter\rfalse", "old Mac line endings"),
+                              ("\0".join("#!/bin/sh\n"), "not UTF-8")):
         case.write("script", first_line + "\n")
         assert cause in case.type("! infinity run ./script 2>&1")
 

@@ -64,6 +64,9 @@ check_script (const char *path, const char *stored, gboolean has_software, GErro
       = read (fd, line, sizeof line - 1) > 0 && sscanf (line, "#! %255[^ \t\n]", interpreter) == 1;
   close (fd);
   const char *problem = inf_script_check_first_line (line);
+  /* A shell would skip the NUL bytes, and run the script without its directives. */
+  if (memcmp (line, "#\0!\0", 4) == 0 || memcmp (line, "\0#\0!", 4) == 0)
+    problem = "is not UTF-8 text; save the file as UTF-8";
   if (problem)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "'%s' %s", path, problem);
   else if (is_script && !has_software

@@ -68,17 +68,19 @@ test_patterns_match_as_in_git (void)
 static void
 test_mistakes_are_refused (void)
 {
-  static const char *const wrong[] = { "#\nx # secret",  "#\ndata\\x", "#\n\"x y\"\t", "#\n“x”",
-                                       "#\ndata\\*.csv", "#\ndata\\",  "#\ndata\\.raw" };
+  static const char *const wrong[]
+      = { "#\nx # secret", "#\ndata\\x",    "#\n\"x y\"\t", "#\n“x”", "#\ndata\\*.csv",
+          "#\ndata\\",     "#\ndata\\.raw", "#\nx,",        "#\n/p/x" };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
     {
       g_autoptr (GError) error = NULL;
 
-      g_assert_false (inf_ignore_file_check (wrong[i], &error));
+      g_assert_false (inf_ignore_file_check (wrong[i], "/p", &error));
       g_assert_true (g_str_has_prefix (error->message, "line 2 "));
     }
-  g_assert_true (inf_ignore_file_check (" # a # b\\c\nx \\#1\nx#\na\\\\b\nit's\n\\\"x\"", NULL));
+  g_assert_true (
+      inf_ignore_file_check (" # a # b\\c\nx \\#1\nx#\na\\\\b\nit's\n\\\"x\"\n/px/y", "/p", NULL));
 }
 
 int

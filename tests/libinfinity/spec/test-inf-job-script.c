@@ -400,6 +400,8 @@ test_look_alikes (void)
     { "#SBATCH\u00a0--array=1-3", "", "*line 2 *U+00A0, *like ' '*" },
     { "#SBATCH -p a\u00a0--array=1-3", "", "*line 2 *U+00A0*" },
     { "\u200b#SBATCH --array=1-3", "", "*line 2 has the invisible character U+200B*" },
+    { "\u00a0#SBATCH --array=1-3", "", "*line 2 *U+00A0*" },
+    { "#SBATCH -o “a.out”", "", "*line 2 *U+201C, *like '\"'*" },
     { "\uff03SBATCH --array=1-3", "", "*line 2 *U+FF03, *like '#'*" },
     { "#SBAT\u0421H --array=1-3", "", "*line 2 *U+0421, *like 'C'*" },
     { "#SBATCH \226array=1-3", "", "*line 2 has the byte 0x96*" },
@@ -408,6 +410,7 @@ test_look_alikes (void)
   };
   static const char *const accepted[][3] = {
     { "#SBATCH --job-name=a–é # –\u00a0\xe9", "", "*name: <a–é>*" },
+    { "#SBATCH -J a’s", "", "*name: <a’s>*" },
     { "#SBATCH -J 'a\u00a0b'", "", "*name: <a\u00a0b>*" },
     { "#SBATCH -n 2\n##SBATCH –n 3\n# SBATCH –n 4\n#\u00a0SBATCH -n 5\ntrue\n#SBATCH –n 6", "",
       "*ranks: <2>*" },
