@@ -189,6 +189,7 @@ get_folder (InfPlaceFilter *self, const char *path)
 static const GError *
 find_error (const Folder *folder)
 {
+  g_assert (folder);
   for (const Folder *each = folder; each; each = each->parent)
     if (each->error)
       return each->error;

@@ -18,7 +18,7 @@
     static __typeof__ (&name) _Atomic next_function;                                               \
     if (!next_function)                                                                            \
       next_function = inf_intercept_find_next (#name);                                             \
-    next_function;                                                                                 \
+    (__typeof__ (&name))next_function;                                                             \
   })
 
 void *inf_intercept_find_next (const char *name);

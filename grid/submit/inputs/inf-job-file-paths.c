@@ -113,7 +113,7 @@ inf_job_file_list_destinations (const InfJobSpec *spec)
       g_autofree char *real = resolve_existing (named[i]);
       gboolean is_visible
           = own && inf_path_is_within (real, own) && !inf_job_file_is_hidden_path (spec, real);
-      gboolean is_default = named[i] == spec->working_dir && g_str_equal (real, folder);
+      gboolean is_default = named[i] == spec->working_dir && g_strcmp0 (real, folder) == 0;
 
       if (!is_visible && !is_default
           && !g_ptr_array_find_with_equal_func (paths, real, g_str_equal, NULL))
