@@ -85,8 +85,11 @@ resolve_field (const InfField *field, gpointer record, const char *folder)
         return FALSE;
 
       gboolean is_name = may_be_name && !strchr (strings[i], '/');
-      if (field->flags & INF_FIELD_PATH && !is_name)
-        inf_set_string (&strings[i], g_canonicalize_filename (strings[i], folder));
+      if (!(field->flags & INF_FIELD_PATH) || is_name)
+        continue;
+      if (inf_path_is_within (strings[i], "~"))
+        inf_set_string (&strings[i], g_strconcat (g_get_home_dir (), strings[i] + 1, NULL));
+      inf_set_string (&strings[i], g_canonicalize_filename (strings[i], folder));
     }
   return TRUE;
 }

@@ -13,6 +13,17 @@ parse (const char *text, GError **error)
 }
 
 static void
+test_tilde_is_home (void)
+{
+  const char *text = "[Infinity Job]\nVersion=1\nProgram=./~/a\nSaveTo=~/runs\n";
+  g_autoptr (InfJobSpec) spec = inf_job_file_parse (text, strlen (text), "/work", NULL);
+  g_autofree char *runs = g_canonicalize_filename ("runs", g_get_home_dir ());
+
+  g_assert_cmpstr (spec->to, ==, runs);
+  g_assert_cmpstr (spec->program, ==, "/work/~/a");
+}
+
+static void
 test_reads_all_keys (void)
 {
   g_autoptr (GError) error = NULL;
@@ -219,5 +230,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-file/trusted-fields-have-no-key", test_trusted_fields_have_no_key);
   g_test_add_func ("/job-file/error-has-line-and-reason", test_error_has_line_and_reason);
   g_test_add_func ("/job-file/reads-a-file-from-windows", test_reads_a_file_from_windows);
+  g_test_add_func ("/job-file/tilde-is-home", test_tilde_is_home);
   return g_test_run ();
 }
