@@ -125,16 +125,18 @@ check_fixed_fields (const InfJobSpec *before, const InfJobSpec *now, const char 
 static gboolean
 refuse_overridden (const Setting *setting, const char *name, GError **error)
 {
-  g_autofree char *advice
-      = setting->option
-            ? g_strdup_printf ("retry with %s", setting->option)
-            : g_strdup_printf (
-                "run 'infinity submit %s', with the job's other options and arguments", name);
+  g_autofree char *text
+      = g_strdup_printf ("the directives of '%s' change the job's %s, which you had chosen "
+                         "yourself; undo that, or submit the script as a new job",
+                         name, setting->noun);
 
+  if (setting->option)
+    return inf_error_set (error, INF_ERROR_INVALID, "%s" INF_HINT "retry with %s", text,
+                          setting->option);
   return inf_error_set (error, INF_ERROR_INVALID,
-                        "the directives of '%s' change the job's %s, which you had chosen "
-                        "yourself; undo that, or submit the script as a new job" INF_HINT "%s",
-                        name, setting->noun, advice);
+                        "%s" INF_HINT
+                        "run 'infinity submit %s', with the job's other options and arguments",
+                        text, name);
 }
 
 static gboolean
