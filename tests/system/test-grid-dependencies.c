@@ -11,7 +11,7 @@ assert_prints (const char *commands, const char *pattern)
 {
   g_autofree char *script = g_strconcat (
       "sub () { n=$1 c=$2; shift 2; infinity submit --parsable --no-software -n 1 -J $n "
-      "--input . --to . \"$@\" -- /bin/sh -c \"$c\" >/tmp/id; }\n"
+      "--input . --to ${to:-.} \"$@\" -- /bin/sh -c \"$c\" >/tmp/id; }\n"
       "gate () { sub $1 : --host oak; held=--dependency=afterany:$(cat /tmp/id); }\n"
       "cancel () { infinity job cancel $1-1 >/dev/null 2>&1; }\n"
       "end () { infinity job wait $1-1 >/tmp/end 2>&1 || cat /tmp/end; }\n",
@@ -110,7 +110,7 @@ test_destination (void)
 {
   assert_prints (
       "gate dg; mkdir out; echo stale >out/r\n"
-      "sub d1 'echo new >r' $held --to out --force; sub d2 'cp out/r seen' --after d1-1\n"
+      "to=out; sub d1 'echo new >r' $held --force; to=; sub d2 'cp out/r seen' --after d1-1\n"
       "cancel dg; end d2; infinity results rm d1-1 >/dev/null 2>&1 || echo kept\n"
       "sub d3 'cat seen out/r >last' --after d2-1; end d3; cat last",
       "new\nnew\n");
