@@ -2,9 +2,18 @@ project('infinity', 'c',
   version: '0.12.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
-  default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true'])
+  default_options: ['warning_level=2', 'buildtype=debugoptimized', 'b_pie=true'])
 
 cc = meson.get_compiler('c')
+# Clang builds only the fuzzers.
+minimum_compilers = {'gcc': '16', 'clang': '22'}
+if not cc.version().version_compare('>= ' + minimum_compilers.get(cc.get_id(), '0'))
+  error('GCC 16 or newer is required, but the compiler is @0@ @1@; select another with CC'.format(
+    cc.get_id(), cc.version()))
+endif
+# The option c_std has this value only from Meson 1.4 on.
+add_project_arguments('-std=gnu23', language: 'c')
+
 prefix = get_option('prefix')
 bin_dir = prefix / get_option('bindir')
 libexec_dir = prefix / get_option('libexecdir') / 'infinity'
@@ -53,6 +62,8 @@ add_project_arguments(
 add_project_arguments(
   cc.get_supported_arguments('-fstack-protector-strong', '-fstack-clash-protection'),
   language: 'c')
+# Without this, an initializer sets only one member of a union, and padding keeps old stack contents.
+add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=all'), language: 'c')
 add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 
 # _FORTIFY_SOURCE needs optimization and hides errors from AddressSanitizer. A level set by a

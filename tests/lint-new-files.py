@@ -15,7 +15,8 @@ import sys
 from pathlib import Path
 
 BASE_COMMIT = "27cc5b4f"
-RUFF_VERSION = "0.17.8"
+CLANG_TIDY = "clang-tidy-22"
+RUFF_VERSION = "0.17.9"
 SOURCE_DIR = Path(__file__).resolve().parents[1]
 # Clang needs only these of GCC's options, and cannot read its precompiled headers.
 COMPILER_OPTION = re.compile(r"-[IDU]|-std=|-pthread$")
@@ -57,7 +58,7 @@ def check_c(files: list[Path], build_dir: Path) -> bool:
         # Tests compile some programs themselves.
         words = shlex.split(compiled.get(SOURCE_DIR / file, ""))
         options = [word for word in words if COMPILER_OPTION.match(word)]
-        commands.append(["clang-tidy", "--quiet", f"--header-filter=/({headers})$", str(SOURCE_DIR / file), "--", *options])
+        commands.append([CLANG_TIDY, "--quiet", f"--header-filter=/({headers})$", str(SOURCE_DIR / file), "--", *options])
     if not generate_headers(build_dir):
         return False
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:

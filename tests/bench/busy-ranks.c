@@ -10,7 +10,7 @@
 int
 main (int argc, char **argv)
 {
-  volatile double sum = 0;
+  [[maybe_unused]] volatile double sum = 0;
   char *data = calloc (1, BLOCK_BYTES);
   int rank, n_ranks;
 

@@ -81,6 +81,9 @@ class Dev(unittest.TestCase):
     def test_unsuitable_system_is_left_alone(self):
         self.assertIn("2.74 or newer", self.dev("build", 1, OLD="libglib2.0-dev"))
         self.assertIn("1.0.0 or newer", self.dev("build", 1, OLD="meson"))
+        self.write("bin/old-gcc", "#!/bin/sh\necho 14.2.0")
+        self.assertIn("GCC 16 or newer", self.dev("build", 1, CC="old-gcc"))
+        self.assertIn("GCC 16 or newer", self.dev("build", 1, CC="no-such-compiler"))
         self.assertIn("no package libssh-dev", self.dev("build", 1, LACKING="libssh-dev"))
         self.assertEqual(self.read("installed"), "")
 

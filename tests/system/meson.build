@@ -14,7 +14,9 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
 
 # Programs that run inside the lab.
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
-script_ranks = executable('ranks', 'job-scripts/ranks.c', dependencies: [mpi_dep, dependency('openmp')])
+# Debian's Meson does not recognize GCC's version of OpenMP as a dependency.
+script_ranks = executable('ranks', 'job-scripts/ranks.c', dependencies: mpi_dep,
+  c_args: '-fopenmp', link_args: '-fopenmp')
 grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
 grid_corrupt = shared_module('grid-corrupt', 'fixture/grid-corrupt.c', name_prefix: '')

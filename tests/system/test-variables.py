@@ -46,7 +46,7 @@ def uses_in_code(grid):
         expect((text, list_offers(grid, "./job")), (text, [("NOTE", name)] if is_read else []))
         (grid.folder / name).unlink()
     expect(list_offers(grid, "sh -c 'echo $NOTE'"), [("NOTE", "")])
-    grid.type("""echo 'char *getenv (); int main () { return !getenv ("NOTE"); }' | cc -x c - -o compiled""")
+    grid.type("""echo 'char *getenv (const char *); int main () { return !getenv ("NOTE"); }' | cc -x c - -o compiled""")
     expect(list_offers(grid, "./compiled"), [("NOTE", "compiled")])
     for options in "-x NOTE", "--export=NONE":
         expect(list_offers(grid, f"{options} ./compiled"), [])

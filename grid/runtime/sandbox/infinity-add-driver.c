@@ -39,7 +39,7 @@
 
 typedef struct
 {
-  char magic[sizeof MAGIC - 1];
+  [[gnu::nonstring]] char magic[sizeof MAGIC - 1];
   uint32_t n_entries;
   uint32_t strings_bytes;
   uint32_t flags;

@@ -17,7 +17,7 @@ typedef struct
   InfInvite *invite;
 } Fixture;
 
-static const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES] = "sixteen bytes...";
+[[gnu::nonstring]] static const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES] = "sixteen bytes...";
 
 static const InfInviteTerms once = { HOUR_US, .n_uses = 1, .gives_grant = TRUE };
 
@@ -119,7 +119,7 @@ static void
 test_used_expired_and_forged_differ (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfKeypair) other = inf_keypair_generate ();
-  const guint8 invented[INF_INVITE_SECRET_SIZE_BYTES] = "never given out.";
+  [[gnu::nonstring]] const guint8 invented[INF_INVITE_SECRET_SIZE_BYTES] = "never given out.";
   g_autoptr (InfInvite) forged = invite_with_secret (fixture, invented);
 
   assert_refused (fixture, other, forged, NOW_US, INF_ERROR_DENIED);

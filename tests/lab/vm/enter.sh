@@ -2,7 +2,7 @@
 # Usage: enter.sh TREE COMMAND…
 #
 # Runs COMMAND with /usr, /etc and /var from TREE, the files of another Debian release. The kernel,
-# processes, network, home directories and permissions are unchanged.
+# processes, network, home directories, permissions and /usr/local are unchanged.
 set -euo pipefail
 tree=$1
 shift
@@ -19,4 +19,6 @@ ours=(/var/tmp /etc/hosts /etc/resolv.conf)
 # An ordinary user must exist in the tree. Root keeps the tree's files, because packages add users.
 [ "$(id -u)" = 0 ] || ours+=(/etc/passwd /etc/group)
 for path in "${ours[@]}"; do binds+=(--dev-bind-try "$path" "$path"); done
+# The compiler is newer than either release's.
+binds+=(--ro-bind /usr/local /usr/local)
 exec bwrap --die-with-parent "${binds[@]}" --dev-bind "$PWD" "$PWD" -- "$@"
