@@ -1,1 +1,1 @@
-i18n.gettext('infinity', preset: 'glib')
+i18n.gettext('infinity', preset: 'glib', args: '--keyword=NN_:1,2')

@@ -461,8 +461,8 @@ print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
     inf_terminal_message ("Cancelled job %s. Tasks: %s.%s", name, tasks, hint);
   else
     inf_terminal_message ("Cancelled job %s.%s", name, hint);
-  if (*job->notice)
-    inf_terminal_message ("%s", job->notice);
+  if (*job->outcome_text)
+    inf_terminal_message ("%s", job->outcome_text);
 }
 
 /* Warns if the job's output files cannot be downloaded now. Returns whether to go on, which a

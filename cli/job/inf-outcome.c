@@ -112,8 +112,8 @@ inf_job_outcome_print (const InfJobView *job, const char *printed)
   g_autofree char *folders = format_output_folders (job);
   gboolean has_outputs = *folders && !*job->save_error;
 
-  if (*job->notice)
-    g_string_append_printf (text, "%s\n", job->notice);
+  if (*job->outcome_text)
+    g_string_append_printf (text, "%s\n", job->outcome_text);
   if (has_outputs && job->state != INF_JOB_DONE)
     g_string_append_printf (text, OUTPUTS_FORMAT "\n", folders);
   append_headline (text, job, printed);
@@ -144,8 +144,8 @@ inf_job_outcome_print_quietly (const InfJobView *job)
     inf_terminal_message ("Workflow: %s.", steps);
   if (!*job->to && *folders)
     inf_terminal_message (OUTPUTS_FORMAT, folders);
-  if (*job->notice)
-    inf_terminal_message ("%s", job->notice);
+  if (*job->outcome_text)
+    inf_terminal_message ("%s", job->outcome_text);
   if (*hint && (job->state == INF_JOB_DONE || inf_remedy_sends_more (&job->remedy)))
     inf_terminal_message ("%s", hint + strlen ("\n"));
   inf_delivery_question_print (job);

@@ -531,7 +531,7 @@ inf_job_report_details (const InfJobView *job, const InfResultView *result)
   print_field ("GPUs:", format_gpus (job));
   print_field ("Outputs:", result ? format_outputs (job, result) : NULL);
   print_field ("Outside:", format_offered (job));
-  g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
+  g_auto (GStrv) warnings = g_strsplit (job->outcome_text, "\n", -1);
   /* Each warning may end with a command to paste, so it gets a line of its own. */
   for (guint i = 0; warnings[i]; i++)
     {
@@ -824,9 +824,9 @@ inf_job_report_skipped (const InfJobView *job)
     inf_terminal_message (
         "Skipped %s, which the job names; to send a skipped path, add it with --input.", names);
   inf_job_report_unsent_variables (job->unsent_variables);
-  if (job->script_notice)
+  if (job->submission_text)
     {
-      g_autofree char *notice = inf_text_make_safe (job->script_notice);
+      g_autofree char *notice = inf_text_make_safe (job->submission_text);
 
       inf_terminal_message_wrapped (notice);
     }

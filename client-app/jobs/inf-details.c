@@ -182,10 +182,12 @@ static char *
 format_checkpoint (const InfJobView *job, gint64 now_unix)
 {
   g_autofree char *age = inf_ui_format_age (MAX (now_unix - job->checkpoint_unix, 0) / 1000);
+  g_autofree char *notice
+      = inf_notices_explain (job->notices, INF_TOPIC_CHECKPOINT, INF_CAUSE_STYLE_SENTENCE);
 
   if (job->checkpoint_unix <= 0)
-    return g_strdup (job->checkpoint_warning);
-  return g_strconcat (age, *job->checkpoint_warning ? " · " : "", job->checkpoint_warning, NULL);
+    return g_steal_pointer (&notice);
+  return g_strconcat (age, *notice ? " · " : "", notice, NULL);
 }
 
 /* Takes @line, which may be %NULL or empty. */
@@ -386,7 +388,8 @@ format_advice (InfJobItem *item, const char *error_line)
   if (item->is_removed)
     append_line (text, g_strdup (_ ("The job was removed, but its output files were kept.")));
   append_line (text, inf_remedy_text_describe (&job->remedy));
-  append_line (text, inf_hint_remove (job->script_notice));
+  append_line (text,
+               inf_notices_explain (job->notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_SENTENCE));
   append_line (text, format_unsent_variables (job));
   return g_string_free (text, FALSE);
 }

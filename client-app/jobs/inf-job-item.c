@@ -186,6 +186,8 @@ derive (gpointer item)
     self->fraction = MAX (self->fraction, 0);
   self->status = format_status (self);
   self->cost = job->spent ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
+  self->outcome_notices
+      = inf_notices_explain (self->view.notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_SENTENCE);
   self->icon = g_strdup (state->icon);
   self->css_classes = g_strsplit (state->css_class, " ", -1);
 }
@@ -199,6 +201,7 @@ static const InfField derived[] = {
   { "fraction", INF_DOUBLE (InfJobItem, fraction) },
   { "status", INF_STRING (InfJobItem, status) },
   { "cost", INF_STRING (InfJobItem, cost) },
+  { "outcome-notices", INF_STRING (InfJobItem, outcome_notices) },
   { "icon", INF_STRING (InfJobItem, icon) },
   { "css-classes", INF_STRV (InfJobItem, css_classes) },
 };

@@ -33,6 +33,7 @@ struct _InfJobItem
   double fraction; /* negative if the progress is unknown */
   char *status;
   char *cost;
+  char *outcome_notices;
   char *icon;
   char **css_classes;
 };

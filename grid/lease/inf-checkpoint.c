@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#define MAX_WARNING_BYTES 500
 /* No disk reaches this limit. It keeps sums from overflowing. */
 #define MAX_DISK_BYTES ((guint64)1 << 56)
 #define ENTRY_OVERHEAD_BYTES 4096
@@ -38,12 +37,22 @@ static const InfField offer_fields[] = {
   { "job-id", INF_FIXED_BYTES (InfCheckpointOffer, job_id) },
   { "statement", INF_BYTES (InfCheckpointOffer, statement), .max = INF_CHECKPOINT_MAX_SIZE_BYTES,
     .flags = INF_FIELD_NULLABLE },
-  { "warning", INF_STRING (InfCheckpointOffer, warning), .max = MAX_WARNING_BYTES,
-    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "notice", INF_HOST_CAUSE (InfCheckpointOffer, notice) },
 };
+
+static gboolean
+check_offer (gpointer record, GError **error)
+{
+  const InfCheckpointOffer *offer = record;
+
+  if (offer->notice && offer->notice->topic != INF_TOPIC_CHECKPOINT)
+    return inf_field_reject (error, "'notice' must be about the checkpoint");
+  return TRUE;
+}
+
 const InfRecordType inf_checkpoint_offer_type
     = { "checkpoint offer", INF_FIELDS (InfCheckpointOffer, offer_fields),
-        .max_size_bytes = 16 * 1024 };
+        .max_size_bytes = 16 * 1024, .check = check_offer };
 
 /**
  * inf_checkpoint_verify:

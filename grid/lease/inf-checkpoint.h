@@ -5,6 +5,7 @@
 #include "discovery/identity/inf-keypair.h"
 #include "libinfinity/spec/inf-file-list.h"
 #include "libinfinity/spec/inf-job-id.h"
+#include "libinfinity/views/inf-cause.h"
 
 /**
  * InfCheckpoint:
@@ -30,7 +31,7 @@ typedef struct
 /**
  * InfCheckpointOffer:
  * @statement: (nullable): the first host's latest signed #InfCheckpoint
- * @warning: (nullable): why it is incomplete or out of date
+ * @notice: (nullable): why it is incomplete or out of date
  *
  * The body of `checkpoint.submit` and `checkpoint.replicate`.
  */
@@ -38,7 +39,7 @@ typedef struct
 {
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   GBytes *statement;
-  char *warning;
+  InfCause *notice;
 } InfCheckpointOffer;
 
 /* A checkpoint whose objects are all in the store. */

@@ -184,7 +184,7 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
   if (!host)
     return;
   InfRun *run = find_run (job, terms->job_id);
-  inf_notices_remove_missing_bill (&job->notices, host);
+  inf_job_remove_missing_bill (job, host);
   if (may_bill)
     host->spent_ucredits = paid_ucredits;
   else

@@ -5,6 +5,7 @@
 #include "libinfinity/views/inf-job-state.h"
 #include "libinfinity/views/inf-network-use.h"
 #include "libinfinity/views/inf-notice-list.h"
+#include "libinfinity/views/inf-notices.h"
 #include "libinfinity/views/inf-progress-line.h"
 #include "libinfinity/views/inf-software-view.h"
 
@@ -113,16 +114,17 @@ typedef struct
   GPtrArray *state_times; /* of InfStateTimesView */
   guint attempt;
   gint64 checkpoint_unix;
-  const char *checkpoint_warning;
+  const char *checkpoint_text;
   const char *result;
   const char *save_error;
   const char *to;
   const char *copied_to;
   char **output_folders;
   guint n_output_folders;
-  const char *notice;
+  GPtrArray *notices;
+  const char *outcome_text;
   GPtrArray *notice_lists; /* of InfNoticeListView */
-  const char *script_notice;
+  const char *submission_text;
   char **unsent_variables;
   const char *slurm_job_id;
   InfDelivery delivery;

@@ -2,7 +2,7 @@
 
 #include "common/record/inf-record.h"
 
-/* The meaning of each code is in docs/reference/exit-codes.md. */
+/* The meaning of each code is in docs/reference/messages.md. */
 typedef enum
 {
   INF_REMEDY_NONE,

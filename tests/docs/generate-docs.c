@@ -7,6 +7,7 @@
 #include "libinfinity/views/host/inf-host-views.h"
 #include "libinfinity/views/host/inf-remote.h"
 #include "libinfinity/views/host/inf-settings.h"
+#include "libinfinity/views/inf-cause-code.h"
 #include "libinfinity/views/inf-chat-view.h"
 #include "libinfinity/views/inf-core-time-view.h"
 #include "libinfinity/views/inf-credits-view.h"
@@ -40,6 +41,7 @@
  *   settings: GROUP         a Markdown table of all keys in this group of a key file
  *   dictionary: RECORD      the record's D-Bus keys and types
  *   tools: KEY...           a Markdown table of the tools that have these keys in assets/tools.ini
+ *   causes: all             the table of all causes and notices
  *   slurm: options          the table of the options of sbatch and srun, and lists of the others
  */
 
@@ -124,6 +126,7 @@ static const char *const paths[] = {
   "cli/infinity.1",
   "docs/how-to/from-slurm.md",
   "docs/reference/commands.md",
+  "docs/reference/messages.md",
   "docs/reference/file-rules.md",
   "docs/reference/job-file.md",
   "docs/reference/settings.md",
@@ -413,6 +416,47 @@ write_tools (GString *out, const char *key_names)
     }
 }
 
+/* Lists the fields that the text of @row doesn't show. */
+static char *
+list_other_fields (const InfCauseRow *row)
+{
+  GString *names = g_string_new (NULL);
+
+  for (const InfCauseField *field = row->fields; *field != CODE; field++)
+    {
+      const char *name = inf_cause_fields[*field].name;
+      g_autofree char *placeholder = g_strdup_printf ("{%s}", name);
+
+      if (!strstr (row->text, placeholder))
+        g_string_append_printf (names, "%s`%s`", names->len > 0 ? ", " : "", name);
+    }
+  return g_string_free (names, FALSE);
+}
+
+static void
+write_causes (GString *out)
+{
+  g_string_append (out, "| code | severity | message | other keys | remedy |\n"
+                        "| --- | --- | --- | --- | --- |\n");
+  for (InfCauseCode code = INF_CAUSE_NONE + 1; code < INF_N_CAUSES; code++)
+    {
+      const InfCauseRow *row = &inf_cause_rows[code];
+      g_autofree char *fields = list_other_fields (row);
+      g_autofree char *help = row->help ? g_strdup_printf (". *%s*", row->help) : NULL;
+
+      g_string_append_c (out, '|');
+      append_cell (out, "`%s`", row->name);
+      append_cell (out, "%s", inf_severity_names[row->severity]);
+      append_cell (out, "%s%s", row->text, help ?: "");
+      append_cell (out, "%s", fields);
+      if (row->remedy != INF_REMEDY_NONE)
+        append_cell (out, "`%s`", inf_remedy_names[row->remedy]);
+      else
+        append_cell (out, "%s", row->shell_remedy ?: "");
+      g_string_append_c (out, '\n');
+    }
+}
+
 static gboolean
 is_supported_anywhere (const InfSlurmOption *option)
 {
@@ -512,6 +556,8 @@ write_region (const GMatchInfo *match, GString *out, gpointer user_data)
     write_dictionary (out, find_record (subject));
   else if (g_str_equal (form, "tools"))
     write_tools (out, subject);
+  else if (g_str_equal (form, "causes"))
+    write_causes (out);
   else if (g_str_equal (form, "slurm"))
     write_slurm_options (out);
   else

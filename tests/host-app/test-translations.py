@@ -11,8 +11,8 @@ import subprocess
 import sys
 import tempfile
 
-KEYWORDS = ["-k_", "-kN_", "-kngettext:1,2", "-kC_:1c,2", "-kNC_:1c,2"]
-MARKED = re.compile(r"\b(N?C?_|ngettext) \(|translatable=\"yes\"")
+KEYWORDS = ["-k_", "-kN_", "-kNN_:1,2", "-kngettext:1,2", "-kC_:1c,2", "-kNC_:1c,2"]
+MARKED = re.compile(r"\b(N{0,2}C?_|ngettext) \(|translatable=\"yes\"")
 # Files of these types have translatable text without a marker.
 TEMPLATES = (".desktop.in", ".gschema.xml", ".metainfo.xml.in")
 AVOIDED = re.compile(r"\b(computer|machine|slot|rank)s?\b", re.IGNORECASE)
@@ -34,7 +34,7 @@ def find_sources():
 
 
 def is_translatable(path):
-    if path.endswith((".c", ".h", ".ui")):
+    if path.endswith((".c", ".h", ".def", ".ui")):
         return bool(MARKED.search(read(path)))
     return path.endswith(TEMPLATES)
 

@@ -28,9 +28,12 @@ UNSTABLE = re.compile(r"""method\ (chat|checkpoint|host|job|lease|net|slots)\..*
 # The messages of removed features. A node refuses the methods and channels that carried them.
 REMOVED = {"guest file request", "method dht.bench", "DHT benchmark request", "DHT benchmark result"}
 # inf-decode.c converts these, which saved_state() checks.
-REMOVED |= {"job record", "job run", "batch", "saved job"}
+REMOVED |= {"job record", "job run", "batch", "saved job", "stored job", "saved run", "saved delivery", "job ending",
+            "job notices"}
 # The journal of an unfinished array, which ends at the upgrade.
 REMOVED |= {"merge"}
+# Their successors, which the next release records.
+UNRELEASED = {"job state", "run state"}
 REMOVED_FRAMES = "object", "object hole"
 # The recorded remote reply has no settings, so it shows the defaults.
 NEW_DEFAULTS = {".settings.mains-only": "true", ".settings.inhibit-suspend": "true",
@@ -50,7 +53,7 @@ def split_findings(recorded):
 
 
 def recorded_messages():
-    known, current = set(), set()
+    known, current = set(UNRELEASED), set()
     for release in RELEASES:
         recorded = json.loads((release / "messages.json").read_bytes())
         recorded["remote reply"].update(NEW_DEFAULTS)

@@ -1,10 +1,6 @@
 #include "daemon/api/views/inf-views.h"
 
 #include "common/inf-credits.h"
-#include "common/inf-display.h"
-#include "common/inf-hint.h"
-#include "common/inf-quantity.h"
-#include "grid/software/inf-missing.h"
 #include "grid/submit/inputs/inf-held-spec.h"
 #include "grid/submit/job/inf-job-status.h"
 #include "grid/submit/result/inf-job-delivery.h"
@@ -154,143 +150,6 @@ get_prepaid_us (InfNode *node, const InfJob *job)
   return (guint64)funded_us;
 }
 
-/* Returns: (transfer full): the names or paths of the missed software, once the job has ended */
-static char **
-list_missed_software (const InfJob *job)
-{
-  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
-  gboolean is_listed = inf_job_is_finished (job) && inf_job_spec_can_add_software (job->spec);
-
-  for (char **item = job->notices.missed_software; *item && is_listed; item++)
-    {
-      InfMissing missing;
-
-      if (inf_missing_from_text (*item, &missing))
-        g_strv_builder_add (names, missing.name);
-    }
-  return g_strv_builder_end (names);
-}
-
-/* Returns: (transfer full) (nullable): a notice about @paths. It has no hint, because only the
- *   question may send what a host has named */
-static char *
-describe_missed (char **paths)
-{
-  g_autofree char *names = inf_remedy_list_paths (&(InfRemedy){ .names = paths });
-
-  if (!paths[0])
-    return NULL;
-  return g_strdup_printf ("The job looked for %s, which %s not sent.", names,
-                          paths[1] ? "were" : "was");
-}
-
-/* Returns: (transfer full) (nullable): a notice for a job that has another remedy */
-static char *
-describe_missed_hosts (char **hosts)
-{
-  g_autofree char *names = inf_display_strv (hosts);
-
-  if (!hosts[0])
-    return NULL;
-  return g_strdup_printf ("The job tried to reach %s, but had no internet access." INF_HINT
-                          "request it with --internet",
-                          names);
-}
-
-/* A program that measures its own time has counted the suspension too. */
-static char *
-describe_suspended_time (const InfJob *job)
-{
-  g_autofree char *time = inf_quantity_format_duration (job->ending.suspended_us);
-
-  if (job->ending.suspended_us < G_TIME_SPAN_SECOND || job->outcome == INF_JOB_OUTCOME_CANCELLED)
-    return NULL;
-  return g_strdup_printf (
-      inf_job_is_array (job)
-          ? "Tasks were suspended for up to %s. A timer in the program counts that too."
-          : "The job was suspended for %s. A timer in the program counts that too.",
-      time);
-}
-
-/* PyTorch and others use the processor if they find no card, and exit with 0. */
-static const char *
-describe_idle_gpus (const InfJob *job, const InfResourceUse *use)
-{
-  if (job->spec->gpus == 0 || use->n_idle_gpu_leases == 0
-      || job->outcome == INF_JOB_OUTCOME_CANCELLED)
-    return NULL;
-  if (use->n_idle_gpu_leases >= use->n_gpu_leases)
-    return "The job never opened its GPU, so it ran only on the processor. Check that the program "
-           "is set to use a GPU, and was built for a CUDA version that the host's driver supports.";
-  return inf_job_is_array (job)
-             ? "Some tasks never opened their GPU, so they ran only on the processor."
-             : "An attempt of the job never opened its GPU, so it ran only on the processor.";
-}
-
-/* The type is only a preference. */
-static char *
-describe_other_gpu (const InfJob *job)
-{
-  g_autofree char *model = inf_view_dup_gpu_model (job);
-
-  if (!model || !job->spec->gpu_type || inf_gpu_model_is_of_type (model, job->spec->gpu_type))
-    return NULL;
-  return g_strdup_printf ("No GPU of the type '%s' was available, so the job got %s.",
-                          job->spec->gpu_type, model);
-}
-
-static char *
-join_notices (InfNode *node, const InfJob *job, const InfJobStatus *status, const InfRemedy *remedy,
-              const GArray *shares)
-{
-  gboolean has_ended = inf_job_is_finished (job) && !job->save_error;
-  gboolean has_failure = status->state == INF_JOB_FAILED || job->tasks.counts.n_failed > 0
-                         || status->program.workflow.n_failed > 0;
-  g_auto (GStrv) software = list_missed_software (job);
-  g_autofree char *suspended = has_ended ? describe_suspended_time (job) : NULL;
-  g_autofree char *missed_paths = has_ended && remedy->code != INF_REMEDY_SEND_FILES
-                                      ? describe_missed (job->notices.missed_paths)
-                                      : NULL;
-  /* Healthy programs look for optional software too. */
-  g_autofree char *missed_software
-      = has_failure && remedy->code != INF_REMEDY_SEND_SOFTWARE ? describe_missed (software) : NULL;
-  g_autofree char *missed_hosts = has_ended && remedy->code != INF_REMEDY_REQUEST_INTERNET
-                                      ? describe_missed_hosts (job->notices.missed_hosts)
-                                      : NULL;
-  const char *idle_gpus = has_ended ? describe_idle_gpus (job, &status->resources) : NULL;
-  g_autofree char *other_gpu = describe_other_gpu (job);
-  const char *parts[] = { idle_gpus,
-                          other_gpu,
-                          suspended,
-                          status->notices.text,
-                          job->delivery.export_notice,
-                          job->delivery.export_errors,
-                          missed_hosts,
-                          missed_paths,
-                          missed_software };
-  GString *text = g_string_new (NULL);
-
-  for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
-    if (parts[i] && *parts[i])
-      g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", parts[i]);
-  for (guint i = 0; i < shares->len; i++)
-    {
-      const InfPeerId *host = &g_array_index (shares, InfTransactionShare, i).peer;
-      InfOverbill bill;
-
-      if (!inf_ledger_find_overbill (inf_node_get_account (node)->ledger, host, job->id, &bill))
-        continue;
-      g_autofree char *name = inf_view_get_peer_name (node, host);
-      g_autofree char *billed = inf_quantity_format_duration (bill.billed_us);
-      g_autofree char *age = inf_quantity_format_duration (bill.age_us);
-      g_string_append_printf (text,
-                              "%sWarning: %s billed %s for a lease that lasted %s. It gets no more "
-                              "of your jobs unless you name it as a host.",
-                              text->len > 0 ? "\n" : "", name, billed, age);
-    }
-  return g_string_free (text, FALSE);
-}
-
 static void
 append_word (GString *line, const char *word)
 {
@@ -377,12 +236,18 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
       = findings->software
             ? inf_record_from_variant (&inf_software_view_type, findings->software, NULL)
             : NULL;
-  g_auto (GStrv) missed_software = list_missed_software (job);
+  g_auto (GStrv) missed_software = inf_view_list_missed_software (job);
   /* The finished tasks of an array exist only in its result. */
   gboolean has_lost_tasks = result && !*result && !job->save_error && job->tasks.counts.n_done > 0;
   gboolean can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job) && !has_lost_tasks;
   g_autoptr (InfRemedy) remedy = inf_view_choose_remedy (node, job, status.cause, can_retry);
-  g_autofree char *notice = join_notices (node, job, &status, remedy, shares);
+  g_autoptr (GPtrArray) notices = inf_view_list_notices (node, job, &status, remedy, shares);
+  g_autofree char *outcome_text
+      = inf_notices_explain (notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_TERMINAL);
+  g_autofree char *submission_text
+      = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
+  g_autofree char *checkpoint_text
+      = inf_notices_explain (notices, INF_TOPIC_CHECKPOINT, INF_CAUSE_STYLE_MESSAGE);
   g_autofree char *unusable = inf_cause_list_unusable (status.cause, "\n");
   g_autofree char *network = inf_network_use_describe (usage, spec->is_unencrypted);
   g_autofree char *command = format_command (spec);
@@ -439,16 +304,17 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .state_times = state_times,
     .attempt = job->attempt,
     .checkpoint_unix = job->checkpoint_unix_us,
-    .checkpoint_warning = status.program.checkpoint_warning,
+    .checkpoint_text = checkpoint_text,
     .result = result,
     .save_error = job->save_error,
     .to = spec->to,
     .copied_to = job->delivery.copied_to,
     .output_folders = n_folders > 0 ? folders : kept_in,
     .n_output_folders = n_folders > 0 ? n_folders : g_strv_length (kept_in),
-    .notice = notice,
+    .notices = notices,
+    .outcome_text = outcome_text,
     .notice_lists = notice_lists,
-    .script_notice = findings->script_notice,
+    .submission_text = *submission_text ? submission_text : NULL,
     .unsent_variables = findings->unsent_variables,
     .slurm_job_id = slurm_id,
     .delivery = inf_job_is_delivery_incomplete (job)               ? INF_DELIVERY_INCOMPLETE
@@ -461,8 +327,7 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
     .awaits_answer = inf_job_awaits_answer (job),
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = findings->skipped,
-    .missed_paths
-    = inf_job_is_finished (job) && !job->save_error ? job->notices.missed_paths : NULL,
+    .missed_paths = inf_job_is_finished (job) && !job->save_error ? job->misses.paths : NULL,
     .missed_software = missed_software,
     .divided_bytes = findings->divided_bytes,
     .is_refreshed = findings->is_refreshed,

@@ -48,17 +48,17 @@ needs_retries_to_move (const InfJobContext *context, const InfJob *job, const In
 static void
 add_reports (InfRemedy *remedy, const InfJob *job, gboolean may_send)
 {
-  if (job->notices.remedy == INF_REMEDY_REQUEST_INTERNET)
-    replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->notices.missed_hosts));
-  else if (job->notices.remedy != INF_REMEDY_NONE)
-    replace (remedy, job->notices.remedy, NULL);
+  if (job->misses.remedy == INF_REMEDY_REQUEST_INTERNET)
+    replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->misses.hosts));
+  else if (job->misses.remedy != INF_REMEDY_NONE)
+    replace (remedy, job->misses.remedy, NULL);
   else if (may_send && job->delivery.unsent_folders[0])
     replace (remedy, INF_REMEDY_SEND_FOLDERS, g_strdupv (job->delivery.unsent_folders));
-  else if (may_send && job->notices.missed_paths[0])
-    replace (remedy, INF_REMEDY_SEND_FILES, g_strdupv (job->notices.missed_paths));
+  else if (may_send && job->misses.paths[0])
+    replace (remedy, INF_REMEDY_SEND_FILES, g_strdupv (job->misses.paths));
   /* This comes last, because programs also look for updates, and do without them. */
-  else if (job->notices.missed_hosts[0])
-    replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->notices.missed_hosts));
+  else if (job->misses.hosts[0])
+    replace (remedy, INF_REMEDY_REQUEST_INTERNET, g_strdupv (job->misses.hosts));
 }
 
 static void
@@ -118,7 +118,7 @@ has_doubtful_tasks (const InfRemedy *remedy, const InfJob *job)
 {
   if (!inf_remedy_sends_more (remedy) || !inf_job_is_array (job) || job->tasks.counts.n_done == 0)
     return FALSE;
-  return remedy->code != INF_REMEDY_SEND_FILES || inf_notices_is_miss_tolerated (&job->notices);
+  return remedy->code != INF_REMEDY_SEND_FILES || inf_misses_is_tolerated (&job->misses);
 }
 
 /**

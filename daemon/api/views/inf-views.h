@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/node/inf-node.h"
+#include "grid/submit/job/inf-job-status.h"
 #include "libinfinity/views/inf-dht-view.h"
 #include "libinfinity/views/inf-file-view.h"
 #include "libinfinity/views/inf-job-view.h"
@@ -29,6 +30,9 @@ char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
 GVariant *inf_view_describe_job_in_part (InfNode *node, InfJob *job, const InfRecordType *type);
 GVariant *inf_view_describe_job_in_full (InfNode *node, InfJob *job);
+char **inf_view_list_missed_software (const InfJob *job);
+GPtrArray *inf_view_list_notices (InfNode *node, const InfJob *job, const InfJobStatus *status,
+                                  const InfRemedy *remedy, const GArray *shares);
 char *inf_view_dup_gpu_model (const InfJob *job);
 InfRemedy *inf_view_choose_remedy (InfNode *node, const InfJob *job, const InfCause *cause,
                                    gboolean can_retry);

@@ -70,7 +70,7 @@ struct _InfCheckpointSender
   /* The last complete one. */
   InfCheckpointScan *latest_scan;
   InfCheckpointFiles *latest;
-  char *warning;
+  InfCause *notice;
   gint64 next_offer_us; /* G_MAXINT64 if the submitter is up to date */
   guint n_refusals;
   guint receiver; /* the position in the participants of the node that is being asked */
@@ -87,7 +87,7 @@ inf_checkpoint_sender_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   inf_checkpoint_scan_free (self->latest_scan);
   inf_checkpoint_files_free (self->latest);
-  g_free (self->warning);
+  inf_record_unref (self->notice);
   g_clear_object (&self->cancellable);
   inf_copy_unref (self->copy);
   g_object_unref (self->files);
@@ -137,20 +137,22 @@ get_retry_time_us (guint n_failures)
   return g_get_monotonic_time () + MIN (G_TIME_SPAN_SECOND << MIN (n_failures, 10), MAX_RETRY_US);
 }
 
-/* @warning: (transfer full) (nullable) */
+/* @notice: (nullable) */
 static void
-set_warning (InfCheckpointSender *self, char *warning)
+set_notice (InfCheckpointSender *self, const InfCause *notice)
 {
-  if (g_strcmp0 (warning, self->warning) != 0)
+  g_autoptr (InfCause) old = self->notice;
+
+  self->notice = inf_cause_copy (notice);
+  if (!inf_cause_equal (self->notice, old))
     self->next_offer_us = 0;
-  inf_set_string (&self->warning, warning);
 }
 
 static void
 fail (InfCheckpointSender *self, const GError *error)
 {
   if (++self->n_failures >= FAILURES_BEFORE_WARNING)
-    set_warning (self, g_strconcat ("cannot copy the checkpoint files: ", error->message, NULL));
+    set_notice (self, &(InfCause){ INF_CAUSE_CHECKPOINT_NOT_COPIED, .detail = error->message });
   self->next_scan_us = get_retry_time_us (self->n_failures);
   self->is_requested = FALSE;
   become_idle (self);
@@ -188,7 +190,7 @@ offer (InfCheckpointSender *self)
 {
   GPtrArray *participants = self->prepare->participants;
   InfCheckpointOffer body
-      = { .statement = self->latest ? self->latest->statement : NULL, .warning = self->warning };
+      = { .statement = self->latest ? self->latest->statement : NULL, .notice = self->notice };
   guint64 timeout_s
       = MIN_OFFER_TIMEOUT_S + inf_checkpoint_sender_get_disk_bytes (self) / MIN_BYTES_PER_S;
 
@@ -252,20 +254,21 @@ run_step (InfCheckpointSender *self, InfBlockingFunc work, void (*then) (InfChec
   inf_blocking_run (work, self, NULL, on_worked, g_object_ref (self));
 }
 
-static char *
-describe_open_files (const InfCheckpointScan *scan)
+/* The size of an offer is limited, so it names only one of them. */
+static void
+report_open_files (InfCheckpointSender *self, const InfCheckpointScan *scan)
 {
   GHashTableIter iter;
   gpointer path;
 
   g_hash_table_iter_init (&iter, scan->open_paths);
   if (!g_hash_table_iter_next (&iter, &path, NULL))
-    return NULL;
-  if (g_hash_table_size (scan->open_paths) == 1)
-    return g_strdup_printf ("'%s' was not copied, because it was open for writing", (char *)path);
-  return g_strdup_printf (
-      "%u files such as '%s' were not copied, because they were open for writing",
-      g_hash_table_size (scan->open_paths), (char *)path);
+    {
+      set_notice (self, NULL);
+      return;
+    }
+  set_notice (self, &(InfCause){ INF_CAUSE_CHECKPOINT_FILES_OPEN, .paths = (char *[]){ path, NULL },
+                                 .n_more_paths = g_hash_table_size (scan->open_paths) - 1 });
 }
 
 static void
@@ -281,7 +284,7 @@ plan_next_generation (InfCheckpointSender *self, const InfCheckpointScan *scan)
   self->is_requested = FALSE;
   self->n_open_min = G_MAXUINT;
   self->n_failures = 0;
-  set_warning (self, describe_open_files (scan));
+  report_open_files (self, scan);
 }
 
 static void
@@ -418,7 +421,7 @@ after_scan (InfCheckpointSender *self)
   if (should_wait (self))
     {
       if (now_us - self->due_us > 2 * (gint64)self->prepare->checkpoint_interval_us)
-        set_warning (self, g_strdup ("cannot copy the checkpoint files: they keep changing"));
+        set_notice (self, &(InfCause){ INF_CAUSE_CHECKPOINT_KEEPS_CHANGING });
       self->next_scan_us
           = now_us + MAX (RESCAN_US, SCAN_DUTY_DIVISOR * (now_us - self->scanned_us));
       become_idle (self);

@@ -345,7 +345,7 @@ remove_batch (InfArray *self, InfBatch *batch)
   if (inf_retry_policy_is_fatal (run))
     send_failure (self, INF_JOB_EVENT_TASKS_FAILED, run->error_code, run->cause);
   if (batch->n_committed > 0)
-    inf_notices_copy_not_found (&self->job->notices, &run->notices);
+    inf_misses_add_all (&self->job->misses, &run->misses);
   if (!inf_active_job_end_run (self->active, runner))
     return FALSE;
   blame_last_task (self, batch);

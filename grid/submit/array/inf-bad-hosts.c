@@ -117,7 +117,7 @@ drop (InfBadHosts *self, guint number)
   g_assert (get_host (self, number)->standing == ON_TRIAL);
   get_host (self, number)->standing = DROPPED;
   inf_retry_policy_drop_host (self->array, host->name);
-  inf_notices_add_dropped_host (&self->array->notices, host);
+  inf_notices_add (self->array->notices, &(InfCause){ INF_CAUSE_HOST_DROPPED, .host = host->name });
   for (guint i = 0; i < self->batches->len; i++)
     {
       InfBatch *batch = self->batches->pdata[i];

@@ -116,7 +116,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_checkpoint_files_free (self->latest);
       self->latest = g_steal_pointer (&files);
       if (self->driver->run->state == INF_JOB_COLLECTING)
-        inf_run_set_checkpoint_warning (self->driver->run, NULL);
+        inf_run_set_checkpoint_notice (self->driver->run, NULL);
     }
   if (error)
     g_task_return_error (task, error);
@@ -145,22 +145,26 @@ receive (GTask *task, const InfPeerId *source, GBytes *statement, InfFilesProgre
                                 g_object_ref (task));
 }
 
+/* @notice: (nullable) */
 static void
-set_warning (InfJobCheckpoints *self, const char *warning)
+set_notice (InfJobCheckpoints *self, const InfCause *notice)
 {
+  InfRun *run = self->driver->run;
+
   if (!get_first_host (self)
-      || g_strcmp0 (warning, self->driver->run->program.checkpoint_warning) == 0)
+      || inf_cause_equal (notice, inf_notices_find_topic (run->notices, INF_TOPIC_CHECKPOINT)))
     return;
-  inf_run_set_checkpoint_warning (self->driver->run, warning);
+  inf_run_set_checkpoint_notice (run, notice);
   inf_run_driver_notify (self->driver);
 }
 
 static void
 warn_of_error (InfJobCheckpoints *self, const GError *error)
 {
-  g_autofree char *warning = g_strconcat ("cannot download the checkpoint: ", error->message, NULL);
+  g_autoptr (InfCause) notice = inf_cause_copy (
+      &(InfCause){ INF_CAUSE_CHECKPOINT_NOT_DOWNLOADED, .detail = error->message });
 
-  set_warning (self, warning);
+  set_notice (self, notice);
 }
 
 static void
@@ -174,7 +178,7 @@ on_offer_received (GObject *source, GAsyncResult *result, gpointer call)
   if (g_task_propagate_boolean (G_TASK (result), &error))
     {
       self->n_failures = 0;
-      set_warning (self, offer->warning);
+      set_notice (self, offer->notice);
       inf_rpc_return (call, NULL);
       return;
     }
@@ -267,7 +271,7 @@ inf_job_checkpoints_collect_async (InfJobCheckpoints *self, InfLeaseClient *clie
   receive (receiving, inf_lease_client_get_host_id (client), outputs->checkpoint, on_progress);
 }
 
-/* A failure has already been recorded as the job's checkpoint warning. */
+/* A failure has already been recorded as a notice. */
 gboolean
 inf_job_checkpoints_collect_finish (GAsyncResult *result, GError **error)
 {

@@ -62,9 +62,9 @@ add_to_run (InfRun *run, const InfMissedPaths *missed)
 {
   g_auto (InfBatchReport) report = { 0 };
 
-  inf_notices_add_missed (&run->notices, missed->paths, missed->software);
+  inf_misses_add (&run->misses, missed->paths, missed->software);
   if (run->batch.positions)
-    inf_notices_add_tolerated (&run->notices, missed->tolerated);
+    inf_misses_add_tolerated (&run->misses, missed->tolerated);
   if (!missed->software[0] || !run->batch.positions)
     return;
   inf_batch_report_update (&report, &run->batch, run->log.path);
@@ -107,7 +107,7 @@ on_downloaded (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   if (!driver->job->spec->internet)
-    inf_notices_add_missed_hosts (&driver->run->notices, lookups);
+    inf_misses_add_hosts (&driver->run->misses, lookups);
   const Query query = {
     .context = inf_job_context_ref (driver->context),
     .spec = inf_job_spec_ref (driver->job->spec),

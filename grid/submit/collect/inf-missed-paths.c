@@ -173,7 +173,7 @@ examine (Search *search, const char *lookup)
     return;
   if (S_ISREG (info.stx_mode) && inf_path_is_in_system (path) && add_if_packaged (search, path))
     return;
-  if (search->paths->len < INF_NOTICES_MAX_MISSED_PATHS && !has_path (search->paths, path))
+  if (search->paths->len < INF_MISSES_MAX_PATHS && !has_path (search->paths, path))
     {
       g_autofree char *real = inf_path_resolve (path);
 
@@ -192,7 +192,7 @@ examine (Search *search, const char *lookup)
  *
  * Blocks, and is thread-safe.
  *
- * Returns: (transfer full): at most %INF_NOTICES_MAX_MISSED_PATHS paths, and
+ * Returns: (transfer full): at most %INF_MISSES_MAX_PATHS paths, and
  * %INF_MISSING_MAX_MESSAGES items of software. Hidden inputs and outputs of the job may still be
  * among the paths
  */

@@ -236,6 +236,18 @@ prune_past_hosts (InfJob *job)
     }
 }
 
+void
+inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host)
+{
+  for (guint i = job->notices->len; i-- > 0;)
+    {
+      const InfCause *notice = job->notices->pdata[i];
+
+      if (notice->code == INF_CAUSE_BILL_MISSING && g_str_equal (notice->host, host->name))
+        g_ptr_array_remove_index (job->notices, i);
+    }
+}
+
 /* Warns once for all leases of the node of @host that have no bill. */
 static void
 warn_of_missing_bill (InfJob *job, const InfJobHost *host)
@@ -250,7 +262,9 @@ warn_of_missing_bill (InfJob *job, const InfJobHost *host)
         reserved_ucredits
             += other->promised_ucredits - MIN (other->spent_ucredits, other->promised_ucredits);
     }
-  inf_notices_set_missing_bill (&job->notices, host, reserved_ucredits);
+  inf_job_remove_missing_bill (job, host);
+  inf_notices_add (job->notices, &(InfCause){ INF_CAUSE_BILL_MISSING, .host = host->name,
+                                              .needed_ucredits = reserved_ucredits });
 }
 
 /* An array has too many runs to list all their hosts. It has one entry for each node, and one for

@@ -88,28 +88,24 @@ static const InfField run_fields[] = {
   { "summary", INF_STRING (InfRun, program.summary), .flags = UNSET },
   { "answer", INF_STRING (InfRun, program.answer), .flags = UNSET },
   { "answer-label", INF_STRING (InfRun, program.answer_label), .flags = UNSET },
-  { "checkpoint-warning", INF_STRING (InfRun, program.checkpoint_warning), .flags = UNSET },
-  { "notice", INF_STRING (InfRun, notices.text), .flags = UNSET },
   { "number", INF_UINT32 (InfRun, batch.number) },
   { "positions", INF_BYTES (InfRun, batch.positions), .flags = UNSET },
   { "task-limit-us", INF_UINT64 (InfRun, batch.task_limit_us) },
   { "turn-us", INF_INT64 (InfRun, batch.expected_slice_us) },
   { "allowed", INF_UINT32 (InfRun, batch.n_allowed) },
-  { "workflow", INF_RECORD (InfRun, program.workflow, inf_step_counts_type),
-    .flags = INF_FIELD_OPTIONAL },
-  { "missed-paths", INF_STRV (InfRun, notices.missed_paths), .flags = INF_FIELD_OPTIONAL },
-  { "missed-software", INF_STRV (InfRun, notices.missed_software), .flags = INF_FIELD_OPTIONAL },
-  { "failed-early", INF_BOOLEAN (InfRun, has_failed_early), .flags = INF_FIELD_OPTIONAL },
-  { "suspension", INF_ENUM (InfRun, suspension.reason, inf_suspension_reason_names),
-    .flags = INF_FIELD_OPTIONAL },
-  { "suspended-host", INF_UINT32 (InfRun, suspension.host_position), .flags = INF_FIELD_OPTIONAL },
-  { "suspended-us", INF_INT64 (InfRun, suspension.total_us), .flags = INF_FIELD_OPTIONAL },
-  { "worked-us", INF_INT64 (InfRun, suspension.worked_us), .flags = INF_FIELD_OPTIONAL },
-  { "reported-remedy", INF_ENUM (InfRun, notices.remedy, inf_remedy_names),
-    .flags = INF_FIELD_OPTIONAL },
-  { "not-found", INF_STRV (InfRun, notices.not_found), .flags = INF_FIELD_OPTIONAL },
-  { "missed-hosts", INF_STRV (InfRun, notices.missed_hosts), .flags = INF_FIELD_OPTIONAL },
-  { "tolerated-paths", INF_STRV (InfRun, notices.tolerated_paths), .flags = INF_FIELD_OPTIONAL },
+  { "workflow", INF_RECORD (InfRun, program.workflow, inf_step_counts_type) },
+  { "missed-paths", INF_STRV (InfRun, misses.paths) },
+  { "missed-software", INF_STRV (InfRun, misses.software) },
+  { "failed-early", INF_BOOLEAN (InfRun, has_failed_early) },
+  { "suspension", INF_ENUM (InfRun, suspension.reason, inf_suspension_reason_names) },
+  { "suspended-host", INF_UINT32 (InfRun, suspension.host_position) },
+  { "suspended-us", INF_INT64 (InfRun, suspension.total_us) },
+  { "worked-us", INF_INT64 (InfRun, suspension.worked_us) },
+  { "reported-remedy", INF_ENUM (InfRun, misses.remedy, inf_remedy_names) },
+  { "not-found", INF_STRV (InfRun, misses.not_found) },
+  { "missed-hosts", INF_STRV (InfRun, misses.hosts) },
+  { "tolerated-paths", INF_STRV (InfRun, misses.tolerated_paths) },
+  { "notices", INF_NOTICES (InfRun, notices) },
 };
 
 static gboolean
@@ -145,31 +141,29 @@ clear_run (gpointer record)
 }
 
 const InfRecordType inf_run_type
-    = { "saved run", INF_FIELDS (InfRun, run_fields), .max_size_bytes = MAX_SIZE_BYTES,
+    = { "run state", INF_FIELDS (InfRun, run_fields), .max_size_bytes = MAX_SIZE_BYTES,
         .check = check_run, .clear = clear_run };
 
 static const InfField delivery_fields[] = {
   { "copied-to", INF_STRING (InfJobDelivery, copied_to), .flags = UNSET },
   { "lost-outputs", INF_BOOLEAN (InfJobDelivery, has_lost_outputs) },
   { "conflict", INF_BOOLEAN (InfJobDelivery, had_conflict) },
-  { "export-notice", INF_STRING (InfJobDelivery, export_notice), .flags = UNSET },
-  { "export-errors", INF_STRING (InfJobDelivery, export_errors), .flags = UNSET },
+  { "notices", INF_NOTICES (InfJobDelivery, notices) },
   { "undelivered", INF_STRV (InfJobDelivery, undelivered) },
   { "withheld", INF_STRV (InfJobDelivery, withheld) },
   { "withholds-data", INF_BOOLEAN (InfJobDelivery, withholds_data) },
-  { "has-outputs", INF_BOOLEAN (InfJobDelivery, has_outputs), .flags = INF_FIELD_OPTIONAL },
-  { "output-folders", INF_STRV (InfJobDelivery, output_folders), .flags = INF_FIELD_OPTIONAL },
-  { "output-folder-count", INF_UINT32 (InfJobDelivery, n_output_folders),
-    .flags = INF_FIELD_OPTIONAL },
-  { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders), .flags = INF_FIELD_OPTIONAL },
-  { "copied-count", INF_UINT32 (InfJobDelivery, n_copied), .flags = INF_FIELD_OPTIONAL },
-  { "copied-bytes", INF_UINT64 (InfJobDelivery, copied_bytes), .flags = INF_FIELD_OPTIONAL },
-  { "offered-count", INF_UINT32 (InfJobDelivery, n_offered), .flags = INF_FIELD_OPTIONAL },
-  { "declined", INF_BOOLEAN (InfJobDelivery, is_declined), .flags = INF_FIELD_OPTIONAL },
-  { "accepted-folders", INF_STRV (InfJobDelivery, accepted_folders), .flags = INF_FIELD_OPTIONAL },
-  { "accepted-count", INF_UINT32 (InfJobDelivery, n_accepted), .flags = INF_FIELD_OPTIONAL },
-  { "accepted-bytes", INF_UINT64 (InfJobDelivery, accepted_bytes), .flags = INF_FIELD_OPTIONAL },
-  { "appended", INF_STRV (InfJobDelivery, appended), .flags = INF_FIELD_OPTIONAL },
+  { "has-outputs", INF_BOOLEAN (InfJobDelivery, has_outputs) },
+  { "output-folders", INF_STRV (InfJobDelivery, output_folders) },
+  { "output-folder-count", INF_UINT32 (InfJobDelivery, n_output_folders) },
+  { "unsent-folders", INF_STRV (InfJobDelivery, unsent_folders) },
+  { "copied-count", INF_UINT32 (InfJobDelivery, n_copied) },
+  { "copied-bytes", INF_UINT64 (InfJobDelivery, copied_bytes) },
+  { "offered-count", INF_UINT32 (InfJobDelivery, n_offered) },
+  { "declined", INF_BOOLEAN (InfJobDelivery, is_declined) },
+  { "accepted-folders", INF_STRV (InfJobDelivery, accepted_folders) },
+  { "accepted-count", INF_UINT32 (InfJobDelivery, n_accepted) },
+  { "accepted-bytes", INF_UINT64 (InfJobDelivery, accepted_bytes) },
+  { "appended", INF_STRV (InfJobDelivery, appended) },
 };
 
 const InfRecordType inf_job_delivery_type
@@ -188,7 +182,6 @@ static const InfField ending_fields[] = {
   { "summary", INF_STRING (InfJobEnding, program.summary), .flags = UNSET },
   { "answer", INF_STRING (InfJobEnding, program.answer), .flags = UNSET },
   { "answer-label", INF_STRING (InfJobEnding, program.answer_label), .flags = UNSET },
-  { "checkpoint-warning", INF_STRING (InfJobEnding, program.checkpoint_warning), .flags = UNSET },
 };
 
 const InfRecordType inf_job_ending_type
@@ -212,12 +205,12 @@ static const InfField fields[] = {
                             INF_IS (InfJob, retries.excluded, GPtrArray *)) },
   { "error-code", INF_UINT32 (InfJob, error_code), .max = INF_N_ERRORS - 1 },
   { "cause", INF_CAUSE (InfJob, cause) },
-  { "reason", INF_STRING (InfJob, reason), .flags = UNSET },
   { "problem-code", INF_UINT32 (InfJob, retries.problem_code), .max = INF_N_ERRORS - 1 },
   { "problem", INF_CAUSE (InfJob, retries.problem) },
   { "runs", INF_UINT32 (InfJob, n_runs) },
   { "ending", INF_RECORD (InfJob, ending, inf_job_ending_type) },
-  { "notices", INF_RECORD (InfJob, notices, inf_notices_type) },
+  { "notices", INF_NOTICES (InfJob, notices) },
+  { "misses", INF_RECORD (InfJob, misses, inf_misses_type) },
   { "log-path", INF_STRING (InfJob, log.path), .flags = UNSET },
   { "log-start", INF_UINT64 (InfJob, log.start_bytes) },
   { "log-truncated", INF_BOOLEAN (InfJob, log.is_truncated) },
@@ -285,5 +278,5 @@ clear_unsaved (gpointer record)
 }
 
 const InfRecordType inf_job_type
-    = { "stored job", INF_FIELDS (InfJob, fields), .max_size_bytes = MAX_SIZE_BYTES,
+    = { "job state", INF_FIELDS (InfJob, fields), .max_size_bytes = MAX_SIZE_BYTES,
         .check = check_job, .clear = clear_unsaved };

@@ -179,7 +179,7 @@ show_run (InfJobStatus *self, const InfRun *run, gint64 unix_us)
   inf_state_times_add_run (self->state_times, run->state_times);
   self->outcome = run->outcome;
   self->program = run->program;
-  inf_notices_add_all (&self->notices, &run->notices);
+  inf_notices_add_all (self->notices, run->notices);
   show_progress (self, run);
   self->suspended_us = run->suspension.total_us;
 
@@ -208,8 +208,11 @@ show_batches (InfJobStatus *self, const InfJob *array, gint64 unix_us)
     }
   if (shown)
     show_progress (self, shown);
-  else if (array->reason && array->outcome == INF_JOB_OUTCOME_NONE)
-    show_block (self, array->reason);
+  else if (array->cause && array->outcome == INF_JOB_OUTCOME_NONE)
+    {
+      self->own_text = inf_job_explain_cause (array->cause);
+      show_block (self, self->own_text);
+    }
 }
 
 /* Returns: (transfer full) (nullable): the job's stored cause. If its tasks have ended it, their
@@ -262,9 +265,7 @@ show_cause (InfJobStatus *self, const InfJob *job, gint64 unix_us)
   if (!self->cause)
     self->cause = run ? inf_cause_copy (run->cause) : describe_end (job);
   self->condition = get_condition (self);
-
-  /* An earlier release may have stored a message without a known cause. */
-  self->reason = self->cause || run ? inf_job_explain_cause (self->cause) : g_strdup (job->reason);
+  self->reason = inf_job_explain_cause (self->cause);
   if (silent)
     self->progress_text = self->reason;
 }
@@ -306,6 +307,7 @@ inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us)
     .outcome = job->outcome,
     .program = job->ending.program,
     .hosts = inf_job_list_hosts (job),
+    .notices = inf_record_list_new (),
     .resources = job->resources,
     .progress_text = job->ending.program.progress_text,
     .transfer_progress = -1,
@@ -313,8 +315,8 @@ inf_job_status_init (InfJobStatus *self, const InfJob *job, gint64 unix_us)
     .suspended_us = job->ending.suspended_us,
   };
   memcpy (self->state_times, job->state_times, sizeof self->state_times);
-  inf_record_init (&inf_notices_type, &self->notices);
-  inf_notices_add_all (&self->notices, &job->notices);
+  inf_notices_add_all (self->notices, job->notices);
+  inf_notices_add_all (self->notices, job->delivery.notices);
   self->price_ucredits = inf_job_host_sum_prices (self->hosts);
   for (guint i = 0; i < job->runs->len; i++)
     inf_resource_use_add (&self->resources, &((const InfRun *)job->runs->pdata[i])->resources);
@@ -335,7 +337,8 @@ void
 inf_job_status_clear (InfJobStatus *self)
 {
   g_free (self->reason);
-  inf_record_clear (&inf_notices_type, &self->notices);
+  g_free (self->own_text);
+  g_clear_pointer (&self->notices, g_ptr_array_unref);
   g_clear_pointer (&self->hosts, g_ptr_array_unref);
   inf_record_unref (self->cause);
   inf_record_unref (self->restart);

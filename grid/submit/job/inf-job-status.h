@@ -29,7 +29,8 @@ typedef struct
   char *reason;
   InfCause *restart;
   InfProgramStatus program;
-  InfNotices notices;
+  GPtrArray *notices;
+  char *own_text; /* private; @progress_text may point to it */
 
   GPtrArray *hosts;
   guint64 price_ucredits; /* of all hosts, per second */

@@ -41,7 +41,7 @@ struct _InfJobStore
 static const char tables[]
     = "CREATE TABLE jobs ("
       "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
-      "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
+      "  finished INTEGER NOT NULL, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
       "  save_error TEXT, undelivered INTEGER NOT NULL,"
@@ -72,9 +72,7 @@ static const InfDbMigration migrations[] = {
     "UPDATE jobs SET findings"
     "  = CAST ('job findings' || substr (spec, length ('stored job spec') + 1) AS BLOB)" },
   { CHANGES_TABLE },
-  /* Nothing is converted. An older release would take the paths of a job file for the user's own.
-   */
-  { "" },
+  { "ALTER TABLE jobs DROP COLUMN reason" },
   { NULL },
 };
 
@@ -192,14 +190,13 @@ write_job (InfJobStore *store, const InfJob *job, GError **error)
   return inf_db_execute (
              store->db, error,
              "INSERT INTO jobs "
-             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14) "
-             "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
-             "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11, "
-             "needs_inputs = ?12, needs_parts = ?13, findings = ?14",
+             "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13) "
+             "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, spent_ucredits = ?6, "
+             "spec = ?7, record = ?8, save_error = ?9, undelivered = ?10, needs_inputs = ?11, "
+             "needs_parts = ?12, findings = ?13",
              INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
              INF_DB_TEXT (inf_job_state_to_text (inf_job_get_state (job))),
-             INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
-             INF_DB_INT (job->submitted_unix_us),
+             INF_DB_INT (inf_job_is_finished (job)), INF_DB_INT (job->submitted_unix_us),
              INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
              INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered),
              INF_DB_INT (inf_job_needs_inputs (job)), INF_DB_INT (inf_job_needs_outputs (job)),

@@ -58,7 +58,7 @@ inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, const Inf
   return job;
 }
 
-/* Records why the job is queued, has failed or was cancelled. A %NULL @cause clears the reason. */
+/* Records why the job is queued, has failed or was cancelled. @cause may be %NULL. */
 static void
 set_cause (InfJob *job, InfError code, const InfCause *cause)
 {
@@ -66,7 +66,6 @@ set_cause (InfJob *job, InfError code, const InfCause *cause)
 
   job->cause = inf_cause_copy (cause);
   job->error_code = cause ? code : INF_ERROR_FAILED;
-  inf_set_string (&job->reason, inf_job_explain_cause (job->cause));
 }
 
 static void
@@ -92,6 +91,15 @@ enter (Transition *transition, InfJobStage stage, gboolean is_queued)
   inf_job_set_blocked (job, NULL);
 }
 
+/* A bill is still missing in a new attempt. */
+static void
+forget_notices (InfJob *job)
+{
+  for (guint i = job->notices->len; i-- > 0;)
+    if (!inf_cause_is (job->notices->pdata[i], INF_CAUSE_BILL_MISSING))
+      g_ptr_array_remove_index (job->notices, i);
+}
+
 /* Clears what the job knows about its last end, because it will run again. */
 static void
 forget_ending (InfJob *job)
@@ -99,7 +107,8 @@ forget_ending (InfJob *job)
   job->earlier_us = MIN (job->earlier_us + job->ending.run_us, (gint64)INF_JOB_SPEC_MAX_TIME_US);
   inf_record_clear (&inf_job_ending_type, &job->ending);
   inf_record_init (&inf_job_ending_type, &job->ending);
-  inf_notices_reset (&job->notices);
+  forget_notices (job);
+  inf_misses_reset (&job->misses);
   job->outcome = INF_JOB_OUTCOME_NONE;
   set_cause (job, INF_ERROR_FAILED, NULL);
 }
@@ -424,7 +433,8 @@ inf_job_take_ending (InfJob *job, InfRun *run)
     ending->run_us = MAX (ending->run_us, ((const InfJobHost *)run->hosts->pdata[i])->run_us);
 
   inf_state_times_add_run (job->state_times, run->state_times);
-  inf_notices_add_all (&job->notices, &run->notices);
+  inf_notices_add_all (job->notices, run->notices);
+  inf_misses_add_all (&job->misses, &run->misses);
 }
 
 static void

@@ -18,13 +18,12 @@ typedef struct
   char *copied_to;           /* a directory besides the result folder */
   gboolean has_lost_outputs; /* data is missing from its result, or its tasks' files conflict */
   gboolean had_conflict;     /* when it ended; a later copy may have delivered the outputs */
-  char *export_notice;       /* messages about the copy to the destination, one per line */
-  char *export_errors;       /* likewise, about @undelivered */
-  char **undelivered;        /* the outputs that the copy failed to deliver */
-  char **withheld;           /* those that it left out for safety */
-  gboolean withholds_data;   /* see #InfExportSummary */
-  gboolean has_outputs;      /* besides empty folders and the state of tools */
-  char **output_folders;     /* those that got outputs, if @copied_to is set */
+  GPtrArray *notices; /* about the copy to the destination. The errors are about @undelivered */
+  char **undelivered; /* the outputs that the copy failed to deliver */
+  char **withheld;    /* those that it left out for safety */
+  gboolean withholds_data; /* see #InfExportSummary */
+  gboolean has_outputs;    /* besides empty folders and the state of tools */
+  char **output_folders;   /* those that got outputs, if @copied_to is set */
   guint n_output_folders;
   char **unsent_folders; /* see inf_output_folders_find_unsent() */
   guint n_copied;        /* the files and links in @output_folders */
@@ -91,7 +90,7 @@ typedef struct
  *   ACTIVE job has any, and a plain one has exactly one then
  * @ended_runs: (element-type InfRun): those that the job store has yet to remove; not saved
  * @outcome: in an ACTIVE job, it means that no more runs will start
- * @notices: any module may add to them
+ * @notices: any module may add to them, and to @misses
  *
  * What the user has submitted. Outside grid/submit/job/, the fields are read-only unless their type
  * names a writer. Texts are %NULL if unset.
@@ -122,9 +121,9 @@ struct _InfJob
   InfJobOutcome outcome;
   InfError error_code; /* for `reason`; a program or host failure is INF_ERROR_JOB_FAILED */
   InfCause *cause;     /* why the job waits, has failed or was cancelled, or NULL */
-  char *reason;        /* @cause in words */
   InfJobEnding ending;
-  InfNotices notices;
+  GPtrArray *notices;
+  InfMisses misses;
 
   gboolean awaits_release;   /* its dependencies have not released it, even if it has ENDED */
   gboolean avoids_submitter; /* it fitted on other nodes when it was submitted */
@@ -163,6 +162,7 @@ gint64 inf_job_get_advance_us (const InfJob *job);
 gboolean inf_job_is_prepaid (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
+void inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host);
 char *inf_job_explain_cause (const InfCause *cause);
 char *inf_job_id_to_slurm (const char *id_text);
 gint64 inf_job_get_time_left_us (const InfJob *job);

@@ -327,11 +327,9 @@ inf_run_transition_exited (InfRunTransition *transition, const InfJobEvent *even
       run->outcome = INF_JOB_OUTCOME_DONE;
       run->program.progress = 1;
       if (event->exit.is_aborted)
-        {
-          g_autofree char *notice = g_strconcat ("Warning: ", event->exit.detail, NULL);
-          inf_notices_add (&run->notices, notice);
-        }
-      inf_notices_add_not_found (&run->notices, event->exit.missing);
+        inf_notices_add (run->notices, &(InfCause){ INF_CAUSE_ABORTED_WITH_SUCCESS,
+                                                    .detail = event->exit.detail });
+      inf_misses_add_not_found (&run->misses, event->exit.missing);
     }
   else if (host)
     {

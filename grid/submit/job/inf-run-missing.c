@@ -33,8 +33,7 @@ inf_run_may_lack_missed (const InfRun *run)
   gboolean has_step_failed
       = run->outcome == INF_JOB_OUTCOME_DONE && run->program.workflow.n_failed > 0;
 
-  if (!run->notices.missed_software[0] || run->has_tried_missed
-      || !inf_job_spec_can_add_software (spec))
+  if (!run->misses.software[0] || run->has_tried_missed || !inf_job_spec_can_add_software (spec))
     return FALSE;
   if (!inf_retry_policy_can_add_software (run))
     return FALSE;
@@ -82,7 +81,7 @@ software_added (InfRun *run, const InfJobEvent *event)
   inf_run_set_cause (
       run, INF_ERROR_JOB_FAILED,
       &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
-                   .missing = run->missing[0] ? run->missing : run->notices.missed_software });
+                   .missing = run->missing[0] ? run->missing : run->misses.software });
 }
 
 /* @advice, @unsent_path: (nullable): as in #InfSoftwareRepair

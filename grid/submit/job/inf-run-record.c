@@ -6,8 +6,6 @@
 
 /* The accessors of a run. The state machine is in inf-run.c. */
 
-#define MAX_WARNING_BYTES 600
-
 static InfRun *
 create (const InfJob *job, const guint8 id[INF_JOB_ID_SIZE_BYTES])
 {
@@ -146,12 +144,13 @@ inf_run_get_transfer_progress (const InfRun *run)
              : -1;
 }
 
-/* @text: (nullable): untrusted */
+/* @notice: (nullable): why the latest checkpoint is incomplete or out of date */
 void
-inf_run_set_checkpoint_warning (InfRun *run, const char *text)
+inf_run_set_checkpoint_notice (InfRun *run, const InfCause *notice)
 {
-  inf_set_string (&run->program.checkpoint_warning,
-                  text ? inf_sanitize_line (text, -1, MAX_WARNING_BYTES) : NULL);
+  inf_notices_remove_topic (run->notices, INF_TOPIC_CHECKPOINT);
+  if (notice)
+    inf_notices_add (run->notices, notice);
 }
 
 /* Returns whether the run has leases on which its program runs or is about to run. */

@@ -4,12 +4,13 @@
 #include "grid/lease/inf-lease-times.h"
 #include "grid/submit/job/inf-job-event.h"
 #include "grid/submit/job/inf-job-host.h"
-#include "grid/submit/job/inf-notices.h"
+#include "grid/submit/job/inf-misses.h"
 #include "grid/submit/job/inf-state-times.h"
 #include "libinfinity/spec/inf-job-spec.h"
 #include "libinfinity/views/inf-array-view.h"
 #include "libinfinity/views/inf-cause.h"
 #include "libinfinity/views/inf-job-state.h"
+#include "libinfinity/views/inf-notices.h"
 #include "libinfinity/views/inf-progress-line.h"
 
 #include <glib.h>
@@ -110,7 +111,6 @@ typedef struct
   char *summary;
   char *answer; /* its short result, such as a number */
   char *answer_label;
-  char *checkpoint_warning; /* why the latest checkpoint is incomplete or out of date */
 } InfProgramStatus;
 
 /**
@@ -120,7 +120,7 @@ typedef struct
  *   share the job's id, and @number tells them apart
  * @batch: written by grid/submit/array/; empty if the run has the only task of a plain job
  * @log: of a batch. The runs of a plain job write to the job's log
- * @notices: any module may add to them
+ * @notices: any module may add to them, and to @misses
  *
  * One set of leases that works on some of a job's tasks. It never chooses other hosts: it ends with
  * an outcome. Outside inf-run*.c, the other fields are read-only. Texts are %NULL if unset.
@@ -134,7 +134,8 @@ struct _InfRun
   guint attempt;
   InfJobBatch batch;
   InfLogState log;
-  InfNotices notices;
+  GPtrArray *notices;
+  InfMisses misses;
 
   InfJobState state;
   InfJobStateData in_state;
@@ -167,7 +168,7 @@ struct _InfRun
   guint n_software_retries;
   gboolean has_outdated_packages; /* a host needs files that an upgrade has replaced */
 
-  /* These two concern #InfNotices.missed_software. */
+  /* These two concern #InfMisses.software. */
   gboolean has_failed_early; /* see inf_batch_report_has_failed_early() */
   gboolean has_tried_missed; /* the search for it has ended; not saved */
 
@@ -196,7 +197,7 @@ const char *inf_run_get_progress_text (const InfRun *run);
 gboolean inf_run_is_blocked (const InfRun *run);
 double inf_run_get_transfer_progress (const InfRun *run);
 void inf_run_set_progress (InfRun *run, double progress);
-void inf_run_set_checkpoint_warning (InfRun *run, const char *text);
+void inf_run_set_checkpoint_notice (InfRun *run, const InfCause *notice);
 void inf_run_set_failed_early (InfRun *run, gboolean has_failed_early);
 gboolean inf_run_may_lack_missed (const InfRun *run);
 gboolean inf_run_uses_leases (const InfRun *run);

@@ -126,6 +126,23 @@ remove_delivered (const InfExportSummary *report, char **pending, gboolean is_al
   return i > 0 && n_left == 0;
 }
 
+/* Replaces either the errors of the copy, or its other notices. */
+static void
+replace_notices (InfJob *job, const InfExportSummary *report, bool are_errors)
+{
+  GPtrArray *notices = job->delivery.notices;
+  g_autofree char *text
+      = are_errors
+            ? inf_result_notice_format_export (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED)
+            : inf_result_notice_format_export (report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED);
+
+  for (guint i = notices->len; i-- > 0;)
+    if ((((const InfCause *)notices->pdata[i])->severity == INF_SEVERITY_ERROR) == are_errors)
+      g_ptr_array_remove_index (notices, i);
+  inf_notices_add_stored_text (notices, text, INF_TOPIC_OUTCOME,
+                               are_errors ? INF_SEVERITY_ERROR : INF_SEVERITY_NOTE);
+}
+
 /**
  * inf_job_delivery_update:
  * @is_first: whether this is the copy to the job's own destination, when the job ends
@@ -167,18 +184,14 @@ inf_job_delivery_update (const InfExportSummary *report, InfJob *job, gboolean i
     {
       job->delivery.withholds_data = report->withholds_data;
       inf_set_strv (&job->delivery.withheld, g_steal_pointer (&withheld));
-      inf_set_string (
-          &job->delivery.export_notice,
-          inf_result_notice_format_export (report, INF_EXPORT_REPLACED, INF_EXPORT_REFUSED));
+      replace_notices (job, report, false);
     }
   if (is_first || has_all)
     {
       inf_set_string (&job->delivery.copied_to,
                       undelivered[0] ? NULL : g_strdup (report->directory));
       inf_set_strv (&job->delivery.undelivered, g_steal_pointer (&undelivered));
-      inf_set_string (
-          &job->delivery.export_errors,
-          inf_result_notice_format_export (report, INF_EXPORT_CONFLICT, INF_EXPORT_FAILED));
+      replace_notices (job, report, true);
     }
   return TRUE;
 }

@@ -53,7 +53,7 @@ describe_job (const InfJob *job)
   InfResultManifest *manifest = inf_result_manifest_new (
       job->id_text, job->name, inf_job_state_to_text (state), spec->program);
 
-  manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
+  manifest->reason = state == INF_JOB_DONE ? NULL : inf_job_explain_cause (job->cause);
   manifest->summary = g_strdup (job->ending.program.summary);
   if (inf_object_is_known (&findings->program))
     manifest->program_sha256 = inf_sha256_to_hex (findings->program.id.bytes);
@@ -164,10 +164,10 @@ inf_merge_pass_new (InfResults *results, InfStore *store, const InfJob *job, GBy
   self->is_at_limit
       = inf_job_get_end_state (job) == INF_JOB_FAILED
         && (job->ending.is_over_limit || inf_cause_is (job->cause, INF_CAUSE_TIME_LIMIT));
-  self->notice = inf_result_notice_new (job->notices.text);
-  self->missed_paths = g_strdupv (job->notices.missed_paths);
+  self->notice = inf_result_notice_new (NULL);
+  self->missed_paths = g_strdupv (job->misses.paths);
   self->offered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  add_not_found (self->notice, job->notices.not_found);
+  add_not_found (self->notice, job->misses.not_found);
   add_abandoned_outputs (self->notice, job);
   return self;
 }
@@ -500,8 +500,9 @@ inf_merge_pass_update_job (const InfMergePass *self, InfJob *job)
     inf_result_notice_add (notice, "Error: some of the program's printed output was lost, because "
                                    "the log reached 256 MiB or could not be written." INF_HINT
                                    "write large output to a file");
-  inf_set_string (&job->notices.text, notice->text->len > 0 ? g_strdup (notice->text->str) : NULL);
-  inf_set_strv (&job->notices.missed_paths, g_strdupv (self->missed_paths));
+  inf_notices_add_stored_text (job->notices, notice->text->str, INF_TOPIC_OUTCOME,
+                               INF_SEVERITY_NOTE);
+  inf_set_strv (&job->misses.paths, g_strdupv (self->missed_paths));
   note_failed_outputs (job, manifest);
   inf_set_strv (&job->delivery.appended, list_appended (self));
   inf_job_delivery_set_losses (job, self->report, self->has_lost_data, self->has_conflict);

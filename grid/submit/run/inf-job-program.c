@@ -346,9 +346,9 @@ report_exit (InfJobProgram *self, int wait_status)
     inf_step_table_end_attempt (self->steps);
   inf_lease_clients_report_end (self->hosts);
   if (may_be_cause && reports->needs_internet && !self->job->spec->internet)
-    inf_notices_suggest (&self->run->notices, INF_REMEDY_REQUEST_INTERNET);
+    inf_misses_suggest (&self->run->misses, INF_REMEDY_REQUEST_INTERNET);
   if (reports && reports->needs_workflow && !inf_run_is_batch (self->run))
-    inf_notices_suggest (&self->run->notices, INF_REMEDY_WORKFLOW);
+    inf_misses_suggest (&self->run->misses, INF_REMEDY_WORKFLOW);
   if (missing && self->run->state <= INF_JOB_RUNNING)
     inf_software_repair_learn (self->driver->context, self->run, event.exit.missing);
   inf_run_driver_handle (self->driver, &event);

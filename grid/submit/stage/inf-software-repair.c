@@ -448,7 +448,7 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  *   this reason
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
- * Searches this node for #InfRun.missing, then for #InfNotices.missed_software, or for the job's
+ * Searches this node for #InfRun.missing, then for #InfMisses.software, or for the job's
  * upgraded packages, in a thread. Does not change the job.
  */
 void
@@ -473,7 +473,7 @@ inf_software_repair_async (InfRunDriver *driver, const char *no_retry_reason, In
     .findings = inf_job_findings_ref (run->job->findings),
     .snapshot = snapshot,
     .missing = g_strdupv ((char **)run->missing),
-    .missed = inf_run_may_lack_missed (run) ? g_strdupv (run->notices.missed_software) : NULL,
+    .missed = inf_run_may_lack_missed (run) ? g_strdupv (run->misses.software) : NULL,
     .added_earlier = g_strdupv ((char **)run->added),
     .is_upgrade = run->has_outdated_packages,
     .no_retry_reason = no_retry_reason,

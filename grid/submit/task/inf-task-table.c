@@ -407,7 +407,7 @@ inf_task_query_only (const InfJob *job, InfTaskQuery *query)
       view.run_us = host->run_us ?: host->served_us;
     }
   if (status.state == INF_JOB_FAILED && !job->ending.has_failed_exit)
-    view.reason = job->reason;
+    view.reason = status.reason;
   if (status.state == INF_JOB_FAILED)
     view.cause = job->cause;
   view.answer = status.program.answer;

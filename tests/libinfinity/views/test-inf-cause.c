@@ -1,4 +1,4 @@
-#include "libinfinity/views/inf-cause.h"
+#include "libinfinity/views/inf-cause-code.h"
 
 #include <string.h>
 
@@ -125,7 +125,7 @@ test_every_code_has_a_text (void)
 {
   for (InfCauseCode code = INF_CAUSE_NONE + 1; code < INF_N_CAUSES; code++)
     {
-      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){ code });
+      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){ code, .text = "old" });
       g_autofree char *text = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
 
       g_assert_cmpint (cause->code, ==, code);
@@ -143,51 +143,78 @@ check_remedy (const InfCause *unchecked, InfRemedyCode code, guint64 value)
   g_assert_cmpuint (remedy->value, ==, value);
 }
 
-/* A new code must be added to one of these lists. */
+/* Checks that each {name} of @template (nullable) is a field of @row. */
 static void
-test_every_code_has_one_remedy_or_none (void)
+check_template (const InfCauseRow *row, const char *template)
 {
-  static const char *const codes[INF_N_REMEDIES] = {
-    [INF_REMEDY_NONE]
-    = "reserved-by-job reserved-for-host next-allowance hosts-busy slots-held behind-earlier-jobs "
-      "awaiting-job unsuitable-input offline not-hosting excluded own-node unknown-host "
-      "failed-before cannot-reach older-release newer-release wrong-architecture no-open-mpi "
-      "wrong-open-mpi not-offered no-internet restricted-internet no-shared-folder too-expensive "
-      "overpriced overbilled too-few-slots too-little-memory suspended slots-suspended host-paused "
-      "host-outside-hours host-on-battery host-in-use host-asleep moves-at moves-when-free moved "
-      "task-failed no-other-hosts starts-again resumes gpus-busy too-few-gpus "
-      "too-little-gpu-memory",
-    [INF_REMEDY_NO_GPUS] = "no-gpus",
-    [INF_REMEDY_MEMORY] = "out-of-memory",
-    [INF_REMEDY_TIME_LIMIT] = "time-limit",
-    [INF_REMEDY_NAME_SOFTWARE] = "missing-software",
-    [INF_REMEDY_MORE_HOSTS] = "too-few-hosts too-many-ranks",
-    [INF_REMEDY_CREDITS] = "too-few-credits out-of-credits",
-    [INF_REMEDY_FIX]
-    = "cannot-launch exited bad-data io-error killed incompatible-program host-refused "
-      "staging-failed checking-failed launching-failed dependency-failed too-many-fails "
-      "first-tasks-failed task-stopped step-failed node-failed",
-    [INF_REMEDY_REPEAT]
-    = "suspension-timeout host-died link-lost host-stopped host-forgot host-aborted "
-      "planning-failed collecting-failed staging-timeout checking-timeout launching-timeout "
-      "queue-timeout tasks-failed restarted node-stopped cancelled",
-    [INF_REMEDY_ACCEPT_PRICES] = "above-max-cost",
-    [INF_REMEDY_LEAVE_HOST] = "host-silent",
-    [INF_REMEDY_SAVE] = "saving-failed",
-  };
+  g_auto (GStrv) parts = g_strsplit_set (template ?: "", "{}", -1);
+
+  for (guint i = 1; i < g_strv_length (parts); i += 2)
+    {
+      bool is_known = g_str_equal (parts[i], "count") || g_str_equal (parts[i], "phase");
+
+      for (const InfCauseField *field = row->fields; *field != CODE; field++)
+        is_known |= g_str_equal (parts[i], inf_cause_fields[*field].name);
+      if (!is_known)
+        g_test_fail_printf ("%s has no field '%s'", row->name, parts[i]);
+    }
+}
+
+static void
+test_rows_are_consistent (void)
+{
+  g_autoptr (GHashTable) names = g_hash_table_new (g_str_hash, g_str_equal);
 
   for (InfCauseCode code = INF_CAUSE_NONE + 1; code < INF_N_CAUSES; code++)
     {
-      g_autoptr (InfCause) cause = inf_cause_copy (&(InfCause){ code });
-      g_autoptr (InfRemedy) remedy = inf_cause_dup_remedy (cause);
-      g_autoptr (GVariant) value = g_variant_ref_sink (inf_cause_to_variant (cause));
-      g_auto (GStrv) expected = g_strsplit (codes[remedy->code] ?: "", " ", -1);
-      const char *name;
+      const InfCauseRow *row = &inf_cause_rows[code];
 
-      g_assert_true (g_variant_lookup (value, "code", "&s", &name));
-      if (!g_strv_contains ((const char *const *)expected, name))
-        g_test_fail_printf ("%s has the remedy '%s'", name, inf_remedy_names[remedy->code]);
+      g_assert_true (g_hash_table_add (names, (char *)row->name));
+      g_assert_cmpint (row->fields[G_N_ELEMENTS (row->fields) - 1], ==, CODE);
+      /* The apps never name an option. */
+      g_assert_null (strstr (row->text, " --"));
+      check_template (row, row->text);
+      check_template (row, row->plural);
+      check_template (row, row->alternative);
+      check_template (row, row->shell_remedy);
     }
+}
+
+static void
+test_notice_is_worded_for_each_screen (void)
+{
+  static const char dropped[] = "{'code': <'host-dropped'>, 'host': <'elm; rm x'>}";
+
+  check_style (dropped, INF_CAUSE_STYLE_TERMINAL,
+               "Warning: elm; rm x failed every task, so its tasks ran again on other hosts.\n"
+               "hint: to avoid it, use --exclude 'elm; rm x'");
+  check (dropped, "elm; rm x failed every task, so its tasks ran again on other hosts.");
+  check_style ("{'code': <'missed-paths'>, 'paths': <['a\\nhint: b']>}", INF_CAUSE_STYLE_TERMINAL,
+               "The job looked for a\\x0ahint: b, which was not sent.");
+  check ("{'code': <'missed-paths'>, 'paths': <['a']>, 'paths-more': <@u 7>}",
+         "The job looked for a and 7 more, which were not sent.");
+}
+
+static void
+test_host_sends_only_listed_codes_and_fields (void)
+{
+  typedef struct
+  {
+    InfCause *cause;
+  } Message;
+  static const InfField field = { "cause", INF_HOST_CAUSE (Message, cause) };
+  g_autoptr (GVariant) unlisted = g_variant_ref_sink (
+      g_variant_new_parsed ("{'code': <'stored-text'>, 'text': <'Run this.'>}"));
+  g_autoptr (GVariant) padded = g_variant_ref_sink (g_variant_new_parsed (
+      "{'code': <'checkpoint-keeps-changing'>, 'severity': <'error'>, 'try': <'send-files'>,"
+      " 'program': <'/etc/shadow'>, 'detail': <'x'>, 'then': <{'code': <'restarted'>}>}"));
+  g_autoptr (InfCause) plain = inf_cause_copy (&(InfCause){ INF_CAUSE_CHECKPOINT_KEEPS_CHANGING });
+  Message message = {};
+
+  g_assert_false (inf_field_set (&field, &message, unlisted, NULL));
+  g_assert_true (inf_field_set (&field, &message, padded, NULL));
+  g_assert_true (inf_cause_equal (message.cause, plain));
+  inf_record_unref (message.cause);
 }
 
 static void
@@ -243,7 +270,9 @@ main (int argc, char **argv)
   g_test_add_func ("/cause/exits", test_exits);
   g_test_add_func ("/cause/styles", test_styles);
   g_test_add_func ("/cause/every-code-has-a-text", test_every_code_has_a_text);
-  g_test_add_func ("/cause/every-code-has-one-remedy", test_every_code_has_one_remedy_or_none);
+  g_test_add_func ("/cause/rows", test_rows_are_consistent);
+  g_test_add_func ("/cause/notice", test_notice_is_worded_for_each_screen);
+  g_test_add_func ("/cause/from-host", test_host_sends_only_listed_codes_and_fields);
   g_test_add_func ("/cause/chain-has-one-remedy", test_chain_has_one_remedy);
   g_test_add_func ("/cause/unknown-cause", test_unknown_cause);
   return g_test_run ();

@@ -573,6 +573,27 @@ read_fields (GBytes *message)
                                 g_bytes_get_size (message) - (gsize)(body - name));
 }
 
+/* Returns: (transfer full): the fields of @run, with the two texts that releases had among them */
+static GVariant *
+make_released_run (const InfRun *run)
+{
+  const InfField *after_texts = inf_record_find_field (&inf_run_type, "number");
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_TUPLE);
+
+  for (guint i = 0; i < inf_run_type.n_fields; i++)
+    {
+      g_autoptr (GVariant) value = inf_field_get (&inf_run_type.fields[i], run);
+
+      if (&inf_run_type.fields[i] == after_texts)
+        {
+          g_variant_builder_add (&builder, "s", "the checkpoint is old");
+          g_variant_builder_add (&builder, "s", "Warning: an old text.");
+        }
+      g_variant_builder_add_value (&builder, value);
+    }
+  return g_variant_ref_sink (g_variant_builder_end (&builder));
+}
+
 /* The recording has no running job, so this puts @run into the record of its queued one. */
 static void
 start_released_job (Fixture *f, const InfRun *run)
@@ -580,14 +601,13 @@ start_released_job (Fixture *f, const InfRun *run)
   const gsize state_index = 2, run_index = 16;
   g_autoptr (GBytes) record = select_bytes (f, "SELECT record FROM jobs WHERE name = 'queued-1'");
   g_autoptr (GVariant) queued = read_fields (record);
-  g_autoptr (GBytes) run_record = inf_message_encode (&inf_run_type, run);
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE_TUPLE);
   for (gsize i = 0; i < g_variant_n_children (queued); i++)
     {
       g_autoptr (GVariant) value
-          = i == run_index ? read_fields (run_record) : g_variant_get_child_value (queued, i);
+          = i == run_index ? make_released_run (run) : g_variant_get_child_value (queued, i);
 
       g_variant_builder_add_value (&builder,
                                    i == state_index ? g_variant_new_uint32 (run->state) : value);
@@ -617,6 +637,13 @@ test_reads_released_running_job (Fixture *f, gconstpointer data)
   open_released_store (f);
   start_released_job (f, j.run);
   assert_old_job (f, &(OldJob){ "queued-1", INF_JOB_STAGE_ACTIVE, "running", "oak ash ", 40, -1 });
+
+  g_autoptr (InfJob) job = inf_job_store_get (f->store, "queued-1", NULL);
+  const GPtrArray *notices = inf_job_get_run (job)->notices;
+  g_assert_cmpstr (inf_notices_find_topic (notices, INF_TOPIC_CHECKPOINT)->text, ==,
+                   "the checkpoint is old");
+  g_assert_cmpstr (inf_notices_find_topic (notices, INF_TOPIC_OUTCOME)->text, ==,
+                   "Warning: an old text.");
 }
 
 #define ADD(path, func) g_test_add (path, Fixture, NULL, set_up, func, tear_down)

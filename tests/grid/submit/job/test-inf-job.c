@@ -495,14 +495,15 @@ test_missing_bill_outlasts_the_attempt (void)
   g_auto (JobFixture) f;
 
   end_run_unheard (&f);
-  inf_notices_add (&f.run->notices, "Warning: obsolete.");
+  inf_notices_add (f.run->notices, &(InfCause){ INF_CAUSE_CHECKPOINT_KEEPS_CHANGING });
   job_fixture_send (&f, (InfJobEvent){ INF_JOB_EVENT_RUN_ENDED, .run = f.run });
   job_fixture_plan (&f, "ash elm");
   job_fixture_restart (&f);
-  const char *text = job_fixture_get_status (&f)->notices.text;
-  g_assert_nonnull (text);
-  g_assert_true (g_str_has_prefix (text, "Warning: oak has not sent its bill; "));
-  g_assert_null (strchr (text, '\n'));
+  const GPtrArray *notices = job_fixture_get_status (&f)->notices;
+  g_assert_cmpuint (notices->len, ==, 1);
+  const InfCause *notice = notices->pdata[0];
+  g_assert_cmpint (notice->code, ==, INF_CAUSE_BILL_MISSING);
+  g_assert_cmpstr (notice->host, ==, "oak");
 }
 
 int

@@ -31,6 +31,15 @@ typedef struct
 
 /* Opens the stores in the same order as the node does. */
 static void
+assert_said (const GPtrArray *notices, const char *part)
+{
+  g_autofree char *text
+      = inf_notices_explain (notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_TERMINAL);
+
+  g_assert_nonnull (strstr (text, part));
+}
+
+static void
 start (Fixture *f)
 {
   g_autofree char *objects = g_build_filename (f->dir, "objects", NULL);
@@ -432,7 +441,7 @@ finish_array (Fixture *f, const char *files)
 {
   g_auto (GStrv) words = g_strsplit (files, " ", -1);
 
-  g_clear_pointer (&f->array->notices.text, g_free);
+  g_ptr_array_set_size (f->array->notices, 0);
   g_assert_true (keep (f, f->array, NULL));
   g_assert_null (f->array->delivery.undelivered[0]);
   assert_files ("results/sim-1", files);
@@ -460,7 +469,7 @@ test_guessed_output_is_backed_up (Fixture *f, gconstpointer data)
   finish_array (f, "a=2 b=2");
   assert_files ("to", "a=2 b=2");
   assert_files ("results/sim-1/replaced-inputs", "a=1");
-  g_assert_nonnull (strstr (f->array->delivery.export_notice, "changed 1 file in"));
+  assert_said (f->array->delivery.notices, "changed 1 file in");
 }
 
 /* Another program appends to "u" too. Another batch may be committed before the repetition. */
@@ -518,7 +527,7 @@ test_merge_conflicts (Fixture *f, gconstpointer data)
   finish_array (
       f,
       "from-tasks/log.txt=1 a=1 run.sh=1 from-oak-1/log.txt=2 from-oak-1/a/a=2 from-oak-1/b/b=2");
-  g_assert_nonnull (strstr (f->array->notices.text, "{}"));
+  assert_said (f->array->notices, "{}");
   g_assert_cmpstr (f->array->delivery.withheld[0], ==, "run.sh");
   g_assert_true (f->array->delivery.has_lost_outputs);
 }
@@ -537,7 +546,7 @@ test_merge_after_retry (Fixture *f, gconstpointer data)
   assert_files ("to", "t=1\n2\n a=whole");
   finish_array (f, "t=1\n2\n a=whole b=1");
   assert_files ("results/sim-1", "from-attempt1/a=half from-attempt1/t=1\n");
-  g_assert_nonnull (strstr (f->array->delivery.export_notice, "The old versions"));
+  assert_said (f->array->delivery.notices, "The old versions");
 
   g_assert_true (inf_results_remove (f->results, "sim-1", NULL));
   f->array->attempt++;
@@ -568,8 +577,8 @@ test_shared_files_are_named (Fixture *f, gconstpointer data)
   restart (f);
   finish_array (f, "t=h\n1\n2\n same=ok empty=");
   assert_files ("to", "t=h\n1\n2\n");
-  g_assert_nonnull (strstr (f->array->notices.text, "combined in: t.\n"));
-  g_assert_nonnull (strstr (f->array->notices.text, "kept: same.\n"));
+  assert_said (f->array->notices, "combined in: t.\n");
+  assert_said (f->array->notices, "kept: same.\n");
 }
 
 static void
@@ -585,8 +594,8 @@ test_write_modes_survive_a_restart (Fixture *f, gconstpointer data)
                    "from-oak-4/s.log=4");
   shell ("test $(ls to | wc -l) = 4");
   g_assert_false (f->array->delivery.had_conflict);
-  g_assert_nonnull (strstr (f->array->notices.text, "same line in: a.csv.\n"));
-  g_assert_nonnull (strstr (f->array->notices.text, "delivered: s.log. "));
+  assert_said (f->array->notices, "same line in: a.csv.\n");
+  assert_said (f->array->notices, "delivered: s.log. ");
 }
 
 /* "b" comes back, and "c" has changed since the batch that removes it started. */
@@ -605,7 +614,7 @@ test_removed_outputs (Fixture *f, gconstpointer data)
   merge (f, 5, "", "b=5");
   finish_array (f, "b=5 c=1");
   shell ("test ! -e results/sim-1/a");
-  g_assert_nonnull (strstr (f->array->delivery.export_notice, "/to: a."));
+  assert_said (f->array->delivery.notices, "/to: a.");
 }
 
 /* The destination is unusable for one batch, and then the table is too large to copy each time. */
@@ -645,7 +654,7 @@ test_batch_without_a_match (Fixture *f, gconstpointer data)
   merge (f, 3, "", "c=3 c.dat=3");
   merge (f, 4, "", "d=4");
   finish_array (f, "a=1 c.dat=3");
-  g_assert_null (f->array->notices.text);
+  g_assert_cmpuint (f->array->notices->len, ==, 0);
   shell ("test $(ls to | wc -l) = 2");
 }
 
