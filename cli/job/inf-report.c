@@ -661,8 +661,10 @@ print_plan_warnings (const InfPlanView *plan, gboolean shows_all)
 void
 inf_job_report_software_warnings (const InfSoftwareView *software)
 {
-  for (guint i = 0; software->warnings[i]; i++)
-    inf_terminal_message ("Warning: %s", software->warnings[i]);
+  g_autofree char *text = inf_notices_explain (software->notices, INF_TOPIC_SOFTWARE, INF_CAUSE_STYLE_TERMINAL);
+
+  if (*text)
+    inf_terminal_message ("%s", text);
 }
 
 /* Prints all of @plan, including its limits. @software may be %NULL. */
@@ -825,11 +827,7 @@ inf_job_report_skipped (const InfJobView *job)
         "Skipped %s, which the job names; to send a skipped path, add it with --input.", names);
   inf_job_report_unsent_variables (job->unsent_variables);
   if (job->submission_text)
-    {
-      g_autofree char *notice = inf_text_make_safe (job->submission_text);
-
-      inf_terminal_message_wrapped (notice);
-    }
+    inf_terminal_message_wrapped (job->submission_text);
   if (job->divided_bytes > 0)
     inf_terminal_message ("The matching files exceed 100 MiB, so a task can read only its own. To "
                           "send some to all tasks, name them or their folder as an argument.");

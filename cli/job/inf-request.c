@@ -11,6 +11,7 @@
 #include "libinfinity/spec/inf-job-folder.h"
 #include "libinfinity/spec/inf-job-script.h"
 #include "libinfinity/spec/inf-project-folder.h"
+#include "libinfinity/views/inf-notices.h"
 
 /* Converts a command line into a job spec for Jobs1.Submit. Arguments after PROGRAM pass through
  * unchanged, with one exception: a file given to a built-in task is sent to the hosts, and the
@@ -134,7 +135,8 @@ find_script (const InfJobSpec *spec)
 static gboolean
 apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
 {
-  g_autofree char *path = find_script (spec), *notice = NULL;
+  g_autofree char *path = find_script (spec);
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
 
   if (!path)
     return TRUE;
@@ -143,11 +145,11 @@ apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
   set_working_dir (spec, working_dir);
   /* It may be a directory that the job cannot start in. */
   inf_set_string (&spec->working_dir, g_strdup (working_dir));
-  if (!inf_job_script_apply (spec, spec->program, &notice, error))
+  if (!inf_job_script_apply (spec, spec->program, notices, error))
     return FALSE;
-  g_autofree char *safe = notice ? inf_text_make_safe (notice) : NULL;
-  if (safe)
-    inf_terminal_message ("%s", safe);
+  g_autofree char *text = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
+  if (*text)
+    inf_terminal_message ("%s", text);
   return TRUE;
 }
 

@@ -583,7 +583,7 @@ derive (gpointer item)
                  "been copied to the settings.")
             : _ ("This job script runs once, on the first node. Its directives have been "
                  "copied to the settings below."),
-        self->form->script_notice, NULL);
+        self->form->ignored_directives, NULL);
 }
 
 /* Rewrites "command" only if its meaning has changed, because the user may be typing it. */
@@ -676,7 +676,7 @@ clear_form (InfJobForm *form)
   remove_all_inputs (form);
   inf_set_strv (&form->environment, g_get_environ ());
   g_clear_pointer (&form->script_problem, g_free);
-  g_clear_pointer (&form->script_notice, g_free);
+  g_clear_pointer (&form->ignored_directives, g_free);
   g_clear_pointer (&form->loaded_program, g_free);
   form->is_loaded = FALSE;
 }
@@ -1244,7 +1244,7 @@ read_spec (InfJobDraft *self, const InfJobSpec *given, const char *notice)
   if (!builtin)
     set_value (self, "run", "mpi");
   self->form->loaded_program = g_strdup (program);
-  self->form->script_notice = g_strdup (notice);
+  self->form->ignored_directives = g_strdup (notice);
   if (g_str_equal (self->id, "own"))
     set_value (self, "program", shown);
   if (spec->software_env[0])

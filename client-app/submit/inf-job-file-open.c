@@ -2,12 +2,13 @@
 
 #include "libinfinity/spec/inf-job-file.h"
 #include "libinfinity/spec/inf-job-script.h"
+#include "libinfinity/views/inf-notices.h"
 
 typedef struct
 {
   char *path;
   char *folder;
-  char *notice;
+  GPtrArray *notices;
 } Opening;
 
 static void
@@ -17,19 +18,19 @@ opening_free (gpointer data)
 
   g_free (opening->path);
   g_free (opening->folder);
-  g_free (opening->notice);
+  g_clear_pointer (&opening->notices, g_ptr_array_unref);
   g_free (opening);
 }
 
 static InfJobSpec *
-read_job (const char *path, const char *folder, char **ret_notice, GError **error)
+read_job (const char *path, const char *folder, GPtrArray *notices, GError **error)
 {
   if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_job_script_recognize (path))
     return inf_job_file_read (path, error);
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   inf_set_string (&spec->program, g_strdup (path));
   spec->working_dir = g_strdup (folder);
-  return inf_job_script_apply (spec, path, ret_notice, error) ? g_steal_pointer (&spec) : NULL;
+  return inf_job_script_apply (spec, path, notices, error) ? g_steal_pointer (&spec) : NULL;
 }
 
 static void
@@ -37,7 +38,9 @@ read_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *cance
 {
   Opening *opening = data;
   GError *error = NULL;
-  InfJobSpec *spec = read_job (opening->path, opening->folder, &opening->notice, &error);
+
+  opening->notices = inf_record_list_new ();
+  InfJobSpec *spec = read_job (opening->path, opening->folder, opening->notices, &error);
 
   if (spec)
     g_task_return_pointer (task, spec, inf_record_unref);
@@ -88,6 +91,6 @@ inf_job_file_open_finish (GAsyncResult *result, char **ret_notice, GError **erro
   InfJobSpec *spec = g_task_propagate_pointer (G_TASK (result), error);
 
   if (spec)
-    *ret_notice = g_strdup (opening->notice);
+    *ret_notice = inf_notices_find_topic (opening->notices, INF_TOPIC_SUBMISSION) ? inf_notices_explain (opening->notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_SENTENCE) : NULL;
   return spec;
 }

@@ -115,16 +115,10 @@ show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
   if (*variables)
     add_row (self, _ ("Environment Variables"), variables);
   g_string_append (summary, size);
-  g_autoptr (GString) warnings = g_string_new (NULL);
-  for (char **warning = preview->software.warnings; *warning; warning++)
+  g_autofree char *notices = inf_notices_explain (preview->software.notices, INF_TOPIC_SOFTWARE, INF_CAUSE_STYLE_SENTENCE);
+  if (*notices)
     {
-      g_autofree char *line = inf_hint_remove (*warning);
-
-      g_string_append_printf (warnings, "%s%s", warnings->len > 0 ? "\n" : "", line);
-    }
-  if (warnings->len > 0)
-    {
-      self->problem = g_strdup (warnings->str);
+      self->problem = g_steal_pointer (&notices);
       g_string_append_printf (summary, "\n%s", self->problem);
     }
   show_status (self, summary->str, FALSE);

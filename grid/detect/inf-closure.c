@@ -1,8 +1,6 @@
 #include "grid/detect/inf-closure.h"
 
-#include "common/inf-display.h"
 #include "common/inf-error.h"
-#include "common/inf-hint.h"
 #include "grid/detect/inf-mpi-installation.h"
 #include "grid/detect/inf-package-set.h"
 #include "grid/detect/inf-prefix.h"
@@ -13,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MAX_WARNINGS 10
+#define MAX_NOTICES 10
 #define MAX_SEARCHED_BYTES (32 * 1024 * 1024)
 
 /* A directory whose contents have yet to be included. */
@@ -44,7 +42,7 @@ struct _InfClosure
   GError *error; /* the first one */
 };
 
-/* All arguments must outlive the closure. Parts and warnings are added to @software. */
+/* All arguments must outlive the closure. Parts and notices are added to @software. */
 InfClosure *
 inf_closure_new (const InfPackageDb *package_db, InfFileTree *tree, InfLoader *loader,
                  InfTrust *trust, InfJobPlaces *places, InfSoftware *software, InfCopy *progress)
@@ -76,38 +74,11 @@ inf_closure_free (InfClosure *self)
   g_free (self);
 }
 
-static void G_GNUC_PRINTF (2, 3) warn (InfClosure *self, const char *format, ...)
-{
-  char ***warnings = &self->software->warnings;
-  guint n = g_strv_length (*warnings);
-  va_list args;
-
-  va_start (args, format);
-  g_autofree char *raw = inf_hint_vformat (format, args);
-  va_end (args);
-  g_autofree char *text = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
-  if (n >= MAX_WARNINGS || g_strv_contains ((const char *const *)*warnings, text))
-    return;
-  *warnings = g_renew (char *, *warnings, n + 2);
-  (*warnings)[n] = g_steal_pointer (&text);
-  (*warnings)[n + 1] = NULL;
-}
-
-/* Saves all @names for scripts, as a list of @kind.
- * Returns: (transfer full): the few that a warning shows */
-static char *
-list_for_warning (InfClosure *self, const char *kind, const GPtrArray *names)
-{
-  const char *const *all = (const char *const *)names->pdata;
-
-  inf_notice_lists_add (self->software->notice_lists, kind, all, names->len);
-  return inf_display_paths (all, names->len);
-}
-
 void
-inf_closure_warn (InfClosure *self, const char *text)
+inf_closure_warn (InfClosure *self, const InfCause *notice)
 {
-  warn (self, "%s", text);
+  if (self->software->notices->len < MAX_NOTICES)
+    inf_notices_add (self->software->notices, notice);
 }
 
 static gboolean
@@ -190,7 +161,7 @@ may_send (InfClosure *self, const InfFile *file)
     return inf_system_file_is_shareable (file);
   if (file->is_public || file->target || access (file->path, R_OK) == 0)
     return TRUE;
-  warn (self, "'%s' is not sent, because you cannot read it", file->path);
+  inf_closure_warn (self, &(InfCause){ INF_CAUSE_SOFTWARE_UNREADABLE, .program = file->path });
   return FALSE;
 }
 
@@ -219,7 +190,7 @@ claim_for_package (InfClosure *self, InfFile *file, InfUse use)
   if (inf_system_file_is_shareable (file))
     inf_file_tree_include (self->tree, file, part);
   else
-    warn (self, "'%s' is not sent, because it is a private file of the system", file->path);
+    inf_closure_warn (self, &(InfCause){ INF_CAUSE_SOFTWARE_PRIVATE, .program = file->path });
   return TRUE;
 }
 
@@ -274,10 +245,7 @@ claim_for_opt (InfClosure *self, InfFile *file)
   /* An environment's folder stands only for its software, and the rest may be the user's data. */
   if (inf_prefix_recognize (self->tree, top, &prefix))
     {
-      warn (self,
-            "'%s' is sent without the files beside it, because '%s' is an environment" INF_HINT
-            "if the job needs some, name each with --with",
-            file->path, top->path);
+      inf_closure_warn (self, &(InfCause){ INF_CAUSE_PROGRAM_SENT_ALONE, .program = file->path, .other = top->path });
       return FALSE;
     }
   if (!inf_trust_admit (self->trust, top->path))
@@ -351,8 +319,14 @@ claim (InfClosure *self, InfFile *file, InfUse use)
 {
   gboolean is_new = g_hash_table_add (self->claimed, file);
 
-  if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part
-      || claim_for_prefix (self, file))
+  if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part)
+    return;
+  if (inf_trust_is_registered (self->trust, file))
+    {
+      inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
+      return;
+    }
+  if (claim_for_prefix (self, file))
     return;
   if (!inf_job_places_is_input (self->places, file))
     {
@@ -399,15 +373,12 @@ report_missing (InfClosure *self, const char *path, GPtrArray *missing, InfUse u
 {
   g_ptr_array_add (missing, NULL);
   g_autofree char *names = g_strjoinv (", ", (char **)missing->pdata);
-  g_autofree char *raw = g_strdup_printf (
-      "'%s' needs %s, which cannot be found on this machine; install the missing libraries or add "
-      "their directory to LD_LIBRARY_PATH",
-      path, names);
-  g_autofree char *text = g_utf8_make_valid (raw, -1);
+  g_autoptr (InfCause) notice = inf_cause_copy (&(InfCause){ INF_CAUSE_LIBRARIES_NOT_FOUND, .program = path, .other = names });
+  g_autofree char *text = inf_cause_explain (notice, INF_CAUSE_STYLE_MESSAGE);
 
   /* A script may set LD_LIBRARY_PATH itself, or never run the command. */
   if (!is_started (use))
-    warn (self, "%s", text);
+    inf_closure_warn (self, notice);
   else if (!self->error)
     g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_NOT_FOUND, text);
 }
@@ -856,10 +827,7 @@ inf_closure_finish (InfClosure *self, GError **error)
         InfFile *link = self->links->pdata[n_links++];
 
         if (!follow_link (self, link))
-          warn (self,
-                "the target of the link '%s' is not sent" INF_HINT
-                "if the job needs it, add it with --with",
-                link->path);
+          inf_closure_warn (self, &(InfCause){ INF_CAUSE_LINK_TARGET_NOT_SENT, .program = link->path });
       }
     else
       {
@@ -902,17 +870,13 @@ inf_closure_add_libc_data (InfClosure *self, const char *path)
 static void
 warn_of_changed_files (InfClosure *self, const GPtrArray *changed)
 {
-  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
+  g_autoptr (GPtrArray) paths = g_ptr_array_new_null_terminated (0, NULL, TRUE);
 
   if (changed->len == 0)
     return;
   for (guint i = 0; i < changed->len; i++)
     g_ptr_array_add (paths, (char *)((const InfFile *)changed->pdata[i])->path);
-  g_autofree char *names = list_for_warning (self, "changed-software", paths);
-  warn (self,
-        "files that were changed on this machine are not added automatically: %s" INF_HINT
-        "if the job needs one, name it with --with",
-        names);
+  inf_closure_warn (self, &(InfCause){ INF_CAUSE_CHANGED_SOFTWARE, .paths = (char **)paths->pdata });
 }
 
 /**
@@ -949,9 +913,7 @@ inf_closure_check (InfClosure *self, GError **error)
       else
         {
           if (verdict == INF_SEND_SECRET)
-            warn (self,
-                  "'%s' is not sent, because keys and a node's state are never sent as software",
-                  file->path);
+            inf_closure_warn (self, &(InfCause){ INF_CAUSE_SOFTWARE_SECRET, .program = file->path });
           /* A job that has internet access has the certificates already. */
           else if (is_for_retry && !inf_file_is_below_path (file, "/etc/ssl/certs"))
             g_ptr_array_add (changed, file);
@@ -1044,7 +1006,7 @@ warn_of_commands (InfClosure *self, const InfFile *dir, const GPtrArray *command
                   const char *arguments, const GPtrArray *own_files)
 {
   g_autoptr (GPtrArray) texts = read_texts (arguments, own_files);
-  g_autoptr (GPtrArray) called = g_ptr_array_new ();
+  g_autoptr (GPtrArray) called = g_ptr_array_new_null_terminated (0, NULL, TRUE);
 
   for (guint i = 0; i < commands->len; i++)
     if (!texts || is_mentioned (texts, commands->pdata[i]))
@@ -1052,12 +1014,7 @@ warn_of_commands (InfClosure *self, const InfFile *dir, const GPtrArray *command
   if (called->len == 0)
     return;
 
-  g_autofree char *names = list_for_warning (self, "other-versions", called);
-  g_autofree char *folder = inf_display_path (dir->path);
-  warn (self,
-        "the job gets another version of %s than the one in '%s'" INF_HINT
-        "if it needs yours, add it with --with",
-        names, folder);
+  inf_closure_warn (self, &(InfCause){ INF_CAUSE_OTHER_VERSIONS, .paths = (char **)called->pdata, .directory = dir->path });
 }
 
 /**

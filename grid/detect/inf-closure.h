@@ -47,7 +47,7 @@ gboolean inf_closure_has_path (InfClosure *self, const char *path);
 gboolean inf_closure_finish (InfClosure *self, GError **error);
 void inf_closure_add_libc_data (InfClosure *self, const char *path);
 gboolean inf_closure_check (InfClosure *self, GError **error);
-void inf_closure_warn (InfClosure *self, const char *text);
+void inf_closure_warn (InfClosure *self, const InfCause *notice);
 void inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path,
                                           const char *arguments, const GPtrArray *own_files);
 

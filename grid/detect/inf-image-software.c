@@ -178,9 +178,8 @@ skip_startup_files (InfManifest *manifest, InfSoftware *software, const InfJobSp
           || !add_placeholder (manifest, software->manifest, &link)
           || g_str_has_prefix (path, "/etc/"))
         continue;
-      g_autofree char *shown = inf_display_path (path);
-      g_autofree char *warning = g_strdup_printf ("the job skips %s", shown);
-      inf_set_strv (&software->warnings, g_strdupv ((char *[]){ warning, NULL }));
+      g_ptr_array_set_size (software->notices, 0);
+      inf_notices_add (software->notices, &(InfCause){ INF_CAUSE_IMAGE_SKIPS_STARTUP_FILE, .directory = path });
     }
 }
 

@@ -1,6 +1,7 @@
 #include "grid/detect/inf-loader.h"
 
 #include "common/inf-fd.h"
+#include "libinfinity/spec/inf-job-folder.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -46,17 +47,20 @@ struct _InfLoader
   GHashTable *expanded; /* each InfFile whose libraries have been listed */
 };
 
-static void
-read_cache (InfLoader *self)
+/* Returns: (transfer full): a table from a library's name to the #GPtrArray of its paths. It
+ *   borrows the strings from @ret_data */
+static GHashTable *
+read_cache (char **ret_data)
 {
+  GHashTable *cache = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
   gsize size_bytes;
 
-  if (!g_file_get_contents (CACHE_PATH, &self->cache_data, &size_bytes, NULL))
-    return;
+  if (!g_file_get_contents (CACHE_PATH, ret_data, &size_bytes, NULL))
+    return cache;
   /* An older format may come first. */
-  char *start = memmem (self->cache_data, size_bytes, CACHE_MAGIC, strlen (CACHE_MAGIC));
-  if (!start || (size_bytes -= (gsize)(start - self->cache_data)) < sizeof (CacheHeader))
-    return;
+  char *start = memmem (*ret_data, size_bytes, CACHE_MAGIC, strlen (CACHE_MAGIC));
+  if (!start || (size_bytes -= (gsize)(start - *ret_data)) < sizeof (CacheHeader))
+    return cache;
   const CacheEntry *entries = (const CacheEntry *)(start + sizeof (CacheHeader));
   gsize n_entries = MIN (((const CacheHeader *)start)->n_entries,
                          (size_bytes - sizeof (CacheHeader)) / sizeof *entries);
@@ -66,11 +70,37 @@ read_cache (InfLoader *self)
       /* A variant for this machine's processor may not run on a host. */
       if (entries[i].hwcap || entries[i].name >= size_bytes || entries[i].path >= size_bytes)
         continue;
-      GPtrArray *paths = g_hash_table_lookup (self->cache, start + entries[i].name);
+      GPtrArray *paths = g_hash_table_lookup (cache, start + entries[i].name);
       if (!paths)
-        g_hash_table_insert (self->cache, start + entries[i].name, paths = g_ptr_array_new ());
+        g_hash_table_insert (cache, start + entries[i].name, paths = g_ptr_array_new ());
       g_ptr_array_add (paths, start + entries[i].path);
     }
+  return cache;
+}
+
+/* Returns: (transfer full): the set of the libraries outside the system's folders that the
+ *   administrator has registered with ldconfig. It has each by its name and by its real path */
+GHashTable *
+inf_loader_list_registered (void)
+{
+  GHashTable *registered = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autofree char *data = NULL;
+  g_autoptr (GHashTable) cache = read_cache (&data);
+  GHashTableIter iter;
+  GPtrArray *paths;
+
+  g_hash_table_iter_init (&iter, cache);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&paths))
+    for (guint i = 0; i < paths->len; i++)
+      {
+        const char *path = paths->pdata[i];
+
+        if (inf_path_is_in_system (path))
+          continue;
+        g_hash_table_add (registered, g_strdup (path));
+        g_hash_table_add (registered, inf_path_resolve (path));
+      }
+  return registered;
 }
 
 /**
@@ -90,11 +120,9 @@ inf_loader_new (InfFileTree *tree, InfFile *working_dir, const char *library_pat
   self->working_dir = working_dir;
   inf_loader_set_library_path (self, library_path);
   self->preload = g_strsplit_set (preload ? preload : "", ": ", -1);
-  self->cache
-      = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
+  self->cache = read_cache (&self->cache_data);
   self->elfs = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)inf_executable_free);
   self->expanded = g_hash_table_new (NULL, NULL);
-  read_cache (self);
   return self;
 }
 

@@ -21,4 +21,6 @@ const InfExecutable *inf_loader_read (InfLoader *self, InfFile *file);
 GPtrArray *inf_loader_list_libraries (InfLoader *self, InfFile *file, const char *path,
                                       gboolean is_complete, GPtrArray *missing);
 
+GHashTable *inf_loader_list_registered (void);
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLoader, inf_loader_free)

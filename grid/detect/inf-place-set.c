@@ -23,6 +23,7 @@ struct _InfPlaceSet
   char *loose_dir;         /* a folder of which only the files directly in it count, or NULL */
   GHashTable *places;      /* a real path → its InfPlaceKind flags */
   GHashTable *public_dirs; /* caches is_public_dir() */
+  GHashTable *registered; /* from inf_loader_list_registered(); NULL until it is needed */
   uid_t root;              /* in a user namespace, the system's owner has another number */
 };
 
@@ -211,6 +212,7 @@ inf_place_set_free (InfPlaceSet *self)
   g_free (self->loose_dir);
   g_hash_table_unref (self->places);
   g_hash_table_unref (self->public_dirs);
+  g_clear_pointer (&self->registered, g_hash_table_unref);
   g_free (self);
 }
 
@@ -351,17 +353,30 @@ inf_place_set_is_public (InfPlaceSet *self, const char *real, mode_t mode)
   return (S_ISDIR (mode) || (mode & S_IROTH)) && is_public_dir (self, dir);
 }
 
+/* Returns: whether @real is a public library in root's folders that every program can load, such as
+ *   the runtime of a compiler in /opt. It is system software, but its neighbors are not */
+gboolean
+inf_place_set_is_registered (InfPlaceSet *self, const char *real, mode_t mode)
+{
+  if (S_ISDIR (mode) || !strstr (real, ".so"))
+    return FALSE;
+  if (!self->registered)
+    self->registered = inf_loader_list_registered ();
+  return g_hash_table_contains (self->registered, real) && inf_place_set_is_public (self, real, mode);
+}
+
 /**
  * inf_place_set_check_usr:
  * @ret_cause: (out) (optional): as for inf_place_filter_check()
  *
  * Root's world-readable files in /usr are system software. The others there are private.
+ * Registered libraries count as files in /usr.
  */
 InfVerdict
 inf_place_set_check_usr (InfPlaceSet *self, const char *real, mode_t mode, char **ret_cause)
 {
   if (!inf_path_is_in_system (real) && !inf_path_is_within (real, "/usr"))
-    return INF_VERDICT_OUTSIDE;
+    return inf_place_set_is_registered (self, real, mode) ? INF_VERDICT_SENT : INF_VERDICT_OUTSIDE;
   if (inf_place_set_is_public (self, real, mode))
     return INF_VERDICT_SENT;
 

@@ -30,5 +30,6 @@ gboolean inf_place_set_has (InfPlaceSet *self, InfPlaceKind kinds, const char *r
 InfVerdict inf_place_set_check_usr (InfPlaceSet *self, const char *real, mode_t mode,
                                     char **ret_cause);
 gboolean inf_place_set_is_public (InfPlaceSet *self, const char *real, mode_t mode);
+gboolean inf_place_set_is_registered (InfPlaceSet *self, const char *real, mode_t mode);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlaceSet, inf_place_set_free)

@@ -11,6 +11,7 @@
 
 /* The limits and the findings of a scan, which the scanners of all languages share. */
 
+#define MAX_NOTICES 100
 #define MAX_STEPS 200000
 #define MAX_LISTED_FILES 50000
 #define MAX_READ_BYTES (256 * 1024 * 1024)
@@ -148,36 +149,33 @@ inf_scan_add_optional_packages (InfScan *scan, const char *path)
 }
 
 void
-inf_scan_warn (InfScan *scan, const char *format, ...)
+inf_scan_warn (InfScan *scan, const InfCause *notice)
 {
-  va_list args;
-
-  va_start (args, format);
-  if (scan->notes)
-    g_ptr_array_add (scan->notes->warnings, inf_hint_vformat (format, args));
-  va_end (args);
+  if (scan->notes && scan->notes->notices->len < MAX_NOTICES)
+    inf_notices_add (scan->notes->notices, notice);
 }
 
-/* The job fails if it reaches @command. It is refused only if that is certain. */
+/* The job fails for @cause if it reaches @command. It is refused only if that is certain. */
 void
-inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
+inf_scan_refuse (InfScan *scan, const char *command, const InfCause *cause)
 {
-  va_list args;
-
-  va_start (args, format);
-  g_autofree char *raw = inf_hint_vformat (format, args);
-  va_end (args);
-  g_autofree char *reason = g_strdelimit (g_utf8_make_valid (raw, -1), "\r\033", '?');
-  g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
-
   /* Users cannot change an installed script. */
   if (scan->is_in_installed_script)
     return;
   if (scan->is_conditional || strpbrk (command, "$`"))
-    inf_scan_warn (scan, "'%s' will fail if the job reaches it: %s", shown, reason);
-  else if (!scan->replay->error)
-    g_set_error (&scan->replay->error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                 "cannot send the software for '%s': %s", shown, reason);
+    {
+      inf_scan_warn (scan, &(InfCause){ INF_CAUSE_COMMAND_WILL_FAIL, .program = command, .because = (InfCause *)cause });
+      return;
+    }
+  if (scan->replay->error)
+    return;
+
+  g_autoptr (InfCause) copy = inf_cause_copy (cause);
+  g_autofree char *text = inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
+  g_autofree char *remedy = inf_cause_format_shell_remedy (copy);
+  g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
+  g_set_error (&scan->replay->error, INF_ERROR, INF_ERROR_NOT_FOUND,
+               "cannot send the software for '%s': %s%s", shown, text, remedy);
 }
 
 /* Records a script, module, file or folder of the user's that the job may need as an input. */

@@ -256,10 +256,7 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
   if (after && *after && inf_environment_is_secret (entry))
     {
       if (!g_environ_getenv (scan->spec->env, name))
-        inf_scan_warn (scan,
-                       "'%s' sets %s, which looks like a secret and is not sent" INF_HINT
-                       "if the job needs it, set it with -x",
-                       command->text, name);
+        inf_scan_warn (scan, &(InfCause){ INF_CAUSE_SECRET_NOT_SENT, .program = command->text, .other = name });
       return;
     }
   /* The job selects a record by these two variables, so they are replaced and not edited. */
@@ -396,7 +393,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, &error);
   if (!output)
     {
-      inf_scan_refuse (scan, text, "%s", error->message);
+      inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_EVALUATION_FAILED, .detail = error->message });
       return FALSE;
     }
   g_auto (GStrv) status = list_items (output, 'X');
@@ -417,11 +414,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   record_changes (scan, context, &command, output);
   record_scripts (&command, scripts, FALSE, sourced);
   if (!command.has_added_path && has_loaded_module (context, text, loaded_before))
-    inf_scan_warn (scan,
-                   "'%s' adds no folder to a search path" INF_HINT
-                   "if its module file tests for its "
-                   "software, add that folder with --with",
-                   text);
+    inf_scan_warn (scan, &(InfCause){ INF_CAUSE_MODULE_ADDS_NOTHING, .program = text });
   g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;
   if (quoted)
     g_string_append_printf (code, "printf %%s %s\n", quoted);
@@ -442,7 +435,7 @@ is_computed (InfScan *scan, const char *tool, const char *const *args)
 
   if (!strpbrk (words, "$`"))
     return FALSE;
-  inf_scan_refuse (scan, text, "the name is only known when the job runs; write it literally");
+  inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_NAME_NOT_LITERAL });
   return TRUE;
 }
 
@@ -564,10 +557,9 @@ activate (InfScan *scan, InfScanContext *context, const char *program, const cha
   if (is_computed (scan, "conda", args))
     return;
   if (!program)
-    inf_scan_refuse (scan, text, "conda is not installed on this machine, or is not in PATH");
+    inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_NO_CONDA });
   else if (!evaluate (scan, context, "conda", program, args, sourced))
-    inf_scan_refuse (scan, text,
-                     "conda cannot find that environment on this machine; see 'conda env list'");
+    inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_NO_CONDA_ENVIRONMENT });
   else if (inf_scan_is_conda (get (context, "CONDA_PREFIX") ?: INF_SCAN_MASK))
     g_ptr_array_add (scan->replay->paths, g_strdup (get (context, "CONDA_PREFIX")));
 }
@@ -711,10 +703,9 @@ scan_activate_file (InfScan *scan, InfScanContext *context, const char *path,
     {
       /* Without an argument, it may belong to a venv that the job creates. */
       if (argv[1])
-        inf_scan_refuse (scan, argv[0], "there is no such file on this machine");
+        inf_scan_refuse (scan, argv[0], &(InfCause){ INF_CAUSE_NO_SUCH_FILE_HERE });
       else if (!is_computed_path && !scan->is_in_installed_script)
-        inf_scan_warn (scan, "the script sources '%s', which does not exist on this machine",
-                       argv[0]);
+        inf_scan_warn (scan, &(InfCause){ INF_CAUSE_SOURCED_FILE_MISSING, .program = argv[0] });
       return FALSE;
     }
   if (path)
@@ -732,16 +723,13 @@ static void
 skip_startup_file (InfScan *scan, const char *path)
 {
   InfReplay *replay = scan->replay;
-  g_autofree char *shown = inf_display_path (path);
 
   add_stand_in (scan, path, INF_STEP_FUNCTIONS_FILE);
   if (replay->skips_startup_file || g_str_has_prefix (path, "/etc/")
       || !g_hash_table_contains (replay->stand_ins, path))
     return;
   replay->skips_startup_file = TRUE;
-  inf_scan_warn (
-      scan, "the job skips %s; if it needs software from there, activate that before you submit",
-      shown);
+  inf_scan_warn (scan, &(InfCause){ INF_CAUSE_STARTUP_FILE_SKIPPED, .directory = path });
 }
 
 /**

@@ -2,6 +2,7 @@
 
 #include "grid/detect/inf-script-scan.h"
 #include "grid/detect/inf-source-file.h"
+#include "libinfinity/views/inf-notices.h"
 
 /* No program can be found below this folder. */
 #define INF_SCAN_MASK "/nonexistent/"
@@ -93,9 +94,8 @@ gboolean inf_scan_step (InfScan *scan);
 gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
 void inf_scan_add (InfScan *scan, const char *path);
 void inf_scan_add_optional_packages (InfScan *scan, const char *path);
-void inf_scan_warn (InfScan *scan, const char *format, ...) G_GNUC_PRINTF (2, 3);
-void inf_scan_refuse (InfScan *scan, const char *command, const char *format, ...)
-    G_GNUC_PRINTF (3, 4);
+void inf_scan_warn (InfScan *scan, const InfCause *notice);
+void inf_scan_refuse (InfScan *scan, const char *command, const InfCause *cause);
 gboolean inf_scan_select_environment (InfScan *scan, const InfScanContext *context,
                                       const char *word);
 void inf_scan_add_own_file (InfScan *scan, const char *path);

@@ -168,27 +168,20 @@ add_lock_file (const Call *call, const char *prefix)
   for (guint i = 0; i < records->len; i++)
     if (stat (records->pdata[i], &record) == 0 && record.st_mtime + 1 >= lock.st_mtime)
       return;
-  inf_scan_warn (call->scan,
-                 "'%s' is newer than the environment, which the job uses as it is; run '%s' first",
-                 path, call->tool == &uv ? "uv sync --reinstall" : "pixi install");
+  inf_scan_warn (call->scan, &(InfCause){ INF_CAUSE_ENVIRONMENT_OUTDATED, .program = path, .needed = call->tool == &uv ? "uv sync --reinstall" : "pixi install" });
 }
 
 static void
 check_options (const Call *call)
 {
   g_autoptr (GList) names = g_hash_table_get_keys (call->options);
+  g_autofree char *install = g_strjoin (" ", call->tool->name, call->tool->install_verb, NULL);
 
   for (const GList *name = names; name; name = name->next)
     if (inf_scan_matches (REFUSED_OPTIONS, name->data))
-      inf_scan_refuse (call->scan, call->text,
-                       "a job has only the project's environment; add the packages with '%s add', "
-                       "and leave out %s",
-                       call->tool->name, (char *)name->data);
+      inf_scan_refuse (call->scan, call->text, &(InfCause){ INF_CAUSE_EXTRA_PACKAGES, .program = call->tool->name, .other = name->data });
     else if (inf_scan_matches (UNAPPLIED_OPTIONS, name->data))
-      inf_scan_warn (call->scan,
-                     "%s is not applied, because the job uses the environment as it is; run '%s "
-                     "%s' with that option first",
-                     (char *)name->data, call->tool->name, call->tool->install_verb);
+      inf_scan_warn (call->scan, &(InfCause){ INF_CAUSE_OPTION_NOT_APPLIED, .other = name->data, .needed = install });
 }
 
 static gboolean
@@ -226,7 +219,7 @@ scan_task (const Call *call)
   g_auto (GStrv) found = g_match_info_fetch_all (match);
   if (inf_scan_matches ("^.*feature\\.|default-environment.*$", found[0])
       && !get_option (call, "--environment", "-e"))
-    inf_scan_refuse (call->scan, call->text, "name the task's environment with 'pixi run -e NAME'");
+    inf_scan_refuse (call->scan, call->text, &(InfCause){ INF_CAUSE_TASK_ENVIRONMENT_UNNAMED });
 
   const InfScanContext context = { .env = call->context.env, .dir = call->root };
   inf_scan_shell_command (call->scan, &context, found[1]);
@@ -247,18 +240,15 @@ scan_call (Call *call)
   replay->skips_pixi_install |= g_str_equal (call->verb, pixi.install_verb);
   if (runs_python_script (call) && has_inline_dependencies (call))
     {
-      inf_scan_refuse (scan, call->text,
-                       "the script has inline dependencies; run it here once, and then use the "
-                       "Python of its environment" INF_HINT
-                       "use 'infinity run $(uv python find --script %s) %s'",
-                       *call->command, *call->command);
+      inf_scan_refuse (scan, call->text, &(InfCause){ INF_CAUSE_INLINE_DEPENDENCIES, .program = *call->command });
       return;
     }
   if (!inf_dir_has_marker (prefix, "pyvenv.cfg") && !inf_scan_is_conda (prefix))
     {
-      inf_scan_refuse (scan, call->text, "the environment '%s' is not installed; run '%s %s' first",
-                       prefix, tool->name,
-                       call->root || tool == &pixi ? tool->install_verb : "venv");
+      const char *verb = call->root || tool == &pixi ? tool->install_verb : "venv";
+ g_autofree char *install = g_strjoin (" ", tool->name, verb, NULL);
+
+ inf_scan_refuse (scan, call->text, &(InfCause){ INF_CAUSE_ENVIRONMENT_NOT_INSTALLED, .program = prefix, .needed = install });
       return;
     }
   if (call->root)
@@ -291,11 +281,7 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
                        const char *const *args)
 {
   if (g_strcmp0 (*args, "run") == 0 && inf_scan_matches ("^(poetry|pipenv|pdm|hatch)$", name))
-    inf_scan_warn (scan,
-                   "'%s run' may not find its environment in a job" INF_HINT
-                   "if the job fails, use "
-                   "'%s run infinity run COMMAND'",
-                   name, name);
+    inf_scan_warn (scan, &(InfCause){ INF_CAUSE_TOOL_MAY_LACK_ENVIRONMENT, .program = name });
   if (!g_str_equal (name, uv.name) && !g_str_equal (name, pixi.name))
     return;
 
@@ -317,11 +303,7 @@ inf_scan_project_tool (InfScan *scan, const InfScanContext *context, const char 
   if (!call.root || call.manifest)
     scan_call (&call);
   else
-    inf_scan_refuse (scan, text,
-                     "the manifest in '%s' is unreadable, or outside the job's folders; submit the "
-                     "job from there, or add that folder as an input" INF_HINT
-                     "add it with --input",
-                     call.root);
+    inf_scan_refuse (scan, text, &(InfCause){ INF_CAUSE_MANIFEST_UNREADABLE, .program = call.root });
   inf_scan_context_clear (&call.context);
   g_free (call.root);
   g_free (call.manifest);

@@ -369,8 +369,7 @@ check_command (Shell *shell, const InfScanContext *context, char **argv)
               || inf_scan_matches ("^-.*(mca|env)$", word[-2])))
         continue;
       if (inf_scan_visit (scan, "known command", strrchr (local, '/') + 1))
-        inf_scan_warn (scan, "the command '%s' was not found on this machine, so it is not sent",
-                       *word);
+        inf_scan_warn (scan, &(InfCause){ INF_CAUSE_COMMAND_NOT_FOUND_HERE, .program = *word });
       return;
     }
 }
@@ -388,11 +387,7 @@ check_container (Shell *shell, char **argv)
 
       if (inf_scan_matches ("^(exec|run)$", word[1])
           && inf_tools_match (INF_TOOL_CONTAINER_COMMANDS, name))
-        inf_scan_refuse (
-            shell->scan, name,
-            "a job cannot start containers, and this call is too indirect to make "
-            "its image the job's root" INF_HINT
-            "call it in the job script, or write the path of the script that calls it");
+        inf_scan_refuse (shell->scan, name, &(InfCause){ INF_CAUSE_INDIRECT_CONTAINER });
     }
 }
 

@@ -22,7 +22,7 @@
  * @optional: (element-type filename): software that is sent although the job may not use it, and
  *   that therefore must not decide which MPI the job gets
  * @python_headers: (nullable): the directories that may have the headers of each Python
- * @warnings: (element-type utf8): messages for the user
+ * @notices: (element-type InfCause): for the user
  * @locale_files: (nullable): the set of paths from inf_locale_files_list(), for every command
  *
  * Findings besides the software that a command is known to use. All own their strings.
@@ -32,7 +32,7 @@ typedef struct
   GPtrArray *own_files;
   GHashTable *overrides;
   GPtrArray *optional;
-  GPtrArray *warnings;
+  GPtrArray *notices;
   GHashTable *locale_files;
   InfReplay *replay;
   InfTrust *trust;

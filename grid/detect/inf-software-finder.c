@@ -620,11 +620,7 @@ add_data_without_dpkg (Search *search)
   if (manager == INF_PACKAGE_MANAGER_NONE && search->runs_other_code
       && !(search->spec->with && *search->spec->with)
       && !g_environ_getenv (search->env, "CONDA_PREFIX"))
-    inf_closure_warn (
-        search->closure,
-        "software detection is limited, because this machine has no dpkg or RPM database; if the "
-        "job cannot find a file, add its folder to the software, or use a conda "
-        "environment" INF_HINT "add a folder with --with");
+    inf_closure_warn (search->closure, &(InfCause){ INF_CAUSE_NO_PACKAGE_DATABASE });
 }
 
 /* Adds all that the software found so far implies. */
@@ -821,14 +817,7 @@ warn_of_ignored (InfClosure *closure, InfTrust *trust)
   g_auto (GStrv) paths = inf_trust_list (trust, INF_TRUST_IGNORED);
 
   for (char **path = paths; *path; path++)
-    {
-      g_autofree char *text = g_strdup_printf (
-          "the software in '%s' is not sent, because an ignore file lists it" INF_HINT
-          "if the job needs it, add it with --with",
-          *path);
-
-      inf_closure_warn (closure, text);
-    }
+    inf_closure_warn (closure, &(InfCause){ INF_CAUSE_SOFTWARE_IGNORED, .program = *path });
 }
 
 /* Lists what inf_file_choice_make() must decide about. */
@@ -895,7 +884,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
   g_autoptr (GHashTable) locale_files
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GPtrArray) optional = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GPtrArray) warnings = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
   Search search
       = { spec,
           findings,
@@ -904,7 +893,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
           loader,
           places,
           .progress = progress,
-          .notes = { own_files, overrides, optional, warnings, locale_files, replay, trust } };
+          .notes = { own_files, overrides, optional, notices, locale_files, replay, trust } };
   g_autoptr (GHashTable) words = search.notes.words
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) library_paths = search.notes.library_paths
@@ -936,8 +925,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const InfJobFin
   software->unhashed = list_unhashed (tree);
   list_questions (software, trust, own_files);
   warn_of_ignored (closure, trust);
-  for (guint i = 0; i < warnings->len; i++)
-    inf_closure_warn (closure, warnings->pdata[i]);
+  for (guint i = 0; i < notices->len; i++)
+    inf_closure_warn (closure, notices->pdata[i]);
   if (!finish_manifest (software, places, tree, error))
     return NULL;
   if (spec->software_env)

@@ -164,6 +164,13 @@ inf_trust_is_software (InfTrust *self, const char *path)
   return is_software (inf_trust_classify (self, path));
 }
 
+/* See inf_place_set_is_registered(). */
+gboolean
+inf_trust_is_registered (InfTrust *self, const InfFile *file)
+{
+  return inf_place_set_is_registered (self->allowed, file->path, file->mode);
+}
+
 static gboolean
 is_login_file (const InfFile *file)
 {

@@ -51,6 +51,7 @@ const InfInputNames *inf_trust_get_names (InfTrust *self);
 
 InfPlace inf_trust_classify (InfTrust *self, const char *path);
 gboolean inf_trust_is_software (InfTrust *self, const char *path);
+gboolean inf_trust_is_registered (InfTrust *self, const InfFile *file);
 gboolean inf_trust_is_users_tool (InfTrust *self, const char *program);
 gboolean inf_trust_may_read (InfTrust *self, const char *path);
 gboolean inf_trust_may_read_manifest (InfTrust *self, const char *path);

@@ -142,6 +142,21 @@ inf_missing_describe (const InfMissing *missing)
   return g_strdup_printf ("%s '%s'", kinds[missing->kind].label, missing->name);
 }
 
+/* Returns: the subject of a message about @missing, from which it borrows */
+InfCause
+inf_missing_to_cause (const InfMissing *missing)
+{
+  static const InfCauseCode codes[] = {
+    [INF_MISSING_COMMAND] = INF_CAUSE_A_COMMAND,
+    [INF_MISSING_LIBRARY] = INF_CAUSE_A_LIBRARY,
+    [INF_MISSING_PYTHON_MODULE] = INF_CAUSE_A_PYTHON_MODULE,
+    [INF_MISSING_PERL_MODULE] = INF_CAUSE_A_PERL_MODULE,
+    [INF_MISSING_FILE] = INF_CAUSE_A_FILE,
+  };
+
+  return (InfCause){ codes[missing->kind] ?: INF_CAUSE_A_FILE, .other = missing->name };
+}
+
 static void
 add_report (InfMissingMessages *reports, InfMissingKind kind, const char *name, gboolean is_error)
 {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "libinfinity/views/inf-cause.h"
+
 #include <glib.h>
 
 #define INF_MISSING_MAX_NAME_BYTES 200
@@ -14,7 +16,7 @@ typedef enum
   INF_MISSING_PYTHON_MODULE,
   INF_MISSING_PERL_MODULE,
   INF_MISSING_COPY, /* of the inputs: an overlay cannot rename a directory of its layers */
-  INF_MISSING_PATH, /* of a program in a folder "bin"; leads only to advice */
+  INF_MISSING_PATH, /* of a program in a folder "bin"; leads only to a remedy */
   INF_MISSING_FILE, /* the path of a package's header or library. No message of a job gives one */
 } InfMissingKind;
 
@@ -52,6 +54,7 @@ typedef struct
 
 gboolean inf_missing_from_text (const char *text, InfMissing *ret_missing);
 char *inf_missing_to_text (InfMissingKind kind, const char *name);
+InfCause inf_missing_to_cause (const InfMissing *missing);
 char *inf_missing_describe (const InfMissing *missing);
 
 gboolean inf_missing_has_keyword (const char *text, gsize size_bytes);

@@ -2,8 +2,6 @@
 
 #include "common/record/inf-field-filename.h"
 
-#define MAX_SUMMARY_WARNINGS 16
-
 static const InfField part_fields[] = {
   { "kind", INF_UINT32 (InfSoftwarePart, kind), .max = INF_SOFTWARE_PART_IMAGE },
   { "name", INF_FILENAME (InfSoftwarePart, name) },
@@ -35,10 +33,11 @@ static const InfField software_fields[] = {
   { "functions", INF_FILENAME (InfSoftware, functions), .flags = INF_FIELD_NULLABLE },
   { "activated-environment", INF_FILENAMES (InfSoftware, activated_env) },
   { "launcher", INF_FILENAME (InfSoftware, launcher), .flags = INF_FIELD_NULLABLE },
-  { "warnings", INF_FILENAMES (InfSoftware, warnings) },
+  { "warnings", INF_FILENAMES (InfSoftware, old_warnings) },
   { "uses-mpi", INF_BOOLEAN (InfSoftware, uses_mpi), .flags = INF_FIELD_OPTIONAL },
-  { "notice-lists", INF_LIST (InfSoftware, notice_lists, inf_notice_list_view_type),
+  { "notice-lists", INF_LIST (InfSoftware, old_lists, inf_notice_list_view_type),
     .max = G_MAXINT32, .flags = INF_FIELD_OPTIONAL },
+  { "notices", INF_NOTICES (InfSoftware, notices), .flags = INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_software_type
     = { "software environment", INF_FIELDS (InfSoftware, software_fields),
@@ -216,14 +215,13 @@ GVariant *
 inf_software_summarize (const InfSoftware *software)
 {
   const InfManifest *manifest = software->manifest;
-  g_auto (GStrv) warnings = g_new0 (char *, MAX_SUMMARY_WARNINGS + 1);
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
   g_autofree char *description = describe (software);
-  InfSoftwareView view = { description, manifest->arch, 0, manifest->content_bytes, warnings };
+  InfSoftwareView view = { description, manifest->arch, 0, manifest->content_bytes, notices };
 
   for (guint i = 0; i < manifest->entries->len; i++)
     view.n_files += inf_tree_get (manifest->entries, i)->kind == INF_ENTRY_FILE;
-  for (guint i = 0; i < MAX_SUMMARY_WARNINGS && software->warnings[i]; i++)
-    warnings[i] = g_utf8_make_valid (software->warnings[i], -1);
+  inf_notices_add_abridged (notices, software->notices);
   return inf_record_to_variant (&inf_software_view_type, &view);
 }
 

@@ -55,8 +55,7 @@ typedef enum
  * @activated_env: (array zero-terminated=1): the NAME=VALUE entries that those functions set
  * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` or MPICH's `mpiexec.hydra`
  * @uses_mpi: whether the program is known to load an MPI library
- * @warnings: (array zero-terminated=1): one-line warnings for the user
- * @notice_lists: (element-type InfNoticeListView): the whole lists behind @warnings
+ * @notices: what may keep it from working
  * @unapproved: (nullable): the places of software that the job's files select, and that is left out
  * @private_files: (nullable): the private and startup files that are left out of it
  * @unhashed: (nullable) (element-type InfFile): the files whose entries have no hash yet
@@ -77,8 +76,7 @@ typedef struct
   char **activated_env;
   char *launcher;
   gboolean uses_mpi;
-  char **warnings;
-  GPtrArray *notice_lists;
+  GPtrArray *notices;
   char **unapproved;
   char **private_files;
   GPtrArray *unhashed;
@@ -86,6 +84,8 @@ typedef struct
 
   /*< private >*/
   InfStorePins *pins;
+  char **old_warnings; /* of release 0.12.0, whose jobs have them in their findings too */
+  GPtrArray *old_lists;
 } InfSoftware;
 
 extern const InfRecordType inf_software_type;

@@ -513,13 +513,7 @@ submission_free (gpointer data)
 static void
 warn_of_unused_number (InfJobFindings *findings)
 {
-  const char *earlier = findings->script_notice ?: "";
-  char *notice = g_strconcat (earlier, *earlier ? " " : "",
-                              "Warning: the command has no {} for the task's number. Unless the "
-                              "program reads SLURM_ARRAY_TASK_ID, all tasks do the same work.",
-                              NULL);
-
-  inf_set_string (&findings->script_notice, notice);
+  inf_notices_add (findings->notices, &(InfCause){ INF_CAUSE_TASK_NUMBER_UNUSED, .other = "{}" });
 }
 
 /* @spec: that of @submission, or a version that is adapted to the disk; see inf-held-spec.c */

@@ -6,6 +6,7 @@
 #include "libinfinity/spec/inf-job-gpus.h"
 #include "libinfinity/spec/inf-project-folder.h"
 #include "libinfinity/spec/inf-sbatch-directives.h"
+#include "libinfinity/views/inf-notices.h"
 
 #include <string.h>
 
@@ -52,7 +53,7 @@ read_line (InfScriptRequest *request, const char *text, const InfDirectiveLines 
     return inf_error_set (error, INF_ERROR_INVALID, "%s", lines->problem);
   if (kind == INF_DIRECTIVE_LATE)
     {
-      inf_script_request_ignore (request, "directives after the first command");
+      request->has_late_directives = TRUE;
       return TRUE;
     }
   /* An output with such a first line counts as code, and is withheld. So a host cannot put a script
@@ -344,18 +345,22 @@ merge (InfScriptRequest *request, InfJobSpec *spec, GError **error)
   return inf_sbatch_directives_place_paths (spec, error);
 }
 
-/* Returns: (transfer full) (nullable): the sentence about the NULL-terminated @ignored */
-static char *
-format_notice (const GPtrArray *ignored, const char *file_name)
+/* Adds the notices about what @request has ignored in @file_name. */
+static void
+add_notices (GPtrArray *notices, const InfScriptRequest *request, const InfJobSpec *spec, const char *file_name)
 {
-  if (ignored->len == 0)
-    return NULL;
-  g_autofree char *list = g_strjoinv (", ", (char **)ignored->pdata);
-  return g_strdup_printf ("Ignored in %s: %s.", file_name, list);
+  g_autofree char *options = g_strjoinv (", ", (char **)request->ignored->pdata);
+
+  if (*options)
+    inf_notices_add (notices, &(InfCause){ INF_CAUSE_DIRECTIVES_IGNORED, .program = file_name, .other = options });
+  if (request->has_late_directives)
+    inf_notices_add (notices, &(InfCause){ INF_CAUSE_LATE_DIRECTIVES_IGNORED, .program = file_name });
+  if (request->names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
+    inf_notices_add (notices, &(InfCause){ INF_CAUSE_PARTITION_GPUS_IGNORED, .program = file_name });
 }
 
 static gboolean
-apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name, char **ret_notice,
+apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name, GPtrArray *notices,
        GError **error)
 {
   g_autoptr (InfJobSpec) wanted = inf_record_new (&inf_job_spec_type);
@@ -369,9 +374,8 @@ apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name
       g_prefix_error (error, "%s: ", file_name);
       return FALSE;
     }
-  if (request.names_gpu_partition && spec->gpus == 0 && !spec->ignores_gpus)
-    inf_script_request_ignore (&request, "the GPUs of its partition (the job requests none)");
-  *ret_notice = format_notice (ignored, file_name);
+  if (notices)
+    add_notices (notices, &request, spec, file_name);
   return TRUE;
 }
 
@@ -380,17 +384,17 @@ apply (InfJobSpec *spec, const char *text, char **excused, const char *file_name
  * @spec: what the user chose; its working directory is where relative paths start
  * @text: the untrusted script, from inf_script_text_read_raw()
  * @file_name: its name in messages
- * @ret_notice: (out) (nullable): one sentence that lists the ignored directives, if there are any
+ * @notices: (nullable): gets those about ignored directives
  * @error: %INF_ERROR_INVALID, whose message names the script, and usually the line
  *
  * Sets the fields that @spec leaves unset from the script's directives, and adds the job's
  * project. Blocks to resolve paths.
  */
 gboolean
-inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name, char **ret_notice,
+inf_directives_apply (InfJobSpec *spec, const char *text, const char *file_name, GPtrArray *notices,
                       GError **error)
 {
-  return apply (spec, text, NULL, file_name, ret_notice, error);
+  return apply (spec, text, NULL, file_name, notices, error);
 }
 
 /* Like inf_directives_apply(), for a new version of the accepted script @old_text. A line that both
@@ -400,7 +404,6 @@ inf_directives_apply_again (InfJobSpec *spec, const char *text, const char *old_
                             const char *file_name, GError **error)
 {
   g_auto (GStrv) old_lines = list_lines (old_text);
-  g_autofree char *notice = NULL;
 
-  return apply (spec, text, old_lines, file_name, &notice, error);
+  return apply (spec, text, old_lines, file_name, NULL, error);
 }

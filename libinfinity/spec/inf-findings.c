@@ -10,7 +10,8 @@ static const InfField fields[] = {
   { "size-bytes", INF_UINT64 (InfJobFindings, program.size_bytes) },
   { "software", INF_DICTIONARY (InfJobFindings, software), .flags = INF_FIELD_NULLABLE },
   { "tasks", INF_UINT32 (InfJobFindings, n_tasks), .max = INF_JOB_SPEC_MAX_TASKS },
-  { "script-notice", INF_STRING (InfJobFindings, script_notice), .flags = UNSET },
+  { "notices", INF_NOTICES (InfJobFindings, notices), .flags = INF_FIELD_OPTIONAL },
+  { "script-notice", INF_STRING (InfJobFindings, old_text), .flags = UNSET },
   { "unsent-variables", INF_STRV (InfJobFindings, unsent_variables), .flags = INF_FIELD_OPTIONAL },
   { "skipped", INF_STRV (InfJobFindings, skipped), .flags = INF_FIELD_OPTIONAL },
   { "skipped-count", INF_UINT32 (InfJobFindings, n_skipped), .flags = INF_FIELD_OPTIONAL },
@@ -37,10 +38,20 @@ static const InfField fields[] = {
   { "passed-gate", INF_BOOLEAN (InfJobFindings, has_passed_gate), .flags = INF_FIELD_OPTIONAL },
 };
 
+static gboolean
+convert_old_text (gpointer record, GError **error)
+{
+  InfJobFindings *findings = record;
+  g_autofree char *text = g_steal_pointer (&findings->old_text);
+
+  inf_notices_add_stored_text (findings->notices, text, INF_TOPIC_SUBMISSION, INF_SEVERITY_NOTE);
+  return TRUE;
+}
+
 /* The findings of a job from 0.10.0 also have the keys of its spec, which are ignored. */
 const InfRecordType inf_job_findings_type
     = { "job findings", INF_FIELDS (InfJobFindings, fields), .form = INF_RECORD_DICTIONARY,
-        .max_size_bytes = 2 * INF_JOB_SPEC_MAX_SIZE_BYTES };
+        .max_size_bytes = 2 * INF_JOB_SPEC_MAX_SIZE_BYTES, .check = convert_old_text };
 
 /* Returns: (transfer full): the findings of a job whose files have not been read */
 InfJobFindings *

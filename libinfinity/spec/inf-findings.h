@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-object.h"
-#include "common/record/inf-record.h"
+#include "libinfinity/views/inf-notices.h"
 
 /**
  * InfJobFindings:
@@ -9,7 +9,8 @@
  *   built-in's is found again for each attempt
  * @software: (nullable): from inf_software_summarize(), if the job has a software environment
  * @n_tasks: of an array; 0 for another job, or until a dependent array has been released
- * @script_notice: (nullable): says which directives of a job script were ignored or changed
+ * @notices: about its command, and about directives that were ignored or changed
+ * @old_text: (nullable): those of an earlier release, until they are decoded
  * @unsent_variables: the names of the variables that its code reads, but that only `env` can send
  * @project_id: (nullable): from inf_dir_identify(), to notice that the project was replaced
  * @git_head: (nullable): the commit that was checked out
@@ -42,7 +43,8 @@ typedef struct
   InfObject program;
   GVariant *software;
   guint n_tasks;
-  char *script_notice;
+  GPtrArray *notices;
+  char *old_text;
   char **unsent_variables;
   char *project_id;
   char *git_head;

@@ -560,18 +560,17 @@ inf_job_script_apply_launches (InfJobSpec *spec, const char *path, GError **erro
  * @spec: what the user chose, which overrides the script. Without a working directory, the job
  *   starts in the script's folder, unless the script is one of its inputs
  * @path: the absolute path of a job script
- * @ret_notice: (out) (nullable): one sentence that lists the ignored directives, if there are any
+ * @notices: (nullable): gets those about ignored directives
  * @error: %INF_ERROR_INVALID
  *
  * Makes @spec the job that sbatch would make of the script: applies its directives, sends the
  * working directory, and copies the outputs back there. Blocks.
  */
 gboolean
-inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GError **error)
+inf_job_script_apply (InfJobSpec *spec, const char *path, GPtrArray *notices, GError **error)
 {
   g_autofree char *text = inf_script_text_read_raw (path);
   g_autofree char *name = g_filename_display_basename (path);
-  g_autofree char *notice = NULL;
   gboolean has_inputs = spec->inputs->len > 0;
 
   if (!text)
@@ -581,7 +580,7 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
   if (spec->working_dir && !g_path_is_absolute (spec->working_dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "working directory '%s' is not an absolute path", spec->working_dir);
-  if (!inf_directives_apply (spec, text, name, &notice, error))
+  if (!inf_directives_apply (spec, text, name, notices, error))
     return FALSE;
   spec->is_script = TRUE;
   if (spec->working_dir && !has_inputs && !inf_project_folder_is_usable (spec->working_dir))
@@ -590,10 +589,7 @@ inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, GEr
                           "directory or holds keys; submit it from a directory of its own" INF_HINT
                           "or name its files with --input",
                           spec->working_dir);
-  if (!inf_job_script_apply_launches (spec, path, error) || !apply_container (spec, error))
-    return FALSE;
-  *ret_notice = g_steal_pointer (&notice);
-  return TRUE;
+  return inf_job_script_apply_launches (spec, path, error) && apply_container (spec, error);
 }
 
 static gboolean

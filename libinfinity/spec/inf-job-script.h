@@ -3,7 +3,7 @@
 #include "libinfinity/spec/inf-job-spec.h"
 
 gboolean inf_job_script_recognize (const char *path);
-gboolean inf_job_script_apply (InfJobSpec *spec, const char *path, char **ret_notice,
+gboolean inf_job_script_apply (InfJobSpec *spec, const char *path, GPtrArray *notices,
                                GError **error);
 gboolean inf_job_script_apply_launches (InfJobSpec *spec, const char *path, GError **error);
 char **inf_job_script_list_unsent_variables (const InfJobSpec *spec, char **env);

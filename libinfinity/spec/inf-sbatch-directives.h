@@ -18,6 +18,7 @@ typedef struct
   guint cpus_per_gpu;
   guint64 memory_per_gpu_bytes;
   gboolean names_gpu_partition;
+  gboolean has_late_directives; /* after the first command */
 } InfScriptRequest;
 
 void inf_script_request_ignore (InfScriptRequest *request, const char *what);

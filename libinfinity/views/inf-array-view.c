@@ -46,7 +46,7 @@ static const InfField task_fields[] = {
   { "answer", INF_STRING (InfArrayTaskView, answer),
     .help = "If it is done, its `@infinity answer`, or else its last line of output" },
   { "reason", INF_STRING (InfArrayTaskView, reason), .help = "Why it has failed, or empty" },
-  { "cause", INF_CAUSE (InfArrayTaskView, cause), .help = "The same, machine-readable" },
+  { "cause", INF_SHOWN_CAUSE (InfArrayTaskView, cause), .help = "The same, machine-readable" },
 };
 const InfRecordType inf_array_task_view_type
     = { "array task", INF_FIELDS (InfArrayTaskView, task_fields), INF_RECORD_DICTIONARY };

@@ -74,6 +74,7 @@ const InfField inf_cause_fields[N_FIELDS] = {
   [VALUE] = { "value", INF_UINT64 (InfCause, value), .flags = ANY },
   [FIRST] = { "first", INF_CAUSE (InfCause, first), .min = 1, .flags = INF_FIELD_NULLABLE },
   [THEN] = { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = ANY | INF_FIELD_NULLABLE },
+  [BECAUSE] = { "because", INF_CAUSE (InfCause, because), .flags = ANY },
   [ERROR_LINE] = { "error-line", INF_STRING (InfCause, error_line), .max = 300,
                    .flags = ANY | INF_FIELD_SANITIZED },
   [TIME] = { "time", INF_INT64 (InfCause, time_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS },

@@ -40,6 +40,7 @@ typedef enum
   VALUE,
   FIRST,
   THEN,
+  BECAUSE,
   ERROR_LINE,
   TIME,
   LAST_FILE,

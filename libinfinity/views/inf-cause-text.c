@@ -317,12 +317,13 @@ describe (const InfCause *cause, InfCauseStyle style)
     return g_strdup (_ ("unknown"));
   if (cause->code == INF_CAUSE_STORED_TEXT)
     return inf_hint_remove (cause->text);
-  /* These details are complete English messages, which the code's text would only repeat. */
-  if (is_message (style) && *cause->detail
+  g_autofree char *detail = cause->because ? describe (cause->because, style) : g_strdup (cause->detail);
+  /* These details are complete messages, which the code's text would only repeat. */
+  if (is_message (style) && *detail
       && (cause->code == INF_CAUSE_SAVING_FAILED || cause->code == INF_CAUSE_NODE_FAILED
           || cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM
           || cause->code == INF_CAUSE_AWAITING_JOB))
-    return g_strdup (cause->detail);
+    return g_steal_pointer (&detail);
 
   GString *text = g_string_new (NULL);
   bool is_loss = inf_cause_code_has_field (cause->code, PHASE);
@@ -338,10 +339,10 @@ describe (const InfCause *cause, InfCauseStyle style)
       g_string_append_printf (text, " (%s)", unusable);
     }
   /* The detail of a step, and that of a job from an older release, already ends with the line. */
-  gboolean adds_line = !g_str_has_suffix (cause->detail, cause->error_line);
+  gboolean adds_line = !g_str_has_suffix (detail, cause->error_line);
   gboolean adds_details = style != INF_CAUSE_STYLE_SUMMARY || adds_line;
-  if (*cause->detail && adds_details)
-    g_string_append_printf (text, is_loss || adds_line ? " (%s)" : ": %s", cause->detail);
+  if (*detail && adds_details)
+    g_string_append_printf (text, is_loss || adds_line ? " (%s)" : ": %s", detail);
   if (adds_line && style != INF_CAUSE_STYLE_SUMMARY)
     g_string_append_printf (text, ": %s", cause->error_line);
   if (*cause->last_file)
@@ -349,7 +350,7 @@ describe (const InfCause *cause, InfCauseStyle style)
     g_string_append_printf (text, _ ("; it last wrote %s"), cause->last_file);
   if (then)
     g_string_append_printf (text, "; %s", then);
-  if (*cause->advice && adds_details)
+  else if (*cause->advice)
     g_string_append_printf (text, "; %s", cause->advice);
   return g_string_free (text, FALSE);
 }
@@ -377,14 +378,14 @@ make_sentence (const InfCause *cause, const char *prefix, const char *text)
 }
 
 /* Returns: (transfer full): a newline and the line with the remedy of @notice, or "" */
-static char *
-format_shell_remedy (const InfCause *notice)
+char *
+inf_cause_format_shell_remedy (const InfCause *notice)
 {
   const char *template = inf_cause_rows[notice->code].shell_remedy;
   g_autoptr (GString) line = g_string_new (NULL);
 
   if (!template)
-    return g_strdup ("");
+    return notice->because ? inf_cause_format_shell_remedy (notice->because) : g_strdup ("");
   append_template (line, template, notice, INF_CAUSE_STYLE_MESSAGE, quote_field);
   /* A file name must not start a line of its own. */
   return g_strconcat (INF_HINT, g_strdelimit (line->str, "\n", '?'), NULL);
@@ -399,7 +400,7 @@ explain_for_terminal (const InfCause *notice)
     return g_strdup (notice->text);
   g_autofree char *text = describe (notice, INF_CAUSE_STYLE_MESSAGE);
   g_autofree char *sentence = make_sentence (notice, prefixes[notice->severity], text);
-  g_autofree char *remedy = format_shell_remedy (notice);
+  g_autofree char *remedy = inf_cause_format_shell_remedy (notice);
 
   return g_strconcat (sentence, remedy, NULL);
 }

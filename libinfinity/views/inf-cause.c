@@ -45,10 +45,13 @@ inf_cause_to_variant (const InfCause *cause)
 static guint
 get_depth (const InfCause *cause)
 {
-  guint first = cause->first ? get_depth (cause->first) : 0;
-  guint then = cause->then ? get_depth (cause->then) : 0;
+  if (!cause)
+    return 0;
+  guint first = get_depth (cause->first);
+  guint then = get_depth (cause->then);
+  guint because = get_depth (cause->because);
 
-  return 1 + MAX (first, then);
+  return 1 + MAX (first, MAX (then, because));
 }
 
 /* Returns whether @dictionary lacks @field, or has a valid value for it. */
@@ -202,6 +205,29 @@ pack_cause (const InfField *field, gconstpointer member)
   return inf_cause_to_variant (*(InfCause *const *)member);
 }
 
+/* @cause: (nullable): a copy that nothing else refers to */
+static void
+add_texts (InfCause *cause)
+{
+  if (!cause)
+    return;
+  if (cause->because)
+    inf_set_string ((char **)&cause->detail, inf_cause_explain (cause->because, INF_CAUSE_STYLE_MESSAGE));
+  if (cause->then && cause->then->topic == INF_TOPIC_SOFTWARE)
+    inf_set_string ((char **)&cause->advice, inf_cause_explain (cause->then, INF_CAUSE_STYLE_MESSAGE));
+  add_texts (cause->first);
+  add_texts (cause->then);
+}
+
+static GVariant *
+pack_shown_cause (const InfField *field, gconstpointer member)
+{
+  g_autoptr (InfCause) cause = inf_cause_copy (*(InfCause *const *)member);
+
+  add_texts (cause);
+  return inf_cause_to_variant (cause);
+}
+
 /* An unknown cause is treated as no cause, unless the field has a minimum size. */
 static gboolean
 unpack_cause (const InfField *field, gpointer member, GVariant *value, GError **error)
@@ -229,3 +255,4 @@ clear_cause (const InfField *field, gpointer member)
 
 const InfFieldType inf_field_cause = { "a{sv}", pack_cause, unpack_cause, clear_cause };
 const InfFieldType inf_field_host_cause = { "a{sv}", pack_cause, unpack_host_cause, clear_cause };
+const InfFieldType inf_field_shown_cause = { "a{sv}", pack_shown_cause, unpack_cause, clear_cause };

@@ -36,10 +36,10 @@ typedef struct _InfCause InfCause;
  * @severity: if it is unset, a copy gets that of @code. So does @topic
  * @host: the name of the host at fault
  * @phase: the name of the job's state at the time
- * @detail: an untrusted message from a host or this node, in English
+ * @detail: untrusted; a message of the system or the program
  * @error_line: untrusted; the program's last line, if it was printed just before the end
  * @last_file: untrusted; without such a line, the relative path of the file that it wrote last
- * @advice: why missing software was not added, in English
+ * @advice: the text of @then about missing software, for scripts and from earlier releases
  * @missing: the software that the program reported as missing
  * @unusable: (element-type InfUnusableHost): the rejected hosts; for a job, only the first few
  * @paths: untrusted; the files that a notice is about, or its hosts or software
@@ -50,6 +50,7 @@ typedef struct _InfCause InfCause;
  * @value: the new value for @remedy
  * @first: (nullable): the earlier cause that led to this one
  * @then: (nullable): a consequence of this cause, or why it could not be overcome
+ * @because: (nullable): a more specific cause, which is worded in place of @detail
  *
  * Why a job waits, has failed or was cancelled. With a severity, it is a notice: something else
  * that the user should know about the job. @code determines which members are used. Fill one on the
@@ -102,6 +103,7 @@ struct _InfCause
   guint64 value;
   InfCause *first;
   InfCause *then;
+  InfCause *because;
 };
 
 typedef struct
@@ -131,7 +133,9 @@ typedef enum
 #define INF_CAUSE(S, m) INF_MEMBER (S, m, inf_field_cause, INF_IS (S, m, InfCause *))
 /* Likewise in a message from a host, which can send only the codes that are listed for hosts. */
 #define INF_HOST_CAUSE(S, m) INF_MEMBER (S, m, inf_field_host_cause, INF_IS (S, m, InfCause *))
-extern const InfFieldType inf_field_cause, inf_field_host_cause;
+/* Likewise in a view, where `detail` and `advice` also have the English text of nested causes. */
+#define INF_SHOWN_CAUSE(S, m) INF_MEMBER (S, m, inf_field_shown_cause, INF_IS (S, m, InfCause *))
+extern const InfFieldType inf_field_cause, inf_field_host_cause, inf_field_shown_cause;
 
 GVariant *inf_cause_to_variant (const InfCause *cause);
 InfCause *inf_cause_from_variant (GVariant *value);
@@ -143,6 +147,7 @@ gboolean inf_cause_is_suspension (const InfCause *cause);
 const InfCause *inf_cause_get_root (const InfCause *cause);
 InfRemedy *inf_cause_dup_remedy (const InfCause *cause);
 char *inf_cause_explain (const InfCause *cause, InfCauseStyle style);
+char *inf_cause_format_shell_remedy (const InfCause *cause);
 char *inf_cause_explain_suspension (const InfCause *cause, InfCauseStyle style);
 char *inf_cause_list_unusable (const InfCause *cause, const char *separator);
 

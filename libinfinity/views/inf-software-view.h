@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/record/inf-record.h"
+#include "libinfinity/views/inf-notices.h"
 
 typedef enum
 {
@@ -19,6 +19,7 @@ typedef struct
   const char *arch;
   guint n_files;
   guint64 size_bytes;
+  GPtrArray *notices;
   char **warnings;
 } InfSoftwareView;
 

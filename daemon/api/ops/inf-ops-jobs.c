@@ -142,7 +142,7 @@ request_free (gpointer data)
 }
 
 static gboolean
-apply_script (InfJobSpec *spec, char **ret_notice, GError **error)
+apply_script (InfJobSpec *spec, GPtrArray *notices, GError **error)
 {
   if (spec->is_script || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
       || !g_path_is_absolute (spec->program)
@@ -152,7 +152,7 @@ apply_script (InfJobSpec *spec, char **ret_notice, GError **error)
 
   /* The arguments may come from a job file, so they send nothing that needs the user's approval. */
   gboolean gets_named_files = spec->gets_named_files || spec->never_asks;
-  if (!inf_job_script_apply (spec, spec->program, ret_notice, error))
+  if (!inf_job_script_apply (spec, spec->program, notices, error))
     return FALSE;
   if (!gets_named_files)
     spec->gets_named_files = FALSE;
@@ -164,7 +164,7 @@ read_script (InfOp *op, GError **error)
 {
   Request *request = op->data;
 
-  if (!apply_script (request->spec, &request->findings->script_notice, error))
+  if (!apply_script (request->spec, request->findings->notices, error))
     return FALSE;
   inf_variable_choice_apply (request->spec, request->state_dir);
   return TRUE;
@@ -347,10 +347,9 @@ static gboolean
 save_approval (InfOp *op, GError **error)
 {
   const Approval *approval = op->data;
-  g_autofree char *notice = NULL;
 
   /* As for Preview, a job script's project may be known only after this. */
-  if (!apply_script (approval->spec, &notice, error))
+  if (!apply_script (approval->spec, NULL, error))
     return FALSE;
   return inf_approvals_add (approval->state_dir, inf_job_spec_get_answers_owner (approval->spec),
                             approval->offers, error);

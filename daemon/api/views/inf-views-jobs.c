@@ -242,6 +242,8 @@ describe_job (InfNode *node, InfJob *job, const InfRecordType *type, GPtrArray *
   gboolean can_retry = state != INF_JOB_SAVING && !inf_job_check_retry (job) && !has_lost_tasks;
   g_autoptr (InfRemedy) remedy = inf_view_choose_remedy (node, job, status.cause, can_retry);
   g_autoptr (GPtrArray) notices = inf_view_list_notices (node, job, &status, remedy, shares);
+  if (software)
+    inf_notices_add_all (notices, software->notices);
   g_autofree char *outcome_text
       = inf_notices_explain (notices, INF_TOPIC_OUTCOME, INF_CAUSE_STYLE_TERMINAL);
   g_autofree char *submission_text

@@ -113,8 +113,7 @@ inf_view_list_notices (InfNode *node, const InfJob *job, const InfJobStatus *sta
   GPtrArray *abridged = inf_record_list_new ();
   bool has_ended = inf_job_is_finished (job) && !job->save_error;
 
-  inf_notices_add_stored_text (all, job->findings->script_notice, INF_TOPIC_SUBMISSION,
-                               INF_SEVERITY_NOTE);
+  inf_notices_add_all (all, job->findings->notices);
   add_other_gpu (all, job);
   if (has_ended && job->outcome != INF_JOB_OUTCOME_CANCELLED)
     {

@@ -210,7 +210,7 @@ inf_view_describe_preview (const InfJobSpec *spec, InfJobFindings *findings,
                                 .files = files,
                                 .skipped = skipped,
                                 .unsent = unsent,
-                                .notice_lists = software ? software->notice_lists : NULL,
+                                .notice_lists = software ? software->old_lists : NULL,
                                 .offers = choice->offers,
                                 .approval_file = choice->approval_file,
                                 .uses_mpi = software && software->uses_mpi };

@@ -612,7 +612,7 @@ inf_job_snapshot_add_notice_lists (const InfJobSnapshot *snapshot, GPtrArray *li
   g_autoptr (InfSoftware) software
       = inf_message_decode (&inf_software_type, snapshot->software_fields, NULL);
   if (software)
-    inf_notice_lists_add_all (lists, software->notice_lists);
+    inf_notice_lists_add_all (lists, software->old_lists);
 }
 
 /* Reserves the path of @entry and its parents, unless that clashes with an earlier call.

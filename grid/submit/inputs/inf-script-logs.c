@@ -54,17 +54,6 @@ choose_name_in_working_dir (const char *path)
 }
 
 static void
-note_move (InfJobFindings *findings, const char *path, const char *name)
-{
-  const char *earlier = findings->script_notice ?: "";
-  char *notice = g_strdup_printf ("%s%sThe job does not get the folder of %s, so it writes %s "
-                                  "instead; to change that, add the folder as an input.",
-                                  earlier, *earlier ? " " : "", path, name);
-
-  inf_set_string (&findings->script_notice, notice);
-}
-
-static void
 place_log (const InfJobSpec *spec, InfJobFindings *findings, char **pattern)
 {
   if (!*pattern || g_str_equal (*pattern, "/dev/null"))
@@ -77,7 +66,7 @@ place_log (const InfJobSpec *spec, InfJobFindings *findings, char **pattern)
   if (!placed)
     {
       placed = choose_name_in_working_dir (path);
-      note_move (findings, path, placed);
+      inf_notices_add (findings->notices, &(InfCause){ INF_CAUSE_LOG_MOVED, .program = path, .other = placed });
     }
   inf_set_string (pattern, placed);
 }
@@ -89,7 +78,7 @@ place_log (const InfJobSpec *spec, InfJobFindings *findings, char **pattern)
  *
  * Makes the output and error files of a job script relative to the working directory. A file
  * outside the job's folders would not come back, so it moves to the working directory, and
- * `script_notice` says so. Blocks.
+ * a notice says so. Blocks.
  */
 void
 inf_script_logs_place (InfJobSpec *spec, InfJobFindings *findings)

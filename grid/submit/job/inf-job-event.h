@@ -257,7 +257,7 @@ typedef struct
     } added;
     struct
     {
-      const char *advice;
+      const InfCause *cause;
       const char *unsent_path;  /* see #InfSoftwareRepair */
       gboolean is_result_wrong; /* this node has the software, so even status 0 is a failure */
     } not_added;

@@ -84,10 +84,10 @@ software_added (InfRun *run, const InfJobEvent *event)
                    .missing = run->missing[0] ? run->missing : run->misses.software });
 }
 
-/* @advice, @unsent_path: (nullable): as in #InfSoftwareRepair
+/* @obstacle, @unsent_path: (nullable): as in #InfSoftwareRepair
  * @is_result_wrong: whether the program would have found the software on this node */
 static void
-software_not_added (InfRun *run, const char *advice, const char *unsent_path,
+software_not_added (InfRun *run, const InfCause *obstacle, const char *unsent_path,
                     gboolean is_result_wrong)
 {
   InfRemedyCode remedy = unsent_path ? INF_REMEDY_SEND_SOFTWARE : INF_REMEDY_NAME_SOFTWARE;
@@ -99,28 +99,28 @@ software_not_added (InfRun *run, const char *advice, const char *unsent_path,
     {
       run->outcome = INF_JOB_OUTCOME_FAILED;
       inf_run_set_cause (run, INF_ERROR_FAILED,
-                         &(InfCause){ INF_CAUSE_STAGING_FAILED, .detail = advice });
+                         &(InfCause){ INF_CAUSE_STAGING_FAILED, .because = (InfCause *)obstacle });
     }
   else if (!run->missing[0])
     return; /* Lookups alone do not show why the program failed. */
   else if (run->has_failed_exit && run->cause && !run->cause->missing[0])
     return; /* Nor does a message from long before the failure. */
-  else if (advice && run->outcome == INF_JOB_OUTCOME_FAILED && run->cause)
+  else if (obstacle && run->outcome == INF_JOB_OUTCOME_FAILED && run->cause)
     {
       InfCause cause = *run->cause;
 
-      cause.advice = advice;
+      cause.then = cause.then ?: (InfCause *)obstacle;
       cause.remedy = remedy;
       cause.program = unsent_path;
       inf_run_set_cause (run, run->error_code, &cause);
     }
-  else if (advice && is_result_wrong)
+  else if (obstacle && is_result_wrong)
     {
       run->outcome = INF_JOB_OUTCOME_FAILED;
       /* Without a list, the cause reports exit status 0, which a batch has even if tasks failed. */
       inf_run_set_cause (
           run, INF_ERROR_JOB_FAILED,
-          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice, .remedy = remedy,
+          &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .because = (InfCause *)obstacle, .remedy = remedy,
                        .program = unsent_path,
                        .missing = inf_run_has_task_status (run) ? NULL : run->missing });
     }
@@ -139,13 +139,12 @@ inf_run_transition_in_finding_software (InfRunTransition *transition, const InfJ
         software_added (run, event);
       break;
     case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
-      software_not_added (run, event->not_added.advice, event->not_added.unsent_path,
+      software_not_added (run, event->not_added.cause, event->not_added.unsent_path,
                           event->not_added.is_result_wrong);
       break;
     case INF_JOB_EVENT_TICK:
       software_not_added (run,
-                          run->has_outdated_packages ? "timed out reading the upgraded packages"
-                                                     : "timed out searching for missing software",
+                          &(InfCause){ run->has_outdated_packages ? INF_CAUSE_UPGRADE_TIMEOUT : INF_CAUSE_SEARCH_TIMEOUT },
                           NULL, TRUE);
       break;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:

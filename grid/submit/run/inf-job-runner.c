@@ -49,12 +49,12 @@ inf_job_runner_init (InfJobRunner *self)
 }
 
 static void
-report_not_added (InfJobRunner *self, const char *advice, const char *unsent_path,
+report_not_added (InfJobRunner *self, const InfCause *cause, const char *unsent_path,
                   gboolean is_result_wrong)
 {
   inf_run_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
-                                         .not_added.advice = advice,
+                                         .not_added.cause = cause,
                                          .not_added.unsent_path = unsent_path,
                                          .not_added.is_result_wrong = is_result_wrong });
 }
@@ -116,34 +116,28 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_clear_pointer (&self->search, inf_copy_watch_free);
   if (repair && !repair->snapshot)
-    report_not_added (self, repair->advice, repair->unsent_path, repair->is_installed);
+    report_not_added (self, repair->cause, repair->unsent_path, repair->is_installed);
   else if (!repair || !retry (self, repair, &error))
     {
-      g_autofree char *advice = g_strconcat (self->driver->run->has_outdated_packages
-                                                 ? "cannot use the upgraded packages: "
-                                                 : "cannot add the missing software: ",
-                                             error->message, NULL);
+      InfCauseCode code = self->driver->run->has_outdated_packages ? INF_CAUSE_UPGRADE_FAILED : INF_CAUSE_ADDING_FAILED;
 
-      report_not_added (self, advice, NULL, TRUE);
+      report_not_added (self, &(InfCause){ code, .detail = error->message }, NULL, TRUE);
     }
 }
 
-/* Returns: (nullable): why the job cannot be retried */
-static const char *
+/* Returns: why the job cannot be retried, or %INF_CAUSE_NONE */
+static InfCauseCode
 check_retry (InfJobRunner *self)
 {
   if (self->driver->run->has_outdated_packages)
     return self->driver->job->retries.n_upgrades >= MAX_UPGRADES_PER_LAUNCH
-               ? "their files keep changing or cannot be read; verify or reinstall them"
-               : NULL;
+               ? INF_CAUSE_PACKAGES_KEEP_CHANGING : INF_CAUSE_NONE;
   if (!inf_retry_policy_can_add_software (self->driver->run))
     return self->driver->job->spec->is_workflow
-               ? "a workflow is retried at most 20 times, and after its first minute only if it "
-                 "fails"
-               : "a job is retried only in its first minute, and at most ten times";
+               ? INF_CAUSE_NO_WORKFLOW_RETRY : INF_CAUSE_NO_JOB_RETRY;
   if (!inf_job_streams_can_repeat_stdin (self->streams, self->driver->job))
-    return "the job cannot be retried, because its standard input cannot be read again";
-  return NULL;
+    return INF_CAUSE_STDIN_CONSUMED;
+  return INF_CAUSE_NONE;
 }
 
 /* @runner: (transfer full) */

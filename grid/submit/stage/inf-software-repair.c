@@ -1,9 +1,7 @@
 #include "grid/submit/stage/inf-software-repair.h"
 
 #include "common/inf-dir.h"
-#include "common/inf-display.h"
 #include "common/inf-error.h"
-#include "common/inf-hint.h"
 #include "grid/cache/inf-cached-inputs.h"
 #include "grid/detect/inf-learned-software.h"
 #include "grid/detect/inf-prefix.h"
@@ -30,7 +28,7 @@ typedef struct
   char **missed;  /* what it looked for, if that counts */
   char **added_earlier;
   gboolean is_upgrade;
-  const char *no_retry_reason;
+  InfCauseCode no_retry;
   InfCopy *copy;
 } Query;
 
@@ -38,7 +36,7 @@ typedef struct
 typedef struct
 {
   const char *item;
-  char *label;
+  InfMissing missing;
   char *path;
   char *package; /* NULL if no package owns the path */
 } Found;
@@ -64,7 +62,6 @@ found_clear (gpointer data)
 {
   Found *found = data;
 
-  g_free (found->label);
   g_free (found->path);
   g_free (found->package);
 }
@@ -79,14 +76,21 @@ inf_software_repair_free (InfSoftwareRepair *repair)
   g_strfreev (repair->added);
   g_free (repair->description);
   g_free (repair->changes);
-  g_free (repair->advice);
+  inf_record_unref (repair->cause);
   g_free (repair->unsent_path);
   g_free (repair);
 }
 
-/* @program: a host's claim, so the advice names only an environment that the user has installed */
 static void
-advise_environment (const Query *query, const InfManifest *sent, const char *program,
+set_cause (InfSoftwareRepair *repair, const InfCause *cause)
+{
+  inf_record_unref (repair->cause);
+  repair->cause = inf_cause_copy (cause);
+}
+
+/* @program: a host's claim, so the cause names only an environment that the user has installed */
+static void
+report_environment (const Query *query, const InfManifest *sent, const char *program,
                     InfSoftwareRepair *repair)
 {
   g_autofree char *path
@@ -96,25 +100,24 @@ advise_environment (const Query *query, const InfManifest *sent, const char *pro
   if (!prefix || inf_manifest_resolve (sent, path) || !g_utf8_validate (prefix, -1, NULL))
     return;
   repair->is_installed = TRUE;
-  g_autofree char *shown = inf_display_path (prefix);
-  inf_set_string (&repair->advice, g_strconcat ("the job lacks the environment ", shown, NULL));
+  set_cause (repair, &(InfCause){ INF_CAUSE_ENVIRONMENT_NOT_SENT, .directory = prefix });
   inf_set_string (&repair->unsent_path, g_steal_pointer (&prefix));
 }
 
-/* Returns the end of a sentence about software that was not found, or "". */
-static const char *
-describe_activation (const Query *query, const InfManifest *sent)
+/* Returns the code for software that this node cannot find. */
+static InfCauseCode
+explain_not_located (const Query *query, const InfManifest *sent)
 {
   g_autofree char *startup_file = g_strconcat (query->spec->home_dir ?: "", "/.bashrc", NULL);
 
   if (inf_dir_has_marker (inf_job_spec_get_project_dir (query->spec), "poetry.lock"))
-    return " unless Poetry's environment is active";
+    return INF_CAUSE_SOFTWARE_NEEDS_POETRY;
   if (inf_tree_lookup (sent->entries, startup_file))
-    return "; if ~/.bashrc sets it up, activate it before you submit";
-  return "";
+    return INF_CAUSE_SOFTWARE_NEEDS_BASHRC;
+  return INF_CAUSE_SOFTWARE_NOT_LOCATED;
 }
 
-/* Appends to @list what this node has and did not send. Gives advice about the rest. */
+/* Appends to @list what this node has and did not send. Sets a cause for the rest. */
 static gboolean
 search (const Query *query, char **items, const InfManifest *sent, GArray *list,
         InfSoftwareRepair *repair, GError **error)
@@ -132,7 +135,7 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
         continue;
       if (missing.kind == INF_MISSING_PATH)
         {
-          advise_environment (query, sent, missing.name, repair);
+          report_environment (query, sent, missing.name, repair);
           continue;
         }
       g_autoptr (GPtrArray) paths = inf_script_scan_missing (
@@ -140,39 +143,36 @@ search (const Query *query, char **items, const InfManifest *sent, GArray *list,
       if (!paths)
         return FALSE;
 
-      g_autofree char *label = inf_missing_describe (&missing);
       if (path && !inf_manifest_resolve (sent, path)
           && !inf_job_spec_sends_path (query->spec, query->findings, path))
         {
           char *package = inf_software_finder_dup_owner (query->context->software_finder, path);
-          Found found = { *item, g_steal_pointer (&label), g_steal_pointer (&path), package };
+          Found found = { *item, missing, g_steal_pointer (&path), package };
 
           g_array_append_val (list, found);
           continue;
         }
       /* The last message is the most likely cause of the failure. A script can change its search
-       * paths in ways that no scan sees, so the advice must not claim that something is absent. */
+       * paths in ways that no scan sees, so the cause must not claim that something is absent. */
       g_clear_pointer (&repair->unsent_path, g_free);
-      inf_set_string (&repair->advice,
-                      path
-                          ? g_strdup_printf ("the %s was sent, but may need more software", label)
-                          : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it%s",
-                                             label, describe_activation (query, sent)));
+      InfCause subject = inf_missing_to_cause (&missing);
+ InfCauseCode code = path ? INF_CAUSE_SOFTWARE_INCOMPLETE : explain_not_located (query, sent);
+ set_cause (repair, &(InfCause){ code, .first = &subject });
     }
   return TRUE;
 }
 
-/* @reason: why it is not added automatically */
+/* @obstacle: why it is not added automatically */
 static void
-advise (InfSoftwareRepair *repair, const Found *found, const char *reason)
+report_not_added (InfSoftwareRepair *repair, const Found *found, InfCauseCode obstacle)
 {
+  InfCause subject = inf_missing_to_cause (&found->missing);
   char *path = g_filename_display_name (found->path);
 
   if (g_str_has_suffix (path, "/__init__.py"))
     *strrchr (path, '/') = '\0';
   inf_set_string (&repair->unsent_path, path);
-  inf_set_string (&repair->advice,
-                  g_strdup_printf ("the %s was not sent, and %s", found->label, reason));
+  set_cause (repair, &(InfCause){ INF_CAUSE_SOFTWARE_NOT_ADDED, .first = &subject, .then = &(InfCause){ obstacle } });
 }
 
 /* Returns: (nullable): the version of the package @name in @software */
@@ -234,11 +234,12 @@ describe_added (InfSoftwareRepair *repair, GArray *list, const InfManifest *mani
     {
       const Found *found = &g_array_index (list, Found, i);
       g_autofree char *path = g_filename_display_name (found->path);
+      g_autofree char *label = inf_missing_describe (&found->missing);
 
       if (!inf_manifest_resolve (manifest, found->path))
         continue;
       g_strv_builder_add (added, found->item);
-      g_string_append_printf (text, "%s%s (%s)", text->len > 0 ? ", " : "", found->label,
+      g_string_append_printf (text, "%s%s (%s)", text->len > 0 ? ", " : "", label,
                               found->package ? found->package : path);
     }
   repair->added = g_strv_builder_end (added);
@@ -285,14 +286,15 @@ replace_software (const Query *query, InfJobSnapshot *snapshot, InfSoftware *sof
   if (!inf_file_gate_check (query->spec, query->findings, query->context, NULL, NULL, software,
                             error))
     return FALSE;
-  /* The user has seen only the warnings of the submission. */
-  for (char **warning = software->warnings; repair->description && *warning; warning++)
-    if (!g_strv_contains ((const char *const *)snapshot->software->warnings, *warning))
-      {
-        g_autofree char *text = inf_hint_remove (*warning);
+  /* The user has seen only the notices of the submission. */
+  for (guint i = 0; repair->description && i < software->notices->len; i++)
+    {
+      const InfCause *notice = software->notices->pdata[i];
+      g_autofree char *text = inf_cause_explain (notice, INF_CAUSE_STYLE_MESSAGE);
 
+      if (!g_ptr_array_find_with_equal_func (snapshot->software->notices, notice, (GEqualFunc)inf_cause_equal, NULL))
         inf_set_string (&repair->description, g_strjoin ("; ", repair->description, text, NULL));
-      }
+    }
   g_strv_builder_addv (all, (const char **)snapshot->software_changes);
   g_strv_builder_addv (all, (const char **)changes);
   inf_set_strv (&snapshot->software_changes, g_strv_builder_end (all));
@@ -311,8 +313,11 @@ static gboolean
 upgrade_software (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *repair,
                   GError **error)
 {
-  if (query->no_retry_reason)
-    return inf_error_set (error, INF_ERROR_FAILED, "%s", query->no_retry_reason);
+  if (query->no_retry)
+    {
+      set_cause (repair, &(InfCause){ INF_CAUSE_UPGRADE_FAILED, .because = &(InfCause){ query->no_retry } });
+      return TRUE;
+    }
   g_autoptr (InfSoftware) software
       = inf_software_finder_upgrade (query->context->software_finder, query->spec, query->findings,
                                      snapshot->software, query->copy, error);
@@ -327,12 +332,9 @@ require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *r
   static const char *const items[] = { INF_MISSING_COPY_ITEM, NULL };
 
   repair->is_installed = TRUE;
-  if (query->no_retry_reason)
+  if (query->no_retry)
     {
-      repair->advice
-          = g_strdup_printf ("an input folder cannot be renamed while it is mounted, and %s; "
-                             "its next attempt gets a copy",
-                             query->no_retry_reason);
+      set_cause (repair, &(InfCause){ INF_CAUSE_INPUTS_MOUNTED, .then = &(InfCause){ query->no_retry } });
       return inf_learned_software_add (
           inf_software_finder_get_cache_dir (query->context->software_finder), query->spec,
           query->findings, items, error);
@@ -346,7 +348,7 @@ require_copy (const Query *query, InfJobSnapshot *snapshot, InfSoftwareRepair *r
   return TRUE;
 }
 
-/* Adds @list, which is not empty, or else gives advice. */
+/* Adds @list, which is not empty, or else sets a cause. */
 static gboolean
 add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwareRepair *repair,
            GError **error)
@@ -354,9 +356,9 @@ add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwa
   const Found *last = &g_array_index (list, Found, list->len - 1);
 
   repair->is_installed = TRUE;
-  if (query->no_retry_reason)
+  if (query->no_retry)
     {
-      advise (repair, last, query->no_retry_reason);
+      report_not_added (repair, last, query->no_retry);
       return TRUE;
     }
 
@@ -364,23 +366,22 @@ add_found (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwa
   if (!software || !inf_software_restore_user_files (software, snapshot->software, error))
     return FALSE;
   if (!describe_added (repair, list, software->manifest))
-    advise (repair, last,
-            "only unmodified packages and the active environment are added automatically");
+    report_not_added (repair, last, INF_CAUSE_ONLY_PACKAGES_ADDED);
   else if (software->manifest->content_bytes
            > snapshot->software->manifest->content_bytes + MAX_ADDED_BYTES)
-    advise (repair, last, "at most 1 GB is added automatically");
+    report_not_added (repair, last, INF_CAUSE_TOO_MUCH_TO_ADD);
   else
     return replace_software (query, snapshot, software, repair, error);
   return TRUE;
 }
 
 /* Tries what the job looked for. It may not have needed any of that, so the cause of its failure
- * gets no advice. */
+ * does not mention it. */
 static gboolean
 add_missed (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftwareRepair *repair,
             GError **error)
 {
-  g_autofree char *advice = g_steal_pointer (&repair->advice);
+  g_autoptr (InfCause) cause = g_steal_pointer (&repair->cause);
   g_autofree char *unsent_path = g_steal_pointer (&repair->unsent_path);
   gboolean is_installed = repair->is_installed;
 
@@ -388,7 +389,7 @@ add_missed (const Query *query, InfJobSnapshot *snapshot, GArray *list, InfSoftw
     return FALSE;
   if (list->len > 0 && !add_found (query, snapshot, list, repair, error))
     return FALSE;
-  inf_set_string (&repair->advice, g_steal_pointer (&advice));
+  set_cause (repair, cause);
   inf_set_string (&repair->unsent_path, g_steal_pointer (&unsent_path));
   repair->is_installed = is_installed;
   return TRUE;
@@ -444,15 +445,14 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 
 /**
  * inf_software_repair_async:
- * @no_retry_reason: (nullable): a static string. If set, nothing is added, and the advice includes
- *   this reason
+ * @no_retry: why nothing may be added, or %INF_CAUSE_NONE
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
  * Searches this node for #InfRun.missing, then for #InfMisses.software, or for the job's
  * upgraded packages, in a thread. Does not change the job.
  */
 void
-inf_software_repair_async (InfRunDriver *driver, const char *no_retry_reason, InfCopy *copy,
+inf_software_repair_async (InfRunDriver *driver, InfCauseCode no_retry, InfCopy *copy,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
@@ -476,7 +476,7 @@ inf_software_repair_async (InfRunDriver *driver, const char *no_retry_reason, In
     .missed = inf_run_may_lack_missed (run) ? g_strdupv (run->misses.software) : NULL,
     .added_earlier = g_strdupv ((char **)run->added),
     .is_upgrade = run->has_outdated_packages,
-    .no_retry_reason = no_retry_reason,
+    .no_retry = no_retry,
     .copy = inf_copy_ref (copy),
   };
   g_task_set_task_data (task, g_memdup2 (&query, sizeof query), query_free);

@@ -13,8 +13,8 @@
  * @added: (array zero-terminated=1): the items of #InfJob.missing that @snapshot adds
  * @description: those in words, such as "Python module 'yaml' (python3-yaml)"
  * @changes: (nullable): the package upgrades that @snapshot includes, in words
- * @advice: (nullable): without @snapshot, why nothing was added
- * @unsent_path: (nullable): the software that @advice is about, if this node has it
+ * @cause: (nullable): without @snapshot, why nothing was added
+ * @unsent_path: (nullable): the software that @cause is about, if this node has it
  * @is_installed: whether this node has software that the job lacked
  *
  * The result of searching for the software that a job reports as missing, or for the new
@@ -27,12 +27,12 @@ typedef struct
   char **added;
   char *description;
   char *changes;
-  char *advice;
+  InfCause *cause;
   char *unsent_path;
   gboolean is_installed;
 } InfSoftwareRepair;
 
-void inf_software_repair_async (InfRunDriver *driver, const char *no_retry_reason, InfCopy *copy,
+void inf_software_repair_async (InfRunDriver *driver, InfCauseCode no_retry, InfCopy *copy,
                                 GAsyncReadyCallback callback, gpointer user_data);
 InfSoftwareRepair *inf_software_repair_finish (GAsyncResult *result, GError **error);
 void inf_software_repair_free (InfSoftwareRepair *repair);

@@ -143,6 +143,15 @@ assert_fails (Fixture *f, const char *program, InfError code, const char *text)
 
 /* @paths: separated by spaces. Each must lead to something, unless it starts with "!" */
 static void
+assert_notice (Fixture *f, const char *part)
+{
+  g_assert_cmpuint (f->software->notices->len, >, 0);
+  g_autofree char *text = inf_cause_explain (f->software->notices->pdata[0], INF_CAUSE_STYLE_TERMINAL);
+
+  g_assert_nonnull (strstr (text, part));
+}
+
+static void
 assert_sent (Fixture *f, const char *paths)
 {
   g_auto (GStrv) each = g_strsplit (expand (f, paths), " ", -1);
@@ -325,7 +334,7 @@ test_conda_keeps_other_environments_private (Fixture *f, gconstpointer data)
   find_after_question (f, "@/home/c/bin/a", "@/libf.so");
   assert_sent (f, expected);
   assert_mount_points (f, "@/home/c @/libf.so");
-  g_assert_nonnull (strstr (f->software->warnings[0], "lib/link"));
+  assert_notice (f, "lib/link");
 
   find (f, "/bin/sh");
   assert_sent (f, expected);
@@ -429,7 +438,7 @@ static void
 assert_warns (Fixture *f, const char *script, const char *text)
 {
   find (f, write_job (f, script));
-  g_assert_nonnull (strstr (f->software->warnings[0] ?: "", text));
+  assert_notice (f, text);
 }
 
 static void
@@ -467,7 +476,7 @@ test_uv (Fixture *f, gconstpointer data)
   shell (f, "mkdir -p home/.venv/bin; touch home/.venv/pyvenv.cfg");
   find (f, write_job (f, "uv sync; srun uv -q run --frozen true --with x"));
   assert_sent (f, "@/home/.venv/pyvenv.cfg @/home/pyproject.toml @/home/uv.lock !@/home/secret");
-  g_assert_null (f->software->warnings[0]);
+  g_assert_cmpuint (f->software->notices->len, ==, 0);
   g_assert_cmpstr (g_environ_getenv (f->software->env, "UV_NO_SYNC"), ==, "1");
   g_assert_nonnull (strstr (f->software->functions, "\nuv ()"));
   assert_fails (f, write_job (f, "uv run --with=x a.py"), INF_ERROR_NOT_FOUND, "'uv add'");
@@ -534,20 +543,20 @@ test_warns_about_overriding_commands (Fixture *f, gconstpointer data)
   set_variable (f, "PATH", "@/home/bin:/usr/bin");
   find (f, "@/home/work/job");
   assert_sent (f, "!@/home/bin/seq");
-  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
-  g_assert_nonnull (strstr (f->software->warnings[0], "another version of seq than"));
+  g_assert_cmpuint (f->software->notices->len, ==, 1);
+  assert_notice (f, "another version of seq than");
 
   find (f, "/bin/sh");
-  g_assert_null (f->software->warnings[0]);
+  g_assert_cmpuint (f->software->notices->len, ==, 0);
 
   set_variable (f, "PATH", "/usr/bin:@/home/bin:/bin");
   find (f, "@/home/work/job");
-  g_assert_null (f->software->warnings[0]);
+  g_assert_cmpuint (f->software->notices->len, ==, 0);
 
   set_variable (f, "PATH", "@/home/bin:/usr/bin");
   set_with (f, "@/home/bin/seq");
   find (f, "@/home/work/job");
-  g_assert_null (f->software->warnings[0]);
+  g_assert_cmpuint (f->software->notices->len, ==, 0);
 }
 
 /* The imports of a conda environment's own modules are not scanned. */
@@ -564,7 +573,7 @@ test_sends_overriding_modules (Fixture *f, gconstpointer data)
   find (f, "@/home/env/bin/python3.9");
   assert_sent (f, "@/home/.local/lib/python3.9/site-packages/num.py "
                   "@/home/.local/lib/python3.9/site-packages/other.py");
-  g_assert_true (g_str_has_prefix (f->software->warnings[0], "cannot ask"));
+  assert_notice (f, "cannot ask");
 }
 
 /* @items: what a host reports as missing, separated by commas */
@@ -842,6 +851,7 @@ test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
             "a: src/a.c\\n\\t$(CC) $< -L$(X)/lib -lx\\n' >Makefile");
   inf_job_spec_add_input (f->spec, ".", f->spec->working_dir);
   f->says_yes = TRUE;
+  set_variable (f, "PATH", "/usr/bin");
   find (f, "/usr/bin/make");
   assert_sent (f, "/usr/bin/cc /usr/bin/ld /usr/include/stdio.h /usr/include/zstd.h "
                   "/usr/include/zlib.h @/home/x/include/x.h @/home/x/lib/libx.a "
@@ -875,7 +885,7 @@ test_script_sets_the_library_path (Fixture *f, gconstpointer data)
   f->says_yes = TRUE;
   find (f, "@/job");
   assert_sent (f, "@/home/x/libf.so");
-  g_assert_null (f->software->warnings[0]);
+  g_assert_cmpuint (f->software->notices->len, ==, 0);
 }
 
 static void
@@ -913,7 +923,7 @@ test_retries_add_only_unmodified_packages (Fixture *f, gconstpointer data)
   shell (f, "echo password >p/settings");
   retry (f, items);
   assert_sent (f, "@/p/liba.so !@/p/settings @/p/libb.so");
-  g_assert_nonnull (strstr (f->software->warnings[0], "/p/settings\nhint: "));
+  assert_notice (f, "/p/settings.\nhint: ");
   shell (f, "echo password >>p/libb.so");
   retry (f, items);
   assert_sent (f, "@/p/liba.so !@/p/settings !@/p/libb.so");

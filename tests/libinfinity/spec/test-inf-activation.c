@@ -288,14 +288,13 @@ test_job_file_counts_as_a_script (Fixture *fixture, gconstpointer data)
 {
   const char *const environment[] = { "PATH=/usr/bin", "PYTHONPATH=/lib", "HOME=/absent", NULL };
   const char *lines = "Activate=../env\nEnvironment=A=1;\nOutputs=.envrc;";
-  g_autofree char *notice = NULL;
 
   make_file (fixture, "env/pyvenv.cfg", "", 0644);
   make_file (fixture, "job/job.sh", "#!/bin/sh\n#INFINITY -x B=2\n", 0755);
   g_autoptr (InfJobSpec) spec = read_job_file (fixture, lines);
   g_autofree char *prefix = g_strdup (spec->activate);
   g_assert_true (inf_activation_put (spec, environment, NULL));
-  g_assert_true (inf_job_script_apply (spec, spec->program, &notice, NULL));
+  g_assert_true (inf_job_script_apply (spec, spec->program, NULL, NULL));
   g_assert_cmpstr (g_environ_getenv (spec->software_env, "VIRTUAL_ENV"), ==, prefix);
   g_assert_true (is_marked (spec, "A") && is_marked (spec, "B") && is_marked (spec, "VIRTUAL_ENV"));
   g_assert_false (is_marked (spec, "PYTHONPATH"));

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "libinfinity/views/inf-notices.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -54,14 +55,15 @@ is_script (const char *lines)
 static char *
 apply (const char *lines, const char *given)
 {
-  g_autofree char *path = g_build_filename (dir, "job.sh", NULL), *notice = NULL;
+  g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
   g_autofree char *keys
       = g_strdup_printf ("{'program': <'%s'>%s%s}", path, *given ? ", " : "", given);
   g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (g_variant_new_parsed (keys), NULL);
   g_autoptr (GError) error = NULL;
 
   is_script (lines);
-  if (!inf_job_script_apply (spec, path, &notice, &error))
+  if (!inf_job_script_apply (spec, path, notices, &error))
     {
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
       return g_strdup (error->message);
@@ -73,7 +75,8 @@ apply (const char *lines, const char *given)
   g_string_replace (text, "uint32 ", "", 0);
   g_string_replace (text, "uint64 ", "", 0);
   g_string_replace (text, "'", "", 0);
-  g_string_append (text, notice ?: "");
+  g_autofree char *notice = inf_notices_explain (notices, INF_TOPIC_SUBMISSION, INF_CAUSE_STYLE_TERMINAL);
+  g_string_append (text, notice);
   return g_string_free (text, FALSE);
 }
 
@@ -384,8 +387,7 @@ test_survives_noise (void)
           g_file_set_contents_full (path, text->str, -1, G_FILE_SET_CONTENTS_NONE, 0600, NULL));
       g_autofree char *message = check_job ("./job.sh");
       g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
-      g_autofree char *notice = NULL;
-      inf_job_script_apply (spec, path, &notice, NULL);
+      inf_job_script_apply (spec, path, NULL, NULL);
       g_assert_true (!message || g_utf8_validate (message, -1, NULL));
     }
 }
@@ -446,11 +448,10 @@ test_other_forms_of_text (void)
           = g_convert (cases[i][0], -1, cases[i][1], "UTF-8", NULL, &size_bytes, NULL);
       g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
       g_autoptr (GError) error = NULL;
-      g_autofree char *notice = NULL;
 
       g_assert_true (g_file_set_contents (path, data, (gssize)size_bytes, NULL));
       g_assert_true (inf_job_script_recognize (path));
-      inf_job_script_apply (spec, path, &notice, &error);
+      inf_job_script_apply (spec, path, NULL, &error);
       const char *result = error ? error->message : "accepted";
       if (!g_pattern_match_simple (cases[i][2], result))
         g_test_fail_printf ("case %u: %s", i, result);

@@ -39,12 +39,12 @@ static InfSlurmSupport
 submit (const char *script)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/job/job.sh");
-  g_autofree char *notice = NULL;
+  g_autoptr (GPtrArray) notices = inf_record_list_new ();
 
   spec->has_slots = FALSE;
-  if (!inf_directives_apply (spec, script, "job.sh", &notice, NULL))
+  if (!inf_directives_apply (spec, script, "job.sh", notices, NULL))
     return INF_SLURM_REFUSED;
-  return notice ? INF_SLURM_IGNORED : INF_SLURM_SUPPORTED;
+  return notices->len > 0 ? INF_SLURM_IGNORED : INF_SLURM_SUPPORTED;
 }
 
 static InfSlurmSupport

@@ -35,10 +35,9 @@ retry (const Case *test)
       = g_strdup_printf ("{'program': <%%s>%s%s}", *test->given ? ", " : "", test->given);
   g_autoptr (InfJobSpec) spec
       = inf_job_spec_from_dictionary (g_variant_new_parsed (keys, path), NULL);
-  g_autofree char *notice = NULL;
   g_autoptr (GError) error = NULL;
 
-  if (inf_job_script_apply (spec, path, &notice, &error))
+  if (inf_job_script_apply (spec, path, NULL, &error))
     inf_job_spec_complete (spec, NULL, &error);
   g_assert_no_error (error);
   g_free (write_script ("job.sh", test->now));
